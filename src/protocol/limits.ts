@@ -161,6 +161,8 @@ export const limits = {
   sqlJoinedTables: 100,
   /** Relations in one SQL statement. Each table, subquery and SELECT counts as one or two. */
   sqlRelations: 4_000,
+  /** Grouping sets in one GROUP BY, after ROLLUP and CUBE are expanded. */
+  sqlGroupingSets: 4_096,
   /** CPU cost of planning, and again of compiling, a query with several tables or subqueries. */
   sqlPlanningCost: 1_000_000_000,
   /** Parsed statements that a node caches. */

@@ -4,12 +4,13 @@ import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
-import type { NameScope } from '../expression/scope.ts'
+import type { NameScope, WholeRow } from '../expression/scope.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregateArguments } from './bound-query.ts'
 import { relationOf } from './column-numbers.ts'
 import type { SourceNames } from './source-names.ts'
-import type { Environment } from './statement.ts'
+import type { Environment, StatementBinding } from './statement.ts'
 import { bindSubquery } from './subqueries.ts'
 
 /** Units of the cost meter for looking up a name in one relation. */
@@ -43,11 +44,36 @@ export function blockScope(environment: Environment, options: BlockScopeOptions)
       if (found.expression.kind === 'call') chargeNodes(inputs, nodesOf(found.expression))
       return found.expression
     },
+    row: (name) => {
+      const table = names.tables.get(name.toLowerCase())
+      return table === undefined ? (outer?.row?.(name) ?? null) : wholeRow(table, statement)
+    },
     subquery: (binder, syntax) => {
       const { scope, takesAggregates } = binder
       const around = takesAggregates ? scope : { ...scope, aggregate: null }
       return bindSubquery(binder, syntax, { ...environment, outer: around, omitsSystemColumns: true })
     },
+  }
+}
+
+/** A row has no system columns. The row of a join exists if that of any of its relations does. */
+function wholeRow(table: SourceNames, { markers, context }: StatementBinding): WholeRow {
+  const columns = table.columns().filter(({ isSystem }) => !isSystem)
+  const relations = new Set<number>()
+  for (const { expression } of columns) {
+    chargeNodes(context.inputs, 1 + nodesOf(expression))
+    for (const column of columnsOf(expression)) relations.add(relationOf(column))
+  }
+  const args = [...relations].flatMap((relation) => markers.get(relation) ?? [])
+  const [first = null, second] = args.length < relations.size ? [] : args
+  return {
+    fields: columns.map(({ shown, expression, declaredName = shown.name }) => ({
+      name: relations.size === 1 ? declaredName : shown.name,
+      expression,
+    })),
+    marker:
+      second === undefined ? first : { kind: 'call', type: second.type, function: FUNCTION.coalesce, args },
+    isScalar: columns.length === 1 && columns[0]?.isScalar === true,
   }
 }
 

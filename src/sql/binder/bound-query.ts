@@ -2,7 +2,9 @@
 
 import type { SortDirection } from '../executor/row-order.ts'
 import type { Expression } from '../expression/expression.ts'
+import type { WholeRow } from '../expression/scope.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
+import type { SetCall } from '../functions/set-returning.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { type BoundWindow, mapWindow } from './bound-window.ts'
@@ -26,6 +28,8 @@ export interface QueryBlock {
   readonly grouping: Grouping | null
   /** They are computed after grouping and HAVING. */
   readonly windows: readonly BoundWindow[]
+  /** They run after the windows, and the items can refer to their columns. */
+  readonly expansions: readonly Expansion[]
   readonly columns: readonly OutputColumn[]
   /** The expressions of `columns`, followed by those that only ORDER BY or DISTINCT ON needs. */
   readonly items: readonly Expression[]
@@ -60,6 +64,30 @@ export interface Grouping {
   readonly relation: number
   readonly aggregates: readonly Aggregate[]
   readonly having: readonly Expression[]
+  /** The set-returning functions in the keys. They run after WHERE. */
+  readonly expansions: readonly Expansion[]
+  /** Null for a plain GROUP BY without GROUPING(…). */
+  readonly sets: GroupingSets | null
+}
+
+/** Keys and aggregates are given by their indexes in the grouping. */
+export interface GroupingSets {
+  /** The keys of each set. */
+  readonly keys: readonly (readonly number[])[]
+  /** For each aggregate that is a call of GROUPING(…), the keys that are its arguments. */
+  readonly groupings: ReadonlyMap<number, readonly number[]>
+}
+
+/** The results of the call are the columns of `relation`. */
+export interface NumberedCall extends SetCall {
+  readonly relation: number
+}
+
+/** Set-returning functions that run side by side for each row. The shorter ones are padded with NULLs. */
+export interface Expansion {
+  readonly calls: readonly NumberedCall[]
+  /** The column that numbers the rows: WITH ORDINALITY. */
+  readonly ordinality: number | null
 }
 
 export type Source =
@@ -146,6 +174,32 @@ export function queriesOf(source: Exclude<Source, JoinSource>): readonly BoundQu
   return source.kind === 'set' ? source.operands : []
 }
 
+/** SELECT `items` FROM `from`, with no other clause. */
+export function blockOver(from: Source, items: WholeRow['fields']): QueryBlock {
+  return {
+    with: [],
+    from,
+    where: [],
+    grouping: null,
+    windows: [],
+    expansions: [],
+    columns: items.map(({ name, expression }) => ({
+      name,
+      type: expression.type,
+      isKey: false,
+      isRequired: false,
+      isUnique: false,
+    })),
+    items: items.map(({ expression }) => expression),
+    distinct: null,
+    order: [],
+    limit: null,
+    offset: null,
+    withTies: false,
+    take: Number.POSITIVE_INFINITY,
+  }
+}
+
 type MapExpression = (expression: Expression) => Expression
 
 /** Applies `other` to each expression of a block, but not to those of the queries inside it. */
@@ -160,7 +214,9 @@ export function mapExpressions<Block extends QueryBlock>(block: Block, other: Ma
       keys: grouping.keys.map((key) => ({ ...key, expression: other(key.expression) })),
       aggregates: grouping.aggregates.map((aggregate) => mapAggregate(aggregate, other)),
       having: grouping.having.map(other),
+      expansions: mapExpansions(grouping.expansions, other),
     },
+    expansions: mapExpansions(block.expansions, other),
     windows: block.windows.map((window) => mapWindow(window, other)),
     items: block.items.map(other),
     limit: limit && other(limit),
@@ -173,6 +229,13 @@ function mapSource(source: Source, other: MapExpression): Source {
   if (source.kind !== 'join') return source
   const { left, right, on } = source
   return { ...source, left: mapSource(left, other), right: mapSource(right, other), on: on.map(other) }
+}
+
+export function mapExpansions(expansions: readonly Expansion[], other: MapExpression): readonly Expansion[] {
+  return expansions.map(({ calls, ordinality }) => ({
+    calls: calls.map((call) => ({ ...call, args: call.args.map(other) })),
+    ordinality,
+  }))
 }
 
 export function mapAggregate(aggregate: Aggregate, other: MapExpression): Aggregate {

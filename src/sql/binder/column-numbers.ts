@@ -12,6 +12,9 @@ export type ColumnExpression = Extract<Expression, { readonly kind: 'column' }>
 /** The limits on tokens and on planning memory keep a relation far below this many columns. */
 const RELATION_SPAN = 2 ** 20
 
+/** The index of a column that is never NULL, which the planner adds to a relation that has no such column. */
+export const MARKER_INDEX = RELATION_SPAN - 1
+
 export function columnNumber(relation: number, index: number): number {
   return relation * RELATION_SPAN + index
 }

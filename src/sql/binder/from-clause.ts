@@ -10,10 +10,12 @@ import type { Expression } from '../expression/expression.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { Name, SourceSyntax } from '../parser/query-syntax.ts'
+import { SEQ_COLUMN } from '../schema/definition.ts'
 import { findTable } from '../schema/find-table.ts'
 import { blockScope } from './block-scope.ts'
 import { leavesOf, queriesOf, type Source } from './bound-query.ts'
-import { relationOf } from './column-numbers.ts'
+import { columnAt, columnNumber, MARKER_INDEX, relationOf } from './column-numbers.ts'
+import { bindFunction } from './function-source.ts'
 import { outputColumns } from './select-list.ts'
 import {
   joinNames,
@@ -67,8 +69,7 @@ class FromBinder {
     if (++this.#sources > limits.sqlJoinedTables) {
       throw new SqlFailure('TOO_MANY_JOINS', [`${limits.sqlJoinedTables}`], syntax.at)
     }
-    if (syntax.kind === 'function')
-      throw new SqlFailure('NOT_SUPPORTED', [`${syntax.name}() in FROM`, ''], syntax.at)
+    if (syntax.kind === 'function') return this.#function(syntax, preceding)
     return syntax.kind === 'table' ? this.#table(syntax) : this.#query(syntax, preceding)
   }
 
@@ -105,6 +106,34 @@ class FromBinder {
     const relation = statement.newRelation()
     const names = relationNames(syntax.alias, renamed(outputColumns(items, relation), syntax))
     return this.#labeled({ kind: 'query', relation, query }, syntax.alias, names)
+  }
+
+  #function(syntax: Of<'function'>, preceding: SourceNames): BoundSource {
+    const { statement } = this.#environment
+    const scope = blockScope(this.#environment, { names: preceding, first: this.#first, aggregate: null })
+    const { query, isScalar } = bindFunction(syntax, scope, statement)
+    const relation = statement.newRelation()
+    const columns = query.columns.map((shown, i) => ({
+      shown,
+      expression: columnAt(shown.type, columnNumber(relation, i)),
+      isSystem: false,
+      isScalar,
+    }))
+    const alias = syntax.alias || syntax.name
+    return this.#labeled(
+      { kind: 'query', relation, query },
+      alias,
+      relationNames(alias, renamed(columns, syntax)),
+    )
+  }
+
+  /** Notes that an outer join can fill the columns of `source` with NULLs. */
+  #mark(source: Source): void {
+    for (const leaf of leavesOf(source)) {
+      const index = leaf.kind === 'table' && leaf.table.kind !== 'system' ? SEQ_COLUMN : MARKER_INDEX
+      const marker = columnAt({ kind: 'bigint' }, columnNumber(leaf.relation, index))
+      this.#environment.statement.markers.set(leaf.relation, marker)
+    }
   }
 
   #labeled(
@@ -144,6 +173,7 @@ class FromBinder {
     const [first, second] = join === 'right' ? [right, left] : [left, right]
     const type = join === 'cross' ? 'inner' : join === 'right' ? 'left' : join
     const source = { kind: 'join', type, left: first.source, right: second.source, on } as const
+    if (type !== 'inner') this.#mark(type === 'full' ? source : source.right)
     if (syntax.alias === '') return { source, names }
     const columns = names.columns()
     scope.inputs.meter.charge(COLUMN_COST * columns.length)

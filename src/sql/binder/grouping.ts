@@ -6,9 +6,20 @@ import type { Expression } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
-import { aggregateArguments, leavesOf, type NamedExpression, type QueryBlock } from './bound-query.ts'
+import { groupingFunction } from '../functions/aggregates.ts'
+import type { GroupingSetsSyntax } from '../parser/query-syntax.ts'
+import {
+  aggregateArguments,
+  type Grouping,
+  type GroupingSets,
+  leavesOf,
+  mapExpansions,
+  type NamedExpression,
+  type QueryBlock,
+} from './bound-query.ts'
 import { mapWindow } from './bound-window.ts'
 import { columnAt, columnNumber, indexOf, relationOf } from './column-numbers.ts'
+import { expandGroupingSets, KEY_BYTES } from './grouping-sets.ts'
 import type { StatementBinding } from './statement.ts'
 
 /** Units of the cost meter for comparing two aggregates, without their arguments. */
@@ -63,57 +74,123 @@ function isSameAggregate(a: Aggregate, b: Aggregate, isRepeated: IsRepeated): bo
   return aggregateArguments(a).every((argument, i) => isRepeated(argument, others[i] as Expression))
 }
 
-export interface GroupClauses {
+export interface GroupClauses extends Pick<Grouping, 'having' | 'expansions'> {
   readonly keys: readonly Expression[]
+  readonly sets: GroupingSetsSyntax | null
   readonly aggregates: AggregateList
-  readonly having: readonly Expression[]
+}
+
+/** The keys of a grouping, without duplicates. */
+class KeyList {
+  readonly all: NamedExpression[] = []
+  readonly #relation: number
+  readonly #inputs: StatementInputs
+  /** The indexes of the keys that are plain columns, by column, and those of the other keys. */
+  readonly #columns = new Map<number, number>()
+  readonly #computed: number[] = []
+
+  constructor(statement: StatementBinding) {
+    this.#relation = statement.newRelation()
+    this.#inputs = statement.context.inputs
+  }
+
+  /** Returns the index of the key. */
+  add(expression: Expression): number {
+    const index = this.all.length
+    const known = this.indexOf(expression)
+    if (known !== undefined) return known
+    if (expression.kind === 'column') this.#columns.set(expression.column, index)
+    else this.#computed.push(index)
+    const column = expression.kind === 'column' ? expression.column : columnNumber(this.#relation, index)
+    this.all.push({ column, expression })
+    return index
+  }
+
+  indexOfColumn(column: number): number | undefined {
+    return this.#columns.get(column)
+  }
+
+  indexOf(part: Expression): number | undefined {
+    if (part.kind === 'column') return this.indexOfColumn(part.column)
+    return this.#computed.find((index) => {
+      const { expression } = this.all[index] as NamedExpression
+      // A literal elsewhere keeps its value in the grouping sets that lack an equal key.
+      return part.kind === 'call' ? matchByValue([expression], [part], this.#inputs) : expression === part
+    })
+  }
 }
 
 /** Adds the grouping to a block. Throws SqlFailure if it uses a column that has no single value in a group. */
 export function groupedBy(block: QueryBlock, clauses: GroupClauses, statement: StatementBinding): QueryBlock {
-  const { inputs } = statement.context
-  const keyRelation = statement.newRelation()
-  const columns = new Map<number, NamedExpression>()
-  const computed: NamedExpression[] = []
-  for (const expression of clauses.keys) {
-    if (expression.kind === 'column')
-      columns.set(expression.column, { column: expression.column, expression })
-    else computed.push({ column: columnNumber(keyRelation, computed.length), expression })
-  }
-  // If the keys include a table's primary key, every column of that table has one value per group.
+  const { meter } = statement.context.inputs
+  const { relation, all: aggregates } = clauses.aggregates
+  const keys = new KeyList(statement)
+  const written = clauses.keys.map((key) => keys.add(key))
+  const declared = keys.all.length
+  const sets =
+    clauses.sets === null ? [[...keys.all.keys()]] : expandGroupingSets(clauses.sets, written, meter)
+  const groupings = groupingArguments(aggregates, keys)
+  // If every set includes a table's primary key, every column of that table has one value per group.
   const isDetermined = new Map(
     leavesOf(block.from).map((leaf) => {
       const key = leaf.kind === 'table' ? leaf.table.primaryKey : []
-      return [
-        leaf.relation,
-        key.length > 0 && key.every((id) => columns.has(columnNumber(leaf.relation, id))),
-      ]
+      const isInAll = (id: number): boolean => {
+        const index = keys.indexOfColumn(columnNumber(leaf.relation, id))
+        return index !== undefined && sets.every((set) => set.includes(index))
+      }
+      return [leaf.relation, key.length > 0 && key.every(isInAll)]
     }),
   )
+  const calls = clauses.expansions.flatMap((expansion) => expansion.calls)
+  for (const call of calls) {
+    for (const arg of call.args) clauses.aggregates.refuseIn(arg, call.at)
+    isDetermined.set(call.relation, false)
+  }
   const overGroup = (part: Expression): Expression | null => {
-    if (part.kind === 'column') {
-      const { column } = part
-      const isAllowed = isDetermined.get(relationOf(column))
-      if (isAllowed === undefined || columns.has(column)) return part
-      if (!isAllowed) throw new SqlFailure('UNGROUPED_COLUMN', [nameOf(column, statement)])
-      columns.set(column, { column, expression: part })
-      return part
+    const key = keys.indexOf(part)
+    if (key !== undefined) return columnAt(part.type, (keys.all[key] as NamedExpression).column)
+    if (part.kind !== 'column') return null
+    const isAllowed = isDetermined.get(relationOf(part.column))
+    if (isAllowed === false) {
+      const call = calls.find((one) => one.relation === relationOf(part.column))
+      throw new SqlFailure('UNGROUPED_COLUMN', [call?.name ?? nameOf(part.column, statement)])
     }
-    // Equal literals match each other, as in SELECT a + 1 … GROUP BY a + 1, so the plan needs those values.
-    const key = computed.find(({ expression }) => matchByValue([expression], [part], inputs))
-    return key === undefined ? null : columnAt(part.type, key.column)
+    if (isAllowed) keys.add(part)
+    return part
   }
   const over = (expression: Expression): Expression => rewriteExpression(expression, overGroup)
   const items = block.items.map(over)
+  const expansions = mapExpansions(block.expansions, over)
   const having = clauses.having.map(over)
   const windows = block.windows.map((window) => mapWindow(window, over))
-  const { relation, all: aggregates } = clauses.aggregates
-  return {
-    ...block,
-    items,
-    windows,
-    grouping: { keys: [...columns.values(), ...computed], relation, aggregates, having },
+  const dependent = [...keys.all.keys()].slice(declared)
+  meter.hold(KEY_BYTES * sets.length * dependent.length)
+  const isPlain = clauses.sets === null && groupings.size === 0
+  const grouping = {
+    keys: keys.all,
+    relation,
+    aggregates,
+    having,
+    expansions: clauses.expansions,
+    sets: isPlain ? null : { keys: sets.map((set) => set.concat(dependent)), groupings },
   }
+  return { ...block, items, windows, expansions, grouping }
+}
+
+/** The result of GROUPING(…) has one bit for each argument. */
+const MAX_GROUPING_ARGUMENTS = 31
+
+function groupingArguments(aggregates: readonly Aggregate[], keys: KeyList): GroupingSets['groupings'] {
+  const groupings = new Map<number, readonly number[]>()
+  aggregates.forEach(({ aggregate, args }, i) => {
+    if (aggregate !== groupingFunction) return
+    if (args.length > MAX_GROUPING_ARGUMENTS)
+      throw new SqlFailure('GROUPING_TOO_WIDE', [`${MAX_GROUPING_ARGUMENTS}`])
+    const indexes = args.flatMap((arg) => keys.indexOf(arg) ?? [])
+    if (indexes.length < args.length) throw new SqlFailure('GROUPING_ARGUMENT')
+    groupings.set(i, indexes)
+  })
+  return groupings
 }
 
 function nameOf(column: number, { labels }: StatementBinding): string {

@@ -143,6 +143,8 @@ function nameOf(syntax: ExpressionSyntax): string | null {
       const item = body.kind === 'select' ? body.items[0] : undefined
       return item === undefined ? null : item.alias || nameOf(item.expression)
     }
+    case 'array query':
+      return 'array'
     case 'array':
     case 'row':
     case 'exists':

@@ -15,6 +15,7 @@ import { type BoundSource, bindFrom } from './from-clause.ts'
 import { AggregateList, groupedBy, type IsRepeated } from './grouping.ts'
 import { bindOutputReference, groupKey, itemNamed, sortKey } from './references.ts'
 import { type PlannedItem, planItems } from './select-list.ts'
+import { SetCallList } from './set-calls.ts'
 import { NO_NAMES } from './source-names.ts'
 import type { BoundSelect, Environment } from './statement.ts'
 import { COMPUTED, isPostgresCompatible } from './table-columns.ts'
@@ -31,13 +32,6 @@ export interface BlockContext {
 
 export function bindSelect(select: SelectSyntax, block: BlockContext): BoundSelect {
   const { environment, first } = block
-  if (select.groupingSets !== null) {
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      ['GROUP BY with ROLLUP, CUBE, GROUPING SETS or ()', ''],
-      select.groupingSets.at,
-    )
-  }
   if (select.from !== null) return bindClauses(select, bindFrom(select.from, environment, first), block)
   const source = { kind: 'values', relation: environment.statement.newRelation(), rows: [[]] } as const
   return bindClauses(select, { source, names: NO_NAMES }, block)
@@ -48,13 +42,16 @@ export function bindSelectAll(from: BoundSource, block: BlockContext): BoundSele
   const { at } = block.syntax.body
   const items = [{ expression: { kind: 'star', table: '', at }, alias: '' } as const]
   return bindClauses(
-    { distinct: 'all', items, where: null, group: [], having: null, windows: [] },
+    { distinct: 'all', items, where: null, group: [], groupingSets: null, having: null, windows: [] },
     from,
     block,
   )
 }
 
-type Clauses = Pick<SelectSyntax, 'distinct' | 'items' | 'where' | 'group' | 'having' | 'windows'>
+type Clauses = Pick<
+  SelectSyntax,
+  'distinct' | 'items' | 'where' | 'group' | 'groupingSets' | 'having' | 'windows'
+>
 
 function bindClauses(select: Clauses, { source, names }: BoundSource, block: BlockContext): BoundSelect {
   const { syntax, environment, first } = block
@@ -70,10 +67,14 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
   const scope = blockScope(environment, { names, first, aggregate: aggregates.collect })
   const where = select.where === null ? [] : conjunctsOf(bindCondition(select.where, rowScope))
   const windows = new WindowList(select.windows, scope, statement, first)
-  const outputScope = { ...scope, window: windows.collect }
+  const setCalls = new SetCallList(statement)
+  const outputScope = { ...scope, window: windows.collect, setCall: setCalls.collect }
   const items = selectList(select, { source, names }, outputScope, environment)
   const arranged = arrange(select.distinct, syntax, items, outputScope, isRepeated)
   const having = select.having === null ? null : bindHaving(select.having, items, scope)
+  const keyScope = { ...rowScope, setCall: setCalls.collect }
+  const keys = select.group.map((key) => groupKey(key, items, names, keyScope, aggregates))
+  const { ofKeys, ofItems } = setCalls.expansions(keys, arranged.items, having)
   const countScope = blockScope(environment, { names: NO_NAMES, first, aggregate: null })
   const count = (count: ExpressionSyntax | null): Expression | null =>
     count && coerce(bind(count, countScope), { kind: 'bigint' }, 'assignment', count.at)
@@ -82,6 +83,7 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
     from: withDeletedRows(source, where, inputs),
     where,
     grouping: null,
+    expansions: ofItems,
     windows: windows.all,
     columns: items.map(({ shown }) => shown),
     ...arranged,
@@ -90,12 +92,19 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
     withTies: syntax.withTies,
     take: estimatedLimit(syntax, inputs),
   }
-  if (select.group.length > 0 || having !== null || aggregates.all.length > 0) {
-    const keys = select.group.map((key) => groupKey(key, items, names, rowScope, aggregates))
-    for (const expression of having === null ? keys : [...keys, having]) windows.refuseIn(expression)
+  if (keys.length > 0 || select.groupingSets !== null || having !== null || aggregates.all.length > 0) {
+    const args = ofKeys.flatMap(({ calls }) => calls.flatMap((call) => call.args))
+    for (const expression of [...keys, ...args, ...(having === null ? [] : [having])])
+      windows.refuseIn(expression)
     bound = groupedBy(
       bound,
-      { keys, aggregates, having: having === null ? [] : conjunctsOf(having) },
+      {
+        keys,
+        sets: select.groupingSets,
+        expansions: ofKeys,
+        aggregates,
+        having: having === null ? [] : conjunctsOf(having),
+      },
       statement,
     )
   }
@@ -121,7 +130,7 @@ function selectList(
   const table = leavesOf(source).find((leaf) => leaf.kind === 'table')?.table ?? null
   const isPlain = isPostgresCompatible(table, statement.context)
   const items = planItems(select.items, { names, isPlain, omitsSystemColumns }, scope)
-  return source.kind === 'table'
+  return source.kind === 'table' && select.groupingSets === null
     ? items
     : items.map((item) => ({ ...item, shown: { ...item.shown, ...COMPUTED } }))
 }

@@ -14,6 +14,10 @@ export interface NamedColumn {
   readonly expression: Expression
   /** It is _seq or _deleted. */
   readonly isSystem: boolean
+  /** It is the only value of a function in FROM, which the function's alias also stands for. */
+  readonly isScalar?: boolean
+  /** Its name in its table. As in PostgreSQL, the table's whole row uses that name even if the column has an alias. */
+  readonly declaredName?: string
 }
 
 export interface SourceNames {
@@ -63,6 +67,7 @@ export function tableNames(
     shown,
     expression: columnAt(shown.type, columnNumber(relation, column)),
     isSystem: column >= SEQ_COLUMN,
+    declaredName: shown.name,
   }))
   const declared = all.filter(({ isSystem }) => !isSystem)
   const own = renamed(declared, alias)

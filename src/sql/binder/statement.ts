@@ -76,6 +76,8 @@ export class StatementBinding {
   readonly tables = new Set<TableDefinition>()
   readonly subqueries: Subquery[] = []
   readonly labels = new Map<number, RelationLabel>()
+  /** For each relation that an outer join can fill with NULLs, a column that is NULL only then. */
+  readonly markers = new Map<number, ColumnExpression>()
   /** The number of relations so far. */
   relations = 0
   /** How often a recursive query was bound again with wider types. */
@@ -138,7 +140,13 @@ export class StatementBinding {
     }
     // A WITH query that only an unused one reads is planned too.
     for (const { query, references } of block.with) if (references > 0) query.outer.forEach(addColumn)
-    depth += QUERY_DEPTH + leaves.length - 1 + WINDOW_DEPTH * block.windows.length
+    depth +=
+      QUERY_DEPTH +
+      leaves.length -
+      1 +
+      block.expansions.length +
+      (block.grouping?.expansions.length ?? 0) +
+      WINDOW_DEPTH * block.windows.length
     checkDepth(depth, at)
     return { ...block, outer: [...outer.values()], isVolatile, depth }
   }

@@ -1,5 +1,6 @@
 /** Binding of subqueries in expressions: scalar subqueries, EXISTS, IN, ANY, ALL and comparisons of a row. */
 
+import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { negated } from '../expression/bind-comparison.ts'
 import { coerceForComparison } from '../expression/call.ts'
@@ -8,9 +9,10 @@ import type { Expression } from '../expression/expression.ts'
 import { chargeNodes } from '../expression/plan-size.ts'
 import type { Binder, SubquerySyntax } from '../expression/scope.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
-import { functionOf } from '../functions/function-table.ts'
+import { aggregatesNamed, functionOf } from '../functions/function-table.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import type { Subquery } from './bound-query.ts'
+import { blockOver, type Subquery } from './bound-query.ts'
+import { columnAt, columnNumber } from './column-numbers.ts'
 import { withItems } from './select-list.ts'
 import type { Environment, StatementBinding } from './statement.ts'
 
@@ -27,6 +29,7 @@ const NEGATIONS: ReadonlyMap<number, number> = new Map([
 export function bindSubquery(binder: Binder, syntax: SubquerySyntax, environment: Environment): Expression {
   const { statement } = environment
   const { at } = syntax
+  if (syntax.kind === 'array') return bindArray(syntax, environment)
   if (syntax.kind === 'scalar' || syntax.kind === 'exists') {
     const { query } = statement.bindQuery(syntax.query, environment)
     const [first, second] = query.columns
@@ -66,6 +69,40 @@ export function bindSubquery(binder: Binder, syntax: SubquerySyntax, environment
     syntax,
   )
   return kind === 'all' ? negated(call) : call
+}
+
+/** ARRAY (SELECT x …) is ARRAY_AGG(x) over the query's rows in their order, but it is empty if there are none. */
+function bindArray(syntax: SubquerySyntax, environment: Environment): Expression {
+  const { at } = syntax
+  const { statement } = environment
+  const first = statement.relations
+  const { query } = statement.bindQuery(syntax.query, environment)
+  const [column, other] = query.columns
+  if (column === undefined || other !== undefined) throw new SqlFailure('SUBQUERY_NOT_SCALAR', [], at)
+  const source = { kind: 'query', relation: statement.newRelation(), query } as const
+  const type = { kind: 'json' } as const
+  const aggregate = must(aggregatesNamed('array_agg')[0], 'ARRAY_AGG')
+  const args = [columnAt(column.type, columnNumber(source.relation, 0))]
+  const aggregates = [{ aggregate, type, args, isDistinct: false, filter: null, order: [] }]
+  const relation = statement.newRelation()
+  const results = [
+    columnAt(type, columnNumber(relation, 0)),
+    { kind: 'constant', type, value: '[]' } as const,
+  ]
+  const expression = { kind: 'call', type, function: FUNCTION.coalesce, args: results } as const
+  const grouping = { keys: [], relation, aggregates, having: [], expansions: [], sets: null }
+  const block = { ...blockOver(source, [{ name: 'array', expression }]), grouping }
+  statement.labels.set(source.relation, {
+    name: '',
+    columns: [{ shown: column, expression: args[0] as Expression, isSystem: false }],
+  })
+  const subquery = {
+    kind: 'scalar',
+    comparison: 0,
+    operands: 0,
+    query: statement.complete(block, first, at),
+  } as const
+  return callOf(statement, subquery, [], type, syntax)
 }
 
 /** The outer columns are arguments, so that the call shows everything that its result depends on. */

@@ -1,14 +1,15 @@
 /** Binding of window functions: the calls with OVER, the WINDOW clause, and frames. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { bind, bindCondition } from '../expression/bind.ts'
-import { orderBy, refuseCall } from '../expression/bind-call.ts'
-import { castArguments, isRowIndependent, resultOf } from '../expression/call.ts'
+import { bind, bindCondition, binderOf } from '../expression/bind.ts'
+import { orderBy } from '../expression/bind-call.ts'
+import { castArguments, isRowIndependent, refuseCall, resultOf } from '../expression/call.ts'
 import { coerce, resolveUnknown } from '../expression/coerce.ts'
 import { columnsOf, matchByValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import type { CallSyntax, NameScope } from '../expression/scope.ts'
+import { bindArgument } from '../expression/whole-row.ts'
 import { signature } from '../functions/function.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
 import { resolve } from '../functions/resolve.ts'
@@ -204,7 +205,7 @@ function bindCallee(syntax: CallSyntax, scope: NameScope): Omit<WindowCall, 'fra
     if (isPresent) throw new SqlFailure('NOT_SUPPORTED', [what, ''], at)
   }
   const isStar = syntax.args.length === 1 && syntax.args[0]?.kind === 'star' && syntax.args[0].table === ''
-  const bound = isStar ? [] : syntax.args.map((arg) => bind(arg, scope))
+  const bound = isStar ? [] : syntax.args.map((arg) => bindArgument(binderOf(scope), name, arg))
   const found = resolve(
     callees,
     bound.map(({ type }) => type),

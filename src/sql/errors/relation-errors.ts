@@ -1,4 +1,4 @@
-/** SQL errors about joins, subqueries, WITH and set operations: numbers 580 to 599. */
+/** SQL errors about joins, subqueries, set operations, set-returning functions and grouping sets: numbers 580 to 599. */
 
 import type { SqlErrorSpecs } from './error-spec.ts'
 
@@ -55,4 +55,28 @@ export const relationErrors = {
     text: 'the query is too complex to plan (limit sqlPlanningCost)',
     hint: 'use fewer tables, subqueries and join conditions, and list the columns that you need instead of *',
   },
+  NO_SET_HERE: {
+    number: 593,
+    state: '0A000',
+    text: 'set-returning function {0} is not allowed {1}',
+    hint: 'call it in the FROM clause of a SELECT',
+  },
+  COLUMN_DEFINITIONS: {
+    number: 594,
+    state: '42601',
+    text: 'a column definition list, such as AS x (a INT, b TEXT), is {0} for {1}',
+  },
+  DEFINITION_REPEATED: { number: 595, state: '42701', text: 'column name "{0}" specified more than once' },
+  TOO_MANY_GROUPING_SETS: {
+    number: 596,
+    state: '54001',
+    text: 'more than {0} grouping sets (limit sqlGroupingSets)',
+  },
+  CUBE_TOO_LARGE: { number: 597, state: '54011', text: 'CUBE is limited to {0} elements' },
+  GROUPING_ARGUMENT: {
+    number: 598,
+    state: '42803',
+    text: 'arguments to GROUPING must be grouping expressions of the associated query level',
+  },
+  GROUPING_TOO_WIDE: { number: 599, state: '54023', text: 'GROUPING is limited to {0} arguments' },
 } as const satisfies SqlErrorSpecs

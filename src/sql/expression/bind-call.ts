@@ -1,23 +1,20 @@
 /** Binding of calls by name: functions, and aggregates where the scope allows them. */
 
 import { must } from '../../lib/assert.ts'
-import { nearestWord } from '../../lib/suggest.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/aggregate.ts'
+import { groupingFunction } from '../functions/aggregates.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
-import {
-  aggregatesNamed,
-  callableNames,
-  functionsNamed,
-  windowFunctionsNamed,
-} from '../functions/function-table.ts'
+import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
 import { resolve } from '../functions/resolve.ts'
+import { isSetReturning } from '../functions/set-returning.ts'
 import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
-import { typeText } from '../types/print.ts'
-import { callOf, castArguments, isRowIndependent, resultOf } from './call.ts'
+import { bindSetCall } from './bind-set-call.ts'
+import { callOf, castArguments, isRowIndependent, refuseCall, resultOf } from './call.ts'
 import type { Expression } from './expression.ts'
 import type { Binder, CallSyntax } from './scope.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
+import { bindArgument } from './whole-row.ts'
 
 const ASCENDING = { isDescending: false, nullsFirst: null }
 
@@ -38,8 +35,13 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   ] as const) {
     if (isPresent) throw new SqlFailure('NOT_AN_AGGREGATE', [what, name], at)
   }
-  const { inputs } = binder.scope
-  const bound = args.map((arg) => binder.bind(arg))
+  if (name === 'grouping') return bindAggregate(binder, [groupingFunction], syntax)
+  const { inputs, setCall } = binder.scope
+  if (isSetReturning(name)) {
+    if (setCall === undefined) throw new SqlFailure('NO_SET_HERE', [name, 'here'], at)
+    return setCall(bindSetCall(binder, syntax))
+  }
+  const bound = args.map((arg) => bindArgument(binder, name, arg))
   const call = callOf(callees, bound, at, inputs) ?? refuseCall(name, bound, at)
   const isSchema = call.kind === 'call' && call.function === FUNCTION.currentSchema
   if (!isSchema || inputs.namespace === undefined) return call
@@ -54,18 +56,6 @@ function bindWindowCall(
   if (scope.window === undefined) throw new SqlFailure('NO_WINDOW_HERE', [syntax.name], syntax.at)
   if (!takesAggregates) throw new SqlFailure('WINDOW_IN_AGGREGATE', [], syntax.at)
   return scope.window(syntax, over)
-}
-
-/** Throws an error with the argument types, and the valid signatures or a similar name as a hint. */
-export function refuseCall(name: string, args: readonly Expression[], at: number): never {
-  const shown = `${name}(${args.map(({ type }) => typeText(type)).join(', ')})`
-  const named = [...functionsNamed(name), ...aggregatesNamed(name), ...windowFunctionsNamed(name)]
-  const forms = named.flatMap(({ signatures }) =>
-    signatures.map(({ text }) => `${name}(${text.replace(/ ?->.*/, '').replaceAll(' ', ', ')})`),
-  )
-  const near = named.length > 0 ? null : nearestWord(name, callableNames())
-  const hint = near === null ? [...new Set(forms)].join(', ') : `did you mean ${near}?`
-  throw new SqlFailure('UNKNOWN_FUNCTION', [shown, hint], at)
 }
 
 export function orderBy(
@@ -87,9 +77,9 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
     ? [...syntax.order.map(({ expression }) => expression), ...syntax.args]
     : syntax.args
   const [first] = args
-  const isCountStar = name === 'count' && args.length === 1 && first?.kind === 'star'
+  const isCountStar = name === 'count' && args.length === 1 && first?.kind === 'star' && first.table === ''
   const inner = binder.inner()
-  const bound = isCountStar ? [] : args.map((arg) => inner.bind(arg))
+  const bound = isCountStar ? [] : args.map((arg) => bindArgument(inner, name, arg, isDistinct))
   const found = resolve(
     named,
     bound.map(({ type }) => type),

@@ -28,6 +28,7 @@ import { STRUCTURED } from './inputs.ts'
 import { chargeNodes, nodesOf } from './plan-size.ts'
 import type { Binder, NameScope, SubquerySyntax } from './scope.ts'
 import { unsupportedExpression } from './unsupported.ts'
+import { bindRowIsNull, bindRowName } from './whole-row.ts'
 
 type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { readonly kind: Kind }>
 
@@ -37,6 +38,10 @@ type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { rea
  */
 export function bind(syntax: ExpressionSyntax, scope: NameScope): Expression {
   return new ExpressionBinder(scope).bind(syntax)
+}
+
+export function binderOf(scope: NameScope): Binder {
+  return new ExpressionBinder(scope)
 }
 
 /** Binds the condition of WHERE, HAVING, CHECK or FILTER. `what` names the clause for errors. */
@@ -109,6 +114,8 @@ class ExpressionBinder implements Binder {
         return this.#case(syntax)
       case 'array':
         return callNumber(FUNCTION.array, this.#all(syntax.items), syntax.at, this.scope.inputs)
+      case 'array query':
+        return this.subquery({ ...syntax, kind: 'array' })
       case 'exists':
       case 'subquery':
         return this.subquery({ ...syntax, kind: syntax.kind === 'exists' ? 'exists' : 'scalar' })
@@ -134,7 +141,7 @@ class ExpressionBinder implements Binder {
   }
 
   inner(scope = this.scope): Binder {
-    return new ExpressionBinder(scope, false)
+    return new ExpressionBinder({ ...scope, setCall: undefined }, false)
   }
 
   copy(expression: Expression, at: number): Expression {
@@ -161,8 +168,13 @@ class ExpressionBinder implements Binder {
     return { kind: 'value', type: this.scope.inputs.types[index] as SqlType, index, at }
   }
 
-  #column({ table, name, isQuoted, at }: Of<'column'>): Expression {
-    const found = this.scope.column(table, name, at) ?? this.#item(table, name)
+  column({ table, name, at }: Of<'column'>): Expression | null {
+    return this.scope.column(table, name, at) ?? this.#item(table, name)
+  }
+
+  #column(syntax: Of<'column'>): Expression {
+    const { table, name, isQuoted, at } = syntax
+    const found = this.column(syntax) ?? (table === '' ? bindRowName(this.scope, name, at) : null)
     if (found !== null) return found
     const shown = table === '' ? name : `${table}.${name}`
     const near = nearestWord(name, this.scope.columnNames())
@@ -238,6 +250,8 @@ class ExpressionBinder implements Binder {
   }
 
   #is({ operand, what, isNegated, at }: Of<'is'>): Expression {
+    const ofRow = what === 'null' ? bindRowIsNull(this, operand, isNegated) : null
+    if (ofRow !== null) return ofRow
     const value = what === 'null' ? this.bind(operand) : this.condition(operand, `IS ${what.toUpperCase()}`)
     const number = {
       null: FUNCTION.isNull,

@@ -1,5 +1,6 @@
 /** Typed calls of functions and operators, with the implicit casts that their arguments need. */
 
+import { nearestWord } from '../../lib/suggest.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import {
   type FunctionSignature,
@@ -8,8 +9,15 @@ import {
   type SqlFunction,
 } from '../functions/function.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
-import { functionOf, functionsNamed } from '../functions/function-table.ts'
+import {
+  aggregatesNamed,
+  callableNames,
+  functionOf,
+  functionsNamed,
+  windowFunctionsNamed,
+} from '../functions/function-table.ts'
 import { isExactly, parameterAt, resolve } from '../functions/resolve.ts'
+import { setFunctions, setFunctionsNamed } from '../functions/set-returning.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
@@ -60,6 +68,24 @@ function refuseOperator(name: string, args: readonly Expression[], at: number): 
   const [left = '', right] = args.map(({ type }) => typeText(type))
   const shown = right === undefined ? `${name} ${left}` : `${left} ${name} ${right}`
   throw new SqlFailure('NO_OPERATOR', [shown], at)
+}
+
+/** Throws an error with the argument types, and the valid signatures or a similar name as a hint. */
+export function refuseCall(name: string, args: readonly Expression[], at: number): never {
+  const shown = `${name}(${args.map(({ type }) => typeText(type)).join(', ')})`
+  const named = [
+    ...functionsNamed(name),
+    ...aggregatesNamed(name),
+    ...windowFunctionsNamed(name),
+    ...setFunctionsNamed(name),
+  ]
+  const forms = named.flatMap(({ signatures }) =>
+    signatures.map(({ text }) => `${name}(${text.replace(/ ?->.*/, '').replaceAll(' ', ', ')})`),
+  )
+  const known = [...callableNames(), ...setFunctions.flatMap(({ names }) => names)]
+  const near = named.length > 0 ? null : nearestWord(name, known)
+  const hint = near === null ? [...new Set(forms)].join(', ') : `did you mean ${near}?`
+  throw new SqlFailure('UNKNOWN_FUNCTION', [shown, hint], at)
 }
 
 /** Null when no signature fits. */

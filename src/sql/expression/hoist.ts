@@ -14,6 +14,10 @@ import type { CallExpression, EvalFrame, Expression } from './expression.ts'
 /** Functions that may skip arguments after the first. Those could fail, so they must not be computed early. */
 const LAZY = new Set<number>([FUNCTION.case, FUNCTION.switch, FUNCTION.coalesce])
 
+export function isLazyCall(call: CallExpression): boolean {
+  return LAZY.has(call.function)
+}
+
 /**
  * Value k of the result is taken[k] evaluated on the statement's inputs. Stable functions such as NOW() are hoisted
  * only if `withStable` is set, and volatile ones such as SNOWFLAKE_ID() never.
@@ -42,10 +46,10 @@ class Hoist {
     if (expression.kind === 'column') return expression
     if (isLazy ? isLiteral(expression) : this.#isFixed(expression)) return this.#take(expression, guards)
     if (expression.kind !== 'call') return expression
-    const isLazyCall = LAZY.has(expression.function)
+    const skips = isLazyCall(expression)
     const open = [...guards]
     const args = expression.args.map((arg, at) => {
-      const applied = this.apply(arg, isLazy || (isLazyCall && at > 0), open)
+      const applied = this.apply(arg, isLazy || (skips && at > 0), open)
       const need = this.#guardOf(expression, arg)
       if (need !== null) open.push(need)
       return applied

@@ -1,6 +1,7 @@
 /** Scopes: name resolution for expressions. */
 
 import type { Aggregate } from '../functions/aggregate.ts'
+import type { SetCall } from '../functions/set-returning.ts'
 import type { ExpressionSyntax, QuerySyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { DELETED_COLUMN, liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { Expression } from './expression.ts'
@@ -20,13 +21,25 @@ export interface NameScope {
   subquery?(binder: Binder, syntax: SubquerySyntax): Expression
   /** Returns the expression that stands for a window call's result. Absent where those are not allowed. */
   readonly window?: ((syntax: CallSyntax, over: WindowSyntax) => Expression) | undefined
+  /** Returns the column for the values of a set-returning function. Absent where those are not allowed. */
+  readonly setCall?: ((call: SetCall) => Expression) | undefined
+  /** Resolves the name of a table or alias. Absent where whole rows are not allowed. */
+  row?(name: string): WholeRow | null
+}
+
+export interface WholeRow {
+  readonly fields: readonly { readonly name: string; readonly expression: Expression }[]
+  /** It is NULL where an outer join has no row for this side. Null if there always is a row. */
+  readonly marker: Expression | null
+  /** The name is that of a function in FROM with one value for each row, and stands for that value. */
+  readonly isScalar: boolean
 }
 
 export type CallSyntax = Extract<ExpressionSyntax, { readonly kind: 'call' }>
 
 /** A subquery and its use. `row` compares a row with the only row of the query: (a, b) = (SELECT …). */
 export type SubquerySyntax = { readonly query: QuerySyntax; readonly at: number } & (
-  | { readonly kind: 'scalar' | 'exists' }
+  | { readonly kind: 'scalar' | 'exists' | 'array' }
   | { readonly kind: 'any' | 'all' | 'row'; readonly operand: ExpressionSyntax; readonly comparison: number }
 )
 
@@ -36,6 +49,8 @@ export interface Binder {
   /** False where no aggregate may appear: in WHERE, and in the arguments of an aggregate. */
   readonly takesAggregates: boolean
   bind(syntax: ExpressionSyntax): Expression
+  /** Resolves a name to a column or a select list item, but not to a whole row. */
+  column(syntax: Extract<ExpressionSyntax, { readonly kind: 'column' }>): Expression | null
   condition(syntax: ExpressionSyntax, what: string): Expression
   subquery(syntax: SubquerySyntax): Expression
   /** A binder for the arguments of an aggregate. */

@@ -125,6 +125,9 @@ function betweenOf({ type }: Call): ConstructorParameters<typeof Percentile>[0] 
 const list = { takesNulls: true, dependsOnOrder: true } as const
 const sorted = { dependsOnOrder: true, isOrderedSet: true } as const
 
+/** GROUPING(…) is bound like an aggregate, but its result is set by the grouping set. It is not in the table. */
+export const groupingFunction = define('grouping', 'any* -> int', () => () => new Count())
+
 export const aggregateFunctions: readonly AggregateFunction[] = [
   define('count', '-> bigint, any -> bigint', () => () => new Count()),
   define(

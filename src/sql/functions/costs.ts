@@ -111,11 +111,15 @@ export function lengthSteps(number: number, kind: TypeKind): number {
 const SHORT = 65_536
 
 /** A function call blocks the event loop, so it refuses a string that would take too long. */
-export function checkArgumentLength(length: number, number: number): void {
+export function checkArgumentLength(length: number, number: number, name?: string): void {
   if (length <= SHORT) return
   const most = Math.floor(limits.sqlCallSteps / characterSteps(number))
   if (length <= most) return
-  throw new SqlFailure('TEXT_TOO_LONG_FOR', [functionOf(number).name.toUpperCase(), `${most}`, `${length}`])
+  throw new SqlFailure('TEXT_TOO_LONG_FOR', [
+    (name ?? functionOf(number).name).toUpperCase(),
+    `${most}`,
+    `${length}`,
+  ])
 }
 
 /** Units of the cost meter for each call, beyond its steps. */

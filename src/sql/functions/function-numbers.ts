@@ -36,6 +36,7 @@ export const FUNCTION = {
   position: 110,
   left: 118,
   extract: 260,
+  jsonObject: 313,
   currentSchema: 351,
   subquery: 900,
 } as const

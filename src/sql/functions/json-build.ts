@@ -161,7 +161,7 @@ function join(a: string, b: string): string {
 }
 
 export const jsonBuilders: readonly SqlFunction[] = [
-  define(311, 'to_json,to_jsonb', 'any -> json', toJson),
+  define(311, 'to_json,to_jsonb,row_to_json,array_to_json', 'any -> json', toJson),
   define(
     312,
     'json_build_array,jsonb_build_array',

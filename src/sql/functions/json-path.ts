@@ -6,11 +6,16 @@ import { membersOf, rootSpan, textOf } from './json-text.ts'
 
 /** Parses a path, which is a PostgreSQL text array such as {a,"b,c",0}. */
 export function pathOf(text: string): readonly string[] {
+  const steps: string[] = []
+  for (const { item } of arrayItems(text)) steps.push(item)
+  return steps
+}
+
+function* arrayItems(text: string): Generator<{ readonly item: string; readonly isQuoted: boolean }> {
   const array = text.trim()
   const last = array.length - 1
-  const steps: string[] = []
   if (last < 1 || array[0] !== '{' || array[last] !== '}') throw malformed(text)
-  if (array.slice(1, last).trim() === '') return steps
+  if (array.slice(1, last).trim() === '') return
   for (let at = 1; at <= last; at++) {
     while (/\s/.test(array.charAt(at))) at++
     const isQuoted = array[at] === '"'
@@ -19,10 +24,9 @@ export function pathOf(text: string): readonly string[] {
     const end = comma === -1 ? last : comma
     const rest = array.slice(quoted.end, end).trim()
     if (isQuoted ? rest !== '' : rest === '' || /["{}]/.test(rest)) throw malformed(text)
-    steps.push(isQuoted ? quoted.step : rest)
+    yield { item: isQuoted ? quoted.step : rest, isQuoted }
     at = end
   }
-  return steps
 }
 
 function malformed(text: string): SqlFailure {
@@ -45,7 +49,16 @@ function readQuoted(array: string, from: number): { readonly step: string; reado
 
 /** The items of [1, "a", null] or {1,a,NULL}, each as text. */
 export function listOf(text: string): readonly (string | null)[] {
-  if (!/^\s*\[/.test(text)) return pathOf(text).map((item) => (item.toUpperCase() === 'NULL' ? null : item))
-  if (!isJson(text)) throw new SqlFailure('INVALID_TEXT', ['a list', text])
-  return Array.from(membersOf(text, rootSpan(text)), (item) => textOf(text, item))
+  return [...listItems(text)]
+}
+
+/** Like listOf(), one item at a time. */
+export function* listItems(text: string): Generator<string | null> {
+  if (/^\s*\[/.test(text)) {
+    if (!isJson(text)) throw new SqlFailure('INVALID_TEXT', ['a list', text])
+    for (const item of membersOf(text, rootSpan(text))) yield textOf(text, item)
+    return
+  }
+  for (const { item, isQuoted } of arrayItems(text))
+    yield !isQuoted && item.toUpperCase() === 'NULL' ? null : item
 }

@@ -170,7 +170,8 @@ function parseQuantified(
   if (word !== 'any' && word !== 'some' && word !== 'all') return null
   reader.advance()
   const group = parseGroup(reader)
-  const right = 'kind' in group ? group : only(reader, group)
+  const list = 'kind' in group ? group : only(reader, group)
+  const right = list.kind === 'array query' ? list.query : list
   return { kind: 'quantified', operator, left, quantifier: word === 'all' ? 'all' : 'any', right, at }
 }
 

@@ -181,8 +181,10 @@ function parseExists(reader: TokenReader): ExpressionSyntax {
 function parseArray(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
   reader.advance()
-  if (reader.word === '(') reader.unsupported('ARRAY (SELECT …)')
-  return parseItems(reader, at)
+  if (reader.word !== '(') return parseItems(reader, at)
+  const group = parseGroup(reader)
+  if (!('kind' in group)) reader.fail('a query is expected in the parentheses of ARRAY')
+  return { kind: 'array query', query: group, at }
 }
 
 /** [a, b], [[a], [b]]. */

@@ -128,7 +128,8 @@ export type ExpressionSyntax = Positioned &
         readonly window: WindowSyntax | null
       }
     | { readonly kind: 'array' | 'row'; readonly items: readonly ExpressionSyntax[] }
-    | { readonly kind: 'exists' | 'subquery'; readonly query: QuerySyntax }
+    /** EXISTS (SELECT …), (SELECT …) and ARRAY (SELECT …). */
+    | { readonly kind: 'exists' | 'subquery' | 'array query'; readonly query: QuerySyntax }
     /** x = ANY (…), x < ALL (…). */
     | {
         readonly kind: 'quantified'

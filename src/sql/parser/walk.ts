@@ -1,5 +1,6 @@
 /** Syntax tree traversal, and the facts about a statement that it finds without the schema. */
 
+import { isSetReturning } from '../functions/set-returning.ts'
 import type { ExpressionSyntax, QualifiedName, QueryBody, QuerySyntax, SourceSyntax } from './query-syntax.ts'
 import type { StatementSyntax } from './syntax.ts'
 
@@ -116,7 +117,9 @@ function featureName(node: QuerySyntax | QueryBody | SourceSyntax | ExpressionSy
     case 'function':
       return 'a function in FROM'
     case 'call':
-      return node.window === null ? null : 'a window function'
+      if (node.window !== null) return 'a window function'
+      if (node.name === 'grouping') return 'GROUPING'
+      return isSetReturning(node.name) ? 'a set-returning function' : null
     default:
       return null
   }

@@ -2,15 +2,18 @@
 
 import { must } from '../../lib/assert.ts'
 import type { WindowCall } from '../binder/bound-window.ts'
-import { columnAt, columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
+import { columnAt, columnNumber, indexOf, MARKER_INDEX, relationOf } from '../binder/column-numbers.ts'
 import type { NodeCounts } from '../executor/operators/operator-run.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
 import { type PrintedValue, printAggregate, printName, printOver } from '../expression/print.ts'
 import { functionOf } from '../functions/function-table.ts'
+import { eachArgument, type SetCall } from '../functions/set-returning.ts'
 import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { AccessPath, RangeBound, SortKey } from './access-path.ts'
 import {
+  type AggregateNode,
+  type ExpandNode,
   expressionsOf,
   inputsOf,
   type JoinNode,
@@ -78,7 +81,13 @@ class Explainer {
     if (node.kind === 'window') {
       for (const call of node.calls) this.#columns.set(call.column, () => windowCallText(call, this.#print))
     }
+    if (node.kind === 'expand') this.#defineCalls(node)
     for (const input of inputsOf(node)) this.define(input)
+  }
+
+  #defineCalls({ calls }: ExpandNode): void {
+    for (const call of calls)
+      this.#columns.set(columnNumber(call.relation, 0), () => callText(call, this.#print))
   }
 
   add(node: PlanNode, depth: number): void {
@@ -175,12 +184,9 @@ class Explainer {
       case 'lateral':
         return [`Lateral ${node.type === 'left' ? 'left ' : ''}join`]
       case 'aggregate':
-        if (node.isFirst) return ['Aggregate: stop at the first non-NULL value']
-        return [
-          node.keys.length === 0
-            ? 'Aggregate'
-            : `Group by ${list(node.keys.map(({ expression }) => expression))}`,
-        ]
+        return [aggregateText(node, print)]
+      case 'expand':
+        return [`Expand ${node.calls.map((call) => callText(call, print)).join(', ')}`]
       case 'window':
         return [windowText(node, print)]
       case 'sort':
@@ -233,7 +239,10 @@ class Explainer {
     const { labels } = this.#plan
     const relation = relationOf(column)
     const label = labels.get(relation)
-    if (label === undefined) return this.#columns.get(column)?.() ?? '?'
+    const isHidden = !this.#tables.has(relation) && indexOf(column) >= (label?.columns.length ?? 0)
+    if (label === undefined || (isHidden && indexOf(column) !== MARKER_INDEX))
+      return this.#columns.get(column)?.() ?? '?'
+    if (indexOf(column) === MARKER_INDEX) return `${printName(label.name)}.*`
     const table = this.#tables.get(relation)
     const name =
       table === undefined
@@ -241,6 +250,20 @@ class Explainer {
         : nameOf(table, indexOf(column))
     return labels.size === 1 || label.name === '' ? name : `${printName(label.name)}.${name}`
   }
+}
+
+function callText({ name, callee, args }: SetCall, print: Print): string {
+  const list = args.map(print).join(', ')
+  const text = list.length > MAX_TEXT ? `${list.slice(0, MAX_TEXT)}…` : list
+  if (callee !== eachArgument) return `${name.toUpperCase()}(${text})`
+  return name === 'unnest' ? `UNNEST(ARRAY[${text}])` : text
+}
+
+function aggregateText({ keys, sets, isFirst }: AggregateNode, print: Print): string {
+  if (isFirst) return 'Aggregate: stop at the first non-NULL value'
+  const list = keys.map(({ expression }) => print(expression)).join(', ')
+  const count = sets === null || sets.keys.length === 1 ? '' : ` in ${sets.keys.length} grouping sets`
+  return `${keys.length === 0 ? 'Aggregate' : `Group by ${list}`}${count}`
 }
 
 function joinText(

@@ -3,7 +3,7 @@
 import { type BoundQuery, type Grouping, mapAggregate, type NamedExpression } from '../binder/bound-query.ts'
 import { columnAt, columnNumber } from '../binder/column-numbers.ts'
 import type { Expression } from '../expression/expression.ts'
-import { hasSubquery } from '../expression/hoist.ts'
+import { hasSubquery, isVolatile } from '../expression/hoist.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { isOwned } from '../schema/definition.ts'
@@ -11,7 +11,7 @@ import type { SortKey } from './access-path.ts'
 import { correlatedConditions } from './conjuncts.ts'
 import { planFrom } from './from-clause.ts'
 import type { AggregateNode, PlanNode } from './plan.ts'
-import { filtered, type PlanScope, projected, usesOuterValue } from './planning.ts'
+import { expanded, filtered, type PlanScope, projected, usesOuterValue } from './planning.ts'
 import { ANY_ORDER, HASHED_RUNS, isIndexed, probedByOuter } from './sources.ts'
 
 /** The assumed number of rows in a group. */
@@ -19,18 +19,21 @@ const GROUP_ROWS = 10
 
 /** Returns the groups that pass HAVING. */
 export function planGroups(query: BoundQuery, grouping: Grouping, scope: PlanScope): PlanNode {
-  const shortcut = scope.planning.rewrites
-    ? (storedCount(query, grouping) ?? groupedByOuter(query, grouping, scope))
-    : null
+  const isPlain = grouping.sets === null
+  const shortcut =
+    scope.planning.rewrites && isPlain
+      ? (storedCount(query, grouping) ?? groupedByOuter(query, grouping, scope))
+      : null
   if (shortcut !== null) return filtered(shortcut, grouping.having)
-  const extreme = orderOfExtreme(grouping)
+  const extreme = isPlain ? orderOfExtreme(grouping) : null
   const { node, isOrdered } = planFrom(
     query.from,
     query.where,
     extreme === null ? ANY_ORDER : { order: [extreme], take: 1 },
     scope,
   )
-  return filtered(aggregated(node, grouping, extreme !== null && isOrdered, scope), grouping.having)
+  const input = expanded(node, grouping.expansions)
+  return filtered(aggregated(input, grouping, extreme !== null && isOrdered, scope), grouping.having)
 }
 
 function aggregated(
@@ -41,9 +44,13 @@ function aggregated(
 ): AggregateNode {
   const computed: NamedExpression[] = []
   let relation = -1
-  /** Moves a subquery below the node. With FILTER, it runs only for the rows that pass. */
+  const { sets } = grouping
+  /**
+   * Moves a subquery below the node, and a volatile expression that all grouping sets must agree on. With FILTER, it
+   * runs only for the rows that pass.
+   */
   const below = (expression: Expression, filter: Expression | null = null): Expression => {
-    if (!hasSubquery(expression)) return expression
+    if (!hasSubquery(expression) && (sets === null || !isVolatile(expression))) return expression
     if (relation === -1) relation = planning.statement.newRelation()
     const { type } = expression
     const column = columnNumber(relation, computed.length)
@@ -57,9 +64,17 @@ function aggregated(
   }
   const keys = grouping.keys.map((key) => ({ ...key, expression: below(key.expression) }))
   const aggregates = grouping.aggregates.map((one) => mapAggregate(one, (part) => below(part, one.filter)))
-  const rows = keys.length === 0 ? 1 : Math.max(1, input.rows / GROUP_ROWS)
-  const node = { input: projected(input, computed), keys, relation: grouping.relation, aggregates, isFirst }
-  return { kind: 'aggregate', ...node, rows, cost: input.cost + input.rows }
+  const sizes = sets?.keys.map(({ length }) => length) ?? [keys.length]
+  const rows = sizes.reduce((sum, size) => sum + (size === 0 ? 1 : Math.max(1, input.rows / GROUP_ROWS)), 0)
+  const node = {
+    input: projected(input, computed),
+    keys,
+    relation: grouping.relation,
+    aggregates,
+    isFirst,
+    sets,
+  }
+  return { kind: 'aggregate', ...node, rows, cost: input.cost + sizes.length * input.rows }
 }
 
 function isNamed({ aggregate }: Aggregate, ...names: readonly string[]): boolean {

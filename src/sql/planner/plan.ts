@@ -6,6 +6,8 @@
 
 import {
   aggregateArguments,
+  type Expansion,
+  type GroupingSets,
   type NamedExpression,
   type OutputColumn,
   type Subquery,
@@ -69,6 +71,7 @@ export type PlanNode =
   | JoinNode
   | LateralNode
   | AggregateNode
+  | ExpandNode
   | WindowNode
   | SortNode
   | LimitNode
@@ -156,6 +159,13 @@ export interface AggregateNode extends Estimate {
   readonly aggregates: readonly Aggregate[]
   /** MIN or MAX of the column that the input is ordered by: the first non-NULL value is the result. */
   readonly isFirst: boolean
+  readonly sets: GroupingSets | null
+}
+
+/** Repeats each row of its input for each row of the calls, and adds their columns. */
+export interface ExpandNode extends Estimate, Expansion {
+  readonly kind: 'expand'
+  readonly input: PlanNode
 }
 
 export interface ColumnOrder extends SortDirection {
@@ -256,6 +266,8 @@ export function expressionsOf(node: PlanNode): readonly Expression[] {
       ]
     case 'window':
       return node.calls.flatMap(callExpressions)
+    case 'expand':
+      return node.calls.flatMap(({ args }) => args)
     case 'limit':
       return present(node.limit, node.offset)
     default:

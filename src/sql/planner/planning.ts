@@ -3,6 +3,7 @@
 import {
   type BoundQuery,
   type CommonTable,
+  type Expansion,
   mapExpressions,
   type NamedExpression,
 } from '../binder/bound-query.ts'
@@ -127,6 +128,16 @@ export function filtered(input: PlanNode, conjuncts: readonly Expression[]): Pla
 
 export function projected(input: PlanNode, items: readonly NamedExpression[]): PlanNode {
   return items.length === 0 ? input : { kind: 'project', input, items, rows: input.rows, cost: input.cost }
+}
+
+export function expanded(first: PlanNode, expansions: readonly Expansion[]): PlanNode {
+  return expansions.reduce((input: PlanNode, expansion): PlanNode => {
+    const rows = Math.min(
+      Number.MAX_SAFE_INTEGER,
+      input.rows * Math.max(1, ...expansion.calls.map((call) => call.rows)),
+    )
+    return { kind: 'expand', input, ...expansion, rows, cost: input.cost + ROW_COST * rows }
+  }, first)
 }
 
 export function distinctOn(input: PlanNode, keys: readonly ColumnExpression[]): PlanNode {

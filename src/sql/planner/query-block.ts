@@ -13,6 +13,7 @@ import type { PlanNode, SharedTable } from './plan.ts'
 import {
   columnsOfRelation,
   distinctOn,
+  expanded,
   filtered,
   type PlanScope,
   prepareBlock,
@@ -85,7 +86,13 @@ function pushFilters(
   { planning }: PlanScope,
 ): { readonly query: BoundQuery; readonly rest: readonly Expression[] } {
   const { items, grouping, limit, offset, distinct } = query
-  if (filters.length === 0 || limit !== null || offset !== null || distinct?.isOn === true)
+  if (
+    filters.length === 0 ||
+    query.expansions.length > 0 ||
+    limit !== null ||
+    offset !== null ||
+    distinct?.isOn === true
+  )
     return { query, rest: filters }
   const itemOf = (column: number): Expression => items[indexOf(column)] as Expression
   const isCopied = (item: Expression): boolean => nodesOf(item) <= MAX_COPIED_NODES && isMovable(item)
@@ -110,7 +117,11 @@ function pushFilters(
   )
   const [where, having] = partition(
     conditions,
-    (one) => keys.size > 0 && [...columnsOf(one)].every((column) => keys.has(column)),
+    (one) =>
+      keys.size > 0 &&
+      grouping.sets === null &&
+      grouping.expansions.length === 0 &&
+      [...columnsOf(one)].every((column) => keys.has(column)),
   )
   const grouped = { ...grouping, having: [...grouping.having, ...having] }
   return { query: { ...query, where: [...query.where, ...where], grouping: grouped }, rest }
@@ -142,7 +153,7 @@ function planOutput(query: BoundQuery, relation: number, rows: PlannedFrom): Pla
   const compared = new Set([...order.map(({ item }) => item), ...(distinct?.items ?? [])])
   const named = items.map((expression, item) => ({ column: columnNumber(relation, item), expression }))
   const [early, late] = partition(named, ({ column }) => limit === null || compared.has(indexOf(column)))
-  let node = projected(rows.node, early)
+  let node = projected(expanded(rows.node, query.expansions), early)
   if (distinct !== null && isSortedLast) node = distinctOn(node, distinct.items.map(columnOf))
   if (isSorted) {
     const isTop =

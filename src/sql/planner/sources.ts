@@ -1,8 +1,8 @@
 /** Planning of one source in FROM, with the conditions that concern only that source pushed into it. */
 
 import type { JoinSource, RecursiveSource, SetSource, Source, TableSource } from '../binder/bound-query.ts'
-import { columnAt, columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
-import { conjunction } from '../expression/conditions.ts'
+import { columnAt, columnNumber, indexOf, MARKER_INDEX, relationOf } from '../binder/column-numbers.ts'
+import { columnsOf, conjunction } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
 import { assume } from '../expression/inputs.ts'
@@ -19,6 +19,7 @@ import {
   ONE_ROW,
   type Planning,
   type PlanScope,
+  projected,
   resolveOuter,
   usesOuterValue,
 } from './planning.ts'
@@ -44,7 +45,13 @@ export function planSource(
   request: OrderRequest,
   scope: PlanScope,
 ): PlanNode {
-  const node = planRelation(source, conjuncts, request, scope)
+  const marker = scope.planning.statement.markers.get(source.relation)
+  const isAdded = marker !== undefined && indexOf(marker.column) === MARKER_INDEX
+  const [above, own] = partition(conjuncts, (one) => isAdded && columnsOf(one).has(marker.column))
+  const added = isAdded
+    ? [{ column: marker.column, expression: { kind: 'constant', type: marker.type, value: 1 } as const }]
+    : []
+  const node = filtered(projected(planRelation(source, own, request, scope), added), above)
   const { sizes } = scope.planning
   if (!sizes.has(source.relation)) sizes.set(source.relation, { rows: node.rows, table: null })
   return node

@@ -13,12 +13,14 @@ export function onlyFilters({
   with: tables,
   grouping,
   windows,
+  expansions,
   distinct,
   limit,
   offset,
 }: BoundQuery): boolean {
   return (
     tables.length === 0 &&
+    expansions.length === 0 &&
     grouping === null &&
     windows.length === 0 &&
     distinct?.isOn !== true &&
@@ -33,6 +35,11 @@ export function tableQueryOf(query: BoundQuery, root: PlanNode): TableQuery | nu
   if (from.kind !== 'table' || from.table.kind === 'system' || query.with.length > 0 || query.withTies)
     return null
   if (query.windows.length > 0) return null
+  if (
+    query.expansions.length > 0 ||
+    (grouping !== null && (grouping.sets !== null || grouping.expansions.length > 0))
+  )
+    return null
   // A group is a row of its keys, followed by its aggregates.
   const columns = [
     ...(grouping?.keys ?? []).map(({ column }) => column),

@@ -14,6 +14,7 @@ import { rowOrder } from '../row-order.ts'
 import { FullSort } from '../sort.ts'
 import { TopN } from '../top-n.ts'
 import { BatchBuilder, type Column } from './batch.ts'
+import { GroupingSetsRun } from './grouping-sets.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
 import {
   type CompiledNode,
@@ -41,6 +42,16 @@ export function compileAggregate(node: AggregateNode, compile: CompileNode): Com
     ...keys.map(({ column }) => column),
     ...aggregates.map((_one, i) => columnNumber(node.relation, i)),
   ]
+  const { sets } = node
+  if (sets !== null) {
+    const run = (operator: OperatorRun): Steps => {
+      const state = new GroupingSetsRun(grouped, sets, operator)
+      return throughSink(operator, state.repeated(operator.open(input)), columns.length, (next) =>
+        state.sink(next),
+      )
+    }
+    return { node, columns, run }
+  }
   const wanted = isFirst ? 1 : Number.POSITIVE_INFINITY
   const vectors = isFirst ? null : compileVectors(node, layout)
   return {

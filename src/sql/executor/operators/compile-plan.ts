@@ -9,6 +9,7 @@ import type { Value } from '../../types/value.ts'
 import { ComputedRow, type Operator } from '../operator.ts'
 import { compileAggregate, compileSort } from './blocking.ts'
 import { compileCommonTable, compileRecursive, compileWith, compileWorkTable } from './common-tables.ts'
+import { compileExpand } from './expand.ts'
 import { compileJoin } from './join.ts'
 import { compileLateral } from './lateral.ts'
 import type { CompileNode, Needed } from './layout.ts'
@@ -107,6 +108,8 @@ function compileNode(node: PlanNode, needed: Needed, compile: CompileNode): Comp
       return compileAggregate(node, compile)
     case 'window':
       return compileWindow(node, needed, compile)
+    case 'expand':
+      return compileExpand(node, needed, compile)
     case 'sort':
       return compileSort(node, needed, compile)
     case 'distinct':

@@ -1,0 +1,99 @@
+/** Binding of the set-returning functions in a select list, ORDER BY or GROUP BY. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { columnsOf, matchByValue } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { isLazyCall } from '../expression/hoist.ts'
+import type { SetCall } from '../functions/set-returning.ts'
+import type { Expansion, NumberedCall } from './bound-query.ts'
+import { columnAt, columnNumber, relationOf } from './column-numbers.ts'
+import type { StatementBinding } from './statement.ts'
+
+/** Units of the cost meter for comparing two calls, without their arguments. */
+const CALL_COST = 400
+
+/** The calls of one query, without duplicates. */
+export class SetCallList {
+  readonly #statement: StatementBinding
+  /** By relation. A call comes after the calls in its arguments. */
+  readonly #calls = new Map<number, NumberedCall>()
+
+  constructor(statement: StatementBinding) {
+    this.#statement = statement
+  }
+
+  /** The callback for scopes. It returns the column of the call's values. */
+  readonly collect = (call: SetCall): Expression => {
+    const { name, columns, at } = call
+    const [column, other] = columns
+    if (column === undefined || other !== undefined) {
+      const hint = `it returns several columns, so call it in FROM: SELECT * FROM ${name}(…)`
+      throw new SqlFailure('NOT_SUPPORTED', [`${name}() outside FROM`, hint], at)
+    }
+    const relation = this.#find(call)?.relation ?? this.#statement.newRelation()
+    if (!this.#calls.has(relation)) this.#calls.set(relation, { ...call, relation })
+    return columnAt(column.type, columnNumber(relation, 0))
+  }
+
+  #find({ callee, args, columns }: SetCall): NumberedCall | undefined {
+    const { inputs } = this.#statement.context
+    inputs.meter.charge(CALL_COST * this.#calls.size)
+    return [...this.#calls.values()].find(
+      (known) =>
+        known.callee === callee &&
+        matchByValue(known.args, args, inputs) &&
+        JSON.stringify(known.columns) === JSON.stringify(columns),
+    )
+  }
+
+  /**
+   * Returns the expansions that the grouping keys need, which run before the grouping, and the others. Throws if a call
+   * is part of an item that could skip it, or if HAVING needs a call that runs after it.
+   */
+  expansions(
+    keys: readonly Expression[],
+    items: readonly Expression[],
+    having: Expression | null,
+  ): { readonly ofKeys: readonly Expansion[]; readonly ofItems: readonly Expansion[] } {
+    if (this.#calls.size === 0) return { ofKeys: [], ofItems: [] }
+    const all = [...this.#calls.values()]
+    for (const one of [...keys, ...items, ...all.flatMap(({ args }) => args)]) this.#refuseSkipped(one)
+    const early = new Set(this.#callsIn(keys))
+    for (const { args } of early) for (const inner of this.#callsIn(args)) early.add(inner)
+    const late = this.#callsIn(having === null ? [] : [having]).find((call) => !early.has(call))
+    if (late !== undefined) throw new SqlFailure('NO_SET_HERE', [late.name, 'in HAVING'], late.at)
+    return {
+      ofKeys: this.#levels(all.filter((call) => early.has(call))),
+      ofItems: this.#levels(all.filter((call) => !early.has(call))),
+    }
+  }
+
+  #callsIn(expressions: readonly Expression[]): readonly NumberedCall[] {
+    const columns = expressions.flatMap((expression) => [...columnsOf(expression)])
+    return columns.flatMap((column) => this.#calls.get(relationOf(column)) ?? [])
+  }
+
+  #refuseSkipped(expression: Expression): void {
+    if (expression.kind !== 'call') return
+    if (isLazyCall(expression)) {
+      const [call] = this.#callsIn([expression])
+      if (call !== undefined) throw new SqlFailure('NO_SET_HERE', [call.name, 'in CASE or COALESCE'], call.at)
+    } else for (const arg of expression.args) this.#refuseSkipped(arg)
+  }
+
+  /** Calls that are nested equally deeply run side by side. */
+  #levels(calls: readonly NumberedCall[]): readonly Expansion[] {
+    const levelOf = new Map<NumberedCall, number>()
+    const levels: NumberedCall[][] = []
+    for (const call of calls) {
+      const level = this.#callsIn(call.args).reduce(
+        (most, inner) => Math.max(most, 1 + (levelOf.get(inner) ?? -1)),
+        0,
+      )
+      levelOf.set(call, level)
+      if (level === levels.length) levels.push([])
+      levels[level]?.push(call)
+    }
+    return levels.map((level) => ({ calls: level, ordinality: null }))
+  }
+}

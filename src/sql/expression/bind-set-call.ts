@@ -1,0 +1,111 @@
+/** Binding of calls of set-returning functions: their arguments, and the names and types of their columns. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { isIntegerType } from '../functions/function.ts'
+import { resolve } from '../functions/resolve.ts'
+import {
+  eachArgument,
+  type SetCall,
+  type SetColumn,
+  setFunctionsNamed,
+  unnestJson,
+  unnestText,
+} from '../functions/set-returning.ts'
+import type { ExpressionSyntax, TypeSyntax } from '../parser/query-syntax.ts'
+import { namedType } from '../types/named-type.ts'
+import { textLength } from '../types/text-length.ts'
+import { castArguments, refuseCall, resultOf, unifyTypes } from './call.ts'
+import { coerce, TEXT } from './coerce.ts'
+import type { Expression } from './expression.ts'
+import { assume, type StatementInputs } from './inputs.ts'
+import type { Binder } from './scope.ts'
+
+export interface SetCallSyntax {
+  readonly name: string
+  readonly args: readonly ExpressionSyntax[]
+  readonly at: number
+}
+
+const USUAL_ROWS = 100
+
+/** The call has no columns if it needs a column definition list. */
+export function bindSetCall(binder: Binder, { name, args, at }: SetCallSyntax): SetCall {
+  const [first] = args
+  const array =
+    name === 'unnest' && args.length === 1 && first !== undefined && unnestArray(binder, first, at)
+  if (array) return array
+  const { inputs } = binder.scope
+  const bound = args.map((arg) => binder.bind(arg))
+  const found = resolve(
+    setFunctionsNamed(name),
+    bound.map(({ type }) => type),
+  )
+  if (found === null) return refuseCall(name, bound, at)
+  const { callee, signature } = found
+  const cast = castArguments(signature, bound, name, at, inputs)
+  const result = resultOf(signature, cast, inputs)
+  const columns = callee.columns.map((column, i, all) => ({
+    name: column || name,
+    type: i === all.length - 1 ? result : TEXT,
+    length: 0,
+  }))
+  return { name, callee, args: cast, columns, rows: estimatedRows(name, bound, inputs), at }
+}
+
+/** A series of integers is assumed to start near 0. The plan is valid only for the order of magnitude of its end. */
+function estimatedRows(name: string, [, stop]: readonly Expression[], inputs: StatementInputs): number {
+  if (name !== 'generate_series' || stop?.kind !== 'value' || !isIntegerType(stop.type)) return USUAL_ROWS
+  return (
+    10 ** Number(assume(inputs, stop.index, (value) => Math.ceil(Math.log10(Math.max(1, Number(value))))))
+  )
+}
+
+/** A call that returns each of `values`, which have the same type, as a row. */
+export function valuesCall(name: string, values: readonly Expression[], at: number): SetCall {
+  const columns = [{ name, type: values[0]?.type ?? TEXT, length: 0 }]
+  return { name, callee: eachArgument, args: values, columns, rows: values.length, at }
+}
+
+export function declaredColumn(name: string, type: TypeSyntax): SetColumn {
+  return { name, type: namedType(type), length: textLength(type) }
+}
+
+/** There is no array type, so UNNEST recognizes ARRAY[…] and casts such as $1::INT[] by their syntax. */
+function unnestArray(binder: Binder, array: ExpressionSyntax, at: number): SetCall | null {
+  const name = 'unnest'
+  if (array.kind === 'array') {
+    const items = itemsOf(array).map((item) => binder.bind(item))
+    return valuesCall(name, unifyTypes(items, 'ARRAY', array.at), at)
+  }
+  if (array.kind !== 'cast' || !array.type.isArray || array.isTry) return null
+  const type = { ...array.type, isArray: false }
+  const columns = [declaredColumn(name, type)]
+  if (array.operand.kind === 'array') {
+    const items = itemsOf(array.operand).map((operand) => binder.bind({ ...array, operand, type }))
+    return { ...valuesCall(name, items, at), columns }
+  }
+  const { listParameters, literals } = binder.scope.inputs
+  if (array.operand.kind === 'parameter' && listParameters !== undefined) {
+    // Without a value, one item stands for the whole list.
+    listParameters.add(literals + array.operand.number - 1)
+    return { ...valuesCall(name, [binder.bind({ ...array, type })], at), rows: USUAL_ROWS }
+  }
+  const list = binder.bind(array.operand)
+  if (list.type.kind === 'json')
+    return { name, callee: unnestJson, args: [list], columns, rows: USUAL_ROWS, at }
+  if (list.type.kind !== 'text' && list.type.kind !== 'unknown')
+    throw new SqlFailure('CANNOT_CAST', [list.type.kind, `${type.name}[]`], array.at)
+  return {
+    name,
+    callee: unnestText,
+    args: [coerce(list, TEXT, 'implicit', at)],
+    columns,
+    rows: USUAL_ROWS,
+    at,
+  }
+}
+
+/** The items of an array of any number of dimensions. */
+function itemsOf(array: ExpressionSyntax): readonly ExpressionSyntax[] {
+  return array.kind === 'array' ? array.items.flatMap(itemsOf) : [array]
+}

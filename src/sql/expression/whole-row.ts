@@ -1,0 +1,90 @@
+/**
+ * Whole-row values, as in TO_JSON(t), COUNT(t) and t IS NULL. There is no record type, so each supported use is
+ * rewritten to an expression over the row's fields.
+ */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import type { ExpressionSyntax } from '../parser/query-syntax.ts'
+import { negated } from './bind-comparison.ts'
+import { BOOLEAN, condition, resolveUnknown, TEXT } from './coerce.ts'
+import { conjunction } from './conditions.ts'
+import type { Expression } from './expression.ts'
+import type { Binder, NameScope, WholeRow } from './scope.ts'
+
+const JSON_TYPE = { kind: 'json' } as const
+const TRUE: Expression = { kind: 'constant', type: BOOLEAN, value: true }
+
+/** The functions that convert their arguments to JSON. An array is JSON too. */
+const CONVERTS_TO_JSON =
+  /^(?:to_jsonb?|row_to_json|jsonb?_build_(?:array|object)|jsonb?_(?:object_)?agg|array_agg)$/
+
+/** Binds an argument of the function or aggregate `name`. It may be a row if the function accepts one. */
+export function bindArgument(
+  binder: Binder,
+  name: string,
+  syntax: ExpressionSyntax,
+  isDistinct = false,
+): Expression {
+  const row = name === 'count' || CONVERTS_TO_JSON.test(name) ? rowOf(binder, syntax) : null
+  if (row === null) return binder.bind(syntax)
+  return name === 'count' && !isDistinct ? (row.marker ?? TRUE) : jsonOf(row)
+}
+
+/** A row IS NULL if all its fields are, and IS NOT NULL if none is. Returns null if `syntax` is not a row. */
+export function bindRowIsNull(
+  binder: Binder,
+  syntax: ExpressionSyntax,
+  isNegated: boolean,
+): Expression | null {
+  const row = rowOf(binder, syntax)
+  if (row === null) return null
+  const tests = row.fields.map(({ expression }) => condition(FUNCTION.isNull, [expression]))
+  return conjunction(isNegated ? tests.map(negated) : tests) ?? TRUE
+}
+
+/** Binds a name that is not a column. Returns null unless it names a table or alias. */
+export function bindRowName(scope: NameScope, name: string, at: number): Expression | null {
+  const row = scope.row?.(name) ?? null
+  if (row?.isScalar) return row.fields[0]?.expression ?? null
+  // Every table that can be written has _seq.
+  if (row === null && scope.column(name, '_seq') === null) return null
+  const hint = `name a column; only a SELECT can convert the row with TO_JSON(${name})`
+  throw new SqlFailure('NOT_SUPPORTED', [`the whole row "${name}" as a value`, hint], at)
+}
+
+/** The row that t, t.* or (a, b) stands for; null for any other expression. */
+function rowOf(binder: Binder, syntax: ExpressionSyntax): WholeRow | null {
+  const { scope } = binder
+  if (scope.row === undefined) return null
+  if (syntax.kind === 'row') {
+    const fields = syntax.items.map((item, i) => {
+      const inner = item.kind === 'star' ? null : rowOf(binder, item)
+      return {
+        name: `f${i + 1}`,
+        expression: inner === null ? resolveUnknown(binder.bind(item)) : jsonOf(inner),
+      }
+    })
+    return { fields, marker: null, isScalar: false }
+  }
+  let row: WholeRow | null = null
+  if (syntax.kind === 'star' && syntax.table !== '') {
+    row = scope.row(syntax.table)
+    if (row === null) throw new SqlFailure('UNKNOWN_SOURCE', [syntax.table], syntax.at)
+  } else if (syntax.kind === 'column' && syntax.table === '' && binder.column(syntax) === null) {
+    row = scope.row(syntax.name)
+  }
+  return row?.isScalar ? null : row
+}
+
+function jsonOf({ fields, marker }: WholeRow): Expression {
+  const args = fields.flatMap(({ name, expression }): Expression[] => [
+    { kind: 'constant', type: TEXT, value: name },
+    expression,
+  ])
+  const object: Expression = { kind: 'call', type: JSON_TYPE, function: FUNCTION.jsonObject, args }
+  if (marker === null) return object
+  const nothing: Expression = { kind: 'constant', type: JSON_TYPE, value: null }
+  const isMissing = condition(FUNCTION.isNull, [marker])
+  return { kind: 'call', type: JSON_TYPE, function: FUNCTION.case, args: [isMissing, nothing, object] }
+}

@@ -1,0 +1,263 @@
+/**
+ * Set-returning functions. Each yields its rows lazily, and the work for one row is at most linear in the length of an
+ * argument, so the caller can pause or stop between any two rows.
+ */
+
+import { must } from '../../lib/assert.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { Expression } from '../expression/expression.ts'
+import { castValue } from '../types/cast.ts'
+import { MAX_PRECISION, powerOfTen } from '../types/decimal.ts'
+import { integerOf } from '../types/integer.ts'
+import { intervalMicros } from '../types/interval.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import type { Decimal, Integer, Interval, Value } from '../types/value.ts'
+import { characterCount, finderOf } from './characters.ts'
+import { checkArgumentLength } from './costs.ts'
+import { type FunctionSignature, type ResultTypeRule, signature } from './function.ts'
+import { FUNCTION } from './function-numbers.ts'
+import { functionsNamed } from './function-table.ts'
+import { listItems } from './json-path.ts'
+import {
+  type JsonMember,
+  type JsonSpan,
+  jsonKind,
+  membersOf,
+  rootSpan,
+  textOf,
+  unquote,
+} from './json-text.ts'
+import { addInterval } from './times.ts'
+
+type Rows = Iterable<readonly Value[]>
+
+export interface SetFunction {
+  /** The name and its aliases. */
+  readonly names: readonly string[]
+  /** The result type of a signature is that of the last column. Any columns before it are text. */
+  readonly signatures: readonly FunctionSignature[]
+  /** The column names, where '' takes the name of the call. Empty if a column definition list must supply them. */
+  readonly columns: readonly string[]
+  /** Whether a NULL argument means no rows. */
+  readonly isStrict: boolean
+  readonly rows: (args: readonly Value[], call: SetCall) => Rows
+}
+
+export interface SetColumn {
+  readonly name: string
+  readonly type: SqlType
+  /** The n of VARCHAR(n), if the query declared one; otherwise 0. */
+  readonly length: number
+}
+
+/** A bound call. */
+export interface SetCall {
+  /** The name as written. */
+  readonly name: string
+  readonly callee: SetFunction
+  readonly args: readonly Expression[]
+  readonly columns: readonly SetColumn[]
+  /** An estimate of the number of rows. */
+  readonly rows: number
+  readonly at: number
+}
+
+const TEXT: SqlType = { kind: 'text' }
+
+function define(
+  called: string,
+  signatures: string | readonly FunctionSignature[],
+  rows: (args: never, call: SetCall) => Rows,
+  { columns = [''], isStrict = true }: Partial<Pick<SetFunction, 'columns' | 'isStrict'>> = {},
+): SetFunction {
+  const all =
+    typeof signatures === 'string' ? signatures.split(',').map((text) => signature(text.trim())) : signatures
+  return { names: called.split(','), signatures: all, columns, isStrict, rows: rows as SetFunction['rows'] }
+}
+
+/** Whether a series with this step counts up. */
+function isRising(step: Integer): boolean {
+  if (Number(step) === 0) throw new SqlFailure('INVALID_ARGUMENT', ['step size cannot equal zero'])
+  return step > 0
+}
+
+function* integerSeries([start, stop, step = 1]: readonly [Integer, Integer, Integer?]): Rows {
+  const isUp = isRising(step)
+  if (typeof start === 'number' && typeof stop === 'number' && typeof step === 'number') {
+    // A sum that is too large to be exact is also beyond `stop`.
+    for (let value = start; isUp ? value <= stop : value >= stop; value += step) yield [value]
+    return
+  }
+  for (let value = BigInt(start); isUp ? value <= stop : value >= stop; value += BigInt(step))
+    yield [integerOf(value)]
+}
+
+/** The values of a series have the scale of its start or its step, whichever is greater. */
+const seriesDecimal: ResultTypeRule = ([start, , step]) => {
+  const scales = [start, step].map((type) => (type?.kind === 'decimal' ? type.scale : 0))
+  return { kind: 'decimal', precision: MAX_PRECISION, scale: Math.max(...scales) }
+}
+
+const ONE: Decimal = { units: 1n, scale: 0 }
+
+function* decimalSeries(
+  [start, stop, step = ONE]: readonly [Decimal, Decimal, Decimal?],
+  call: SetCall,
+): Rows {
+  const isUp = isRising(step.units)
+  const { type } = must(call.columns[0], 'column')
+  const scale = Math.max(start.scale, stop.scale, step.scale)
+  const unitsOf = (value: Decimal): bigint => value.units * powerOfTen(scale - value.scale)
+  const [last, by] = [unitsOf(stop), unitsOf(step)]
+  for (let units = unitsOf(start); isUp ? units <= last : units >= last; units += by)
+    yield [castValue({ units, scale }, type, type)]
+}
+
+/** Each value is the previous one plus the step, so a monthly series from January 31 continues on the 28th. */
+function* timeSeries([start, stop, step]: readonly [Integer, Integer, Interval]): Rows {
+  const isUp = isRising(intervalMicros(step))
+  for (let value = start; isUp ? value <= stop : value >= stop; value = addInterval(value, step))
+    yield [value]
+}
+
+/** A NULL delimiter splits the text into characters. A field that equals `nullText` becomes NULL. */
+function* splitText([text, delimiter, nullText]: readonly [
+  string | null,
+  string | null,
+  (string | null)?,
+]): Rows {
+  if (text === null || text === '') return
+  for (const field of delimiter === null ? text : fieldsOf(text, delimiter))
+    yield [field === nullText ? null : field]
+}
+
+function* fieldsOf(text: string, delimiter: string): Iterable<string> {
+  checkArgumentLength(Math.max(text.length, delimiter.length), FUNCTION.position, 'string_to_table')
+  const find = finderOf(delimiter)
+  let from = 0
+  for (let at = delimiter === '' ? -1 : find(text, 0); at !== -1; at = find(text, from)) {
+    yield text.slice(from, at)
+    from = at + delimiter.length
+  }
+  yield text.slice(from)
+}
+
+/** The members of a JSON value, which must be of the given kind. */
+function membersIn(text: string, kind: 'array' | 'object', { name }: SetCall): Iterable<JsonMember> {
+  const whole = rootSpan(text)
+  const found = jsonKind(text, whole)
+  if (found === kind) return membersOf(text, whole)
+  throw new SqlFailure('INVALID_ARGUMENT', [`${name} requires a JSON ${kind}, but got a JSON ${found}`])
+}
+
+type ReadJson = (text: string, part: JsonSpan) => Value
+
+const jsonOf: ReadJson = (text, { start, end }) => text.slice(start, end)
+
+function elements(read: ReadJson): (args: readonly [string], call: SetCall) => Rows {
+  return function* ([text], call) {
+    for (const element of membersIn(text, 'array', call)) yield [read(text, element)]
+  }
+}
+
+function entries(read: ReadJson): (args: readonly [string], call: SetCall) => Rows {
+  return function* ([text], call) {
+    for (const member of membersIn(text, 'object', call)) yield [unquote(member.key), read(text, member)]
+  }
+}
+
+function* keys([text]: readonly [string], call: SetCall): Rows {
+  for (const { key } of membersIn(text, 'object', call)) yield [unquote(key)]
+}
+
+/** Converts text to the type that the query declared for a column. */
+function declaredValue(text: string | null, { name, type, length }: SetColumn): Value {
+  if (text === null) return null
+  checkArgumentLength(text.length, FUNCTION.cast)
+  if (length > 0 && characterCount(text) > length)
+    throw new SqlFailure('VALUE_TOO_LONG', [name, `${length}`, `${characterCount(text)}`])
+  return castValue(text, TEXT, type)
+}
+
+/** JSON null becomes NULL in a column of any type. */
+function declaredJson(text: string, part: JsonSpan | null, column: SetColumn): Value {
+  const found = textOf(text, part)
+  if (part === null || found === null) return null
+  return column.type.kind === 'json' ? jsonOf(text, part) : declaredValue(found, column)
+}
+
+/** Picks the members that are named like the columns. If keys are duplicated, the last one wins. */
+function recordOf(text: string, call: SetCall): readonly Value[] {
+  checkArgumentLength(text.length, FUNCTION.cast, call.name)
+  const members = new Map<string, JsonSpan | null>(call.columns.map(({ name }) => [name, null]))
+  for (const member of membersIn(text, 'object', call)) {
+    const key = unquote(member.key)
+    if (members.has(key)) members.set(key, member)
+  }
+  return call.columns.map((column) => declaredJson(text, members.get(column.name) ?? null, column))
+}
+
+function* records([text]: readonly [string], call: SetCall): Rows {
+  for (const { start, end } of membersIn(text, 'array', call)) yield recordOf(text.slice(start, end), call)
+}
+
+function* jsonItems([text]: readonly [string], call: SetCall): Rows {
+  const column = must(call.columns[0], 'column')
+  for (const element of membersIn(text, 'array', call)) yield [declaredJson(text, element, column)]
+}
+
+function* textItems([text]: readonly [string], call: SetCall): Rows {
+  const column = must(call.columns[0], 'column')
+  checkArgumentLength(text.length, FUNCTION.cast)
+  for (const item of listItems(text)) yield [declaredValue(item, column)]
+}
+
+/** One row for each argument: UNNEST(ARRAY[…]), and a scalar function in FROM. */
+export const eachArgument = define('unnest', [], (args: readonly Value[]) => args.map((value) => [value]), {
+  isStrict: false,
+})
+/** UNNEST of a JSON array. */
+export const unnestJson = define('unnest', 'json -> json', jsonItems)
+/** UNNEST of a list in a string, [1, 2] or {1,2}, that is cast to an array type. */
+export const unnestText = define('unnest', [], textItems)
+
+const VALUE = { columns: ['value'] }
+const ENTRY = { columns: ['key', 'value'] }
+const DECLARED = { columns: [] }
+
+export const setFunctions: readonly SetFunction[] = [
+  define('generate_series', 'int int [int] -> int, bigint bigint [bigint] -> bigint', integerSeries),
+  define(
+    'generate_series',
+    [signature('decimal decimal [decimal] -> decimal', seriesDecimal)],
+    decimalSeries,
+  ),
+  define(
+    'generate_series',
+    'timestamp timestamp interval -> timestamp, datetime datetime interval -> datetime',
+    timeSeries,
+  ),
+  define('string_to_table', 'text text [text] -> text', splitText, { isStrict: false }),
+  unnestJson,
+  define('json_array_elements,jsonb_array_elements', 'json -> json', elements(jsonOf), VALUE),
+  define('json_array_elements_text,jsonb_array_elements_text', 'json -> text', elements(textOf), VALUE),
+  define('json_each,jsonb_each', 'json -> json', entries(jsonOf), ENTRY),
+  define('json_each_text,jsonb_each_text', 'json -> text', entries(textOf), ENTRY),
+  define('json_object_keys,jsonb_object_keys', 'json -> text', keys),
+  define(
+    'json_to_record,jsonb_to_record',
+    'json -> json',
+    ([text]: readonly [string], call) => [recordOf(text, call)],
+    DECLARED,
+  ),
+  define('json_to_recordset,jsonb_to_recordset', 'json -> json', records, DECLARED),
+]
+
+/** Whether a call in an expression returns a set. There, JSON_OBJECT_KEYS is the function that returns a JSON array. */
+export function isSetReturning(name: string): boolean {
+  return functionsNamed(name).length === 0 && setFunctionsNamed(name).length > 0
+}
+
+export function setFunctionsNamed(name: string): readonly SetFunction[] {
+  return setFunctions.filter(({ names }) => names.includes(name))
+}
