@@ -1,4 +1,4 @@
-/** SQL errors about joins, subqueries, set operations, set-returning functions and grouping sets: numbers 580 to 599. */
+/** SQL errors about joins, subqueries, WITH, sets of rows and grouping sets: numbers 580 to 599. */
 
 import type { SqlErrorSpecs } from './error-spec.ts'
 
