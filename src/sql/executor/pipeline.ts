@@ -60,6 +60,7 @@ export class QueryPipeline {
         ? null
         : {
             keys: order.map(({ expression }) => compile(expression)),
+            directions: order,
             order: rowOrder(order),
             values: isSortedLast
               ? items.map(

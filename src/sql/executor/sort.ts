@@ -4,18 +4,14 @@ import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
 import type { EvalFrame, Evaluate } from '../expression/expression.ts'
 import type { Tuple, Value } from '../types/value.ts'
+import { AbbreviatedKeys } from './abbreviated-keys.ts'
 import { ComputedRow, type Operator, type RunContext } from './operator.ts'
 import { retainValue, sizeOfValues } from './retained-values.ts'
-import type { CompareRows } from './row-order.ts'
-
-/** A buffered row: its sort keys and its output values. */
-interface SortedRow {
-  readonly keys: readonly Value[]
-  readonly values: readonly Value[]
-}
+import type { CompareRows, SortDirection } from './row-order.ts'
 
 export interface SortSpec {
   readonly keys: readonly Evaluate[]
+  readonly directions: readonly SortDirection[]
   readonly order: CompareRows
   readonly values: readonly Evaluate[]
 }
@@ -24,27 +20,30 @@ export class FullSort implements Operator {
   readonly #options: SortSpec
   readonly #context: RunContext
   readonly #next: Operator<ComputedRow>
-  readonly #rows: StepSort<SortedRow>
+  readonly #keys: AbbreviatedKeys
+  readonly #values: (readonly Value[])[] = []
+  /** Sorts the numbers of the rows. */
+  readonly #rows: StepSort<number>
   readonly #output = new ComputedRow()
-  #sorted: readonly SortedRow[] | null = null
+  #sorted: readonly number[] | null = null
   #at = 0
 
   constructor(options: SortSpec, context: RunContext, next: Operator<ComputedRow>) {
     this.#options = options
     this.#context = context
     this.#next = next
-    this.#rows = new StepSort((a, b) => options.order(a.keys, b.keys))
+    this.#keys = new AbbreviatedKeys(options.directions, options.order)
+    this.#rows = new StepSort((a, b) => this.#keys.compare(a, b))
   }
 
   add(row: Tuple): boolean {
     const { keys, values } = this.#options
     const { frame, memory } = this.#context
-    const sorted = {
-      keys: evaluateAndRetain(keys, row, frame),
-      values: evaluateAndRetain(values, row, frame),
-    }
-    memory.take(sizeOfValues(sorted.keys) + sizeOfValues(sorted.values), 'ORDER BY')
-    this.#rows.add(sorted)
+    const sortedBy = evaluateAndRetain(keys, row, frame)
+    const output = evaluateAndRetain(values, row, frame)
+    memory.take(sizeOfValues(sortedBy) + sizeOfValues(output), 'ORDER BY')
+    this.#keys.add(sortedBy)
+    this.#rows.add(this.#values.push(output) - 1)
     return true
   }
 
@@ -54,7 +53,7 @@ export class FullSort implements Operator {
     while (this.#at < this.#sorted.length) {
       if (!slice.shouldContinue()) return false
       this.#context.frame.context.beginRow?.()
-      this.#output.values = (this.#sorted[this.#at++] as SortedRow).values
+      this.#output.values = this.#values[this.#sorted[this.#at++] as number] as readonly Value[]
       if (!this.#next.add(this.#output)) this.#at = this.#sorted.length
     }
     return this.#next.finish(slice)

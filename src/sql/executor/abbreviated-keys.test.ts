@@ -1,0 +1,29 @@
+/** Tests that abbreviated keys order rows exactly as their keys do. */
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { SeededRandom } from '../../lib/random.ts'
+import { COLUMN_TYPES, pick, randomValue } from '../../testing/sql/random-values.ts'
+import { AbbreviatedKeys } from './abbreviated-keys.ts'
+import { rowOrder } from './row-order.ts'
+
+test('every pair of rows compares alike, for all types, directions and NULLs', () => {
+  const random = new SeededRandom(1)
+  for (let round = 0; round < 1_000; round++) {
+    const columns = Array.from({ length: 1 + random.below(3) }, () => {
+      const type = pick(random, COLUMN_TYPES)
+      const values = Array.from({ length: 5 }, () =>
+        random.below(15) === 0 ? null : randomValue(random, type),
+      )
+      return { values, isDescending: random.below(2) === 0, nullsFirst: random.below(2) === 0 }
+    })
+    const order = rowOrder(columns)
+    const keys = new AbbreviatedKeys(columns, order)
+    const rows = Array.from({ length: 12 }, () => columns.map(({ values }) => pick(random, values)))
+    for (const row of rows) keys.add(row)
+    for (const [a, left] of rows.entries()) {
+      for (const [b, right] of rows.entries())
+        assert.equal(Math.sign(keys.compare(a, b)), Math.sign(order(left, right)))
+    }
+  }
+})
