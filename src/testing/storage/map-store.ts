@@ -4,7 +4,8 @@
  */
 import type { EngineStore, RowRange } from '../../engine/state/store.ts'
 import { prefixOf, type ValuePrefix } from '../../engine/state/value-prefix.ts'
-import type { ByteString } from '../../lib/bytes.ts'
+import { RowSpan } from '../../lib/row-span.ts'
+import { type ByteString, fromByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
 import type { Random } from '../../lib/random.ts'
 import { SnapshotGoneError } from '../../storage/lsm/errors.ts'
@@ -107,14 +108,17 @@ export class MapStore implements EngineStore, StateView {
     const reading = <Item>(
       items: readonly Item[],
       visit: (item: Item, index: number) => boolean,
+      visitMany: (from: number) => number = () => 0,
     ): SlicedRead => {
       let at = 0
       return {
         step: (slice) => {
           if (isGone) return new SnapshotGoneError()
-          for (; at < items.length; at++) {
+          while (at < items.length) {
             if (!slice.shouldContinue()) return 'again'
-            if (!visit(items[at] as Item, at)) return 'done'
+            const consumed = visitMany(at)
+            if (consumed === 0 && !visit(items[at] as Item, at)) return 'done'
+            at += Math.max(1, consumed)
           }
           return 'done'
         },
@@ -123,7 +127,12 @@ export class MapStore implements EngineStore, StateView {
     return {
       walk({ reverse, following = [], ...first }, visit) {
         const range = [first, ...following].flatMap(({ from, to }) => between(from, to))
-        return reading(reverse ? range.reverse() : range, ({ key, value }) => visit(view.set(key, value)))
+        // Every few rows one comes alone, so that tests use both ways.
+        const visitSpan = (at: number): number =>
+          reverse || at % SPAN_PERIOD === 0
+            ? 0
+            : (visit.span?.(spanOf(range.slice(at, at - (at % SPAN_PERIOD) + SPAN_PERIOD))) ?? 0)
+        return reading(reverse ? range.reverse() : range, ({ key, value }) => visit(view.set(key, value)), visitSpan)
       },
       get: (keys, visit) => reading(keys, (key, index) => visit(values.get(key) ?? null, index)),
       scan({ from, to, reverse }, visit, done) {
@@ -164,6 +173,20 @@ export class MapStore implements EngineStore, StateView {
     this.#sorted ??= [...this.#rows.keys()].sort()
     return this.#sorted
   }
+}
+
+const SPAN_PERIOD = 16
+const span = new RowSpan()
+
+/** Copies the first of `rows` into one buffer. The result is valid until the next call. */
+export function spanOf(rows: readonly Row[]): RowSpan {
+  span.reset(Buffer.concat(rows.flatMap(({ key, value }) => [fromByteString(key), value])))
+  let at = 0
+  for (const { key, value } of rows) {
+    if (!span.add(at, at + key.length, at + key.length, value.length)) break
+    at += key.length + value.length
+  }
+  return span
 }
 
 /** The id cannot collide with a key, because keys begin with a four-byte database number. */

@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
-import { RowSpan } from '../../../lib/row-span.ts'
+import { spanOf } from '../../../testing/storage/map-store.ts'
+import type { RowSpan } from '../../../lib/row-span.ts'
 import { fixedStatementContext } from '../../../testing/sql/expressions.ts'
 import { COLUMN_TYPES, pick, randomValue } from '../../../testing/sql/random-values.ts'
 import { tableOf } from '../../../testing/sql/tables.ts'
@@ -30,20 +31,14 @@ const OPERATORS = [equal, notEqual, less, lessOrEqual, greater, greaterOrEqual, 
 const TYPES: readonly SqlType[] = [...COLUMN_TYPES, { kind: 'decimal', precision: 19, scale: 0 }]
 
 /** Column 1 is the key. */
-function spanOf(table: TableDefinition, rows: readonly (readonly Value[])[]): RowSpan {
+function encoded(table: TableDefinition, rows: readonly (readonly Value[])[]): RowSpan {
   const keyspace = TableKeyspace.visibleTo('ann', table)
-  const records = rows.map((values) => ({
-    key: Buffer.from(keyspace.row(encodeKey([table.columns[0]?.type as SqlType], values)), 'latin1'),
-    value: encodeRow(table, (id) => values[id - 1] as Value, 1, 1),
-  }))
-  const span = new RowSpan()
-  span.reset(Buffer.concat(records.flatMap(({ key, value }) => [key, value])))
-  let at = 0
-  for (const { key, value } of records) {
-    span.add(at, at + key.length, at + key.length, value.length)
-    at += key.length + value.length
-  }
-  return span
+  return spanOf(
+    rows.map((values) => ({
+      key: keyspace.row(encodeKey([table.columns[0]?.type as SqlType], values)),
+      value: encodeRow(table, (id) => values[id - 1] as Value, 1, 1),
+    })),
+  )
 }
 
 /** Compares the rows that both ways select and decode. Returns false if no span filter applies. */
@@ -107,7 +102,7 @@ test('comparisons with values and with other columns, across types', () => {
       )
       const conjunct =
         random.below(3) === 0 ? condition(not, [condition(operator, args)]) : condition(operator, args)
-      if (check(table, spanOf(table, rows), conjunct)) applied.add(`${type.kind} ${other.kind}`)
+      if (check(table, encoded(table, rows), conjunct)) applied.add(`${type.kind} ${other.kind}`)
     } catch (error) {
       // Some values do not fit the other type.
       if (!(error instanceof SqlFailure)) throw error
@@ -137,6 +132,6 @@ test('LIKE patterns with %', () => {
     const rows = Array.from({ length: 20 }, (_, id) => [id, id === 7 ? null : textOf(['a', 'b', 'ä'])])
     const pattern: Expression = { kind: 'constant', type: TEXT, value: textOf(['a', 'b', 'ä', '%', '%']) }
     const matches = condition(like, [{ kind: 'column', type: TEXT, column: 2 }, pattern])
-    assert.ok(check(table, spanOf(table, rows), round % 2 === 0 ? matches : condition(not, [matches])))
+    assert.ok(check(table, encoded(table, rows), round % 2 === 0 ? matches : condition(not, [matches])))
   }
 })
