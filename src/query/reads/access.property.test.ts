@@ -82,8 +82,10 @@ function run(
   const { index, low, isOrdered, isReverse } = select.access
   ways.add(`${index?.id ?? 'key'} ${isOrdered ? 'ordered' : 'gathered'} ${isReverse ? 'down' : 'up'}`)
   if (low?.isPattern === true) ways.add(`${index?.id ?? 'key'} like`)
+  // The number of slices must not decide which queries follow.
+  const slices = new SeededRandom(random.below(2 ** 30))
   for (;;) {
-    const outcome = select.step(new CountedSlice(1 + random.below(60)))
+    const outcome = select.step(new CountedSlice(1 + slices.below(60)))
     if (outcome === 'done') return select.rows
     assert.equal(outcome, 'again')
   }
@@ -166,7 +168,7 @@ test('keys, ranges and indexes lead to the rows that match, in the order that is
         }
       }
     }
-    for (let i = 0; i < 120; i++) {
+    for (let i = 0; i < 200; i++) {
       const chosen = Array.from({ length: random.below(4) }, () =>
         (conditions[random.below(conditions.length)] as (typeof conditions)[number])(
           random.below(count + 1),

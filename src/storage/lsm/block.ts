@@ -21,6 +21,7 @@ export const BLOCK_BYTES = 4 * 1024
 /** A longer value gets a block of its own. */
 export const LARGE_BYTES = 2 * BLOCK_BYTES
 const TRAILER_SIZE = 8
+const CACHE_LINE = 64
 
 export class BlockBuilder {
   readonly #writer = new VarintWriter(2 * BLOCK_BYTES)
@@ -111,6 +112,16 @@ export class SSTableBlock implements SortedKeys {
     const size = this.#varint(at)
     view.point(bytes, keyStart, keyStart + keySize, this.#at, this.#at + size - 1)
     return size !== 0
+  }
+
+  /** Reads a byte of each cache line. The CPU overlaps these memory accesses, which it cannot do while it parses. */
+  touch(): void {
+    const { bytes } = this
+    const end = Math.min(bytes.length, LARGE_BYTES)
+    let bits = 0
+    for (let at = 0; at < end; at += CACHE_LINE) bits |= bytes[at] as number
+    // Reads whose result is unused would be optimized away.
+    this.#at = bits
   }
 
   /** Fills `span` with the first rows in [from, to). It stops at a tombstone. */

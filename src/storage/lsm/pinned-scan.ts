@@ -25,6 +25,8 @@ const SHORT_LOADS = 8
 /** The blocks that a long scan reads in one request: 256 KiB. */
 const LONG_READ_AHEAD = 64
 
+/** A scan of consecutive blocks brings this many into the CPU's cache at a time. */
+const TOUCHED_BLOCKS = 8
 /** A range with this many tombstones triggers a scan of the newest state, so later pins know its gaps. */
 const DELETED_MANY = 8_000
 /** Fewer rows are visited one by one. */
@@ -62,6 +64,8 @@ export class PinnedScan {
   /** The limit on held blocks. It allows one bulk read in progress for each run. */
   #heldMax = 0
   #loads = 0
+  /** The number of the block that was read last, in whichever SSTable. */
+  #lastBlock = -2
   readonly #view = new RowView()
   readonly #hasDrops: boolean
   /** The number of deleted keys that were skipped in the current range. */
@@ -293,6 +297,8 @@ export class PinnedScan {
   }
 
   readonly #block: BlockReader = (table, block) => {
+    if (block === this.#lastBlock + 1 && block % TOUCHED_BLOCKS === 0) table.touchCached(block, TOUCHED_BLOCKS)
+    this.#lastBlock = block
     const held = this.#held.find((one) => one.table === table && one.block === block)
     const content = held?.content ?? table.cachedBlock(block)
     if (content !== null) return content

@@ -183,6 +183,11 @@ export class SSTable {
     return this.#context.cache.get(this.#slots, block)
   }
 
+  /** Brings those of `count` blocks that are in the block cache into the CPU's cache. */
+  touchCached(from: number, count: number): void {
+    for (let block = from; block < from + count; block++) this.#slots[block]?.block.touch()
+  }
+
   /**
    * Reads a verified block synchronously. It is valid only until the next such read of any SSTable. Null means that it
    * must be loaded asynchronously, which also reports any damage (G3).
