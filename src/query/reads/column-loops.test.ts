@@ -28,7 +28,10 @@ test('a scan reads no further than its LIMIT needs, and loses no row where a bat
     const plan = await node.rows(`EXPLAIN ANALYZE SELECT id FROM t WHERE ${condition} LIMIT 3`)
     assert.match(`${plan.at(-1)}`, /^Returned 3 rows, read 8 rows/)
     const rest = await node.rows(`SELECT id FROM t WHERE NOT ${condition}`)
-    assert.deepEqual(rest.flat(), ids.filter((id) => id % 3 !== 1))
+    assert.deepEqual(
+      rest.flat(),
+      ids.filter((id) => id % 3 !== 1),
+    )
   }
 })
 
@@ -38,21 +41,34 @@ test('a span may hold rows of several schema versions, and a long row', async ()
   await node.rows('UPDATE t SET added = 8 WHERE id % 5 = 0')
   await node.rows('ALTER TABLE t ALTER COLUMN n TYPE DOUBLE')
   await node.rows('UPDATE t SET n = -1.5 WHERE id % 7 = 0')
-  const rows = await node.rows("SELECT id, n, added, LENGTH(s) FROM t WHERE added > 7 AND n < 50 AND s LIKE 'x%'")
+  const rows = await node.rows(
+    "SELECT id, n, added, LENGTH(s) FROM t WHERE added > 7 AND n < 50 AND s LIKE 'x%'",
+  )
   const expected = ids.map((id) => [id, id % 7 === 0 ? -1.5 : id, 8, id === 20 ? 40_000 : 1] as const)
-  assert.deepEqual(rows, expected.filter(([id, n]) => id % 5 === 0 && n < 50))
+  assert.deepEqual(
+    rows,
+    expected.filter(([id, n]) => id % 5 === 0 && n < 50),
+  )
 })
 
 test('arithmetic in an aggregate fails only where it would for a single row', async () => {
   const node = await nodeWith('a INT, b INT', (id) => (id === 1_500 ? 'NULL, 2000000000' : '1, 1'))
-  assert.deepEqual(await node.rows('SELECT SUM(a + b * 2), COUNT(a), COUNT(*) FROM t'), [[3 * (ROWS - 1), ROWS - 1, ROWS]])
+  assert.deepEqual(await node.rows('SELECT SUM(a + b * 2), COUNT(a), COUNT(*) FROM t'), [
+    [3 * (ROWS - 1), ROWS - 1, ROWS],
+  ])
   await assert.rejects(node.rows('SELECT SUM(b * 2) FROM t'), { code: 'OUT_OF_RANGE', at: 4 })
 })
 
 test('groups whose keys look alike stay apart', async () => {
-  const node = await nodeWith('s TEXT, n INT', (id) => `${["'abc'", "'axc'", "''", 'NULL'][id % 4]}, ${(id >> 2) % 2 * 256}`)
+  const node = await nodeWith(
+    's TEXT, n INT',
+    (id) => `${["'abc'", "'axc'", "''", 'NULL'][id % 4]}, ${((id >> 2) % 2) * 256}`,
+  )
   const groups = await node.rows('SELECT s, n, COUNT(*) FROM t GROUP BY s, n ORDER BY s, n')
-  assert.deepEqual(groups, ['', 'abc', 'axc', null].flatMap((s) => [0, 256].map((n) => [s, n, ROWS / 8])))
+  assert.deepEqual(
+    groups,
+    ['', 'abc', 'axc', null].flatMap((s) => [0, 256].map((n) => [s, n, ROWS / 8])),
+  )
 })
 
 test('a top-N sort skips no NULL, NaN or tie that belongs to its result', async () => {

@@ -297,7 +297,8 @@ export class PinnedScan {
   }
 
   readonly #block: BlockReader = (table, block) => {
-    if (block === this.#lastBlock + 1 && block % TOUCHED_BLOCKS === 0) table.touchCached(block, TOUCHED_BLOCKS)
+    if (block === this.#lastBlock + 1 && block % TOUCHED_BLOCKS === 0)
+      table.touchCached(block, TOUCHED_BLOCKS)
     this.#lastBlock = block
     const held = this.#held.find((one) => one.table === table && one.block === block)
     const content = held?.content ?? table.cachedBlock(block)

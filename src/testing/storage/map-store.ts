@@ -4,10 +4,10 @@
  */
 import type { EngineStore, RowRange } from '../../engine/state/store.ts'
 import { prefixOf, type ValuePrefix } from '../../engine/state/value-prefix.ts'
-import { RowSpan } from '../../lib/row-span.ts'
 import { type ByteString, fromByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
 import type { Random } from '../../lib/random.ts'
+import { RowSpan } from '../../lib/row-span.ts'
 import { SnapshotGoneError } from '../../storage/lsm/errors.ts'
 import { RowView } from '../../storage/lsm/row-view.ts'
 import { MISS, type PinnedState, type Row, type SlicedRead, type StateView } from '../../storage/lsm/types.ts'
@@ -132,7 +132,11 @@ export class MapStore implements EngineStore, StateView {
           reverse || at % SPAN_PERIOD === 0
             ? 0
             : (visit.span?.(spanOf(range.slice(at, at - (at % SPAN_PERIOD) + SPAN_PERIOD))) ?? 0)
-        return reading(reverse ? range.reverse() : range, ({ key, value }) => visit(view.set(key, value)), visitSpan)
+        return reading(
+          reverse ? range.reverse() : range,
+          ({ key, value }) => visit(view.set(key, value)),
+          visitSpan,
+        )
       },
       get: (keys, visit) => reading(keys, (key, index) => visit(values.get(key) ?? null, index)),
       scan({ from, to, reverse }, visit, done) {

@@ -131,7 +131,7 @@ export function compileSort(node: SortNode, needed: Needed, compile: CompileNode
       (row) =>
         row.at(position),
   )
-  const spec = { keys: keys.map(layout.compile), order: rowOrder(node.keys), values }
+  const spec = { keys: keys.map(layout.compile), directions: node.keys, order: rowOrder(node.keys), values }
   const counts = node.top && compileCounts(node.top)
   const [first] = node.keys
   const addTop = first && topRows(layout.positionOf(first.expression.column), first.isDescending)
