@@ -20,6 +20,9 @@ before(() => {
   rowsOf('CREATE TABLE parents (id INT PRIMARY KEY, flag INT, big BIGINT)')
   rowsOf('CREATE TABLE children (parent INT, line INT, big BIGINT, PRIMARY KEY (parent, line))')
   rowsOf(`INSERT INTO parents VALUES ${values(PARENTS, (n) => `${n}, 1, ${BASE + BigInt(n)}`)}`)
+  rowsOf('CREATE TABLE notes (id INT PRIMARY KEY, parent INT)')
+  rowsOf('CREATE INDEX notes_parent ON notes (parent)')
+  rowsOf(`INSERT INTO notes VALUES ${values(CHILDREN, (n) => `${n}, ${(CHILDREN - n) % PARENTS}`)}`)
   const child = (n: number) => `${n >> 1}, ${n & 1}, ${n % 5 === 4 ? 'NULL' : BASE + BigInt(n)}`
   rowsOf(`INSERT INTO children VALUES ${values(CHILDREN, child)}`)
 })
@@ -64,4 +67,26 @@ test('a key filter keeps every match of the largest integers, and the unmatched 
   const few = '(SELECT big FROM parents WHERE id BETWEEN 1 AND 10) p'
   assert.deepEqual(rowsOf(`SELECT COUNT(*) FROM children JOIN ${few} USING (big)`), [[8]])
   assert.deepEqual(rowsOf(`SELECT COUNT(*) FROM children LEFT JOIN ${few} USING (big)`), [[CHILDREN]])
+})
+
+test('a few keys are looked up below a grouping or another join', () => {
+  const counts = '(SELECT parent AS id, COUNT(*) AS n FROM notes GROUP BY parent) g USING (id)'
+  const grouped = `SELECT id, n FROM parents LEFT JOIN ${counts} WHERE id IN (7, 8) ORDER BY id`
+  assert.deepEqual(rowsOf(grouped).toString(), '7,2,8,2')
+  assert.match(planLine(grouped, /app\.notes/), /actually 4$/)
+  const exists = `SELECT id FROM parents p WHERE id = 7
+    AND EXISTS (SELECT 1 FROM notes n JOIN children c ON c.parent = n.id % 100 WHERE n.parent = p.id)`
+  assert.deepEqual(rowsOf(exists), [[7]])
+  assert.match(planLine(exists, /app\.notes/), /actually 2$/)
+})
+
+test('a key filter stops at a limit and at the nullable side of an outer join', () => {
+  const join = (query: string) => rowsOf(`SELECT t.* FROM (VALUES (2)) v (k) JOIN (${query}) t USING (k)`)
+  assert.deepEqual(join('SELECT parent AS k FROM children ORDER BY parent, line LIMIT 5'), [[2]])
+  assert.deepEqual(
+    join(
+      'SELECT n.id AS k, 2 / COUNT(n.id) FROM children c LEFT JOIN notes n ON n.id = c.parent GROUP BY n.id',
+    ),
+    [[2, 1]],
+  )
 })

@@ -16,7 +16,7 @@ import { type AccessRange, keyRanges } from '../key-ranges.ts'
 import type { MemoryAccount } from '../operator.ts'
 import { type Batch, BatchBuilder, type Column } from './batch.ts'
 import { HashTable, type KeyOf, keyFunction, NO_ROW } from './hash-table.ts'
-import { type KeyFilter, keyFilter } from './key-filter.ts'
+import { type KeyFilter, KeySet } from './key-filter.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
 import {
   type CompiledNode,
@@ -97,9 +97,8 @@ export function compileJoin(node: JoinNode, needed: Needed, compile: CompileNode
 /** The keys that can filter the scans of the probe side, as the numbers of their probed and built columns. */
 function filteredColumns(node: JoinNode): readonly (readonly [number, number])[] {
   const [probe, side] = node.builds === 'left' ? ([node.right, 1] as const) : ([node.left, 0] as const)
-  const isScanned = probe.kind === 'scan' || probe.kind === 'join'
   const cost = node.lookups?.scan.rows ?? probe.cost
-  if (!isScanned || cost < MIN_FILTERED_COST || keepsUnmatched(node, 'probe')) return []
+  if (cost < MIN_FILTERED_COST || keepsUnmatched(node, 'probe')) return []
   const isInteger = (key: Expression): key is ColumnExpression =>
     key.kind === 'column' && isIntegerType(key.type)
   return node.keys
@@ -110,14 +109,8 @@ function filteredColumns(node: JoinNode): readonly (readonly [number, number])[]
     .slice(0, MAX_KEY_FILTERS)
 }
 
-/** The filters for the probe side: those of the joins above, and those for the keys in the table. */
-function filtersOf(
-  { scanned }: OperatorRun,
-  { filtered }: Join,
-  { columns }: HashTable,
-): readonly KeyFilter[] {
-  const own = filtered.map(([column, position]) => keyFilter(column, columns[position] as Column))
-  return [...(scanned?.filters ?? []), ...own]
+function filtersOf({ filtered }: Join, { columns }: HashTable): readonly KeyFilter[] {
+  return filtered.map(([column, position]) => ({ column, keys: new KeySet(columns[position] as Column) }))
 }
 
 function* hashJoin(operator: OperatorRun, join: Join): Steps {
@@ -125,17 +118,12 @@ function* hashJoin(operator: OperatorRun, join: Join): Steps {
   const { state, memory } = operator.execution
   let table = state.get(node) as HashTable | undefined
   // Filters are made only with the table, because a run that reuses it must not take time for all of its rows.
-  let filters = operator.scanned?.filters
+  let filters: readonly KeyFilter[] = []
   if (table === undefined) {
     table = newTable(join, node.isReused ? memory : operator)
-    yield* addRows(
-      operator,
-      join,
-      table,
-      operator.open(build.input, undefined, node.isReused ? {} : { filters }),
-    )
+    yield* addRows(operator, join, table, operator.open(build.input))
     if (node.isReused) state.set(node, table)
-    filters = filtersOf(operator, join, table)
+    filters = filtersOf(join, table)
   }
   if (table.count === 0 && !keepsUnmatched(node, 'probe')) return
   yield* probeTable(operator, join, table, operator.open(probe.input, operator.wanted, { filters }))
@@ -147,7 +135,7 @@ function* lookupJoin(operator: OperatorRun, join: Join): Steps {
   let table = newTable(join, operator)
   let size = operator.wanted
   try {
-    for (const batch of operator.open(join.build.input, size, operator.scanned)) {
+    for (const batch of operator.open(join.build.input, size)) {
       if (typeof batch === 'string') {
         yield batch
         continue
@@ -174,7 +162,7 @@ function* joinChunk(operator: OperatorRun, join: Join, table: HashTable): Steps 
   const { count, columns, keyCount } = table
   const { options, bytes } =
     keyCount > maxKeys
-      ? { options: { access: scan, filters: filtersOf(operator, join, table) }, bytes: 0 }
+      ? { options: { access: scan, filters: filtersOf(join, table) }, bytes: 0 }
       : yield* lookupsOf(operator, join, { count, columns, bytes: 0 })
   yield* probeTable(operator, join, table, operator.open(join.probe.input, operator.wanted, options))
   table.release()
@@ -183,7 +171,7 @@ function* joinChunk(operator: OperatorRun, join: Join, table: HashTable): Steps 
 
 /** Keeps the order of the left side. Each of its batches is a chunk, whose matches go into the hash table. */
 function* orderedLookupJoin(operator: OperatorRun, join: Join): Steps {
-  for (const batch of operator.open(join.probe.input, operator.wanted, operator.scanned)) {
+  for (const batch of operator.open(join.probe.input, operator.wanted)) {
     if (typeof batch === 'string') {
       yield batch
       continue
@@ -223,7 +211,7 @@ function* lookupsOf(
   })
   for (;;) {
     const ranges = found.finish(operator.execution.slice)
-    if (ranges !== null) return { options: { access, ranges, filters: operator.scanned?.filters }, bytes }
+    if (ranges !== null) return { options: { access, ranges }, bytes }
     yield 'again'
   }
 }

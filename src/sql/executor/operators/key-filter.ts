@@ -1,52 +1,120 @@
 /**
- * Key filters: a join tells the scan that produces its probed column which integer keys its hash table has, so that the
- * scan decodes few of the rows without a match. A filter is a Bloom filter with one hash function: it may pass other
- * keys too, and a scan need not apply it.
- *
- * It may be applied below other joins of any type. If an outer join fills in NULLs for a dropped row, the key is NULL,
- * which has no match either.
+ * Key filters: a join tells the scan that produces its probed column which integer keys its hash table has. The scan
+ * looks up a few keys if it has an index for them. Otherwise it tests its rows against a Bloom filter with one hash
+ * function, and so decodes few of those without a match. A filter is only a hint: rows with other keys may pass too.
  */
 
 import { SPAN_ROWS } from '../../../lib/row-span.ts'
 import { indexOf } from '../../binder/column-numbers.ts'
-import type { Tuple } from '../../types/value.ts'
+import { isIntegerType } from '../../functions/function.ts'
+import type { AccessPath } from '../../planner/access-path.ts'
+import type { PlanNode } from '../../planner/plan.ts'
+import type { SpanReader } from '../../rows/span-reader.ts'
+import type { TableDefinition } from '../../schema/definition.ts'
+import type { Value } from '../../types/value.ts'
 import type { Column } from './batch.ts'
-import type { SpanFilter } from './span-filters.ts'
 
 const BITS_PER_KEY = 32
 /** At most 128 KiB, which the CPU's cache holds. */
 const MAX_SIZE_LOG = 20
+/** The most keys that a scan looks up, and how many scanned rows one of them is assumed to cost. */
+const MAX_LOOKUPS = 1_024
+const LOOKUP_ROWS = 400
 
 const numbers = new Float64Array(SPAN_ROWS)
 
 export interface KeyFilter {
   readonly column: number
-  readonly passes: (row: Tuple) => boolean
-  readonly narrow: SpanFilter
+  readonly keys: KeySet
 }
 
-/** `keys` are integers or NULL. */
-export function keyFilter(column: number, keys: Column): KeyFilter {
-  const sizeLog = Math.min(MAX_SIZE_LOG, 32 - Math.clz32(BITS_PER_KEY * (keys.length + 1)))
-  const bitOf = (key: number): number => Math.imul(key, 0x9e37_79b1) >>> (32 - sizeLog)
-  const words = new Int32Array(2 ** sizeLog / 32)
-  for (const key of keys) {
-    // A bigint is rounded as the scan rounds it.
-    const bit = bitOf(Number(key))
-    words[bit >>> 5] = (words[bit >>> 5] as number) | (1 << bit)
+export class KeySet {
+  /** Integers or NULL, possibly repeated. */
+  readonly values: Column
+  readonly #shift: number
+  readonly #words: Int32Array
+
+  constructor(values: Column) {
+    const sizeLog = Math.min(MAX_SIZE_LOG, 32 - Math.clz32(BITS_PER_KEY * (values.length + 1)))
+    const words = new Int32Array(2 ** sizeLog / 32)
+    this.values = values
+    this.#shift = 32 - sizeLog
+    this.#words = words
+    for (const value of values) {
+      // A bigint is rounded as SpanReader rounds it.
+      const bit = this.#bitOf(Number(value))
+      words[bit >>> 5] = (words[bit >>> 5] as number) | (1 << bit)
+    }
   }
-  const id = indexOf(column)
-  const isSet = (bit: number): number => ((words[bit >>> 5] as number) >>> bit) & 1
-  const narrow: SpanFilter = (rows) => {
-    if (!rows.numbers(id, numbers)) return false
+
+  mayHave(value: Value): boolean {
+    return this.#test(Number(value)) === 1
+  }
+
+  /** Narrows the selection by the stored column with that id. */
+  narrow(rows: SpanReader, id: number): void {
+    if (!rows.numbers(id, numbers)) return
     const { selected, count } = rows
     let kept = 0
     for (let i = 0; i < count; i++) {
       selected[kept] = selected[i] as number
-      kept += isSet(bitOf(numbers[i] as number))
+      kept += this.#test(numbers[i] as number)
     }
     rows.count = kept
-    return true
   }
-  return { column, passes: (row) => isSet(bitOf(Number(row.at(id)))) === 1, narrow }
+
+  #bitOf(key: number): number {
+    return Math.imul(key, 0x9e37_79b1) >>> this.#shift
+  }
+
+  #test(key: number): number {
+    const bit = this.#bitOf(key)
+    return ((this.#words[bit >>> 5] as number) >>> bit) & 1
+  }
+}
+
+/** The filters on the rows of `node` that it may pass on to its input, because that changes none of its other rows. */
+export function filtersBelow(
+  node: PlanNode | null,
+  input: PlanNode | null,
+  filters: readonly KeyFilter[],
+): readonly KeyFilter[] {
+  if (node?.kind === 'filter') return filters
+  if (node?.kind === 'join') {
+    // A hash table that later runs reuse must be complete.
+    if (node.isReused && input !== node[node.builds === 'left' ? 'right' : 'left']) return []
+    return node.type === 'inner' || (node.type !== 'full' && input === node.left) ? filters : []
+  }
+  if (node?.kind !== 'project' && node?.kind !== 'aggregate') return []
+  const named = node.kind === 'project' ? node.items : node.keys
+  return filters.flatMap((filter) => {
+    const source = named.find(({ column }) => column === filter.column)?.expression
+    if (source === undefined) return node.kind === 'project' ? [filter] : []
+    return source.kind === 'column' && isIntegerType(source.type)
+      ? [{ ...filter, column: source.column }]
+      : []
+  })
+}
+
+/** Replaces a long scan in primary key order by lookups of a filter's keys, which give their rows in the same order. */
+export function narrowedAccess(
+  table: TableDefinition,
+  access: AccessPath,
+  filters: readonly KeyFilter[],
+): AccessPath {
+  if (access.index !== null || access.isReverse || table.kind === 'system') return access
+  for (const { column, keys } of filters) {
+    if (keys.values.length > Math.min(MAX_LOOKUPS, access.rows / LOOKUP_ROWS)) continue
+    const id = indexOf(column)
+    const index =
+      table.primaryKey[0] === id
+        ? null
+        : table.indexes.find(({ state, columns }) => state === 'ready' && columns[0] === id)
+    if (index === undefined) continue
+    const points = keys.values.map(
+      (value) => ({ kind: 'constant', type: { kind: 'bigint' }, value }) as const,
+    )
+    return { ...access, index, points: [points], low: null, high: null, isOrdered: false }
+  }
+  return access
 }

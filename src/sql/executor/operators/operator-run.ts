@@ -16,7 +16,7 @@ import type { Tuple, Value } from '../../types/value.ts'
 import type { AccessRange } from '../key-ranges.ts'
 import type { MemoryAccount, RunContext } from '../operator.ts'
 import type { Batch, BatchBuilder, Column } from './batch.ts'
-import type { KeyFilter } from './key-filter.ts'
+import { filtersBelow, type KeyFilter } from './key-filter.ts'
 import type { RowSources } from './row-source.ts'
 
 export type PauseReason = 'again' | 'waiting'
@@ -33,12 +33,12 @@ export interface CompiledNode {
   readonly run: (operator: OperatorRun) => Steps
 }
 
-/** How a join narrows the scan that it opens. Another join gets only filters, and passes them on to its inputs. */
+/** How a join narrows an input. Only a scan can be given an access path and ranges. */
 export interface ScanOptions {
   /** Replaces that of the node. */
   readonly access?: AccessPath | undefined
   readonly ranges?: readonly AccessRange[]
-  readonly filters?: readonly KeyFilter[] | undefined
+  readonly filters?: readonly KeyFilter[]
 }
 
 export type RunSubquery = (execution: Execution, args: readonly Value[]) => Pauses<Value>
@@ -85,6 +85,7 @@ export type SubqueryCall = Parameters<NonNullable<Tuple['subquery']>>[0]
 
 /** An expression that holds more than this is abandoned before its subquery runs, so that nesting cannot add it up. */
 const MAX_HELD_BYTES = 64 * 1024
+const NO_FILTERS: readonly KeyFilter[] = []
 const CELL_BYTES = 8
 const AGAIN = { done: false, value: 'again' } as const
 
@@ -94,9 +95,10 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   readonly frame: Execution['frame']
   /** How many rows the consumer expects to need. It is only a hint. */
   readonly wanted: number
-  /** Set if the consumer is a join. */
+  /** Set only below a join. */
   readonly scanned: ScanOptions | undefined
   readonly counts: NodeCounts | null = null
+  readonly #node: PlanNode | null
   readonly #steps: Steps
   #isPaused = true
   #bytes = 0
@@ -109,6 +111,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
     this.frame = execution.frame
     this.wanted = wanted
     this.scanned = scanned
+    this.#node = compiled.node
     if (execution.counts !== null && compiled.node !== null) {
       this.counts = execution.counts.get(compiled.node) ?? { runs: 0, rows: 0, read: 0 }
       execution.counts.set(compiled.node, this.counts)
@@ -121,13 +124,19 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
     return this
   }
 
+  get filters(): readonly KeyFilter[] {
+    return this.scanned?.filters ?? NO_FILTERS
+  }
+
   take(bytes: number, operator: string): void {
     this.execution.memory.take(bytes, operator)
     this.#bytes += bytes
   }
 
   open(input: CompiledNode, wanted = Number.POSITIVE_INFINITY, scanned?: ScanOptions): OperatorRun {
-    return new OperatorRun(this.execution, input, wanted, scanned)
+    if (this.filters.length === 0) return new OperatorRun(this.execution, input, wanted, scanned)
+    const filters = [...(scanned?.filters ?? []), ...filtersBelow(this.#node, input.node, this.filters)]
+    return new OperatorRun(this.execution, input, wanted, { ...scanned, filters })
   }
 
   [Symbol.iterator](): this {

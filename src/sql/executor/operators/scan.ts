@@ -16,7 +16,7 @@ import type { TableDefinition } from '../../schema/definition.ts'
 import { extentOf, type Tuple, type Value } from '../../types/value.ts'
 import { retainValue } from '../retained-values.ts'
 import { BatchBuilder } from './batch.ts'
-import type { KeyFilter } from './key-filter.ts'
+import { type KeyFilter, narrowedAccess } from './key-filter.ts'
 import type { Needed } from './layout.ts'
 import type { CompiledNode, OperatorRun, Steps } from './operator-run.ts'
 import type { RowReader } from './row-source.ts'
@@ -42,10 +42,12 @@ export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
   }))
   const run = (operator: OperatorRun): Steps => {
     const { frame, memory, scanned, execution } = operator
-    const scan = new Scan(operator, node, ids, conjuncts)
+    const filters = operator.filters.filter(({ column }) => relationOf(column) === node.relation)
+    const scan = new Scan(operator, table, ids, conjuncts, filters)
+    const planned = scanned?.access ?? access
     frame.context.beginRow?.()
     const request = {
-      access: scanned?.access ?? access,
+      access: isDeleted || scanned?.ranges !== undefined ? planned : narrowedAccess(table, planned, filters),
       ranges: scanned?.ranges,
       isDeleted,
       frame,
@@ -79,24 +81,24 @@ class Scan {
 
   constructor(
     operator: OperatorRun,
-    { table, relation }: ScanNode,
+    table: TableDefinition,
     ids: readonly number[],
     conjuncts: readonly Conjunct[],
+    keyFilters: readonly KeyFilter[],
   ) {
     this.out = new BatchBuilder(ids.length, operator.wanted)
     this.#operator = operator
     this.#table = table
     this.#ids = ids
     this.#conjuncts = conjuncts
-    this.#keyFilters =
-      operator.scanned?.filters?.filter(({ column }) => relationOf(column) === relation) ?? []
+    this.#keyFilters = keyFilters
   }
 
   visit(row: Tuple): void {
     const { counts } = this.#operator
     const ids = this.#ids
     if (counts !== null) counts.read++
-    for (const { passes } of this.#keyFilters) if (!passes(row)) return
+    for (const { column, keys } of this.#keyFilters) if (!keys.mayHave(row.at(indexOf(column)))) return
     if (!this.#matches(row, this.#conjuncts)) return
     for (let i = 0; i < ids.length; i++) this.out.set(i, retainValue(row.at(ids[i] as number)))
     this.out.endRow()
@@ -110,7 +112,7 @@ class Scan {
     const offered = rows.count
     let { rest } = this.#split
     for (const loop of this.#split.loops) if (!loop(rows)) rest = this.#conjuncts
-    for (const { narrow } of this.#keyFilters) narrow(rows)
+    for (const { column, keys } of this.#keyFilters) keys.narrow(rows, indexOf(column))
     const stored = new StoredRow(frame.context.meter)
     const consumed = this.#select(rows, rest, stored) ?? offered
     this.#decode(rows, stored)
