@@ -18,11 +18,12 @@ async function withRows(count: number, size: number) {
 test('Q11: one row cannot take the memory of the node, in any operator', async () => {
   const node = await withRows(1, 15_000_000)
   const copies = list(900, () => 'big')
+  const names = list(30, (at) => `c${at}`)
   for (const text of [
     `SELECT ${copies} FROM t`,
     `SELECT ${copies} FROM t WHERE k = 0`,
     `SELECT k FROM t ORDER BY ${copies}`,
-    `SELECT COUNT(*) FROM t GROUP BY ${copies}`,
+    `SELECT COUNT(*) FROM (SELECT ${list(30, () => 'big')} FROM t LIMIT 1) s (${names}) GROUP BY ${names}`,
     `SELECT ${copies} FROM t GROUP BY big`,
     `SELECT ${list(900, (at) => `MAX(big) FILTER (WHERE k < ${at + 1})`)} FROM t`,
     `SELECT ${list(900, () => "REPEAT('x', 15000000)")}`,

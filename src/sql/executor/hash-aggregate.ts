@@ -147,6 +147,8 @@ export class HashAggregate implements Operator {
           hash = (Math.imul(hash, 31) + 7 * value.charCodeAt(0) + value.charCodeAt(value.length - 1)) | 0
         }
       }
+      // The hash key of a row may be a copy of all its keys.
+      if (length > MAX_KEYS_LENGTH) this.#context.frame.context.meter?.hold(length)
       const slot = hash & (RECENT_GROUPS - 1)
       let group = this.#recent[slot]
       if (group === undefined || !isIdentical(group.keys, values)) {
