@@ -126,10 +126,11 @@ class Comparison {
   /** Tables are shared by all users, and the result of a schema change must not depend on anyone's rows. */
   #changeTable(): Promise<void> {
     const name = `more${this.#columns++}`
+    // A new default ends a live query for * unless the table is empty for all users, so it goes to the other table.
     const text =
       this.#random.below(2) === 0
-        ? `ALTER TABLE o.t ADD COLUMN ${name} INT DEFAULT ${this.#columns}`
-        : `ALTER TABLE o.log ADD COLUMN ${name} TEXT`
+        ? `ALTER TABLE o.log ADD COLUMN ${name} INT DEFAULT ${this.#columns}`
+        : `ALTER TABLE o.t ADD COLUMN ${name} TEXT`
     return this.#doEverywhere('ann', text)
   }
 
