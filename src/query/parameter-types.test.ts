@@ -49,6 +49,8 @@ const STATEMENTS = [
   'SELECT (SELECT MAX(day) FROM t WHERE id > $1) = $2, $3 IN (SELECT big FROM t), $4 < ALL (SELECT price FROM t)',
   'SELECT 1 FROM t a WHERE EXISTS (SELECT 1 FROM t b WHERE b.id = a.id AND b.at < $1)',
   'SELECT n FROM (SELECT $1 AS n, id FROM t) s, LATERAL (SELECT s.id + $2 AS m) l WHERE m > $3',
+  'SELECT * FROM generate_series(1, $1) n, jsonb_array_elements($2) e WHERE n > $3',
+  'SELECT SUM(id) OVER (ORDER BY id + $1 ROWS $2 PRECEDING), LAG(day, 1, $3) OVER () FROM t',
   'VALUES ($1, $2, $3), (1, TRUE, $4)',
   'SELECT id, $1 FROM t UNION SELECT $2, day FROM t EXCEPT SELECT $3, $4',
   'SELECT $1 UNION ALL SELECT $2',
@@ -80,6 +82,12 @@ test('P7: the inferred types are those that PostgreSQL describes', async (t) => 
     inferred.push(`${text} -- ${(await node.rows(`EXPLAIN ${text}`)).at(-1)}`)
   }
   assert.deepEqual(inferred, described)
+})
+
+test('P7: an integer argument of a function is BIGINT, where PostgreSQL has INT', async () => {
+  const node = await withTable()
+  const plan = await node.rows('EXPLAIN SELECT REPEAT(name, $1), NTILE($2) OVER () FROM t')
+  assert.deepEqual(plan.at(-1), ['Parameters: $1 BIGINT, $2 BIGINT'])
 })
 
 test('P7: a generic plan shows parameters by number, and evaluates only what does not depend on them', async () => {

@@ -14,6 +14,10 @@ const FEATURES: readonly (readonly [name: string, query: string])[] = [
   ['a subquery', 'SELECT id FROM a WHERE id > ALL (SELECT 0)'],
   ['WITH', 'WITH c AS (SELECT id FROM a) TABLE c'],
   ['UNION', 'SELECT id FROM a UNION SELECT id FROM b'],
+  ['a window function', 'SELECT RANK() OVER (ORDER BY n) FROM a'],
+  ['a grouping set', 'SELECT id FROM a GROUP BY ROLLUP (id)'],
+  ['a set-returning function', 'SELECT generate_series(1, n) FROM a'],
+  ['WITH TIES', 'SELECT id FROM a ORDER BY n FETCH FIRST 1 ROW WITH TIES'],
   ['EXCEPT', 'SELECT id FROM a EXCEPT SELECT 1'],
 ]
 
@@ -86,6 +90,7 @@ test('INSERT … SELECT may use every feature if it reads at most one table', as
   for (const [query, expected] of [
     ['SELECT x + y FROM (VALUES (1), (2)) v (x), (VALUES (10)) w (y)', [11, 12]],
     ['SELECT a.id + other.n FROM a, a other UNION SELECT MAX(id) FROM a', [1, 2]],
+    ['SELECT n * n FROM generate_series(1, 3) n', [1, 4, 9]],
     ['SELECT 1 UNION SELECT (SELECT 2)', [1, 2]],
     ['WITH RECURSIVE a (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM a WHERE n < 3) TABLE a', [1, 2, 3]],
   ] as const) {

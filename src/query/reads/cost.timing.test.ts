@@ -2,11 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { limits } from '../../protocol/limits.ts'
 import { LiveNode, until } from '../../testing/live/live-node.ts'
+import { EXPENSIVE_SCHEMA, LARGE_PLANS, list } from '../../testing/queries/expensive-queries.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
-
-const list = (length: number, item: (at: number) => string, separator = ',') =>
-  Array.from({ length }, (_none, at) => item(at)).join(separator)
 
 async function withRows(count: number, size: number) {
   const node = new SqlNode()
@@ -87,6 +86,35 @@ test('Q11: a short text cannot make a huge plan', async () => {
       text.slice(0, 40),
     )
   }
+})
+
+test('Q11: a query is planned within the time of a command, or refused by a limit', async () => {
+  const node = new SqlNode()
+  await node.rows(EXPENSIVE_SCHEMA)
+  // One size is within the limits on tables and nesting, and one is far beyond them.
+  for (const size of [60, 2_000]) {
+    for (const [name, textOf] of Object.entries(LARGE_PLANS)) {
+      const before = process.cpuUsage()
+      const { error } = await node.answer(textOf(size))
+      const ms = process.cpuUsage(before).user / 1_000
+      assert.match(
+        error?.kind === 'sql' ? error.failure.form.state : (error?.code ?? 'ok'),
+        /^(ok|54...)$/,
+        `${name}, ${size}`,
+      )
+      assert.ok(ms < limits.commandCost / 1e6, `${name}, ${size}: ${ms} ms`)
+    }
+  }
+})
+
+test('Q11: a query that is too complex to plan is planned only once', async () => {
+  const node = new SqlNode()
+  await node.rows(EXPENSIVE_SCHEMA)
+  node.executor.isRecording = true
+  for (const name of ['a join of wide tables', 'a join with many conditions']) {
+    await assert.rejects(node.rows(LARGE_PLANS[name]?.(60) ?? ''), { code: 'PLAN_TOO_COMPLEX' }, name)
+  }
+  assert.deepEqual(node.executor.seen, [], 'a second attempt would follow a read barrier')
 })
 
 test('Q8: values that would not fit into a log entry are refused before it is built', async () => {

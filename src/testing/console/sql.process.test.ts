@@ -137,6 +137,19 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     assert.deepEqual(await ask('SELECT count(*) FROM shop.items'), [['2']])
   })
 
+  test('a plan keeps its indentation, and a join shows columns with the same name', async () => {
+    const join = 'SELECT a.id, b.id FROM shop."order" a JOIN shop."order" b ON b.id = a.id + 1 WHERE a.id = 7'
+    await give(join)
+    await sees('1 row')
+    assert.deepEqual(await cells(), ['7', '8'])
+    await give(`EXPLAIN ANALYZE ${join}`)
+    await page.locator('.plan', { hasText: 'actually' }).waitFor()
+    const [root = '', input = ''] = await page.locator('.plan pre').allInnerTexts()
+    assert.match(`${root}\n${input}`, /^\w.* join .*\n {2}-> \w/)
+    await visit.audit()
+    await visit.screenshot('plan')
+  })
+
   test('a failure tells what has become of the statements before it', async () => {
     const twice = 'INSERT INTO shop."order" VALUES (500); INSERT INTO shop."order" VALUES (1)'
     await give(`BEGIN; ${twice}; COMMIT`)
