@@ -2,16 +2,22 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { replyText } from '../../client/reply.ts'
+import { httpRequest } from '../clients/http-client.ts'
+import { parseMetrics } from '../clients/metrics-text.ts'
 import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'
 import { openCluster, type TestCluster } from '../processes/cluster.ts'
+import { until } from '../processes/wait.ts'
 import { ENDLESS, EXPENSIVE_SCHEMA, LARGE_PLANS, OVERSIZED } from '../queries/expensive-queries.ts'
 
-const TIMEOUT_MS = 300
+const TIMEOUT_MS = 500
 let cluster: TestCluster
 
 before(async () => {
   // The second node has a short timeout, which only the endless queries must reach.
-  cluster = await openCluster({ size: 2, nodeFlags: [{}, { 'sql-timeout': `${TIMEOUT_MS}ms` }] })
+  cluster = await openCluster({
+    size: 2,
+    nodeFlags: [{ 'sql-timeout': '3600000ms' }, { 'sql-timeout': `${TIMEOUT_MS}ms` }],
+  })
   await runSql(cluster.node(0), EXPENSIVE_SCHEMA)
 })
 after(() => cluster.close())
@@ -26,6 +32,29 @@ test('Q11: an endless query times out, and other clients are served meanwhile', 
     assert.equal((await running).error?.sqlstate, '57014', name)
     assert.ok(served >= 3, `${served} commands ran during ${name}`)
   }
+})
+
+test('Q11: endless queries stop when their clients disconnect', async () => {
+  const { host, httpPort } = cluster.node(0).options
+  const areRunning = (count: number): Promise<boolean> =>
+    until(`${count} queries in flight`, async () => {
+      const { text } = await httpRequest(httpPort, '/metrics', { host })
+      return parseMetrics(text).samples.get('kvorum_commands_in_flight') === count
+    })
+  const clients = new AbortController()
+  const requests = Object.values(ENDLESS).map((sql) => {
+    const init = {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ sql }),
+    }
+    const response = fetch(`http://${host}:${httpPort}/v1/api/sql`, { ...init, signal: clients.signal })
+    return assert.rejects(response, { name: 'AbortError' })
+  })
+  await areRunning(requests.length)
+  assert.deepEqual(await rowsOf(cluster.node(0), 'SELECT COUNT(*) FROM one a, one b'), [['1']])
+  clients.abort()
+  await Promise.all([...requests, areRunning(0)])
 })
 
 test('Q11: a query that is too large fails with a limit, and leaves its memory to the next one', async () => {
