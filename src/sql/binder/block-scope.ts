@@ -29,8 +29,14 @@ export function blockScope(environment: Environment, options: BlockScopeOptions)
   const { inputs } = statement.context
   const { names } = options
   const relations = statement.relations - options.first
+  let outerNames = 0
+  const askOuter = (): NameScope | null => {
+    outerNames++
+    return outer
+  }
   return {
     inputs,
+    outerNames: () => outerNames,
     aggregate: aggregateCollector(options, outer),
     columnNames: () => names.columns().map(({ shown }) => shown.name),
     column: (table, name, at) => {
@@ -40,13 +46,13 @@ export function blockScope(environment: Environment, options: BlockScopeOptions)
       if (other !== undefined) throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name], at)
       // A qualifier hides the tables of the same name in enclosing queries.
       if (found === undefined)
-        return qualified === undefined ? (outer?.column(table, name, at) ?? null) : null
+        return qualified === undefined ? (askOuter()?.column(table, name, at) ?? null) : null
       if (found.expression.kind === 'call') chargeNodes(inputs, nodesOf(found.expression))
       return found.expression
     },
     row: (name) => {
       const table = names.tables.get(name.toLowerCase())
-      return table === undefined ? (outer?.row?.(name) ?? null) : wholeRow(table, statement)
+      return table === undefined ? (askOuter()?.row?.(name) ?? null) : wholeRow(table, statement)
     },
     subquery: (binder, syntax) => {
       const { scope, takesAggregates } = binder
@@ -77,17 +83,21 @@ function wholeRow(table: SourceNames, { markers, context }: StatementBinding): W
   }
 }
 
-/** An aggregate over nothing but outer columns belongs to the enclosing query, as in (SELECT MAX(outer.x)). */
+/**
+ * An aggregate over nothing but outer columns belongs to the enclosing query, as in (SELECT MAX(outer.x)). It must name
+ * one itself: those of a WITH query that it reads do not count.
+ */
 function aggregateCollector(
   { first, aggregate: own }: BlockScopeOptions,
   outer: NameScope | null,
 ): NameScope['aggregate'] {
   if (outer === null) return own
-  return (aggregate: Aggregate): Expression => {
+  return (aggregate: Aggregate, hasOuterNames: boolean): Expression => {
     const columns = aggregateArguments(aggregate).flatMap((argument) => [...columnsOf(argument)])
-    const isOuter = columns.length > 0 && columns.every((column) => relationOf(column) < first)
+    const isOuter =
+      hasOuterNames && columns.length > 0 && columns.every((column) => relationOf(column) < first)
     const collect = isOuter ? outer.aggregate : own
     if (collect === null) throw new SqlFailure('NO_AGGREGATE_HERE', [aggregate.aggregate.names[0] ?? ''])
-    return collect(aggregate)
+    return collect(aggregate, hasOuterNames)
   }
 }

@@ -3,7 +3,7 @@
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { bindCondition } from '../expression/bind.ts'
-import { coerceForComparison, unifyTypes } from '../expression/call.ts'
+import { coerceForComparison, unifyColumn } from '../expression/call.ts'
 import { condition } from '../expression/coerce.ts'
 import { conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
@@ -211,7 +211,7 @@ function commonNames(left: SourceNames, right: SourceNames, at: number): readonl
 
 /** The one column that USING makes of two. It takes the value of a side that is not filled with NULLs. */
 function mergedColumn(pair: ColumnPair, join: Of<'join'>['join'], at: number): NamedColumn {
-  const args = unifyTypes(
+  const args = unifyColumn(
     pair.map(({ expression }) => expression),
     'JOIN/USING',
     at,

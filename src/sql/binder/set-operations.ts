@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { bind } from '../expression/bind.ts'
-import { unifyTypes } from '../expression/call.ts'
+import { unifyColumn } from '../expression/call.ts'
 import { coerce, commonType } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { ExpressionSyntax, QueryBody, QuerySyntax } from '../parser/query-syntax.ts'
@@ -74,7 +74,7 @@ export function unifyOperands(
   if (operands.some(({ items }) => items.length !== first.length))
     throw new SqlFailure('SET_COLUMNS', [what], at)
   const columns = first.map((_item, i) =>
-    unifyTypes(
+    unifyColumn(
       operands.map(({ items }) => items[i]?.untyped as Expression),
       what,
       at,

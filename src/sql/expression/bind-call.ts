@@ -79,6 +79,7 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
   const [first] = args
   const isCountStar = name === 'count' && args.length === 1 && first?.kind === 'star' && first.table === ''
   const inner = binder.inner()
+  const outerNames = scope.outerNames?.()
   const bound = isCountStar ? [] : args.map((arg) => bindArgument(inner, name, arg, isDistinct))
   const found = resolve(
     named,
@@ -105,5 +106,5 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
       ? [orderBy(must(cast[0], 'argument'), isWithinGroup ? syntax.order[0] : undefined)]
       : syntax.order.map((key) => orderBy(inner.bind(key.expression), key)),
   }
-  return scope.aggregate(aggregate)
+  return scope.aggregate(aggregate, scope.outerNames?.() !== outerNames)
 }

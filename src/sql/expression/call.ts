@@ -196,6 +196,17 @@ export function unifyTypes(args: readonly Expression[], what: string, at: number
 }
 
 /**
+ * Like unifyTypes(), for the values of one column of a set operation or a join. Decimals keep the largest scale even if
+ * that leaves too few digits before the point, because rounding would make different rows equal.
+ */
+export function unifyColumn(args: readonly Expression[], what: string, at: number): Expression[] {
+  const type = commonType(args.map((arg) => arg.type))
+  if (type?.kind !== 'decimal') return unifyTypes(args, what, at)
+  const scale = args.reduce((most, arg) => Math.max(most, decimalType(arg.type).scale), 0)
+  return args.map((arg) => coerce(arg, { ...type, scale }, 'implicit', at))
+}
+
+/**
  * Coerces the arguments to comparable types. A column gets no needless cast, so that keys and indexes stay usable. A
  * number compared with text is taken as the text that it is written as: `id = 3` where id is TEXT. An integer compared
  * with a date or time is taken as a result cell of that type shows it: days or microseconds.

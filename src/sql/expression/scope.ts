@@ -16,7 +16,9 @@ export interface NameScope {
   columnNames(): Iterable<string>
   readonly inputs: StatementInputs
   /** Returns the expression that stands for an aggregate's result. Null where aggregates are not allowed. */
-  readonly aggregate: ((aggregate: Aggregate) => Expression) | null
+  readonly aggregate: ((aggregate: Aggregate, hasOuterNames: boolean) => Expression) | null
+  /** How many names it has passed on to the enclosing query so far. */
+  outerNames?(): number
   /** Absent where subqueries are not allowed. */
   subquery?(binder: Binder, syntax: SubquerySyntax): Expression
   /** Returns the expression that stands for a window call's result. Absent where those are not allowed. */

@@ -2,7 +2,7 @@
 
 import type { JoinSource, RecursiveSource, SetSource, Source, TableSource } from '../binder/bound-query.ts'
 import { columnAt, columnNumber, indexOf, MARKER_INDEX, relationOf } from '../binder/column-numbers.ts'
-import { columnsOf, conjunction } from '../expression/conditions.ts'
+import { columnsOf, comparisonOf, conjunction } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
 import { assume } from '../expression/inputs.ts'
@@ -198,10 +198,15 @@ export function isIndexed({ relation, table }: TableSource, column: number): boo
 
 function planSet(
   { relation, operator, isAll, operands }: SetSource,
-  conjuncts: readonly Expression[],
+  filters: readonly Expression[],
   scope: PlanScope,
 ): PlanNode {
   const { planning } = scope
+  // A condition with a calculation might fail for a row that EXCEPT removes.
+  const isPushed = (one: Expression): boolean =>
+    operator !== 'except' ||
+    (one.kind === 'call' && comparisonOf(one) !== null && one.args.every(({ kind }) => kind !== 'call'))
+  const [conjuncts, above] = partition(filters, isPushed)
   const nodes = conjuncts.reduce((sum, conjunct) => sum + nodesOf(conjunct), 0)
   chargeNodes(planning.statement.context.inputs, nodes * operands.length)
   const inputs = operands.map((operand) => planning.planQuery(operand, relation, conjuncts, scope))
@@ -210,7 +215,7 @@ function planSet(
     operator === 'union' ? inputs.reduce((sum, input) => sum + input.rows, 0) : (inputs[0] as PlanNode).rows
   const cost = inputs.reduce((sum, input) => sum + input.cost + input.rows, 0)
   const set = { kind: 'set', operator, isAll, inputs, columns, rows, cost } as const
-  return operator === 'union' && !isAll ? distinctOn(set, columns) : set
+  return filtered(operator === 'union' && !isAll ? distinctOn(set, columns) : set, above)
 }
 
 function planRecursive(source: RecursiveSource, scope: PlanScope): PlanNode {
