@@ -56,7 +56,7 @@ function viewOf(sql: string): string | undefined {
 
 /** Whether it needs its own request, because one unsupported statement prevents a whole request from running. */
 function isAlone({ isError, sql }: SqlRecord): boolean {
-  return isError || viewOf(sql) !== undefined
+  return isError || viewOf(sql) !== undefined || /^\s*copy\b/i.test(sql)
 }
 
 /** Returns up to `most` consecutive records, starting at `from`, that expect the same kind of result. */

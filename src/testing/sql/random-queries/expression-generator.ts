@@ -246,7 +246,8 @@ export class ExpressionGenerator {
     const argumentOf = (family: TypeFamily): SqlFragment => {
       if (input.outer.length === 0 || input.own.length === 0 || choices.chance(85))
         return this.value(local, family)
-      const outer = this.column({ ...input, own: [] }, family)
+      const columns = input.outer.filter(({ text }) => !text.startsWith('max('))
+      const outer = this.column({ ...input, own: [], outer: columns }, family)
       return sql`CASE WHEN ${choices.pick(input.own).text} IS NULL THEN ${outer} ELSE ${this.value(local, family)} END`
     }
     const argument = of === undefined ? '*' : argumentOf(of)
@@ -267,11 +268,11 @@ export class ExpressionGenerator {
     const key = choices.pick(input.own)
     const keys = [key, ...choices.times(1, () => choices.pick(input.own))]
     const order = sql`ORDER BY ${list(keys.map(({ text }) => sql`${text}${this.direction()}`))}`
-    const hasOffsets = keys.length === 1 && key.family === 'integer'
+    const hasOffsets = keys.length === 1 && (fits(key.family, 'number') || key.family === 'date')
     const frame = choices.weighted(
       [3, () => ''],
       [2, () => this.#frame('GROUPS', true)],
-      [hasOffsets ? 6 : 1, () => this.#frame('RANGE', hasOffsets)],
+      [hasOffsets ? 6 : 1, () => this.#frame('RANGE', hasOffsets, key.family)],
     )
     const window = sql`(${this.#partition(input)}${choices.chance(80) ? optional(sql`${order}${frame}`) : ''})`
     if (family === 'integer' && choices.chance(40))
@@ -319,13 +320,15 @@ export class ExpressionGenerator {
     return choices.chance(50) ? optional(`PARTITION BY ${choices.some(own, 2).map(({ text }) => text)} `) : ''
   }
 
-  #frame(unit: string, hasOffsets: boolean): SqlFragment {
+  #frame(unit: string, hasOffsets: boolean, family: TypeFamily = 'integer'): SqlFragment {
     const choices = this.#choices
+    const offset = (): string =>
+      family === 'date' ? `INTERVAL '${choices.below(3)} days'` : `${choices.below(3)}`
     const bounds = (): string[] => [
       'UNBOUNDED PRECEDING',
-      ...(hasOffsets ? [`${choices.below(3)} PRECEDING`] : []),
+      ...(hasOffsets ? [`${offset()} PRECEDING`] : []),
       'CURRENT ROW',
-      ...(hasOffsets ? [`${choices.below(3)} FOLLOWING`] : []),
+      ...(hasOffsets ? [`${offset()} FOLLOWING`] : []),
       'UNBOUNDED FOLLOWING',
     ]
     const starts = bounds().slice(0, -1)

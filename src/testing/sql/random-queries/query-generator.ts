@@ -234,6 +234,8 @@ class QueryGenerator implements SubqueryGenerator {
   /** ORDER BY, LIMIT and OFFSET. The order starts with `keys`. */
   #ending(families: readonly TypeFamily[], shape: Shape, keys: readonly SqlFragment[]): SqlFragment {
     const choices = this.#choices
+    if (shape === 'any' && keys.length === 0 && choices.chance(2))
+      return optional(` ORDER BY 1 FETCH FIRST ${1 + choices.below(3)} ROWS WITH TIES`)
     if (shape === 'aggregate' || (shape === 'any' && keys.length === 0 && choices.chance(90))) return ''
     const start = choices.below(families.length)
     const positions = families.map((_, at) => `${1 + ((start + at) % families.length)}`)
@@ -309,11 +311,24 @@ class QueryGenerator implements SubqueryGenerator {
     const scope = { ...outer, own: [...terms, ...unqualified] }
     if (outer.outer.length > 0 && choices.chance(55))
       conditions.push(expressions.equality(terms, outer.outer))
-    if (choices.chance(this.hasRoom() ? 60 : 22)) conditions.push(expressions.condition(scope))
+    if (this.hasRoom() && choices.chance(25)) conditions.push(this.#semiJoin(scope))
+    if (choices.chance(this.hasRoom() ? 55 : 20)) conditions.push(expressions.condition(scope))
     if (choices.chance(this.hasRoom() ? 15 : 3)) conditions.push(expressions.condition(scope))
     const where = conditions.length === 0 ? '' : optional(sql` WHERE ${conjunction(conditions)}`)
     const from = items.map(({ text }) => text).reduce((a, b) => reducible(sql`${a}, ${b}`, a, b))
     return { from: sql` FROM ${from}`, where, scope }
+  }
+
+  /** The form of [NOT] EXISTS that can become a semi-join or anti-join, which other subqueries seldom have. */
+  #semiJoin(scope: GeneratorScope): SqlFragment {
+    const [choices, expressions] = [this.#choices, this.#expressions]
+    const { name, columns } = this.#relation(scope)
+    const { text, terms } = this.#aliased(name, columns)
+    const inner = { ...nested(scope), own: terms }
+    const conditions = [expressions.equality(choices.chance(50) ? terms.slice(0, 1) : terms, inner.outer)]
+    if (choices.chance(35)) conditions.push(expressions.condition(inner))
+    const not = choices.pick(['', 'NOT '])
+    return reducible(sql`${not}EXISTS (SELECT 1 FROM ${text} WHERE ${conjunction(conditions)})`, 'true')
   }
 
   /** Joins `count` relations. `scope.own` is what LATERAL can refer to. */
@@ -396,7 +411,7 @@ class QueryGenerator implements SubqueryGenerator {
     }
     const table = (): FromItem => {
       const { name, columns } = this.#relation(scope)
-      return this.#aliased(name, columns)
+      return this.#withWholeRow(this.#aliased(name, columns))
     }
     const subquery = (families: readonly TypeFamily[]): SqlFragment =>
       this.#within(1 + choices.below(2), () =>
@@ -404,10 +419,22 @@ class QueryGenerator implements SubqueryGenerator {
       )
     return choices.weighted(
       [scope.withQueries.length > 0 ? 60 : 30, table],
-      [this.hasRoom() ? (isLateral ? 18 : 6) : 0, () => derived(subquery)],
+      [this.hasRoom() ? (isLateral ? 18 : 6) : 0, () => this.#withWholeRow(derived(subquery))],
       [2, () => derived(values)],
       [isLateral ? 4 : 1, call],
     )
+  }
+
+  /** Sometimes adds terms that use the whole row of a relation. */
+  #withWholeRow(item: FromItem): FromItem {
+    if (this.#choices.chance(92)) return item
+    const [alias, column] = (item.terms[0] as ScopeTerm).text.split('.')
+    const terms: ScopeTerm[] = [
+      { text: `(${alias} IS ${this.#choices.pick(['', 'NOT '])}NULL)`, family: 'boolean', isLocal: true },
+      { text: `(to_jsonb(${alias}) ->> '${column}')::bigint`, family: 'integer', isLocal: true },
+      { text: `(to_jsonb(${alias}) IS NULL)`, family: 'boolean', isLocal: true },
+    ]
+    return { ...item, terms: [...item.terms, ...terms] }
   }
 
   /** Chooses a table or WITH query that is small enough. */
@@ -439,7 +466,8 @@ class QueryGenerator implements SubqueryGenerator {
     const [choices, expressions] = [this.#choices, this.#expressions]
     const keys = (shape === 'aggregate' || choices.chance(15) ? [] : choices.some(input.own, 3)).map(
       (term): ScopeTerm => {
-        if (choices.chance(85)) return term
+        // PostgreSQL 19 folds (x IS NULL) IS NULL to false even in the grouping sets that omit that key.
+        if (choices.chance(85) || term.text.endsWith('NULL)')) return term
         if (term.family === 'integer') return { text: `(${term.text} % 2)`, family: 'integer', isLocal: true }
         return { text: `(${term.text} IS NULL)`, family: 'boolean', isLocal: true }
       },
@@ -458,7 +486,11 @@ class QueryGenerator implements SubqueryGenerator {
       hasSets && family === 'integer' && choices.chance(30)
         ? `GROUPING(${choices.some(texts, 2).join(', ')})`
         : expressions.aggregate(input, family)
-    const scope = { ...input, own: keys, call }
+    // A subquery may use an aggregate of this query.
+    const { text, family, isLocal } = choices.pick(input.own)
+    const isShared = isLocal !== true && family !== 'boolean' && choices.chance(30)
+    const outer = isShared ? [{ text: `max(${text})`, family }, ...input.outer] : input.outer
+    const scope = { ...input, own: keys, outer, call }
     const groupBy =
       keys.length === 0
         ? ''
