@@ -109,8 +109,12 @@ function filteredColumns(node: JoinNode): readonly (readonly [number, number])[]
     .slice(0, MAX_KEY_FILTERS)
 }
 
-function filtersOf({ filtered }: Join, { columns }: HashTable): readonly KeyFilter[] {
-  return filtered.map(([column, position]) => ({ column, keys: new KeySet(columns[position] as Column) }))
+function filtersOf({ node, filtered }: Join, { columns }: HashTable): readonly KeyFilter[] {
+  return filtered.map(([column, position]) => ({
+    column,
+    keys: new KeySet(columns[position] as Column),
+    allowsLookups: node.lookups === null,
+  }))
 }
 
 function* hashJoin(operator: OperatorRun, join: Join): Steps {

@@ -17,15 +17,17 @@ import type { Column } from './batch.ts'
 const BITS_PER_KEY = 32
 /** At most 128 KiB, which the CPU's cache holds. */
 const MAX_SIZE_LOG = 20
-/** The most keys that a scan looks up, and how many scanned rows one of them is assumed to cost. */
-const MAX_LOOKUPS = 1_024
-const LOOKUP_ROWS = 400
+/** A scan does not know how many rows a key has, so it looks up only a few, each in place of many scanned rows. */
+const MAX_LOOKUPS = 128
+const LOOKUP_ROWS = 1_000
 
 const numbers = new Float64Array(SPAN_ROWS)
 
 export interface KeyFilter {
   readonly column: number
   readonly keys: KeySet
+  /** False if the join has itself decided against lookups, with a better estimate than a scan has. */
+  readonly allowsLookups: boolean
 }
 
 export class KeySet {
@@ -86,6 +88,7 @@ export function filtersBelow(
     return node.type === 'inner' || (node.type !== 'full' && input === node.left) ? filters : []
   }
   if (node?.kind !== 'project' && node?.kind !== 'aggregate') return []
+  if (node.kind === 'aggregate' && node.sets !== null) return []
   const named = node.kind === 'project' ? node.items : node.keys
   return filters.flatMap((filter) => {
     const source = named.find(({ column }) => column === filter.column)?.expression
@@ -103,8 +106,8 @@ export function narrowedAccess(
   filters: readonly KeyFilter[],
 ): AccessPath {
   if (access.index !== null || access.isReverse || table.kind === 'system') return access
-  for (const { column, keys } of filters) {
-    if (keys.values.length > Math.min(MAX_LOOKUPS, access.rows / LOOKUP_ROWS)) continue
+  for (const { column, keys, allowsLookups } of filters) {
+    if (!allowsLookups || keys.values.length > Math.min(MAX_LOOKUPS, access.rows / LOOKUP_ROWS)) continue
     const id = indexOf(column)
     const index =
       table.primaryKey[0] === id
