@@ -9,8 +9,8 @@ import type { Expansion, NumberedCall } from './bound-query.ts'
 import { columnAt, columnNumber, relationOf } from './column-numbers.ts'
 import type { StatementBinding } from './statement.ts'
 
-/** Units of the cost meter for comparing two calls, without their arguments. */
-const CALL_COST = 400
+/** Units of the cost meter for comparing two calls. It limits a query to somewhat more than 1,000 of them. */
+const CALL_COST = 5_000
 
 /** The calls of one query, without duplicates. */
 export class SetCallList {
