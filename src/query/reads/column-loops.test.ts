@@ -51,6 +51,14 @@ test('a span may hold rows of several schema versions, and a long row', async ()
   )
 })
 
+test('the long default of an added column ends a batch, although no row stores it', async () => {
+  const node = await nodeWith('n INT', () => '1')
+  await node.rows(`ALTER TABLE t ADD COLUMN added TEXT DEFAULT '${'x'.repeat(20_000)}'`)
+  // A batch of 64 KiB has four such rows. The query needs only the first batch, but asks for ten rows.
+  const plan = await node.rows('EXPLAIN ANALYZE SELECT added FROM t, generate_series(id, 10) LIMIT 10')
+  assert.match(`${plan.at(-1)}`, /^Returned 10 rows, read 4 rows/, plan.join('\n'))
+})
+
 test('arithmetic in an aggregate fails only where it would for a single row', async () => {
   const node = await nodeWith('a INT, b INT', (id) => (id === 1_500 ? 'NULL, 2000000000' : '1, 1'))
   assert.deepEqual(await node.rows('SELECT SUM(a + b * 2), COUNT(a), COUNT(*) FROM t'), [

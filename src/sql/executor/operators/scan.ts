@@ -115,7 +115,7 @@ class Scan {
     for (const { column, keys } of this.#keyFilters) keys.narrow(rows, indexOf(column))
     const stored = new StoredRow(frame.context.meter)
     const consumed = this.#select(rows, rest, stored) ?? offered
-    this.#decode(rows, stored)
+    if (!this.#decode(rows, stored)) return 0
     if (counts !== null) counts.read += consumed
     return consumed
   }
@@ -156,7 +156,8 @@ class Scan {
     return stop
   }
 
-  #decode(rows: SpanReader, stored: StoredRow): void {
+  /** Adds no row, and returns false, if values are much larger than what is stored, as an added column's can be. */
+  #decode(rows: SpanReader, stored: StoredRow): boolean {
     const { out } = this
     const ids = this.#ids
     let bytes = 0
@@ -169,9 +170,11 @@ class Scan {
         const value = retainValue(rows.read(i, stored).at(id))
         values[out.count + i] = value
         bytes += extentOf(value)
+        if (bytes > MAX_SPAN_BYTES) return false
       }
     }
     out.endRows(rows.count, bytes + rows.textLength)
+    return true
   }
 }
 
