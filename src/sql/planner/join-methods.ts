@@ -20,7 +20,7 @@ const PROBE_COST = 0.5
 /** The cost of reading a row by its primary key, of finding the start of a range, and of a row found in an index. */
 const GET_COST = 20
 const SEEK_COST = 35
-const INDEXED_ROW_COST = 20
+const INDEXED_ROW_COST = 30
 /** The rows that a hash table is expected to hold within the memory limit, and that a chunk of a lookup join holds. */
 const MAX_BUILD_ROWS = 300_000
 const CHUNK_ROWS = 80_000
@@ -76,7 +76,7 @@ export function hashJoin(
   const overflow = OVERFLOW_COST * Math.max(0, build.rows - MAX_BUILD_ROWS)
   const building = (buildCost(build) + overflow) / (isReused ? runs : 1)
   const pairs = keys.length === 0 ? left.rows * right.rows : rows
-  const cost = building + probeCost(probe) + ROW_COST * pairs
+  const cost = building + probe.cost + PROBE_COST * probe.rows + ROW_COST * pairs
   return {
     kind: 'join',
     type,
@@ -94,10 +94,6 @@ export function hashJoin(
 
 function buildCost({ cost, rows }: PlanNode): number {
   return cost + BUILD_COST * rows
-}
-
-function probeCost({ cost, rows }: PlanNode): number {
-  return cost + PROBE_COST * rows
 }
 
 /** Returns null unless the right side is a table with a key or index that starts with one of the join keys. */
@@ -136,7 +132,12 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
     cost: left.rows * keyCost,
   }
   // To keep the order, the join holds the matches of a chunk instead of the chunk, so it must not read all rows.
-  const scanning = keepsOrder ? Number.POSITIVE_INFINITY : probeCost(right)
+  // In a scan, a key filter drops most rows without a match.
+  const scanning = keepsOrder
+    ? Number.POSITIVE_INFINITY
+    : right.cost + PROBE_COST * Math.min(right.rows, rows)
+  // An index scan holds the primary keys of all rows that it finds.
+  const maxKeys = Math.min(scanning / keyCost, MAX_BUILD_ROWS / (access.index === null ? 1 : rowsPerKey))
   const scans = Math.ceil(left.rows / CHUNK_ROWS) * scanning
   return {
     kind: 'join',
@@ -147,7 +148,7 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
     condition: conjunction(rest),
     builds: keepsOrder ? 'right' : 'left',
     isReused: false,
-    lookups: { access: lookedUp.access, slots, scan: right.access, maxKeys: scanning / keyCost },
+    lookups: { access: lookedUp.access, slots, scan: right.access, maxKeys },
     rows,
     cost: buildCost(left) + Math.min(lookedUp.cost, scans) + ROW_COST * rows,
   }
