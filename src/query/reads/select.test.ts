@@ -17,6 +17,7 @@ before(async () => {
 const answers: Readonly<Record<string, readonly (readonly Value[])[]>> = {
   "SELECT 1 AS n, 'hello' AS s": [[1, 'hello']],
   'SELECT 1 WHERE false': [],
+  'SELECT (SELECT COUNT(s)) FROM sales s': [[6]],
   'SELECT id FROM sales': [[1], [2], [3], [4], [5], [6]],
   "SELECT id, kind, _deleted FROM sales WHERE id = '3'": [[3, 'B', false]],
   'SELECT id, kind, _deleted FROM sales WHERE _deleted = true': [[7, null, true]],

@@ -117,3 +117,16 @@ test('Q12: system tables in a join show what they show alone', async () => {
   const shadowed = "EXECUTE AS USER 'ann' (WITH secret AS (TABLE notes) SELECT COUNT(*) FROM secret)"
   assert.deepEqual(await node.rows(shadowed), [[2]])
 })
+
+test('a column that is qualified with a namespace belongs to the table of that namespace', async () => {
+  const node = new SqlNode()
+  await node.rows(`CREATE SCHEMA live; CREATE TABLE live.users (id INT PRIMARY KEY);
+    CREATE SCHEMA past; CREATE TABLE past.users (id INT PRIMARY KEY, reason TEXT);
+    INSERT INTO live.users VALUES (1), (2); INSERT INTO past.users VALUES (2, 'left'), (3, 'left')`)
+  const where = (query: string) => node.rows(`SELECT live.users.* FROM live.users WHERE EXISTS (${query})`)
+  assert.deepEqual(await where('SELECT 1 FROM past.users WHERE past.users.id = LIVE.users.id'), [[2]])
+  assert.deepEqual(await where('SELECT 1 FROM live.users users WHERE users.id > live.users.id'), [[1]])
+  assert.deepEqual(await where("SELECT 1 FROM past.users WHERE TO_JSON(live.users.*)->>'id' = '1'"), [[1]])
+  await assert.rejects(where('SELECT live.users.reason FROM past.users'), { code: 'UNKNOWN_COLUMN' })
+  assert.deepEqual(await node.rows('SELECT public.users.id FROM live.users ORDER BY 1'), [[1], [2]])
+})

@@ -31,6 +31,7 @@ test("computed columns have names of their own in KalamDB's namespaces", async (
       'count_2',
     ],
     'SELECT 1, 2': ['?column?', '?column?_2'],
+    'SELECT (SELECT 1 AS a UNION SELECT 1), (VALUES (1))': ['a', 'column1'],
     'SELECT id, id FROM t': ['id', 'id'],
     'UPDATE t SET age = 5 WHERE id = 1 RETURNING id + 1, age + 1': ['?column?', '?column?_2'],
     'SELECT COUNT(*), COUNT(age) FROM plain.t': ['count', 'count'],

@@ -6,8 +6,9 @@ import { resolveUnknown } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
+import { qualifierOf } from '../expression/qualifier.ts'
 import type { NameScope } from '../expression/scope.ts'
-import type { ExpressionSyntax, SelectItem } from '../parser/query-syntax.ts'
+import type { ExpressionSyntax, QueryBody, SelectItem } from '../parser/query-syntax.ts'
 import type { BoundQuery } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import type { NamedColumn, SourceNames } from './source-names.ts'
@@ -38,7 +39,8 @@ export function planItems(
   const planned = items.flatMap((item) => {
     const { expression: syntax } = item
     if (syntax.kind !== 'star') return [plannedItem(item, names, scope)]
-    const columns = (syntax.table === '' ? names : names.tables.get(syntax.table.toLowerCase()))?.columns()
+    const table = qualifierOf(scope, syntax).toLowerCase()
+    const columns = (table === '' ? names : names.tables.get(table))?.columns()
     if (columns === undefined) throw new SqlFailure('UNKNOWN_SOURCE', [syntax.table], syntax.at)
     if (columns.length === 0) throw new SqlFailure('STAR_WITHOUT_TABLE', [], syntax.at)
     for (const { expression } of columns) chargeNodes(scope.inputs, nodesOf(expression))
@@ -138,11 +140,8 @@ function nameOf(syntax: ExpressionSyntax): string | null {
       return nameOf(syntax.operand) ?? syntax.type.name
     case 'case':
       return (syntax.otherwise === null ? null : nameOf(syntax.otherwise)) ?? 'case'
-    case 'subquery': {
-      const { body } = syntax.query
-      const item = body.kind === 'select' ? body.items[0] : undefined
-      return item === undefined ? null : item.alias || nameOf(item.expression)
-    }
+    case 'subquery':
+      return firstNameOf(syntax.query.body)
     case 'array query':
       return 'array'
     case 'array':
@@ -153,4 +152,11 @@ function nameOf(syntax: ExpressionSyntax): string | null {
     default:
       return null
   }
+}
+
+function firstNameOf(body: QueryBody): string | null {
+  if (body.kind === 'set') return firstNameOf(body.left)
+  if (body.kind === 'values') return 'column1'
+  const [item] = body.items
+  return item === undefined ? null : item.alias || nameOf(item.expression)
 }

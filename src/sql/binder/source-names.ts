@@ -2,6 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
+import { fullNameOf } from '../expression/qualifier.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import { SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { OutputColumn } from './bound-query.ts'
@@ -73,7 +74,10 @@ export function tableNames(
   const own = renamed(declared, alias)
   const system = all.slice(declared.length)
   const name = alias.alias || table.name
-  return isPlain ? relationNames(name, own, system) : relationNames(name, [...own, ...system])
+  const names = isPlain ? relationNames(name, own, system) : relationNames(name, [...own, ...system])
+  if (alias.alias !== '') return names
+  const full = fullNameOf(table.namespace, name).toLowerCase()
+  return { ...names, tables: new Map(names.tables).set(full, names) }
 }
 
 /** Applies the column list of AS alias (a, b). */

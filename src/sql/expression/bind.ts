@@ -26,6 +26,7 @@ import { BOOLEAN, coerce, condition, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { STRUCTURED } from './inputs.ts'
 import { chargeNodes, nodesOf } from './plan-size.ts'
+import { qualifierOf } from './qualifier.ts'
 import type { Binder, NameScope, SubquerySyntax } from './scope.ts'
 import { unsupportedExpression } from './unsupported.ts'
 import { bindRowIsNull, bindRowName } from './whole-row.ts'
@@ -168,8 +169,9 @@ class ExpressionBinder implements Binder {
     return { kind: 'value', type: this.scope.inputs.types[index] as SqlType, index, at }
   }
 
-  column({ table, name, at }: Of<'column'>): Expression | null {
-    return this.scope.column(table, name, at) ?? this.#item(table, name)
+  column(syntax: Of<'column'>): Expression | null {
+    const { table, name, at } = syntax
+    return this.scope.column(qualifierOf(this.scope, syntax), name, at) ?? this.#item(table, name)
   }
 
   #column(syntax: Of<'column'>): Expression {

@@ -8,8 +8,9 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { negated } from './bind-comparison.ts'
 import { BOOLEAN, condition, resolveUnknown, TEXT } from './coerce.ts'
-import { conjunction } from './conditions.ts'
+import { columnsOf, conjunction } from './conditions.ts'
 import type { Expression } from './expression.ts'
+import { qualifierOf } from './qualifier.ts'
 import type { Binder, NameScope, WholeRow } from './scope.ts'
 
 const JSON_TYPE = { kind: 'json' } as const
@@ -28,7 +29,10 @@ export function bindArgument(
 ): Expression {
   const row = name === 'count' || CONVERTS_TO_JSON.test(name) ? rowOf(binder, syntax) : null
   if (row === null) return binder.bind(syntax)
-  return name === 'count' && !isDistinct ? (row.marker ?? TRUE) : jsonOf(row)
+  if (name !== 'count' || isDistinct) return jsonOf(row)
+  // A column must appear in the argument, because it decides which query the aggregate belongs to.
+  const field = row.fields.find(({ expression }) => columnsOf(expression).size > 0)
+  return row.marker ?? (field === undefined ? TRUE : condition(FUNCTION.isNull, [field.expression]))
 }
 
 /** A row IS NULL if all its fields are, and IS NOT NULL if none is. Returns null if `syntax` is not a row. */
@@ -69,7 +73,7 @@ function rowOf(binder: Binder, syntax: ExpressionSyntax): WholeRow | null {
   }
   let row: WholeRow | null = null
   if (syntax.kind === 'star' && syntax.table !== '') {
-    row = scope.row(syntax.table)
+    row = scope.row(qualifierOf(scope, syntax))
     if (row === null) throw new SqlFailure('UNKNOWN_SOURCE', [syntax.table], syntax.at)
   } else if (syntax.kind === 'column' && syntax.table === '' && binder.column(syntax) === null) {
     row = scope.row(syntax.name)

@@ -3,7 +3,7 @@
 import { isFunctionCall, isSpecialCall, parseCall, parseSpecialCall } from './calls.ts'
 import { STANDARD_FUNCTIONS, typeWords } from './keywords.ts'
 import { BYTES, INTEGER, PARAMETER, QUOTED_NAME, TEXT, WORD } from './lexer.ts'
-import type { ExpressionSyntax, QuerySyntax } from './query-syntax.ts'
+import type { ColumnQualifier, ExpressionSyntax, QuerySyntax } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseType, parseUnit } from './types.ts'
 
@@ -111,16 +111,17 @@ function parseNamed(reader: TokenReader): ExpressionSyntax {
   }
   if (nextWord === '(') return parseCall(reader)
   let name = (nextWord === '.' ? reader.namespace() : reader.name('a value')).text
-  let table = ''
+  let qualifier: ColumnQualifier = { table: '' }
   while (reader.word === '.') {
     reader.advance()
-    if (reader.take('*')) return { kind: 'star', table: name, at }
-    table = name
+    const table = name
+    qualifier = qualifier.table === '' ? { table } : { namespace: qualifier.table, table }
+    if (reader.take('*')) return { kind: 'star', ...qualifier, at }
     name = reader.anyName('a column name').text
     if (reader.is('('))
       reader.unsupported(`the function ${table}.${name}`, 'call the function without a namespace', at)
   }
-  return { kind: 'column', table, name, isQuoted: table === '' && kind === QUOTED_NAME, at }
+  return { kind: 'column', ...qualifier, name, isQuoted: qualifier.table === '' && kind === QUOTED_NAME, at }
 }
 
 /** Whether a typed literal follows whose type has several words or a length. */

@@ -43,14 +43,14 @@ export type ExpressionSyntax = Positioned &
     | { readonly kind: 'literal'; readonly index: number }
     /** $1 is 1. */
     | { readonly kind: 'parameter'; readonly number: number }
-    /** `table` is '' if unqualified; a.b.c keeps b.c. `isQuoted` hints that a string may have been meant. */
-    | { readonly kind: 'column'; readonly table: string; readonly name: string; readonly isQuoted: boolean }
+    /** `isQuoted` hints that a string may have been meant. */
+    | (ColumnQualifier & { readonly kind: 'column'; readonly name: string; readonly isQuoted: boolean })
     /** ORDER BY 2, GROUP BY 2: a one-based position in the select list. */
     | { readonly kind: 'ordinal'; readonly number: number }
     /** A lower-case word that is part of the statement's shape, such as the field of EXTRACT. */
     | { readonly kind: 'symbol'; readonly text: string }
     /** The * of a select list or of COUNT(*). */
-    | { readonly kind: 'star'; readonly table: string }
+    | (ColumnQualifier & { readonly kind: 'star' })
     | { readonly kind: 'unary'; readonly operator: string; readonly operand: ExpressionSyntax }
     /**
      * 'and', 'or', '=', '<>', '<', '<=', '>', '>=', '+', '-', '*', '/', '%', '^', '||', '->', '->>', '?', '@>', '~' …
@@ -259,6 +259,12 @@ export type QueryBody =
       readonly left: QueryBody
       readonly right: QueryBody
     })
+
+/** What precedes a column name or a star. `table` is '' if nothing does. */
+export interface ColumnQualifier {
+  readonly namespace?: string
+  readonly table: string
+}
 
 export interface CommonTableSyntax {
   readonly name: Name
