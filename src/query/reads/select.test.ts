@@ -107,7 +107,10 @@ test('EXPLAIN says where rows come from and what is done with them', async () =>
     '          -> Read "default".sales where id > 2, about 2 rows',
   ])
   const analyzed = await node.rows('EXPLAIN ANALYZE SELECT * FROM sales WHERE id IN (1, 2, 9) LIMIT 1')
-  assert.match(`${analyzed.at(-1)}`, /^Returned 1 row, read 1 row, peak memory \d+ bytes, execution time [0-9.]+ ms$/)
+  assert.match(
+    `${analyzed.at(-1)}`,
+    /^Returned 1 row, read 1 row, peak memory \d+ bytes, execution time [0-9.]+ ms$/,
+  )
 })
 
 test('LIKE with a fixed beginning reads a range of the key or of an index, and no other pattern does', async () => {
@@ -242,4 +245,13 @@ test('rows of a transaction come by their key, whatever way the plan would have 
   }
   assert.deepEqual(await last('SELECT id FROM growing WHERE id > 1996 ORDER BY id DESC'), [[1998], [1997]])
   assert.deepEqual(await last('SELECT MAX(kind) FROM growing WHERE id > 1990'), [[1998]])
+})
+
+test('a condition on a parameter guards the constants that follow it', async () => {
+  const guarded = "$1 <> '' AND s.id = CAST($1 AS INT)"
+  for (const clause of ['WHERE', 'GROUP BY id HAVING', 'JOIN (SELECT 1) one ON']) {
+    const text = `SELECT id FROM sales s ${clause} ${guarded}`
+    assert.deepEqual(await node.rows(text, ''), [], text)
+    assert.deepEqual(await node.rows(text, '3'), [[3]], text)
+  }
 })

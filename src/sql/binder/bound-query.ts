@@ -201,19 +201,27 @@ export function blockOver(from: Source, items: WholeRow['fields']): QueryBlock {
 }
 
 type MapExpression = (expression: Expression) => Expression
+type MapConjuncts = (conjuncts: readonly Expression[]) => readonly Expression[]
 
-/** Applies `other` to each expression of a block, but not to those of the queries inside it. */
-export function mapExpressions<Block extends QueryBlock>(block: Block, other: MapExpression): Block {
+/**
+ * Applies `other` to each expression of a block, but not to those of the queries inside it. If `conjuncts` is given, it
+ * maps each WHERE, HAVING and ON as a whole.
+ */
+export function mapExpressions<Block extends QueryBlock>(
+  block: Block,
+  other: MapExpression,
+  conjuncts: MapConjuncts = (all) => all.map(other),
+): Block {
   const { grouping, limit, offset } = block
   return {
     ...block,
-    where: block.where.map(other),
-    from: mapSource(block.from, other),
+    where: conjuncts(block.where),
+    from: mapSource(block.from, other, conjuncts),
     grouping: grouping && {
       ...grouping,
       keys: grouping.keys.map((key) => ({ ...key, expression: other(key.expression) })),
       aggregates: grouping.aggregates.map((aggregate) => mapAggregate(aggregate, other)),
-      having: grouping.having.map(other),
+      having: conjuncts(grouping.having),
       expansions: mapExpansions(grouping.expansions, other),
     },
     expansions: mapExpansions(block.expansions, other),
@@ -224,11 +232,16 @@ export function mapExpressions<Block extends QueryBlock>(block: Block, other: Ma
   }
 }
 
-function mapSource(source: Source, other: MapExpression): Source {
+function mapSource(source: Source, other: MapExpression, conjuncts: MapConjuncts): Source {
   if (source.kind === 'values') return { ...source, rows: source.rows.map((row) => row.map(other)) }
   if (source.kind !== 'join') return source
   const { left, right, on } = source
-  return { ...source, left: mapSource(left, other), right: mapSource(right, other), on: on.map(other) }
+  return {
+    ...source,
+    left: mapSource(left, other, conjuncts),
+    right: mapSource(right, other, conjuncts),
+    on: conjuncts(on),
+  }
 }
 
 export function mapExpansions(expansions: readonly Expansion[], other: MapExpression): readonly Expansion[] {

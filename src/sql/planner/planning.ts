@@ -9,7 +9,7 @@ import {
 } from '../binder/bound-query.ts'
 import { type ColumnExpression, columnAt, columnNumber } from '../binder/column-numbers.ts'
 import type { StatementBinding } from '../binder/statement.ts'
-import { conjunction } from '../expression/conditions.ts'
+import { conjunction, conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { hoist, rewriteExpression } from '../expression/hoist.ts'
 import type { TableDefinition } from '../schema/definition.ts'
@@ -107,9 +107,13 @@ export function resolveOuter(expression: Expression, { outer }: PlanScope): Expr
 
 /** Hoists the constants of a block and resolves its outer columns. Each block must pass through this exactly once. */
 export function prepareBlock(query: BoundQuery, scope: PlanScope): BoundQuery {
-  return mapExpressions(query, (expression) =>
-    resolveOuter(hoist(expression, scope.planning.taken, true), scope),
-  )
+  const prepare = (expression: Expression): Expression =>
+    resolveOuter(hoist(expression, scope.planning.taken, true), scope)
+  // One conjunct can guard the constants of the next, as in $1 <> '' AND id = CAST($1 AS INT).
+  return mapExpressions(query, prepare, (conjuncts) => {
+    const whole = conjunction(conjuncts)
+    return whole === null ? [] : conjunctsOf(prepare(whole))
+  })
 }
 
 export function columnsOfRelation({ columns }: BoundQuery, relation: number): readonly ColumnExpression[] {
