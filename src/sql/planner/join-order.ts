@@ -51,6 +51,7 @@ const CONJUNCT_COST = 300
 const COST_PER_STEP = 500
 const MAX_STEPS = 400
 const MAX_SEARCHED_ITEMS = 10
+const MAX_HELD_PRODUCT = 10_000
 
 /** With a `driver`, which must be one of the parts, the result keeps the order of its rows. */
 export function orderJoins(problem: JoinProblem, scope: PlanScope, driver: Part | null = null): PlanNode {
@@ -153,9 +154,16 @@ class JoinOrder {
       const parts = item.requires.length === 0 ? [this.#smallest()[0]] : this.#partsWith(item.requires)
       if (parts.length === 1) consider(parts[0], item)
     }
-    // Nothing is connected, so a cross join cannot be avoided.
-    if (steps.length === 0) consider(this.#smallest()[0], this.#smallest()[1])
+    if (steps.length === 0) consider(...this.#crossJoined())
     return steps.reduce((best, step) => (step.score < best.score ? step : best))
+  }
+
+  /** The parts to join if nothing is connected. A large product is streamed, so that no later join has to hold it. */
+  #crossJoined(): [Part | undefined, Part | undefined] {
+    const parts = this.#smallest()
+    const [first, second] = parts as [Part, Part]
+    const isLarge = this.#driver === null && first.node.rows * second.node.rows > MAX_HELD_PRODUCT
+    return [first, isLarge ? parts.at(-1) : second]
   }
 
   #partsWith(relations: readonly number[]): readonly (Part | undefined)[] {
