@@ -361,3 +361,17 @@ test('what fails behind the search of another statement is told, too', async () 
   )
   assert.equal(items, 'error: division by zero')
 })
+
+test('a string or NULL in the select list of INSERT … SELECT takes the type of its column', async () => {
+  const node = new SqlNode()
+  await node.rows('CREATE TABLE t (id INT PRIMARY KEY, day DATE, n INT)')
+  const ifAbsent = 'INSERT INTO t SELECT $1, $2, NULL WHERE NOT EXISTS (SELECT 1 FROM t WHERE id = $1)'
+  for (const day of ['1970-01-02', '1970-01-03']) await node.rows(ifAbsent, '1', day)
+  await node.rows("INSERT INTO t SELECT id + 1, NULL, '7' FROM t")
+  assert.deepEqual(await node.rows('SELECT id, day, n FROM t'), [
+    [1, 1, null],
+    [2, null, 7],
+  ])
+  await assert.rejects(node.rows(ifAbsent, '3', 'never'), /invalid input syntax/)
+  await assert.rejects(node.rows("INSERT INTO t SELECT 3, NULL, '7'::TEXT"), { code: 'CANNOT_CAST' })
+})

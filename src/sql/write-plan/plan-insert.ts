@@ -6,7 +6,7 @@ import type { PlanContext } from '../binder/statement.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { mapRows } from '../errors/rows.ts'
 import { bind, bindCondition } from '../expression/bind.ts'
-import { coerce } from '../expression/coerce.ts'
+import { coerce, TEXT, UNKNOWN } from '../expression/coerce.ts'
 import { compile, compileOutput } from '../expression/compile.ts'
 import { isSameExpression } from '../expression/conditions.ts'
 import type { Evaluate, Expression } from '../expression/expression.ts'
@@ -23,6 +23,7 @@ import {
   liveColumns,
   type TableDefinition,
 } from '../schema/definition.ts'
+import { isCastable } from '../types/cast.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { hoistForReplicas, targetOf } from './plan-target.ts'
@@ -295,12 +296,17 @@ function planInsertSelect(
   if (width !== columns.length)
     throw new SqlFailure('VALUE_COUNT', [`${columns.length}`, `${width}`], query.at)
   const { tableQuery: copy } = plan
-  if (copy === null || !isCopy(copy)) return computedRows(query, plan, columns)
+  const untyped = untypedItems(query, context)
+  const computed = (): InsertSource => computedRows(query, plan, columns, untyped)
+  const needsType = columns.some(
+    ({ type }, i) => untyped[i] === true && !isCastable(TEXT, type, 'assignment'),
+  )
+  if (copy === null || !isCopy(copy) || needsType) return computed()
   const items = columns.map(({ id, type }, i) => ({
     column: id,
     value: coerce(copy.items[i] as Expression, type, 'assignment', query.at),
   }))
-  if (!items.every(({ value }) => isFrozen(value))) return computedRows(query, plan, columns)
+  if (!items.every(({ value }) => isFrozen(value))) return computed()
   taken.push(...plan.taken)
   const { access, target } = targetOf(copy.table, copy.where, query.at)
   return { ...GIVEN_ROWS, forms: [items], rows: [], access, target }
@@ -312,13 +318,22 @@ function isCopy({ isDeleted, grouping, distinct, order, limit, offset, where }: 
   return grouping === null && distinct === null && order.length === 0 && limit === null && offset === null
 }
 
+/** Which items are a string or NULL without a type. As in VALUES, they take the type of their column. */
+function untypedItems({ body }: QuerySyntax, { inputs }: PlanContext): readonly boolean[] {
+  const items = body.kind === 'select' ? body.items.map(({ expression }) => expression) : []
+  if (items.some(({ kind }) => kind === 'star')) return []
+  const isInput = ({ kind }: ExpressionSyntax): boolean => kind === 'literal' || kind === 'parameter'
+  return items.map((item) => isInput(item) && bind(item, emptyScope(inputs)).type.kind === 'unknown')
+}
+
 function computedRows(
   query: QuerySyntax,
   { columns: given, tables }: QueryPlan,
   columns: readonly ColumnDefinition[],
+  untyped: readonly boolean[],
 ): InsertSource {
   const values = columns.map(({ type }, index): Expression => {
-    const from = given[index]?.type ?? type
+    const from = untyped[index] === true ? UNKNOWN : (given[index]?.type ?? type)
     return coerce({ kind: 'value', type: from, index }, type, 'assignment', query.at)
   })
   // Apply can verify that one table is unchanged (Q10).
