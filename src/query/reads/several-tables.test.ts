@@ -130,3 +130,17 @@ test('a column that is qualified with a namespace belongs to the table of that n
   await assert.rejects(where('SELECT live.users.reason FROM past.users'), { code: 'UNKNOWN_COLUMN' })
   assert.deepEqual(await node.rows('SELECT public.users.id FROM live.users ORDER BY 1'), [[1], [2]])
 })
+
+test('a condition on _deleted in ON does not replace the rows that an outer join preserves', async () => {
+  const node = new SqlNode()
+  await node.rows(
+    'CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1), (2); DELETE FROM t WHERE id = 2',
+  )
+  const joined = (join: string) => node.rows(`SELECT a.id, b.id FROM t a ${join} ORDER BY 1`)
+  assert.deepEqual(await joined('LEFT JOIN t b ON b._deleted'), [[1, 2]])
+  assert.deepEqual(await joined('LEFT JOIN t b ON a._deleted'), [[1, null]])
+  assert.deepEqual(await joined('FULL JOIN t b ON b._deleted'), [
+    [1, null],
+    [null, 1],
+  ])
+})

@@ -12,21 +12,24 @@ import { usesStatementContext } from '../expression/hoist.ts'
 import { assumeValues, type StatementInputs } from '../expression/inputs.ts'
 import { STEP_COST } from '../functions/costs.ts'
 import { DELETED_COLUMN } from '../schema/definition.ts'
-import type { Source } from './bound-query.ts'
-import { columnNumber, indexOf } from './column-numbers.ts'
+import { leavesOf, type Source } from './bound-query.ts'
+import { columnNumber, indexOf, relationOf } from './column-numbers.ts'
 
 /** Marks the tables of which WHERE or a join condition selects the deleted rows. */
 export function withDeletedRows(from: Source, where: readonly Expression[], inputs: StatementInputs): Source {
   const byColumn = new Map<number, Expression[]>()
-  const note = (condition: Expression): void => {
+  const note = (condition: Expression, preserved?: ReadonlySet<number>): void => {
     for (const column of columnsOf(condition)) {
-      if (indexOf(column) !== DELETED_COLUMN) continue
+      if (indexOf(column) !== DELETED_COLUMN || preserved?.has(relationOf(column))) continue
       if (byColumn.get(column)?.push(condition) === undefined) byColumn.set(column, [condition])
     }
   }
   const mark = (source: Source): Source => {
     if (source.kind === 'join') {
-      source.on.forEach(note)
+      // ON removes no rows from a side that an outer join preserves, so it cannot replace them with deleted ones.
+      const leaves = source.type === 'inner' ? [] : leavesOf(source.type === 'left' ? source.left : source)
+      const preserved = new Set(leaves.map(({ relation }) => relation))
+      for (const condition of source.on) note(condition, preserved)
       return { ...source, left: mark(source.left), right: mark(source.right) }
     }
     if (source.kind !== 'table') return source
@@ -34,7 +37,7 @@ export function withDeletedRows(from: Source, where: readonly Expression[], inpu
     const matches = conditions.map((condition) => matchesDeleted(condition, inputs, planningContext(inputs)))
     return { ...source, isDeleted: matches.includes(true) }
   }
-  where.forEach(note)
+  for (const condition of where) note(condition)
   return mark(from)
 }
 
