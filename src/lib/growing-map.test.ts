@@ -33,3 +33,15 @@ test('keys that a Map takes for equal are equal', () => {
   assert.deepEqual([map.get(-0), map.get(Number.NaN), map.get(null)], ['0', 'NaN', 'null'])
   assert.equal(map.get(false), undefined)
 })
+
+test('bigints that differ only beyond 64 bits do not collide', () => {
+  const cpuMicros = (shift: bigint): number => {
+    const map = new GrowingMap<bigint, bigint>()
+    const before = process.cpuUsage()
+    for (let i = 0n; i < 30_000n; i++) map.add((1n << 100n) + (i << shift), i)
+    assert.equal(map.get((1n << 100n) + (7n << shift)), 7n)
+    return process.cpuUsage(before).user
+  }
+  const [low, high] = [cpuMicros(0n), cpuMicros(64n)]
+  assert.ok(high < 10 * low + 200_000, `${high} µs, compared with ${low} µs`)
+})

@@ -12,32 +12,42 @@ const SHARDS = 256
 const SAMPLES = 8
 
 export class GrowingMap<K extends Key, V> {
-  #all = new Map<K, V>()
+  #all = new Map<Key, V>()
   /** Null until the map outgrows a single Map. */
-  #shards: Map<K, V>[] | null = null
+  #shards: Map<Key, V>[] | null = null
   size = 0
 
-  get(key: K): V | undefined {
+  get(given: K): V | undefined {
+    const key = storedKey(given)
     return this.#shards === null ? this.#all.get(key) : this.#shardOf(this.#shards, key).get(key)
   }
 
-  /** `key` must not be in the map yet. */
-  add(key: K, value: V): void {
+  /** The key must not be in the map yet. */
+  add(given: K, value: V): void {
+    const key = storedKey(given)
     if (++this.size > SMALL && this.#shards === null) this.#spread()
     const map = this.#shards === null ? this.#all : this.#shardOf(this.#shards, key)
     map.set(key, value)
   }
 
   #spread(): void {
-    const shards = Array.from({ length: SHARDS }, () => new Map<K, V>())
+    const shards = Array.from({ length: SHARDS }, () => new Map<Key, V>())
     for (const [key, value] of this.#all) this.#shardOf(shards, key).set(key, value)
     this.#shards = shards
     this.#all = new Map()
   }
 
-  #shardOf(shards: readonly Map<K, V>[], key: K): Map<K, V> {
-    return shards[hashOf(key) & (SHARDS - 1)] as Map<K, V>
+  #shardOf(shards: readonly Map<Key, V>[], key: Key): Map<Key, V> {
+    return shards[hashOf(key) & (SHARDS - 1)] as Map<Key, V>
   }
+}
+
+/**
+ * A Map hashes only the lowest 64 bits of a bigint, so multiples of 2 ** 64 would all collide. Larger ones become
+ * strings that no text can equal, because they are not well-formed.
+ */
+function storedKey(key: Key): Key {
+  return typeof key === 'bigint' && BigInt.asIntN(64, key) !== key ? `\udc00${key.toString(32)}` : key
 }
 
 /** Keys that a Map considers equal, such as 0 and -0, hash equally. */

@@ -10,8 +10,8 @@ export class QueryMemoryPool {
   bytes = 0
 
   /** Opens the account of one query, which lasts until its release(). */
-  open(): QueryMemory {
-    return new QueryMemory(this)
+  open(maxBytes: number = limits.queryBytes): QueryMemory {
+    return new QueryMemory(this, maxBytes)
   }
 }
 
@@ -19,17 +19,19 @@ export class QueryMemory implements MemoryAccount {
   /** The most that the query has held at one time. */
   peakBytes = 0
   readonly #node: QueryMemoryPool
+  readonly #maxBytes: number
   #bytes = 0
 
-  constructor(node: QueryMemoryPool) {
+  constructor(node: QueryMemoryPool, maxBytes: number) {
+    this.#maxBytes = maxBytes
     this.#node = node
   }
 
   take(bytes: number, operator: string): void {
     const all = this.#node.bytes + bytes
     if (bytes > 0) {
-      if (this.#bytes + bytes > limits.queryBytes) {
-        throw new SqlFailure('QUERY_TOO_LARGE', [operator, `${limits.queryBytes}`])
+      if (this.#bytes + bytes > this.#maxBytes) {
+        throw new SqlFailure('QUERY_TOO_LARGE', [operator, `${this.#maxBytes}`])
       }
       if (all > limits.queriesBytes) throw new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`])
     }

@@ -29,6 +29,8 @@ export class SelectRun {
   readonly #compiled: CompiledPlan
   readonly #memory: QueryMemory
   readonly #batchMemory: QueryMemory
+  /** A short text can have a large plan, so the plans of running queries count toward queriesBytes. */
+  readonly #planMemory: QueryMemory
   #sink: RowSink | null = null
   /** The slice of the current step. */
   #slice: Slice | null = null
@@ -40,6 +42,7 @@ export class SelectRun {
     this.#compiled = compiled
     this.#memory = pool.open()
     this.#batchMemory = pool.open()
+    this.#planMemory = pool.open(limits.commandMemoryBytes)
   }
 
   get plan(): QueryPlan {
@@ -62,6 +65,7 @@ export class SelectRun {
     const frame = this.frame as Execution['frame']
     const options = { frame, memory: this.#memory, batchMemory: this.#batchMemory, sources, counts }
     const result = this.#begin()
+    if (this.plan.tableQuery === null) this.#planMemory.take(this.#compiled.bytes, 'The plan')
     const work = this.#compiled.start(options, {
       add: (row) => {
         // Operators repeat a column without evaluating it, so this is the first place that sees a row's full size.
@@ -124,6 +128,7 @@ export class SelectRun {
   #release(): void {
     this.#memory.release()
     this.#batchMemory.release()
+    this.#planMemory.release()
   }
 
   end(outcome: SqlReadOutcome): StatementOutcome {

@@ -27,9 +27,11 @@ export function selectPlans(host: QueryHost): SelectPlans {
   return new PlanCache(
     ({ parsed: { statement }, catalogue, namespace }, inputs) => {
       assert(statement.kind === 'select', () => `Expected SELECT, got ${statement.kind}`)
+      const held = inputs.meter.heldBytes
       return new CompiledPlan(
         planSelect(statement.query, { catalogue, namespace, inputs, rowsOf }),
         inputs.meter,
+        held,
       )
     },
     ({ plan }) => {
@@ -153,7 +155,9 @@ function readOneTable(
     else if (outcome.rows.length > 1 || run.counts !== null) answer(fetchedSource(table, outcome.rows))
     else {
       // For a single row, starting the tree of generators would take longer than running it.
-      const found = outcome.rows.map(({ key, value }) => new StoredRow(frame.context.meter).set(table, key, value))
+      const found = outcome.rows.map(({ key, value }) =>
+        new StoredRow(frame.context.meter).set(table, key, value),
+      )
       reads.runAtOnce(call, () => run.overFound(found), end)
     }
   })

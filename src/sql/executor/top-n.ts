@@ -51,7 +51,10 @@ export class TopN implements Operator {
       const last = this.#heap[0] as HeapRow
       for (let i = 0; i < keys.length; i++) this.#keys[i] = (keys[i] as Evaluate)(row, frame)
       // On a tie, the earlier row wins.
-      if (order(this.#keys, last.keys) >= 0) return true
+      const isLater = order(this.#keys, last.keys) >= 0
+      // The keys are not counted, so they must not stay reachable.
+      for (let i = 0; i < keys.length; i++) this.#keys[i] = null
+      if (isLater) return true
       memory.take(-last.bytes, 'ORDER BY')
     }
     const sortedBy = evaluateAndRetain(keys, row, frame)

@@ -6,7 +6,7 @@ import { columnAt, columnNumber, indexOf, MARKER_INDEX, relationOf } from '../bi
 import type { NodeCounts } from '../executor/operators/operator-run.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
-import { type PrintedValue, printAggregate, printName, printOver } from '../expression/print.ts'
+import { Placeholder, type PrintedValue, printAggregate, printName, printOver } from '../expression/print.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { eachArgument, type SetCall } from '../functions/set-returning.ts'
 import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
@@ -32,7 +32,7 @@ export function explainSelect(
   values: readonly PrintedValue[],
   counts: ReadonlyMap<PlanNode, NodeCounts> | null = null,
 ): readonly string[] {
-  const explainer = new Explainer(plan, values, counts)
+  const explainer = new Explainer(plan, values.map(shortened), counts)
   explainer.define(plan.root)
   for (const { root } of plan.subqueries.values()) explainer.define(root)
   explainer.add(plan.root, 0)
@@ -41,6 +41,14 @@ export function explainSelect(
 
 /** A long expression is cut, so that a plan that repeats it stays small. */
 const MAX_TEXT = 2_000
+/** A long value is cut first, because escaping thousands of them would take minutes and gigabytes. */
+const MAX_VALUE = 100
+
+function shortened(value: PrintedValue): PrintedValue {
+  if (typeof value === 'string') return value.length > MAX_VALUE ? `${value.slice(0, MAX_VALUE)}…` : value
+  const isLong = (Buffer.isBuffer(value) || value instanceof Float32Array) && value.length > MAX_VALUE
+  return isLong ? new Placeholder(`(${value.byteLength} bytes)`) : value
+}
 
 class Explainer {
   readonly lines: string[] = []

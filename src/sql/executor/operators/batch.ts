@@ -4,7 +4,10 @@ import { extentOf, type Value } from '../../types/value.ts'
 
 export type Column = readonly Value[]
 
-/** It never changes, so operators may share its columns. A column may be longer than `count`. */
+/**
+ * Columns never change, so batches may share them, and may be longer than `count`. The batch itself is emptied when its
+ * consumer asks for the next one: an operator that keeps it must keep a copy.
+ */
 export interface Batch {
   readonly count: number
   readonly columns: readonly Column[]
@@ -83,6 +86,17 @@ export function emptyColumns(width: number): Value[][] {
   const columns: Value[][] = []
   for (let i = 0; i < width; i++) columns.push([])
   return columns
+}
+
+export function copyBatch({ count, columns }: Batch): Batch {
+  return { count, columns: columns.slice(), bytes: 0 }
+}
+
+const NO_VALUES: Column = []
+
+/** Cuts all references through the batch to its values, which are no longer counted. */
+export function emptyBatch({ columns }: Batch): void {
+  for (let i = 0; i < columns.length; i++) (columns as Column[])[i] = NO_VALUES
 }
 
 /** The same rows with the columns at `positions`. */

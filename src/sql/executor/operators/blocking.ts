@@ -13,7 +13,7 @@ import type { ComputedRow, Operator } from '../operator.ts'
 import { rowOrder } from '../row-order.ts'
 import { FullSort } from '../sort.ts'
 import { TopN } from '../top-n.ts'
-import { BatchBuilder, type Column } from './batch.ts'
+import { type Batch, BatchBuilder, type Column } from './batch.ts'
 import { GroupingSetsRun } from './grouping-sets.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
 import {
@@ -95,30 +95,36 @@ function* addBatches(
   input: Input,
   vectors: GroupingVectors,
 ): Pauses {
+  for (const batch of input) {
+    if (typeof batch === 'string') yield batch
+    else yield* addBatch(operator, sink, batch, vectors)
+  }
+}
+
+/** A function of its own, so that the columns are unreachable while the next batch is made. */
+function* addBatch(
+  operator: OperatorRun,
+  sink: HashAggregate,
+  batch: Batch,
+  vectors: GroupingVectors,
+): Pauses {
   const { frame, execution } = operator
   const stepRows = Math.ceil(STEP_CELLS / (1 + vectors.keys.length + vectors.args.length))
-  for (const batch of input) {
-    if (typeof batch === 'string') {
-      yield batch
-      continue
-    }
-    let keys: Column[]
-    let args: (Column | null)[]
-    try {
-      keys = vectors.keys.map((key) => key(batch, frame))
-      args = vectors.args.map((arg) => arg?.(batch, frame) ?? null)
-    } catch {
-      // The closures decide whether this is an error, and where.
-      yield* addRows(operator, sink, [batch])
-      continue
-    }
-    let at = 0
-    yield* operator.drive(null, () => {
-      execution.slice.weigh?.(STEP_BYTES)
-      at = sink.addColumns(keys, args, at, Math.min(batch.count, at + stepRows))
-      return at < batch.count
-    })
+  let keys: Column[]
+  let args: (Column | null)[]
+  try {
+    keys = vectors.keys.map((key) => key(batch, frame))
+    args = vectors.args.map((arg) => arg?.(batch, frame) ?? null)
+  } catch {
+    // The closures decide whether this is an error, and where.
+    return yield* addRows(operator, sink, [batch])
   }
+  let at = 0
+  yield* operator.drive(null, () => {
+    execution.slice.weigh?.(STEP_BYTES)
+    at = sink.addColumns(keys, args, at, Math.min(batch.count, at + stepRows))
+    return at < batch.count
+  })
 }
 
 export function compileSort(node: SortNode, needed: Needed, compile: CompileNode): CompiledNode {

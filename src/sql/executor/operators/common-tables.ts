@@ -5,7 +5,7 @@ import type { NodeOf, RecursiveNode, WithNode } from '../../planner/plan.ts'
 import type { Value } from '../../types/value.ts'
 import { sizeOfValue } from '../../types/value-codec.ts'
 import { SeenKeys } from '../distinct.ts'
-import type { Batch } from './batch.ts'
+import { type Batch, copyBatch } from './batch.ts'
 import { type CompileNode, Layout, type Needed } from './layout.ts'
 import type { CompiledNode, Input, OperatorRun, Steps } from './operator-run.ts'
 import { compileExactly, rowKey } from './sets.ts'
@@ -67,7 +67,7 @@ export function compileCommonTable(node: NodeOf<'common table'>): CompiledNode {
       const batch = rows.batches[at]
       if (batch !== undefined) {
         at++
-        yield { ...batch, bytes: 0 }
+        yield copyBatch(batch)
         continue
       }
       const outcome = pull(rows, rows.producer)
@@ -85,7 +85,7 @@ function pull(rows: SharedRows, producer: OperatorRun): 'more' | 'done' | 'again
     if (done === true) return 'done'
     if (typeof value === 'string') return value
     rows.owner.take(sizeOfBatch(value), 'WITH')
-    rows.batches.push(value)
+    rows.batches.push(copyBatch(value))
     return 'more'
   } catch (error) {
     rows.failure = error
@@ -103,7 +103,7 @@ export function compileRecursive(node: RecursiveNode, compile: CompileNode): Com
   const { columns } = anchor
   const keys = node.columns.map(new Layout(columns).compile)
   const positions = columns.map((_column, position) => position)
-  function* run(operator: OperatorRun): Steps {
+  function* iterate(operator: OperatorRun): Steps {
     const { state, frame } = operator.execution
     const seen = new SeenKeys(operator, RECURSIVE)
     let workBytes = 0
@@ -118,7 +118,7 @@ export function compileRecursive(node: RecursiveNode, compile: CompileNode): Com
           const size = sizeOfBatch(batch)
           operator.take(size, RECURSIVE)
           bytes += size
-          found.push(batch)
+          found.push(copyBatch(batch))
         }
         yield batch
       }
@@ -129,6 +129,13 @@ export function compileRecursive(node: RecursiveNode, compile: CompileNode): Com
       frame.values[node.slot] = Number(frame.values[node.slot]) + 1
     }
   }
+  function* run(operator: OperatorRun): Steps {
+    try {
+      yield* iterate(operator)
+    } finally {
+      operator.execution.state.delete(node.slot)
+    }
+  }
   return { node, columns, run }
 }
 
@@ -137,7 +144,7 @@ export function compileWorkTable(node: NodeOf<'work table'>): CompiledNode {
     node,
     columns: Array.from({ length: node.width }, (_none, i) => columnNumber(node.relation, i)),
     *run({ execution }) {
-      for (const batch of execution.state.get(node.slot) as readonly Batch[]) yield { ...batch, bytes: 0 }
+      for (const batch of execution.state.get(node.slot) as readonly Batch[]) yield copyBatch(batch)
     },
   }
 }

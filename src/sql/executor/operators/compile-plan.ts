@@ -28,11 +28,13 @@ export type ExecutionOptions = Omit<Execution, 'subqueries' | 'state' | 'slice'>
 
 export class CompiledPlan {
   readonly plan: QueryPlan
+  /** The memory that planning and compiling were charged for. */
+  readonly bytes: number
   readonly #root: CompiledNode
   readonly #subqueries: Execution['subqueries']
 
-  /** Throws SqlFailure. */
-  constructor(plan: QueryPlan, planningMeter: Meter) {
+  /** `heldBefore` is what the meter held before planning began. Throws SqlFailure. */
+  constructor(plan: QueryPlan, planningMeter: Meter, heldBefore = 0) {
     const meter = withPlanningLimit(planningMeter, () => plan.labels.size)
     const compile: CompileNode = (node, needed) => {
       meter.charge(COLUMN_COST * needed.size)
@@ -46,6 +48,7 @@ export class CompiledPlan {
     this.#subqueries = new Map(
       [...plan.subqueries].map(([index, subquery]) => [index, compileSubquery(subquery, compile)]),
     )
+    this.bytes = planningMeter.heldBytes - heldBefore
   }
 
   /** Starts an execution that passes its rows to `output`. step() may throw. */

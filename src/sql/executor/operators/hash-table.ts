@@ -2,7 +2,7 @@
 
 import { GrowingMap } from '../../../lib/growing-map.ts'
 import { rescale } from '../../types/decimal.ts'
-import type { SqlType } from '../../types/sql-type.ts'
+import { LONG_KINDS, type SqlType } from '../../types/sql-type.ts'
 import type { Decimal, Value } from '../../types/value.ts'
 import { sizeOfValue } from '../../types/value-codec.ts'
 import { type HashKey, hashKeyOf, hashKeyOfRow } from '../hash-key.ts'
@@ -23,13 +23,20 @@ export function keyFunction(types: readonly (readonly SqlType[])[]): KeyOf {
   const scales = types.map((all) =>
     Math.max(...all.map((type) => (type.kind === 'decimal' ? type.scale : -1))),
   )
-  return (values) => {
+  const keyOf: KeyOf = (values) => {
     for (let i = 0; i < values.length; i++) {
       if (values[i] === null) return null
       const scale = scales[i] as number
       if (scale >= 0) values[i] = rescale(values[i] as Decimal, scale)
     }
     return values.length === 1 ? hashKeyOf(values[0] as Value) : hashKeyOfRow(values)
+  }
+  if (!types.flat().some(({ kind }) => LONG_KINDS.has(kind))) return keyOf
+  // A join reuses the array, which would keep values that are not counted.
+  return (values) => {
+    const key = keyOf(values)
+    for (let i = 0; i < values.length; i++) values[i] = null
+    return key
   }
 }
 

@@ -2,7 +2,7 @@
 
 import type { Evaluate } from '../../expression/expression.ts'
 import { expressionsOf, type LateralNode } from '../../planner/plan.ts'
-import type { Value } from '../../types/value.ts'
+import { extentOf, type Value } from '../../types/value.ts'
 import { BatchBuilder, type Column } from './batch.ts'
 import { NO_ROW } from './hash-table.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
@@ -15,6 +15,8 @@ import {
   type Steps,
 } from './operator-run.ts'
 
+const OPERATOR = 'A subquery'
+
 export function compileLateral(node: LateralNode, needed: Needed, compile: CompileNode): CompiledNode {
   const left = compile(node.left, withColumnsOf(expressionsOf(node), needed))
   const right = compile(node.right, needed)
@@ -25,9 +27,12 @@ export function compileLateral(node: LateralNode, needed: Needed, compile: Compi
 
   function* matchesOf(operator: OperatorRun, row: BatchRow, out: BatchBuilder): Steps {
     const values = yield* evaluateAll(operator, parameters, row)
-    node.parameters.forEach(({ slot }, i) => {
+    let bytes = 0
+    node.parameters.forEach(({ slot, expression }, i) => {
       operator.frame.values[slot] = values[i] as Value
+      if (expression.kind === 'call') bytes += extentOf(values[i] as Value)
     })
+    operator.take(bytes, OPERATOR)
     let isMatched = false
     const emit = (columns: readonly Column[], index: number): boolean => {
       out.copy(0, row.columns, kept.positions, row.index)
@@ -36,9 +41,14 @@ export function compileLateral(node: LateralNode, needed: Needed, compile: Compi
       isMatched = true
       return true
     }
-    yield* eachRow(operator, operator.open(right, operator.wanted), out, (match) =>
-      emit(match.columns, match.index),
-    )
+    try {
+      yield* eachRow(operator, operator.open(right, operator.wanted), out, (match) =>
+        emit(match.columns, match.index),
+      )
+    } finally {
+      for (const { slot } of node.parameters) operator.frame.values[slot] = null
+    }
+    operator.take(-bytes, OPERATOR)
     if (isMatched || node.type === 'inner') return
     emit([], NO_ROW)
     yield out.take()

@@ -6,16 +6,18 @@
  * - A pause is passed on at once, before any other work. A wake-up could otherwise come before the query waits for it.
  * - Rows that precede an error are yielded before it is thrown, so a LIMIT that ends early does not see the error.
  * - The memory that an operator took is released when it ends or is closed.
+ * - A long value is counted for as long as it is reachable while another operator runs. A plan has thousands of
+ *   operators, so even one forgotten value in each would exhaust the heap.
  */
 
 import type { Slice } from '../../../lib/slice.ts'
 import type { EvalFrame, Evaluate } from '../../expression/expression.ts'
 import type { AccessPath } from '../../planner/access-path.ts'
 import type { PlanNode } from '../../planner/plan.ts'
-import type { Tuple, Value } from '../../types/value.ts'
+import { extentOf, type Tuple, type Value } from '../../types/value.ts'
 import type { AccessRange } from '../key-ranges.ts'
 import type { MemoryAccount, RunContext } from '../operator.ts'
-import type { Batch, BatchBuilder, Column } from './batch.ts'
+import { type Batch, type BatchBuilder, type Column, emptyBatch } from './batch.ts'
 import { filtersBelow, type KeyFilter } from './key-filter.ts'
 import type { RowSources } from './row-source.ts'
 
@@ -83,10 +85,9 @@ class Suspension {
 
 export type SubqueryCall = Parameters<NonNullable<Tuple['subquery']>>[0]
 
-/** An expression that holds more than this is abandoned before its subquery runs, so that nesting cannot add it up. */
-const MAX_HELD_BYTES = 64 * 1024
 const NO_FILTERS: readonly KeyFilter[] = []
 const CELL_BYTES = 8
+const UNFINISHED_ROW = 'A row with subqueries'
 const AGAIN = { done: false, value: 'again' } as const
 
 /** One run of an operator: the context that it works in, and the iterator that its consumer pulls. */
@@ -102,9 +103,12 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   readonly #steps: Steps
   #isPaused = true
   #bytes = 0
+  /** The batch that the consumer is working on. */
+  #batch: Batch | null = null
   #batchBytes = 0
   /** The subquery results of the current step. */
   #results: Map<SubqueryCall, Value | Error> | null = null
+  #resultBytes = 0
 
   constructor(execution: Execution, compiled: CompiledNode, wanted: number, scanned?: ScanOptions) {
     this.execution = execution
@@ -149,26 +153,28 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
       this.#isPaused = true
       return AGAIN
     }
-    this.#holdBatch(0)
+    this.#holdBatch(null)
     const result = this.#steps.next()
     this.#isPaused = typeof result.value === 'string'
     if (result.done === true) this.take(-this.#bytes, '')
     else if (typeof result.value !== 'string') {
-      const { count, columns, bytes } = result.value
-      this.#holdBatch(bytes + CELL_BYTES * count * columns.length)
-      if (this.counts !== null) this.counts.rows += count
+      this.#holdBatch(result.value)
+      if (this.counts !== null) this.counts.rows += result.value.count
     }
     return result
   }
 
   return(): IteratorResult<Batch | PauseReason, void> {
     const result = this.#steps.return()
-    this.#holdBatch(0)
+    this.#holdBatch(null)
     this.take(-this.#bytes, '')
     return result
   }
 
-  #holdBatch(bytes: number): void {
+  #holdBatch(batch: Batch | null): void {
+    if (this.#batch !== null) emptyBatch(this.#batch)
+    this.#batch = batch
+    const bytes = batch === null ? 0 : batch.bytes + CELL_BYTES * batch.count * batch.columns.length
     if (bytes === this.#batchBytes) return
     this.execution.batchMemory.take(bytes - this.#batchBytes, 'A batch of rows')
     this.execution.slice.weigh?.(bytes)
@@ -203,7 +209,10 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
       while (slice.shouldContinue()) {
         context.beginRow?.()
         const hasMore = step()
-        if (this.#results !== null) this.#results = null
+        if (this.#results !== null) {
+          this.#results = null
+          this.#resultBytes = 0
+        }
         if (!hasMore) return 'done'
         if (out?.isFull === true) break
       }
@@ -221,22 +230,33 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
     if (known !== undefined) return known
     const { meter } = this.frame.context
     const held = meter?.heldBytes ?? 0
-    const work = this.#remember(call, args, this.#results)
-    if (held > MAX_HELD_BYTES) throw new Suspension(work)
+    const work = this.#remember(call, args, this.#results, held + this.#resultBytes)
     const { done, value } = work.next()
     if (done !== true) throw new Suspension(afterPause(value, work))
     meter?.release(meter.heldBytes - held)
     return this.subquery(call, args)
   }
 
-  /** An error is kept too, because an expression that fails is evaluated again to find the position. */
-  *#remember(call: SubqueryCall, args: readonly Value[], results: Map<SubqueryCall, Value | Error>): Pauses {
-    const run = this.execution.subqueries.get(call.subquery as number) as RunSubquery
+  /**
+   * An error is kept too, because an expression that fails is evaluated again to find the position. `heldBytes` is what
+   * the unfinished row holds. It is counted while the subquery runs, because nested subqueries add it up.
+   */
+  *#remember(
+    call: SubqueryCall,
+    args: readonly Value[],
+    results: Map<SubqueryCall, Value | Error>,
+    heldBytes: number,
+  ): Pauses {
+    const { subqueries, batchMemory } = this.execution
+    batchMemory.take(heldBytes, UNFINISHED_ROW)
     try {
-      results.set(call, yield* run(this.execution, args))
+      const value = yield* (subqueries.get(call.subquery as number) as RunSubquery)(this.execution, args)
+      results.set(call, value)
+      this.#resultBytes += extentOf(value)
     } catch (error) {
       results.set(call, error as Error)
     }
+    batchMemory.take(-heldBytes, UNFINISHED_ROW)
   }
 }
 

@@ -6,6 +6,7 @@ import type { Evaluate, Expression } from '../../expression/expression.ts'
 import { hasSubquery } from '../../expression/hoist.ts'
 import type { LimitNode, NodeOf, RowLimit } from '../../planner/plan.ts'
 import type { Value } from '../../types/value.ts'
+import { sizeOfKey } from '../distinct.ts'
 import { hashKeyOfRow } from '../hash-key.ts'
 import { rowCountOf } from '../row-operators.ts'
 import { type Batch, BatchBuilder, pickColumns } from './batch.ts'
@@ -177,10 +178,11 @@ function* limited(input: Input, start: number, end: number): Steps {
   }
 }
 
+/** The other rows are cut off, because an operator that keeps the batch does not count them. */
 function rowsBetween({ columns }: Batch, from: number, to: number): Batch {
   return {
     count: to - from,
-    columns: from === 0 ? columns : columns.map((column) => column.slice(from, to)),
+    columns: columns.map((column) => column.slice(from, to)),
     bytes: 0,
   }
 }
@@ -199,7 +201,10 @@ function withTies(
     if (++seen >= offset + limit) {
       const key = hashKeyOfRow(ties.map((tie) => tie(row, operator.frame)))
       if (seen > offset + limit && !Object.is(key, last) && key !== last) return false
-      last = key
+      if (seen === offset + limit) {
+        operator.take(sizeOfKey(key), 'WITH TIES')
+        last = key
+      }
     }
     if (seen <= offset) return true
     out.copy(0, row.columns, positions, row.index)

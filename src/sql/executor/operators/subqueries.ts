@@ -9,7 +9,7 @@ import { FUNCTION } from '../../functions/function-numbers.ts'
 import type { SubqueryPlan } from '../../planner/plan.ts'
 import { compareValues } from '../../types/compare.ts'
 import type { SqlType } from '../../types/sql-type.ts'
-import type { Value } from '../../types/value.ts'
+import { extentOf, type Value } from '../../types/value.ts'
 import { sizeOfValue } from '../../types/value-codec.ts'
 import { sizeOfKey } from '../distinct.ts'
 import { type HashKey, hashKeyOfRow } from '../hash-key.ts'
@@ -31,22 +31,34 @@ import { compileExactly } from './sets.ts'
 const OPERATOR = 'A subquery'
 /** The memory for the cached results of all correlated subqueries of one execution. */
 const CACHE_BYTES = 8 * 1024 * 1024
+/** Results are not cached for longer outer values, because their key would be a copy. */
+const MAX_OUTER_BYTES = 4_096
+
+function cacheKeyOf(plan: SubqueryPlan, outer: readonly Value[]): HashKey | undefined {
+  let bytes = 0
+  for (const value of outer) bytes += extentOf(value)
+  return plan.isCacheable && bytes <= MAX_OUTER_BYTES ? hashKeyOfRow(outer) : undefined
+}
 
 export function compileSubquery(plan: SubqueryPlan, compile: CompileNode): RunSubquery {
   const root = compileExactly(plan.root, plan.columns, compile)
   if (plan.kind === 'any') return anySubquery(plan, root)
   return function* (execution, args) {
     const outer = args.slice(plan.operands)
-    const key = hashKeyOfRow(outer)
+    const key = cacheKeyOf(plan, outer)
     const cache = stateOf(execution, plan, () => new GrowingMap<HashKey, readonly Value[] | null>())
-    let row = cache.get(key)
+    let row = key === undefined ? undefined : cache.get(key)
     if (row === undefined) {
-      row = yield* onlyRow(
-        open(execution, plan, root, outer, plan.kind === 'exists' ? 1 : 2),
-        plan.kind === 'exists',
-      )
-      const bytes = (row ?? []).reduce<number>((sum, value) => sum + sizeOfValue(value), 2 * sizeOfKey(key))
-      if (plan.isCacheable && reserve(execution, bytes, outer.length === 0)) cache.add(key, row)
+      const isExists = plan.kind === 'exists'
+      try {
+        row = yield* onlyRow(open(execution, plan, root, outer, isExists ? 1 : 2), isExists)
+      } finally {
+        clearSlots(execution, plan)
+      }
+      if (key !== undefined) {
+        const bytes = (row ?? []).reduce<number>((sum, value) => sum + sizeOfValue(value), 2 * sizeOfKey(key))
+        if (reserve(execution, bytes, outer.length === 0)) cache.add(key, row)
+      }
     }
     if (plan.kind === 'exists') return row !== null
     return row === null
@@ -79,6 +91,10 @@ function open(
   return new OperatorRun(execution, root, wanted)
 }
 
+function clearSlots({ frame }: Execution, { slots }: SubqueryPlan): void {
+  for (const slot of slots) frame.values[slot] = null
+}
+
 /** Returns null if there is no row. */
 function* onlyRow(rows: OperatorRun, ignoresOthers: boolean): Pauses<readonly Value[] | null> {
   let row: readonly Value[] | null = null
@@ -96,7 +112,7 @@ function* onlyRow(rows: OperatorRun, ignoresOthers: boolean): Pauses<readonly Va
 
 /** The rows of an ANY subquery for one set of outer values. */
 interface AnyRows {
-  readonly outer: HashKey
+  readonly outer: HashKey | undefined
   readonly table: HashTable
   /** The rows that have a NULL. */
   readonly withNulls: readonly number[]
@@ -122,16 +138,20 @@ function anySubquery(plan: SubqueryPlan, root: CompiledNode): RunSubquery {
       table.add(key, row.columns, positions, row.index)
       return true
     })
-    return { outer: hashKeyOfRow(outer), table, withNulls }
+    return { outer: cacheKeyOf(plan, outer), table, withNulls }
   }
 
   return function* (execution, args) {
     const outer = args.slice(plan.operands)
     let rows = execution.state.get(plan) as AnyRows | undefined
-    if (rows === undefined || !plan.isCacheable || rows.outer !== hashKeyOfRow(outer)) {
+    if (rows?.outer === undefined || rows.outer !== cacheKeyOf(plan, outer)) {
       rows?.table.release()
       execution.state.delete(plan)
-      rows = yield* collect(execution, outer)
+      try {
+        rows = yield* collect(execution, outer)
+      } finally {
+        clearSlots(execution, plan)
+      }
       execution.state.set(plan, rows)
     }
     const { table, withNulls } = rows

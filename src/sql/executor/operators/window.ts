@@ -144,6 +144,7 @@ class WindowRun {
   #count = 0
   /** The keys of the previous input row. */
   readonly #keys: Value[] = []
+  #keyBytes = 0
   #partition: WindowPartition | null = null
   #calls: readonly NextResult[] = []
   /** The partition is complete, and its rows are being emitted. */
@@ -204,15 +205,19 @@ class WindowRun {
   #compareKeys(): number {
     const { keys } = this.#spec
     let equalKeys = 0
+    let bytes = 0
     for (let i = 0; i < keys.length; i++) {
       const value = this.#row.at(keys[i] as number)
       const previous = this.#keys[i] ?? null
-      if (typeof value !== 'number') this.#operator.execution.slice.weigh?.(extentOf(value))
+      if (typeof value !== 'number') bytes += extentOf(value)
       const isEqual =
         value === previous || (value !== null && previous !== null && compareValues(value, previous) === 0)
       if (isEqual && equalKeys === i) equalKeys++
       this.#keys[i] = value
     }
+    this.#operator.execution.slice.weigh?.(bytes)
+    if (bytes !== this.#keyBytes) this.#operator.take(bytes - this.#keyBytes, 'A window function')
+    this.#keyBytes = bytes
     return equalKeys
   }
 
@@ -235,6 +240,7 @@ class WindowRun {
     if (partition.row + 1 < partition.size) return partition.advance()
     partition.release()
     this.#partition = null
+    this.#calls = []
     this.#isEmitting = false
   }
 
@@ -249,7 +255,10 @@ class WindowRun {
       results[this.#call] = result
     }
     this.#call = 0
-    for (let i = 0; i < results.length; i++) this.#out.set(kept.length + i, results[i] as Value)
+    for (let i = 0; i < results.length; i++) {
+      this.#out.set(kept.length + i, results[i] as Value)
+      results[i] = null
+    }
     this.#out.copy(0, columns, kept, index)
     this.#out.endRow()
     return true
