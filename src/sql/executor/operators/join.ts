@@ -22,9 +22,9 @@ import {
   type CompiledNode,
   eachRow,
   type Input,
+  type InputOptions,
   type OperatorRun,
   type Pauses,
-  type ScanOptions,
   type Steps,
   type SubqueryCall,
   stateOf,
@@ -194,7 +194,7 @@ function* lookupsOf(
   operator: OperatorRun,
   { node, lookupKeys }: Join,
   chunk: Batch,
-): Pauses<{ readonly options: ScanOptions; readonly bytes: number }> {
+): Pauses<{ readonly options: InputOptions; readonly bytes: number }> {
   const { frame } = operator
   const { access, slots } = node.lookups as JoinLookups
   const seen = new GrowingMap<string, true>()

@@ -36,7 +36,7 @@ export interface CompiledNode {
 }
 
 /** How a join narrows an input. Only a scan can be given an access path and ranges. */
-export interface ScanOptions {
+export interface InputOptions {
   /** Replaces that of the node. */
   readonly access?: AccessPath | undefined
   readonly ranges?: readonly AccessRange[]
@@ -97,7 +97,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   /** How many rows the consumer expects to need. It is only a hint. */
   readonly wanted: number
   /** Set only below a join. */
-  readonly scanned: ScanOptions | undefined
+  readonly scanned: InputOptions | undefined
   readonly counts: NodeCounts | null = null
   readonly #node: PlanNode | null
   readonly #steps: Steps
@@ -110,7 +110,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   #results: Map<SubqueryCall, Value | Error> | null = null
   #resultBytes = 0
 
-  constructor(execution: Execution, compiled: CompiledNode, wanted: number, scanned?: ScanOptions) {
+  constructor(execution: Execution, compiled: CompiledNode, wanted: number, scanned?: InputOptions) {
     this.execution = execution
     this.frame = execution.frame
     this.wanted = wanted
@@ -137,7 +137,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
     this.#bytes += bytes
   }
 
-  open(input: CompiledNode, wanted = Number.POSITIVE_INFINITY, scanned?: ScanOptions): OperatorRun {
+  open(input: CompiledNode, wanted = Number.POSITIVE_INFINITY, scanned?: InputOptions): OperatorRun {
     if (this.filters.length === 0) return new OperatorRun(this.execution, input, wanted, scanned)
     const filters = [...(scanned?.filters ?? []), ...filtersBelow(this.#node, input.node, this.filters)]
     return new OperatorRun(this.execution, input, wanted, { ...scanned, filters })
