@@ -20,10 +20,16 @@ export function isLazyCall(call: CallExpression): boolean {
 
 /**
  * Value k of the result is taken[k] evaluated on the statement's inputs. Stable functions such as NOW() are hoisted
- * only if `withStable` is set, and volatile ones such as SNOWFLAKE_ID() never.
+ * only if `withStable` is set, and volatile ones such as SNOWFLAKE_ID() never. With `isLazy`, the expression may never be
+ * reached, so only its literals are hoisted.
  */
-export function hoist(expression: Expression, taken: Expression[], withStable = false): Expression {
-  return new Hoist(taken, withStable).apply(expression, false)
+export function hoist(
+  expression: Expression,
+  taken: Expression[],
+  withStable = false,
+  isLazy = false,
+): Expression {
+  return new Hoist(taken, withStable).apply(expression, isLazy)
 }
 
 /** The values that the result of hoist() refers to. */

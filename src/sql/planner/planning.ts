@@ -11,7 +11,7 @@ import { type ColumnExpression, columnAt, columnNumber } from '../binder/column-
 import type { StatementBinding } from '../binder/statement.ts'
 import { conjunction, conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
-import { hoist, rewriteExpression } from '../expression/hoist.ts'
+import { hoist, rewriteExpression, usesStatementContext } from '../expression/hoist.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { expressionsOf, inputsOf, type PlanNode, type SharedTable } from './plan.ts'
@@ -50,6 +50,8 @@ export class Planning {
   /** For a column that inner joins make equal to others: all of these columns. */
   readonly equalColumns = new Map<number, readonly ColumnExpression[]>()
   readonly shared = new Map<CommonTable, SharedTable>()
+  /** The subquery that is being planned is in a branch of CASE or COALESCE, so its constants must not fail early. */
+  isInBranch = false
   readonly #lookupSlots: number[] = []
   readonly #correlated = new Map<PlanNode, boolean>()
 
@@ -107,8 +109,10 @@ export function resolveOuter(expression: Expression, { outer }: PlanScope): Expr
 
 /** Hoists the constants of a block and resolves its outer columns. Each block must pass through this exactly once. */
 export function prepareBlock(query: BoundQuery, scope: PlanScope): BoundQuery {
+  const { taken, isInBranch } = scope.planning
+  // NOW() - INTERVAL '1 day' is hoisted even in a branch, so that it can select a key range.
   const prepare = (expression: Expression): Expression =>
-    resolveOuter(hoist(expression, scope.planning.taken, true), scope)
+    resolveOuter(hoist(expression, taken, true, isInBranch && !usesStatementContext(expression)), scope)
   // One conjunct can guard the constants of the next, as in $1 <> '' AND id = CAST($1 AS INT).
   return mapExpressions(query, prepare, (conjuncts) => {
     const whole = conjunction(conjuncts)

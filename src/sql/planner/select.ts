@@ -4,6 +4,7 @@ import { bindStatement } from '../binder/bind-query.ts'
 import type { Subquery } from '../binder/bound-query.ts'
 import type { PlanContext } from '../binder/statement.ts'
 import type { Expression } from '../expression/expression.ts'
+import { isLazyCall } from '../expression/hoist.ts'
 import type { QuerySyntax } from '../parser/query-syntax.ts'
 import type { TypeKind } from '../types/sql-type.ts'
 import { expressionsOf, inputsOf, type PlanNode, type QueryPlan, type SubqueryPlan } from './plan.ts'
@@ -46,19 +47,23 @@ function planSubqueries(
 ): void {
   const inputs = inputsOf(node)
   const calls = runs * Math.max(1, ...inputs.map(({ rows }) => rows))
-  const visit = (expression: Expression): void => {
+  const { isInBranch: isNodeInBranch } = planning
+  const visit = (expression: Expression, isInBranch: boolean): void => {
     if (expression.kind !== 'call') return
-    expression.args.forEach(visit)
+    for (const [i, arg] of expression.args.entries())
+      visit(arg, isInBranch || (i > 0 && isLazyCall(expression)))
     const { subquery: index } = expression
     if (index === undefined || plans.has(index)) return
     const subquery = planning.statement.subqueries[index] as Subquery
     const ownRuns = subquery.query.outer.length === 0 ? 1 : calls
     const operandTypes = expression.args.slice(0, subquery.operands).map(({ type }) => type)
+    planning.isInBranch = isInBranch
     const plan = { ...planSubquery(subquery, ownRuns, planning), operandTypes }
     plans.set(index, plan)
     planSubqueries(plan.root, ownRuns, plans, planning)
+    planning.isInBranch = isNodeInBranch
   }
-  expressionsOf(node).forEach(visit)
+  for (const expression of expressionsOf(node)) visit(expression, isNodeInBranch)
   for (const input of inputs) {
     planSubqueries(
       input,
