@@ -8,11 +8,30 @@ import { runSqlAtOnce } from '../node-sim/sql-client.ts'
 import { CREATE_TABLE, OBSERVATIONS, randomAlter, randomInsert } from './arbitrary-alters.ts'
 import { cases, type GeneratedCase } from './arbitrary-statements.ts'
 import { disagreement, type OracleResult, PostgresOracle } from './oracle.ts'
+import { QueryComparison } from './random-queries/query-comparison.ts'
 
 const RUNS = 40
 const SEED = 20
 const ALTERED_TABLES = 25
 const ALTERS_PER_TABLE = 10
+const QUERY_SEEDS = [1, 2, 3, 4]
+/** Each must occur in the plan of some generated query. */
+const OPERATORS = [
+  ...['join', 'left join', 'semi join', 'anti join'].map((join) => new RegExp(`Lookup ${join}`)),
+  ...['join', 'left join', 'full join', 'semi join', 'anti join'].flatMap((join) =>
+    ['first', 'second'].map((side) => new RegExp(`Hash ${join}.* holding the ${side}`)),
+  ),
+  /input for all runs/,
+  /Nested loop/,
+  /Lateral left join/,
+  /using index/,
+  /run for each outer row/,
+  /Read WITH/,
+  /Recursive union/,
+  /Intersect all/,
+  /Except all/,
+  /Window/,
+]
 
 /** Cases in which Kvorum differs on purpose. */
 const INTENDED_DIFFERENCES: readonly {
@@ -58,6 +77,23 @@ describe('PostgreSQL as judge', () => {
     }
     await fc.assert(fc.asyncProperty(cases, agree), { numRuns: RUNS, seed: SEED })
     assert.ok(intended <= statements * INTENDED_SHARE, `${intended} of ${statements} differ on purpose`)
+  })
+
+  test('P9: generated queries return the same rows, with and without rewrites, wherever they pause', async () => {
+    const comparison = new QueryComparison(oracle)
+    const missing = new Set(OPERATORS)
+    const observe = (text: string): void => {
+      const plan = missing.size === 0 ? '' : comparison.explain(text).join('\n')
+      for (const operator of missing) if (operator.test(plan)) missing.delete(operator)
+    }
+    for (const seed of QUERY_SEEDS) await comparison.compare(seed, observe)
+    const { reports, compared, withRows, refused } = comparison.totals
+    assert.equal(reports.join('\n\n'), '')
+    assert.deepEqual([...missing], [])
+    assert.ok(
+      withRows > 0.6 * compared && refused < 0.01 * compared,
+      `${withRows} with rows, ${refused} refused`,
+    )
   })
 
   test('Q18: ALTER TABLE with several actions succeeds or fails alike, and leaves the same table', async () => {
