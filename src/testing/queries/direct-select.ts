@@ -20,6 +20,7 @@ import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
 import { fixedStatementContext } from '../sql/expressions.ts'
+import { RowList } from './sql-node.ts'
 
 export interface StartedSelect {
   readonly plan: QueryPlan
@@ -42,12 +43,12 @@ export function startSelect(
   const plan = planSelect(parsed.statement.query, { ...context, inputs })
   const statementContext = fixedStatementContext()
   const values = evaluateHoisted(plan.taken, { values: inputs.values, context: statementContext })
-  const rows: Value[][] = []
-  const call = { rows: () => ({ add: (row: readonly Value[]) => rows.push([...row]) }) }
+  const result = new RowList(plan.columns)
+  const call = { rows: () => result }
   const prepared = new CompiledPlan(plan, inputs.meter)
   const frame = { values, context: statementContext }
   const run = new SelectRun(call as unknown as StatementCall, prepared, frame, new QueryMemoryPool())
-  return { plan, values, rows, work: run.over(sources) }
+  return { plan, values, rows: result.rows, work: run.over(sources) }
 }
 
 /** A SELECT from one table. */
