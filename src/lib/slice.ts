@@ -6,6 +6,8 @@ export interface Slice {
   shouldContinue(): boolean
   /** Reports how many bytes the current step is about to process, so that a timed slice checks the clock sooner. */
   weigh?(bytes: number): void
+  /** Reports stored data that stays in memory while the work is paused. It throws if that is too much. */
+  keep?(bytes: number): void
 }
 
 /** Allows steps until they have reported this many bytes. */

@@ -164,6 +164,7 @@ export function lookUp(
   const found: VisitValue = (value, at) => {
     if (value === null) return true
     slice?.weigh?.(value.length)
+    slice?.keep?.(value.length)
     goesOn = visit(view.set(keys[at] as ByteString, value))
     return goesOn
   }

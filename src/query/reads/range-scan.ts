@@ -28,6 +28,7 @@ export class RangeScan implements QueryExecution {
     this.#ready = ready
     this.#visit = (row) => {
       this.#slice?.weigh?.(row.end - row.start)
+      this.#slice?.keep?.(row.end - row.start)
       if (visit(row)) return true
       this.#isEnded = true
       return false

@@ -29,7 +29,7 @@ export class SelectRun {
   readonly #compiled: CompiledPlan
   readonly #memory: QueryMemory
   readonly #batchMemory: QueryMemory
-  /** A short text can have a large plan, so the plans of running queries count toward queriesBytes. */
+  /** The plan and the open scans of a query with several relations: a short text can make both large. */
   readonly #planMemory: QueryMemory
   #sink: RowSink | null = null
   /** The slice of the current step. */
@@ -42,7 +42,7 @@ export class SelectRun {
     this.#compiled = compiled
     this.#memory = pool.open()
     this.#batchMemory = pool.open()
-    this.#planMemory = pool.open(limits.commandMemoryBytes)
+    this.#planMemory = pool.open(Number.POSITIVE_INFINITY)
   }
 
   get plan(): QueryPlan {
@@ -63,9 +63,17 @@ export class SelectRun {
   over(sources: RowSources): QueryExecution {
     const { counts } = this
     const frame = this.frame as Execution['frame']
-    const options = { frame, memory: this.#memory, batchMemory: this.#batchMemory, sources, counts }
+    const scanMemory = this.plan.tableQuery === null ? this.#planMemory : undefined
+    const options = {
+      frame,
+      memory: this.#memory,
+      batchMemory: this.#batchMemory,
+      scanMemory,
+      sources,
+      counts,
+    }
     const result = this.#begin()
-    if (this.plan.tableQuery === null) this.#planMemory.take(this.#compiled.bytes, 'The plan')
+    scanMemory?.take(this.#compiled.bytes, 'The plan')
     const work = this.#compiled.start(options, {
       add: (row) => {
         // Operators repeat a column without evaluating it, so this is the first place that sees a row's full size.

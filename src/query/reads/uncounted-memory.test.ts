@@ -84,6 +84,22 @@ test('Q11: the values that wait for nested subqueries count for the query', asyn
   }
 })
 
+test('Q11: the long rows and key ranges of open scans count for the query', async () => {
+  const node = await withOneRow()
+  await node.rows(`CREATE TABLE pairs (a TEXT, b INT, long TEXT, PRIMARY KEY (a, b));
+    INSERT INTO pairs VALUES ('x', 1, REPEAT('x', 8000000)), (REPEAT('y', 4000), 1, '')`)
+  for (const [first, condition] of [
+    ["'x'", 'b > 0'],
+    ["REPEAT('y', 4000)", `b IN (${list(1_000, String)})`],
+  ]) {
+    const scan = (at: number): string =>
+      `LATERAL (SELECT a FROM pairs WHERE a = t${at}.a AND ${condition} LIMIT 1) t${at + 1}`
+    const joined = (count: number): string => `SELECT 1 FROM (VALUES (${first})) t0 (a), ${list(count, scan)}`
+    assert.deepEqual(await node.rows(joined(2)), [[1]])
+    await assert.rejects(node.rows(joined(40)), { code: 'QUERIES_TOO_LARGE' }, first)
+  }
+})
+
 test('Q11: the plans of running queries count for the node', async () => {
   const node = await withOneRow()
   await node.rows(`CREATE TABLE wide (k INT PRIMARY KEY, ${list(900, (at) => `c${at} INT`)})`)
@@ -96,6 +112,8 @@ test('Q11: the plans of running queries count for the node', async () => {
 
 test('Q11: EXPLAIN cuts a long value before it escapes it', async () => {
   const node = await withOneRow()
-  const [line] = await node.rows("EXPLAIN SELECT 1 FROM one WHERE k::TEXT = REPEAT('''', 1000000)")
-  assert.match(`${line}`, /= '{201}…'\)/)
+  for (const verb of ['SELECT 1', 'DELETE']) {
+    const lines = await node.rows(`EXPLAIN ${verb} FROM one WHERE k::TEXT = REPEAT('''', 1000000)`)
+    assert.match(`${lines}`, /= '{201}…'\)/)
+  }
 })

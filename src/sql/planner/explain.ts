@@ -44,7 +44,7 @@ const MAX_TEXT = 2_000
 /** A long value is cut first, because escaping thousands of them would take minutes and gigabytes. */
 const MAX_VALUE = 100
 
-function shortened(value: PrintedValue): PrintedValue {
+export function shortened(value: PrintedValue): PrintedValue {
   if (typeof value === 'string') return value.length > MAX_VALUE ? `${value.slice(0, MAX_VALUE)}…` : value
   const isLong = (Buffer.isBuffer(value) || value instanceof Float32Array) && value.length > MAX_VALUE
   return isLong ? new Placeholder(`(${value.byteLength} bytes)`) : value

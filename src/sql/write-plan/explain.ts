@@ -6,7 +6,7 @@
 import type { Expression } from '../expression/expression.ts'
 import { type PrintedValue, printName, printOver } from '../expression/print.ts'
 import { chooseAccessPath } from '../planner/access-path.ts'
-import { nameOf, rowsText, scanText } from '../planner/explain.ts'
+import { nameOf, rowsText, scanText, shortened } from '../planner/explain.ts'
 import { type IndexDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { checkText, columnTypeText, defaultText } from '../schema/describe.ts'
 import type { PreparedWrite, TargetAccess } from './prepared-write.ts'
@@ -21,7 +21,8 @@ export interface ExplainWriteInput {
   readonly rowsOf: (table: number) => number
 }
 
-export function explainWrite(explained: ExplainWriteInput): readonly string[] {
+export function explainWrite(input: ExplainWriteInput): readonly string[] {
+  const explained = { ...input, values: input.values.map(shortened) }
   const { plan, query } = explained
   const { table, access } = plan
   const source = access === null ? query : rowLines(explained, access)

@@ -9,7 +9,7 @@ import { hashKey } from './hash.ts'
 import { AHEAD_BYTES, type SSTable } from './sstable.ts'
 import type { PinnedSources } from './state.ts'
 import type { VisitValue } from './types.ts'
-import { type HeldBlock, lookup, type MissingBlock } from './version.ts'
+import { type HeldBlock, lookup, type MissingBlock, sizeOfHeld } from './version.ts'
 
 /** How many keys ahead are checked for missing blocks after a miss. */
 const AHEAD = 64
@@ -34,6 +34,7 @@ export class PinnedLookup {
 
   /** Runs one time slice. Returns 'done', 'again' if the slice ran out, or the blocks to load first. */
   step(slice: Slice): 'done' | 'again' | readonly MissingBlock[] {
+    slice.keep?.(sizeOfHeld(this.#held))
     for (;;) {
       const key = this.#keys[this.#at]
       if (key === undefined) return 'done'

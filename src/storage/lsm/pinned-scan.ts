@@ -16,7 +16,7 @@ import { RunSource } from './run-source.ts'
 import type { SSTable } from './sstable.ts'
 import type { BlockReader, PinnedSources } from './state.ts'
 import { ascends, MISS, type ScanBounds, type ScanRange, type VisitBorrowedRow } from './types.ts'
-import { type HeldBlock, type MissingBlock, runParts, type SortedRun } from './version.ts'
+import { type HeldBlock, type MissingBlock, runParts, type SortedRun, sizeOfHeld } from './version.ts'
 
 /** The blocks read ahead of a missing one, in the direction of the scan. */
 const READ_AHEAD = 3
@@ -91,6 +91,7 @@ export class PinnedScan {
 
   /** Runs one time slice. Returns 'done', 'again' if the slice ran out, or the blocks to load first. */
   step(slice: Slice): 'done' | 'again' | readonly MissingBlock[] {
+    slice.keep?.(sizeOfHeld(this.#held))
     this.#missing = []
     const before = this.#cursor
     if (before !== null) this.#cursor = this.#pin.gaps[this.#isReverse ? 'ahead' : 'behind'](before)

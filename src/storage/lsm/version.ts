@@ -145,6 +145,10 @@ export function loadMissing(scan: BlockHolder, blocks: readonly MissingBlock[], 
   }
 }
 
+export function sizeOfHeld(blocks: readonly HeldBlock[]): number {
+  return blocks.reduce((bytes, { content }) => bytes + content.bytes.length, 0)
+}
+
 /** The result of looking up a key in one block. */
 export type BlockLookup =
   | { readonly kind: 'absent' }

@@ -56,12 +56,13 @@ export class CompiledPlan {
     options: ExecutionOptions,
     output: Operator<ComputedRow>,
   ): { step(slice: Slice): PauseReason | 'done' } {
-    const { frame, memory, batchMemory, sources, counts } = options
+    const { frame, memory, batchMemory, scanMemory, sources, counts } = options
     const subqueries = this.#subqueries
     const execution: Execution = {
       frame,
       memory,
       batchMemory,
+      scanMemory,
       sources,
       counts,
       subqueries,

@@ -60,6 +60,8 @@ export interface Execution {
   readonly memory: MemoryAccount
   /** For the batches that are on their way between operators. */
   readonly batchMemory: MemoryAccount
+  /** For the stored data that open scans keep reachable. */
+  readonly scanMemory?: MemoryAccount | undefined
   readonly sources: RowSources
   readonly subqueries: ReadonlyMap<number, RunSubquery>
   /** What outlives one run of an operator, by the part of the plan that it belongs to. */
@@ -106,6 +108,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   /** The batch that the consumer is working on. */
   #batch: Batch | null = null
   #batchBytes = 0
+  #inputBytes = 0
   /** The subquery results of the current step. */
   #results: Map<SubqueryCall, Value | Error> | null = null
   #resultBytes = 0
@@ -137,6 +140,13 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
     this.#bytes += bytes
   }
 
+  /** Counts stored data that a scan keeps reachable. The largest amount stays counted until the scan ends. */
+  holdInput(bytes: number): void {
+    if (bytes <= this.#inputBytes) return
+    this.execution.scanMemory?.take(bytes - this.#inputBytes, 'A scan')
+    this.#inputBytes = bytes
+  }
+
   open(input: CompiledNode, wanted = Number.POSITIVE_INFINITY, scanned?: InputOptions): OperatorRun {
     if (this.filters.length === 0) return new OperatorRun(this.execution, input, wanted, scanned)
     const filters = [...(scanned?.filters ?? []), ...filtersBelow(this.#node, input.node, this.filters)]
@@ -156,7 +166,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
     this.#holdBatch(null)
     const result = this.#steps.next()
     this.#isPaused = typeof result.value === 'string'
-    if (result.done === true) this.take(-this.#bytes, '')
+    if (result.done === true) this.#release()
     else if (typeof result.value !== 'string') {
       this.#holdBatch(result.value)
       if (this.counts !== null) this.counts.rows += result.value.count
@@ -167,8 +177,14 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   return(): IteratorResult<Batch | PauseReason, void> {
     const result = this.#steps.return()
     this.#holdBatch(null)
-    this.take(-this.#bytes, '')
+    this.#release()
     return result
+  }
+
+  #release(): void {
+    this.take(-this.#bytes, '')
+    this.execution.scanMemory?.take(-this.#inputBytes, '')
+    this.#inputBytes = 0
   }
 
   #holdBatch(batch: Batch | null): void {

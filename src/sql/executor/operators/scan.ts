@@ -54,11 +54,10 @@ export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
       memory,
       visitSpan: (span: RowSpan) => scan.visitSpan(span),
     }
-    return batchesOf(
-      operator,
-      scan.out,
-      execution.sources(table).read(request, (row) => scan.visit(row)),
-    )
+    const reader = execution.sources(table).read(request, (row) => scan.visit(row))
+    // The meter holds the key ranges, at twice their size.
+    operator.holdInput(Math.floor((frame.context.meter?.heldBytes ?? 0) / 2))
+    return batchesOf(operator, scan.out, reader)
   }
   return { node, columns, run }
 }
@@ -189,10 +188,12 @@ function splitFilter(conjuncts: readonly Conjunct[], values: readonly Value[]): 
 }
 
 /** Runs a reader that adds rows to `out`. Its slice also ends whenever a batch is full. */
-export function* batchesOf({ execution }: OperatorRun, out: BatchBuilder, reader: RowReader): Steps {
+export function* batchesOf(operator: OperatorRun, out: BatchBuilder, reader: RowReader): Steps {
+  const { execution } = operator
   const slice: Slice = {
     shouldContinue: () => !out.isFull && execution.slice.shouldContinue(),
     weigh: (bytes) => execution.slice.weigh?.(bytes),
+    keep: (bytes) => operator.holdInput(bytes),
   }
   for (;;) {
     let outcome: ReturnType<RowReader['step']>
