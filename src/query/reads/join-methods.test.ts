@@ -56,6 +56,18 @@ test('a left side that is larger than the memory of a query is joined in chunks'
   assert.match(planLine(text, /children/), /in \d+ runs$/)
 })
 
+test('a hash table that is larger than the memory of a query is joined in chunks, even without an index', () => {
+  const long = `(SELECT big, repeat(CAST(id AS TEXT), 10000) AS t FROM parents WHERE flag = 1) p`
+  const sum = (text: string) => rowsOf(`SELECT COUNT(*), SUM(length(t)) FROM ${text}`)
+  const digits = 10 + 2 * 90 + 3 * 900 + 4 * 1_000
+  // Every fifth parent has no child with its value.
+  assert.deepEqual(sum(`${long} JOIN children USING (big)`), [[0.8 * PARENTS, 8_000 * digits]])
+  assert.deepEqual(sum(`children JOIN ${long} USING (big)`), [[0.8 * PARENTS, 8_000 * digits]])
+  assert.deepEqual(sum(`${long} LEFT JOIN children USING (big)`), [[PARENTS, 10_000 * digits]])
+  const childless = `${long} WHERE NOT EXISTS (SELECT 1 FROM children c WHERE c.big = p.big)`
+  assert.deepEqual(sum(childless), [[0.2 * PARENTS, 2_000 * digits]])
+})
+
 test('a key filter drops rows without a match in the scan', () => {
   const text = `SELECT COUNT(*) FROM parents p JOIN children c ON c.line = p.id
     WHERE p.id BETWEEN 1 AND 9 AND c.parent >= 0`

@@ -5,6 +5,7 @@ import { isPointLookup } from '../executor/key-ranges.ts'
 import { condition } from '../expression/coerce.ts'
 import { columnsOf, conjunction } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
+import { isVolatile } from '../expression/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import { chooseAccessPath } from './access-path.ts'
@@ -73,6 +74,14 @@ export function hashJoin(
     planning.rewrites &&
     !planning.isCorrelated(build) &&
     !keys.some((key) => usesOuterValue(key[builds === 'left' ? 0 : 1]))
+  // Each row of the result must belong to one row of the build side, and a scan must return the same rows again.
+  const mayChunk =
+    (builds === 'left' ? type !== 'full' : type === 'inner') &&
+    !request.keepsOrder &&
+    !isReused &&
+    probe.kind === 'scan' &&
+    probe.table.kind !== 'system' &&
+    ![probe.filter, ...keys.flat()].some((expression) => expression !== null && isVolatile(expression))
   const overflow = OVERFLOW_COST * Math.max(0, build.rows - MAX_BUILD_ROWS)
   const building = (buildCost(build) + overflow) / (isReused ? runs : 1)
   const pairs = keys.length === 0 ? left.rows * right.rows : rows
@@ -86,6 +95,7 @@ export function hashJoin(
     condition: conjunction(rest),
     builds,
     isReused,
+    mayChunk,
     lookups: null,
     rows,
     cost,
@@ -148,6 +158,7 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
     condition: conjunction(rest),
     builds: keepsOrder ? 'right' : 'left',
     isReused: false,
+    mayChunk: true,
     lookups: { access: lookedUp.access, slots, scan: right.access, maxKeys },
     rows,
     cost: buildCost(left) + Math.min(lookedUp.cost, scans) + ROW_COST * rows,

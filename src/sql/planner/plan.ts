@@ -127,6 +127,8 @@ export interface JoinNode extends Estimate {
   readonly builds: 'left' | 'right'
   /** The hash table serves all runs of the node, because its side does not depend on outer columns. */
   readonly isReused: boolean
+  /** A hash table that gets too large may be joined in chunks, each of which reads the other side again. */
+  readonly mayChunk: boolean
   /** If set, `right` is a scan, and the join handles the rows of `left` in chunks, reading `right` once for each. */
   readonly lookups: JoinLookups | null
 }

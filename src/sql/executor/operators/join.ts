@@ -33,6 +33,8 @@ import {
 const OPERATOR = 'JOIN'
 /** The memory for the chunks of all lookup joins of one execution. A chunk takes half of what the others leave. */
 const CHUNKS_BYTES = 16 * 1024 * 1024
+/** A hash join without lookups has chunks only beyond this size, because each costs another scan. */
+const HASH_CHUNK_BYTES = 32 * 1024 * 1024
 /** A cheaper probe side is not worth key filters. */
 const MIN_FILTERED_COST = 1_000
 const MAX_KEY_FILTERS = 2
@@ -125,7 +127,19 @@ function* hashJoin(operator: OperatorRun, join: Join): Steps {
   let filters: readonly KeyFilter[] = []
   if (table === undefined) {
     table = newTable(join, node.isReused ? memory : operator)
-    yield* addRows(operator, join, table, operator.open(build.input))
+    for (const batch of operator.open(build.input)) {
+      if (typeof batch === 'string') {
+        yield batch
+        continue
+      }
+      if (node.mayChunk && table.bytes > HASH_CHUNK_BYTES) {
+        const rows = operator.open(probe.input, operator.wanted, { filters: filtersOf(join, table) })
+        yield* probeTable(operator, join, table, rows)
+        table.release()
+        table = newTable(join, operator)
+      }
+      yield* addRows(operator, join, table, [batch])
+    }
     if (node.isReused) state.set(node, table)
     filters = filtersOf(join, table)
   }
