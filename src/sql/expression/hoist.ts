@@ -20,8 +20,8 @@ export function isLazyCall(call: CallExpression): boolean {
 
 /**
  * Value k of the result is taken[k] evaluated on the statement's inputs. Stable functions such as NOW() are hoisted
- * only if `withStable` is set, and volatile ones such as SNOWFLAKE_ID() never. With `isLazy`, the expression may never be
- * reached, so only its literals are hoisted.
+ * only if `withStable` is set, and volatile ones such as SNOWFLAKE_ID() never. With `isLazy`, the expression may never
+ * be reached, so only its literals are hoisted.
  */
 export function hoist(
   expression: Expression,
