@@ -103,6 +103,11 @@ export function nested({ own, outer, withQueries }: GeneratorScope): GeneratorSc
   return { own: [], outer: [...own.filter(({ isLocal }) => isLocal !== true), ...outer], withQueries }
 }
 
+/** The outer terms without the aggregates that a grouped query shares with its subqueries. */
+export function outerColumns({ outer }: GeneratorScope): readonly ScopeTerm[] {
+  return outer.filter(({ text }) => !text.startsWith('max('))
+}
+
 function fits(found: TypeFamily, family: TypeFamily): boolean {
   return found === family || (found === 'integer' && family === 'number')
 }
@@ -231,6 +236,11 @@ export class ExpressionGenerator {
     return reducible(sql`${a} = ${b}`, 'true')
   }
 
+  /** A comparison with a literal, which the planner can push down and use for a range of a key. */
+  restriction({ text, family }: ScopeTerm): SqlFragment {
+    return reducible(`${text} ${this.#choices.pick(COMPARISONS)} ${this.literal(family)}`, 'true')
+  }
+
   direction(): SqlFragment {
     return optional(this.#choices.pick(['', '', ' DESC', ' DESC', ' NULLS FIRST', ' DESC NULLS LAST']))
   }
@@ -246,8 +256,7 @@ export class ExpressionGenerator {
     const argumentOf = (family: TypeFamily): SqlFragment => {
       if (input.outer.length === 0 || input.own.length === 0 || choices.chance(85))
         return this.value(local, family)
-      const columns = input.outer.filter(({ text }) => !text.startsWith('max('))
-      const outer = this.column({ ...input, own: [], outer: columns }, family)
+      const outer = this.column({ ...input, own: [], outer: outerColumns(input) }, family)
       return sql`CASE WHEN ${choices.pick(input.own).text} IS NULL THEN ${outer} ELSE ${this.value(local, family)} END`
     }
     const argument = of === undefined ? '*' : argumentOf(of)

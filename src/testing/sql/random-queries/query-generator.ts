@@ -10,6 +10,7 @@ import {
   type GeneratorScope,
   type NamedRelation,
   nested,
+  outerColumns,
   type ScopeTerm,
   type SubqueryGenerator,
 } from './expression-generator.ts'
@@ -38,6 +39,7 @@ const ROW_COMBINATIONS = 12_000
 const RELATION_COUNTS = [1, 2, 2, 2, 3, 3, 3, 3, 4, 4, 5, 6]
 const JOINS = ['JOIN', 'JOIN', 'JOIN', 'LEFT JOIN', 'LEFT JOIN', 'LEFT JOIN', 'RIGHT JOIN', 'FULL JOIN']
 const SET_OPERATORS = ['UNION', 'UNION', 'INTERSECT', 'EXCEPT', 'EXCEPT']
+const FROM_SHAPES: readonly Shape[] = ['any', 'any', 'any', 'any', 'any', 'ordered', 'first row', 'aggregate']
 const TOP: GeneratorScope = { own: [], outer: [], withQueries: [] }
 
 /** Queries with the same `seed` differ only in their literals. */
@@ -311,23 +313,31 @@ class QueryGenerator implements SubqueryGenerator {
     const scope = { ...outer, own: [...terms, ...unqualified] }
     if (outer.outer.length > 0 && choices.chance(55))
       conditions.push(expressions.equality(terms, outer.outer))
+    if (choices.chance(15)) conditions.push(expressions.restriction(choices.pick(terms)))
     if (this.hasRoom() && choices.chance(25)) conditions.push(this.#semiJoin(scope))
-    if (choices.chance(this.hasRoom() ? 55 : 20)) conditions.push(expressions.condition(scope))
+    if (choices.chance(this.hasRoom() ? 50 : 15)) conditions.push(expressions.condition(scope))
     if (choices.chance(this.hasRoom() ? 15 : 3)) conditions.push(expressions.condition(scope))
     const where = conditions.length === 0 ? '' : optional(sql` WHERE ${conjunction(conditions)}`)
     const from = items.map(({ text }) => text).reduce((a, b) => reducible(sql`${a}, ${b}`, a, b))
     return { from: sql` FROM ${from}`, where, scope }
   }
 
-  /** The form of [NOT] EXISTS that can become a semi-join or anti-join, which other subqueries seldom have. */
+  /** [NOT] EXISTS or [NOT] IN in the plain form that can become a join, which other subqueries seldom have. */
   #semiJoin(scope: GeneratorScope): SqlFragment {
     const [choices, expressions] = [this.#choices, this.#expressions]
     const { name, columns } = this.#relation(scope)
     const { text, terms } = this.#aliased(name, columns)
     const inner = { ...nested(scope), own: terms }
+    const not = choices.pick(['', 'NOT '])
+    if (choices.chance(30)) {
+      const { text: item, family } = choices.pick(terms)
+      return reducible(
+        sql`${expressions.column(scope, family)} ${not}IN (SELECT ${item} FROM ${text})`,
+        'true',
+      )
+    }
     const conditions = [expressions.equality(choices.chance(50) ? terms.slice(0, 1) : terms, inner.outer)]
     if (choices.chance(35)) conditions.push(expressions.condition(inner))
-    const not = choices.pick(['', 'NOT '])
     return reducible(sql`${not}EXISTS (SELECT 1 FROM ${text} WHERE ${conjunction(conditions)})`, 'true')
   }
 
@@ -414,9 +424,7 @@ class QueryGenerator implements SubqueryGenerator {
       return this.#withWholeRow(this.#aliased(name, columns))
     }
     const subquery = (families: readonly TypeFamily[]): SqlFragment =>
-      this.#within(1 + choices.below(2), () =>
-        this.#query(inner, families, choices.chance(10) ? 'aggregate' : 'any'),
-      )
+      this.#within(1 + choices.below(2), () => this.#query(inner, families, choices.pick(FROM_SHAPES)))
     return choices.weighted(
       [scope.withQueries.length > 0 ? 60 : 30, table],
       [this.hasRoom() ? (isLateral ? 18 : 6) : 0, () => this.#withWholeRow(derived(subquery))],
@@ -507,7 +515,7 @@ class QueryGenerator implements SubqueryGenerator {
     if (choices.chance(50))
       return { scope: { ...rows, call: (family) => expressions.peerWindowCall(rows, family) }, text: '' }
     // Rows that are equal in these terms may come in any order, so the query must not see any others.
-    const input = { own: choices.some(rows.own, 4), outer: rows.outer, withQueries: rows.withQueries }
+    const input = { own: choices.some(rows.own, 4), outer: outerColumns(rows), withQueries: rows.withQueries }
     const [name, window] = [this.#name('v'), expressions.totalWindow(input)]
     const isNamed = choices.chance(50)
     const call = (family: TypeFamily): SqlFragment =>
