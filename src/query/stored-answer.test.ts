@@ -1,8 +1,8 @@
 /** Tests with bytes that cluster version 10 wrote to logs and stores. Every later version must read them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { QueryPipeline } from '../sql/executor/pipeline.ts'
-import { ResultSink } from '../sql/executor/result-sink.ts'
+import { QueryPipeline } from '../sql/executor/pipeline/pipeline.ts'
+import { ResultSink } from '../sql/executor/pipeline/result-sink.ts'
 import type { StatementContext } from '../sql/expression/expression.ts'
 import { parse } from '../sql/parser/parse.ts'
 import { decodeResultQuery } from '../sql/write-plan/result-query.ts'

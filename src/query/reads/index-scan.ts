@@ -7,7 +7,7 @@
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
-import type { MemoryAccount } from '../../sql/executor/operator.ts'
+import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 import { decodeIndexColumns } from '../../sql/rows/key-codec.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'

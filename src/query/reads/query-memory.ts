@@ -3,7 +3,7 @@
 import { assert } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { MemoryAccount } from '../../sql/executor/operator.ts'
+import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 
 /** The memory of all queries on a node. */
 export class QueryMemoryPool {

@@ -2,7 +2,7 @@
 
 import type { ByteString } from '../../lib/bytes.ts'
 import { type AccessRange, isPointLookup, keyRanges } from '../../sql/executor/key-ranges.ts'
-import type { MemoryAccount } from '../../sql/executor/operator.ts'
+import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { LOOKUP_COST } from '../../sql/planner/access-path.ts'
 import type { ScanNode } from '../../sql/planner/plan.ts'

@@ -2,7 +2,7 @@
 
 import type { ResultColumn, StatementError } from '../../api/sql.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
-import type { PipelinePlan } from '../../sql/executor/pipeline.ts'
+import type { PipelinePlan } from '../../sql/executor/pipeline/pipeline.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { PlannedRow } from '../../sql/write-plan/prepared-write.ts'

@@ -15,7 +15,7 @@ import {
 import { callExpressions, type WindowCall } from '../binder/bound-window.ts'
 import type { ColumnExpression } from '../binder/column-numbers.ts'
 import type { RelationLabel } from '../binder/statement.ts'
-import type { PipelinePlan } from '../executor/pipeline.ts'
+import type { PipelinePlan } from '../executor/pipeline/pipeline.ts'
 import type { SortDirection } from '../executor/row-order.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { Aggregate } from '../functions/aggregate.ts'

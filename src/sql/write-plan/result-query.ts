@@ -7,7 +7,7 @@
 import { assert, must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import type { PipelineGrouping, PipelinePlan } from '../executor/pipeline.ts'
+import type { PipelineGrouping, PipelinePlan } from '../executor/pipeline/pipeline.ts'
 import { readExpression, writeExpression } from '../expression/codec.ts'
 import type { EvalFrame, Expression } from '../expression/expression.ts'
 import { evaluateHoisted, isFrozen, rewriteExpression } from '../expression/hoist.ts'

@@ -3,8 +3,8 @@
 import type { GroupingSets } from '../../binder/bound-query.ts'
 import type { Evaluate } from '../../expression/expression.ts'
 import type { Value } from '../../types/value.ts'
-import { type CompiledGrouping, HashAggregate } from '../hash-aggregate.ts'
-import { ComputedRow, type Operator } from '../operator.ts'
+import { type CompiledGrouping, HashAggregate } from '../pipeline/hash-aggregate.ts'
+import { ComputedRow, type Operator } from '../pipeline/operator.ts'
 import type { Input, OperatorRun } from './operator-run.ts'
 
 /** The memory of a hash aggregate without groups, and for each of its keys. */

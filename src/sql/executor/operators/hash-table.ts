@@ -6,7 +6,7 @@ import { LONG_KINDS, type SqlType } from '../../types/sql-type.ts'
 import type { Decimal, Value } from '../../types/value.ts'
 import { sizeOfValue } from '../../types/value-codec.ts'
 import { type HashKey, hashKeyOf, hashKeyOfRow } from '../hash-key.ts'
-import type { MemoryAccount } from '../operator.ts'
+import type { MemoryAccount } from '../pipeline/operator.ts'
 import { type Column, emptyColumns } from './batch.ts'
 
 /** The end of a chain. */

@@ -7,7 +7,7 @@ import type { AccessPath } from '../../planner/access-path.ts'
 import type { TableDefinition } from '../../schema/definition.ts'
 import type { Tuple } from '../../types/value.ts'
 import type { AccessRange } from '../key-ranges.ts'
-import type { MemoryAccount } from '../operator.ts'
+import type { MemoryAccount } from '../pipeline/operator.ts'
 
 export interface ReadRequest {
   readonly access: AccessPath

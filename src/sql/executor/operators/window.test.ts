@@ -11,7 +11,7 @@ import { parse } from '../../parser/parse.ts'
 import { planSelect } from '../../planner/select.ts'
 import type { Catalogue } from '../../schema/definition.ts'
 import type { Value } from '../../types/value.ts'
-import type { ComputedRow } from '../operator.ts'
+import type { ComputedRow } from '../pipeline/operator.ts'
 import { CompiledPlan } from './compile-plan.ts'
 import { InMemoryRows, type RowSource } from './row-source.ts'
 

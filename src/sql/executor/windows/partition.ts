@@ -3,8 +3,8 @@
 import type { WindowPosition } from '../../functions/window-functions.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 import { sizeOfValue } from '../../types/value-codec.ts'
-import type { MemoryAccount } from '../operator.ts'
 import { emptyColumns } from '../operators/batch.ts'
+import type { MemoryAccount } from '../pipeline/operator.ts'
 import { retainValue } from '../retained-values.ts'
 
 const SLOT_BYTES = 8

@@ -1,18 +1,18 @@
 /**
  * Query pipeline: a chain of row operators for a query on one table. Write plans run it at apply, where the order of
- * evaluation and every charge are part of the replicated result, so they must never change. Other queries use the plan
- * tree (operators/), which is free to.
+ * evaluation and every charge are part of the replicated result, so they must never change. Plan trees (../operators/)
+ * use its grouping and sorting too, but are otherwise free to change.
  */
 
-import { compileOutput, evaluateOnce } from '../expression/compile.ts'
-import type { EvalFrame, Evaluate, Expression } from '../expression/expression.ts'
-import type { Aggregate } from '../functions/aggregate.ts'
-import type { SortKey } from '../planner/access-path.ts'
+import { compileOutput, evaluateOnce } from '../../expression/compile.ts'
+import type { EvalFrame, Evaluate, Expression } from '../../expression/expression.ts'
+import type { Aggregate } from '../../functions/aggregate.ts'
+import type { SortKey } from '../../planner/access-path.ts'
+import { rowOrder } from '../row-order.ts'
 import { Distinct } from './distinct.ts'
 import { type CompiledGrouping, compileGrouping, HashAggregate } from './hash-aggregate.ts'
 import type { ComputedRow, Operator, RunContext } from './operator.ts'
 import { Filter, Limit, Project, rowCountOf } from './row-operators.ts'
-import { rowOrder } from './row-order.ts'
 import { FullSort, type SortSpec } from './sort.ts'
 import { TopN } from './top-n.ts'
 

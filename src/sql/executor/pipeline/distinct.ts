@@ -1,9 +1,9 @@
 /** Distinct operator: passes on the first of equal rows. DISTINCT compares all columns, DISTINCT ON only some. */
 
-import { GrowingMap } from '../../lib/growing-map.ts'
-import type { Slice } from '../../lib/slice.ts'
-import type { Value } from '../types/value.ts'
-import { type HashKey, hashKeyOfRow } from './hash-key.ts'
+import { GrowingMap } from '../../../lib/growing-map.ts'
+import type { Slice } from '../../../lib/slice.ts'
+import type { Value } from '../../types/value.ts'
+import { type HashKey, hashKeyOfRow } from '../hash-key.ts'
 import type { ComputedRow, MemoryAccount, Operator } from './operator.ts'
 
 /** The memory of one Map entry. */

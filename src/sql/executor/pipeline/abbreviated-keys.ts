@@ -3,9 +3,9 @@
  * in one array, so most comparisons touch no row, which would be a cache miss. The order is exactly that of the keys.
  */
 
-import { decimalToDouble } from '../types/decimal.ts'
-import type { Value } from '../types/value.ts'
-import type { CompareRows, SortDirection } from './row-order.ts'
+import { decimalToDouble } from '../../types/decimal.ts'
+import type { Value } from '../../types/value.ts'
+import type { CompareRows, SortDirection } from '../row-order.ts'
 
 const MAX_ABBREVIATED = 2
 /** A double holds this many ASCII characters. */

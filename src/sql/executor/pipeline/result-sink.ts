@@ -1,7 +1,7 @@
 /** Result sink: the last operator of a pipeline. It emits the result rows and accounts for their memory. */
 
-import { escapeBytes } from '../types/kalam-json.ts'
-import { extentOf, type Value } from '../types/value.ts'
+import { escapeBytes } from '../../types/kalam-json.ts'
+import { extentOf, type Value } from '../../types/value.ts'
 import type { ComputedRow, MemoryAccount, Operator } from './operator.ts'
 
 const LONG_ROW_BYTES = 4 * 1024 * 1024

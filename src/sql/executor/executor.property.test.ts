@@ -15,8 +15,8 @@ import type { Catalogue } from '../schema/definition.ts'
 import type { Value } from '../types/value.ts'
 import { CompiledPlan } from './operators/compile-plan.ts'
 import { InMemoryRows, type RowSource } from './operators/row-source.ts'
-import { QueryPipeline } from './pipeline.ts'
-import { ResultSink } from './result-sink.ts'
+import { QueryPipeline } from './pipeline/pipeline.ts'
+import { ResultSink } from './pipeline/result-sink.ts'
 
 const TYPES = ['int', 'int', 'int', 'text'] as const
 const table = tableOf(MODEL_COLUMNS.map((name, i) => ({ name, type: { kind: TYPES[i] ?? 'text' } })))

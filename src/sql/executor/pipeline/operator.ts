@@ -1,11 +1,11 @@
 /**
- * Query operators: the push-based interface through which each operator passes rows to the next. The source of the rows
+ * Row operators: the push-based interface through which each operator passes rows to the next. The source of the rows
  * runs in time slices, so no operator may work for long in one call.
  */
 
-import type { Slice } from '../../lib/slice.ts'
-import type { EvalFrame } from '../expression/expression.ts'
-import type { Tuple, Value } from '../types/value.ts'
+import type { Slice } from '../../../lib/slice.ts'
+import type { EvalFrame } from '../../expression/expression.ts'
+import type { Tuple, Value } from '../../types/value.ts'
 
 export interface Operator<Row extends Tuple = Tuple> {
   /** Consumes a row, which the caller reuses. Returns false if the operator needs no more rows. */

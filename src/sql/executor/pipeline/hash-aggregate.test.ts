@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { must } from '../../lib/assert.ts'
-import { CountedSlice } from '../../testing/counted-slice.ts'
-import { fixedStatementContext } from '../../testing/sql/expressions.ts'
-import { accumulators } from '../expression/accumulate.ts'
-import type { Expression } from '../expression/expression.ts'
-import { aggregatesNamed } from '../functions/function-table.ts'
+import { must } from '../../../lib/assert.ts'
+import { CountedSlice } from '../../../testing/counted-slice.ts'
+import { fixedStatementContext } from '../../../testing/sql/expressions.ts'
+import { accumulators } from '../../expression/accumulate.ts'
+import type { Expression } from '../../expression/expression.ts'
+import { aggregatesNamed } from '../../functions/function-table.ts'
 import { HashAggregate } from './hash-aggregate.ts'
 import { ComputedRow } from './operator.ts'
 

@@ -1,9 +1,9 @@
 /** Streaming operators, which retain no rows: filter, project and limit. */
 
-import type { Slice } from '../../lib/slice.ts'
-import { SqlFailure } from '../errors/failure.ts'
-import type { EvalFrame, Evaluate } from '../expression/expression.ts'
-import type { Tuple, Value } from '../types/value.ts'
+import type { Slice } from '../../../lib/slice.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import type { EvalFrame, Evaluate } from '../../expression/expression.ts'
+import type { Tuple, Value } from '../../types/value.ts'
 import { ComputedRow, type Operator } from './operator.ts'
 
 export class Filter implements Operator {

@@ -1,16 +1,16 @@
 /** Hash aggregation for GROUP BY and aggregates. It emits one row per group: the keys, then the aggregate results. */
 
-import { must } from '../../lib/assert.ts'
-import { GrowingMap } from '../../lib/growing-map.ts'
-import type { Slice } from '../../lib/slice.ts'
-import { accumulators } from '../expression/accumulate.ts'
-import type { Evaluate, Expression } from '../expression/expression.ts'
-import type { Accumulator, Aggregate, Collector } from '../functions/aggregate.ts'
-import { LONG_KINDS } from '../types/sql-type.ts'
-import { extentOf, type Tuple, type Value } from '../types/value.ts'
-import { type HashKey, hashKeyOfRow } from './hash-key.ts'
+import { must } from '../../../lib/assert.ts'
+import { GrowingMap } from '../../../lib/growing-map.ts'
+import type { Slice } from '../../../lib/slice.ts'
+import { accumulators } from '../../expression/accumulate.ts'
+import type { Evaluate, Expression } from '../../expression/expression.ts'
+import type { Accumulator, Aggregate, Collector } from '../../functions/aggregate.ts'
+import { LONG_KINDS } from '../../types/sql-type.ts'
+import { extentOf, type Tuple, type Value } from '../../types/value.ts'
+import { type HashKey, hashKeyOfRow } from '../hash-key.ts'
+import { retainValue, sizeOfValues } from '../retained-values.ts'
 import { ComputedRow, type Operator, type RunContext } from './operator.ts'
-import { retainValue, sizeOfValues } from './retained-values.ts'
 
 /** What all groups share. */
 export interface CompiledGrouping {
