@@ -343,7 +343,10 @@ export class ExpressionGenerator {
     const starts = bounds().slice(0, -1)
     const start = choices.below(starts.length)
     const end = choices.pick(bounds().slice(Math.max(1, start)))
-    const excluded = choices.chance(30) ? ` EXCLUDE ${choices.pick(['CURRENT ROW', 'GROUP', 'TIES'])}` : ''
+    // With EXCLUDE TIES, PostgreSQL's FIRST_VALUE and LAST_VALUE assume that a frame of ROWS has the current row.
+    const isAside = unit === 'ROWS' && (starts[start]?.endsWith('FOLLOWING') || end.endsWith('PRECEDING'))
+    const exclusions = ['CURRENT ROW', 'GROUP', ...(isAside ? [] : ['TIES'])]
+    const excluded = choices.chance(30) ? ` EXCLUDE ${choices.pick(exclusions)}` : ''
     return optional(sql` ${unit} BETWEEN ${starts[start] ?? ''} AND ${end}${optional(excluded)}`)
   }
 }

@@ -25,7 +25,8 @@ const QUERIES_PER_MESSAGE = 25
 const PAIR_INTERVAL = 20
 /** The differences of one seed that are reduced and reported. */
 const MAX_REPORTS = 3
-const MAX_PAUSES = 1_000_000
+/** Slices grow with each pause, so this allows about 100 million steps. */
+const MAX_PAUSES = 20_000
 
 export class ComparisonTotals {
   /** The queries that PostgreSQL answered. */

@@ -472,16 +472,17 @@ class QueryGenerator implements SubqueryGenerator {
   /** GROUP BY and HAVING, and the scope after them. */
   #grouping(input: GeneratorScope, shape: Shape): { scope: GeneratorScope; text: SqlFragment } {
     const [choices, expressions] = [this.#choices, this.#expressions]
-    const keys = (shape === 'aggregate' || choices.chance(15) ? [] : choices.some(input.own, 3)).map(
-      (term): ScopeTerm => {
-        // PostgreSQL 19 folds (x IS NULL) IS NULL to false even in the grouping sets that omit that key.
-        if (choices.chance(85) || term.text.endsWith('NULL)')) return term
-        if (term.family === 'integer') return { text: `(${term.text} % 2)`, family: 'integer', isLocal: true }
-        return { text: `(${term.text} IS NULL)`, family: 'boolean', isLocal: true }
-      },
-    )
+    const hasKeys = shape !== 'aggregate' && choices.chance(85)
+    const hasSets = hasKeys && choices.chance(25)
+    // If USING widens a column, PostgreSQL takes the merged and the qualified name for different keys.
+    const terms = hasSets ? input.own.filter(({ text }) => text.includes('.')) : input.own
+    const keys = (hasKeys ? choices.some(terms, 3) : []).map((term): ScopeTerm => {
+      // PostgreSQL 19 folds (x IS NULL) IS NULL to false even in the grouping sets that omit that key.
+      if (choices.chance(85) || term.text.endsWith('NULL)')) return term
+      if (term.family === 'integer') return { text: `(${term.text} % 2)`, family: 'integer', isLocal: true }
+      return { text: `(${term.text} IS NULL)`, family: 'boolean', isLocal: true }
+    })
     const texts = keys.map(({ text }) => text)
-    const hasSets = keys.length > 0 && choices.chance(25)
     const set = (): string => `(${texts.filter(() => choices.chance(50)).join(', ')})`
     const sets = (): string =>
       choices.weighted(
