@@ -477,10 +477,10 @@ class QueryGenerator implements SubqueryGenerator {
     // If USING widens a column, PostgreSQL takes the merged and the qualified name for different keys.
     const terms = hasSets ? input.own.filter(({ text }) => text.includes('.')) : input.own
     const keys = (hasKeys ? choices.some(terms, 3) : []).map((term): ScopeTerm => {
-      // PostgreSQL 19 folds (x IS NULL) IS NULL to false even in the grouping sets that omit that key.
-      if (choices.chance(85) || term.text.endsWith('NULL)')) return term
+      if (choices.chance(85)) return term
       if (term.family === 'integer') return { text: `(${term.text} % 2)`, family: 'integer', isLocal: true }
-      return { text: `(${term.text} IS NULL)`, family: 'boolean', isLocal: true }
+      // Here x IS NOT NULL would use this key, which can be omitted from a grouping set that has x.
+      return hasSets ? term : { text: `(${term.text} IS NULL)`, family: 'boolean', isLocal: true }
     })
     const texts = keys.map(({ text }) => text)
     const set = (): string => `(${texts.filter(() => choices.chance(50)).join(', ')})`
