@@ -14,6 +14,9 @@ import type { CallExpression, EvalFrame, Expression } from './expression.ts'
 /** Functions that may skip arguments after the first. Those could fail, so they must not be computed early. */
 const LAZY = new Set<number>([FUNCTION.case, FUNCTION.switch, FUNCTION.coalesce])
 
+/** Each hoisted expression repeats its guards, so a long chain of constants would take quadratic work. */
+const MAX_GUARDS = 100
+
 export function isLazyCall(call: CallExpression): boolean {
   return LAZY.has(call.function)
 }
@@ -53,11 +56,12 @@ class Hoist {
     if (isLazy ? isLiteral(expression) : this.#isFixed(expression)) return this.#take(expression, guards)
     if (expression.kind !== 'call') return expression
     const skips = isLazyCall(expression)
-    const open = [...guards]
+    let open = guards
     const args = expression.args.map((arg, at) => {
       const applied = this.apply(arg, isLazy || (skips && at > 0), open)
       const need = this.#guardOf(expression, arg)
-      if (need !== null) open.push(need)
+      // Hoisted expressions keep the array of their guards, so it must not change.
+      if (need !== null && open.length < MAX_GUARDS) open = [...open, need]
       return applied
     })
     return { ...expression, args }
