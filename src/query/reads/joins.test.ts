@@ -38,6 +38,7 @@ const QUERIES = [
   'SELECT id, (SELECT COUNT(*) FROM big WHERE n = a.x), (SELECT MAX(id) FROM b WHERE b.x <= a.x) FROM a',
   'SELECT id, CASE WHEN x = 2 THEN (SELECT id FROM b WHERE b.x = a.x) END FROM a',
   'SELECT CASE WHEN 0 <> 0 THEN (SELECT (SELECT 100 / 0)) END, COALESCE(1, (SELECT 1 / 0))',
+  'SELECT EXISTS (SELECT DISTINCT 1 / 0 FROM a ORDER BY 1), EXISTS (SELECT 1 / 0 FROM a WHERE id > 9)',
   'SELECT id FROM big WHERE id = (SELECT MAX(id) FROM big)',
   'SELECT id FROM big WHERE id IN (SELECT x FROM a)',
   'SELECT id, x IN (SELECT x FROM b), x NOT IN (SELECT x FROM b WHERE id < 4), x > ALL (SELECT x FROM b WHERE b.id < a.id) FROM a',

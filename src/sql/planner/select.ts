@@ -1,7 +1,7 @@
 /** The planner's entry point: turns a query into a plan tree, with one more tree for each subquery in an expression. */
 
 import { bindStatement } from '../binder/bind-query.ts'
-import type { Subquery } from '../binder/bound-query.ts'
+import type { BoundQuery, Subquery } from '../binder/bound-query.ts'
 import type { PlanContext } from '../binder/statement.ts'
 import type { Expression } from '../expression/expression.ts'
 import { isLazyCall } from '../expression/hoist.ts'
@@ -10,7 +10,7 @@ import type { TypeKind } from '../types/sql-type.ts'
 import { expressionsOf, inputsOf, type PlanNode, type QueryPlan, type SubqueryPlan } from './plan.ts'
 import { columnsOfRelation, Planning, prepareBlock } from './planning.ts'
 import { planPrepared, planQuery } from './query-block.ts'
-import { tableQueryOf } from './table-query.ts'
+import { onlyFilters, tableQueryOf } from './table-query.ts'
 
 /** Throws SqlFailure. */
 export function planSelect(syntax: QuerySyntax, context: PlanContext): QueryPlan {
@@ -86,10 +86,16 @@ function planSubquery(
   const outer = new Map(bound.outer.map(({ column }, i) => [column, slots[i] as number]))
   const relation = planning.statement.newRelation()
   const isExists = subquery.kind === 'exists'
-  const query = isExists && bound.limit === null && bound.offset === null ? { ...bound, take: 1 } : bound
+  const query = isExists ? forExists(bound) : bound
   const root = planQuery(query, relation, [], { planning, outer, runs })
   const isRepeatable =
     planning.rewrites && !bound.isVolatile && !bound.outer.some(({ type }) => INEXACT.includes(type.kind))
   const columns = isExists ? [] : columnsOfRelation(bound, relation)
   return { ...subquery, root, columns, slots, isCacheable: slots.length === 0 || isRepeatable }
+}
+
+/** EXISTS needs one row, and does not evaluate the select list unless it decides which rows there are. */
+function forExists(query: BoundQuery): BoundQuery {
+  if (onlyFilters(query)) return { ...query, columns: [], items: [], distinct: null, order: [], take: 1 }
+  return query.limit === null && query.offset === null ? { ...query, take: 1 } : query
 }
