@@ -56,7 +56,10 @@ class Host {
 const WAIT = "console.log('waiting'); setInterval(() => {}, 1_000)"
 
 const KILLED: Readonly<Record<string, string>> = {
-  'a node starts': `open(); setTimeout(() => { ${WAIT} }, 100)`,
+  'a node starts': `open()
+    const { readdirSync } = await import('node:fs')
+    while (readdirSync(process.env.TMPDIR).length === 0) await new Promise(setImmediate)
+    setTimeout(() => { ${WAIT} }, 100)`,
   'one of three members is down': `await (await open({ nodes: 3 })).members[1].kill(); ${WAIT}`,
   'it kills its only node': `(await open()).members[0].kill(); ${WAIT}; process.kill(process.pid, 'SIGKILL')`,
   'its only node has crashed': `const node = await open()

@@ -49,13 +49,16 @@ async function assertKept(node: NodeProcess): Promise<void> {
 
 test('R21: a command that crashes every node is named and left out, and the cluster is rebuilt', () =>
   withCluster({ flags: NO_REFUSALS, entry: FAULTY_APPLY_ENTRY }, async (cluster) => {
-    const node = await cluster.leader()
-    await poison(node, 'fault:throw\x1b[2J')
+    const leader = await cluster.leader()
+    await poison(leader, 'fault:throw\x1b[2J')
+    const alarmed = (): NodeProcess[] => cluster.nodes.filter(({ output }) => output.includes(ALARM))
     await until('the alarm', () => {
       // As a service manager does.
       for (const one of cluster.nodes) if (!one.isRunning) one.start()
-      return node.output.includes(ALARM)
+      // If the other two keep crashing first, the old leader never learns again that the entry is committed.
+      return alarmed().includes(leader) || alarmed().length === 2
     })
+    const node = alarmed().includes(leader) ? leader : (alarmed()[0] as NodeProcess)
     await Promise.all(cluster.nodes.map((one) => one.kill()))
     const { stdout, stderr } = await recoverAsAdvised(node)
     assert.match(stderr, /will be lost.*\n {2}\d+:\d {2}SET on "fault:throw\\x1b\[2J" \(database 0, root, /)
