@@ -5,6 +5,7 @@
  */
 
 import type { Expression } from '../expression/expression.ts'
+import { rewriteExpression } from '../expression/hoist.ts'
 import type { SqlType } from '../types/sql-type.ts'
 
 export type ColumnExpression = Extract<Expression, { readonly kind: 'column' }>
@@ -29,4 +30,11 @@ export function indexOf(column: number): number {
 
 export function columnAt(type: SqlType, column: number): ColumnExpression {
   return { kind: 'column', type, column }
+}
+
+/** The same expression over other column numbers. */
+export function renumbered(expression: Expression, numberOf: (column: number) => number): Expression {
+  return rewriteExpression(expression, (part) =>
+    part.kind === 'column' ? columnAt(part.type, numberOf(part.column)) : null,
+  )
 }

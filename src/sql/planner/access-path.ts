@@ -77,7 +77,7 @@ const BOUND_SELECTIVITY = 0.3
 /** The cost of fetching a row through an index, relative to reading one in a table scan. */
 export const LOOKUP_COST = 6
 /** The cost of sorting one row, in the same unit. */
-const SORT_COST = 2
+export const SORT_COST = 2
 /** With residual conditions, assume that this many rows are read for each one that matches. */
 const OTHERS_FACTOR = 100
 

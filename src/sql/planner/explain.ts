@@ -2,7 +2,14 @@
 
 import { must } from '../../lib/assert.ts'
 import type { WindowCall } from '../binder/bound-window.ts'
-import { columnAt, columnNumber, indexOf, MARKER_INDEX, relationOf } from '../binder/column-numbers.ts'
+import {
+  columnAt,
+  columnNumber,
+  indexOf,
+  MARKER_INDEX,
+  relationOf,
+  renumbered,
+} from '../binder/column-numbers.ts'
 import type { NodeCounts } from '../executor/operators/operator-run.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
@@ -44,8 +51,12 @@ const MAX_TEXT = 2_000
 /** A long value is cut first, because escaping thousands of them would take minutes and gigabytes. */
 const MAX_VALUE = 100
 
+function cut(text: string, length: number): string {
+  return text.length > length ? `${text.slice(0, length)}…` : text
+}
+
 export function shortened(value: PrintedValue): PrintedValue {
-  if (typeof value === 'string') return value.length > MAX_VALUE ? `${value.slice(0, MAX_VALUE)}…` : value
+  if (typeof value === 'string') return cut(value, MAX_VALUE)
   const isLong = (Buffer.isBuffer(value) || value instanceof Float32Array) && value.length > MAX_VALUE
   return isLong ? new Placeholder(`(${value.byteLength} bytes)`) : value
 }
@@ -127,9 +138,7 @@ class Explainer {
   #addScan(node: ScanNode, depth: number): void {
     const { filter, relation, access } = node
     if (filter !== null) {
-      const numbered = rewriteExpression(filter, (part) =>
-        part.kind === 'column' ? { ...part, column: columnNumber(relation, part.column) } : null,
-      )
+      const numbered = renumbered(filter, (id) => columnNumber(relation, id))
       this.#line(`Filter ${this.#print(numbered)}, ${this.#rows(node, node.rows, 'rows')}`, depth)
     }
     const { name = '' } = this.#plan.labels.get(relation) ?? {}
@@ -230,7 +239,7 @@ class Explainer {
     const text = printOver(printable, this.#values, (column) =>
       column < 0 ? (texts[-column - 1] as string) : this.#columnText(column),
     )
-    return text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}…` : text
+    return cut(text, MAX_TEXT)
   }
 
   #subqueryText({ subquery: index, args }: CallExpression): string | null {
@@ -261,8 +270,7 @@ class Explainer {
 }
 
 function callText({ name, callee, args }: SetCall, print: Print): string {
-  const list = args.map(print).join(', ')
-  const text = list.length > MAX_TEXT ? `${list.slice(0, MAX_TEXT)}…` : list
+  const text = cut(args.map(print).join(', '), MAX_TEXT)
   if (callee !== eachArgument) return `${name.toUpperCase()}(${text})`
   return name === 'unnest' ? `UNNEST(ARRAY[${text}])` : text
 }

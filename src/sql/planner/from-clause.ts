@@ -5,6 +5,7 @@ import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
 import { columnsOf, comparisonOf } from '../expression/conditions.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { hasSubquery, isVolatile, rewriteExpression } from '../expression/hoist.ts'
+import { SORT_COST } from './access-path.ts'
 import {
   isMovable,
   isWithin,
@@ -29,8 +30,6 @@ export interface PlannedFrom {
 
 /** A guess of how often a LATERAL source runs, which is planned before the join order is known. */
 const LATERAL_RUNS = 100
-/** The cost of sorting one row. */
-export const SORT_COST = 2
 
 export function planFrom(
   from: Source,
@@ -98,10 +97,7 @@ function planOnly(
 ): PlannedFrom {
   const staysAbove = (one: Expression): boolean =>
     hasSubquery(one) || (isVolatile(one) && (source.kind !== 'table' || scope.runs > 1))
-  const [above, pushed] = partition(
-    conjuncts.map((one) => resolveOuter(one, scope)),
-    staysAbove,
-  )
+  const [above, pushed] = partition(conjuncts, staysAbove)
   const node = planSource(source, pushed, request, scope)
   return { node: filtered(node, above), isOrdered: node.kind === 'scan' && node.access.isOrdered }
 }

@@ -11,7 +11,7 @@ import type { TableDefinition } from '../schema/definition.ts'
 import { chooseAccessPath } from './access-path.ts'
 import { isOr } from './alternatives.ts'
 import { type JoinConditions, relationsIn } from './conjuncts.ts'
-import type { JoinKey, JoinNode, LateralNode, PlanNode } from './plan.ts'
+import { type JoinKey, type JoinNode, type LateralNode, marksMatches, type PlanNode } from './plan.ts'
 import { distinctOn, type Planning, type PlanScope, ROW_COST, usesOuterValue } from './planning.ts'
 import { selectivityOf } from './selectivity.ts'
 
@@ -67,7 +67,7 @@ export function hashJoin(
   const { type, left, right, keys, rest } = request
   const [build, probe] = builds === 'left' ? [left, right] : [right, left]
   // Unmatched rows of the build side are found by marks, which belong to one run.
-  const isMarked = type === 'full' || (builds === 'left' && type !== 'inner')
+  const isMarked = marksMatches(type, builds)
   const isReused =
     runs > 1 &&
     !isMarked &&

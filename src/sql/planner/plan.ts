@@ -143,6 +143,11 @@ export interface JoinLookups {
   readonly maxKeys: number
 }
 
+/** Whether a join must mark the rows of its hash table that have had a match. */
+export function marksMatches(type: JoinNode['type'], builds: JoinNode['builds']): boolean {
+  return type === 'full' || (builds === 'left' && type !== 'inner')
+}
+
 /** Runs `right` once for each row of `left`, with columns of that row in slots. */
 export interface LateralNode extends Estimate {
   readonly kind: 'lateral'

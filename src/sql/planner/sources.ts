@@ -1,10 +1,9 @@
 /** Planning of one source in FROM, with the conditions that concern only that source pushed into it. */
 
 import type { JoinSource, RecursiveSource, SetSource, Source, TableSource } from '../binder/bound-query.ts'
-import { columnAt, columnNumber, indexOf, MARKER_INDEX, relationOf } from '../binder/column-numbers.ts'
+import { columnNumber, indexOf, MARKER_INDEX, relationOf, renumbered } from '../binder/column-numbers.ts'
 import { columnsOf, comparisonOf, conjunction } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
-import { rewriteExpression } from '../expression/hoist.ts'
 import { assume } from '../expression/inputs.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import { likePrefix } from '../functions/like.ts'
@@ -109,11 +108,7 @@ export function planScan(
 ): ScanNode {
   const { rowsOf, inputs } = planning.statement.context
   const byId = (expression: Expression): Expression =>
-    relation === 0
-      ? expression
-      : rewriteExpression(expression, (part) =>
-          part.kind === 'column' ? columnAt(part.type, indexOf(part.column)) : null,
-        )
+    relation === 0 ? expression : renumbered(expression, indexOf)
   const filter = conjunction(conjuncts.map(byId))
   const isSystem = table.kind === 'system'
   const tableRows = isSystem ? SYSTEM_ROWS : rowsOf(table.id)

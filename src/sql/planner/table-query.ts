@@ -1,10 +1,9 @@
 /** Recognizes the queries on one table that write plans and live queries support, and derives their flat form. */
 
 import type { BoundQuery } from '../binder/bound-query.ts'
-import { columnAt, columnNumber } from '../binder/column-numbers.ts'
+import { columnAt, columnNumber, renumbered } from '../binder/column-numbers.ts'
 import { conjunction } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
-import { rewriteExpression } from '../expression/hoist.ts'
 import { chooseAccessPath } from './access-path.ts'
 import { inputsOf, type PlanNode, type TableQuery } from './plan.ts'
 
@@ -47,9 +46,7 @@ export function tableQueryOf(query: BoundQuery, root: PlanNode): TableQuery | nu
   ]
   const positions = new Map(columns.map((column, position) => [column, position]))
   const overGroup = (expression: Expression): Expression =>
-    rewriteExpression(expression, (part) =>
-      part.kind === 'column' ? columnAt(part.type, positions.get(part.column) as number) : null,
-    )
+    renumbered(expression, (column) => positions.get(column) as number)
   const items = grouping === null ? query.items : query.items.map(overGroup)
   const isSortedLast = distinct?.isOn === false
   const order = query.order.map(({ item, ...direction }) => {

@@ -185,7 +185,7 @@ const addRows: Feed<Operator> = (operator, sink, input) =>
   eachRow(operator, input, null, (row) => sink.add(row))
 
 /** Feeds `input` to the row operator that `open` creates, and yields what that emits at the end. */
-export function* throughSink<Sink extends Operator>(
+function* throughSink<Sink extends Operator>(
   operator: OperatorRun,
   input: Input,
   width: number,

@@ -6,6 +6,7 @@ import { LONG_KINDS, type SqlType } from '../../types/sql-type.ts'
 import type { Decimal, Value } from '../../types/value.ts'
 import { sizeOfValue } from '../../types/value-codec.ts'
 import { type HashKey, hashKeyOf, hashKeyOfRow } from '../hash-key.ts'
+import { sizeOfKey } from '../pipeline/distinct.ts'
 import type { MemoryAccount } from '../pipeline/operator.ts'
 import { type Column, emptyColumns } from './batch.ts'
 
@@ -13,7 +14,6 @@ import { type Column, emptyColumns } from './batch.ts'
 export const NO_ROW = -1
 
 const ROW_BYTES = 16
-const KEY_BYTES = 48
 
 /** Turns the values of a key into a key of the table; null if one of them is NULL, which equals nothing. */
 export type KeyOf = (values: Value[]) => HashKey
@@ -75,7 +75,7 @@ export class HashTable {
       this.#last[first] = row
     } else if (key !== null) {
       this.#first.add(key, row)
-      bytes += KEY_BYTES + (typeof key === 'string' ? 2 * key.length : 0)
+      bytes += sizeOfKey(key)
     }
     this.#memory.take(bytes, this.#operator)
     this.#bytes += bytes

@@ -9,7 +9,7 @@ import { StepSort } from '../../../lib/step-sort.ts'
 import type { ColumnExpression } from '../../binder/column-numbers.ts'
 import type { Evaluate, Expression } from '../../expression/expression.ts'
 import { isIntegerType } from '../../functions/function.ts'
-import type { JoinLookups, JoinNode, ScanNode } from '../../planner/plan.ts'
+import { type JoinLookups, type JoinNode, marksMatches, type ScanNode } from '../../planner/plan.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 import type { HashKey } from '../hash-key.ts'
 import { type AccessRange, keyRanges } from '../key-ranges.ts'
@@ -323,8 +323,7 @@ class Probe {
     this.#keyOf = keyReader(operator, join.probe.keys, join.keyOf)
     this.#keepsUnmatched = keepsUnmatched(node, 'probe')
     this.#isExistence = node.type === 'semi' || node.type === 'anti'
-    const isMarked = node.type === 'full' || (node.builds === 'left' && node.type !== 'inner')
-    this.#marks = isMarked ? new Uint8Array(table.count) : null
+    this.#marks = marksMatches(node.type, node.builds) ? new Uint8Array(table.count) : null
   }
 
   /** Returns the step for a batch. */

@@ -1,11 +1,10 @@
 /** Layouts: which columns a compiled node must produce, and where an expression finds them in a batch. */
 
 import { must } from '../../../lib/assert.ts'
-import { columnAt } from '../../binder/column-numbers.ts'
+import { renumbered } from '../../binder/column-numbers.ts'
 import { compileOutput } from '../../expression/compile.ts'
 import { columnsOf } from '../../expression/conditions.ts'
 import type { Evaluate, Expression } from '../../expression/expression.ts'
-import { rewriteExpression } from '../../expression/hoist.ts'
 import type { PlanNode } from '../../planner/plan.ts'
 import type { CompiledNode } from './operator-run.ts'
 
@@ -35,11 +34,7 @@ export class Layout {
   readonly positionOf = (column: number): number => must(this.#positions.get(column), 'column of an input')
 
   readonly compile = (expression: Expression): Evaluate =>
-    compileOutput(
-      rewriteExpression(expression, (part) =>
-        part.kind === 'column' ? columnAt(part.type, this.positionOf(part.column)) : null,
-      ),
-    )
+    compileOutput(renumbered(expression, this.positionOf))
 
   /** The needed columns of this layout, and their positions. */
   keep(needed: Needed): { readonly columns: readonly number[]; readonly positions: readonly number[] } {
