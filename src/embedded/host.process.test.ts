@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
+import { fileURLToPath } from 'node:url'
 import { until } from '../testing/processes/wait.ts'
 import { testDirectory } from '../testing/test-directory.ts'
+import { planLayout } from './layout.ts'
 
 const root = testDirectory()
 const hosts: ChildProcess[] = []
@@ -74,6 +76,24 @@ for (const [state, script] of Object.entries(KILLED)) {
     await host.leavesNothing()
   })
 }
+
+test('a starting node whose host is gone does not create its directory again after removing it', async (t) => {
+  // Keeps the only thread of the pool busy from the start request on, so that the node's first mkdir is late.
+  const preload = join(root, 'slow-disk.cjs')
+  const busy = "require('node:crypto').pbkdf2('', '', 500_000, 32, 'sha256', () => {})"
+  writeFileSync(preload, `process.stdin.pause().once('data', () => ${busy})`)
+  const { starts, temporary, release } = await planLayout({})
+  t.after(release)
+  const program = fileURLToPath(new URL('../program/embedded-main.js', import.meta.url))
+  const node = spawn(process.execPath, ['--require', preload, program, temporary as string], {
+    env: { UV_THREADPOOL_SIZE: '1' },
+    stdio: ['pipe', 'ignore', 'inherit'],
+  })
+  hosts.push(node)
+  node.stdin.end(`${JSON.stringify(starts[0])}\n`)
+  assert.deepEqual(await once(node, 'close'), [0, null])
+  assert.equal(existsSync(temporary as string), false)
+})
 
 test('a host that forgets close() ends, silently, and the next one finds its data', async () => {
   const script = `const node = await open({ data: ${JSON.stringify(join(root, 'db'))} })

@@ -43,8 +43,9 @@ createInterface({ input: process.stdin })
 
 function onHostGone(): void {
   isHostGone = true
-  if (isDisposable) process.exit(0)
-  running?.shutDown('the host application closed the node or exited', isWholeCluster)
+  if (!isDisposable) running?.shutDown('the host application closed the node or exited', isWholeCluster)
+  // The start must end first. A mkdir in the thread pool would create the directory again after its removal.
+  else if (node !== null) process.exit(0)
 }
 
 function onRequest(request: HostRequest): void {
@@ -74,6 +75,7 @@ function start(request: StartRequest): void {
     },
     onListening: (opened, frontends) => {
       node = opened
+      if (isHostGone) onHostGone()
       report(listeningReport(config, opened, frontends))
     },
   })
