@@ -5,7 +5,7 @@ import { replyText } from '../../client/reply.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { parseMetrics } from '../clients/metrics-text.ts'
 import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'
-import { openCluster, type TestCluster } from '../processes/cluster.ts'
+import { NO_REFUSALS, openCluster, type TestCluster } from '../processes/cluster.ts'
 import { until } from '../processes/wait.ts'
 import { ENDLESS, EXPENSIVE_SCHEMA, LARGE_PLANS, OVERSIZED } from '../queries/expensive-queries.ts'
 
@@ -16,25 +16,23 @@ before(async () => {
   // The second node has a short timeout, which only the endless queries must reach.
   cluster = await openCluster({
     size: 2,
+    flags: NO_REFUSALS,
     nodeFlags: [{ 'sql-timeout': '3600000ms' }, { 'sql-timeout': `${TIMEOUT_MS}ms` }],
   })
   await runSql(cluster.node(0), EXPENSIVE_SCHEMA)
 })
 after(() => cluster.close())
 
-test('Q11: an endless query times out, and other clients are served meanwhile', async () => {
-  const node = cluster.node(1)
+test('Q11: an endless query times out', async () => {
+  // A linearizable read could spend its whole timeout waiting for the other node, and would then fail with 503.
+  await cluster.settled()
   for (const [name, text] of Object.entries(ENDLESS)) {
-    let isRunning = true
-    const running = askSql(node, text).finally(() => (isRunning = false))
-    let served = 0
-    for (; isRunning; served++) assert.equal(replyText(await node.command('EXISTS', 'key')), '0')
-    assert.equal((await running).error?.sqlstate, '57014', name)
-    assert.ok(served >= 3, `${served} commands ran during ${name}`)
+    const { error } = await askSql(cluster.node(1), text, { isStale: true })
+    assert.equal(error?.sqlstate, '57014', `${name}: ${error?.message}`)
   }
 })
 
-test('Q11: endless queries stop when their clients disconnect', async () => {
+test('Q11: other clients are served during endless queries, which stop when their clients disconnect', async () => {
   const { host, httpPort } = cluster.node(0).options
   const areRunning = (count: number): Promise<boolean> =>
     until(`${count} queries in flight`, async () => {
@@ -53,6 +51,9 @@ test('Q11: endless queries stop when their clients disconnect', async () => {
   })
   await areRunning(requests.length)
   assert.deepEqual(await rowsOf(cluster.node(0), 'SELECT COUNT(*) FROM one a, one b'), [['1']])
+  for (const count of ['1', '2', '3'])
+    assert.equal(replyText(await cluster.node(0).command('INCR', 'served')), count)
+  await areRunning(requests.length)
   clients.abort()
   await Promise.all([...requests, areRunning(0)])
 })
