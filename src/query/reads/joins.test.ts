@@ -65,6 +65,11 @@ const QUERIES = [
   'SELECT (WITH t AS MATERIALIZED (SELECT x), unused AS (SELECT * FROM t) SELECT 1) FROM a',
   'SELECT (n * 100)::int FROM (SELECT SUM(x * 0.5) AS n FROM a UNION SELECT 1.25) t',
   'SELECT (n * 100)::int FROM (SELECT SUM(x * 0.5) AS n FROM a) t FULL JOIN (SELECT 1.25 AS n) u USING (n)',
+  'SELECT (n * 100)::int FROM (VALUES ((SELECT SUM(x * 0.5) FROM a)), (1.25)) t (n)',
+  "SELECT (n * 100)::int FROM (VALUES (1.5), ('2.25'), (NULL), ('300')) t (n)",
+  "SELECT COUNT(*) FROM (SELECT 1.5 INTERSECT SELECT '1.54') t",
+  'SELECT (n * 100)::int FROM UNNEST(ARRAY[(SELECT SUM(x * 0.5) FROM a), 1.25]) n',
+  'SELECT (LAG(SUM(d), 1, 1.255) OVER (ORDER BY id) * 1000)::int FROM b GROUP BY id',
   'SELECT x FROM (SELECT x FROM a EXCEPT SELECT 1) t WHERE 10 / (x - 1) > 1',
   'SELECT (WITH t AS (SELECT a.x) SELECT SUM((SELECT x FROM t)) FROM b) FROM a',
   'SELECT id FROM a WHERE 1 = 1 AND 2 = 2 AND (x = 1 OR 1 <> 2)',
@@ -104,6 +109,12 @@ test('P7: invalid queries fail with the SQLSTATE that PostgreSQL reports', async
     const { error } = await node.answer(text)
     assert.equal(error?.kind === 'sql' && error.failure.form.state, expected, text)
   }
+})
+
+test('a cached plan does not round a string to the scale of an earlier one', async () => {
+  const text = 'SELECT (n * 1000)::int FROM (SELECT 1.5 AS n UNION SELECT $1) t WHERE n > 2'
+  assert.deepEqual(await node.rows(text, '2.5'), [[2500]])
+  assert.deepEqual(await node.rows(text, '2.125'), [[2125]])
 })
 
 test('a cached plan does not match GROUP BY with a select list that has other literals', async () => {

@@ -7,6 +7,7 @@ import { coerceForComparison, unifyColumn } from '../expression/call.ts'
 import { condition } from '../expression/coerce.ts'
 import { conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
+import type { StatementInputs } from '../expression/inputs.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { Name, SourceSyntax } from '../parser/query-syntax.ts'
@@ -156,7 +157,7 @@ class FromBinder {
     if (join === 'right' || join === 'full') refuseLateral(left.source, right.source, at)
     const using = syntax.isNatural ? commonNames(left.names, right.names, at) : syntax.using
     const pairs = this.#pairs(using, left.names, right.names)
-    const merged = pairs.map((pair) => mergedColumn(pair, join, at))
+    const merged = pairs.map((pair) => mergedColumn(pair, syntax, this.#environment.statement.context.inputs))
     const names = joinNames(left.names, right.names, merged, at)
     const scope = blockScope(this.#environment, { names, first: this.#first, aggregate: null })
     const equal = (pair: ColumnPair): Expression =>
@@ -210,11 +211,12 @@ function commonNames(left: SourceNames, right: SourceNames, at: number): readonl
 }
 
 /** The one column that USING makes of two. It takes the value of a side that is not filled with NULLs. */
-function mergedColumn(pair: ColumnPair, join: Of<'join'>['join'], at: number): NamedColumn {
+function mergedColumn(pair: ColumnPair, { join, at }: Of<'join'>, inputs: StatementInputs): NamedColumn {
   const args = unifyColumn(
     pair.map(({ expression }) => expression),
     'JOIN/USING',
     at,
+    inputs,
   )
   const preserved = args[join === 'right' ? 1 : 0] as Expression
   const { type } = preserved

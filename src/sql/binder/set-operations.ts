@@ -3,7 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { bind } from '../expression/bind.ts'
 import { unifyColumn } from '../expression/call.ts'
-import { coerce, commonType } from '../expression/coerce.ts'
+import { commonType } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { ExpressionSyntax, QueryBody, QuerySyntax } from '../parser/query-syntax.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -78,6 +78,7 @@ export function unifyOperands(
       operands.map(({ items }) => items[i]?.untyped as Expression),
       what,
       at,
+      context.inputs,
     ),
   )
   return operands.map(({ query }, i) =>
@@ -110,15 +111,15 @@ export function bindValues(
   const scope = blockScope(environment, { names: NO_NAMES, first, aggregate: null })
   const bound = rows.map((row) => row.map((item) => bind(item, scope)))
   checkRowLengths(rows)
-  const types = (rows[0] ?? []).map(({ at }, i) => {
-    const type = commonType(bound.map((row) => (row[i] as Expression).type))
-    if (type === null) throw new SqlFailure('VALUES_TYPES', [`${i + 1}`], at)
-    return type
+  const unified = (rows[0] ?? []).map(({ at }, i) => {
+    const items = bound.map((row) => row[i] as Expression)
+    if (commonType(items.map(({ type }) => type)) === null) throw new SqlFailure('VALUES_TYPES', [`${i + 1}`], at)
+    return unifyColumn(items, 'VALUES', at, scope.inputs)
   })
-  const coerced = bound.map((row) => row.map((item, i) => coerce(item, types[i] as SqlType, 'implicit')))
+  const coerced = bound.map((_row, row) => unified.map((items) => items[row] as Expression))
   const relation = statement.newRelation()
   const columns = numberedColumns(
-    types.map((type, i) => ({ name: `column${i + 1}`, type })),
+    (coerced[0] ?? []).map(({ type }, i) => ({ name: `column${i + 1}`, type })),
     relation,
   )
   statement.labels.set(relation, { name: '', columns })

@@ -3,7 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { bind, bindCondition, binderOf } from '../expression/bind.ts'
 import { orderBy } from '../expression/bind-call.ts'
-import { castArguments, isRowIndependent, refuseCall, resultOf } from '../expression/call.ts'
+import { castArguments, unifyColumn, isRowIndependent, refuseCall, resultOf } from '../expression/call.ts'
 import { coerce, resolveUnknown } from '../expression/coerce.ts'
 import { columnsOf, matchByValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
@@ -212,7 +212,7 @@ function bindCallee(syntax: CallSyntax, scope: NameScope): Omit<WindowCall, 'fra
   )
   if (found === null || (name === 'count' && syntax.args.length === 0)) return refuseCall(name, bound, at)
   const { callee } = found
-  const args = castArguments(found.signature, bound, name, at, scope.inputs)
+  const args = castArguments(found.signature, bound, name, at, scope.inputs, unifyColumn)
   if ('isOrderedSet' in callee && callee.isOrderedSet && !args.slice(1).every(isRowIndependent)) {
     throw new SqlFailure('SHARE_OF_ROW', [name], at)
   }

@@ -14,7 +14,7 @@ import {
 import type { ExpressionSyntax, TypeSyntax } from '../parser/query-syntax.ts'
 import { namedType } from '../types/named-type.ts'
 import { textLength } from '../types/text-length.ts'
-import { castArguments, refuseCall, resultOf, unifyTypes } from './call.ts'
+import { castArguments, refuseCall, resultOf, unifyColumn } from './call.ts'
 import { coerce, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { assume, type StatementInputs } from './inputs.ts'
@@ -75,7 +75,7 @@ function unnestArray(binder: Binder, array: ExpressionSyntax, at: number): SetCa
   const name = 'unnest'
   if (array.kind === 'array') {
     const items = itemsOf(array).map((item) => binder.bind(item))
-    return valuesCall(name, unifyTypes(items, 'ARRAY', array.at), at)
+    return valuesCall(name, unifyColumn(items, 'ARRAY', array.at, binder.scope.inputs), at)
   }
   if (array.kind !== 'cast' || !array.type.isArray || array.isTry) return null
   const type = { ...array.type, isArray: false }

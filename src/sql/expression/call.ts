@@ -23,7 +23,7 @@ import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { isSameRepresentation } from '../types/widening.ts'
-import { castTo, coerce, commonType, decimalType, resolveUnknown, TEXT } from './coerce.ts'
+import { castTo, coerce, commonType, type DecimalType, decimalType, resolveUnknown, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
@@ -131,12 +131,14 @@ export function castArguments(
   name: string,
   at: number,
   inputs: StatementInputs,
+  unify: typeof unifyColumn = unifyTypes,
 ): readonly Expression[] {
   const isSame = args.map((_arg, i) => parameterAt(signature, i) === 'same')
-  const same = unifyTypes(
+  const same = unify(
     args.filter((_arg, i) => isSame[i]),
     name.toUpperCase(),
     at,
+    inputs,
   )
   return args.map((arg, i) =>
     isSame[i] ? (same.shift() as Expression) : castArgument(arg, parameterAt(signature, i), at, inputs),
@@ -196,14 +198,17 @@ export function unifyTypes(args: readonly Expression[], what: string, at: number
 }
 
 /**
- * Like unifyTypes(), for the values of one column of a set operation or a join. Decimals keep the largest scale even if
- * that leaves too few digits before the point, because rounding would make different rows equal.
+ * Like unifyTypes(), for the values of one column. Decimals are never rounded: they keep the largest scale, including
+ * that of a string literal, even if that leaves too few digits before the point.
  */
-export function unifyColumn(args: readonly Expression[], what: string, at: number): Expression[] {
+export function unifyColumn(args: readonly Expression[], what: string, at: number, inputs: StatementInputs): Expression[] {
   const type = commonType(args.map((arg) => arg.type))
   if (type?.kind !== 'decimal') return unifyTypes(args, what, at)
-  const scale = args.reduce((most, arg) => Math.max(most, decimalType(arg.type).scale), 0)
-  return args.map((arg) => coerce(arg, { ...type, scale }, 'implicit', at))
+  const typed = args.map((arg) => (arg.type.kind === 'unknown' ? literalAs(arg, type, inputs) : arg))
+  const types = typed.map((arg) => decimalType(arg.type))
+  const { precision } = commonType(types) as DecimalType
+  const scale = types.reduce((most, one) => Math.max(most, one.scale), 0)
+  return typed.map((arg) => coerce(arg, { kind: 'decimal', precision, scale }, 'implicit', at))
 }
 
 /**
