@@ -64,7 +64,11 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
       : matchByValue([a], [b], inputs)
   const aggregates = new AggregateList(statement.newRelation(), inputs, isRepeated)
   const rowScope = blockScope(environment, { names, first, aggregate: null })
-  const scope = blockScope(environment, { names, first, aggregate: aggregates.collect })
+  const hasGroupingSets = select.groupingSets !== null
+  const scope = {
+    ...blockScope(environment, { names, first, aggregate: aggregates.collect }),
+    hasGroupingSets,
+  }
   const where = select.where === null ? [] : conjunctsOf(bindCondition(select.where, rowScope))
   const windows = new WindowList(select.windows, scope, statement, first)
   const setCalls = new SetCallList(statement)
@@ -72,7 +76,7 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
   const items = selectList(select, { source, names }, outputScope, environment)
   const arranged = arrange(select.distinct, syntax, items, outputScope, isRepeated)
   const having = select.having === null ? null : bindHaving(select.having, items, scope)
-  const keyScope = { ...rowScope, setCall: setCalls.collect }
+  const keyScope = { ...rowScope, hasGroupingSets, setCall: setCalls.collect }
   const keys = select.group.map((key) => groupKey(key, items, names, keyScope, aggregates))
   const { ofKeys, ofItems } = setCalls.expansions(keys, arranged.items, having)
   const countScope = blockScope(environment, { names: NO_NAMES, first, aggregate: null })
@@ -92,7 +96,7 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
     withTies: syntax.withTies,
     take: estimatedLimit(syntax, inputs),
   }
-  if (keys.length > 0 || select.groupingSets !== null || having !== null || aggregates.all.length > 0) {
+  if (keys.length > 0 || hasGroupingSets || having !== null || aggregates.all.length > 0) {
     const args = ofKeys.flatMap(({ calls }) => calls.flatMap((call) => call.args))
     for (const expression of [...keys, ...args, ...(having === null ? [] : [having])])
       windows.refuseIn(expression)

@@ -3,7 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { bind, bindCondition, binderOf } from '../expression/bind.ts'
 import { orderBy } from '../expression/bind-call.ts'
-import { castArguments, unifyColumn, isRowIndependent, refuseCall, resultOf } from '../expression/call.ts'
+import { castArguments, isRowIndependent, refuseCall, resultOf, unifyColumn } from '../expression/call.ts'
 import { coerce, resolveUnknown } from '../expression/coerce.ts'
 import { columnsOf, matchByValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'

@@ -42,6 +42,13 @@ export function negated(operand: Expression): Expression {
   return condition(FUNCTION.not, [operand])
 }
 
+/** The negative form of an operator, such as IS NOT NULL or NOT LIKE. */
+export function negativeForm(positive: Expression, { scope }: Binder): Expression {
+  return negated(
+    scope.hasGroupingSets && positive.kind === 'call' ? { ...positive, isImplied: true } : positive,
+  )
+}
+
 export function bindComparison(
   binder: Binder,
   number: number,
@@ -123,7 +130,7 @@ export function bindIn(
     'kind' in items
       ? binder.subquery({ kind: 'any', operand, comparison: FUNCTION.equal, query: items, at })
       : isIn(binder, operand, items, at)
-  return isNegated ? negated(found) : found
+  return isNegated ? negativeForm(found, binder) : found
 }
 
 function isIn(

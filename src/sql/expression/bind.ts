@@ -20,9 +20,10 @@ import {
   compare,
   comparisonNumbers,
   negated,
+  negativeForm,
 } from './bind-comparison.ts'
 import { callNumber, callOperator, coerceForComparison, unifyTypes } from './call.ts'
-import { BOOLEAN, coerce, condition, TEXT } from './coerce.ts'
+import { BOOLEAN, castTo, coerce, condition, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { STRUCTURED } from './inputs.ts'
 import { chargeNodes, nodesOf } from './plan-size.ts'
@@ -248,7 +249,7 @@ class ExpressionBinder implements Binder {
     // Its JSON text would be one pattern, so NOT LIKE would match every row.
     if (args[1]?.type === STRUCTURED) throw new SqlFailure('ARRAY_AS_PATTERN', [operator.toUpperCase()], at)
     const found = callNumber(FUNCTION[operator], args, at, this.scope.inputs)
-    return isNegated ? negated(found) : found
+    return isNegated ? negativeForm(found, this) : found
   }
 
   #is({ operand, what, isNegated, at }: Of<'is'>): Expression {
@@ -262,7 +263,7 @@ class ExpressionBinder implements Binder {
       false: FUNCTION.isFalse,
     }
     const found = callNumber(number[what], [value], at, this.scope.inputs)
-    return isNegated ? negated(found) : found
+    return isNegated ? negativeForm(found, this) : found
   }
 
   #case({ operand, branches, otherwise, at }: Of<'case'>): Expression {
@@ -296,6 +297,8 @@ class ExpressionBinder implements Binder {
       const most: Expression = { kind: 'constant', type: { kind: 'int' }, value: length }
       return { kind: 'call', type: TEXT, function: FUNCTION.left, args: [cast, most] }
     }
+    if (this.scope.hasGroupingSets && cast.kind === 'column' && cast !== value)
+      return castTo(value, cast.type, at)
     return isTry && cast.kind === 'call' && cast !== value ? { ...cast, function: FUNCTION.tryCast } : cast
   }
 

@@ -201,7 +201,12 @@ export function unifyTypes(args: readonly Expression[], what: string, at: number
  * Like unifyTypes(), for the values of one column. Decimals are never rounded: they keep the largest scale, including
  * that of a string literal, even if that leaves too few digits before the point.
  */
-export function unifyColumn(args: readonly Expression[], what: string, at: number, inputs: StatementInputs): Expression[] {
+export function unifyColumn(
+  args: readonly Expression[],
+  what: string,
+  at: number,
+  inputs: StatementInputs,
+): Expression[] {
   const type = commonType(args.map((arg) => arg.type))
   if (type?.kind !== 'decimal') return unifyTypes(args, what, at)
   const typed = args.map((arg) => (arg.type.kind === 'unknown' ? literalAs(arg, type, inputs) : arg))

@@ -73,6 +73,7 @@ export function isSameExpression(
       return (
         b.kind === 'call' &&
         a.function === b.function &&
+        a.isImplied === b.isImplied &&
         (a.subquery === b.subquery || isSameSyntax(a.syntax, b.syntax, inputs)) &&
         a.args.length === b.args.length &&
         a.args.every((arg, at) => isSameExpression(arg, b.args[at] as Expression, inputs))

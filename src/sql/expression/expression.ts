@@ -36,6 +36,8 @@ export interface CallExpression {
   readonly subquery?: number
   /** For FUNCTION.subquery: its syntax tree, by which GROUP BY and DISTINCT recognize it when it is repeated. */
   readonly syntax?: object
+  /** With grouping sets: it is implied, like x IS NULL by x IS NOT NULL, and differs from a written one. */
+  readonly isImplied?: boolean
 }
 
 /** The context that NOW(), SNOWFLAKE_ID() and similar functions read. A statement or transaction has one. */

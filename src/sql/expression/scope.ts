@@ -19,6 +19,11 @@ export interface NameScope {
   readonly aggregate: ((aggregate: Aggregate, hasOuterNames: boolean) => Expression) | null
   /** How many names it has passed on to the enclosing query so far. */
   outerNames?(): number
+  /**
+   * Each key of grouping sets is NULL in other rows, so expressions that differ as written must stay different even if
+   * their values are equal.
+   */
+  readonly hasGroupingSets?: boolean
   /** Absent where subqueries are not allowed. */
   subquery?(binder: Binder, syntax: SubquerySyntax): Expression
   /** Returns the expression that stands for a window call's result. Absent where those are not allowed. */

@@ -475,12 +475,13 @@ class QueryGenerator implements SubqueryGenerator {
     const hasKeys = shape !== 'aggregate' && choices.chance(85)
     const hasSets = hasKeys && choices.chance(25)
     // If USING widens a column, PostgreSQL takes the merged and the qualified name for different keys.
-    const terms = hasSets ? input.own.filter(({ text }) => text.includes('.')) : input.own
+    const isQualified = choices.pick(input.own).text.includes('.')
+    const terms = hasSets ? input.own.filter(({ text }) => text.includes('.') === isQualified) : input.own
     const keys = (hasKeys ? choices.some(terms, 3) : []).map((term): ScopeTerm => {
-      if (choices.chance(85)) return term
+      // PostgreSQL 19 folds (x IS NULL) IS NULL to false even in the grouping sets that omit that key.
+      if (choices.chance(85) || term.text.endsWith('NULL)')) return term
       if (term.family === 'integer') return { text: `(${term.text} % 2)`, family: 'integer', isLocal: true }
-      // Here x IS NOT NULL would use this key, which can be omitted from a grouping set that has x.
-      return hasSets ? term : { text: `(${term.text} IS NULL)`, family: 'boolean', isLocal: true }
+      return { text: `(${term.text} IS NULL)`, family: 'boolean', isLocal: true }
     })
     const texts = keys.map(({ text }) => text)
     const set = (): string => `(${texts.filter(() => choices.chance(50)).join(', ')})`
