@@ -116,16 +116,19 @@ function pushFilters(
   const keys = new Set(
     grouping.keys.flatMap(({ column, expression }) => (expression.kind === 'column' ? [column] : [])),
   )
-  const [where, having] = partition(
-    conditions,
-    (one) =>
-      keys.size > 0 &&
-      grouping.sets === null &&
-      grouping.expansions.length === 0 &&
-      [...columnsOf(one)].every((column) => keys.has(column)),
+  const isOnKeys = (one: Expression): boolean =>
+    keys.size > 0 &&
+    grouping.sets === null &&
+    grouping.expansions.length === 0 &&
+    [...columnsOf(one)].every((column) => keys.has(column))
+  const [where, having] = partition(conditions, isOnKeys)
+  // HAVING x <> 0 must still come before 10 / x > 1.
+  const [guards, own] = partition(
+    grouping.having,
+    (one) => where.length > 0 && isOnKeys(one) && isMovable(one),
   )
-  const grouped = { ...grouping, having: [...grouping.having, ...having] }
-  return { query: { ...query, where: [...query.where, ...where], grouping: grouped }, rest }
+  const grouped = { ...grouping, having: [...own, ...having] }
+  return { query: { ...query, where: [...query.where, ...guards, ...where], grouping: grouped }, rest }
 }
 
 /** A column may have been given a wider type without a cast. */
