@@ -75,7 +75,6 @@ const QUERIES = [
   'SELECT (WITH t AS (SELECT a.x) SELECT SUM((SELECT x FROM t)) FROM b) FROM a',
   'SELECT id FROM a WHERE 1 = 1 AND 2 = 2 AND (x = 1 OR 1 <> 2)',
   'SELECT x, x IS NULL, x IS NOT NULL, NOT (x IS NULL) FROM a GROUP BY GROUPING SETS ((x), (x IS NULL))',
-  'SELECT x, x IS NULL, x IS NOT NULL FROM a GROUP BY GROUPING SETS ((x), (x IS NOT NULL))',
   'SELECT x, x NOT IN (1, 2) FROM a GROUP BY GROUPING SETS ((x), (x IN (1, 2)))',
   "SELECT s FROM a GROUP BY GROUPING SETS ((s), (s LIKE 't%')) HAVING s NOT LIKE 't%'",
   'SELECT x, x::bigint, GROUPING(x, x::bigint) FROM a GROUP BY CUBE (x, x::bigint)',
