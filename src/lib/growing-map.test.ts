@@ -34,6 +34,20 @@ test('keys that a Map takes for equal are equal', () => {
   assert.equal(map.get(false), undefined)
 })
 
+test('long strings of one length are found again, and few of them share the hash of a Map', (t) => {
+  const keyOf = (i: number): string => `${i}`.padStart(20_000)
+  const map = new GrowingMap<string, number>()
+  const set = t.mock.method(Map.prototype, 'set')
+  for (let i = 0; i < 100; i++) map.add(keyOf(i), i)
+  set.mock.restore()
+  const unhashed = set.mock.calls.filter(
+    ({ arguments: [key] }) => typeof key === 'string' && key.length > 16_383,
+  )
+  assert.equal(unhashed.length, 16)
+  for (let i = 0; i < 100; i++) assert.equal(map.get(keyOf(i)), i)
+  assert.deepEqual([map.get(keyOf(100)), map.get(`${keyOf(1)} `), map.size], [undefined, undefined, 100])
+})
+
 test('bigints that differ only beyond 64 bits do not collide', () => {
   const cpuMicros = (shift: bigint): number => {
     const map = new GrowingMap<bigint, bigint>()

@@ -3,6 +3,8 @@
  * loop for tens of milliseconds, so above a certain size the entries are sharded over many Maps.
  */
 
+import { HASHED_LENGTH_MAX, StringMap } from './string-map.ts'
+
 type Key = null | boolean | number | bigint | string
 
 /** The size up to which a single Map is used. Rehashing it takes a fraction of a millisecond. */
@@ -10,22 +12,34 @@ const SMALL = 4_096
 const SHARDS = 256
 /** The number of characters sampled from a string to choose its shard. */
 const SAMPLES = 8
+/** Comparing a long string with this many others takes about as long as hashing it. */
+const MAX_COLLISIONS = 16
 
 export class GrowingMap<K extends Key, V> {
   #all = new Map<Key, V>()
   /** Null until the map outgrows a single Map. */
   #shards: Map<Key, V>[] | null = null
+  /** A Map hashes long strings by their length alone, so it gets only the first few of each length. */
+  #long: { readonly counts: Map<number, number>; readonly others: StringMap<V> } | null = null
   size = 0
 
   get(given: K): V | undefined {
     const key = storedKey(given)
-    return this.#shards === null ? this.#all.get(key) : this.#shardOf(this.#shards, key).get(key)
+    const found = this.#shards === null ? this.#all.get(key) : this.#shardOf(this.#shards, key).get(key)
+    if (this.#long === null || found !== undefined || !isLong(key)) return found
+    return this.#long.counts.get(key.length) === MAX_COLLISIONS ? this.#long.others.get(key) : undefined
   }
 
   /** The key must not be in the map yet. */
   add(given: K, value: V): void {
     const key = storedKey(given)
     if (++this.size > SMALL && this.#shards === null) this.#spread()
+    if (isLong(key)) {
+      this.#long ??= { counts: new Map(), others: new StringMap() }
+      const count = this.#long.counts.get(key.length) ?? 0
+      if (count === MAX_COLLISIONS) return this.#long.others.set(key, value)
+      this.#long.counts.set(key.length, count + 1)
+    }
     const map = this.#shards === null ? this.#all : this.#shardOf(this.#shards, key)
     map.set(key, value)
   }
@@ -40,6 +54,10 @@ export class GrowingMap<K extends Key, V> {
   #shardOf(shards: readonly Map<Key, V>[], key: Key): Map<Key, V> {
     return shards[hashOf(key) & (SHARDS - 1)] as Map<Key, V>
   }
+}
+
+function isLong(key: Key): key is string {
+  return typeof key === 'string' && key.length > HASHED_LENGTH_MAX
 }
 
 /**
