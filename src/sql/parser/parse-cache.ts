@@ -23,9 +23,13 @@ export interface ParsedShape {
 /** The placeholder for each kind of literal in a key. These characters are invalid outside of quotes. */
 const MARKS = ['\x01', '\x02', '\x03', '\x04', '\x05']
 
+/** The total length of the keys of a generation. A tree can take 80 bytes for each character. */
+const GENERATION_LENGTH = 256 * 1024
+
 export class ParseCache {
   #young = new Map<string, readonly ParsedShape[]>()
   #old = new Map<string, readonly ParsedShape[]>()
+  #youngLength = 0
 
   static isCacheable(tokens: SqlTokens): boolean {
     return tokens.text.length <= limits.sqlShapeLength
@@ -55,11 +59,13 @@ export class ParseCache {
 
   /** Only for texts whose literal tokens are all inputs. Any other literal is part of the statement's meaning. */
   add(key: string, shapes: readonly ParsedShape[]): void {
-    if (this.#young.size >= limits.sqlShapes / 2) {
+    if (this.#young.size >= limits.sqlShapes / 2 || this.#youngLength >= GENERATION_LENGTH) {
+      this.#youngLength = 0
       this.#old = this.#young
       this.#young = new Map()
     }
     this.#young.set(key, shapes)
+    this.#youngLength += key.length
   }
 }
 
