@@ -5,6 +5,7 @@
  */
 
 import type { Meter } from '../protocol/cost-meter.ts'
+import { limits } from '../protocol/limits.ts'
 import {
   fitsInputs,
   type InputsKey,
@@ -12,6 +13,7 @@ import {
   keyOfInputs,
   type StatementInputs,
 } from '../sql/expression/inputs.ts'
+import { bytesOfBound } from '../sql/expression/plan-size.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import type { Catalogue } from '../sql/schema/definition.ts'
 import type { StatementCall } from './host.ts'
@@ -41,7 +43,7 @@ export class PlanCache<Plan> {
   /** The catalogue of all cached plans. Installing a snapshot creates an equal one with new objects. */
   #catalogue: Catalogue | null = null
   #entries = new WeakMap<StatementSyntax, CacheEntry<Plan>>()
-  /** The memory charged for plans since the cache was last emptied. */
+  /** The estimated memory of the plans made since the cache was last emptied. */
   #bytes = 0
 
   /** `make` throws SqlFailure. `isUsable` decides whether a cached plan is still suitable. */
@@ -76,7 +78,8 @@ export class PlanCache<Plan> {
     const held = inputs.meter.heldBytes
     const plan = this.#make(call, inputs)
     const bytes = inputs.meter.heldBytes - held
-    this.#bytes += bytes
+    // The parser does not keep the tree of a long text, so its plan ends with the request.
+    this.#bytes += bytes + (parsed.text.length <= limits.sqlShapeLength ? bytesOfBound(inputs) : 0)
     const key = keyOfInputs(inputs)
     if (key.isCacheable) this.#entries.set(parsed.statement, { plan, namespace, key, bytes })
     return { plan, inputs }

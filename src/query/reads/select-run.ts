@@ -21,6 +21,11 @@ import type { SqlReadOutcome } from './reads.ts'
 /** Compiled when a cached plan first needs one. */
 const pipelines = new WeakMap<TableQuery, QueryPipeline>()
 
+/** Thousands of point reads may share one small plan, so it is not counted for each. */
+const SMALL_PLAN_BYTES = 256 * 1024
+/** Any plan must fit on an idle node, together with the rows and batches of its query. */
+const MAX_PLAN_BYTES = limits.queriesBytes - 2 * limits.queryBytes
+
 export class SelectRun {
   readonly call: StatementCall
   readonly frame: EvalFrame
@@ -29,8 +34,9 @@ export class SelectRun {
   readonly #compiled: CompiledPlan
   readonly #memory: QueryMemory
   readonly #batchMemory: QueryMemory
-  /** The plan and the open scans of a query with several relations: a short text can make both large. */
+  /** The plan, and the open scans of a query with several relations: a short text can make both large. */
   readonly #planMemory: QueryMemory
+  readonly #scanMemory: QueryMemory
   #sink: RowSink | null = null
   /** The slice of the current step. */
   #slice: Slice | null = null
@@ -43,6 +49,7 @@ export class SelectRun {
     this.#memory = pool.open()
     this.#batchMemory = pool.open()
     this.#planMemory = pool.open(Number.POSITIVE_INFINITY)
+    this.#scanMemory = pool.open(Number.POSITIVE_INFINITY)
   }
 
   get plan(): QueryPlan {
@@ -59,11 +66,24 @@ export class SelectRun {
     return this.#memory.peakBytes
   }
 
+  /** Counts the plan until end(), which includes the wait for a snapshot. Returns the failure if it does not fit. */
+  holdPlan(): SqlFailure | null {
+    const { bytes, plan } = this.#compiled
+    if (plan.isSimple && bytes <= SMALL_PLAN_BYTES) return null
+    try {
+      this.#planMemory.take(Math.min(bytes, MAX_PLAN_BYTES), 'The plan')
+      return null
+    } catch (error) {
+      if (error instanceof SqlFailure) return error
+      throw error
+    }
+  }
+
   /** Runs the plan on the rows of `sources`. */
   over(sources: RowSources): QueryExecution {
     const { counts } = this
     const frame = this.frame as Execution['frame']
-    const scanMemory = this.plan.tableQuery === null ? this.#planMemory : undefined
+    const scanMemory = this.plan.tableQuery === null ? this.#scanMemory : undefined
     const options = {
       frame,
       memory: this.#memory,
@@ -73,7 +93,6 @@ export class SelectRun {
       counts,
     }
     const result = this.#begin()
-    scanMemory?.take(this.#compiled.bytes, 'The plan')
     const work = this.#compiled.start(options, {
       add: (row) => {
         // Operators repeat a column without evaluating it, so this is the first place that sees a row's full size.
@@ -136,11 +155,12 @@ export class SelectRun {
   #release(): void {
     this.#memory.release()
     this.#batchMemory.release()
-    this.#planMemory.release()
+    this.#scanMemory.release()
   }
 
   end(outcome: SqlReadOutcome): StatementOutcome {
     this.#release()
+    this.#planMemory.release()
     if (outcome.kind !== 'done') return outcome
     const sink = must(this.#sink, 'result sink')
     return {

@@ -30,7 +30,7 @@ export function selectPlans(host: QueryHost): SelectPlans {
       const held = inputs.meter.heldBytes
       return new CompiledPlan(
         planSelect(statement.query, { catalogue, namespace, inputs, rowsOf }),
-        inputs.meter,
+        inputs,
         held,
       )
     },
@@ -80,10 +80,12 @@ export function executeSelect(
   run: SelectRun,
   done: (outcome: StatementOutcome) => void,
 ): void {
+  const failure = run.holdPlan()
+  if (failure !== null) return done({ kind: 'error', error: { kind: 'sql', failure } })
   if (!run.plan.isVolatile) return readSource(host, reads, run, done)
   reads.ids.prepare(run.call.options, (error) => {
     if (error === null) readSource(host, reads, run, done)
-    else done({ kind: 'error', error })
+    else done(run.end({ kind: 'error', error }))
   })
 }
 

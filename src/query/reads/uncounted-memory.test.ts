@@ -110,6 +110,15 @@ test('Q11: the plans of running queries count for the node', async () => {
   assert.equal(await node.message(text), 'rows')
 })
 
+test('Q11: a long expression counts for the node, also in a query on one table', async () => {
+  const node = await withOneRow()
+  const text = `SELECT GREATEST(${list(30_000, () => 'k')}) FROM one`
+  const outcomes = await Promise.all(Array.from({ length: 20 }, () => node.message(text)))
+  assert.equal(outcomes[0], 'rows')
+  assert.match(`${outcomes.at(-1)}`, /limit queriesBytes/)
+  assert.equal(await node.message(text), 'rows')
+})
+
 test('Q11: EXPLAIN cuts a long value before it escapes it', async () => {
   const node = await withOneRow()
   for (const verb of ['SELECT 1', 'DELETE']) {

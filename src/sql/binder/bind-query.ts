@@ -18,7 +18,7 @@ export interface BoundStatement {
 
 /** Throws SqlFailure. */
 export function bindStatement(syntax: QuerySyntax, context: PlanContext): BoundStatement {
-  const meter = withPlanningLimit(context.inputs.meter, () => statement.labels.size)
+  const meter = withPlanningLimit(context.inputs, () => statement.isSimple)
   const inputs = { ...context.inputs, meter, namespace: context.namespace }
   const statement: StatementBinding = new StatementBinding({ ...context, inputs }, bindQuery)
   const environment = { statement, outer: null, commonTable: () => null, omitsSystemColumns: false }

@@ -1,5 +1,6 @@
 /** The scope of a query's expressions: the names of its FROM clause, and then those of the queries around it. */
 
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
@@ -38,7 +39,12 @@ export function blockScope(environment: Environment, options: BlockScopeOptions)
     inputs,
     outerNames: () => outerNames,
     aggregate: aggregateCollector(options, outer),
-    columnNames: () => names.columns().map(({ shown }) => shown.name),
+    // Comparing a misspelled name with another takes up to 60 µs.
+    columnNames: () =>
+      names
+        .columns()
+        .slice(0, limits.sqlColumns)
+        .map(({ shown }) => shown.name),
     column: (table, name, at) => {
       inputs.meter.charge(LOOKUP_COST * (1 + relations))
       const qualified = table === '' ? undefined : names.tables.get(table.toLowerCase())

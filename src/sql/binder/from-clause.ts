@@ -152,6 +152,7 @@ class FromBinder {
 
   #join(syntax: Of<'join'>, preceding: SourceNames): BoundSource {
     const { join, at } = syntax
+    this.#environment.statement.isSimple = false
     const left = this.bind(syntax.left, preceding)
     const right = this.bind(syntax.right, joinNames(preceding, left.names, [], at))
     if (join === 'right' || join === 'full') refuseLateral(left.source, right.source, at)

@@ -3,6 +3,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, matchByValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
+import { ExpressionIndex } from '../expression/expression-index.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
@@ -22,9 +23,6 @@ import { columnAt, columnNumber, indexOf, relationOf } from './column-numbers.ts
 import { expandGroupingSets, KEY_BYTES } from './grouping-sets.ts'
 import type { StatementBinding } from './statement.ts'
 
-/** Units of the cost meter for comparing two aggregates, without their arguments. */
-const AGGREGATE_COST = 20
-
 /** Whether a query computes two of its expressions only once. */
 export type IsRepeated = (a: Expression, b: Expression) => boolean
 
@@ -32,21 +30,29 @@ export type IsRepeated = (a: Expression, b: Expression) => boolean
 export class AggregateList {
   readonly relation: number
   readonly all: Aggregate[] = []
-  readonly #inputs: StatementInputs
+  readonly #index: ExpressionIndex<number>
   readonly #isRepeated: IsRepeated
 
-  constructor(relation: number, inputs: StatementInputs, isRepeated: IsRepeated) {
+  /** `index` is empty, and compares inputs as `isRepeated` does. */
+  constructor(relation: number, index: ExpressionIndex<number>, isRepeated: IsRepeated) {
     this.relation = relation
-    this.#inputs = inputs
+    this.#index = index
     this.#isRepeated = isRepeated
   }
 
   /** The callback for scopes. It returns the column of the aggregate's result. */
   readonly collect = (aggregate: Aggregate): Expression => {
-    for (const argument of aggregateArguments(aggregate)) this.refuseIn(argument)
-    this.#inputs.meter.charge(AGGREGATE_COST * this.all.length)
-    let at = this.all.findIndex((known) => isSameAggregate(known, aggregate, this.#isRepeated))
-    if (at < 0) at = this.all.push(aggregate) - 1
+    const args = aggregateArguments(aggregate)
+    for (const argument of args) this.refuseIn(argument)
+    const isSame = (known: Aggregate): boolean =>
+      known.aggregate === aggregate.aggregate &&
+      aggregateArguments(known).every((argument, i) => this.#isRepeated(argument, args[i] as Expression))
+    const bucket = this.#index.bucketOf(args, formOf(aggregate))
+    let at = bucket.find((index) => isSame(this.all[index] as Aggregate))
+    if (at === undefined) {
+      at = this.all.push(aggregate) - 1
+      bucket.push(at)
+    }
     return columnAt(aggregate.type, columnNumber(this.relation, at))
   }
 
@@ -59,19 +65,10 @@ export class AggregateList {
   }
 }
 
-function isSameAggregate(a: Aggregate, b: Aggregate, isRepeated: IsRepeated): boolean {
-  const isSameForm =
-    a.aggregate === b.aggregate &&
-    a.isDistinct === b.isDistinct &&
-    a.args.length === b.args.length &&
-    (a.filter === null) === (b.filter === null) &&
-    a.order.length === b.order.length &&
-    a.order.every(
-      (key, i) => key.isDescending === b.order[i]?.isDescending && key.nullsFirst === b.order[i]?.nullsFirst,
-    )
-  if (!isSameForm) return false
-  const others = aggregateArguments(b)
-  return aggregateArguments(a).every((argument, i) => isRepeated(argument, others[i] as Expression))
+/** What distinguishes aggregates apart from their expressions. */
+function formOf({ aggregate, isDistinct, args, filter, order }: Aggregate): string {
+  const directions = order.map(({ isDescending, nullsFirst }) => [isDescending, nullsFirst])
+  return [aggregate.names[0], isDistinct, args.length, filter === null, directions].join()
 }
 
 export interface GroupClauses extends Pick<Grouping, 'having' | 'expansions'> {
@@ -85,9 +82,12 @@ class KeyList {
   readonly all: NamedExpression[] = []
   readonly #relation: number
   readonly #inputs: StatementInputs
-  /** The indexes of the keys that are plain columns, by column, and those of the other keys. */
-  readonly #columns = new Map<number, number>()
-  readonly #computed: number[] = []
+  /**
+   * The indexes of the keys that are not calls: columns by their numbers, and literals by identity. A literal elsewhere
+   * keeps its value in the grouping sets that lack an equal key.
+   */
+  readonly #plain = new Map<number | Expression, number>()
+  #calls: ExpressionIndex<number> | null = null
 
   constructor(statement: StatementBinding) {
     this.#relation = statement.newRelation()
@@ -99,24 +99,24 @@ class KeyList {
     const index = this.all.length
     const known = this.indexOf(expression)
     if (known !== undefined) return known
-    if (expression.kind === 'column') this.#columns.set(expression.column, index)
-    else this.#computed.push(index)
+    if (expression.kind === 'call') {
+      this.#calls ??= new ExpressionIndex(this.#inputs.values)
+      this.#calls.bucketOf([expression]).push(index)
+    } else this.#plain.set(expression.kind === 'column' ? expression.column : expression, index)
     const column = expression.kind === 'column' ? expression.column : columnNumber(this.#relation, index)
     this.all.push({ column, expression })
     return index
   }
 
   indexOfColumn(column: number): number | undefined {
-    return this.#columns.get(column)
+    return this.#plain.get(column)
   }
 
   indexOf(part: Expression): number | undefined {
-    if (part.kind === 'column') return this.indexOfColumn(part.column)
-    return this.#computed.find((index) => {
-      const { expression } = this.all[index] as NamedExpression
-      // A literal elsewhere keeps its value in the grouping sets that lack an equal key.
-      return part.kind === 'call' ? matchByValue([expression], [part], this.#inputs) : expression === part
-    })
+    if (part.kind !== 'call') return this.#plain.get(part.kind === 'column' ? part.column : part)
+    return this.#calls
+      ?.bucketOf([part])
+      .find((index) => matchByValue([(this.all[index] as NamedExpression).expression], [part], this.#inputs))
   }
 }
 

@@ -78,8 +78,22 @@ function repeated({ expression }: PlannedItem, { inputs }: NameScope): Expressio
   return expression
 }
 
-/** Units of the cost meter for comparing two names. */
-const NAME_COST = 100
+/** For a select list, its items by their names in lower case. A search for each reference would be quadratic. */
+const namesOfLists = new WeakMap<readonly PlannedItem[], Map<string, PlannedItem[]>>()
+
+function namesOf(items: readonly PlannedItem[]): ReadonlyMap<string, PlannedItem[]> {
+  const known = namesOfLists.get(items)
+  if (known !== undefined) return known
+  const names = new Map<string, PlannedItem[]>()
+  for (const item of items) {
+    const name = item.shown.name.toLowerCase()
+    const named = names.get(name)
+    if (named === undefined) names.set(name, [item])
+    else named.push(item)
+  }
+  namesOfLists.set(items, names)
+  return names
+}
 
 /** Null when no item has the name. */
 export function itemNamed(
@@ -90,11 +104,12 @@ export function itemNamed(
   at: number,
 ): Expression | null {
   const { meter } = scope.inputs
-  meter.charge(NAME_COST * items.length)
-  const named = items.filter(({ shown }) => shown.name.toLowerCase() === name.toLowerCase())
+  const named = namesOf(items).get(name.toLowerCase()) ?? []
   const [first] = named
   if (first === undefined) return null
-  if (named.every(({ expression }) => isSameExpression(expression, first.expression, { meter })))
-    return repeated(first, scope)
-  throw new SqlFailure('AMBIGUOUS_NAME', [clause, name], at)
+  if (!named.every(({ expression }) => isSameExpression(expression, first.expression, { meter })))
+    throw new SqlFailure('AMBIGUOUS_NAME', [clause, name], at)
+  // The others are the same, so the next reference need not compare them.
+  named.length = 1
+  return repeated(first, scope)
 }

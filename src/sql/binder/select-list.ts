@@ -46,7 +46,13 @@ export function planItems(
     for (const { expression } of columns) chargeNodes(scope.inputs, nodesOf(expression))
     return columns
       .filter(({ isSystem }) => !(isSystem && omitsSystemColumns))
-      .map((column) => ({ ...column, untyped: column.expression, isNamed: true }))
+      .map(({ shown, expression, isSystem }) => ({
+        shown,
+        expression,
+        untyped: expression,
+        isSystem,
+        isNamed: true,
+      }))
   })
   return source.isPlain ? planned : withUniqueNames(planned)
 }

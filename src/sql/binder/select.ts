@@ -5,6 +5,7 @@ import { bind, bindCondition } from '../expression/bind.ts'
 import { coerce } from '../expression/coerce.ts'
 import { conjunctsOf, isSameExpression, matchByValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
+import { ExpressionIndex } from '../expression/expression-index.ts'
 import { assume, type StatementInputs } from '../expression/inputs.ts'
 import type { NameScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, QuerySyntax, SelectSyntax } from '../parser/query-syntax.ts'
@@ -62,7 +63,10 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
     select.distinct === 'all'
       ? isSameExpression(a, b, { meter: inputs.meter })
       : matchByValue([a], [b], inputs)
-  const aggregates = new AggregateList(statement.newRelation(), inputs, isRepeated)
+  const newIndex = (): ExpressionIndex<number> =>
+    new ExpressionIndex(select.distinct === 'all' ? [] : inputs.values)
+  const aggregates = new AggregateList(statement.newRelation(), newIndex(), isRepeated)
+  if (select.groupingSets !== null) statement.isSimple = false
   const rowScope = blockScope(environment, { names, first, aggregate: null })
   const hasGroupingSets = select.groupingSets !== null
   const scope = {
@@ -74,7 +78,7 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
   const setCalls = new SetCallList(statement)
   const outputScope = { ...scope, window: windows.collect, setCall: setCalls.collect }
   const items = selectList(select, { source, names }, outputScope, environment)
-  const arranged = arrange(select.distinct, syntax, items, outputScope, isRepeated)
+  const arranged = arrange(select.distinct, syntax, items, outputScope, newIndex(), isRepeated)
   const having = select.having === null ? null : bindHaving(select.having, items, scope)
   const keyScope = { ...rowScope, hasGroupingSets, setCall: setCalls.collect }
   const keys = select.group.map((key) => groupKey(key, items, names, keyScope, aggregates))
@@ -118,11 +122,8 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
 
 /** Grouping may have rewritten the item. A string literal or NULL keeps its untyped form unless it became a key. */
 function overGroups(item: PlannedItem, expression: Expression): PlannedItem {
-  return {
-    ...item,
-    expression,
-    untyped: expression.kind === 'value' || expression.kind === 'constant' ? item.untyped : expression,
-  }
+  const untyped = expression.kind === 'value' || expression.kind === 'constant' ? item.untyped : expression
+  return expression === item.expression && untyped === item.untyped ? item : { ...item, expression, untyped }
 }
 
 function selectList(
@@ -150,12 +151,17 @@ function arrange(
   syntax: QuerySyntax,
   listed: readonly PlannedItem[],
   scope: NameScope,
+  index: ExpressionIndex<number>,
   isRepeated: IsRepeated,
 ): Pick<QueryBlock, 'items' | 'order' | 'distinct'> {
   const items = listed.map(({ expression }) => expression)
+  let indexed = 0
   const itemOf = (expression: Expression): number => {
-    const found = items.findIndex((item) => isRepeated(item, expression))
-    return found < 0 ? items.push(expression) - 1 : found
+    for (; indexed < items.length; indexed++) index.bucketOf([items[indexed] as Expression]).push(indexed)
+    const found = index
+      .bucketOf([expression])
+      .find((item) => isRepeated(items[item] as Expression, expression))
+    return found ?? items.push(expression) - 1
   }
   const order = syntax.order.map((one) => {
     const { expression, ...direction } = sortKey(one, listed, scope)

@@ -3,23 +3,23 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf, matchByValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
+import { ExpressionIndex } from '../expression/expression-index.ts'
 import { isLazyCall } from '../expression/hoist.ts'
 import type { SetCall } from '../functions/set-returning.ts'
 import type { Expansion, NumberedCall } from './bound-query.ts'
 import { columnAt, columnNumber, relationOf } from './column-numbers.ts'
 import type { StatementBinding } from './statement.ts'
 
-/** Units of the cost meter for comparing two calls. It limits a query to somewhat more than 1,000 of them. */
-const CALL_COST = 5_000
-
 /** The calls of one query, without duplicates. */
 export class SetCallList {
   readonly #statement: StatementBinding
   /** By relation. A call comes after the calls in its arguments. */
   readonly #calls = new Map<number, NumberedCall>()
+  readonly #index: ExpressionIndex<NumberedCall>
 
   constructor(statement: StatementBinding) {
     this.#statement = statement
+    this.#index = new ExpressionIndex(statement.context.inputs.values)
   }
 
   /** The callback for scopes. It returns the column of the call's values. */
@@ -30,20 +30,20 @@ export class SetCallList {
       const hint = `it returns several columns, so call it in FROM: SELECT * FROM ${name}(…)`
       throw new SqlFailure('NOT_SUPPORTED', [`${name}() outside FROM`, hint], at)
     }
-    const relation = this.#find(call)?.relation ?? this.#statement.newRelation()
-    if (!this.#calls.has(relation)) this.#calls.set(relation, { ...call, relation })
-    return columnAt(column.type, columnNumber(relation, 0))
+    this.#statement.isSimple = false
+    return columnAt(column.type, columnNumber(this.#numbered(call).relation, 0))
   }
 
-  #find({ callee, args, columns }: SetCall): NumberedCall | undefined {
+  #numbered(call: SetCall): NumberedCall {
+    const { callee, args, columns } = call
     const { inputs } = this.#statement.context
-    inputs.meter.charge(CALL_COST * this.#calls.size)
-    return [...this.#calls.values()].find(
-      (known) =>
-        known.callee === callee &&
-        matchByValue(known.args, args, inputs) &&
-        JSON.stringify(known.columns) === JSON.stringify(columns),
-    )
+    const bucket = this.#index.bucketOf(args, JSON.stringify(columns))
+    const known = bucket.find((other) => other.callee === callee && matchByValue(other.args, args, inputs))
+    if (known !== undefined) return known
+    const numbered = { ...call, relation: this.#statement.newRelation() }
+    bucket.push(numbered)
+    this.#calls.set(numbered.relation, numbered)
+    return numbered
   }
 
   /**

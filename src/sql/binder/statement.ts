@@ -82,6 +82,8 @@ export class StatementBinding {
   relations = 0
   /** How often a recursive query was bound again with wider types. */
   widenings = 0
+  /** So far it has no join, nested query, window, set-returning function or grouping sets. */
+  isSimple = true
   #nesting = 0
 
   constructor(context: PlanContext, bindQuery: StatementBinding['bindQuery']) {
@@ -98,6 +100,7 @@ export class StatementBinding {
 
   /** Runs `bind` one query deeper. WITH queries that refer to later ones nest more deeply than their text. */
   nested<Result>(at: number, bind: () => Result): Result {
+    if (this.#nesting > 0) this.isSimple = false
     this.#nesting += QUERY_DEPTH
     checkDepth(this.#nesting, at)
     const result = bind()

@@ -7,6 +7,7 @@ import { castArguments, isRowIndependent, refuseCall, resultOf, unifyColumn } fr
 import { coerce, resolveUnknown } from '../expression/coerce.ts'
 import { columnsOf, matchByValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
+import { ExpressionIndex } from '../expression/expression-index.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import type { CallSyntax, NameScope } from '../expression/scope.ts'
 import { bindArgument } from '../expression/whole-row.ts'
@@ -41,9 +42,6 @@ const DEFAULT_FRAME: WindowFrame<Expression> = {
   exclude: 'no others',
 }
 
-/** Units of the cost meter for comparing two calls or windows, without their expressions. */
-const COMPARISON_COST = 1_000
-
 /** The window calls of a query, without duplicates, and grouped by their PARTITION BY and ORDER BY. */
 export class WindowList {
   /** A named window is listed even if it has no calls, because its columns must be valid after grouping. */
@@ -57,13 +55,15 @@ export class WindowList {
   /** The results of the calls are the columns of this relation. */
   #relation = -1
   readonly #calls = new Map<number, WindowCall>()
-  /** The expressions of each call, which every later call is compared with. */
-  readonly #expressions = new Map<WindowCall, readonly Expression[]>()
+  readonly #callIndex: ExpressionIndex<WindowCall>
+  readonly #windowIndex: ExpressionIndex<ListedWindow>
 
   constructor(named: SelectSyntax['windows'], scope: NameScope, statement: StatementBinding, first: number) {
     this.#scope = scope
     this.#statement = statement
     this.#first = first
+    this.#callIndex = new ExpressionIndex(scope.inputs.values)
+    this.#windowIndex = new ExpressionIndex(scope.inputs.values)
     for (const { name, window } of named) {
       if (this.#named.has(name)) throw invalid(`window "${name}" is already defined`, window.at)
       const definition = this.#define(window)
@@ -80,16 +80,16 @@ export class WindowList {
     const column = columnNumber(this.#relation, this.#calls.size)
     const call = { ...bound, frame: definition.frame ?? DEFAULT_FRAME, column }
     const expressions = this.#copied(callExpressions(call))
-    const { calls } = this.#listed(definition)
-    this.#scope.inputs.meter.charge(COMPARISON_COST * calls.length)
-    const known = calls.find(
+    const window = this.#listed(definition)
+    const similar = this.#callIndex.bucketOf(expressions, `${this.all.indexOf(window)}`)
+    const known = similar.find(
       (other) =>
         isSameForm(other, call) && matchByValue(callExpressions(other), expressions, this.#scope.inputs),
     )
     if (known !== undefined) return columnAt(known.type, known.column)
-    calls.push(call)
+    similar.push(call)
+    window.calls.push(call)
     this.#calls.set(column, call)
-    this.#expressions.set(call, expressions)
     return columnAt(call.type, column)
   }
 
@@ -102,22 +102,18 @@ export class WindowList {
   }
 
   #listed({ partition, order }: Definition): ListedWindow {
+    this.#statement.isSimple = false
     const window = { partition, order, calls: [] }
     const expressionsOf = (one: BoundWindow): Expression[] =>
       windowKeys(one).map(({ expression }) => expression)
     const keys = this.#copied(expressionsOf(window))
-    const hasSameDirections = (other: BoundWindow): boolean =>
-      other.partition.length === partition.length &&
-      other.order.length === order.length &&
-      other.order.every(
-        (key, i) => key.isDescending === order[i]?.isDescending && key.nullsFirst === order[i]?.nullsFirst,
-      )
-    this.#scope.inputs.meter.charge(COMPARISON_COST * this.all.length * (1 + keys.length))
-    const known = this.all.find(
-      (other) => hasSameDirections(other) && matchByValue(expressionsOf(other), keys, this.#scope.inputs),
-    )
-    if (known === undefined) this.all.push(window)
-    return known ?? window
+    const directions = order.map(({ isDescending, nullsFirst }) => [isDescending, nullsFirst])
+    const similar = this.#windowIndex.bucketOf(keys, directions.join())
+    const known = similar.find((other) => matchByValue(expressionsOf(other), keys, this.#scope.inputs))
+    if (known !== undefined) return known
+    similar.push(window)
+    this.all.push(window)
+    return window
   }
 
   /** Each use of a named window may copy its expressions into the plan. */

@@ -56,7 +56,7 @@ function run(text: string, rows: readonly (readonly Value[])[], random: SeededRa
       read: ({ access }, visit) => new InMemoryRows(access.isReverse ? tuples.toReversed() : tuples, visit),
     }
     const options = { frame, memory, batchMemory: memory, sources: () => source, counts: null }
-    const work = new CompiledPlan(plan, inputs.meter).start(options, answer)
+    const work = new CompiledPlan(plan, inputs).start(options, answer)
     while (work.step(new CountedSlice(random.below(40))) !== 'done') assert(bytes >= 0)
   }
   assert.equal(answer.count, found.length)

@@ -26,7 +26,7 @@ import { callNumber, callOperator, coerceForComparison, unifyTypes } from './cal
 import { BOOLEAN, castTo, coerce, condition, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { STRUCTURED } from './inputs.ts'
-import { chargeNodes, nodesOf } from './plan-size.ts'
+import { chargeCopies, chargeNodes, nodesOf } from './plan-size.ts'
 import { qualifierOf } from './qualifier.ts'
 import type { Binder, NameScope, SubquerySyntax } from './scope.ts'
 import { unsupportedExpression } from './unsupported.ts'
@@ -57,6 +57,8 @@ function conditionOf(expression: Expression, what: string, at: number): Expressi
   throw new SqlFailure('NOT_A_CONDITION', [what, kind], at)
 }
 
+const LEAVES: ReadonlySet<ExpressionSyntax['kind']> = new Set(['literal', 'parameter', 'column'])
+
 class ExpressionBinder implements Binder {
   readonly scope: NameScope
   readonly takesAggregates: boolean
@@ -71,6 +73,9 @@ class ExpressionBinder implements Binder {
   }
 
   bind(syntax: ExpressionSyntax): Expression {
+    const { bound } = this.scope.inputs
+    bound.nodes++
+    if (!LEAVES.has(syntax.kind)) bound.calls++
     switch (syntax.kind) {
       case 'literal':
         return this.#input(syntax.index, syntax.at)
@@ -159,7 +164,7 @@ class ExpressionBinder implements Binder {
     if (this.#listed > limits.sqlParameters) {
       throw new SqlFailure('LIST_TOO_LONG', [`${limits.sqlParameters}`], at)
     }
-    chargeNodes(this.scope.inputs, count)
+    chargeCopies(this.scope.inputs, count)
   }
 
   #all(list: readonly ExpressionSyntax[]): Expression[] {

@@ -140,8 +140,9 @@ export function castArguments(
     at,
     inputs,
   )
+  let next = 0
   return args.map((arg, i) =>
-    isSame[i] ? (same.shift() as Expression) : castArgument(arg, parameterAt(signature, i), at, inputs),
+    isSame[i] ? (same[next++] as Expression) : castArgument(arg, parameterAt(signature, i), at, inputs),
   )
 }
 

@@ -3,7 +3,7 @@
 import { columnAt, columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
 import { isPointLookup } from '../executor/key-ranges.ts'
 import { condition } from '../expression/coerce.ts'
-import { columnsOf, conjunction } from '../expression/conditions.ts'
+import { columnsOf, conjunction, conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { isVolatile } from '../expression/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
@@ -29,7 +29,9 @@ const CHUNK_ROWS = 80_000
 const OVERFLOW_COST = 100
 
 /** Units of the cost meter for weighing the methods of one join. */
-const PLANNING_COST = 20_000
+const PLANNING_COST = 30_000
+/** The same, for each condition of a table that the join might look up. */
+const CONDITION_COST = 600
 
 export interface JoinInputs extends JoinConditions {
   readonly type: JoinNode['type']
@@ -120,7 +122,9 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   )
   if (conditions.length === 0) return null
   const { tableRows } = right.access
-  const where = conjunction(right.filter === null ? conditions : [...conditions, right.filter])
+  const filters = right.filter === null ? [] : conjunctsOf(right.filter)
+  planning.charge(CONDITION_COST * filters.length)
+  const where = conjunction(conditions.concat(filters))
   const access = chooseAccessPath(right.table, {
     tableRows,
     where,

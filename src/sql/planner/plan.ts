@@ -39,6 +39,8 @@ export interface QueryPlan {
   /** Some expression generates ids, so the execution needs a source of them. */
   readonly isVolatile: boolean
   readonly labels: ReadonlyMap<number, RelationLabel>
+  /** The limit sqlPlanningCost does not apply. */
+  readonly isSimple: boolean
 }
 
 /** The form of a query that write plans and live queries use. Its expressions refer to columns by id. */

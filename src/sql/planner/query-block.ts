@@ -5,7 +5,7 @@ import { type ColumnExpression, columnAt, columnNumber, indexOf } from '../binde
 import { columnsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
-import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
+import { chargeCopies, nodesOf } from '../expression/plan-size.ts'
 import { SORT_COST } from './access-path.ts'
 import { isMovable, partition } from './conjuncts.ts'
 import { type PlannedFrom, planFrom } from './from-clause.ts'
@@ -111,7 +111,7 @@ function pushFilters(
       part.kind === 'column' ? withType(itemOf(part.column), part) : null,
     ),
   )
-  for (const one of conditions) chargeNodes(planning.statement.context.inputs, nodesOf(one))
+  for (const one of conditions) chargeCopies(planning.statement.context.inputs, nodesOf(one))
   if (grouping === null) return { query: { ...query, where: [...query.where, ...conditions] }, rest }
   const keys = new Set(
     grouping.keys.flatMap(({ column, expression }) => (expression.kind === 'column' ? [column] : [])),

@@ -35,6 +35,7 @@ export function planSelect(syntax: QuerySyntax, context: PlanContext): QueryPlan
     taken: planning.taken,
     isVolatile: query.isVolatile,
     labels: statement.labels,
+    isSimple: statement.isSimple,
   }
 }
 

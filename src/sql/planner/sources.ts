@@ -5,7 +5,7 @@ import { columnNumber, indexOf, MARKER_INDEX, relationOf, renumbered } from '../
 import { columnsOf, comparisonOf, conjunction } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { assume } from '../expression/inputs.ts'
-import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
+import { chargeCopies, nodesOf } from '../expression/plan-size.ts'
 import { likePrefix } from '../functions/like.ts'
 import { type AccessRequest, chooseAccessPath, LOOKUP_COST } from './access-path.ts'
 import { correlatedConditions, partition } from './conjuncts.ts'
@@ -203,7 +203,7 @@ function planSet(
     (one.kind === 'call' && comparisonOf(one) !== null && one.args.every(({ kind }) => kind !== 'call'))
   const [conjuncts, above] = partition(filters, isPushed)
   const nodes = conjuncts.reduce((sum, conjunct) => sum + nodesOf(conjunct), 0)
-  chargeNodes(planning.statement.context.inputs, nodes * operands.length)
+  chargeCopies(planning.statement.context.inputs, nodes * operands.length)
   const inputs = operands.map((operand) => planning.planQuery(operand, relation, conjuncts, scope))
   const columns = columnsOfRelation(operands[0] as SetSource['operands'][number], relation)
   const rows =

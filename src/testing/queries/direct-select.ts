@@ -45,7 +45,7 @@ export function startSelect(
   const values = evaluateHoisted(plan.taken, { values: inputs.values, context: statementContext })
   const result = new RowList(plan.columns)
   const call = { rows: () => result }
-  const prepared = new CompiledPlan(plan, inputs.meter)
+  const prepared = new CompiledPlan(plan, inputs)
   const frame = { values, context: statementContext }
   const run = new SelectRun(call as unknown as StatementCall, prepared, frame, new QueryMemoryPool())
   return { plan, values, rows: result.rows, work: run.over(sources) }

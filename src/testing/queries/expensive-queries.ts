@@ -85,6 +85,7 @@ export const LARGE_PLANS: Readonly<Record<string, (size: number) => string>> = {
     `WITH RECURSIVE ${list(size, (at) => `c${at} AS (TABLE c${at + 1})`)}, c${size} AS (SELECT 1) TABLE c0`,
   'unused WITH queries': (size) => `WITH ${list(size, (at) => `c${at} AS (TABLE wide)`)} SELECT 1`,
   windows: (size) => `SELECT ${list(size, (at) => `SUM(k) OVER (ORDER BY k + ${at})`)} FROM one`,
+  'set-returning functions': (size) => `SELECT ${list(size, (at) => `generate_series(${at}, k)`)} FROM one`,
   'grouping sets': (size) =>
     `SELECT COUNT(*) FROM wide GROUP BY CUBE (${list(size, (at) => `c${at % 900}`)})`,
 }

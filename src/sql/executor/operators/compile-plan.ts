@@ -1,9 +1,9 @@
 /** Compiles a plan tree into operators, once for all executions, and runs it. Columns that nothing uses are dropped. */
 
 import type { Slice } from '../../../lib/slice.ts'
-import type { Meter } from '../../../protocol/cost-meter.ts'
 import { columnAt, columnNumber } from '../../binder/column-numbers.ts'
-import { withPlanningLimit } from '../../expression/plan-size.ts'
+import type { StatementInputs } from '../../expression/inputs.ts'
+import { bytesOfBound, withPlanningLimit } from '../../expression/plan-size.ts'
 import type { PlanNode, QueryPlan } from '../../planner/plan.ts'
 import type { Value } from '../../types/value.ts'
 import { ComputedRow, type Operator } from '../pipeline/operator.ts'
@@ -28,14 +28,14 @@ export type ExecutionOptions = Omit<Execution, 'subqueries' | 'state' | 'slice'>
 
 export class CompiledPlan {
   readonly plan: QueryPlan
-  /** The memory that planning and compiling were charged for. */
+  /** The estimated memory of the plan. */
   readonly bytes: number
   readonly #root: CompiledNode
   readonly #subqueries: Execution['subqueries']
 
   /** `heldBefore` is what the meter held before planning began. Throws SqlFailure. */
-  constructor(plan: QueryPlan, planningMeter: Meter, heldBefore = 0) {
-    const meter = withPlanningLimit(planningMeter, () => plan.labels.size)
+  constructor(plan: QueryPlan, inputs: StatementInputs, heldBefore = 0) {
+    const meter = withPlanningLimit(inputs, () => plan.isSimple)
     const compile: CompileNode = (node, needed) => {
       meter.charge(COLUMN_COST * needed.size)
       const compiled = compileNode(node, needed, compile)
@@ -48,7 +48,7 @@ export class CompiledPlan {
     this.#subqueries = new Map(
       [...plan.subqueries].map(([index, subquery]) => [index, compileSubquery(subquery, compile)]),
     )
-    this.bytes = planningMeter.heldBytes - heldBefore
+    this.bytes = meter.heldBytes - heldBefore + bytesOfBound(inputs)
   }
 
   /** Starts an execution that passes its rows to `output`. step() may throw. */

@@ -41,7 +41,7 @@ function run(text: string, count: number, steps = 1_000) {
     result.bytes += bytes
     result.peakBytes = Math.max(result.peakBytes, result.bytes)
   }
-  const work = new CompiledPlan(plan, inputs.meter).start(
+  const work = new CompiledPlan(plan, inputs).start(
     { frame, memory: { take }, batchMemory: { take: () => {} }, sources: () => source, counts: null },
     { add: ({ values }: ComputedRow) => result.rows.push([...values]) > 0, finish: () => true },
   )
