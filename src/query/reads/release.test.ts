@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
-import { ENDLESS, EXPENSIVE_SCHEMA, OVERSIZED } from '../../testing/queries/expensive-queries.ts'
+import { ENDLESS, EXPENSIVE_SCHEMA, list, OVERSIZED } from '../../testing/queries/expensive-queries.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { QueryMemoryPool } from './query-memory.ts'
 
@@ -57,5 +57,16 @@ test('Q11: a query that fails or stops early releases everything', async (t) => 
   ] as const) {
     assert.match(await node.message(text), outcome, text)
     assert.deepEqual(held(), [0, 0], text)
+  }
+})
+
+test('Q11: a point read whose keys are too large fails, and releases its plan', async (t) => {
+  const { node, held } = await watchedNode(t)
+  await node.rows('CREATE TABLE pairs (a TEXT, b INT, PRIMARY KEY (a, b))')
+  // A query with RANDOM() first waits for ids, so nothing up the stack would catch its error.
+  for (const item of ['b', 'RANDOM()']) {
+    const text = `SELECT ${item} FROM pairs WHERE a = $1 AND b IN (${list(5_000, String)})`
+    await assert.rejects(node.rows(text, 'x'.repeat(1_000_000)), { code: 'MEMORY_LIMIT' }, item)
+    assert.deepEqual(held(), [0, 0], item)
   }
 })

@@ -1,6 +1,7 @@
 /** Planning and execution of SELECT and VALUES. */
 
 import { assert, must } from '../../lib/assert.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { RowSource } from '../../sql/executor/operators/row-source.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
@@ -149,7 +150,14 @@ function readOneTable(
       else answer(fetchedSource(table, [], tables.rowsOf(table.id)))
     })
   }
-  const pointArgs = pointReadArgs(query, call.actor.owner, tables.rowsOf(table.id), frame)
+  let pointArgs: Buffer[] | null
+  try {
+    pointArgs = pointReadArgs(query, call.actor.owner, tables.rowsOf(table.id), frame)
+  } catch (error) {
+    // The run must end to release its plan, and after a wait for ids no caller would catch the error.
+    if (error instanceof SqlFailure) return end({ kind: 'error', error: { kind: 'sql', failure: error } })
+    throw error
+  }
   if (pointArgs === null) return readTables(host, reads, run, end)
   pointRead(host, query, pointArgs, call.options, (outcome) => {
     if (outcome.kind === 'many') readTables(host, reads, run, end)
