@@ -64,14 +64,14 @@ test('Q11: the limit on planning spares a query on one table, and a join with th
 })
 
 test('Q11: long expressions count for the plan cache', async (t) => {
+  const empty = new SqlNode()
+  await empty.rows('CREATE TABLE one (k INT PRIMARY KEY)')
   const get = t.mock.method(PlanCache.prototype, 'get')
   const planOf = async (at: number): Promise<unknown> => {
-    await node.rows(`SELECT GREATEST(${list(900, () => 'k', ',')}) AS a${at} FROM one`)
+    await empty.rows(`SELECT GREATEST(${list(900, () => 'k', ',')}) AS a${at} FROM one`)
     return get.mock.calls.at(-1)?.result?.plan
   }
-  const first = await planOf(0)
-  // The cache may just have become full.
-  const cached = (await planOf(0)) === first ? first : await planOf(0)
+  const cached = await planOf(0)
   assert.ok((await planOf(0)) === cached, 'the plan is cached')
   for (let at = 1; at < 100; at++) await planOf(at)
   assert.ok((await planOf(0)) !== cached, 'the cache was emptied')
