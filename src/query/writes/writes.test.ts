@@ -368,10 +368,14 @@ test('a string or NULL in the select list of INSERT … SELECT takes the type of
   const ifAbsent = 'INSERT INTO t SELECT $1, $2, NULL WHERE NOT EXISTS (SELECT 1 FROM t WHERE id = $1)'
   for (const day of ['1970-01-02', '1970-01-03']) await node.rows(ifAbsent, '1', day)
   await node.rows("INSERT INTO t SELECT id + 1, NULL, '7' FROM t")
+  await node.rows("INSERT INTO t SELECT p.*, '1970-01-05', q.* FROM (SELECT 3) p, (SELECT 8) q")
+  await node.rows("INSERT INTO t SELECT MAX(id) + 1, '1970-01-06', NULL FROM t GROUP BY 2, 3")
   assert.deepEqual(await node.rows('SELECT id, day, n FROM t'), [
     [1, 1, null],
     [2, null, 7],
+    [3, 4, 8],
+    [4, 5, null],
   ])
-  await assert.rejects(node.rows(ifAbsent, '3', 'never'), /invalid input syntax/)
+  await assert.rejects(node.rows(ifAbsent, '9', 'never'), /invalid input syntax/)
   await assert.rejects(node.rows("INSERT INTO t SELECT 3, NULL, '7'::TEXT"), { code: 'CANNOT_CAST' })
 })

@@ -14,6 +14,8 @@ import { isPostgresCompatible } from './table-columns.ts'
 export interface BoundStatement {
   readonly query: BoundQuery
   readonly statement: StatementBinding
+  /** For each column, whether it is a string or NULL that was written without a type. */
+  readonly untyped: readonly boolean[]
 }
 
 /** Throws SqlFailure. */
@@ -22,11 +24,15 @@ export function bindStatement(syntax: QuerySyntax, context: PlanContext): BoundS
   const inputs = { ...context.inputs, meter, namespace: context.namespace }
   const statement: StatementBinding = new StatementBinding({ ...context, inputs }, bindQuery)
   const environment = { statement, outer: null, commonTable: () => null, omitsSystemColumns: false }
-  const { query } = bindQuery(syntax, environment)
+  const { query, items } = bindQuery(syntax, environment)
   const isKalam = (table: TableDefinition): boolean =>
     table.kind !== 'system' && !isPostgresCompatible(table, context)
   const isRenamed = statement.labels.size > 1 && [...statement.tables].some(isKalam)
-  return { query: isRenamed ? { ...query, columns: numberedRepeats(query.columns) } : query, statement }
+  return {
+    query: isRenamed ? { ...query, columns: numberedRepeats(query.columns) } : query,
+    statement,
+    untyped: items.map(({ isUntypedInput }) => isUntypedInput === true),
+  }
 }
 
 /** KalamDB's clients turn rows into objects, so they would lose one of two joined columns with the same name. */

@@ -19,6 +19,8 @@ const UNNAMED = '?column?'
 export interface PlannedItem extends NamedColumn {
   /** Like `expression`, but a string literal or NULL has no type yet. */
   readonly untyped: Expression
+  /** It is a literal or parameter that was written without a type, even if grouping has given it one since. */
+  readonly isUntypedInput?: boolean
   /** The name is an alias or a column name, not a generated one. */
   readonly isNamed: boolean
 }
@@ -127,6 +129,7 @@ function plannedItem(item: SelectItem, names: SourceNames, scope: NameScope): Pl
     shown: { name: outputName(item), type: expression.type, isKey, isRequired, isUnique },
     expression,
     untyped,
+    isUntypedInput: untyped.kind === 'value' && untyped.type.kind === 'unknown',
     isSystem: false,
     isNamed: item.alias !== '' || syntax.kind === 'column',
   }

@@ -14,7 +14,7 @@ import { onlyFilters, tableQueryOf } from './table-query.ts'
 
 /** Throws SqlFailure. */
 export function planSelect(syntax: QuerySyntax, context: PlanContext): QueryPlan {
-  const { query, statement } = bindStatement(syntax, context)
+  const { query, statement, untyped } = bindStatement(syntax, context)
   const planning = new Planning(statement, planQuery)
   const scope = { planning, outer: new Map(), runs: 1 }
   const prepared = prepareBlock(query, scope)
@@ -25,6 +25,7 @@ export function planSelect(syntax: QuerySyntax, context: PlanContext): QueryPlan
   if (hasSubqueries) planSubqueries(root, 1, subqueries, planning)
   return {
     columns: query.columns,
+    untyped,
     root,
     relation,
     subqueries,

@@ -295,9 +295,8 @@ function planInsertSelect(
   const width = plan.columns.length
   if (width !== columns.length)
     throw new SqlFailure('VALUE_COUNT', [`${columns.length}`, `${width}`], query.at)
-  const { tableQuery: copy } = plan
-  const untyped = untypedItems(query, context)
-  const computed = (): InsertSource => computedRows(query, plan, columns, untyped)
+  const { tableQuery: copy, untyped } = plan
+  const computed = (): InsertSource => computedRows(query, plan, columns)
   const needsType = columns.some(
     ({ type }, i) => untyped[i] === true && !isCastable(TEXT, type, 'assignment'),
   )
@@ -318,19 +317,10 @@ function isCopy({ isDeleted, grouping, distinct, order, limit, offset, where }: 
   return grouping === null && distinct === null && order.length === 0 && limit === null && offset === null
 }
 
-/** Which items are a string or NULL without a type. As in VALUES, they take the type of their column. */
-function untypedItems({ body }: QuerySyntax, { inputs }: PlanContext): readonly boolean[] {
-  const items = body.kind === 'select' ? body.items.map(({ expression }) => expression) : []
-  if (items.some(({ kind }) => kind === 'star')) return []
-  const isInput = ({ kind }: ExpressionSyntax): boolean => kind === 'literal' || kind === 'parameter'
-  return items.map((item) => isInput(item) && bind(item, emptyScope(inputs)).type.kind === 'unknown')
-}
-
 function computedRows(
   query: QuerySyntax,
-  { columns: given, tables }: QueryPlan,
+  { columns: given, tables, untyped }: QueryPlan,
   columns: readonly ColumnDefinition[],
-  untyped: readonly boolean[],
 ): InsertSource {
   const values = columns.map(({ type }, index): Expression => {
     const from = untyped[index] === true ? UNKNOWN : (given[index]?.type ?? type)
