@@ -24,6 +24,7 @@ import {
   OperatorRun,
   type Pauses,
   type RunSubquery,
+  type Steps,
   stateOf,
 } from './operator-run.ts'
 import { compileExactly } from './sets.ts'
@@ -118,11 +119,12 @@ interface AnyRows {
   readonly withNulls: readonly number[]
 }
 
-function anySubquery(plan: SubqueryPlan, root: CompiledNode): RunSubquery {
+function anySubquery(plan: SubqueryPlan, all: CompiledNode): RunSubquery {
+  const isEquality = plan.comparison === FUNCTION.equal
+  const root = isEquality || all.columns.length > 1 ? all : extremesOf(all)
   const keyOf = keyFunction(plan.columns.map(({ type }, i) => [type, plan.operandTypes[i] as SqlType]))
   const closures = plan.columns.map(new Layout(root.columns).compile)
   const positions = root.columns.map((_column, position) => position)
-  const isEquality = plan.comparison === FUNCTION.equal
 
   function* collect(execution: Execution, outer: readonly Value[]): Pauses<AnyRows> {
     const rows = open(execution, plan, root, outer, Number.POSITIVE_INFINITY)
@@ -171,6 +173,34 @@ function anySubquery(plan: SubqueryPlan, root: CompiledNode): RunSubquery {
     }
     return result
   }
+}
+
+/**
+ * Reduces one column to its least and greatest value, and a NULL if it has any. If some value satisfies <, > or <>, one
+ * of these does.
+ */
+function extremesOf(input: CompiledNode): CompiledNode {
+  function* run(operator: OperatorRun): Steps {
+    const extremes: [Value, Value] = [null, null]
+    let hasNull = false
+    const keep = (at: 0 | 1, value: Value): void => {
+      operator.take(extentOf(value) - extentOf(extremes[at]), OPERATOR)
+      extremes[at] = value
+    }
+    yield* eachRow(operator, operator.open(input), null, (row) => {
+      const value = row.at(0)
+      const [least, greatest] = extremes
+      if (value === null) hasNull = true
+      else {
+        if (least === null || compareValues(value, least) < 0) keep(0, value)
+        if (greatest === null || compareValues(value, greatest) > 0) keep(1, value)
+      }
+      return true
+    })
+    const values = [...extremes.filter((value) => value !== null), ...(hasNull ? [null] : [])]
+    if (values.length > 0) yield { count: values.length, columns: [values], bytes: 0 }
+  }
+  return { node: null, columns: input.columns, run }
 }
 
 const NOTHING: CompiledNode = { node: null, columns: [], *run() {} }
