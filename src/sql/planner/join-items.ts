@@ -4,11 +4,12 @@
  * EXISTS or IN, becomes a dependent item, which keeps its own conditions.
  */
 
-import { leavesOf, type Source, type Subquery } from '../binder/bound-query.ts'
+import { type BoundQuery, leavesOf, type Source, type Subquery } from '../binder/bound-query.ts'
 import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
 import { condition } from '../expression/coerce.ts'
 import { columnsOf } from '../expression/conditions.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
+import { assume } from '../expression/inputs.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { withImpliedByOr } from './alternatives.ts'
 import {
@@ -19,7 +20,7 @@ import {
   nullRejected,
   relationsOfSource,
 } from './conjuncts.ts'
-import { columnsOfRelation, type PlanScope, prepareBlock } from './planning.ts'
+import { columnsOfRelation, type Planning, type PlanScope, prepareBlock } from './planning.ts'
 import { onlyFilters } from './table-query.ts'
 
 export interface JoinItem {
@@ -78,7 +79,8 @@ function semiJoinOf(conjunct: Expression, scope: PlanScope): JoinItem | null {
   const call = (isNegated ? conjunct.args[0] : conjunct) as CallExpression
   if (call.subquery === undefined) return null
   const { statement } = scope.planning
-  const { kind, comparison, operands: count, query } = statement.subqueries[call.subquery] as Subquery
+  const { kind, comparison, operands: count, query: bound } = statement.subqueries[call.subquery] as Subquery
+  const query = kind === 'exists' ? withoutLimit(bound, scope.planning) : bound
   const isIn = kind === 'any' && comparison === FUNCTION.equal && !isNegated
   const operands = call.args.slice(0, count)
   const isOperand = (operand: Expression): boolean => isMovable(operand) && columnsOf(operand).size > 0
@@ -100,6 +102,18 @@ function semiJoinOf(conjunct: Expression, scope: PlanScope): JoinItem | null {
     source: { kind: 'query', relation, query },
     on: equalTo(columnsOfRelation(query, relation)),
   }
+}
+
+/** Drops a positive LIMIT from the subquery of EXISTS, if that leaves a plain filter. Several ORMs add LIMIT 1. */
+export function withoutLimit(query: BoundQuery, { statement }: Planning): BoundQuery {
+  const { limit } = query
+  const count = limit?.kind === 'call' && limit.function === FUNCTION.cast ? limit.args[0] : limit
+  const unlimited = { ...query, limit: null, withTies: false }
+  if (count?.kind !== 'value' || !onlyFilters(unlimited)) return query
+  const isPositive = assume(statement.context.inputs, count.index, (value) =>
+    /^[1-9]\d{0,8}$/.test(`${value}`),
+  )
+  return isPositive === true ? unlimited : query
 }
 
 /** Whether anything in the FROM clause of a subquery refers to the query around it. */

@@ -7,6 +7,7 @@ import type { Expression } from '../expression/expression.ts'
 import { isLazyCall } from '../expression/hoist.ts'
 import type { QuerySyntax } from '../parser/query-syntax.ts'
 import type { TypeKind } from '../types/sql-type.ts'
+import { withoutLimit } from './join-items.ts'
 import { expressionsOf, inputsOf, type PlanNode, type QueryPlan, type SubqueryPlan } from './plan.ts'
 import { columnsOfRelation, Planning, prepareBlock } from './planning.ts'
 import { planPrepared, planQuery } from './query-block.ts'
@@ -88,7 +89,7 @@ function planSubquery(
   const outer = new Map(bound.outer.map(({ column }, i) => [column, slots[i] as number]))
   const relation = planning.statement.newRelation()
   const isExists = subquery.kind === 'exists'
-  const query = isExists ? forExists(bound) : bound
+  const query = isExists ? forExists(withoutLimit(bound, planning)) : bound
   const root = planQuery(query, relation, [], { planning, outer, runs })
   const isRepeatable =
     planning.rewrites && !bound.isVolatile && !bound.outer.some(({ type }) => INEXACT.includes(type.kind))
