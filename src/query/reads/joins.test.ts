@@ -39,6 +39,25 @@ const QUERIES = [
   'SELECT id, CASE WHEN x = 2 THEN (SELECT id FROM b WHERE b.x = a.x) END FROM a',
   'SELECT CASE WHEN 0 <> 0 THEN (SELECT (SELECT 100 / 0)) END, COALESCE(1, (SELECT 1 / 0))',
   'SELECT EXISTS (SELECT DISTINCT 1 / 0 FROM a ORDER BY 1), EXISTS (SELECT 1 / 0 FROM a WHERE id > 9)',
+  'SELECT EXISTS (SELECT 1 / 0 FROM a LIMIT 1), EXISTS (SELECT 1 / 0 FROM a ORDER BY x FETCH FIRST 2 ROWS WITH TIES)',
+  ...['LIMIT 1', 'LIMIT 0', 'LIMIT NULL', "LIMIT '0'", 'LIMIT 1 OFFSET 1', 'HAVING COUNT(*) > 1 LIMIT 1'].map(
+    (end) =>
+      `SELECT id FROM a WHERE id = 5 OR id < 5 AND NOT EXISTS (SELECT 1 FROM b WHERE b.x = a.x ${end})`,
+  ),
+  ...['LIMIT 1', 'LIMIT 0', 'LIMIT 1 OFFSET 1'].map(
+    (end) => `SELECT id FROM a WHERE EXISTS (SELECT 1 FROM b WHERE b.x = a.x ${end})`,
+  ),
+  'SELECT id FROM a WHERE x IN (SELECT x FROM b ORDER BY id LIMIT 1)',
+  'SELECT id FROM a WHERE 1 = 1 OR id = (SELECT 1 / 0)',
+  'SELECT id FROM a WHERE 1 = 1 OR id IN (SELECT n FROM (SELECT (SELECT 1 / 0) AS n) t)',
+  'SELECT id FROM a WHERE 1 = 2 OR id = (SELECT 1 + 1)',
+  'SELECT id FROM a WHERE 1 = 2 AND id = (SELECT id FROM b LIMIT 2 - 1) UNION SELECT 1',
+  ...['<', '<=', '>', '>=', '<>', '='].flatMap((operator) =>
+    ['true', 'x IS NOT NULL', 'x IS NULL', 'x = 1', 'false', 'b.id > a.id'].map(
+      (where) =>
+        `SELECT id, x ${operator} ANY (SELECT x FROM b WHERE ${where}), x ${operator} ALL (SELECT d FROM b WHERE ${where}) FROM a`,
+    ),
+  ),
   'SELECT id FROM big WHERE id = (SELECT MAX(id) FROM big)',
   'SELECT id FROM big WHERE id IN (SELECT x FROM a)',
   'SELECT id, x IN (SELECT x FROM b), x NOT IN (SELECT x FROM b WHERE id < 4), x > ALL (SELECT x FROM b WHERE b.id < a.id) FROM a',
@@ -114,6 +133,27 @@ test('P7: invalid queries fail with the SQLSTATE that PostgreSQL reports', async
     const { error } = await node.answer(text)
     assert.equal(error?.kind === 'sql' && error.failure.form.state, expected, text)
   }
+})
+
+test('a cached plan of EXISTS keeps a LIMIT that is not positive', async () => {
+  const text = 'SELECT id FROM a WHERE id = 1 AND EXISTS (SELECT 1 FROM b WHERE b.x = a.x LIMIT $1)'
+  assert.deepEqual(await node.rows(text, 1), [[1]])
+  assert.deepEqual(await node.rows(text, 0), [])
+  await assert.rejects(node.rows(text, -1), /negative/)
+})
+
+test('a condition on parameters before OR guards the constants of a subquery', async () => {
+  const text = "SELECT COUNT(*) FROM a WHERE $1 = '' OR id IN (SELECT id FROM b WHERE x = CAST($1 AS INT))"
+  assert.deepEqual(await node.rows(text, ''), [[5]])
+  assert.deepEqual(await node.rows(text, '1'), [[2]])
+  await assert.rejects(node.rows(text, 'x'), /invalid input syntax/)
+  const repeated = 'SELECT (SELECT 1 + 1) AS n FROM a HAVING COUNT(*) > 0 AND (1 = 1 OR n > 0)'
+  assert.deepEqual(await node.rows(repeated), [[2]])
+})
+
+test('ALL and ANY with an inequality need no memory for the rows of the subquery', async () => {
+  const long = "SELECT REPEAT('x', 100000) || n FROM generate_series(1000, 1999) n"
+  assert.deepEqual(await node.rows(`SELECT 'y' >= ALL (${long}), 'y' < ANY (${long})`), [[true, false]])
 })
 
 test('a cached plan does not round a string to the scale of an earlier one', async () => {

@@ -21,6 +21,14 @@ export function isLazyCall(call: CallExpression): boolean {
   return LAZY.has(call.function)
 }
 
+/** Carries the guards of OR into subqueries, as in $1 = '' OR id IN (SELECT … WHERE n = CAST($1 AS INT)). */
+export interface SubqueryGuards {
+  /** The conditions without which the enclosing subquery does not run. */
+  readonly enclosing: readonly Expression[]
+  /** Receives the same for each subquery in the expression, by its index. */
+  readonly found: Map<number, readonly Expression[]>
+}
+
 /**
  * Value k of the result is taken[k] evaluated on the statement's inputs. Stable functions such as NOW() are hoisted
  * only if `withStable` is set, and volatile ones such as SNOWFLAKE_ID() never. With `isLazy`, the expression may never
@@ -31,8 +39,9 @@ export function hoist(
   taken: Expression[],
   withStable = false,
   isLazy = false,
+  subqueries?: SubqueryGuards,
 ): Expression {
-  return new Hoist(taken, withStable).apply(expression, isLazy)
+  return new Hoist(taken, withStable, subqueries).apply(expression, isLazy, subqueries?.enclosing)
 }
 
 /** The values that the result of hoist() refers to. */
@@ -43,9 +52,11 @@ export function evaluateHoisted(taken: readonly Expression[], frame: EvalFrame):
 class Hoist {
   readonly #taken: Expression[]
   readonly #withStable: boolean
+  readonly #subqueries: SubqueryGuards | undefined
   readonly #fixed = new Map<Expression, boolean>()
 
-  constructor(taken: Expression[], withStable: boolean) {
+  constructor(taken: Expression[], withStable: boolean, subqueries: SubqueryGuards | undefined) {
+    this.#subqueries = subqueries
     this.#taken = taken
     this.#withStable = withStable
   }
@@ -55,6 +66,7 @@ class Hoist {
     if (expression.kind === 'column') return expression
     if (isLazy ? isLiteral(expression) : this.#isFixed(expression)) return this.#take(expression, guards)
     if (expression.kind !== 'call') return expression
+    if (expression.subquery !== undefined) this.#noteSubquery(expression.subquery, guards)
     const skips = isLazyCall(expression)
     let open = guards
     const args = expression.args.map((arg, at) => {
@@ -65,6 +77,14 @@ class Hoist {
       return applied
     })
     return { ...expression, args }
+  }
+
+  /** The guards of AND do not count, because the planner may run a subquery before the other conjuncts. */
+  #noteSubquery(index: number, guards: readonly Expression[]): void {
+    if (this.#subqueries === undefined) return
+    const { enclosing, found } = this.#subqueries
+    // An alias or BETWEEN can repeat a subquery, whose one plan must then serve all uses.
+    found.set(index, found.has(index) ? enclosing : guards.filter(isGuardOfOr))
   }
 
   #take(expression: Expression, guards: readonly Expression[]): Expression {
@@ -96,6 +116,10 @@ class Hoist {
     this.#fixed.set(expression, isFixed)
     return isFixed
   }
+}
+
+function isGuardOfOr(guard: Expression): boolean {
+  return ((guard as CallExpression).args[0] as CallExpression).function === FUNCTION.isTrue
 }
 
 /** Yields NULL if a guard fails: an earlier operand has then decided the result. */

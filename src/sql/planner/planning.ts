@@ -52,6 +52,9 @@ export class Planning {
   readonly shared = new Map<CommonTable, SharedTable>()
   /** The subquery that is being planned is in a branch of CASE or COALESCE, so its constants must not fail early. */
   isInBranch = false
+  /** The conditions without which the subquery that is being planned does not run, and those of every subquery. */
+  guards: readonly Expression[] = []
+  readonly subqueryGuards = new Map<number, readonly Expression[]>()
   readonly #lookupSlots: number[] = []
   readonly #correlated = new Map<PlanNode, boolean>()
 
@@ -109,10 +112,14 @@ export function resolveOuter(expression: Expression, { outer }: PlanScope): Expr
 
 /** Hoists the constants of a block and resolves its outer columns. Each block must pass through this exactly once. */
 export function prepareBlock(query: BoundQuery, scope: PlanScope): BoundQuery {
-  const { taken, isInBranch } = scope.planning
+  const { taken, isInBranch, guards, subqueryGuards } = scope.planning
+  const subqueries = { enclosing: guards, found: subqueryGuards }
   // NOW() - INTERVAL '1 day' is hoisted even in a branch, so that it can select a key range.
   const prepare = (expression: Expression): Expression =>
-    resolveOuter(hoist(expression, taken, true, isInBranch && !usesStatementContext(expression)), scope)
+    resolveOuter(
+      hoist(expression, taken, true, isInBranch && !usesStatementContext(expression), subqueries),
+      scope,
+    )
   // One conjunct can guard the constants of the next, as in $1 <> '' AND id = CAST($1 AS INT).
   return mapExpressions(query, prepare, (conjuncts) => {
     const whole = conjunction(conjuncts)

@@ -61,6 +61,7 @@ function planSubqueries(
     const ownRuns = subquery.query.outer.length === 0 ? 1 : calls
     const operandTypes = expression.args.slice(0, subquery.operands).map(({ type }) => type)
     planning.isInBranch = isInBranch
+    planning.guards = planning.subqueryGuards.get(index) ?? []
     const plan = { ...planSubquery(subquery, ownRuns, planning), operandTypes }
     plans.set(index, plan)
     planSubqueries(plan.root, ownRuns, plans, planning)
