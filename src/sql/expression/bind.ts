@@ -207,12 +207,12 @@ class ExpressionBinder implements Binder {
   #binary({ operator, left, right, at }: Of<'binary'>): Expression {
     if (operator === 'and' || operator === 'or') {
       const number = FUNCTION[operator]
-      const sides = [left, right].map((side) => this.condition(side, operator.toUpperCase()))
       // Flatten chains into one call, so that the planner sees all conditions at once.
-      const args = sides.flatMap((side) =>
-        side.kind === 'call' && side.function === number ? side.args : [side],
-      )
-      return condition(number, args)
+      const operands = (syntax: ExpressionSyntax): readonly Expression[] => {
+        const side = this.condition(syntax, operator.toUpperCase())
+        return side.kind === 'call' && side.function === number ? side.args : [side]
+      }
+      return condition(number, operands(left).concat(operands(right)))
     }
     const number = comparisonNumbers.get(operator)
     if (number !== undefined) return bindComparison(this, number, left, right, at)

@@ -41,8 +41,10 @@ export function conjunction(conjuncts: readonly Expression[]): Expression | null
 export function comparisonOf(condition: Expression): BoundComparison | null {
   if (condition.kind !== 'call') return null
   const operator = operators.get(condition.function)
-  const [left, ...right] = condition.args
-  return operator === undefined || left === undefined ? null : { operator, left, right }
+  const [left] = condition.args
+  return operator === undefined || left === undefined
+    ? null
+    : { operator, left, right: condition.args.slice(1) }
 }
 
 /** Cost meter units for comparing two nodes. The planner compares lists pairwise. */

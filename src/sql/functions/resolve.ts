@@ -26,19 +26,22 @@ export function resolve<Kind extends Callable>(
   callees: readonly Kind[],
   types: readonly SqlType[],
 ): ResolvedCall<Kind> | null {
-  let left = callees.flatMap((callee) =>
-    callee.signatures
-      .filter((signature) => fits(signature, types))
-      .map((signature) => ({ callee, signature })),
-  )
-  const rules = [isExact, isExactOrPreferred, isTextForUnknown, isDoubleForOpen]
-  for (const rule of rules) {
-    if (left.length < 2) break
-    const scores = left.map(({ signature }) => countOf(signature, types, rule))
-    const best = Math.max(...scores)
-    left = left.filter((_candidate, at) => scores[at] === best)
+  let best: ResolvedCall<Kind> | null = null
+  for (const callee of callees) {
+    for (const signature of callee.signatures) {
+      if (fits(signature, types) && (best === null || isBetter(signature, best.signature, types)))
+        best = { callee, signature }
+    }
   }
-  return left[0] ?? null
+  return best
+}
+
+function isBetter(a: FunctionSignature, b: FunctionSignature, types: readonly SqlType[]): boolean {
+  for (const rule of RULES) {
+    const lead = countOf(a, types, rule) - countOf(b, types, rule)
+    if (lead !== 0) return lead > 0
+  }
+  return false
 }
 
 /** The parameter that argument `at` is passed to. */
@@ -83,6 +86,11 @@ const isTextForUnknown: Rule = ({ kind }, parameter) =>
 /** P7: a parameter without a value may turn out to be any number. */
 const isDoubleForOpen: Rule = (type, parameter) => type instanceof OpenType && parameter === 'double'
 
+const RULES = [isExact, isExactOrPreferred, isTextForUnknown, isDoubleForOpen]
+
 function countOf(signature: FunctionSignature, types: readonly SqlType[], rule: Rule): number {
-  return types.filter((type, at) => rule(type, parameterAt(signature, at))).length
+  let count = 0
+  for (let at = 0; at < types.length; at++)
+    if (rule(types[at] as SqlType, parameterAt(signature, at))) count++
+  return count
 }
