@@ -183,7 +183,7 @@ function constraintsOf(
 ): ReadonlyMap<number, Constraint> {
   const constraints = new Map<number, Constraint>()
   for (const condition of conditions) {
-    const found = columnComparison(condition) ?? patternComparison(condition, hasBeginning)
+    const found = knownComparison(condition) ?? patternComparison(condition, hasBeginning)
     if (found === null) continue
     const { column, operator, values } = found
     const constraint = constraints.get(column) ?? { points: null, low: null, high: null }
@@ -211,6 +211,14 @@ interface ColumnComparison {
   readonly operator: RangeOperator | 'like'
   /** These values do not depend on the row. */
   readonly values: readonly Expression[]
+}
+
+/** Ordering joins weighs the conditions of a table hundreds of times, and a list can have 100,000 items. */
+const comparisons = new WeakMap<Expression, ColumnComparison | null>()
+
+function knownComparison(condition: Expression): ColumnComparison | null {
+  if (!comparisons.has(condition)) comparisons.set(condition, columnComparison(condition))
+  return comparisons.get(condition) ?? null
 }
 
 function columnComparison(condition: Expression): ColumnComparison | null {

@@ -5,7 +5,6 @@ import { isPointLookup } from '../executor/key-ranges.ts'
 import { condition } from '../expression/coerce.ts'
 import { columnsOf, conjunction, conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
-import { isVolatile } from '../expression/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import { chooseAccessPath } from './access-path.ts'
@@ -82,8 +81,7 @@ export function hashJoin(
     !request.keepsOrder &&
     !isReused &&
     probe.kind === 'scan' &&
-    probe.table.kind !== 'system' &&
-    ![probe.filter, ...keys.flat()].some((expression) => expression !== null && isVolatile(expression))
+    probe.isRepeatable
   const overflow = OVERFLOW_COST * Math.max(0, build.rows - MAX_BUILD_ROWS)
   const building = (buildCost(build) + overflow) / (isReused ? runs : 1)
   const pairs = keys.length === 0 ? left.rows * right.rows : rows

@@ -115,6 +115,8 @@ export interface ScanNode extends Estimate {
   readonly access: AccessPath
   /** It is evaluated on the stored row, so it refers to columns by id and has no subqueries. */
   readonly filter: Expression | null
+  /** A second scan returns the same rows. */
+  readonly isRepeatable: boolean
 }
 
 export type JoinKey = readonly [left: Expression, right: Expression]

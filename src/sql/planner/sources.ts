@@ -4,6 +4,7 @@ import type { JoinSource, RecursiveSource, SetSource, Source, TableSource } from
 import { columnNumber, indexOf, MARKER_INDEX, relationOf, renumbered } from '../binder/column-numbers.ts'
 import { columnsOf, comparisonOf, conjunction } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
+import { isVolatile } from '../expression/hoist.ts'
 import { assume } from '../expression/inputs.ts'
 import { chargeCopies, nodesOf } from '../expression/plan-size.ts'
 import { likePrefix } from '../functions/like.ts'
@@ -139,7 +140,8 @@ export function planScan(
   })
   const rows = Math.max(1, Math.min(path.rows, tableRows * (filter === null ? 1 : selectivityOf(filter))))
   const cost = path.rows * (path.index === null ? 1 : LOOKUP_COST)
-  return { kind: 'scan', relation, table, isDeleted, access: path, filter, rows, cost }
+  const isRepeatable = !isSystem && !conjuncts.some(isVolatile)
+  return { kind: 'scan', relation, table, isDeleted, access: path, filter, isRepeatable, rows, cost }
 }
 
 /** An order that no access path has. */
