@@ -76,6 +76,7 @@ test('a write names the feature that it cannot have', async () => {
     [`DELETE FROM a RETURNING id = ANY ${one}`, SUBQUERY],
     ['DELETE FROM a USING b', 'DELETE … USING'],
     [`WITH c AS ${one} DELETE FROM a`, 'WITH before DELETE'],
+    ['WITH RECURSIVE c AS (SELECT 1 AS n) CYCLE n SET seen USING path TABLE c', 'CYCLE in WITH'],
     ['WITH c AS (DELETE FROM a RETURNING id) TABLE c', 'DELETE within WITH'],
     [`CREATE TABLE c (id INT PRIMARY KEY DEFAULT ${one})`, 'a subquery in DEFAULT'],
     [`ALTER TABLE a ADD CHECK (id IN ${one})`, 'a subquery in CHECK'],

@@ -79,6 +79,8 @@ function parseWith(reader: TokenReader): With {
       )
     tables.push({ name, columns, query: parseQuery(reader), isMaterialized })
     reader.expect(')')
+    if (reader.word === 'search' || reader.word === 'cycle')
+      reader.unsupported(`${reader.word.toUpperCase()} in WITH`, 'keep the depth or the path in a column')
   } while (reader.take(','))
   if (CHANGE_WORDS.has(reader.word))
     reader.unsupported(
