@@ -7,6 +7,7 @@
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
+import { limits } from '../../protocol/limits.ts'
 import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 import { decodeIndexColumns } from '../../sql/rows/key-codec.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
@@ -25,6 +26,10 @@ const BATCH_MAX = 1_024
 const LOOKUP_KEYS = 512
 /** The memory overhead of one collected key. */
 const KEY_BYTES = 40
+/** Beyond this, a table scan replaces the collected keys, because it needs no memory. */
+const MAX_KEYS_BYTES = limits.queryBytes / 2
+
+const OPERATOR = 'An index scan'
 
 interface IndexRead {
   readonly state: ReadableState
@@ -104,9 +109,10 @@ export class OrderedIndexScan implements QueryExecution {
 export class SortedKeyIndexScan implements QueryExecution {
   readonly #read: IndexRead
   readonly #index: RangeScan
-  readonly #keys = new StepSort<ByteString>((a, b) => (a < b ? -1 : a > b ? 1 : 0))
+  /** Null once there are too many. */
+  #keys: StepSort<ByteString> | null = new StepSort<ByteString>((a, b) => (a < b ? -1 : a > b ? 1 : 0))
   #count = 0
-  readonly #maxKeys: number
+  #bytes = 0
   readonly #fullScan: () => QueryExecution
   /** Set once the index has been read. */
   #rows: QueryExecution | null = null
@@ -115,18 +121,23 @@ export class SortedKeyIndexScan implements QueryExecution {
   /** Falls back to `fullScan`, which visits every row of the table, if there are more than `maxKeys` keys. */
   constructor(read: IndexRead, maxKeys: number, fullScan: () => QueryExecution) {
     this.#read = read
-    this.#maxKeys = maxKeys
     this.#fullScan = fullScan
     const keyOf = indexedKey(read)
     this.#index = new RangeScan(
       read.state,
       read.ranges,
       (row) => {
-        if (++this.#count > maxKeys) return false
+        if (++this.#count > maxKeys || this.#bytes > MAX_KEYS_BYTES) {
+          read.memory.take(-this.#bytes, OPERATOR)
+          this.#bytes = 0
+          this.#keys = null
+          return false
+        }
         const key = read.keyspace.row(keyOf(row))
         if (key < read.lowest) return true
-        read.memory.take(KEY_BYTES + key.length, 'An index scan')
-        this.#keys.add(key)
+        read.memory.take(KEY_BYTES + key.length, OPERATOR)
+        this.#bytes += KEY_BYTES + key.length
+        this.#keys?.add(key)
         return true
       },
       read.ready,
@@ -138,9 +149,9 @@ export class SortedKeyIndexScan implements QueryExecution {
       const outcome = this.#index.step(slice)
       if (outcome !== 'done') return outcome
       this.#isRead = true
-      if (this.#count > this.#maxKeys) this.#rows = this.#fullScan()
     }
-    if (this.#rows === null) {
+    if (this.#keys === null) this.#rows ??= this.#fullScan()
+    else if (this.#rows === null) {
       const keys = this.#keys.finish(slice)
       if (keys === null) return 'again'
       this.#rows = lookUp(this.#read, keys, this.#read.visit)

@@ -59,6 +59,12 @@ const QUERIES = [
     ),
   ),
   'SELECT id FROM big WHERE id = (SELECT MAX(id) FROM big)',
+  'SELECT (SELECT COUNT(*) FROM big WHERE a.x <> 2 AND id BETWEEN a.id AND a.id + 14 / (a.x - 2)) FROM a',
+  'SELECT a.id, big.id FROM a JOIN big ON big.id BETWEEN a.x AND a.x + 2',
+  'SELECT a.id, big.id FROM a LEFT JOIN big ON (big.parent = a.x OR big.parent = a.x * 900) AND big.n > 1',
+  'SELECT id FROM big WHERE (parent, n) IN ((1, 2), (2, 5), (1, 4), (NULL, 1))',
+  'SELECT id FROM big WHERE (parent, id) < (700, 1401) ORDER BY parent DESC, id DESC LIMIT 3',
+  'SELECT id FROM big WHERE id > 2995 OR id = 2990 AND n > 0 OR id = NULL AND n = 1',
   'SELECT id FROM big WHERE id IN (SELECT x FROM a)',
   'SELECT id, x IN (SELECT x FROM b), x NOT IN (SELECT x FROM b WHERE id < 4), x > ALL (SELECT x FROM b WHERE b.id < a.id) FROM a',
   'SELECT id, (id, x) IN (SELECT id, x FROM b), (id, x) < (SELECT 2, 3) FROM a',
@@ -154,6 +160,20 @@ test('a condition on parameters before OR guards the constants of a subquery', a
 test('ALL and ANY with an inequality need no memory for the rows of the subquery', async () => {
   const long = "SELECT REPEAT('x', 100000) || n FROM generate_series(1000, 1999) n"
   assert.deepEqual(await node.rows(`SELECT 'y' >= ALL (${long}), 'y' < ANY (${long})`), [[true, false]])
+})
+
+test('a cached plan computes the range of an OR from the values of each execution', async () => {
+  const text = 'SELECT id FROM big WHERE id < $1 OR id = $2 AND n >= 0'
+  assert.deepEqual(await node.rows(text, 2, 2), [[1], [2]])
+  assert.deepEqual(await node.rows(text, 2, 9), [[1], [9]])
+  assert.deepEqual(await node.rows(text, 3, 1), [[1], [2]])
+})
+
+test('a write keeps the whole condition of a list of rows', async () => {
+  await node.rows('CREATE TABLE pairs (p INT, q INT, PRIMARY KEY (p, q))')
+  await node.rows('INSERT INTO pairs VALUES (1, 1), (1, 2), (2, 1), (2, 2)')
+  await node.rows('DELETE FROM pairs WHERE (p, q) IN ((1, 1), (2, 2)) AND p > 0')
+  assert.deepEqual(await node.rows('SELECT p + q FROM pairs'), [[3], [3]])
 })
 
 test('a cached plan does not round a string to the scale of an earlier one', async () => {

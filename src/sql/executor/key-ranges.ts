@@ -4,7 +4,8 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { EvalFrame, Expression } from '../expression/expression.ts'
 import { likePrefix } from '../functions/like.ts'
-import type { AccessPath, RangeBound } from '../planner/access-path.ts'
+import type { AccessPath } from '../planner/access-path.ts'
+import type { RangeBound } from '../planner/constraints.ts'
 import {
   encodeIndexTextPrefix,
   encodeKey,

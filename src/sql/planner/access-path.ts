@@ -4,22 +4,13 @@
  */
 
 import type { SortDirection } from '../executor/row-order.ts'
-import { comparisonOf, conjunctsOf } from '../expression/conditions.ts'
+import { conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
-import { FUNCTION } from '../functions/function-numbers.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
-import type { SqlType } from '../types/sql-type.ts'
-import { isSameRepresentation } from '../types/widening.ts'
+import { type Constraint, constraintsOf, type RangeBound, type ValueKnowledge } from './constraints.ts'
 
 export interface SortKey extends SortDirection {
   readonly expression: Expression
-}
-
-export interface RangeBound {
-  readonly value: Expression
-  readonly isIncluded: boolean
-  /** `value` is a LIKE pattern, and the bound covers all strings with its prefix. */
-  readonly isPattern: boolean
 }
 
 export interface AccessPath {
@@ -40,7 +31,7 @@ export interface AccessPath {
 }
 
 /** What the query requires of an access path. */
-export interface AccessRequest {
+export interface AccessRequest extends ValueKnowledge {
   /** The table's row count, from its counter. */
   readonly tableRows: number
   readonly where: Expression | null
@@ -48,21 +39,12 @@ export interface AccessRequest {
   readonly order: readonly SortKey[] | null
   /** The number of rows that will be consumed in that order, or Infinity for all. */
   readonly take: number
-  /** Whether a LIKE pattern has a literal prefix in every execution of the plan. If absent, LIKE is not used. */
-  readonly hasBeginning?: (pattern: Expression) => boolean
 }
 
 /** Whether a table is still about the size that a plan was made for. If not, another plan may be better. */
 export function fitsTableSize(plannedRows: number, tableRows: number): boolean {
   const factor = (tableRows + SMALL_TABLE) / (plannedRows + SMALL_TABLE)
   return factor < SIZE_FACTOR && factor > 1 / SIZE_FACTOR
-}
-
-/** What the conjuncts of a condition say of one column. */
-interface Constraint {
-  points: readonly Expression[] | null
-  low: RangeBound | null
-  high: RangeBound | null
 }
 
 /** The most point lookups in one path. Beyond this, a range is scanned instead. */
@@ -74,6 +56,11 @@ const SIZE_FACTOR = 4
 const POINT_SELECTIVITY = 0.01
 const BETWEEN_SELECTIVITY = 0.1
 const BOUND_SELECTIVITY = 0.3
+/** A long list suggests a column with many distinct values. */
+const LIST_SELECTIVITY = 0.1
+/** A column that is compared with another row's is usually a foreign key, or limited to a narrow range. */
+export const ROWS_PER_INDEXED_VALUE = 20
+const OUTER_BETWEEN_SELECTIVITY = 0.005
 /** The cost of fetching a row through an index, relative to reading one in a table scan. */
 export const LOOKUP_COST = 6
 /** The cost of sorting one row, in the same unit. */
@@ -83,7 +70,7 @@ const OTHERS_FACTOR = 100
 
 export function chooseAccessPath(table: TableDefinition, request: AccessRequest): AccessPath {
   const conditions = request.where === null ? [] : conjunctsOf(request.where)
-  const constraints = constraintsOf(conditions, request.hasBeginning)
+  const constraints = constraintsOf(conditions, request)
   const indexes = table.indexes.filter(({ state }) => state === 'ready')
   let best = accessBy(table, null, constraints, request)
   for (const index of indexes) {
@@ -117,12 +104,18 @@ function accessBy(
     points.push(found)
     rows *= Math.min(1, POINT_SELECTIVITY * found.length)
   }
-  const isWhole = points.length === columns.length && columns.length > 0
+  const isUnique = points.length === columns.length && columns.length > 0 && index?.isUnique !== false
+  const isLongList = index !== null && !isUnique && points.length > 0 && rows > LIST_SELECTIVITY * tableRows
+  if (isLongList) rows = LIST_SELECTIVITY * tableRows
+  if (points.some(([first]) => isOuter(first)))
+    rows = Math.min(rows, ROWS_PER_INDEXED_VALUE * productOf(points))
   const { low = null, high = null } = constraints.get(columns[points.length] ?? -1) ?? {}
-  if (low !== null || high !== null)
+  if (isOuter(low?.value) && isOuter(high?.value)) rows *= OUTER_BETWEEN_SELECTIVITY
+  else if (low !== null || high !== null)
     rows *= low === null || high === null ? BOUND_SELECTIVITY : BETWEEN_SELECTIVITY
-  if (isWhole && (index === null || index.isUnique)) rows = Math.min(rows, productOf(points))
-  const direction = order === null ? 'up' : directionOf(table, index, points, order)
+  if (isUnique) rows = Math.min(rows, productOf(points))
+  // Only an index scan that keeps no order can switch to a table scan if a list matches too many rows.
+  const direction = order !== null ? directionOf(table, index, points, order) : isLongList ? null : 'up'
   return {
     index,
     points,
@@ -133,6 +126,10 @@ function accessBy(
     rows: Math.max(rows, Math.min(1, tableRows)),
     tableRows,
   }
+}
+
+function isOuter(value: Expression | undefined): boolean {
+  return value?.kind === 'value' && value.isOuter === true
 }
 
 function productOf(points: readonly (readonly Expression[])[]): number {
@@ -174,100 +171,4 @@ function directionOf(
 
 function isNullable(table: TableDefinition, column: number): boolean {
   return table.columns.some(({ id, isNullable }) => id === column && isNullable)
-}
-
-/** The constraints that every result row must satisfy, by column. */
-function constraintsOf(
-  conditions: readonly Expression[],
-  hasBeginning: AccessRequest['hasBeginning'],
-): ReadonlyMap<number, Constraint> {
-  const constraints = new Map<number, Constraint>()
-  for (const condition of conditions) {
-    const found = knownComparison(condition) ?? patternComparison(condition, hasBeginning)
-    if (found === null) continue
-    const { column, operator, values } = found
-    const constraint = constraints.get(column) ?? { points: null, low: null, high: null }
-    constraints.set(column, constraint)
-    const [value] = values
-    if (value !== undefined && operator === 'like') {
-      constraint.low ??= { value, isIncluded: true, isPattern: true }
-      constraint.high ??= { value, isIncluded: true, isPattern: true }
-    } else if (operator === '=' || operator === 'in') {
-      if (constraint.points === null || values.length < constraint.points.length) constraint.points = values
-    } else if (value !== undefined && (operator === '>' || operator === '>=')) {
-      constraint.low ??= { value, isIncluded: operator === '>=', isPattern: false }
-    } else if (value !== undefined) {
-      constraint.high ??= { value, isIncluded: operator === '<=', isPattern: false }
-    }
-  }
-  return constraints
-}
-
-type RangeOperator = '=' | 'in' | '<' | '<=' | '>' | '>='
-const MIRRORED = { '=': '=', in: 'in', '<': '>', '<=': '>=', '>': '<', '>=': '<=' } as const
-
-interface ColumnComparison {
-  readonly column: number
-  readonly operator: RangeOperator | 'like'
-  /** These values do not depend on the row. */
-  readonly values: readonly Expression[]
-}
-
-/** Ordering joins weighs the conditions of a table hundreds of times, and a list can have 100,000 items. */
-const comparisons = new WeakMap<Expression, ColumnComparison | null>()
-
-function knownComparison(condition: Expression): ColumnComparison | null {
-  if (!comparisons.has(condition)) comparisons.set(condition, columnComparison(condition))
-  return comparisons.get(condition) ?? null
-}
-
-function columnComparison(condition: Expression): ColumnComparison | null {
-  if (condition.kind === 'call' && condition.function === FUNCTION.or) return alternatives(condition.args)
-  const comparison = comparisonOf(condition)
-  if (comparison === null) return null
-  const { operator, left, right } = comparison
-  if (operator === '<>' || operator === 'is null') return null
-  const [first] = right
-  const isMirrored = left.kind !== 'column' && first?.kind === 'column' && right.length === 1
-  const column = isMirrored ? first : left
-  const values = isMirrored ? [left] : right
-  if (column.kind !== 'column') return null
-  if (
-    !values.every(
-      (value) => value.kind !== 'column' && value.kind !== 'call' && isExact(value.type, column.type),
-    )
-  )
-    return null
-  return { column: column.column, operator: isMirrored ? MIRRORED[operator] : operator, values }
-}
-
-/** column LIKE 'abc%': strings sort by their bytes, so all those with a prefix are adjacent. */
-function patternComparison(
-  condition: Expression,
-  hasBeginning: AccessRequest['hasBeginning'],
-): ColumnComparison | null {
-  if (condition.kind !== 'call' || condition.function !== FUNCTION.like) return null
-  const [left, pattern, escapeChar] = condition.args
-  if (left?.kind !== 'column' || pattern === undefined || escapeChar !== undefined) return null
-  return hasBeginning?.(pattern) === true
-    ? { column: left.column, operator: 'like', values: [pattern] }
-    : null
-}
-
-/** Treats a = 1 OR a IN (2, 3) as a single IN list. */
-function alternatives(conditions: readonly Expression[]): ColumnComparison | null {
-  const all = conditions.map(columnComparison)
-  const column = all[0]?.column ?? -1
-  const values: Expression[] = []
-  for (const one of all) {
-    if (one === null || one.column !== column || (one.operator !== '=' && one.operator !== 'in')) return null
-    values.push(...one.values)
-  }
-  return { column, operator: 'in', values }
-}
-
-/** Whether every value of `type` can be encoded exactly as a key of the column. */
-function isExact(type: SqlType, column: SqlType): boolean {
-  if (type.kind === 'decimal' && column.kind === 'decimal') return type.scale <= column.scale
-  return isSameRepresentation(type.kind, column.kind)
 }

@@ -17,7 +17,8 @@ import { Placeholder, type PrintedValue, printAggregate, printName, printOver } 
 import { functionOf } from '../functions/function-table.ts'
 import { eachArgument, type SetCall } from '../functions/set-returning.ts'
 import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
-import type { AccessPath, RangeBound, SortKey } from './access-path.ts'
+import type { AccessPath, SortKey } from './access-path.ts'
+import type { RangeBound } from './constraints.ts'
 import {
   type AggregateNode,
   type ExpandNode,

@@ -5,6 +5,7 @@ import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
 import { columnsOf, comparisonOf } from '../expression/conditions.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { hasSubquery, isVolatile, rewriteExpression } from '../expression/hoist.ts'
+import { chargeCopies, nodesOf } from '../expression/plan-size.ts'
 import { SORT_COST } from './access-path.ts'
 import {
   isMovable,
@@ -16,7 +17,7 @@ import {
   relationsOfSource,
 } from './conjuncts.ts'
 import { equivalences, type JoinItem, joinItems } from './join-items.ts'
-import { lateralJoin, planJoin } from './join-methods.ts'
+import { cheapestOf, lateralJoin, planJoin } from './join-methods.ts'
 import { type DependentItem, type JoinProblem, orderJoins, type Part } from './join-order.ts'
 import type { LateralNode, PlanNode } from './plan.ts'
 import { filtered, ONE_ROW, outerValue, type PlanScope, resolveOuter } from './planning.ts'
@@ -38,9 +39,13 @@ export function planFrom(
   scope: PlanScope,
 ): PlannedFrom {
   if (!scope.planning.rewrites) return { node: filtered(planAsWritten(from, scope), where), isOrdered: false }
-  const { conjuncts, parameters } = withSubqueriesAsKeys(from, where, scope)
-  const { node, isOrdered } = planItems(from, conjuncts, request, scope)
-  return { node: parameters.length === 0 ? node : lateralJoin('inner', ONE_ROW, node, parameters), isOrdered }
+  const resolved = where.map((one) => resolveOuter(one, scope))
+  const { conjuncts, parameters } = withComputedKeys(from, resolved, scope)
+  if (parameters.length === 0) return planItems(from, conjuncts, request, scope)
+  // A condition on outer values can guard a calculation, as in o.n <> 0 AND id = 10 / o.n.
+  const [guards, own] = partition(conjuncts, (one) => isMovable(one) && columnsOf(one).size === 0)
+  const { node, isOrdered } = planItems(from, own, request, scope)
+  return { node: lateralJoin('inner', filtered(ONE_ROW, guards), node, parameters), isOrdered }
 }
 
 function planItems(
@@ -49,11 +54,7 @@ function planItems(
   request: OrderRequest,
   scope: PlanScope,
 ): PlannedFrom {
-  const { items, conjuncts: given } = joinItems(
-    from,
-    where.map((one) => resolveOuter(one, scope)),
-    scope,
-  )
+  const { items, conjuncts: given } = joinItems(from, where, scope)
   const [first] = items as [JoinItem]
   if (items.length === 1 && first.source.kind !== 'join') return planOnly(first.source, given, request, scope)
   const isIndependent = ({ type, source }: JoinItem): boolean =>
@@ -74,7 +75,11 @@ function planItems(
       source.kind === 'join'
         ? filtered(planFullJoin(source, scope), filters)
         : planSource(source, filters, ANY_ORDER, scope)
-    return { node, relations: relationsOfSource(source) }
+    return {
+      node,
+      relations: relationsOfSource(source),
+      rangeJoin: (left, on) => rangeJoin('inner', left, source, filters.concat(on), scope),
+    }
   })
   const dependents = dependent.map((item) => planDependent(item, own.get(item) ?? [], scope))
   const problem = { parts, dependents, conjuncts: rest, classes }
@@ -160,7 +165,11 @@ function planDependent(item: JoinItem, filters: readonly Expression[], scope: Pl
   return {
     relations,
     requires,
-    joinTo: (left, keepsOrder) => planJoin({ type, left, right, keepsOrder, ...conditions }, scope),
+    joinTo: (left, keepsOrder) => {
+      const join = planJoin({ type, left, right, keepsOrder, ...conditions }, scope)
+      const mayRange = type === 'left' && conditions.keys.length === 0
+      return mayRange ? cheapestOf([join, rangeJoin(type, left, source, on, scope)]) : join
+    },
   }
 }
 
@@ -217,8 +226,11 @@ function inRequestedOrder(
   return ordered.cost < unordered.cost + SORT_COST * unordered.rows ? ordered : null
 }
 
-/** In id = (SELECT MAX(id) …), the subquery runs first, so that its result can select a range of a key or index. */
-function withSubqueriesAsKeys(
+/**
+ * In id = (SELECT MAX(id) …) or id < outer.id + 2, the value is computed first, so that it can select a range of a key
+ * or index.
+ */
+function withComputedKeys(
   from: Source,
   where: readonly Expression[],
   { planning }: PlanScope,
@@ -227,17 +239,48 @@ function withSubqueriesAsKeys(
   const conjuncts = where.map((conjunct) => {
     const { operator = 'in', left, right = [] } = comparisonOf(conjunct) ?? {}
     const [column, value] = left?.kind === 'column' ? [left, right[0]] : [right[0], left]
-    if (operator === 'in' || operator === '<>' || column?.kind !== 'column' || value === undefined)
+    if (operator === 'in' || operator === '<>' || column?.kind !== 'column' || value?.kind !== 'call')
       return conjunct
-    if (!hasSubquery(value) || isVolatile(value) || columnsOf(value).size > 0) return conjunct
-    if (!leavesOf(from).some((leaf) => leaf.kind === 'table' && isIndexed(leaf, column.column)))
-      return conjunct
+    if (isVolatile(value) || columnsOf(value).size > 0) return conjunct
+    if (!leavesOf(from).some((leaf) => isInKey(leaf, column.column))) return conjunct
     const slot = planning.newSlot()
     parameters.push({ slot, expression: value })
     const call = conjunct as CallExpression
     return { ...call, args: call.args.map((arg) => (arg === value ? outerValue(value.type, slot) : arg)) }
   })
   return { conjuncts, parameters }
+}
+
+function isInKey(source: Source, column: number): boolean {
+  return source.kind === 'table' && isIndexed(source, column, Number.POSITIVE_INFINITY)
+}
+
+/** The most nodes in the conditions of a range join, which plans them again each time that it is weighed. */
+const MAX_RANGE_JOIN_NODES = 500
+/** Units of the cost meter for counting one node, and for planning the scan. */
+const COUNT_COST = 10
+const RANGE_JOIN_COST = 50_000
+
+/** Implements Part.rangeJoin. `on` includes the conditions on the table alone. */
+function rangeJoin(
+  type: LateralNode['type'],
+  left: PlanNode,
+  source: Source,
+  on: readonly Expression[],
+  scope: PlanScope,
+): PlanNode | null {
+  if (source.kind !== 'table') return null
+  const { planning } = scope
+  const nodes = on.reduce((sum, one) => sum + nodesOf(one), 0)
+  planning.charge(COUNT_COST * nodes)
+  if (nodes > MAX_RANGE_JOIN_NODES || !on.every(isMovable)) return null
+  if (!on.some((one) => [...columnsOf(one)].some((column) => isInKey(source, column)))) return null
+  planning.charge(RANGE_JOIN_COST)
+  chargeCopies(planning.statement.context.inputs, nodes)
+  const { inner, parameters } = lateralScope(source, on, scope)
+  // In key order, an index scan switches to a table scan if its range turns out to be wide.
+  const { node } = planFrom(source, on, { ...ANY_ORDER, order: [] }, { ...inner, runs: 1 })
+  return lateralJoin(type, left, node, parameters)
 }
 
 /** The plan without rewrites: nested loops in the order of the text. */

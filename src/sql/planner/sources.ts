@@ -1,8 +1,9 @@
 /** Planning of one source in FROM, with the conditions that concern only that source pushed into it. */
 
 import type { JoinSource, RecursiveSource, SetSource, Source, TableSource } from '../binder/bound-query.ts'
-import { columnNumber, indexOf, MARKER_INDEX, relationOf, renumbered } from '../binder/column-numbers.ts'
-import { columnsOf, comparisonOf, conjunction } from '../expression/conditions.ts'
+import { indexOf, MARKER_INDEX, relationOf, renumbered } from '../binder/column-numbers.ts'
+import { isSameType } from '../expression/coerce.ts'
+import { columnsOf, comparisonOf, conjunction, isSameExpression } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { isVolatile } from '../expression/hoist.ts'
 import { assume } from '../expression/inputs.ts'
@@ -137,11 +138,30 @@ export function planScan(
         : (order?.map((key) => ({ ...key, expression: byId(key.expression) })) ?? null),
     take,
     hasBeginning,
+    extremeOf: (number, values) => extremeOf(number, values, planning),
   })
   const rows = Math.max(1, Math.min(path.rows, tableRows * (filter === null ? 1 : selectivityOf(filter))))
   const cost = path.rows * (path.index === null ? 1 : LOOKUP_COST)
   const isRepeatable = !isSystem && !conjuncts.some(isVolatile)
   return { kind: 'scan', relation, table, isDeleted, access: path, filter, isRepeatable, rows, cost }
+}
+
+const MAX_EXTREME_VALUES = 8
+
+/** Hoists the LEAST or GREATEST of hoisted values. Outer values are not known that early, so they must all be one. */
+function extremeOf(number: number, values: readonly Expression[], { taken }: Planning): Expression | null {
+  const [first] = values
+  if (first === undefined || values.length > MAX_EXTREME_VALUES) return null
+  if (values.every((value) => isSameExpression(value, first))) return first
+  const { type } = first
+  const args = values.map((value) =>
+    value.kind === 'value' && value.isOuter !== true && isSameType(value.type, type)
+      ? taken[value.index]
+      : undefined,
+  )
+  if (!args.every((arg) => arg !== undefined)) return null
+  if (args.every((arg) => isSameExpression(arg, args[0] as Expression))) return first
+  return { kind: 'value', type, index: taken.push({ kind: 'call', type, function: number, args }) - 1 }
 }
 
 /** An order that no access path has. */
@@ -181,15 +201,16 @@ export function probedByOuter(
   return hashJoin(request, 'right', Math.max(1, right.rows / scope.runs), scope)
 }
 
-/** Whether a key or index of the table starts with the column. */
-export function isIndexed({ relation, table }: TableSource, column: number): boolean {
+/** Whether the column is among the first `count` columns of a key or index of the table. */
+export function isIndexed({ relation, table }: TableSource, column: number, count = 1): boolean {
   const keys = [
     table.primaryKey,
     ...table.indexes.filter(({ state }) => state === 'ready').map(({ columns }) => columns),
   ]
   return (
     table.kind !== 'system' &&
-    keys.some(([first]) => first !== undefined && columnNumber(relation, first) === column)
+    relationOf(column) === relation &&
+    keys.some((ids) => ids.slice(0, count).includes(indexOf(column)))
   )
 }
 
