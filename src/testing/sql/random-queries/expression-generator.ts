@@ -221,6 +221,21 @@ export class ExpressionGenerator {
 
   /** An equality of a term of `own` and one of `others`, as in a join or a correlated subquery. */
   equality(own: readonly ScopeTerm[], others: readonly ScopeTerm[]): SqlFragment {
+    return this.#link(own, others, '=')
+  }
+
+  /** Like equality(), but a range or a choice of values, which needs another join method. */
+  range(own: readonly ScopeTerm[], others: readonly ScopeTerm[]): SqlFragment {
+    const choices = this.#choices
+    const terms = choices.chance(60) ? own.slice(0, 1) : [choices.pick(own)]
+    const [a, b] = [0, 1].map(() => this.#link(terms, others, choices.pick(['=', '<', '<=', '>', '>='])))
+    return reducible(
+      sql`(${a as SqlFragment} ${choices.pick(['AND', 'AND', 'OR'])} ${b as SqlFragment})`,
+      'true',
+    )
+  }
+
+  #link(own: readonly ScopeTerm[], others: readonly ScopeTerm[], operator: string): SqlFragment {
     const choices = this.#choices
     const matches = (a: ScopeTerm): ScopeTerm[] =>
       others.filter((b) => fits(a.family, b.family) || fits(b.family, a.family))
@@ -233,12 +248,24 @@ export class ExpressionGenerator {
       return reducible(isSum ? `${text} + 1` : `coalesce(${text}, ${this.literal(family)})`, text)
     })
     const [a = '', b = ''] = choices.chance(50) ? sides : sides.reverse()
-    return reducible(sql`${a} = ${b}`, 'true')
+    return reducible(sql`${a} ${operator} ${b}`, 'true')
   }
 
-  /** A comparison with a literal, which the planner can push down and use for a range of a key. */
-  restriction({ text, family }: ScopeTerm): SqlFragment {
-    return reducible(`${text} ${this.#choices.pick(COMPARISONS)} ${this.literal(family)}`, 'true')
+  /** A comparison with literals, which the planner can push down and use for a range of a key. */
+  restriction(terms: readonly ScopeTerm[]): SqlFragment {
+    const choices = this.#choices
+    const [first, second] = [choices.pick(terms), choices.pick(terms)]
+    const simple = ({ text, family }: ScopeTerm): string =>
+      `${text} ${choices.pick(COMPARISONS)} ${this.literal(family)}`
+    const row = `(${first.text}, ${second.text})`
+    const literals = (): string => `(${this.literal(first.family)}, ${this.literal(second.family)})`
+    const condition = choices.weighted(
+      [4, () => simple(first)],
+      [1, () => `${row} ${choices.pick(COMPARISONS)} ${literals()}`],
+      [1, () => `${row} IN (${literals()}, ${literals()})`],
+      [1, () => `(${simple(first)} OR ${simple(first)} AND ${simple(second)})`],
+    )
+    return reducible(condition, 'true')
   }
 
   direction(): SqlFragment {

@@ -312,8 +312,8 @@ class QueryGenerator implements SubqueryGenerator {
       .map(({ name, family }) => ({ text: name, family, isLocal: true }))
     const scope = { ...outer, own: [...terms, ...unqualified] }
     if (outer.outer.length > 0 && choices.chance(55))
-      conditions.push(expressions.equality(terms, outer.outer))
-    if (choices.chance(15)) conditions.push(expressions.restriction(choices.pick(terms)))
+      conditions.push(expressions[choices.chance(80) ? 'equality' : 'range'](terms, outer.outer))
+    if (choices.chance(20)) conditions.push(expressions.restriction(terms))
     if (this.hasRoom() && choices.chance(25)) conditions.push(this.#semiJoin(scope))
     if (choices.chance(this.hasRoom() ? 50 : 15)) conditions.push(expressions.condition(scope))
     if (choices.chance(this.hasRoom() ? 15 : 3)) conditions.push(expressions.condition(scope))
@@ -373,9 +373,9 @@ class QueryGenerator implements SubqueryGenerator {
       const inner = { ...scope, own: terms }
       // PostgreSQL requires an equality in a full join.
       const hasEquality = kind === 'FULL JOIN' || choices.chance(75)
-      const conditions = [
-        hasEquality ? expressions.equality(left.terms, right.terms) : expressions.condition(inner),
-      ]
+      const other = (): SqlFragment =>
+        choices.chance(50) ? expressions.range(right.terms, left.terms) : expressions.condition(inner)
+      const conditions = [hasEquality ? expressions.equality(left.terms, right.terms) : other()]
       if (choices.chance(8)) conditions.push(expressions.equality(left.terms, right.terms))
       if (choices.chance(25)) conditions.push(expressions.condition(inner))
       return joined(kind, sql` ON ${conjunction(conditions)}`)
