@@ -7,7 +7,7 @@ import type { SortDirection } from '../executor/row-order.ts'
 import { conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
-import { type Constraint, constraintsOf, type RangeBound, type ValueKnowledge } from './constraints.ts'
+import { type ColumnConstraint, constraintsOf, type RangeBound, type ValueKnowledge } from './constraints.ts'
 
 export interface SortKey extends SortDirection {
   readonly expression: Expression
@@ -92,7 +92,7 @@ function costOf(access: AccessPath, conditions: number, { take }: AccessRequest)
 function accessBy(
   table: TableDefinition,
   index: IndexDefinition | null,
-  constraints: ReadonlyMap<number, Constraint>,
+  constraints: ReadonlyMap<number, ColumnConstraint>,
   { tableRows, order }: AccessRequest,
 ): AccessPath {
   const columns = index?.columns ?? table.primaryKey

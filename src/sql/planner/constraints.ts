@@ -14,7 +14,7 @@ export interface RangeBound {
 }
 
 /** What the conjuncts of a condition say of one column. */
-export interface Constraint {
+export interface ColumnConstraint {
   points: readonly Expression[] | null
   low: RangeBound | null
   high: RangeBound | null
@@ -25,8 +25,8 @@ export interface ValueKnowledge {
   /** Whether a LIKE pattern has a literal prefix in every execution of the plan. If absent, LIKE is not used. */
   readonly hasBeginning?: (pattern: Expression) => boolean
   /**
-   * Returns a value for the LEAST or GREATEST of `values`, or null if there is none. If absent, an OR is used only where
-   * it equals an IN list, so that the points of a constraint are all that its condition requires.
+   * Returns a value for the LEAST or GREATEST of `values`, or null if there is none. If absent, an OR is used only
+   * where it equals an IN list, so that the points of a constraint are all that its condition requires.
    */
   readonly extremeOf?: (number: number, values: readonly Expression[]) => Expression | null
 }
@@ -35,7 +35,7 @@ export interface ValueKnowledge {
 export function constraintsOf(
   conditions: readonly Expression[],
   { hasBeginning, extremeOf }: ValueKnowledge,
-): ReadonlyMap<number, Constraint> {
+): ReadonlyMap<number, ColumnConstraint> {
   const stated: ColumnComparison[] = []
   const implied: ColumnComparison[] = []
   for (const condition of conditions) {
@@ -43,7 +43,7 @@ export function constraintsOf(
     if (found !== null) stated.push(found)
     else if (extremeOf !== undefined) implied.push(...impliedByOr(condition, extremeOf))
   }
-  const constraints = new Map<number, Constraint>()
+  const constraints = new Map<number, ColumnConstraint>()
   for (const { column, operator, values } of stated.concat(implied)) {
     const constraint = constraints.get(column) ?? { points: null, low: null, high: null }
     constraints.set(column, constraint)
@@ -137,7 +137,7 @@ function impliedByOr(
   const branches = condition.args.map((branch) => constraintsOf(conjunctsOf(branch), {}))
   return [...(branches[0]?.keys() ?? [])].flatMap((column): ColumnComparison[] => {
     if (!branches.every((branch) => branch.has(column))) return []
-    const all = branches.map((branch) => branch.get(column) as Constraint)
+    const all = branches.map((branch) => branch.get(column) as ColumnConstraint)
     if (all.every(({ points }) => points !== null))
       return [{ column, operator: 'in', values: all.flatMap(({ points }) => points ?? []) }]
     return ENDS.flatMap(([end, operator, number]) => {
