@@ -7,7 +7,6 @@
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
-import { limits } from '../../protocol/limits.ts'
 import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 import { decodeIndexColumns } from '../../sql/rows/key-codec.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
@@ -26,8 +25,6 @@ const BATCH_MAX = 1_024
 const LOOKUP_KEYS = 512
 /** The memory overhead of one collected key. */
 const KEY_BYTES = 40
-/** Beyond this, a table scan replaces the collected keys, because it needs no memory. */
-const MAX_KEYS_BYTES = limits.queryBytes / 2
 
 const OPERATOR = 'An index scan'
 
@@ -118,8 +115,12 @@ export class SortedKeyIndexScan implements QueryExecution {
   #rows: QueryExecution | null = null
   #isRead = false
 
-  /** Falls back to `fullScan`, which visits every row of the table, if there are more than `maxKeys` keys. */
-  constructor(read: IndexRead, maxKeys: number, fullScan: () => QueryExecution) {
+  /** Falls back to `fullScan`, which visits every row of the table, if the keys exceed a limit in `most`. */
+  constructor(
+    read: IndexRead,
+    most: { readonly keys: number; readonly bytes: number },
+    fullScan: () => QueryExecution,
+  ) {
     this.#read = read
     this.#fullScan = fullScan
     const keyOf = indexedKey(read)
@@ -127,7 +128,7 @@ export class SortedKeyIndexScan implements QueryExecution {
       read.state,
       read.ranges,
       (row) => {
-        if (++this.#count > maxKeys || this.#bytes > MAX_KEYS_BYTES) {
+        if (++this.#count > most.keys || this.#bytes > most.bytes) {
           read.memory.take(-this.#bytes, OPERATOR)
           this.#bytes = 0
           this.#keys = null

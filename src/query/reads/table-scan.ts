@@ -1,6 +1,7 @@
 /** Table scans: read the rows that a plan's access path selects from a pinned state. */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
 import { type AccessRange, isPointLookup, keyRanges } from '../../sql/executor/key-ranges.ts'
 import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
@@ -64,7 +65,8 @@ export function scanByAccess(read: AccessRead, pinned: PinnedState, ready: () =>
   if (access.isOrdered) return new OrderedIndexScan(indexRead)
   return new SortedKeyIndexScan(
     indexRead,
-    read.tableRows / LOOKUP_COST,
+    // The keys must leave memory for the rest of the query.
+    { keys: read.tableRows / LOOKUP_COST, bytes: limits.queryBytes / (access.isLongList ? 32 : 2) },
     () => new RangeScan(state, rowRanges([{ from: '', to: null }], false), visit, ready),
   )
 }

@@ -24,6 +24,8 @@ export interface AccessPath {
   readonly isReverse: boolean
   /** Rows arrive in the order that the query requires, which is primary key order without ORDER BY. */
   readonly isOrdered: boolean
+  /** An index is tried for a list so long that a table scan may well be better. */
+  readonly isLongList: boolean
   /** The estimated number of rows in the ranges. */
   readonly rows: number
   /** The table's row count when the path was chosen. */
@@ -58,9 +60,8 @@ const BETWEEN_SELECTIVITY = 0.1
 const BOUND_SELECTIVITY = 0.3
 /** A long list suggests a column with many distinct values. */
 const LIST_SELECTIVITY = 0.1
-/** A column that is compared with another row's is usually a foreign key, or limited to a narrow range. */
+/** A column that is compared with another row's is usually a foreign key. */
 export const ROWS_PER_INDEXED_VALUE = 20
-const OUTER_BETWEEN_SELECTIVITY = 0.005
 /** The cost of fetching a row through an index, relative to reading one in a table scan. */
 export const LOOKUP_COST = 6
 /** The cost of sorting one row, in the same unit. */
@@ -110,12 +111,12 @@ function accessBy(
   if (points.some(([first]) => isOuter(first)))
     rows = Math.min(rows, ROWS_PER_INDEXED_VALUE * productOf(points))
   const { low = null, high = null } = constraints.get(columns[points.length] ?? -1) ?? {}
-  if (isOuter(low?.value) && isOuter(high?.value)) rows *= OUTER_BETWEEN_SELECTIVITY
-  else if (low !== null || high !== null)
+  if (low !== null || high !== null)
     rows *= low === null || high === null ? BOUND_SELECTIVITY : BETWEEN_SELECTIVITY
   if (isUnique) rows = Math.min(rows, productOf(points))
-  // Only an index scan that keeps no order can switch to a table scan if a list matches too many rows.
-  const direction = order !== null ? directionOf(table, index, points, order) : isLongList ? null : 'up'
+  // Only an index scan that keeps no order can switch to a table scan if it finds too many rows.
+  const mayBeWide = isLongList || (index !== null && isOuter(low?.value) && isOuter(high?.value))
+  const direction = order !== null ? directionOf(table, index, points, order) : mayBeWide ? null : 'up'
   return {
     index,
     points,
@@ -123,6 +124,7 @@ function accessBy(
     high,
     isReverse: direction === 'down',
     isOrdered: direction !== null,
+    isLongList,
     rows: Math.max(rows, Math.min(1, tableRows)),
     tableRows,
   }

@@ -140,11 +140,15 @@ function impliedByOr(
     const all = branches.map((branch) => branch.get(column) as ColumnConstraint)
     if (all.every(({ points }) => points !== null))
       return [{ column, operator: 'in', values: all.flatMap(({ points }) => points ?? []) }]
-    return ENDS.flatMap(([end, operator, number]) => {
-      const limits = all.flatMap((one) => one.points ?? one[end]?.value ?? null)
-      const value = limits.every((limit) => limit !== null) ? extremeOf(number, limits) : null
-      return value === null ? [] : [{ column, operator, values: [value] }]
-    })
+    const [only, other] = ENDS.filter(([end]) => all.every((one) => (one.points ?? one[end]) !== null))
+    // The range around several closed ranges would be taken for narrow, however far apart they are.
+    if (only === undefined || other !== undefined) return []
+    const [end, operator, number] = only
+    const value = extremeOf(
+      number,
+      all.flatMap((one) => one.points ?? one[end]?.value ?? []),
+    )
+    return value === null ? [] : [{ column, operator, values: [value] }]
   })
 }
 

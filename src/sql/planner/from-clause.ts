@@ -7,6 +7,7 @@ import type { CallExpression, Expression } from '../expression/expression.ts'
 import { hasSubquery, isVolatile, rewriteExpression } from '../expression/hoist.ts'
 import { chargeCopies, nodesOf } from '../expression/plan-size.ts'
 import { SORT_COST } from './access-path.ts'
+import { isInKey, withComputedKeys } from './computed-keys.ts'
 import {
   isMovable,
   isWithin,
@@ -20,8 +21,8 @@ import { equivalences, type JoinItem, joinItems } from './join-items.ts'
 import { cheapestOf, lateralJoin, planJoin } from './join-methods.ts'
 import { type DependentItem, type JoinProblem, orderJoins, type Part } from './join-order.ts'
 import type { LateralNode, PlanNode } from './plan.ts'
-import { filtered, ONE_ROW, outerValue, type PlanScope, resolveOuter } from './planning.ts'
-import { ANY_ORDER, isIndexed, type OrderRequest, planScan, planSource } from './sources.ts'
+import { filtered, ONE_ROW, type PlanScope, resolveOuter } from './planning.ts'
+import { ANY_ORDER, type OrderRequest, planScan, planSource } from './sources.ts'
 
 export interface PlannedFrom {
   readonly node: PlanNode
@@ -75,11 +76,9 @@ function planItems(
       source.kind === 'join'
         ? filtered(planFullJoin(source, scope), filters)
         : planSource(source, filters, ANY_ORDER, scope)
-    return {
-      node,
-      relations: relationsOfSource(source),
-      rangeJoin: (left, on) => rangeJoin('inner', left, source, filters.concat(on), scope),
-    }
+    const part = { node, relations: relationsOfSource(source) }
+    if (filters.length > 0 || independent.length > MAX_RANGE_JOIN_ITEMS) return part
+    return { ...part, rangeJoin: (left, on) => rangeJoin('inner', left, source, on, scope) }
   })
   const dependents = dependent.map((item) => planDependent(item, own.get(item) ?? [], scope))
   const problem = { parts, dependents, conjuncts: rest, classes }
@@ -167,7 +166,7 @@ function planDependent(item: JoinItem, filters: readonly Expression[], scope: Pl
     requires,
     joinTo: (left, keepsOrder) => {
       const join = planJoin({ type, left, right, keepsOrder, ...conditions }, scope)
-      const mayRange = type === 'left' && conditions.keys.length === 0
+      const mayRange = type === 'left' && conditions.keys.length === 0 && pushed.length === 0
       return mayRange ? cheapestOf([join, rangeJoin(type, left, source, on, scope)]) : join
     },
   }
@@ -226,42 +225,19 @@ function inRequestedOrder(
   return ordered.cost < unordered.cost + SORT_COST * unordered.rows ? ordered : null
 }
 
-/**
- * In id = (SELECT MAX(id) …) or id < outer.id + 2, the value is computed first, so that it can select a range of a key
- * or index.
- */
-function withComputedKeys(
-  from: Source,
-  where: readonly Expression[],
-  { planning }: PlanScope,
-): { readonly conjuncts: readonly Expression[]; readonly parameters: LateralNode['parameters'] } {
-  const parameters: LateralNode['parameters'][number][] = []
-  const conjuncts = where.map((conjunct) => {
-    const { operator = 'in', left, right = [] } = comparisonOf(conjunct) ?? {}
-    const [column, value] = left?.kind === 'column' ? [left, right[0]] : [right[0], left]
-    if (operator === 'in' || operator === '<>' || column?.kind !== 'column' || value?.kind !== 'call')
-      return conjunct
-    if (isVolatile(value) || columnsOf(value).size > 0) return conjunct
-    if (!leavesOf(from).some((leaf) => isInKey(leaf, column.column))) return conjunct
-    const slot = planning.newSlot()
-    parameters.push({ slot, expression: value })
-    const call = conjunct as CallExpression
-    return { ...call, args: call.args.map((arg) => (arg === value ? outerValue(value.type, slot) : arg)) }
-  })
-  return { conjuncts, parameters }
-}
-
-function isInKey(source: Source, column: number): boolean {
-  return source.kind === 'table' && isIndexed(source, column, Number.POSITIVE_INFINITY)
-}
-
-/** The most nodes in the conditions of a range join, which plans them again each time that it is weighed. */
+/** A range join plans its conditions again each time that it is weighed, so their nodes and the tables are limited. */
+const MAX_RANGE_JOIN_ITEMS = 10
 const MAX_RANGE_JOIN_NODES = 500
 /** Units of the cost meter for counting one node, and for planning the scan. */
 const COUNT_COST = 10
 const RANGE_JOIN_COST = 50_000
+/** A range from another row is usually much narrower than the estimate for a range of constants. */
+const RANGE_JOIN_SHARE = 0.05
 
-/** Implements Part.rangeJoin. `on` includes the conditions on the table alone. */
+/**
+ * Implements Part.rangeJoin. At worst it reads the whole table for each row, which is about the work of a nested loop.
+ * That is untrue if a filter leaves the nested loop few rows, so the table must have no conditions of its own.
+ */
 function rangeJoin(
   type: LateralNode['type'],
   left: PlanNode,
@@ -280,7 +256,9 @@ function rangeJoin(
   const { inner, parameters } = lateralScope(source, on, scope)
   // In key order, an index scan switches to a table scan if its range turns out to be wide.
   const { node } = planFrom(source, on, { ...ANY_ORDER, order: [] }, { ...inner, runs: 1 })
-  return lateralJoin(type, left, node, parameters)
+  if (node.cost >= planning.statement.context.rowsOf(source.table.id)) return null
+  const narrow = { ...node, rows: RANGE_JOIN_SHARE * node.rows, cost: RANGE_JOIN_SHARE * node.cost }
+  return lateralJoin(type, left, narrow, parameters)
 }
 
 /** The plan without rewrites: nested loops in the order of the text. */

@@ -183,11 +183,15 @@ function hashedByOuter(
   conjuncts: readonly Expression[],
   scope: PlanScope,
 ): PlanNode | null {
-  if (scope.runs < HASHED_RUNS || rows > MAX_HASHED_ROWS || !scope.planning.rewrites) return null
+  if (!isWorthHashing(rows, scope)) return null
   const { keys, rest } = correlatedConditions(conjuncts)
   if (keys.length === 0) return null
   const [correlated, own] = partition(rest, usesOuterValue)
   return filtered(probedByOuter('inner', plan(own), keys, scope), correlated)
+}
+
+export function isWorthHashing(rows: number, { runs, planning }: PlanScope): boolean {
+  return runs >= HASHED_RUNS && rows <= MAX_HASHED_ROWS && planning.rewrites
 }
 
 /** The rows of `right` whose keys equal outer values. */
