@@ -60,6 +60,7 @@ const QUERIES = [
   ),
   'SELECT id FROM big WHERE id = (SELECT MAX(id) FROM big)',
   'SELECT (SELECT COUNT(*) FROM big WHERE a.x <> 2 AND id BETWEEN a.id AND a.id + 14 / (a.x - 2)) FROM a',
+  'SELECT (SELECT COUNT(*) FROM big WHERE parent = -a.id AND id < 100 / (a.id - 1)) FROM a',
   'SELECT a.id, big.id FROM a JOIN big ON big.id BETWEEN a.x AND a.x + 2',
   'SELECT a.id, big.id FROM a LEFT JOIN big ON big.parent = a.x OR big.parent = a.id',
   'SELECT id FROM big WHERE (parent, n) IN ((1, 2), (2, 5), (1, 4), (NULL, 1))',

@@ -40,6 +40,9 @@ export function scanDeleted(
   )
 }
 
+/** A tentative index scan gives up at this share of the usual limits. */
+const TENTATIVE_SHARE = 0.2
+
 export function scanByAccess(read: AccessRead, pinned: PinnedState, ready: () => void): QueryExecution {
   const { table, keyspace, access, frame, memory, visit } = read
   const state = guardKeyspace(keyspace, pinned)
@@ -63,10 +66,11 @@ export function scanByAccess(read: AccessRead, pinned: PinnedState, ready: () =>
   const indexRanges = storageRanges(entries, ranges, isReverse)
   const indexRead = { state, ready, table, keyspace, index, ranges: indexRanges, lowest, memory, visit }
   if (access.isOrdered) return new OrderedIndexScan(indexRead)
+  const share = access.isTentative ? TENTATIVE_SHARE : 1
   return new SortedKeyIndexScan(
     indexRead,
     // The keys must leave memory for the rest of the query.
-    { keys: read.tableRows / LOOKUP_COST, bytes: limits.queryBytes / (access.isLongList ? 32 : 2) },
+    { keys: (share * read.tableRows) / LOOKUP_COST, bytes: (share * limits.queryBytes) / 2 },
     () => new RangeScan(state, rowRanges([{ from: '', to: null }], false), visit, ready),
   )
 }

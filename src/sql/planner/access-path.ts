@@ -7,7 +7,7 @@ import type { SortDirection } from '../executor/row-order.ts'
 import { conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
-import { type ColumnConstraint, constraintsOf, type RangeBound, type ValueKnowledge } from './constraints.ts'
+import { type ColumnConstraints, constraintsOf, type RangeBound, type ValueKnowledge } from './constraints.ts'
 
 export interface SortKey extends SortDirection {
   readonly expression: Expression
@@ -24,8 +24,8 @@ export interface AccessPath {
   readonly isReverse: boolean
   /** Rows arrive in the order that the query requires, which is primary key order without ORDER BY. */
   readonly isOrdered: boolean
-  /** An index is tried for a list so long that a table scan may well be better. */
-  readonly isLongList: boolean
+  /** The ranges of the index may well be wide, so execution switches to a table scan early. */
+  readonly isTentative: boolean
   /** The estimated number of rows in the ranges. */
   readonly rows: number
   /** The table's row count when the path was chosen. */
@@ -60,8 +60,6 @@ const BETWEEN_SELECTIVITY = 0.1
 const BOUND_SELECTIVITY = 0.3
 /** A long list suggests a column with many distinct values. */
 const LIST_SELECTIVITY = 0.1
-/** A column that is compared with another row's is usually a foreign key. */
-export const ROWS_PER_INDEXED_VALUE = 20
 /** The cost of fetching a row through an index, relative to reading one in a table scan. */
 export const LOOKUP_COST = 6
 /** The cost of sorting one row, in the same unit. */
@@ -71,17 +69,27 @@ const OTHERS_FACTOR = 100
 
 export function chooseAccessPath(table: TableDefinition, request: AccessRequest): AccessPath {
   const conditions = request.where === null ? [] : conjunctsOf(request.where)
-  const constraints = constraintsOf(conditions, request)
-  const indexes = table.indexes.filter(({ state }) => state === 'ready')
-  let best = accessBy(table, null, constraints, request)
-  for (const index of indexes) {
-    const other = accessBy(table, index, constraints, request)
-    if (costOf(other, conditions.length, request) < costOf(best, conditions.length, request)) best = other
+  const indexes = [null, ...table.indexes.filter(({ state }) => state === 'ready')]
+  const cheapest = (among: typeof indexes, constraints: ColumnConstraints): AccessPath => {
+    const paths = among.map((index) => accessBy(table, index, constraints, request))
+    // An equality with another row is usually a foreign key, whose few rows beat a walk of the table in order.
+    const isJoined = paths.some(({ points }) => points.some(([first]) => isOuter(first)))
+    const cost = (path: AccessPath): number =>
+      costOf(path, conditions.length, isJoined && !isNarrowed(path) ? Number.POSITIVE_INFINITY : request.take)
+    return paths.reduce((best, path) => (cost(path) < cost(best) ? path : best))
   }
-  return best
+  const { stated, withImplied } = constraintsOf(conditions, request)
+  const best = cheapest(indexes, stated)
+  // What an OR implies is often wide, so it may narrow a path but does not displace one.
+  return withImplied === null ? best : cheapest(isNarrowed(best) ? [best.index] : indexes, withImplied)
 }
 
-function costOf(access: AccessPath, conditions: number, { take }: AccessRequest): number {
+/** Whether the path reads less than the whole table. */
+export function isNarrowed({ points, low, high }: AccessPath): boolean {
+  return points.length > 0 || low !== null || high !== null
+}
+
+function costOf(access: AccessPath, conditions: number, take: number): number {
   const { index, points, low, high, rows, isOrdered } = access
   // A LIKE supplies both bounds, but is one condition.
   const ends = (low === null ? 0 : 1) + (high === null || high.isPattern ? 0 : 1)
@@ -93,7 +101,7 @@ function costOf(access: AccessPath, conditions: number, { take }: AccessRequest)
 function accessBy(
   table: TableDefinition,
   index: IndexDefinition | null,
-  constraints: ReadonlyMap<number, ColumnConstraint>,
+  constraints: ColumnConstraints,
   { tableRows, order }: AccessRequest,
 ): AccessPath {
   const columns = index?.columns ?? table.primaryKey
@@ -108,15 +116,15 @@ function accessBy(
   const isUnique = points.length === columns.length && columns.length > 0 && index?.isUnique !== false
   const isLongList = index !== null && !isUnique && points.length > 0 && rows > LIST_SELECTIVITY * tableRows
   if (isLongList) rows = LIST_SELECTIVITY * tableRows
-  if (points.some(([first]) => isOuter(first)))
-    rows = Math.min(rows, ROWS_PER_INDEXED_VALUE * productOf(points))
   const { low = null, high = null } = constraints.get(columns[points.length] ?? -1) ?? {}
   if (low !== null || high !== null)
     rows *= low === null || high === null ? BOUND_SELECTIVITY : BETWEEN_SELECTIVITY
   if (isUnique) rows = Math.min(rows, productOf(points))
-  // Only an index scan that keeps no order can switch to a table scan if it finds too many rows.
-  const mayBeWide = isLongList || (index !== null && isOuter(low?.value) && isOuter(high?.value))
-  const direction = order !== null ? directionOf(table, index, points, order) : mayBeWide ? null : 'up'
+  const isByOuterRow =
+    (isOuter(low?.value) && isOuter(high?.value)) || points.some((all) => all.length > 1 && all.some(isOuter))
+  const isTentative = isLongList || (index !== null && isByOuterRow)
+  // Only an index scan that keeps no order can switch to a table scan.
+  const direction = order !== null ? directionOf(table, index, points, order) : isTentative ? null : 'up'
   return {
     index,
     points,
@@ -124,7 +132,7 @@ function accessBy(
     high,
     isReverse: direction === 'down',
     isOrdered: direction !== null,
-    isLongList,
+    isTentative,
     rows: Math.max(rows, Math.min(1, tableRows)),
     tableRows,
   }

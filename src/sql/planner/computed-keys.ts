@@ -3,45 +3,93 @@
  * that it can select a range of a key or index.
  */
 
-import { leavesOf, type Source } from '../binder/bound-query.ts'
-import { indexOf } from '../binder/column-numbers.ts'
+import { leavesOf, type Source, type TableSource } from '../binder/bound-query.ts'
+import { isPointLookup } from '../executor/key-ranges.ts'
 import { columnsOf, comparisonOf } from '../expression/conditions.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { hasSubquery, isVolatile } from '../expression/hoist.ts'
+import { isNarrowed } from './access-path.ts'
+import { correlatedConditions, isMovable, relationsIn } from './conjuncts.ts'
 import type { LateralNode } from './plan.ts'
 import { outerValue, type PlanScope, usesOuterValue } from './planning.ts'
-import { isIndexed, isWorthHashing } from './sources.ts'
+import { ANY_ORDER, isIndexed, isWorthHashing, type OrderRequest, planScan } from './sources.ts'
 
-/** Replaces such values in `where` by slots, which a lateral join must fill from `parameters`. */
+/** A comparison of a column with a calculation that is the same for all rows. */
+interface ComputedKey {
+  readonly column: number
+  readonly expression: Expression
+  readonly slot: number
+  /** The value of the slot, and the comparison with it. */
+  readonly value: Expression
+  readonly conjunct: Expression
+}
+
+/** Replaces such calculations in `where` by slots, which a lateral join must fill from `parameters`. */
 export function withComputedKeys(
   from: Source,
   where: readonly Expression[],
+  request: OrderRequest,
   scope: PlanScope,
 ): { readonly conjuncts: readonly Expression[]; readonly parameters: LateralNode['parameters'] } {
-  const parameters: LateralNode['parameters'][number][] = []
-  const conjuncts = where.map((conjunct) => {
-    const { operator = 'in', left, right = [] } = comparisonOf(conjunct) ?? {}
-    const [column, value] = left?.kind === 'column' ? [left, right[0]] : [right[0], left]
-    if (operator === 'in' || operator === '<>' || column?.kind !== 'column' || value?.kind !== 'call')
-      return conjunct
-    if (isVolatile(value) || columnsOf(value).size > 0) return conjunct
-    const source = leavesOf(from).find((leaf) => isInKey(leaf, column.column))
-    if (source?.kind !== 'table') return conjunct
-    const { id, primaryKey } = source.table
-    const isKey = primaryKey.length === 1 && primaryKey[0] === indexOf(column.column)
-    // A hash table reads each row once, whereas an index with few distinct values would be read again and again.
-    const isHashed =
-      isWorthHashing(scope.planning.statement.context.rowsOf(id), scope) && usesOuterValue(value)
-    if (operator === '=' && !isKey && isHashed && !hasSubquery(value)) return conjunct
-    const slot = scope.planning.newSlot()
-    parameters.push({ slot, expression: value })
-    const call = conjunct as CallExpression
-    return { ...call, args: call.args.map((arg) => (arg === value ? outerValue(value.type, slot) : arg)) }
-  })
-  return { conjuncts, parameters }
+  const keys = new Map<Expression, ComputedKey>()
+  for (const conjunct of where) {
+    const key = computedKeyOf(conjunct, scope)
+    if (key !== null) keys.set(conjunct, key)
+  }
+  if (keys.size === 0) return { conjuncts: where, parameters: [] }
+  const tables = leavesOf(from).filter((leaf) => leaf.kind === 'table')
+  const own = new Map(tables.map(({ relation }) => [relation, [] as Expression[]]))
+  for (const conjunct of where) {
+    const [relation = -1, other] = relationsIn(conjunct)
+    if (other === undefined && isMovable(conjunct)) own.get(relation)?.push(conjunct)
+  }
+  const order = from.kind === 'table' ? request : ANY_ORDER
+  const used = new Set(
+    tables.flatMap((one) => usedValues(one, own.get(one.relation) ?? [], keys, order, scope)),
+  )
+  for (const [conjunct, { column, expression, value }] of keys) {
+    const isKept = hasSubquery(expression) ? tables.some((one) => isIndexed(one, column)) : used.has(value)
+    if (!isKept) keys.delete(conjunct)
+  }
+  return {
+    conjuncts: where.map((conjunct) => keys.get(conjunct)?.conjunct ?? conjunct),
+    parameters: [...keys.values()].map(({ slot, expression }) => ({ slot, expression })),
+  }
 }
 
-/** Whether the source is a table that has the column anywhere in a key or index. */
-export function isInKey(source: Source, column: number): boolean {
-  return source.kind === 'table' && isIndexed(source, column, Number.POSITIVE_INFINITY)
+function computedKeyOf(conjunct: Expression, { planning }: PlanScope): ComputedKey | null {
+  const { operator = 'in', left, right = [] } = comparisonOf(conjunct) ?? {}
+  const [column, expression] = left?.kind === 'column' ? [left, right[0]] : [right[0], left]
+  if (operator === 'in' || operator === '<>' || column?.kind !== 'column' || expression?.kind !== 'call')
+    return null
+  if (isVolatile(expression) || columnsOf(expression).size > 0) return null
+  const slot = planning.newSlot()
+  const value = outerValue(expression.type, slot)
+  const call = conjunct as CallExpression
+  const args = call.args.map((arg) => (arg === expression ? value : arg))
+  return { column: column.column, expression, slot, value, conjunct: { ...call, args } }
+}
+
+/**
+ * The values that the table's access path would use if `keys` were computed. An index may have few distinct values, so
+ * they narrow a path but do not displace one, and only a whole primary key displaces a hash table.
+ */
+function usedValues(
+  source: TableSource,
+  conjuncts: readonly Expression[],
+  keys: ReadonlyMap<Expression, ComputedKey>,
+  request: OrderRequest,
+  scope: PlanScope,
+): readonly (Expression | undefined)[] {
+  if (!conjuncts.some((one) => keys.has(one))) return []
+  const computed = conjuncts.map((one) => keys.get(one)?.conjunct ?? one)
+  const before = planScan(source, conjuncts, request, scope.planning).access
+  const after = planScan(source, computed, request, scope.planning).access
+  const isHashed =
+    !before.points.flat().some(usesOuterValue) &&
+    isWorthHashing(before.tableRows, scope) &&
+    correlatedConditions(conjuncts).keys.length > 0
+  const isBetter =
+    isPointLookup(source.table, after) || (!isHashed && (!isNarrowed(before) || after.index === before.index))
+  return isBetter ? [...after.points.flat(), after.low?.value, after.high?.value] : []
 }

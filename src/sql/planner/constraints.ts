@@ -14,11 +14,13 @@ export interface RangeBound {
 }
 
 /** What the conjuncts of a condition say of one column. */
-export interface ColumnConstraint {
+interface ColumnConstraint {
   points: readonly Expression[] | null
   low: RangeBound | null
   high: RangeBound | null
 }
+
+export type ColumnConstraints = ReadonlyMap<number, ColumnConstraint>
 
 /** What the caller knows about the values of a plan. */
 export interface ValueKnowledge {
@@ -31,11 +33,11 @@ export interface ValueKnowledge {
   readonly extremeOf?: (number: number, values: readonly Expression[]) => Expression | null
 }
 
-/** The constraints that every result row must satisfy, by column. */
+/** The constraints that every result row must satisfy. `withImplied` is null unless an OR implies further ones. */
 export function constraintsOf(
   conditions: readonly Expression[],
   { hasBeginning, extremeOf }: ValueKnowledge,
-): ReadonlyMap<number, ColumnConstraint> {
+): { readonly stated: ColumnConstraints; readonly withImplied: ColumnConstraints | null } {
   const stated: ColumnComparison[] = []
   const implied: ColumnComparison[] = []
   for (const condition of conditions) {
@@ -43,8 +45,15 @@ export function constraintsOf(
     if (found !== null) stated.push(found)
     else if (extremeOf !== undefined) implied.push(...impliedByOr(condition, extremeOf))
   }
+  return {
+    stated: byColumn(stated),
+    withImplied: implied.length > 0 ? byColumn(stated.concat(implied)) : null,
+  }
+}
+
+function byColumn(all: readonly ColumnComparison[]): ColumnConstraints {
   const constraints = new Map<number, ColumnConstraint>()
-  for (const { column, operator, values } of stated.concat(implied)) {
+  for (const { column, operator, values } of all) {
     const constraint = constraints.get(column) ?? { points: null, low: null, high: null }
     constraints.set(column, constraint)
     const [value] = values
@@ -134,7 +143,7 @@ function impliedByOr(
   extremeOf: NonNullable<ValueKnowledge['extremeOf']>,
 ): readonly ColumnComparison[] {
   if (condition.kind !== 'call' || condition.function !== FUNCTION.or) return []
-  const branches = condition.args.map((branch) => constraintsOf(conjunctsOf(branch), {}))
+  const branches = condition.args.map((branch) => constraintsOf(conjunctsOf(branch), {}).stated)
   return [...(branches[0]?.keys() ?? [])].flatMap((column): ColumnComparison[] => {
     if (!branches.every((branch) => branch.has(column))) return []
     const all = branches.map((branch) => branch.get(column) as ColumnConstraint)

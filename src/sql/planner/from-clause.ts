@@ -2,12 +2,12 @@
 
 import { type JoinSource, leavesOf, type Source } from '../binder/bound-query.ts'
 import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
-import { columnsOf, comparisonOf } from '../expression/conditions.ts'
+import { columnsOf, comparisonOf, conjunctsOf } from '../expression/conditions.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { hasSubquery, isVolatile, rewriteExpression } from '../expression/hoist.ts'
 import { chargeCopies, nodesOf } from '../expression/plan-size.ts'
 import { SORT_COST } from './access-path.ts'
-import { isInKey, withComputedKeys } from './computed-keys.ts'
+import { withComputedKeys } from './computed-keys.ts'
 import {
   isMovable,
   isWithin,
@@ -18,7 +18,7 @@ import {
   relationsOfSource,
 } from './conjuncts.ts'
 import { equivalences, type JoinItem, joinItems } from './join-items.ts'
-import { cheapestOf, lateralJoin, planJoin } from './join-methods.ts'
+import { lateralJoin, planJoin } from './join-methods.ts'
 import { type DependentItem, type JoinProblem, orderJoins, type Part } from './join-order.ts'
 import type { LateralNode, PlanNode } from './plan.ts'
 import { filtered, ONE_ROW, type PlanScope, resolveOuter } from './planning.ts'
@@ -41,7 +41,7 @@ export function planFrom(
 ): PlannedFrom {
   if (!scope.planning.rewrites) return { node: filtered(planAsWritten(from, scope), where), isOrdered: false }
   const resolved = where.map((one) => resolveOuter(one, scope))
-  const { conjuncts, parameters } = withComputedKeys(from, resolved, scope)
+  const { conjuncts, parameters } = withComputedKeys(from, resolved, request, scope)
   if (parameters.length === 0) return planItems(from, conjuncts, request, scope)
   // A condition on outer values can guard a calculation, as in o.n <> 0 AND id = 10 / o.n.
   const [guards, own] = partition(conjuncts, (one) => isMovable(one) && columnsOf(one).size === 0)
@@ -76,9 +76,7 @@ function planItems(
       source.kind === 'join'
         ? filtered(planFullJoin(source, scope), filters)
         : planSource(source, filters, ANY_ORDER, scope)
-    const part = { node, relations: relationsOfSource(source) }
-    if (filters.length > 0 || independent.length > MAX_RANGE_JOIN_ITEMS) return part
-    return { ...part, rangeJoin: (left, on) => rangeJoin('inner', left, source, on, scope) }
+    return { node, relations: relationsOfSource(source) }
   })
   const dependents = dependent.map((item) => planDependent(item, own.get(item) ?? [], scope))
   const problem = { parts, dependents, conjuncts: rest, classes }
@@ -90,7 +88,8 @@ function planItems(
     request,
     scope,
   )
-  return { node: ordered ?? node, isOrdered: ordered !== null }
+  const isOrdered = ordered !== null
+  return { node: withRangeJoins(ordered ?? node, parts, isOrdered, scope), isOrdered }
 }
 
 function planOnly(
@@ -164,11 +163,7 @@ function planDependent(item: JoinItem, filters: readonly Expression[], scope: Pl
   return {
     relations,
     requires,
-    joinTo: (left, keepsOrder) => {
-      const join = planJoin({ type, left, right, keepsOrder, ...conditions }, scope)
-      const mayRange = type === 'left' && conditions.keys.length === 0 && pushed.length === 0
-      return mayRange ? cheapestOf([join, rangeJoin(type, left, source, on, scope)]) : join
-    },
+    joinTo: (left, keepsOrder) => planJoin({ type, left, right, keepsOrder, ...conditions }, scope),
   }
 }
 
@@ -225,40 +220,48 @@ function inRequestedOrder(
   return ordered.cost < unordered.cost + SORT_COST * unordered.rows ? ordered : null
 }
 
-/** A range join plans its conditions again each time that it is weighed, so their nodes and the tables are limited. */
-const MAX_RANGE_JOIN_ITEMS = 10
-const MAX_RANGE_JOIN_NODES = 500
-/** Units of the cost meter for counting one node, and for planning the scan. */
-const COUNT_COST = 10
-const RANGE_JOIN_COST = 50_000
-/** A range from another row is usually much narrower than the estimate for a range of constants. */
-const RANGE_JOIN_SHARE = 0.05
+/** A smaller table is as quickly compared row by row as it is searched. */
+const MIN_RANGE_JOIN_ROWS = 200
 
 /**
- * Implements Part.rangeJoin. At worst it reads the whole table for each row, which is about the work of a nested loop.
- * That is untrue if a filter leaves the nested loop few rows, so the table must have no conditions of its own.
+ * Replaces nested loops over whole tables by lateral joins, which read only the key ranges that each row selects. The
+ * width of these ranges is unknown, so this follows the choice of the join order, and spares a table with a filter,
+ * which may have few rows left. A wide range then costs about as much as the nested loop.
  */
-function rangeJoin(
-  type: LateralNode['type'],
-  left: PlanNode,
-  source: Source,
-  on: readonly Expression[],
+function withRangeJoins(
+  node: PlanNode,
+  parts: readonly Part[],
+  keepsOrder: boolean,
   scope: PlanScope,
-): PlanNode | null {
-  if (source.kind !== 'table') return null
-  const { planning } = scope
-  const nodes = on.reduce((sum, one) => sum + nodesOf(one), 0)
-  planning.charge(COUNT_COST * nodes)
-  if (nodes > MAX_RANGE_JOIN_NODES || !on.every(isMovable)) return null
-  if (!on.some((one) => [...columnsOf(one)].some((column) => isInKey(source, column)))) return null
-  planning.charge(RANGE_JOIN_COST)
-  chargeCopies(planning.statement.context.inputs, nodes)
-  const { inner, parameters } = lateralScope(source, on, scope)
-  // In key order, an index scan switches to a table scan if its range turns out to be wide.
-  const { node } = planFrom(source, on, { ...ANY_ORDER, order: [] }, { ...inner, runs: 1 })
-  if (node.cost >= planning.statement.context.rowsOf(source.table.id)) return null
-  const narrow = { ...node, rows: RANGE_JOIN_SHARE * node.rows, cost: RANGE_JOIN_SHARE * node.cost }
-  return lateralJoin(type, left, narrow, parameters)
+): PlanNode {
+  const below = (input: PlanNode): PlanNode => withRangeJoins(input, parts, keepsOrder, scope)
+  if (parts.some((part) => part.node === node)) return node
+  if (node.kind === 'filter') return { ...node, input: below(node.input) }
+  if (node.kind === 'lateral') return { ...node, left: below(node.left) }
+  if (node.kind !== 'join') return node
+  const { type, keys, condition, rows, cost } = node
+  const [left, right] = [below(node.left), type === 'inner' ? below(node.right) : node.right]
+  const join = { ...node, left, right }
+  if (keys.length > 0 || condition === null || !isMovable(condition)) return join
+  if (type !== 'inner' && type !== 'left') return join
+  const on = conjunctsOf(condition)
+  const rangeJoin = (outer: PlanNode, scan: PlanNode): PlanNode | null => {
+    if (scan.kind !== 'scan' || scan.filter !== null || scan.access.tableRows < MIN_RANGE_JOIN_ROWS)
+      return null
+    const source = {
+      kind: 'table',
+      relation: scan.relation,
+      table: scan.table,
+      isDeleted: scan.isDeleted,
+    } as const
+    chargeCopies(scope.planning.statement.context.inputs, nodesOf(condition))
+    const { inner, parameters } = lateralScope(source, on, scope)
+    const { node: ranges } = planFrom(source, on, ANY_ORDER, { ...inner, runs: 1 })
+    return ranges.cost < scan.cost ? { ...lateralJoin(type, outer, ranges, parameters), rows, cost } : null
+  }
+  if (type === 'left' || keepsOrder) return rangeJoin(left, right) ?? join
+  const [smaller, larger] = left.rows <= right.rows ? [left, right] : [right, left]
+  return rangeJoin(smaller, larger) ?? join
 }
 
 /** The plan without rewrites: nested loops in the order of the text. */

@@ -7,7 +7,7 @@ import { columnsOf, conjunction, conjunctsOf } from '../expression/conditions.ts
 import type { Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { TableDefinition } from '../schema/definition.ts'
-import { chooseAccessPath, ROWS_PER_INDEXED_VALUE } from './access-path.ts'
+import { chooseAccessPath } from './access-path.ts'
 import { isOr } from './alternatives.ts'
 import { type JoinConditions, relationsIn } from './conjuncts.ts'
 import { type JoinKey, type JoinNode, type LateralNode, marksMatches, type PlanNode } from './plan.ts'
@@ -52,12 +52,7 @@ export function planJoin(request: JoinInputs, scope: PlanScope): JoinNode {
   if (isFree && type === 'semi') all.push(lookupsFromSubquery(request, rows, planning))
   all.push(hashJoin(request, 'right', rows, scope))
   if (isFree) all.push(hashJoin(request, 'left', rows, scope))
-  return cheapestOf(all)
-}
-
-/** At least one plan must be given. The first wins a tie. */
-export function cheapestOf<Node extends PlanNode>(plans: readonly (Node | null)[]): Node {
-  return plans.filter((node) => node !== null).reduce((best, node) => (node.cost < best.cost ? node : best))
+  return all.filter((node) => node !== null).reduce((best, node) => (node.cost < best.cost ? node : best))
 }
 
 function swapped(request: JoinInputs): JoinInputs {
@@ -203,6 +198,7 @@ export function lateralJoin(
 }
 
 const OR_SELECTIVITY = 0.5
+const ROWS_PER_INDEXED_VALUE = 20
 /** Keeps the estimates of large cross joins finite. */
 const MAX_ROWS = 1e15
 

@@ -8,7 +8,7 @@ import type { ColumnExpression } from '../binder/column-numbers.ts'
 import type { Expression } from '../expression/expression.ts'
 import { hasSubquery, isVolatile } from '../expression/hoist.ts'
 import { joinConditions, partition, relationsIn } from './conjuncts.ts'
-import { cheapestOf, planJoin } from './join-methods.ts'
+import { planJoin } from './join-methods.ts'
 import type { PlanNode } from './plan.ts'
 import { filtered, type PlanScope } from './planning.ts'
 
@@ -16,11 +16,6 @@ import { filtered, type PlanScope } from './planning.ts'
 export interface Part {
   readonly node: PlanNode
   readonly relations: ReadonlySet<number>
-  /**
-   * Joins without an equality, by reading the key ranges that `on` selects for each row of `left`. Returns null unless
-   * the part is one table with such a key or index.
-   */
-  readonly rangeJoin?: (left: PlanNode, on: readonly Expression[]) => PlanNode | null
 }
 
 /** An item that can only be joined to a part that has the relations which it requires. */
@@ -219,13 +214,7 @@ class JoinOrder {
       right: right.node,
       keepsOrder: this.#driver !== null,
     } as const
-    const join = planJoin({ ...request, ...conditions }, this.#scope)
-    if (conditions.keys.length > 0 || needed.length === 0) return join
-    return cheapestOf([
-      join,
-      right.rangeJoin?.(left.node, needed) ?? null,
-      request.keepsOrder ? null : (left.rangeJoin?.(right.node, needed) ?? null),
-    ])
+    return planJoin({ ...request, ...conditions }, this.#scope)
   }
 
   #take(step: Step): void {

@@ -1,7 +1,7 @@
 /** Planning of one source in FROM, with the conditions that concern only that source pushed into it. */
 
 import type { JoinSource, RecursiveSource, SetSource, Source, TableSource } from '../binder/bound-query.ts'
-import { indexOf, MARKER_INDEX, relationOf, renumbered } from '../binder/column-numbers.ts'
+import { columnNumber, indexOf, MARKER_INDEX, relationOf, renumbered } from '../binder/column-numbers.ts'
 import { isSameType } from '../expression/coerce.ts'
 import { columnsOf, comparisonOf, conjunction, isSameExpression } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
@@ -205,16 +205,15 @@ export function probedByOuter(
   return hashJoin(request, 'right', Math.max(1, right.rows / scope.runs), scope)
 }
 
-/** Whether the column is among the first `count` columns of a key or index of the table. */
-export function isIndexed({ relation, table }: TableSource, column: number, count = 1): boolean {
+/** Whether a key or index of the table starts with the column. */
+export function isIndexed({ relation, table }: TableSource, column: number): boolean {
   const keys = [
     table.primaryKey,
     ...table.indexes.filter(({ state }) => state === 'ready').map(({ columns }) => columns),
   ]
   return (
     table.kind !== 'system' &&
-    relationOf(column) === relation &&
-    keys.some((ids) => ids.slice(0, count).includes(indexOf(column)))
+    keys.some(([first]) => first !== undefined && columnNumber(relation, first) === column)
   )
 }
 
