@@ -63,6 +63,12 @@ test('Q11: the limit on planning spares a query on one table, and a join with th
   assert.deepEqual(await node.rows(`SELECT k FROM (TABLE one) a WHERE k IN (${keys})`), [[1]])
 })
 
+test('Q11: the constants of a subquery do not each repeat a long chain of guards', async () => {
+  const guards = list(99, (at) => `1 = ${at + 2}`, ' OR ')
+  const subquery = `SELECT k FROM one WHERE k IN (${list(10_000, (at) => `1 + ${at}`)})`
+  assert.deepEqual(await node.rows(`SELECT k FROM one WHERE ${guards} OR k IN (${subquery})`), [[1]])
+})
+
 test('Q11: long expressions count for the plan cache', async (t) => {
   const empty = new SqlNode()
   await empty.rows('CREATE TABLE one (k INT PRIMARY KEY)')

@@ -16,6 +16,8 @@ const LAZY = new Set<number>([FUNCTION.case, FUNCTION.switch, FUNCTION.coalesce]
 
 /** Each hoisted expression repeats its guards, so a long chain of constants would take quadratic work. */
 const MAX_GUARDS = 100
+/** All constants of a subquery repeat these, and it can have thousands. */
+const MAX_SUBQUERY_GUARDS = 4
 
 export function isLazyCall(call: CallExpression): boolean {
   return LAZY.has(call.function)
@@ -84,7 +86,7 @@ class Hoist {
     if (this.#subqueries === undefined) return
     const { enclosing, found } = this.#subqueries
     // An alias or BETWEEN can repeat a subquery, whose one plan must then serve all uses.
-    found.set(index, found.has(index) ? enclosing : guards.filter(isGuardOfOr))
+    found.set(index, found.has(index) ? enclosing : guards.filter(isGuardOfOr).slice(0, MAX_SUBQUERY_GUARDS))
   }
 
   #take(expression: Expression, guards: readonly Expression[]): Expression {
