@@ -262,7 +262,7 @@ export class ExpressionGenerator {
     const condition = choices.weighted(
       [4, () => simple(first)],
       [1, () => `${row} ${choices.pick(COMPARISONS)} ${literals()}`],
-      [1, () => `${row} IN (${literals()}, ${literals()})`],
+      [1, () => `${row} IN (${Array.from({ length: 8 }, literals).join(', ')})`],
       [1, () => `(${simple(first)} OR ${simple(first)} AND ${simple(second)})`],
     )
     return reducible(condition, 'true')

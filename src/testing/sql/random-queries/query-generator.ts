@@ -313,7 +313,7 @@ class QueryGenerator implements SubqueryGenerator {
     const scope = { ...outer, own: [...terms, ...unqualified] }
     if (outer.outer.length > 0 && choices.chance(55))
       conditions.push(expressions[choices.chance(80) ? 'equality' : 'range'](terms, outer.outer))
-    if (choices.chance(20)) conditions.push(expressions.restriction(terms))
+    if (choices.chance(15)) conditions.push(expressions.restriction(terms))
     if (this.hasRoom() && choices.chance(25)) conditions.push(this.#semiJoin(scope))
     if (choices.chance(this.hasRoom() ? 50 : 15)) conditions.push(expressions.condition(scope))
     if (choices.chance(this.hasRoom() ? 15 : 3)) conditions.push(expressions.condition(scope))
