@@ -38,6 +38,10 @@ export function conjunction(conjuncts: readonly Expression[]): Expression | null
   return conjuncts.length > 1 ? condition(FUNCTION.and, conjuncts) : (conjuncts[0] ?? null)
 }
 
+export function isOr(expression: Expression): boolean {
+  return expression.kind === 'call' && expression.function === FUNCTION.or
+}
+
 export function comparisonOf(condition: Expression): BoundComparison | null {
   if (condition.kind !== 'call') return null
   const operator = operators.get(condition.function)
@@ -130,4 +134,9 @@ export function columnsOf(expression: Expression, found = new Set<number>()): Re
   if (expression.kind === 'column') found.add(expression.column)
   if (expression.kind === 'call') for (const arg of expression.args) columnsOf(arg, found)
   return found
+}
+
+export function usesOuterValue(expression: Expression): boolean {
+  if (expression.kind === 'call') return expression.args.some(usesOuterValue)
+  return expression.kind === 'value' && expression.isOuter === true
 }

@@ -4,7 +4,7 @@
  */
 
 import type { SortDirection } from '../executor/row-order.ts'
-import { conjunctsOf } from '../expression/conditions.ts'
+import { conjunctsOf, usesOuterValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
 import { type ColumnConstraints, constraintsOf, type RangeBound, type ValueKnowledge } from './constraints.ts'
@@ -73,7 +73,7 @@ export function chooseAccessPath(table: TableDefinition, request: AccessRequest)
   const cheapest = (among: typeof indexes, constraints: ColumnConstraints): AccessPath => {
     const paths = among.map((index) => accessBy(table, index, constraints, request))
     // An equality with another row is usually a foreign key, whose few rows beat a walk of the table in order.
-    const isJoined = paths.some(({ points }) => points.some(([first]) => isOuter(first)))
+    const isJoined = paths.some(({ points }) => points.some(([first]) => first && usesOuterValue(first)))
     const cost = (path: AccessPath): number =>
       costOf(path, conditions.length, isJoined && !isNarrowed(path) ? Number.POSITIVE_INFINITY : request.take)
     return paths.reduce((best, path) => (cost(path) < cost(best) ? path : best))
@@ -121,7 +121,8 @@ function accessBy(
     rows *= low === null || high === null ? BOUND_SELECTIVITY : BETWEEN_SELECTIVITY
   if (isUnique) rows = Math.min(rows, productOf(points))
   const isByOuterRow =
-    (isOuter(low?.value) && isOuter(high?.value)) || points.some((all) => all.length > 1 && all.some(isOuter))
+    [low, high].every((bound) => bound !== null && usesOuterValue(bound.value)) ||
+    points.some((all) => all.length > 1 && all.some(usesOuterValue))
   const isTentative = isLongList || (index !== null && isByOuterRow)
   // Only an index scan that keeps no order can switch to a table scan.
   const direction = order !== null ? directionOf(table, index, points, order) : isTentative ? null : 'up'
@@ -136,10 +137,6 @@ function accessBy(
     rows: Math.max(rows, Math.min(1, tableRows)),
     tableRows,
   }
-}
-
-function isOuter(value: Expression | undefined): boolean {
-  return value?.kind === 'value' && value.isOuter === true
 }
 
 function productOf(points: readonly (readonly Expression[])[]): number {

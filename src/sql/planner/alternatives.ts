@@ -4,7 +4,7 @@
  */
 
 import { condition } from '../expression/coerce.ts'
-import { conjunction, conjunctsOf } from '../expression/conditions.ts'
+import { conjunction, conjunctsOf, isOr } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { equalSides, isMovable, relationsIn } from './conjuncts.ts'
@@ -23,10 +23,6 @@ export function withImpliedByOr(conjuncts: readonly Expression[]): readonly Expr
     )
     return [...equalities, ...filters, conjunct]
   })
-}
-
-export function isOr(expression: Expression): boolean {
-  return expression.kind === 'call' && expression.function === FUNCTION.or
 }
 
 function branchesOf(expression: Expression): readonly Expression[] {

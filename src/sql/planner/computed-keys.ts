@@ -5,13 +5,13 @@
 
 import { leavesOf, type Source, type TableSource } from '../binder/bound-query.ts'
 import { isPointLookup } from '../executor/key-ranges.ts'
-import { columnsOf, comparisonOf } from '../expression/conditions.ts'
+import { columnsOf, comparisonOf, usesOuterValue } from '../expression/conditions.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { hasSubquery, isVolatile } from '../expression/hoist.ts'
 import { isNarrowed } from './access-path.ts'
 import { correlatedConditions, isMovable, relationsIn } from './conjuncts.ts'
 import type { LateralNode } from './plan.ts'
-import { outerValue, type PlanScope, usesOuterValue } from './planning.ts'
+import { outerValue, type PlanScope } from './planning.ts'
 import { ANY_ORDER, isIndexed, isWorthHashing, type OrderRequest, planScan } from './sources.ts'
 
 /** A comparison of a column with a calculation that is the same for all rows. */

@@ -2,12 +2,12 @@
 
 import { leavesOf, queriesOf, type Source } from '../binder/bound-query.ts'
 import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
-import { columnsOf } from '../expression/conditions.ts'
+import { columnsOf, usesOuterValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { hasSubquery, isVolatile } from '../expression/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { JoinKey } from './plan.ts'
-import { type PlanScope, usesOuterValue } from './planning.ts'
+import type { PlanScope } from './planning.ts'
 
 export function relationsIn(expression: Expression): readonly number[] {
   return [...new Set([...columnsOf(expression)].map(relationOf))]

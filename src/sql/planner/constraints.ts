@@ -1,6 +1,6 @@
 /** Column constraints: the values and ranges to which a condition limits each column. Access paths are made of them. */
 
-import { comparisonOf, conjunctsOf } from '../expression/conditions.ts'
+import { comparisonOf, conjunctsOf, isOr } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -90,7 +90,7 @@ function knownComparison(condition: Expression): ColumnComparison | null {
 }
 
 function columnComparison(condition: Expression): ColumnComparison | null {
-  if (condition.kind === 'call' && condition.function === FUNCTION.or) return alternatives(condition.args)
+  if (condition.kind === 'call' && isOr(condition)) return alternatives(condition.args)
   const comparison = comparisonOf(condition)
   if (comparison === null) return null
   const { operator, left, right } = comparison
@@ -142,7 +142,7 @@ function impliedByOr(
   condition: Expression,
   extremeOf: NonNullable<ValueKnowledge['extremeOf']>,
 ): readonly ColumnComparison[] {
-  if (condition.kind !== 'call' || condition.function !== FUNCTION.or) return []
+  if (condition.kind !== 'call' || !isOr(condition)) return []
   const branches = condition.args.map((branch) => constraintsOf(conjunctsOf(branch), {}).stated)
   return [...(branches[0]?.keys() ?? [])].flatMap((column): ColumnComparison[] => {
     if (!branches.every((branch) => branch.has(column))) return []

@@ -2,6 +2,7 @@
 
 import { type BoundQuery, type Grouping, mapAggregate, type NamedExpression } from '../binder/bound-query.ts'
 import { columnAt, columnNumber } from '../binder/column-numbers.ts'
+import { usesOuterValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { hasSubquery, isVolatile } from '../expression/hoist.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
@@ -11,7 +12,7 @@ import type { SortKey } from './access-path.ts'
 import { correlatedConditions } from './conjuncts.ts'
 import { planFrom } from './from-clause.ts'
 import type { AggregateNode, PlanNode } from './plan.ts'
-import { expanded, filtered, type PlanScope, projected, usesOuterValue } from './planning.ts'
+import { expanded, filtered, type PlanScope, projected } from './planning.ts'
 import { ANY_ORDER, HASHED_RUNS, isIndexed, probedByOuter } from './sources.ts'
 
 /** The assumed number of rows in a group. */

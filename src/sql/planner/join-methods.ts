@@ -3,15 +3,14 @@
 import { columnAt, columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
 import { isPointLookup } from '../executor/key-ranges.ts'
 import { condition } from '../expression/coerce.ts'
-import { columnsOf, conjunction, conjunctsOf } from '../expression/conditions.ts'
+import { columnsOf, conjunction, conjunctsOf, isOr, usesOuterValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import { chooseAccessPath } from './access-path.ts'
-import { isOr } from './alternatives.ts'
 import { type JoinConditions, relationsIn } from './conjuncts.ts'
 import { type JoinKey, type JoinNode, type LateralNode, marksMatches, type PlanNode } from './plan.ts'
-import { distinctOn, type Planning, type PlanScope, ROW_COST, usesOuterValue } from './planning.ts'
+import { distinctOn, type Planning, type PlanScope, ROW_COST } from './planning.ts'
 import { selectivityOf } from './selectivity.ts'
 
 /** The cost of adding a row to a hash table, and of probing it. */

@@ -9,7 +9,7 @@ import {
 } from '../binder/bound-query.ts'
 import { type ColumnExpression, columnAt, columnNumber } from '../binder/column-numbers.ts'
 import type { StatementBinding } from '../binder/statement.ts'
-import { conjunction, conjunctsOf } from '../expression/conditions.ts'
+import { conjunction, conjunctsOf, usesOuterValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { hoist, rewriteExpression, usesStatementContext } from '../expression/hoist.ts'
 import type { TableDefinition } from '../schema/definition.ts'
@@ -90,11 +90,6 @@ export class Planning {
     this.#correlated.set(node, found)
     return found
   }
-}
-
-export function usesOuterValue(expression: Expression): boolean {
-  if (expression.kind === 'call') return expression.args.some(usesOuterValue)
-  return expression.kind === 'value' && expression.isOuter === true
 }
 
 export function outerValue(type: SqlType, slot: number): Expression {

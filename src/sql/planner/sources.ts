@@ -3,7 +3,13 @@
 import type { JoinSource, RecursiveSource, SetSource, Source, TableSource } from '../binder/bound-query.ts'
 import { columnNumber, indexOf, MARKER_INDEX, relationOf, renumbered } from '../binder/column-numbers.ts'
 import { isSameType } from '../expression/coerce.ts'
-import { columnsOf, comparisonOf, conjunction, isSameExpression } from '../expression/conditions.ts'
+import {
+  columnsOf,
+  comparisonOf,
+  conjunction,
+  isSameExpression,
+  usesOuterValue,
+} from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { isVolatile } from '../expression/hoist.ts'
 import { assume } from '../expression/inputs.ts'
@@ -22,7 +28,6 @@ import {
   type PlanScope,
   projected,
   resolveOuter,
-  usesOuterValue,
 } from './planning.ts'
 import { selectivityOf } from './selectivity.ts'
 
@@ -155,7 +160,7 @@ function extremeOf(number: number, values: readonly Expression[], { taken }: Pla
   if (values.every((value) => isSameExpression(value, first))) return first
   const { type } = first
   const args = values.map((value) =>
-    value.kind === 'value' && value.isOuter !== true && isSameType(value.type, type)
+    value.kind === 'value' && !usesOuterValue(value) && isSameType(value.type, type)
       ? taken[value.index]
       : undefined,
   )
