@@ -102,3 +102,15 @@ test('a key filter stops at a limit and at the nullable side of an outer join', 
     [[2, 1]],
   )
 })
+
+test('a lookup join reads only its keys if outer values also bound its index', () => {
+  rowsOf('CREATE TABLE events (id INT PRIMARY KEY, parent INT, n INT)')
+  rowsOf('CREATE INDEX events_parent ON events (parent, n)')
+  rowsOf(
+    'INSERT INTO events SELECT id, CASE WHEN id <= 300 THEN 1 ELSE id END, 1 FROM generate_series(1, 4000) id',
+  )
+  const join = 'parents p JOIN events e ON e.parent = p.flag WHERE p.id = 5 AND e.n BETWEEN o.flag AND o.id'
+  const text = `SELECT (SELECT COUNT(*) FROM ${join}) FROM parents o WHERE o.id = 7`
+  assert.deepEqual(rowsOf(text), [[300]])
+  assert.match(planLine(text, /Read .*events/), /actually 300$/)
+})

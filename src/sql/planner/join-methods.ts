@@ -138,7 +138,8 @@ function lookupJoin(request: JoinInputs, rows: number, planning: Planning): Join
   const read = left.rows * rowsPerKey
   const lookedUp = {
     ...right,
-    access: { ...access, rows: read },
+    // The join itself decides between lookups and a scan, so the index scan must not switch.
+    access: { ...access, isOrdered: true, rows: read },
     rows: Math.max(1, (read * right.rows) / Math.max(1, tableRows)),
     cost: left.rows * keyCost,
   }
