@@ -226,7 +226,7 @@ const MIN_RANGE_JOIN_ROWS = 200
 /**
  * Replaces nested loops over whole tables by lateral joins, which read only the key ranges that each row selects. The
  * width of these ranges is unknown, so this follows the choice of the join order, and spares a table with a filter,
- * which may have few rows left. A wide range then costs about as much as the nested loop.
+ * which may have few rows left. A wide range then costs at most a few times as much as the nested loop.
  */
 function withRangeJoins(
   node: PlanNode,
