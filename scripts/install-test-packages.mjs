@@ -1,6 +1,7 @@
 /**
  * Installs the programs that some tests use. Debian packages: redis-tools and redis-server (real clients, and a
- * reference for replies), iproute2 (network namespaces), chromium (EventSource), prometheus, haproxy and systemd (to
+ * reference for replies), postgresql-15 (likewise),
+ * iproute2 (network namespaces), chromium (EventSource), prometheus, haproxy and systemd (to
  * test deploy/), and the tools that the docs use: curl, jq, nc, openssl. From conda-forge, into this checkout:
  * redis-server of the version that Kvorum reports, DuckDB, which reads the files of FLUSH TABLE, and an S3 server for
  * backups. From npm, into .tmp/: the packages listed in src/testing/programs/, runners/ and runtimes/. If something
@@ -17,6 +18,7 @@ import { ROOT, run, say } from './prepare.mjs'
 const WANTED = [
   { package: 'redis-tools', file: '/usr/bin/redis-cli' },
   { package: 'redis-server', file: '/usr/bin/redis-server' },
+  { package: 'postgresql-15', file: '/usr/lib/postgresql/15/bin/initdb' },
   { package: 'iproute2', file: '/usr/sbin/ip', alternative: '/sbin/ip' },
   { package: 'chromium', file: '/usr/bin/chromium' },
   { package: 'prometheus', file: '/usr/bin/prometheus' },

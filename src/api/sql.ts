@@ -3,7 +3,9 @@
 import type { JsonNumber } from '../lib/exact-json.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'
+import type { Dialect } from '../sql/environment.ts'
 import type { SqlFailure } from '../sql/errors/failure.ts'
+import type { TypedValue } from '../sql/expression/inputs.ts'
 import type { SqlType } from '../sql/types/sql-type.ts'
 import type { Value } from '../sql/types/value.ts'
 import type { ExecuteOptions } from './execute.ts'
@@ -26,7 +28,14 @@ export interface RowSink {
 }
 
 /** A parameter as the frontend received it. Text converts to any type, like a quoted literal. */
-export type ParameterValue = null | boolean | number | string | JsonNumber | { readonly json: string }
+export type ParameterValue =
+  | null
+  | boolean
+  | number
+  | string
+  | JsonNumber
+  | { readonly json: string }
+  | TypedValue
 
 export interface ParameterizedSql {
   readonly text: string
@@ -39,6 +48,10 @@ export interface SqlRequest extends ParameterizedSql {
    * which is used for accounting and logs but never run.
    */
   readonly batch?: readonly ParameterizedSql[] | undefined
+  /** The default is `classic`. */
+  readonly dialect?: Dialect | undefined
+  /** The database of a request in `postgres`. The default is `kvorum`. */
+  readonly database?: string | undefined
   /** The namespace of unqualified names. */
   readonly namespace: string
   /** The idempotency key under which each statement or transaction takes effect once, or null. */

@@ -19,12 +19,14 @@
  *  10  one cost meter replaces the separate limits on rows, entries and steps; schema changes are atomic; an error in
  *      RETURNING or inside a transaction undoes it; error texts are rewritten
  *  11  idempotency slots (kv/idempotency.ts); a lock is acquired in one write (code 59); a KV put may omit its item
+ *  12  the `postgres` dialect (POSTGRES_LEVEL in sql/environment.ts): its types, functions and definition format;
+ *      databases, views, sequences and enums
  */
 
 /** The version of a new cluster, and of a node that reports none. */
 export const FIRST_LEVEL = 1
 /** The highest version that this binary can execute. */
-export const ENGINE_LEVEL = 11
+export const ENGINE_LEVEL = 12
 /** Adds scripts. */
 export const SCRIPTS_LEVEL = 2
 /** Adds the tracking of key creations. */

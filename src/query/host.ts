@@ -15,6 +15,7 @@ import type { Clock } from '../lib/clock.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'
+import type { SqlEnvironment } from '../sql/environment.ts'
 import type { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import type { Catalogue } from '../sql/schema/definition.ts'
@@ -46,6 +47,7 @@ export interface StatementCall {
   readonly parsed: ParsedStatement
   readonly parameters: readonly ParameterValue[]
   readonly catalogue: Catalogue
+  readonly environment: SqlEnvironment
   /** Resolves unqualified names. */
   readonly namespace: string
   readonly actor: Actor

@@ -6,9 +6,11 @@
 import type { ParameterizedSql, ParameterValue, SqlRequest } from '../api/sql.ts'
 import { JsonNumber } from '../lib/exact-json.ts'
 import { limits } from '../protocol/limits.ts'
+import type { Dialect } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import { parse, parseCounted } from '../sql/parser/parse.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
+import { extentOf } from '../sql/types/value.ts'
 import { atStatement } from './effect.ts'
 
 export interface RequestStatement extends ParsedStatement {
@@ -30,7 +32,8 @@ const IN_BATCH: ReadonlySet<string> = new Set([
 /** Throws SqlFailure, or a TransactionFailure for a statement of a batch. */
 export function parseRequest(request: SqlRequest): readonly RequestStatement[] {
   checkSizes(request.batch ?? [request])
-  return request.batch === undefined ? parseText(request) : parseBatch(request.batch)
+  const { batch, dialect } = request
+  return batch === undefined ? parseText(request, dialect) : parseBatch(batch, dialect)
 }
 
 function checkSizes(texts: readonly ParameterizedSql[]): void {
@@ -42,8 +45,8 @@ function checkSizes(texts: readonly ParameterizedSql[]): void {
     throw new SqlFailure('TOO_MANY_PARAMETERS', [`${limits.sqlParameters}`])
 }
 
-function parseText({ text, parameters }: ParameterizedSql): readonly RequestStatement[] {
-  const statements = parse(text)
+function parseText({ text, parameters }: ParameterizedSql, dialect?: Dialect): readonly RequestStatement[] {
+  const statements = parse(text, dialect)
   if (statements.length > 1 && parameters.length > 0) {
     const end = statements.findIndex(({ statement }) => ENDS.has(statement.kind))
     if (statements[0]?.statement.kind !== 'begin' || end !== statements.length - 1)
@@ -65,14 +68,15 @@ function checkShared(statements: number, parameters: readonly ParameterValue[]):
 function sizeOf(value: ParameterValue): number {
   if (value instanceof JsonNumber) return value.text.length
   if (typeof value === 'string') return Buffer.byteLength(value)
-  return typeof value === 'object' && value !== null ? Buffer.byteLength(value.json) : 0
+  if (typeof value !== 'object' || value === null) return 0
+  return 'json' in value ? Buffer.byteLength(value.json) : extentOf(value.value)
 }
 
 /** Each text is parsed alone, so a quote or a comment in one cannot reach into the next. */
-function parseBatch(batch: readonly ParameterizedSql[]): readonly RequestStatement[] {
+function parseBatch(batch: readonly ParameterizedSql[], dialect?: Dialect): readonly RequestStatement[] {
   let allTokens = 0
   const inner = batch.map(({ text, parameters }, index) => {
-    const { statements, tokens } = atStatement(index, () => parseCounted(text))
+    const { statements, tokens } = atStatement(index, () => parseCounted(text, dialect))
     allTokens += tokens
     if (allTokens >= limits.sqlTokens) throw new SqlFailure('TOO_MANY_TOKENS', [`${limits.sqlTokens}`])
     return atStatement(index, () => withValues(onlyStatement(statements), parameters))

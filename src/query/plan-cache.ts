@@ -6,6 +6,7 @@
 
 import type { Meter } from '../protocol/cost-meter.ts'
 import { limits } from '../protocol/limits.ts'
+import { isSameEnvironment, type SqlEnvironment } from '../sql/environment.ts'
 import {
   fitsInputs,
   type InputsKey,
@@ -24,13 +25,17 @@ const CACHE_BYTES = 32 * 1024 * 1024
 interface CacheEntry<Plan> {
   readonly plan: Plan
   readonly namespace: string
+  readonly environment: SqlEnvironment
   readonly key: InputsKey
   /** The memory that planning was charged for. */
   readonly bytes: number
 }
 
 /** The inputs of planning. */
-export type PlannedCall = Pick<StatementCall, 'parsed' | 'parameters' | 'catalogue' | 'namespace'>
+export type PlannedCall = Pick<
+  StatementCall,
+  'parsed' | 'parameters' | 'catalogue' | 'namespace' | 'environment'
+>
 
 export interface BoundPlan<Plan> {
   readonly plan: Plan
@@ -57,8 +62,8 @@ export class PlanCache<Plan> {
 
   /** `meter` is charged for planning; the statements of a transaction share one. */
   get(call: PlannedCall, meter?: Meter): BoundPlan<Plan> {
-    const { parsed, parameters, catalogue, namespace } = call
-    const inputs = inputsOf(parsed.literals, parameters, meter)
+    const { parsed, parameters, catalogue, namespace, environment } = call
+    const inputs = inputsOf(parsed.literals, parameters, meter, environment, catalogue)
     if (catalogue !== this.#catalogue || this.#bytes > CACHE_BYTES) {
       this.#bytes = 0
       this.#catalogue = catalogue
@@ -68,6 +73,7 @@ export class PlanCache<Plan> {
     if (
       cached !== undefined &&
       cached.namespace === namespace &&
+      isSameEnvironment(cached.environment, environment) &&
       fitsInputs(cached.key, inputs) &&
       this.#isUsable(cached.plan)
     ) {
@@ -81,7 +87,7 @@ export class PlanCache<Plan> {
     // The parser does not keep the tree of a long text, so its plan ends with the request.
     this.#bytes += bytes + (parsed.text.length <= limits.sqlShapeLength ? bytesOfBound(inputs) : 0)
     const key = keyOfInputs(inputs)
-    if (key.isCacheable) this.#entries.set(parsed.statement, { plan, namespace, key, bytes })
+    if (key.isCacheable) this.#entries.set(parsed.statement, { plan, namespace, environment, key, bytes })
     return { plan, inputs }
   }
 }

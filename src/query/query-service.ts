@@ -7,6 +7,7 @@ import type { ExecuteOptions } from '../api/execute.ts'
 import type { SqlExecutor, SqlRequest, SqlRunResult, StatementError } from '../api/sql.ts'
 import { clusterError } from '../api/sql.ts'
 import { SQL_LEVEL } from '../engine/level.ts'
+import { POSTGRES_LEVEL } from '../sql/environment.ts'
 import { outcomeOfThrown } from './effect.ts'
 import type { QueryHost } from './host.ts'
 import { parseRequest, type RequestStatement } from './parse-request.ts'
@@ -28,25 +29,28 @@ export class QueryService implements SqlExecutor {
 
   run(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
     const { clock, group } = this.#host
+    const level = levelOf(request)
     clock.defer(() => {
-      if (group.state.engineLevel >= SQL_LEVEL) return this.#begin(request, options, done)
+      if (group.state.engineLevel >= level) return this.#begin(request, options, done)
       // R7: this node may lag. After the barrier, the cluster version that all members support follows shortly.
       group.readBarrier(options, (error) => {
         if (error !== null) return done(refused(request, clusterError(error)))
-        this.#whenSupported(clock.monotonicMs() + VERSION_WAIT_MS, () => this.#begin(request, options, done))
+        this.#whenSupported(level, clock.monotonicMs() + VERSION_WAIT_MS, () =>
+          this.#begin(request, options, done),
+        )
       })
     })
   }
 
-  #whenSupported(untilMs: number, then: () => void): void {
+  #whenSupported(level: number, untilMs: number, then: () => void): void {
     const { clock, group } = this.#host
-    if (group.state.engineLevel >= SQL_LEVEL || clock.monotonicMs() >= untilMs) then()
-    else clock.setTimer(POLL_MS, () => this.#whenSupported(untilMs, then))
+    if (group.state.engineLevel >= level || clock.monotonicMs() >= untilMs) then()
+    else clock.setTimer(POLL_MS, () => this.#whenSupported(level, untilMs, then))
   }
 
   #begin(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
     const { clock, group } = this.#host
-    if (group.state.engineLevel < SQL_LEVEL) return done(refused(request, clusterError('UPGRADING')))
+    if (group.state.engineLevel < levelOf(request)) return done(refused(request, clusterError('UPGRADING')))
     const beganMs = clock.monotonicMs()
     let statements: readonly RequestStatement[]
     try {
@@ -57,6 +61,10 @@ export class QueryService implements SqlExecutor {
     }
     new RequestRun(this.#host, this.#runners, request, options, statements, done).begin(beganMs)
   }
+}
+
+function levelOf({ dialect }: SqlRequest): number {
+  return dialect === 'postgres' ? POSTGRES_LEVEL : SQL_LEVEL
 }
 
 function refused({ batch }: SqlRequest, error: StatementError, statement = -1): SqlRunResult {

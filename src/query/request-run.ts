@@ -10,6 +10,7 @@ import { clusterError } from '../api/sql.ts'
 import { encodeNote } from '../engine/accounts/audit.ts'
 import { assert } from '../lib/assert.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
+import { CLASSIC, DEFAULT_DATABASE, POSTGRES, type SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import { auditNoteOf } from './accounts/audit-notes.ts'
@@ -353,6 +354,7 @@ export class RequestRun {
       parsed,
       parameters: values,
       catalogue,
+      environment: this.#environment(),
       namespace: this.#namespace,
       actor,
       settings: this.#settings,
@@ -365,6 +367,12 @@ export class RequestRun {
       },
       rows: this.#record?.rows ?? this.#request.rows,
     }
+  }
+
+  #environment(): SqlEnvironment {
+    const { dialect, database = DEFAULT_DATABASE } = this.#request
+    const clusterVersion = this.#host.group.state.engineLevel
+    return dialect === 'postgres' ? { ...POSTGRES, clusterVersion, database } : { ...CLASSIC, clusterVersion }
   }
 
   /** `inner` is the failed statement within a transaction. */

@@ -5,6 +5,7 @@ import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { OutputColumn } from '../../sql/binder/bound-query.ts'
 import { tableColumns, type VisibleColumn } from '../../sql/binder/table-columns.ts'
+import { CLASSIC } from '../../sql/environment.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import { comparisonOf, conjunctsOf } from '../../sql/expression/conditions.ts'
@@ -114,7 +115,12 @@ export class LivePlans {
     const { catalogue } = this.#host.group.state.tables
     const resolution = { catalogue, namespace: requested.namespace || DEFAULT_NAMESPACE }
     authorizeStatement(actor, parsed.statement, resolution)
-    const { plan: form, inputs } = this.#templates.get({ parsed, parameters, ...resolution })
+    const { plan: form, inputs } = this.#templates.get({
+      parsed,
+      parameters,
+      environment: CLASSIC,
+      ...resolution,
+    })
     context.beginRow?.()
     const values = evaluateHoisted(form.taken, { values: inputs.values, context })
     if (values.reduce<number>((sum, value) => sum + extentOf(value), 0) > CONSTANT_BYTES) {

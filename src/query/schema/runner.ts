@@ -171,11 +171,12 @@ export function tableOf({ catalogue, namespace }: StatementCall, name: Qualified
 
 export function ddlContext(
   host: QueryHost,
-  { parsed, parameters, catalogue, actor }: StatementCall,
+  { parsed, parameters, catalogue, environment, actor }: StatementCall,
   hasRows: boolean,
 ): TableDdlContext {
   const context = new GatewayContext(host, actor.user)
-  return { catalogue, inputs: inputsOf(parsed.literals, parameters), context, hasRows }
+  const inputs = inputsOf(parsed.literals, parameters, undefined, environment, catalogue)
+  return { catalogue, inputs, context, hasRows }
 }
 
 /** The deadline has passed while rows are validated. `where` tells the user where the outcome will appear. */

@@ -29,8 +29,9 @@ export interface GenericPlan<Plan> {
 export function planGeneric<Plan>(
   { literals, parameters: count }: Pick<ParsedStatement, 'literals' | 'parameters'>,
   plan: (inputs: StatementInputs) => Plan,
+  { environment, catalogue }: Partial<Pick<StatementInputs, 'environment' | 'catalogue'>> = {},
 ): GenericPlan<Plan> {
-  const given = inputsOf(literals, new Array<null>(count).fill(null))
+  const given = inputsOf(literals, new Array<null>(count).fill(null), undefined, environment, catalogue)
   const types = [...given.types]
   for (let index = literals.length; index < types.length; index++) types[index] = new OpenType(types, index)
   const listParameters = new Set<number>()

@@ -1,7 +1,7 @@
 /** Hash keys for GROUP BY and DISTINCT: equal rows have equal Map keys, and NULL equals NULL. */
 
 import { intervalMicros } from '../types/interval.ts'
-import type { Value } from '../types/value.ts'
+import { isList, type Value } from '../types/value.ts'
 
 export type HashKey = null | boolean | number | bigint | string
 
@@ -10,6 +10,7 @@ export function hashKeyOf(value: Value): HashKey {
   if (typeof value !== 'object' || value === null) return value
   if (Buffer.isBuffer(value)) return value.toString('latin1')
   if (value instanceof Float32Array) return value.join()
+  if (isList(value)) return `[${hashKeyOfRow([value.length, ...value])}`
   if ('units' in value) return value.units
   return intervalMicros(value)
 }

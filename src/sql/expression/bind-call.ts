@@ -21,11 +21,12 @@ const ASCENDING = { isDescending: false, nullsFirst: null }
 export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   const { name, args, at } = syntax
   if (syntax.window !== null) return bindWindowCall(binder, syntax, syntax.window)
-  const aggregates = aggregatesNamed(name)
+  const { dialect } = binder.scope.inputs.environment
+  const aggregates = aggregatesNamed(name, dialect)
   if (aggregates.length > 0) return bindAggregate(binder, aggregates, syntax)
   if (windowFunctionsNamed(name).length > 0 && !syntax.isWithinGroup)
     throw new SqlFailure('NEEDS_OVER', [name], at)
-  const callees = functionsNamed(name)
+  const callees = functionsNamed(name, dialect)
   // Refuse before binding the arguments, which may not bind at all, as in FILE("photo").
   if (callees.length === 0) refuseUnsupportedFunction(name, at)
   for (const [isPresent, what] of [

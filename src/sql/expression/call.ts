@@ -48,7 +48,7 @@ export function callOperator(
   at: number,
   inputs: StatementInputs,
 ): Expression {
-  const callees = functionsNamed(name)
+  const callees = functionsNamed(name, inputs.environment.dialect)
   const known = args.find(({ type }) => type.kind !== 'unknown')
   if (known !== undefined && args.length === 2 && args.some(({ type }) => type.kind === 'unknown')) {
     const assumed = args.map(() => known.type)

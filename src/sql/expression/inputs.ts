@@ -3,8 +3,10 @@
 import { JsonNumber } from '../../lib/exact-json.ts'
 import { isWellFormed } from '../../lib/well-formed.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
+import { CLASSIC, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
+import type { Catalogue } from '../schema/definition.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { readDouble } from '../types/double.ts'
 import { integerOf } from '../types/integer.ts'
@@ -15,6 +17,9 @@ import type { Expression } from './expression.ts'
 import { QueryMeter } from './query-meter.ts'
 
 export interface StatementInputs {
+  readonly environment: SqlEnvironment
+  /** Resolves the names of types and sequences in expressions. Null where there is no schema. */
+  readonly catalogue: Catalogue | null
   readonly types: readonly SqlType[]
   readonly values: readonly Value[]
   /** The number of literals, which is also the index of $1. */
@@ -47,12 +52,19 @@ export interface InputsKey extends Pick<StatementInputs, 'types' | 'assumptions'
 }
 
 /** A parameter as a frontend receives it. A JsonNumber is a number that no double can represent. */
-export type ParameterInput = null | boolean | number | string | JsonNumber | { readonly json: string }
+export type ParameterInput =
+  | null
+  | boolean
+  | number
+  | string
+  | JsonNumber
+  | { readonly json: string }
+  | TypedValue
 
 /** The type of an array or object parameter. It is `unknown`, but a plan for strings is not reused for it. */
 export const STRUCTURED: SqlType = { kind: 'unknown' }
 
-interface Input {
+export interface TypedValue {
   readonly type: SqlType
   readonly value: Value
 }
@@ -69,9 +81,13 @@ export function inputsOf(
   literals: readonly Literal[],
   parameters: readonly ParameterInput[],
   meter: Meter = new QueryMeter(),
+  environment: SqlEnvironment = CLASSIC,
+  catalogue: Catalogue | null = null,
 ): StatementInputs {
   const all = [...literals.map(literalInput), ...parameters.map(parameterInput)]
   return {
+    environment,
+    catalogue,
     types: all.map(({ type }) => type),
     values: all.map(({ value }) => value),
     literals: literals.length,
@@ -126,7 +142,7 @@ export function fitsInputs({ types, assumptions }: InputsKey, inputs: StatementI
   )
 }
 
-function literalInput(literal: Literal): Input {
+function literalInput(literal: Literal): TypedValue {
   switch (literal.kind) {
     case 'null':
       return { type: UNKNOWN, value: null }
@@ -142,7 +158,8 @@ function literalInput(literal: Literal): Input {
 }
 
 /** A string fits every type, like a quoted literal. So does the JSON text of an array or object. */
-function parameterInput(value: ParameterInput): Input {
+function parameterInput(value: ParameterInput): TypedValue {
+  if (typeof value === 'object' && value !== null && 'type' in value) return value
   if (typeof value === 'boolean') return { type: BOOLEAN, value }
   if (typeof value === 'number') return numberInput(String(value))
   if (value instanceof JsonNumber) return numberInput(value.text)
@@ -155,7 +172,7 @@ function parameterInput(value: ParameterInput): Input {
 }
 
 /** Picks the first type that fits: INT, BIGINT, DECIMAL with exactly the digits given, or DOUBLE. */
-function numberInput(text: string): Input {
+function numberInput(text: string): TypedValue {
   const size = Math.abs(Number(text))
   if (/^-?\d{1,19}$/.test(text)) {
     // Most integers are small. Adding 0 turns -0 into 0.

@@ -86,7 +86,10 @@ function byNumber(groups: Readonly<Record<number, readonly number[]>>): Readonly
 export function callSteps(expression: Expression): number {
   if (expression.kind !== 'call') return 0
   const { function: number, args } = expression
-  const own = CALLS.get(number) ?? (expression.type.kind === 'decimal' ? DECIMAL : CALL)
+  const own =
+    CALLS.get(number) ??
+    functionOf(number).steps?.call ??
+    (expression.type.kind === 'decimal' ? DECIMAL : CALL)
   if (number === FUNCTION.in && isLookup(expression)) return own + callSteps(must(args[0], 'operand'))
   const each = COMPARING.has(number)
     ? (COMPARED.get(must(args[0], 'operand').type.kind) ?? COMPARED_OTHERS)
@@ -96,7 +99,7 @@ export function callSteps(expression: Expression): number {
 
 /** Steps for each character that is passed to function `number`. */
 export function characterSteps(number: number): number {
-  return CHARACTERS.get(number) ?? CHARACTER
+  return CHARACTERS.get(number) ?? functionOf(number).steps?.character ?? CHARACTER
 }
 
 /** An element of an embedding counts as this many characters, the minimum length of its text. */

@@ -1,6 +1,7 @@
 /** The function table: looks up every function by number or by name. */
 
 import { assert, must } from '../../lib/assert.ts'
+import type { Dialect } from '../environment.ts'
 import type { AggregateFunction } from './aggregate.ts'
 import { aggregateFunctions } from './aggregates.ts'
 import { arithmeticFunctions } from './arithmetic.ts'
@@ -13,6 +14,15 @@ import { jsonFunctions } from './json.ts'
 import { likeFunctions } from './like.ts'
 import { logicFunctions, subqueryFunction } from './logic.ts'
 import { mathematicalFunctions } from './mathematics.ts'
+import { arraySet } from './postgres/arrays.ts'
+import { catalogSet } from './postgres/catalog.ts'
+import type { FunctionSet } from './postgres/function-set.ts'
+import { jsonSet } from './postgres/json.ts'
+import { numberSet } from './postgres/numbers.ts'
+import { sequenceSet } from './postgres/sequences.ts'
+import { sessionSet } from './postgres/session.ts'
+import { stringSet } from './postgres/strings.ts'
+import { timeSet } from './postgres/times.ts'
 import { quoteFunctions } from './quotes.ts'
 import { textFunctions } from './strings.ts'
 import { timeFieldFunctions } from './time-fields.ts'
@@ -40,11 +50,35 @@ export const functionGroups: readonly {
 
 export const allFunctions = functionGroups.flatMap(({ functions }) => functions)
 
-const byNumber = new Map([...allFunctions, subqueryFunction].map((each) => [each.number, each]))
-assert(byNumber.size === allFunctions.length + 1, 'Two functions have the same number')
+export const postgresSets: readonly FunctionSet[] = [
+  numberSet,
+  stringSet,
+  timeSet,
+  jsonSet,
+  arraySet,
+  sessionSet,
+  sequenceSet,
+  catalogSet,
+]
 
-const byName = grouped(allFunctions)
-const aggregatesByName = grouped(aggregateFunctions)
+export const postgresFunctions = postgresSets.flatMap(({ functions }) => functions)
+
+const numbered = [...allFunctions, ...postgresFunctions, subqueryFunction]
+const byNumber = new Map(numbered.map((each) => [each.number, each]))
+assert(byNumber.size === numbered.length, 'Two functions have the same number')
+
+const hidden = new Set(postgresSets.flatMap(({ hides }) => hides))
+const byName = {
+  classic: grouped(allFunctions),
+  postgres: grouped([...postgresFunctions, ...allFunctions.filter(({ number }) => !hidden.has(number))]),
+}
+const aggregatesByName = {
+  classic: grouped(aggregateFunctions),
+  postgres: new Map([
+    ...grouped(aggregateFunctions),
+    ...grouped(postgresSets.flatMap(({ aggregates = [] }) => aggregates)),
+  ]),
+}
 const windowFunctionsByName = grouped(windowFunctions)
 
 function grouped<Kind extends { readonly names: readonly string[] }>(
@@ -62,12 +96,12 @@ export function functionOf(number: number): SqlFunction {
 }
 
 /** The overloads of a name. Operators are named by their symbols. */
-export function functionsNamed(name: string): readonly SqlFunction[] {
-  return byName.get(name) ?? []
+export function functionsNamed(name: string, dialect: Dialect = 'classic'): readonly SqlFunction[] {
+  return byName[dialect].get(name) ?? []
 }
 
-export function aggregatesNamed(name: string): readonly AggregateFunction[] {
-  return aggregatesByName.get(name) ?? []
+export function aggregatesNamed(name: string, dialect: Dialect = 'classic'): readonly AggregateFunction[] {
+  return aggregatesByName[dialect].get(name) ?? []
 }
 
 export function windowFunctionsNamed(name: string): readonly WindowFunction[] {
@@ -75,8 +109,10 @@ export function windowFunctionsNamed(name: string): readonly WindowFunction[] {
 }
 
 /** All callable names, for suggestions. */
-export function callableNames(): readonly string[] {
-  return [...byName.keys(), ...aggregatesByName.keys(), ...windowFunctionsByName.keys()].filter((name) =>
-    /^[a-z_0-9]+$/.test(name),
-  )
+export function callableNames(dialect: Dialect = 'classic'): readonly string[] {
+  return [
+    ...byName[dialect].keys(),
+    ...aggregatesByName[dialect].keys(),
+    ...windowFunctionsByName.keys(),
+  ].filter((name) => /^[a-z_0-9]+$/.test(name))
 }

@@ -49,6 +49,14 @@ export interface SqlFunction {
   readonly isFrozen: boolean
   readonly stability: Stability
   readonly compile: CompileCall
+  /** Its cost in steps, if it is slower than most functions (costs.ts). */
+  readonly steps?: FunctionSteps | undefined
+}
+
+export interface FunctionSteps {
+  readonly call?: number
+  /** For each character or byte of its arguments. */
+  readonly character?: number
 }
 
 /**
@@ -91,6 +99,7 @@ interface Traits {
   readonly isSpecialForm?: boolean
   readonly isFrozen?: boolean
   readonly stability?: Stability
+  readonly steps?: FunctionSteps
 }
 
 /** Defines an entry of the function table. `called` and `signatures` are comma-separated lists. */
@@ -99,7 +108,7 @@ export function define(
   called: string,
   signatures: string | readonly FunctionSignature[],
   compile: CompileCall,
-  { isSpecialForm = false, isFrozen = true, stability = 'always' }: Traits = {},
+  { isSpecialForm = false, isFrozen = true, stability = 'always', steps }: Traits = {},
 ): SqlFunction {
   const all =
     typeof signatures === 'string' ? signatures.split(',').map((text) => signature(text.trim())) : signatures
@@ -112,6 +121,7 @@ export function define(
     isFrozen,
     stability,
     compile,
+    steps,
   }
 }
 

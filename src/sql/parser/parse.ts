@@ -1,6 +1,7 @@
 /** SQL parser: the entry point that turns text into statements. */
 
 import { isWellFormed } from '../../lib/well-formed.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { SqlTokens } from './lexer.ts'
 import { ParseCache, type ParsedShape, statementOf } from './parse-cache.ts'
@@ -9,28 +10,35 @@ import type { ParsedStatement } from './syntax.ts'
 import { TokenReader } from './token-reader.ts'
 
 const tokens = new SqlTokens()
-const shapes = new ParseCache()
+const caches: Readonly<Record<Dialect, ParseCache>> = {
+  classic: new ParseCache(),
+  postgres: new ParseCache(),
+}
 
 /** Parses the statements of `text`, skipping empty ones. Throws SqlFailure. */
-export function parse(text: string): readonly ParsedStatement[] {
+export function parse(text: string, dialect: Dialect = 'classic'): readonly ParsedStatement[] {
   if (!isWellFormed(text))
     throw new SqlFailure('MALFORMED', ['unpaired UTF-16 surrogate in the SQL text', '', ''])
   tokens.read(text)
+  const shapes = caches[dialect]
   const key = ParseCache.isCacheable(tokens) ? ParseCache.keyOf(tokens) : null
   const known = key === null ? undefined : shapes.find(key)
   if (known !== undefined) return known.map((shape) => statementOf(shape, tokens, false))
-  const found = read()
+  const found = read(dialect)
   const inputs = found.reduce((sum, shape) => sum + countInputs(shape), 0)
   if (key !== null && inputs === tokens.literals) shapes.add(key, found)
   return found.map((shape) => statementOf(shape, tokens, true))
 }
 
 /** Like parse(), for a request with several texts, whose tokens count toward one limit. */
-export function parseCounted(text: string): {
+export function parseCounted(
+  text: string,
+  dialect?: Dialect,
+): {
   readonly statements: readonly ParsedStatement[]
   readonly tokens: number
 } {
-  const statements = parse(text)
+  const statements = parse(text, dialect)
   return { statements, tokens: tokens.count }
 }
 
@@ -38,8 +46,8 @@ function countInputs({ literalTokens }: ParsedShape): number {
   return literalTokens.reduce((count, token) => (token < 0 ? count : count + 1), 0)
 }
 
-function read(): readonly ParsedShape[] {
-  const reader = new TokenReader(tokens, grammar)
+function read(dialect: Dialect): readonly ParsedShape[] {
+  const reader = new TokenReader(tokens, grammar, dialect)
   const found: ParsedShape[] = []
   while (reader.at < tokens.count) {
     if (reader.take(';')) continue

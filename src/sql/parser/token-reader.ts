@@ -2,6 +2,7 @@
 
 import { nearestWord, suggestion } from '../../lib/suggest.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { isColumnWord, isFunctionWord, isReserved } from './keywords.ts'
 import {
@@ -76,6 +77,7 @@ export interface Grammar {
 export class TokenReader {
   readonly tokens: SqlTokens
   readonly grammar: Grammar
+  readonly dialect: Dialect
   /** The number of the current token. */
   at = 0
   kind = END
@@ -89,7 +91,8 @@ export class TokenReader {
   /** The total length of the chains, such as a + b + c, in the current statement. */
   links = 0
 
-  constructor(tokens: SqlTokens, grammar: Grammar) {
+  constructor(tokens: SqlTokens, grammar: Grammar, dialect: Dialect = 'classic') {
+    this.dialect = dialect
     this.tokens = tokens
     this.grammar = grammar
     this.moveTo(0)

@@ -83,6 +83,15 @@ const FORMS: Readonly<Record<TypeKind, number>> = {
   unknown: FORM.text,
   bytes: FORM.bytes,
   embedding: FORM.embedding,
+  real: FORM.double,
+  oid: FORM.integer,
+  enum: FORM.integer,
+  void: FORM.text,
+  numeric: FORM.text,
+  jsonb: FORM.text,
+  inet: FORM.bytes,
+  array: FORM.text,
+  record: FORM.text,
 }
 
 /** Slot sizes by form. Variable-length forms store a u32. */

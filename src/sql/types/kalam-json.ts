@@ -3,10 +3,10 @@
 import { decimalText } from './decimal.ts'
 import { integerText } from './integer.ts'
 import { embeddingText, printValue } from './print.ts'
-import type { PlainKind, SqlType } from './sql-type.ts'
+import type { SqlType, TypeKind } from './sql-type.ts'
 import type { Decimal, Integer, Value } from './value.ts'
 
-const NAMES: Readonly<Record<PlainKind, string>> = {
+const NAMES: Readonly<Partial<Record<TypeKind, string>>> = {
   boolean: 'Boolean',
   smallint: 'SmallInt',
   int: 'Int',
@@ -29,7 +29,7 @@ const NAMES: Readonly<Record<PlainKind, string>> = {
 /** A column's `data_type`. */
 export function kalamType(type: SqlType): string {
   if (type.kind === 'decimal') return `{"Decimal":{"precision":${type.precision},"scale":${type.scale}}}`
-  return type.kind === 'embedding' ? `{"Embedding":${type.dimensions}}` : `"${NAMES[type.kind]}"`
+  return type.kind === 'embedding' ? `{"Embedding":${type.dimensions}}` : `"${NAMES[type.kind] ?? 'Text'}"`
 }
 
 /** Characters that JSON must escape, and lone surrogates. */

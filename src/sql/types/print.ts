@@ -26,11 +26,20 @@ const NAMES: Readonly<Record<PlainKind, string>> = {
   file: 'FILE',
   interval: 'INTERVAL',
   unknown: 'unknown',
+  real: 'REAL',
+  numeric: 'NUMERIC',
+  jsonb: 'JSONB',
+  inet: 'INET',
+  oid: 'OID',
+  void: 'VOID',
 }
 
 /** The type as it is written in CREATE TABLE. */
 export function typeText(type: SqlType): string {
   if (type.kind === 'decimal') return `DECIMAL(${type.precision}, ${type.scale})`
+  if (type.kind === 'array') return `${typeText(type.element)}[]`
+  if (type.kind === 'enum') return type.name
+  if (type.kind === 'record') return 'RECORD'
   return type.kind === 'embedding' ? `EMBEDDING(${type.dimensions})` : NAMES[type.kind]
 }
 

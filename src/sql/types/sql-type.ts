@@ -19,15 +19,77 @@ export type PlainKind =
   | 'file'
   | 'interval'
   | 'unknown'
+  // The rest exist from cluster version 12 on.
+  | 'real'
+  | 'numeric'
+  | 'jsonb'
+  | 'inet'
+  | 'oid'
+  | 'void'
+
+/** PostgreSQL types whose values are those of another kind: the first five are text, and the others are OIDs. */
+export type TypeVariant =
+  | 'varchar'
+  | 'bpchar'
+  | 'name'
+  | 'char'
+  | 'pg_node_tree'
+  | 'regclass'
+  | 'regtype'
+  | 'regnamespace'
+  | 'regproc'
+  | 'regrole'
+
+export interface PlainType {
+  readonly kind: PlainKind
+  readonly variant?: TypeVariant
+  /** As in VARCHAR(20), NUMERIC(10, 2) and TIMESTAMP(3). A NUMERIC has none or both. */
+  readonly modifiers?: readonly number[]
+}
+
+/** A one-dimensional array, whose first index is 1. The vectors of the catalogs start at 0. */
+export interface ArrayType {
+  readonly kind: 'array'
+  readonly element: SqlType
+  readonly variant?: 'int2vector' | 'oidvector'
+}
+
+/** It carries its labels, so that a value can be read and printed without the schema. */
+export interface EnumType {
+  readonly kind: 'enum'
+  /** The OID of its array type is the next one. */
+  readonly oid: number
+  readonly name: string
+  /** In ascending order of `value`, which is what rows store. */
+  readonly labels: readonly { readonly label: string; readonly value: number }[]
+}
+
+export interface RowType {
+  readonly kind: 'record'
+  readonly fields: readonly { readonly name: string; readonly type: SqlType }[]
+}
 
 export type SqlType =
-  | { readonly kind: PlainKind }
+  | PlainType
   /** 1 <= precision <= 38, 0 <= scale <= precision. */
   | { readonly kind: 'decimal'; readonly precision: number; readonly scale: number }
   /** 1 <= dimensions <= 8192. */
   | { readonly kind: 'embedding'; readonly dimensions: number }
+  | ArrayType
+  | EnumType
+  | RowType
 
 export type TypeKind = SqlType['kind']
 
 /** Variable-length types, whose cost grows with the length of the value. */
-export const LONG_KINDS: ReadonlySet<TypeKind> = new Set(['text', 'json', 'file', 'bytes', 'embedding'])
+export const LONG_KINDS: ReadonlySet<TypeKind> = new Set([
+  'text',
+  'json',
+  'file',
+  'bytes',
+  'embedding',
+  'numeric',
+  'jsonb',
+  'array',
+  'record',
+])

@@ -26,22 +26,85 @@ const numbers: Readonly<Record<TypeKind, number>> = {
   unknown: 17,
   decimal: 18,
   embedding: 19,
+  real: 20,
+  numeric: 21,
+  jsonb: 22,
+  inet: 23,
+  oid: 24,
+  void: 25,
+  array: 26,
+  enum: 27,
+  record: 28,
 }
+
+/** Is set in the number of a type that is followed by its variant and modifiers. */
+const DECLARED = 0x80
 
 const kinds = new Map(Object.entries(numbers).map(([kind, number]) => [number, kind as TypeKind]))
 
 export function writeType(writer: ByteWriter, type: SqlType): void {
-  writer.u8(numbers[type.kind])
-  if (type.kind === 'decimal') {
-    writer.u8(type.precision)
-    writer.u8(type.scale)
+  const isDeclared = 'variant' in type || 'modifiers' in type
+  writer.u8(numbers[type.kind] | (isDeclared ? DECLARED : 0))
+  if (isDeclared) {
+    writer.text(type.variant ?? '')
+    writer.list('modifiers' in type ? (type.modifiers ?? []) : [], (modifier) => writer.u32(modifier >>> 0))
   }
-  if (type.kind === 'embedding') writer.u32(type.dimensions)
+  switch (type.kind) {
+    case 'decimal':
+      writer.u8(type.precision)
+      writer.u8(type.scale)
+      break
+    case 'embedding':
+      writer.u32(type.dimensions)
+      break
+    case 'array':
+      writeType(writer, type.element)
+      break
+    case 'enum':
+      writer.u32(type.oid)
+      writer.text(type.name)
+      writer.list(type.labels, ({ label, value }) => {
+        writer.text(label)
+        writer.u32(value)
+      })
+      break
+    case 'record':
+      writer.list(type.fields, (field) => {
+        writer.text(field.name)
+        writeType(writer, field.type)
+      })
+      break
+    default:
+  }
 }
 
 export function readType(reader: ByteReader): SqlType {
-  const kind = must(kinds.get(reader.u8()), 'type number')
-  if (kind === 'decimal') return { kind, precision: reader.u8(), scale: reader.u8() }
-  if (kind === 'embedding') return { kind, dimensions: reader.u32() }
-  return { kind }
+  const number = reader.u8()
+  const kind = must(kinds.get(number & ~DECLARED), 'type number')
+  if ((number & DECLARED) === 0) return readParameters(reader, kind)
+  const [variant, modifiers] = [reader.text(), reader.list(() => reader.u32() | 0)]
+  return {
+    ...readParameters(reader, kind),
+    ...(variant === '' ? {} : { variant }),
+    ...(modifiers.length === 0 ? {} : { modifiers }),
+  } as SqlType
+}
+
+function readParameters(reader: ByteReader, kind: TypeKind): SqlType {
+  switch (kind) {
+    case 'decimal':
+      return { kind, precision: reader.u8(), scale: reader.u8() }
+    case 'embedding':
+      return { kind, dimensions: reader.u32() }
+    case 'array':
+      return { kind, element: readType(reader) }
+    case 'enum': {
+      const [oid, name] = [reader.u32(), reader.text()]
+      return { kind, oid, name, labels: reader.list(() => ({ label: reader.text(), value: reader.u32() })) }
+    }
+    case 'record':
+      return { kind, fields: reader.list(() => ({ name: reader.text(), type: readType(reader) })) }
+    default:
+      return { kind }
+  }
 }

@@ -12,6 +12,11 @@
  *   uuid                     string, 36 characters in lower case
  *   embedding                Float32Array, immutable
  *   interval                 Interval
+ *   real                     number, rounded to 32 bits
+ *   numeric                  Decimal, at a scale of its own
+ *   oid; enum                number; number, the `value` of its label
+ *   array; record            an array of values, immutable
+ *   void                     ''
  */
 
 /** Exact 64-bit integers: a number while it is safe, else a bigint. Never a bigint that a number could hold. */
@@ -29,7 +34,22 @@ export interface Interval {
   readonly micros: Integer
 }
 
-export type Value = null | boolean | number | bigint | string | Buffer | Float32Array | Decimal | Interval
+export type Value =
+  | null
+  | boolean
+  | number
+  | bigint
+  | string
+  | Buffer
+  | Float32Array
+  | Decimal
+  | Interval
+  | readonly Value[]
+
+/** Whether the value is an array or a record. */
+export function isList(value: Value): value is readonly Value[] {
+  return Array.isArray(value)
+}
 
 /** The maximum input length for numbers, times, intervals and similar types. No regular expression sees more. */
 export const LONGEST_SHORT_TEXT = 400

@@ -3,7 +3,7 @@
 import type { Random } from '../../lib/random.ts'
 import { castValue } from '../../sql/types/cast.ts'
 import { integerOf } from '../../sql/types/integer.ts'
-import type { SqlType, TypeKind } from '../../sql/types/sql-type.ts'
+import type { PlainKind, SqlType } from '../../sql/types/sql-type.ts'
 import type { Integer, Value } from '../../sql/types/value.ts'
 
 /** The types that a column may have. */
@@ -11,7 +11,7 @@ export const COLUMN_TYPES: readonly SqlType[] = [
   ...(
     'boolean smallint int bigint float double text json bytes timestamp datetime date time uuid file'.split(
       ' ',
-    ) as Exclude<TypeKind, 'decimal' | 'embedding'>[]
+    ) as PlainKind[]
   ).map((kind): SqlType => ({ kind })),
   { kind: 'decimal', precision: 38, scale: 6 },
   { kind: 'decimal', precision: 6, scale: 2 },

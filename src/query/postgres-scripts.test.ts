@@ -1,0 +1,12 @@
+/** The `postgres` dialect against the answers that PostgreSQL gave to the scripts in postgres-scripts/. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { LocalSession } from '../testing/postgres/local-session.ts'
+import { scriptDifferences, scriptNames } from '../testing/postgres/scripts.ts'
+
+for (const name of scriptNames()) {
+  test(`P1: ${name} gets PostgreSQL's answers`, async () => {
+    const differences = await scriptDifferences(name, new LocalSession(), 'kvorum')
+    assert.ok(differences.length === 0, `${differences.length} differ:\n\n${differences.join('\n\n')}`)
+  })
+}

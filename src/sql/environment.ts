@@ -1,0 +1,44 @@
+/** The SQL environment: what the meaning of a statement depends on, apart from the schema and its parameters. */
+
+/** P1: `classic` is KalamDB's SQL with our extensions. `postgres` gives PostgreSQL's answer, or refuses. */
+export const DIALECTS = ['classic', 'postgres'] as const
+export type Dialect = (typeof DIALECTS)[number]
+
+/** The cluster version that adds the `postgres` dialect, with its types, functions and schema objects. */
+export const POSTGRES_LEVEL = 12
+
+/** P3: the database of all namespaces that were not created in another one. */
+export const DEFAULT_DATABASE = 'kvorum'
+
+/** It is immutable. A plan is valid only for an equal environment. */
+export interface SqlEnvironment {
+  readonly dialect: Dialect
+  readonly clusterVersion: number
+  readonly database: string
+  /** The schemas for unqualified names in `postgres`, with `$user` replaced. They need not exist. */
+  readonly searchPath: readonly string[]
+  /** The session's TimeZone setting. */
+  readonly timeZone: string
+}
+
+export const CLASSIC: SqlEnvironment = {
+  dialect: 'classic',
+  clusterVersion: POSTGRES_LEVEL,
+  database: DEFAULT_DATABASE,
+  searchPath: [],
+  timeZone: 'UTC',
+}
+
+export const POSTGRES: SqlEnvironment = { ...CLASSIC, dialect: 'postgres', searchPath: ['public'] }
+
+export function isSameEnvironment(a: SqlEnvironment, b: SqlEnvironment): boolean {
+  return (
+    a === b ||
+    (a.dialect === b.dialect &&
+      a.clusterVersion === b.clusterVersion &&
+      a.database === b.database &&
+      a.timeZone === b.timeZone &&
+      a.searchPath.length === b.searchPath.length &&
+      a.searchPath.every((schema, at) => schema === b.searchPath[at]))
+  )
+}

@@ -1,0 +1,5 @@
+/** Functions of the `postgres` dialect: session. */
+
+import type { FunctionSet } from './function-set.ts'
+
+export const sessionSet: FunctionSet = { title: 'Session', functions: [], hides: [] }

@@ -1,0 +1,5 @@
+/** Functions of the `postgres` dialect: strings. */
+
+import type { FunctionSet } from './function-set.ts'
+
+export const stringSet: FunctionSet = { title: 'Strings', functions: [], hides: [] }

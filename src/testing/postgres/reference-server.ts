@@ -1,0 +1,39 @@
+/** The reference server: a real PostgreSQL, in which each test gets an empty database. */
+
+import { startPostgres } from '../bench/postgres.ts'
+import { WireClient } from './wire-client.ts'
+
+export interface ReferenceServer {
+  /** Runs `use` with a connection to a new database. Like ours, it is named `kvorum` and is owned by `root`. */
+  withDatabase<T>(use: (client: WireClient) => Promise<T>): Promise<T>
+  stop(): void
+}
+
+/**
+ * Starts a server, unless REFERENCE_POSTGRES names the Unix socket of one that may be used freely. Returns null if
+ * PostgreSQL is not installed.
+ */
+export async function startReferenceServer(): Promise<ReferenceServer | null> {
+  const path = process.env.REFERENCE_POSTGRES
+  const server = path === undefined ? await startPostgres(['fsync=off', 'timezone=UTC']) : undefined
+  if (server === null) return null
+  const to = server === undefined ? { path: path as string } : { host: '127.0.0.1', port: server.port }
+  const admin = await WireClient.open(to, { user: 'postgres', database: 'postgres' })
+  await admin.query('CREATE ROLE root SUPERUSER LOGIN')
+  return {
+    withDatabase: async (use) => {
+      await admin.query('DROP DATABASE IF EXISTS kvorum WITH (FORCE)')
+      await admin.query('CREATE DATABASE kvorum OWNER root')
+      const client = await WireClient.open(to, { user: 'root', database: 'kvorum' })
+      try {
+        return await use(client)
+      } finally {
+        client.close()
+      }
+    },
+    stop: () => {
+      admin.close()
+      server?.stop()
+    },
+  }
+}

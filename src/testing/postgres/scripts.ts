@@ -1,0 +1,99 @@
+/**
+ * Dialect scripts: SQL files in query/postgres-scripts/ in which each statement is followed by PostgreSQL's answer.
+ * `npm run postgres:record` writes the answers, from a real server.
+ *
+ * A statement ends with a line that ends in a semicolon. The lines of its answer start with `-->`: the names and types
+ * of the columns and then the rows, or the number of changed rows, or the SQLSTATE of the error. Rows are sorted unless
+ * the statement has ORDER BY. An answer that starts with `--> refused` is written by hand, and says that we refuse the
+ * statement with 0A000. It is not sent to PostgreSQL.
+ */
+
+import { readdirSync, readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { postgresTypeText, typeOfOid, withModifier } from '../../sql/types/postgres/builtin-types.ts'
+import type { WireAnswer, WireClient, WireColumn } from './wire-client.ts'
+
+export const SCRIPTS = fileURLToPath(new URL('../../../src/query/postgres-scripts/', import.meta.url))
+const MARK = '-->'
+const REFUSED = `${MARK} refused`
+/** The OIDs of types that users create differ between servers. */
+const FIRST_USER_OID = 16_384
+
+export type ScriptSession = Pick<WireClient, 'query'>
+
+export interface ScriptStatement {
+  /** The statement, with the comments and blank lines before it. */
+  readonly text: string
+  readonly answer: readonly string[]
+}
+
+export function scriptNames(): string[] {
+  return readdirSync(SCRIPTS).filter((name) => name.endsWith('.sql'))
+}
+
+export function readScript(name: string): ScriptStatement[] {
+  const steps: { text: string; answer: string[] }[] = []
+  let lines: string[] = []
+  for (const line of readFileSync(SCRIPTS + name, 'utf8').split('\n')) {
+    if (line.startsWith(MARK)) steps.at(-1)?.answer.push(line)
+    else lines.push(line)
+    if (!line.endsWith(';') || line.startsWith('--')) continue
+    steps.push({ text: lines.join('\n'), answer: [] })
+    lines = []
+  }
+  return steps
+}
+
+function columnText({ name, oid, modifier }: WireColumn): string {
+  const type = typeOfOid(oid)
+  if (type !== null) return `${name} ${postgresTypeText(withModifier(type, modifier))}`
+  return `${name} ${oid < FIRST_USER_OID ? oid : 'user-defined'}`
+}
+
+function cellText(cell: string | null): string {
+  if (cell === null) return 'NULL'
+  return /^$|^NULL$|^[\s']|\s$|[\n\r|]/.test(cell) ? `'${JSON.stringify(cell).slice(1, -1)}'` : cell
+}
+
+/** The answer to `text` as a script shows it. */
+export function answerLines(text: string, answer: WireAnswer): string[] {
+  if ('error' in answer) return [`${MARK} error ${answer.error.C}`]
+  const { columns, tag } = answer
+  if (columns === null) return /^(INSERT|UPDATE|DELETE) /.test(tag) ? [`${MARK} ${tag}`] : []
+  const rows = answer.rows.map((row) => row.map(cellText).join(' | '))
+  const lines = [columns.map(columnText).join(' | '), ...(/ORDER BY/i.test(text) ? rows : rows.sort())]
+  return lines.map((line) => `${MARK} ${line}`.trimEnd())
+}
+
+function isRefused({ answer }: ScriptStatement): boolean {
+  return answer[0]?.startsWith(REFUSED) === true
+}
+
+/** Runs a script, and describes each answer that differs. */
+export async function scriptDifferences(
+  name: string,
+  session: ScriptSession,
+  server: 'kvorum' | 'postgres',
+): Promise<string[]> {
+  const differences: string[] = []
+  for (const step of readScript(name)) {
+    if (isRefused(step) && server === 'postgres') continue
+    const expected = isRefused(step) ? [`${MARK} error 0A000`] : step.answer
+    const answer = await session.query(step.text)
+    const found = answerLines(step.text, answer)
+    if (found.join('\n') === expected.join('\n')) continue
+    const message = 'error' in answer ? [answer.error.M] : []
+    differences.push([step.text.trim(), ...expected, 'but found:', ...found, ...message].join('\n'))
+  }
+  return differences
+}
+
+/** The text of a script with the answers of `session`. */
+export async function recordedScript(name: string, session: ScriptSession): Promise<string> {
+  const lines: string[] = []
+  for (const step of readScript(name)) {
+    const { text, answer } = step
+    lines.push(text, ...(isRefused(step) ? answer : answerLines(text, await session.query(text))))
+  }
+  return `${lines.join('\n')}\n`
+}
