@@ -5,6 +5,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { accountErrors } from './account-errors.ts'
+import { catalogErrors } from './catalog-errors.ts'
 import type { SqlErrorSpec } from './error-spec.ts'
 import { expressionErrors } from './expression-errors.ts'
 import { jobErrors } from './job-errors.ts'
@@ -25,6 +26,7 @@ const forms = {
   ...relationErrors,
   ...jobErrors,
   ...accountErrors,
+  ...catalogErrors,
 } as const
 
 export type SqlErrorName = keyof typeof forms
