@@ -76,6 +76,7 @@ export class FrontendContext {
   /** The bound ports, known once the listeners are open. */
   redisPort = 0
   httpPort = 0
+  postgresPort: number | null = null
   /** The open client connections of all ports. */
   sockets: ReadonlySet<unknown> = new Set()
   /** The node reports that it is not ready, but still serves. */

@@ -6,7 +6,7 @@ import { httpRequest } from '../testing/clients/http-client.ts'
 import { FakeExecutor } from '../testing/frontends/fake-executor.ts'
 import { eventually, fixtureFor, openFixture, RawClient } from '../testing/frontends/frontend-fixture.ts'
 import { ManualClock } from '../testing/frontends/manual-clock.ts'
-import { isLoopback } from './listener.ts'
+import { isLoopback } from './connection/tcp-server.ts'
 import { sniff } from './sniffer.ts'
 
 describe('sniff()', () => {

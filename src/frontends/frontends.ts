@@ -1,12 +1,13 @@
 /**
- * Startup and graceful shutdown (R17) of a node's listeners: the Redis port (RESP, inline text, HTTP health checks) and
- * the HTTP port (everything).
+ * Startup and graceful shutdown (R17) of a node's listeners: the Redis port (RESP, inline text, HTTP health checks),
+ * the HTTP port (all of that and every route) and the PostgreSQL port.
  */
 import type { Socket } from 'node:net'
 import { setPauseTolerantTimer } from '../lib/pause-tolerant-timer.ts'
 import { FrontendContext } from './context.ts'
 import { HttpFrontend } from './http/server.ts'
 import { Listener } from './listener.ts'
+import { PostgresListener } from './postgres/listener.ts'
 import { localCommands } from './registry/local-commands.ts'
 import { NO_TLS } from './security/tls-port.ts'
 import type { FrontendOptions } from './settings/config.ts'
@@ -19,6 +20,8 @@ export interface Frontends {
   /** The ports as bound. */
   readonly redisPort: number
   readonly httpPort: number
+  /** Null if it is off. */
+  readonly postgresPort: number | null
   /** The shared state, for metrics. */
   readonly frontend: FrontendContext
   /** Makes /readyz report the shutdown while the node still serves. */
@@ -44,14 +47,17 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
   const tls = options.tls ?? NO_TLS
   const web = new Listener(frontend, 'all', sockets, http.take, tls.http)
   const redis = config.onePort ? web : new Listener(frontend, 'health', sockets, http.take, tls.redis)
+  const postgres = new PostgresListener(frontend, sockets, tls.postgres)
+  const listeners = [...new Set([redis, web, postgres])]
   try {
     if (!config.onePort) frontend.redisPort = await redis.listen(config.host, config.redisPort)
     frontend.httpPort = await web.listen(config.host, config.httpPort)
     if (config.onePort) frontend.redisPort = frontend.httpPort
+    if (config.postgresPort !== null)
+      frontend.postgresPort = await postgres.listen(config.host, config.postgresPort)
     await http.open()
   } catch (error) {
-    redis.stopAccepting()
-    web.stopAccepting()
+    for (const listener of listeners) listener.stopAccepting()
     http.close(() => {})
     frontend.stop()
     throw error
@@ -61,12 +67,13 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
     host: config.host,
     redisPort: frontend.redisPort,
     httpPort: frontend.httpPort,
+    ...(frontend.postgresPort === null ? {} : { postgresPort: frontend.postgresPort }),
   })
-  const close = (done: () => void): void =>
-    closeFrontends({ frontend, listeners: [...new Set([redis, web])], http, sockets }, done)
+  const close = (done: () => void): void => closeFrontends({ frontend, listeners, http, sockets }, done)
   return {
     redisPort: frontend.redisPort,
     httpPort: frontend.httpPort,
+    postgresPort: frontend.postgresPort,
     frontend,
     drain: () => frontend.drain(),
     close,
@@ -75,7 +82,7 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
 
 interface Parts {
   readonly frontend: FrontendContext
-  readonly listeners: readonly Listener[]
+  readonly listeners: readonly (Listener | PostgresListener)[]
   readonly http: HttpFrontend
   readonly sockets: ReadonlySet<Socket>
 }

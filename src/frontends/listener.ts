@@ -2,11 +2,12 @@
  * Listener: accepts the connections of one port, rejects those beyond the limit (R20), detects each one's protocol, and
  * passes it to the RESP or HTTP frontend. It owns every socket of its port until the socket closes.
  */
-import { BlockList, createServer, isIPv6, type Server, type Socket } from 'node:net'
+import type { Server, Socket } from 'node:net'
 import { setPauseTolerantTimer } from '../lib/pause-tolerant-timer.ts'
 import { TextClients, textProtocol } from './compat/text/clients.ts'
 import { peerOf } from './connection/addresses.ts'
 import { REFUSED_MS, refuseConnection } from './connection/lingering-close.ts'
+import { createTcpServer, isTrusted, listenOn, REMOTE_DENIED } from './connection/tcp-server.ts'
 import type { FrontendContext } from './context.ts'
 import { takePeer } from './peer-upgrade.ts'
 import { RespConnection } from './resp/connection.ts'
@@ -18,20 +19,11 @@ import { sniff } from './sniffer.ts'
 export type HttpScope = 'all' | 'health'
 export type TakeHttp = (socket: Socket, scope: HttpScope, isTrusted: boolean) => void
 
-const KEEP_ALIVE_MS = 300_000
 /** How many rejected connections may linger at once. */
 const REFUSED_MAX = 16
 const TOO_MANY = '-ERR max number of clients reached\r\n'
-const DENIED =
-  'this node accepts remote clients only if a password is set; start it with --password, ' +
-  'or with --insecure to give full access to everyone who can reach it'
 const STAR = 0x2a
 const NOTHING = Buffer.alloc(0)
-
-const loopback = new BlockList()
-loopback.addSubnet('127.0.0.0', 8, 'ipv4')
-loopback.addAddress('::1', 'ipv6')
-loopback.addSubnet('::ffff:127.0.0.0', 104, 'ipv6')
 
 export class Listener {
   readonly #frontend: FrontendContext
@@ -61,28 +53,12 @@ export class Listener {
     this.#scope = scope
     this.#sockets = sockets
     this.#takeHttp = takeHttp
-    const options = {
-      allowHalfOpen: true,
-      noDelay: true,
-      keepAlive: true,
-      keepAliveInitialDelay: KEEP_ALIVE_MS,
-    }
-    this.#server = createServer(options, (socket) => this.#accept(socket))
+    this.#server = createTcpServer((socket) => this.#accept(socket))
   }
 
   /** Resolves to the bound port. */
   listen(host: string, port: number): Promise<number> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject)
-      this.#server.listen({ host, port, backlog: 511 }, () => {
-        this.#server.removeListener('error', reject)
-        this.#server.on('error', (error) =>
-          this.#frontend.log('error', 'Listener failed', { event: 'listener_failed', error: String(error) }),
-        )
-        const address = this.#server.address()
-        resolve(typeof address === 'object' && address !== null ? address.port : port)
-      })
-    })
+    return listenOn(this.#server, this.#frontend, host, port)
   }
 
   stopAccepting(): void {
@@ -190,7 +166,7 @@ export class Listener {
   }
 
   #http(socket: Socket): void {
-    this.#takeHttp(socket, this.#scope, this.#isTrusted(socket))
+    this.#takeHttp(socket, this.#scope, isTrusted(this.#frontend, socket))
     socket.resume()
   }
 
@@ -202,13 +178,13 @@ export class Listener {
   #textClient(socket: Socket, first: Buffer, hasEnded: boolean): void {
     const language = textProtocol(this.#frontend)
     if (language === null) return void socket.destroy()
-    if (this.#isTrusted(socket)) return this.#text.take(socket, { language, first, hasEnded })
-    this.#refuseRemote(socket, `${language.failure('UNAUTHENTICATED', DENIED)}\n`)
+    if (isTrusted(this.#frontend, socket)) return this.#text.take(socket, { language, first, hasEnded })
+    this.#refuseRemote(socket, `${language.failure('UNAUTHENTICATED', REMOTE_DENIED)}\n`)
   }
 
   #respClient(socket: Socket): void {
-    if (!this.#isTrusted(socket)) {
-      return this.#refuseRemote(socket, `-DENIED ${DENIED}\r\n`)
+    if (!isTrusted(this.#frontend, socket)) {
+      return this.#refuseRemote(socket, `-DENIED ${REMOTE_DENIED}\r\n`)
     }
     const connection: RespConnection = new RespConnection(this.#frontend, socket, () =>
       this.#resp.delete(connection),
@@ -222,15 +198,4 @@ export class Listener {
     this.#frontend.refused(peerOf(socket), 'the client is remote and no password is set')
     refuseConnection(this.#frontend.clock, socket, text)
   }
-
-  /** R19: without a password, only loopback clients are accepted. */
-  #isTrusted(socket: Socket): boolean {
-    const { config, hasPassword } = this.#frontend
-    return config.insecure || hasPassword || isLoopback(socket.remoteAddress ?? '')
-  }
-}
-
-export function isLoopback(address: string): boolean {
-  const bare = address.split('%')[0] as string
-  return bare !== '' && loopback.check(bare, isIPv6(bare) ? 'ipv6' : 'ipv4')
 }

@@ -47,6 +47,12 @@ export const settings = {
   host: visible('host', values.hostName, '127.0.0.1', 'Address to listen on, for all ports.'),
   redisPort: visible('redis-port', values.port, 6379, 'Port for Redis clients (RESP and inline commands).'),
   httpPort: visible('http-port', values.port, 8080, 'Port for HTTP clients and the web console.'),
+  postgresPort: visible(
+    'postgres-port',
+    values.optionalPort,
+    null,
+    'Port for PostgreSQL clients, usually 5432.',
+  ),
   peerPort: visible('peer-port', values.port, 9090, 'Port for traffic between nodes.'),
   addr: visible(
     'addr',
@@ -148,6 +154,12 @@ export const settings = {
     'TLS on the Redis port. "both" also accepts plaintext.',
   ),
   tlsHttp: visible('tls-http', values.tlsPort, 'on', 'TLS on the HTTP port. "both" also accepts plaintext.'),
+  tlsPostgres: visible(
+    'tls-postgres',
+    values.tlsPort,
+    'on',
+    'TLS on the PostgreSQL port. "both" also accepts plaintext.',
+  ),
   tlsPeer: visible(
     'tls-peer',
     values.tlsPort,
@@ -158,7 +170,7 @@ export const settings = {
     'tls-clients',
     values.choice(['none', 'optional', 'required']),
     'none',
-    'Client certificates on the Redis and HTTP ports: not requested, verified if presented, or required.',
+    'Client certificates on the client ports: not requested, verified if presented, or required.',
   ),
   insecure: visible(
     'insecure',

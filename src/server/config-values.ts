@@ -52,6 +52,14 @@ export const port: ValueKind<number> = {
   format: String,
 }
 
+/** A port that is opened only on request; null = off. */
+export const optionalPort: ValueKind<number | null> = {
+  placeholder: 'PORT',
+  wanted: `${port.wanted}, or off`,
+  parse: (text) => (text === '' || text.toLowerCase() === 'off' ? null : port.parse(text)),
+  format: (value) => String(value ?? 'off'),
+}
+
 export const directory: ValueKind<string> = {
   placeholder: 'DIR',
   wanted: 'a directory path',

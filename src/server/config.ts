@@ -179,11 +179,13 @@ function withoutWrapping(text: string): string {
 
 function checkTogether(config: NodeConfig, problems: string[]): void {
   const clientPorts = config.onePort ? [config.httpPort] : [config.redisPort, config.httpPort]
+  if (config.postgresPort !== null) clientPorts.push(config.postgresPort)
   const ports = [...clientPorts, ...(config.hasPeerPort ? [config.peerPort] : [])].filter(
     (port) => port !== 0,
   )
   if (new Set(ports).size < ports.length) {
-    problems.push(`The ports ${ports.join(', ')} (Redis, HTTP, peers) must be different`)
+    const names = config.postgresPort === null ? 'Redis, HTTP, peers' : 'Redis, HTTP, PostgreSQL, peers'
+    problems.push(`The ports ${ports.join(', ')} (${names}) must be different`)
   }
   const isNamed = config.cluster.some((member) => member.name !== '')
   if (isNamed && !config.cluster.some((member) => member.name === config.nodeId)) {

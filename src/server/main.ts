@@ -205,6 +205,7 @@ class NodeProcess {
         event: 'node_started',
         redis: frontends.redisPort,
         http: frontends.httpPort,
+        ...(frontends.postgresPort === null ? {} : { postgres: frontends.postgresPort }),
         peer: node.peerPort,
         pid: process.pid,
       })

@@ -6,7 +6,11 @@ import { errorCode } from '../lib/coded-error.ts'
 import { bracketed } from '../lib/host-port.ts'
 import type { NodeConfig } from './config.ts'
 
-type PortConfig = Pick<NodeConfig, 'host' | 'redisPort' | 'httpPort' | 'peerPort' | 'onePort' | 'hasPeerPort'>
+type PortConfig = Pick<
+  NodeConfig,
+  'host' | 'redisPort' | 'httpPort' | 'peerPort' | 'onePort' | 'hasPeerPort'
+> &
+  Partial<Pick<NodeConfig, 'postgresPort'>>
 export type FailingConfig = PortConfig & Pick<NodeConfig, 'data'>
 
 /** The fields that Node.js adds to the error of a failed system call. */
@@ -56,6 +60,7 @@ export function directoryFailure(folder: string, code: string, detail: string): 
 
 function flagOfPort(port: number | undefined, config: PortConfig): string {
   if (config.hasPeerPort && port === config.peerPort) return '--peer-port'
+  if (port !== undefined && port === config.postgresPort) return '--postgres-port'
   if (config.onePort) return '--addr'
   return port === config.httpPort ? '--http-port' : '--redis-port'
 }

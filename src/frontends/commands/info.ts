@@ -89,6 +89,7 @@ function server(frontend: FrontendContext, status: NodeStatus): Fields {
     ['run_id', runId(status.bootId)],
     ['tcp_port', frontend.redisPort],
     ['http_port', frontend.httpPort],
+    ['postgres_port', frontend.postgresPort ?? 0],
     ['server_time_usec', micros],
     ['uptime_in_seconds', upSeconds],
     ['uptime_in_days', Math.floor(upSeconds / 86_400)],

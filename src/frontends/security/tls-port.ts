@@ -5,7 +5,7 @@
 import type { Socket } from 'node:net'
 
 export interface TlsPort {
-  /** Plain text is served on the port, too (--tls-redis both, --tls-http both). */
+  /** Plain text is served on the port, too (--tls-redis both, and so on). */
   readonly takesPlain: boolean
   /**
    * Runs the handshake on a socket whose first bytes, if any, were pushed back. Calls `done` on success; otherwise
@@ -17,6 +17,7 @@ export interface TlsPort {
 export interface TlsPorts {
   readonly redis: TlsPort | null
   readonly http: TlsPort | null
+  readonly postgres: TlsPort | null
 }
 
-export const NO_TLS: TlsPorts = { redis: null, http: null }
+export const NO_TLS: TlsPorts = { redis: null, http: null, postgres: null }

@@ -12,13 +12,15 @@ import { limits } from '../../protocol/limits.ts'
 import type { TlsPorts } from '../security/tls-port.ts'
 
 export interface FrontendConfig {
-  /** The address both ports are bound to, e.g. '127.0.0.1' or '::'. */
+  /** The address all ports are bound to, e.g. '127.0.0.1' or '::'. */
   readonly host: string
   /** Serve everything on httpPort, and ignore redisPort. */
   readonly onePort: boolean
   /** 0 = any free port. */
   readonly redisPort: number
   readonly httpPort: number
+  /** Null = not opened. It is a separate port even with `onePort`. */
+  readonly postgresPort: number | null
   /** 'host:port' under which clients reach this node; '' = host and port as bound. */
   readonly advertiseRedis: string
   readonly advertiseHttp: string
@@ -38,7 +40,7 @@ export interface FrontendConfig {
   readonly insecure: boolean
   /** R19: /metrics is for everyone, without a password and from anywhere. */
   readonly metricsOpen: boolean
-  /** Client connections of both ports together (R20). */
+  /** Client connections of all ports together (R20). */
   readonly maxClients: number
   /** The memory budget for clients, in bytes (R20). */
   readonly clientBytes: number
@@ -96,6 +98,7 @@ export const defaultFrontendConfig: FrontendConfig = {
   onePort: false,
   redisPort: 6379,
   httpPort: 8080,
+  postgresPort: null,
   advertiseRedis: '',
   advertiseHttp: '',
   allowedHosts: [],

@@ -1,5 +1,5 @@
 /**
- * A node's TLS setup: one certificate for its three ports, renewable at run time. A new certificate is used only if all
+ * A node's TLS setup: one certificate for all its ports, renewable at run time. A new certificate is used only if all
  * its files are readable and consistent; otherwise the old one stays.
  */
 import type { Socket } from 'node:net'
@@ -58,6 +58,7 @@ export class NodeTls {
     this.ports = {
       redis: port(config.tlsRedis, '', `-DENIED ${CERTIFICATE_REQUIRED}\r\n`),
       http: port(config.tlsHttp, 'http/1.1', httpRefusal),
+      postgres: port(config.tlsPostgres, '', ''),
     }
     this.peers = config.tlsPeer === 'off' ? null : this.#peerTls(config.tlsPeer === 'both')
     this.#logValidity()

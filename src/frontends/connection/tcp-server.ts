@@ -1,0 +1,55 @@
+/** The TCP server of a client port, and the rule for which remote addresses it may serve. */
+import { BlockList, createServer, isIPv6, type Server, type Socket } from 'node:net'
+import type { FrontendContext } from '../context.ts'
+
+const KEEP_ALIVE_MS = 300_000
+
+/** What a client is told if isTrusted() is false. */
+export const REMOTE_DENIED =
+  'this node accepts remote clients only if a password is set; start it with --password, ' +
+  'or with --insecure to give full access to everyone who can reach it'
+
+const loopback = new BlockList()
+loopback.addSubnet('127.0.0.0', 8, 'ipv4')
+loopback.addAddress('::1', 'ipv6')
+loopback.addSubnet('::ffff:127.0.0.0', 104, 'ipv6')
+
+export function createTcpServer(accept: (socket: Socket) => void): Server {
+  const options = {
+    allowHalfOpen: true,
+    noDelay: true,
+    keepAlive: true,
+    keepAliveInitialDelay: KEEP_ALIVE_MS,
+  }
+  return createServer(options, accept)
+}
+
+/** Resolves to the bound port. */
+export function listenOn(
+  server: Server,
+  frontend: FrontendContext,
+  host: string,
+  port: number,
+): Promise<number> {
+  return new Promise((resolve, reject) => {
+    server.once('error', reject)
+    server.listen({ host, port, backlog: 511 }, () => {
+      server.removeListener('error', reject)
+      server.on('error', (error) =>
+        frontend.log('error', 'Listener failed', { event: 'listener_failed', error: String(error) }),
+      )
+      const address = server.address()
+      resolve(typeof address === 'object' && address !== null ? address.port : port)
+    })
+  })
+}
+
+/** R19: without a password, only loopback clients are accepted. */
+export function isTrusted({ config, hasPassword }: FrontendContext, socket: Socket): boolean {
+  return config.insecure || hasPassword || isLoopback(socket.remoteAddress ?? '')
+}
+
+export function isLoopback(address: string): boolean {
+  const bare = address.split('%')[0] as string
+  return bare !== '' && loopback.check(bare, isIPv6(bare) ? 'ipv6' : 'ipv4')
+}
