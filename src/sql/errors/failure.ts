@@ -6,6 +6,7 @@
 import { must } from '../../lib/assert.ts'
 import { accountErrors } from './account-errors.ts'
 import { catalogErrors } from './catalog-errors.ts'
+import { containerErrors } from './container-errors.ts'
 import type { SqlErrorSpec } from './error-spec.ts'
 import { expressionErrors } from './expression-errors.ts'
 import { jobErrors } from './job-errors.ts'
@@ -19,6 +20,7 @@ import { writeErrors } from './write-errors.ts'
 const forms = {
   ...syntaxErrors,
   ...valueErrors,
+  ...containerErrors,
   ...expressionErrors,
   ...schemaErrors,
   ...writeErrors,

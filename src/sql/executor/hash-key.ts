@@ -1,6 +1,7 @@
 /** Hash keys for GROUP BY and DISTINCT: equal rows have equal Map keys, and NULL equals NULL. */
 
 import { intervalMicros } from '../types/interval.ts'
+import { Jsonb } from '../types/jsonb.ts'
 import { isList, type Value } from '../types/value.ts'
 
 export type HashKey = null | boolean | number | bigint | string
@@ -11,6 +12,7 @@ export function hashKeyOf(value: Value): HashKey {
   if (Buffer.isBuffer(value)) return value.toString('latin1')
   if (value instanceof Float32Array) return value.join()
   if (isList(value)) return `[${hashKeyOfRow([value.length, ...value])}`
+  if (value instanceof Jsonb) return value.key
   if ('units' in value) return value.units
   return intervalMicros(value)
 }

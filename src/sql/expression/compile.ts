@@ -17,8 +17,9 @@ import {
 } from '../functions/costs.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
+import { Jsonb } from '../types/jsonb.ts'
 import { LONG_KINDS } from '../types/sql-type.ts'
-import type { Tuple, Value } from '../types/value.ts'
+import { lengthOf, type Tuple, type Value } from '../types/value.ts'
 import { sizeOfValue } from '../types/value-codec.ts'
 import { isBinaryCoercible } from './coerce.ts'
 import type { CallExpression, EvalFrame, Evaluate, Expression } from './expression.ts'
@@ -83,7 +84,7 @@ function charged(evaluate: Evaluate, call: CallExpression, at: number): Evaluate
   return (row, frame) => {
     const value = evaluate(row, frame)
     if (value === null) return null
-    const { length } = value as string | Buffer | Float32Array
+    const length = lengthOf(value)
     checkArgumentLength(length, number)
     frame.context.spend?.(length * steps)
     if (extra !== null) {
@@ -114,7 +115,7 @@ function withLongResult(evaluate: Evaluate): Evaluate {
     const argumentBytes = (meter?.heldBytes ?? 0) - held
     meter?.release(argumentBytes)
     if (value === null) return null
-    const { length } = value as string | Buffer | Float32Array
+    const length = lengthOf(value)
     checkLength(length)
     frame.context.spend?.(length)
     const bytes = sizeOfValue(value)
@@ -128,6 +129,7 @@ const SHARED_BYTES = 256
 
 /** Copies the value, because a substring or subarray keeps its whole parent in memory. */
 function detached(value: Value): Value {
+  if (value instanceof Jsonb) return new Jsonb(detachedText(value.text))
   return typeof value === 'string' ? detachedText(value) : retainValue(value)
 }
 
@@ -144,7 +146,7 @@ export function compileOutput(expression: Expression): Evaluate {
     const held = meter?.heldBytes ?? 0
     const value = evaluate(row, frame)
     if (value === null || meter === undefined) return value
-    const { length } = value as string | Buffer | Float32Array
+    const length = lengthOf(value)
     meter.charge(length * outputCost(kind))
     if (meter.heldBytes === held) meter.hold(kind === 'embedding' ? 4 * length : length)
     return value

@@ -2,6 +2,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { unquote } from '../types/json-tree.ts'
 import { printValue } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { timestampText } from '../types/times.ts'
@@ -17,7 +18,6 @@ import {
   rootSpan,
   spanAtPath,
   spanAtStep,
-  unquote,
 } from './json-text.ts'
 
 /** Numbers and booleans stay as they are, timestamps use ISO 8601, and everything else becomes a string. */

@@ -4,6 +4,7 @@
  */
 
 import { endOfString } from '../types/json.ts'
+import { unquote } from '../types/json-tree.ts'
 
 export interface JsonSpan {
   readonly start: number
@@ -99,11 +100,6 @@ export function* membersOf(text: string, { start }: JsonSpan): Generator<JsonMem
     yield { key, start: at, end }
     at = nextOf(text, end)
   }
-}
-
-/** A string without its quotes and escapes. */
-export function unquote(quoted: string): string {
-  return quoted.includes('\\') ? (JSON.parse(quoted) as string) : quoted.slice(1, -1)
 }
 
 /** Returns a value as SQL text. A string loses its quotes, and JSON null becomes NULL. */

@@ -4,6 +4,7 @@ import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { readDouble } from '../types/double.ts'
 import { readInteger } from '../types/integer.ts'
+import { unquote } from '../types/json-tree.ts'
 import type { Integer, Value } from '../types/value.ts'
 import { define, nonStrict, type SqlFunction, strict } from './function.ts'
 import { jsonBuilders } from './json-build.ts'
@@ -18,7 +19,6 @@ import {
   spanAtPath,
   spanAtStep,
   textOf,
-  unquote,
 } from './json-text.ts'
 
 function jsonOf(text: string, part: JsonSpan | null): string | null {

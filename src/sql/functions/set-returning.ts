@@ -10,6 +10,7 @@ import { castValue } from '../types/cast.ts'
 import { MAX_PRECISION, powerOfTen } from '../types/decimal.ts'
 import { integerOf } from '../types/integer.ts'
 import { intervalMicros } from '../types/interval.ts'
+import { unquote } from '../types/json-tree.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Decimal, Integer, Interval, Value } from '../types/value.ts'
 import { characterCount, finderOf } from './characters.ts'
@@ -18,15 +19,7 @@ import { type FunctionSignature, type ResultTypeRule, signature } from './functi
 import { FUNCTION } from './function-numbers.ts'
 import { functionsNamed } from './function-table.ts'
 import { listItems } from './json-path.ts'
-import {
-  type JsonMember,
-  type JsonSpan,
-  jsonKind,
-  membersOf,
-  rootSpan,
-  textOf,
-  unquote,
-} from './json-text.ts'
+import { type JsonMember, type JsonSpan, jsonKind, membersOf, rootSpan, textOf } from './json-text.ts'
 import { addInterval } from './times.ts'
 
 type Rows = Iterable<readonly Value[]>

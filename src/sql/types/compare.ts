@@ -2,7 +2,8 @@
 
 import { compareDecimals } from './decimal.ts'
 import { compareIntervals } from './interval.ts'
-import type { Decimal, Interval, Value } from './value.ts'
+import { Jsonb } from './jsonb.ts'
+import { type Decimal, type Interval, isList, type Value } from './value.ts'
 
 /** Compares non-NULL values of one kind; integers and doubles count as one. Negative if `a` sorts first. */
 export function compareValues(a: Value, b: Value): number {
@@ -48,7 +49,27 @@ function compareObjects(a: Value, b: Value): number {
   if (Buffer.isBuffer(a)) return a.compare(b as Buffer)
   if (a instanceof Float32Array) return compareEmbeddings(a, b as Float32Array)
   if ('units' in (a as object)) return compareDecimals(a as Decimal, b as Decimal)
+  if (isList(a)) return compareLists(a, b as readonly Value[])
+  if (a instanceof Jsonb) return compareJsonb(a, b as Jsonb)
   return compareIntervals(a as Interval, b as Interval)
+}
+
+/** Within an array or record, NULL equals NULL and sorts last. */
+function compareLists(a: readonly Value[], b: readonly Value[]): number {
+  for (let i = 0; i < a.length && i < b.length; i++) {
+    const [left, right] = [a[i] as Value, b[i] as Value]
+    const order =
+      left === null || right === null
+        ? Number(left === null) - Number(right === null)
+        : compareValues(left, right)
+    if (order !== 0) return order
+  }
+  return a.length - b.length
+}
+
+function compareJsonb(a: Jsonb, b: Jsonb): number {
+  if (a.text === b.text || a.key === b.key) return 0
+  return a.key < b.key ? -1 : 1
 }
 
 function compareEmbeddings(a: Float32Array, b: Float32Array): number {

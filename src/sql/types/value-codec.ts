@@ -3,13 +3,14 @@
  *
  *   0 NULL   1 false   2 true   3 i32   4 i64   5 double   6 text   7 bytes
  *   8 decimal: scale u8, i128   9 interval: months i32, days i32, i64   10 embedding: u32, f32 each
- *   11 array or record: u32, values
+ *   11 array or record: u32, values   12 jsonb: text
  */
 
 import { unreachable } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { readI128, writeI128 } from './int128-codec.ts'
+import { Jsonb } from './jsonb.ts'
 import { type Decimal, type Integer, type Interval, isList, type Value } from './value.ts'
 
 export function writeValue(writer: ByteWriter, value: Value): void {
@@ -25,6 +26,9 @@ export function writeValue(writer: ByteWriter, value: Value): void {
   } else if (isList(value)) {
     writer.u8(11)
     writer.list(value, (item) => writeValue(writer, item))
+  } else if (value instanceof Jsonb) {
+    writer.u8(12)
+    writer.text(value.text)
   } else writeObject(writer, value)
 }
 
@@ -108,6 +112,8 @@ export function readValue(reader: ByteReader): Value {
     }
     case 11:
       return reader.list(() => readValue(reader))
+    case 12:
+      return new Jsonb(reader.text())
     default:
       return unreachable(form as never, 'value encoding')
   }
@@ -124,6 +130,8 @@ export function sizeOfValue(value: Value): number {
   if (typeof value === 'string') return 24 + 2 * value.length
   if (typeof value !== 'object' || value === null) return 8
   if (isList(value)) return value.reduce((sum: number, item) => sum + sizeOfValue(item), 32)
+  // It may come to hold its key too.
+  if (value instanceof Jsonb) return 96 + 4 * value.text.length
   if (Buffer.isBuffer(value)) return 96 + value.length
   return value instanceof Float32Array ? 96 + 4 * value.length : 64
 }

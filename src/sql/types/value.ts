@@ -14,10 +14,13 @@
  *   interval                 Interval
  *   real                     number, rounded to 32 bits
  *   numeric                  Decimal, at a scale of its own
+ *   jsonb                    Jsonb
  *   oid; enum                number; number, the `value` of its label
  *   array; record            an array of values, immutable
  *   void                     ''
  */
+
+import { Jsonb } from './jsonb.ts'
 
 /** Exact 64-bit integers: a number while it is safe, else a bigint. Never a bigint that a number could hold. */
 export type Integer = number | bigint
@@ -44,6 +47,7 @@ export type Value =
   | Float32Array
   | Decimal
   | Interval
+  | Jsonb
   | readonly Value[]
 
 /** Whether the value is an array or a record. */
@@ -59,10 +63,34 @@ export function shortened(text: string): string {
   return text.length > LONGEST_SHORT_TEXT ? `${text.slice(0, LONGEST_SHORT_TEXT)}…` : text
 }
 
-/** The characters of a text, or the bytes of a byte string or an embedding; 0 for other values. */
+/** What an element of an array or a field of a record adds to the extent, apart from its own. */
+export const ELEMENT_EXTENT = 32
+
+/** A long array is measured once, however many rows use it. */
+const extents = new WeakMap<readonly Value[], number>()
+const SHORT_LIST = 32
+
+function extentOfList(list: readonly Value[]): number {
+  const isLong = list.length > SHORT_LIST
+  let extent = (isLong && extents.get(list)) || 0
+  if (extent > 0) return extent
+  for (const item of list) extent += ELEMENT_EXTENT + extentOf(item)
+  if (isLong) extents.set(list, extent)
+  return extent
+}
+
+/** What the cost of a function is proportional to: the extent, but the number of dimensions for an embedding. */
+export function lengthOf(value: Value): number {
+  return value instanceof Float32Array ? value.length : extentOf(value)
+}
+
+/** The characters or bytes of a variable-length value; 0 for other values. */
 export function extentOf(value: Value): number {
   if (typeof value === 'string') return value.length
-  return ArrayBuffer.isView(value) ? value.byteLength : 0
+  if (typeof value !== 'object') return 0
+  if (ArrayBuffer.isView(value)) return value.byteLength
+  if (isList(value)) return extentOfList(value)
+  return value instanceof Jsonb ? value.text.length : 0
 }
 
 /** A row as expressions see it. */

@@ -1,0 +1,47 @@
+/** SQL errors about arrays, records and JSON values: numbers 850 to 899. */
+
+import type { SqlErrorSpecs } from './error-spec.ts'
+
+export const containerErrors = {
+  INVALID_JSON: { number: 850, state: '22P02', text: 'invalid input syntax for type json' },
+  NUL_IN_JSON: {
+    number: 851,
+    state: '22P05',
+    text: 'unsupported Unicode escape sequence',
+    hint: '\\u0000 cannot be converted to text',
+  },
+  MALFORMED_LITERAL: { number: 852, state: '22P02', text: 'malformed {0} literal: "{1}"' },
+  ARRAY_SUBSCRIPT: { number: 853, state: '2202E', text: '{0}' },
+  NULL_NOT_ALLOWED: { number: 854, state: '22004', text: '{0} must not be null' },
+  EMPTY_ARRAY_TYPE: {
+    number: 855,
+    state: '42P18',
+    text: 'cannot determine type of empty array',
+    hint: 'cast it to the desired type, as in ARRAY[]::integer[]',
+  },
+  CANNOT_SUBSCRIPT: { number: 856, state: '42804', text: 'cannot subscript type {0}: {1}' },
+  NOT_AN_ARRAY: { number: 857, state: '42809', text: 'op ANY/ALL (array) requires {0}' },
+  NOT_A_RECORD: {
+    number: 858,
+    state: '42809',
+    text: 'column notation .{0} applied to type {1}, which is not a composite type',
+  },
+  UNKNOWN_FIELD: { number: 859, state: '42703', text: 'could not identify column "{0}" in record data type' },
+  BAD_PATH_ELEMENT: {
+    number: 860,
+    state: '22P02',
+    text: 'path element at position {0} is not an integer: "{1}"',
+  },
+  NOT_COMPARABLE: {
+    number: 861,
+    state: '42883',
+    text: 'could not identify an equality operator for type {0}',
+    hint: 'cast it to jsonb',
+  },
+  ARRAY_TOO_LONG: {
+    number: 862,
+    state: '54000',
+    text: 'array size exceeds the maximum allowed ({0} elements)',
+  },
+  JSON_PATH_MISMATCH: { number: 863, state: '2203A', text: '{0}' },
+} as const satisfies SqlErrorSpecs

@@ -1,0 +1,109 @@
+/**
+ * The jsonb type (P4). A value is its canonical text, so every part of it is a canonical text too, and it can be stored,
+ * sent and searched without being parsed. Only comparing it needs more: its key.
+ */
+
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { isJson } from './json.ts'
+import {
+  canonicalScalar,
+  type JsonTree,
+  numberParts,
+  parseTree,
+  sortedMembers,
+  treeText,
+  unquote,
+  utf8Of,
+} from './json-tree.ts'
+
+export class Jsonb {
+  readonly text: string
+  #key: string | null = null
+
+  /** `text` must be canonical. Use readJsonb() for any other text. */
+  constructor(text: string) {
+    this.text = text
+  }
+
+  /**
+   * Bytes, one in each character, that sort as PostgreSQL sorts the values. Equal values, such as 1.0 and 1.00, have the
+   * same key, and no key is a prefix of another. Indexes store keys, so their format must never change.
+   */
+  get key(): string {
+    this.#key ??= jsonKey(this.text)
+    return this.#key
+  }
+
+  toString(): string {
+    return this.text
+  }
+}
+
+/** Returns `text` if it is valid JSON, and throws otherwise. */
+export function checkJson(text: string): string {
+  if (isJson(text)) return text
+  throw new SqlFailure('INVALID_JSON')
+}
+
+/** The input function of jsonb. */
+export function readJsonb(text: string): Jsonb {
+  return jsonbOf(checkJson(text))
+}
+
+/** Exponents may make a document this many characters longer, so that the work stays linear in its length. */
+const GROWTH = 256 * 1024
+
+/** Converts text that is known to be valid JSON. */
+export function jsonbOf(json: string): Jsonb {
+  let room = Math.min(GROWTH + json.length, limits.sqlTextLength)
+  const tree = parseTree(json, (written) => {
+    const scalar = canonicalScalar(written)
+    room -= scalar.length - written.length
+    if (room < 0) throw new SqlFailure('NOT_SUPPORTED', ['a jsonb value with so many large exponents', ''])
+    return scalar
+  })
+  return new Jsonb(treeText(tree))
+}
+
+/** The key of any valid JSON text. As in PostgreSQL, an empty array at the top level sorts before the scalars. */
+export function jsonKey(json: string): string {
+  const tree = parseTree(json)
+  return Array.isArray(tree) && tree.length === 0 ? '\x00' : treeKey(tree)
+}
+
+/** The first byte orders null, strings, negative numbers, zero, positive numbers, false, true, arrays and objects. */
+export function treeKey(tree: JsonTree): string {
+  if (typeof tree === 'string') return scalarKey(tree)
+  if (Array.isArray(tree)) {
+    let key = `\x08${u32(tree.length)}`
+    for (const element of tree) key += treeKey(element)
+    return key
+  }
+  let key = `\x09${u32(tree.size)}`
+  for (const { bytes, value } of sortedMembers(tree)) key += terminated(bytes) + treeKey(value)
+  return key
+}
+
+function scalarKey(scalar: string): string {
+  if (scalar.startsWith('"')) return `\x02${terminated(utf8Of(unquote(scalar)))}`
+  if (scalar === 'null') return '\x01'
+  if (scalar === 'false' || scalar === 'true') return scalar === 'false' ? '\x06' : '\x07'
+  const { isNegative, digits, point } = numberParts(scalar)
+  let length = digits.length
+  while (digits[length - 1] === '0') length--
+  if (length === 0) return '\x04'
+  if (!isNegative) return `\x05${u32(0x8000_0000 + point)}${digits.slice(0, length)}\x00`
+  const complement = Buffer.from(digits.slice(0, length), 'latin1')
+  for (let at = 0; at < length; at++) complement[at] = 0x69 - (complement[at] as number)
+  return `\x03${u32(0x8000_0000 - point)}${complement.toString('latin1')}\xff`
+}
+
+/** Ends with a zero byte, so the bytes 0 and 1 are escaped. */
+function terminated(bytes: string): string {
+  return `${bytes.replaceAll('\x01', '\x01\x02').replaceAll('\x00', '\x01\x01')}\x00`
+}
+
+function u32(value: number): string {
+  return String.fromCharCode(value >>> 24, (value >>> 16) & 0xff, (value >>> 8) & 0xff, value & 0xff)
+}

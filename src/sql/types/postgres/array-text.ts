@@ -1,0 +1,159 @@
+/** PostgreSQL's text forms of arrays and records, such as {1,NULL,"a b"} and (1,,"a b"). */
+
+import { limits } from '../../../protocol/limits.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import type { ArrayType, RowType, SqlType } from '../sql-type.ts'
+import { ELEMENT_EXTENT, shortened, type Value } from '../value.ts'
+
+/** Prints a value that is not NULL. */
+type PrintItem = (value: Value, type: SqlType) => string
+
+export const MOST_ELEMENTS = limits.sqlTextLength / ELEMENT_EXTENT
+
+export function checkElements(count: number): void {
+  if (count > MOST_ELEMENTS) throw new SqlFailure('ARRAY_TOO_LONG', [`${MOST_ELEMENTS}`])
+}
+
+export function multidimensional(at = -1): SqlFailure {
+  return new SqlFailure('NOT_SUPPORTED', ['a multidimensional array', 'use jsonb for nested lists'], at)
+}
+
+export function otherLowerBound(): SqlFailure {
+  return new SqlFailure('NOT_SUPPORTED', ['an array whose lower bound is not 1', ''])
+}
+
+/** Each level of nesting can double the length of a text, so it is checked as it grows. */
+function joinItems(
+  items: readonly Value[],
+  separator: string,
+  print: (item: Value, at: number) => string,
+): string {
+  let length = 0
+  const texts = items.map((item, at) => {
+    const text = print(item, at)
+    length += text.length
+    if (length > limits.sqlTextLength) throw new SqlFailure('TEXT_TOO_LONG', [`${limits.sqlTextLength}`])
+    return text
+  })
+  return texts.join(separator)
+}
+
+const QUOTED_ELEMENT = /^$|^null$|[{},"\\ \t\n\r\v\f]/i
+const QUOTED_FIELD = /^$|[(),"\\ \t\n\r\v\f]/
+
+export function arrayText(
+  items: readonly Value[],
+  { element, variant }: ArrayType,
+  print: PrintItem,
+): string {
+  if (variant !== undefined) return items.join(' ')
+  const body = joinItems(items, ',', (item) => {
+    if (item === null) return 'NULL'
+    const text = print(item, element)
+    return QUOTED_ELEMENT.test(text) ? `"${text.replace(/["\\]/g, '\\$&')}"` : text
+  })
+  return `{${body}}`
+}
+
+export function recordText(items: readonly Value[], { fields }: RowType, print: PrintItem): string {
+  const body = joinItems(items, ',', (item, at) => {
+    if (item === null) return ''
+    const text = print(item, (fields[at] as RowType['fields'][number]).type)
+    return QUOTED_FIELD.test(text) ? `"${text.replace(/["\\]/g, '$&$&')}"` : text
+  })
+  return `(${body})`
+}
+
+const BOUNDS = /^\s*\[(?:([+-]?\d{1,10}):)?([+-]?\d{1,10})\]\s*(=|\[)/
+
+/** The input function of arrays. `read` is that of the elements. */
+export function readArray(
+  text: string,
+  { element, variant }: ArrayType,
+  read: (text: string, type: SqlType) => Value,
+): readonly Value[] {
+  const items = variant === undefined ? arrayItems(text) : (text.match(/\S+/g) ?? [])
+  return items.map((item) => (item === null ? null : read(item, element)))
+}
+
+function arrayItems(text: string): readonly (string | null)[] {
+  const [bounds, lower = '1', upper, after] = BOUNDS.exec(text) ?? []
+  if (after === '[') throw multidimensional()
+  if (Number(lower) !== 1) throw otherLowerBound()
+  const reader = new ArrayReader(text, bounds?.length ?? 0)
+  const items = reader.items()
+  if (upper !== undefined && Number(upper) !== items.length) throw reader.malformed()
+  return items
+}
+
+function isSpace(unit: number): boolean {
+  return unit === 0x20 || (unit >= 0x09 && unit <= 0x0d)
+}
+
+class ArrayReader {
+  readonly #text: string
+  #at: number
+
+  constructor(text: string, at: number) {
+    this.#text = text
+    this.#at = at
+  }
+
+  items(): (string | null)[] {
+    const items: (string | null)[] = []
+    if (!this.#take('{')) throw this.malformed()
+    if (this.#take('{')) throw multidimensional()
+    if (!this.#take('}')) {
+      do checkElements(items.push(this.#take('"') ? this.#quoted() : this.#bare()))
+      while (this.#take(','))
+      if (!this.#take('}')) throw this.malformed()
+    }
+    this.#skipSpace()
+    if (this.#at < this.#text.length) throw this.malformed()
+    return items
+  }
+
+  malformed(): SqlFailure {
+    return new SqlFailure('MALFORMED_LITERAL', ['array', shortened(this.#text)])
+  }
+
+  #skipSpace(): void {
+    while (isSpace(this.#text.charCodeAt(this.#at))) this.#at++
+  }
+
+  #take(character: string): boolean {
+    this.#skipSpace()
+    if (this.#text[this.#at] !== character) return false
+    this.#at++
+    return true
+  }
+
+  #quoted(): string {
+    const text = this.#text
+    const start = this.#at
+    while (text[this.#at] !== '"') {
+      if (this.#at >= text.length) throw this.malformed()
+      this.#at += text[this.#at] === '\\' ? 2 : 1
+    }
+    return unescaped(text.slice(start, this.#at++))
+  }
+
+  /** Whitespace at the end is not part of the element, unless it is escaped. */
+  #bare(): string | null {
+    const text = this.#text
+    const start = this.#at
+    let end = start
+    for (let next = text[start]; next !== ',' && next !== '}'; next = text[this.#at]) {
+      if (next === undefined || next === '"' || next === '{') throw this.malformed()
+      this.#at += next === '\\' ? 2 : 1
+      if (!isSpace(next.charCodeAt(0))) end = this.#at
+    }
+    if (end === start) throw this.malformed()
+    const written = text.slice(start, end)
+    return /^null$/i.test(written) ? null : unescaped(written)
+  }
+}
+
+function unescaped(text: string): string {
+  return text.includes('\\') ? text.replace(/\\(.)/gs, '$1') : text
+}
