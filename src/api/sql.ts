@@ -9,6 +9,7 @@ import type { TypedValue } from '../sql/expression/inputs.ts'
 import type { SqlType } from '../sql/types/sql-type.ts'
 import type { Value } from '../sql/types/value.ts'
 import type { ExecuteOptions } from './execute.ts'
+import type { ConnectDone, SqlConnectionOptions } from './sql-connection.ts'
 
 export interface ResultColumn {
   readonly name: string
@@ -125,4 +126,5 @@ export interface SqlRunResult {
 export interface SqlExecutor {
   /** `done` is called once, asynchronously. The request ends early if the session is closed. */
   run(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlRunResult) => void): void
+  connect(options: SqlConnectionOptions, done: ConnectDone): void
 }

@@ -6,6 +6,7 @@
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { SqlExecutor, SqlRequest, SqlRunResult, StatementError } from '../api/sql.ts'
 import { clusterError } from '../api/sql.ts'
+import type { ConnectDone, SqlConnectionOptions } from '../api/sql-connection.ts'
 import { SQL_LEVEL } from '../engine/level.ts'
 import { POSTGRES_LEVEL } from '../sql/environment.ts'
 import { outcomeOfThrown } from './effect.ts'
@@ -40,6 +41,10 @@ export class QueryService implements SqlExecutor {
         )
       })
     })
+  }
+
+  connect(_options: SqlConnectionOptions, done: ConnectDone): void {
+    done(null, { severity: 'FATAL', code: '57P03', message: 'the database system is starting up' })
   }
 
   #whenSupported(level: number, untilMs: number, then: () => void): void {

@@ -7,6 +7,7 @@ import type { Slice } from '../../lib/slice.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Tuple, Value } from '../types/value.ts'
+import type { GatewayState } from './gateway-state.ts'
 
 export type Expression =
   /** A value supplied for each execution: a literal, a parameter or a hoisted subexpression. */
@@ -48,6 +49,8 @@ export interface StatementContext {
   readonly user: string
   /** The version of the binary, for VERSION(). It is read only on the node that plans the statement. */
   readonly version: string
+  /** Absent at apply and in live queries. */
+  readonly gateway?: GatewayState | undefined
   /** Returns the next id for SNOWFLAKE_ID(). */
   snowflakeId(): Integer
   /**

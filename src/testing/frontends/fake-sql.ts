@@ -20,6 +20,10 @@ export class FakeSql implements SqlExecutor {
   /** Null: requests are not answered. */
   respond: Respond | null = () => ({})
 
+  connect(): void {
+    throw new Error('FakeSql has no connections')
+  }
+
   run(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlRunResult) => void): void {
     this.seen.push({ request, options })
     const { respond } = this

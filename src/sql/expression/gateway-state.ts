@@ -1,0 +1,51 @@
+/** GatewayState: what functions can read and change only on the gateway node, and so never in a write plan (P5). */
+
+import type { SqlEnvironment } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { Catalogue } from '../schema/definition.ts'
+import type { Integer } from '../types/value.ts'
+
+export interface GatewayState {
+  readonly environment: SqlEnvironment
+  readonly catalogue: Catalogue
+  readonly actor: { readonly user: string; readonly owner: string; readonly role: string }
+  readonly session: SqlSession
+}
+
+/** The state of a PostgreSQL connection, or of one HTTP request. */
+export interface SqlSession {
+  /** 0 for a request. */
+  readonly processId: number
+  /** For currval() and lastval(): the last value of each sequence by OID, with the most recently drawn one last. */
+  readonly sequenceValues: Map<number, Integer>
+  /** Null if there is no such setting. */
+  setting(name: string): string | null
+  /** Null resets the setting. Throws SqlFailure. */
+  set(name: string, value: string | null, isLocal: boolean): void
+  /** For pg_settings and SHOW ALL, in name order. */
+  listSettings(): readonly ListedSetting[]
+  /** Returns false if there is no such connection. */
+  signal(processId: number, action: 'cancel' | 'terminate'): boolean
+}
+
+export interface ListedSetting {
+  readonly name: string
+  /** As SHOW prints it. */
+  readonly shown: string
+  /** In `unit`, if there is one. */
+  readonly value: string
+  readonly resetValue: string
+  readonly unit: string | null
+  readonly type: 'bool' | 'integer' | 'enum' | 'string'
+  readonly description: string
+  readonly isReadOnly: boolean
+}
+
+/** `name` is the function that needs it, for the error. */
+export function gatewayOf(
+  { gateway }: { readonly gateway?: GatewayState | undefined },
+  name: string,
+): GatewayState {
+  if (gateway !== undefined) return gateway
+  throw new SqlFailure('NOT_SUPPORTED', [`${name}() outside a statement`, ''])
+}
