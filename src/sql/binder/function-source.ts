@@ -5,7 +5,8 @@ import { bind, binderOf } from '../expression/bind.ts'
 import { bindSetCall, declaredColumn, valuesCall } from '../expression/bind-set-call.ts'
 import { resolveUnknown } from '../expression/coerce.ts'
 import type { NameScope } from '../expression/scope.ts'
-import { type SetCall, setFunctionsNamed } from '../functions/set-returning.ts'
+import type { SetCall } from '../functions/set-function.ts'
+import { setFunctionsNamed } from '../functions/set-returning.ts'
 import { plainCall } from '../parser/calls.ts'
 import type { SourceSyntax, TypeSyntax } from '../parser/query-syntax.ts'
 import { type BoundQuery, blockOver } from './bound-query.ts'
@@ -50,7 +51,7 @@ export function bindFunction(
 
 /** UNNEST(a, b) is two calls that run side by side. A scalar function returns one row. */
 function callsOf({ name, args, at }: FunctionSyntax, scope: NameScope): readonly SetCall[] {
-  if (setFunctionsNamed(name).length === 0)
+  if (setFunctionsNamed(name, scope.inputs.environment.dialect).length === 0)
     return [valuesCall(name, [resolveUnknown(bind(plainCall(name, args, at), scope))], at)]
   const binder = binderOf(scope)
   const lists = name === 'unnest' && args.length > 1 ? args.map((arg) => [arg]) : [args]

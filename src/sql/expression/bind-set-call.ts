@@ -3,14 +3,8 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { isIntegerType } from '../functions/function.ts'
 import { resolve } from '../functions/resolve.ts'
-import {
-  eachArgument,
-  type SetCall,
-  type SetColumn,
-  setFunctionsNamed,
-  unnestJson,
-  unnestText,
-} from '../functions/set-returning.ts'
+import type { SetCall, SetColumn } from '../functions/set-function.ts'
+import { eachArgument, setFunctionsNamed, unnestJson, unnestText } from '../functions/set-returning.ts'
 import type { ExpressionSyntax, TypeSyntax } from '../parser/query-syntax.ts'
 import { namedType } from '../types/named-type.ts'
 import { textLength } from '../types/text-length.ts'
@@ -37,16 +31,17 @@ export function bindSetCall(binder: Binder, { name, args, at }: SetCallSyntax): 
   const { inputs } = binder.scope
   const bound = args.map((arg) => binder.bind(arg))
   const found = resolve(
-    setFunctionsNamed(name),
+    setFunctionsNamed(name, inputs.environment.dialect),
     bound.map(({ type }) => type),
   )
   if (found === null) return refuseCall(name, bound, at)
   const { callee, signature } = found
   const cast = castArguments(signature, bound, name, at, inputs)
   const result = resultOf(signature, cast, inputs)
+  const fields = result.kind === 'record' && callee.columns.length > 1 ? result.fields : []
   const columns = callee.columns.map((column, i, all) => ({
     name: column || name,
-    type: i === all.length - 1 ? result : TEXT,
+    type: fields[i]?.type ?? (i === all.length - 1 ? result : TEXT),
     length: 0,
   }))
   return { name, callee, args: cast, columns, rows: estimatedRows(name, bound, inputs), at }

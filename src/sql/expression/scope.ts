@@ -1,7 +1,7 @@
 /** Scopes: name resolution for expressions. */
 
 import type { Aggregate } from '../functions/aggregate.ts'
-import type { SetCall } from '../functions/set-returning.ts'
+import type { SetCall } from '../functions/set-function.ts'
 import type { ExpressionSyntax, QuerySyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { DELETED_COLUMN, liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import type { Expression } from './expression.ts'

@@ -1,11 +1,8 @@
-/**
- * Set-returning functions. Each yields its rows lazily, and the work for one row is at most linear in the length of an
- * argument, so the caller can pause or stop between any two rows.
- */
+/** The set-returning functions of the `classic` dialect. */
 
 import { must } from '../../lib/assert.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Expression } from '../expression/expression.ts'
 import { castValue } from '../types/cast.ts'
 import { MAX_PRECISION, powerOfTen } from '../types/decimal.ts'
 import { integerOf } from '../types/integer.ts'
@@ -15,58 +12,15 @@ import type { SqlType } from '../types/sql-type.ts'
 import type { Decimal, Integer, Interval, Value } from '../types/value.ts'
 import { characterCount, finderOf } from './characters.ts'
 import { checkArgumentLength } from './costs.ts'
-import { type FunctionSignature, type ResultTypeRule, signature } from './function.ts'
+import { type ResultTypeRule, signature } from './function.ts'
 import { FUNCTION } from './function-numbers.ts'
-import { functionsNamed } from './function-table.ts'
+import { functionsNamed, postgresSets } from './function-table.ts'
 import { listItems } from './json-path.ts'
 import { type JsonMember, type JsonSpan, jsonKind, membersOf, rootSpan, textOf } from './json-text.ts'
+import { defineSet, type SetCall, type SetColumn, type SetFunction, type SetRows } from './set-function.ts'
 import { addInterval } from './times.ts'
 
-type Rows = Iterable<readonly Value[]>
-
-export interface SetFunction {
-  /** The name and its aliases. */
-  readonly names: readonly string[]
-  /** The result type of a signature is that of the last column. Any columns before it are text. */
-  readonly signatures: readonly FunctionSignature[]
-  /** The column names, where '' takes the name of the call. Empty if a column definition list must supply them. */
-  readonly columns: readonly string[]
-  /** Whether a NULL argument means no rows. */
-  readonly isStrict: boolean
-  readonly rows: (args: readonly Value[], call: SetCall) => Rows
-}
-
-export interface SetColumn {
-  readonly name: string
-  readonly type: SqlType
-  /** The n of VARCHAR(n), if the query declared one; otherwise 0. */
-  readonly length: number
-}
-
-/** A bound call. */
-export interface SetCall {
-  /** The name as written. */
-  readonly name: string
-  readonly callee: SetFunction
-  readonly args: readonly Expression[]
-  readonly columns: readonly SetColumn[]
-  /** An estimate of the number of rows. */
-  readonly rows: number
-  readonly at: number
-}
-
 const TEXT: SqlType = { kind: 'text' }
-
-function define(
-  called: string,
-  signatures: string | readonly FunctionSignature[],
-  rows: (args: never, call: SetCall) => Rows,
-  { columns = [''], isStrict = true }: Partial<Pick<SetFunction, 'columns' | 'isStrict'>> = {},
-): SetFunction {
-  const all =
-    typeof signatures === 'string' ? signatures.split(',').map((text) => signature(text.trim())) : signatures
-  return { names: called.split(','), signatures: all, columns, isStrict, rows: rows as SetFunction['rows'] }
-}
 
 /** Whether a series with this step counts up. */
 function isRising(step: Integer): boolean {
@@ -74,7 +28,7 @@ function isRising(step: Integer): boolean {
   return step > 0
 }
 
-function* integerSeries([start, stop, step = 1]: readonly [Integer, Integer, Integer?]): Rows {
+function* integerSeries([start, stop, step = 1]: readonly [Integer, Integer, Integer?]): SetRows {
   const isUp = isRising(step)
   if (typeof start === 'number' && typeof stop === 'number' && typeof step === 'number') {
     // A sum that is too large to be exact is also beyond `stop`.
@@ -96,7 +50,7 @@ const ONE: Decimal = { units: 1n, scale: 0 }
 function* decimalSeries(
   [start, stop, step = ONE]: readonly [Decimal, Decimal, Decimal?],
   call: SetCall,
-): Rows {
+): SetRows {
   const isUp = isRising(step.units)
   const { type } = must(call.columns[0], 'column')
   const scale = Math.max(start.scale, stop.scale, step.scale)
@@ -107,7 +61,7 @@ function* decimalSeries(
 }
 
 /** Each value is the previous one plus the step, so a monthly series from January 31 continues on the 28th. */
-function* timeSeries([start, stop, step]: readonly [Integer, Integer, Interval]): Rows {
+function* timeSeries([start, stop, step]: readonly [Integer, Integer, Interval]): SetRows {
   const isUp = isRising(intervalMicros(step))
   for (let value = start; isUp ? value <= stop : value >= stop; value = addInterval(value, step))
     yield [value]
@@ -118,7 +72,7 @@ function* splitText([text, delimiter, nullText]: readonly [
   string | null,
   string | null,
   (string | null)?,
-]): Rows {
+]): SetRows {
   if (text === null || text === '') return
   for (const field of delimiter === null ? text : fieldsOf(text, delimiter))
     yield [field === nullText ? null : field]
@@ -147,19 +101,19 @@ type ReadJson = (text: string, part: JsonSpan) => Value
 
 const jsonOf: ReadJson = (text, { start, end }) => text.slice(start, end)
 
-function elements(read: ReadJson): (args: readonly [string], call: SetCall) => Rows {
+function elements(read: ReadJson): (args: readonly [string], call: SetCall) => SetRows {
   return function* ([text], call) {
     for (const element of membersIn(text, 'array', call)) yield [read(text, element)]
   }
 }
 
-function entries(read: ReadJson): (args: readonly [string], call: SetCall) => Rows {
+function entries(read: ReadJson): (args: readonly [string], call: SetCall) => SetRows {
   return function* ([text], call) {
     for (const member of membersIn(text, 'object', call)) yield [unquote(member.key), read(text, member)]
   }
 }
 
-function* keys([text]: readonly [string], call: SetCall): Rows {
+function* keys([text]: readonly [string], call: SetCall): SetRows {
   for (const { key } of membersIn(text, 'object', call)) yield [unquote(key)]
 }
 
@@ -190,67 +144,76 @@ function recordOf(text: string, call: SetCall): readonly Value[] {
   return call.columns.map((column) => declaredJson(text, members.get(column.name) ?? null, column))
 }
 
-function* records([text]: readonly [string], call: SetCall): Rows {
+function* records([text]: readonly [string], call: SetCall): SetRows {
   for (const { start, end } of membersIn(text, 'array', call)) yield recordOf(text.slice(start, end), call)
 }
 
-function* jsonItems([text]: readonly [string], call: SetCall): Rows {
+function* jsonItems([text]: readonly [string], call: SetCall): SetRows {
   const column = must(call.columns[0], 'column')
   for (const element of membersIn(text, 'array', call)) yield [declaredJson(text, element, column)]
 }
 
-function* textItems([text]: readonly [string], call: SetCall): Rows {
+function* textItems([text]: readonly [string], call: SetCall): SetRows {
   const column = must(call.columns[0], 'column')
   checkArgumentLength(text.length, FUNCTION.cast)
   for (const item of listItems(text)) yield [declaredValue(item, column)]
 }
 
 /** One row for each argument: UNNEST(ARRAY[…]), and a scalar function in FROM. */
-export const eachArgument = define('unnest', [], (args: readonly Value[]) => args.map((value) => [value]), {
-  isStrict: false,
-})
+export const eachArgument = defineSet(
+  'unnest',
+  [],
+  (args: readonly Value[]) => args.map((value) => [value]),
+  {
+    isStrict: false,
+  },
+)
 /** UNNEST of a JSON array. */
-export const unnestJson = define('unnest', 'json -> json', jsonItems)
+export const unnestJson = defineSet('unnest', 'json -> json', jsonItems)
 /** UNNEST of a list in a string, [1, 2] or {1,2}, that is cast to an array type. */
-export const unnestText = define('unnest', [], textItems)
+export const unnestText = defineSet('unnest', [], textItems)
 
 const VALUE = { columns: ['value'] }
 const ENTRY = { columns: ['key', 'value'] }
 const DECLARED = { columns: [] }
 
 export const setFunctions: readonly SetFunction[] = [
-  define('generate_series', 'int int [int] -> int, bigint bigint [bigint] -> bigint', integerSeries),
-  define(
+  defineSet('generate_series', 'int int [int] -> int, bigint bigint [bigint] -> bigint', integerSeries),
+  defineSet(
     'generate_series',
     [signature('decimal decimal [decimal] -> decimal', seriesDecimal)],
     decimalSeries,
   ),
-  define(
+  defineSet(
     'generate_series',
     'timestamp timestamp interval -> timestamp, datetime datetime interval -> datetime',
     timeSeries,
   ),
-  define('string_to_table', 'text text [text] -> text', splitText, { isStrict: false }),
+  defineSet('string_to_table', 'text text [text] -> text', splitText, { isStrict: false }),
   unnestJson,
-  define('json_array_elements,jsonb_array_elements', 'json -> json', elements(jsonOf), VALUE),
-  define('json_array_elements_text,jsonb_array_elements_text', 'json -> text', elements(textOf), VALUE),
-  define('json_each,jsonb_each', 'json -> json', entries(jsonOf), ENTRY),
-  define('json_each_text,jsonb_each_text', 'json -> text', entries(textOf), ENTRY),
-  define('json_object_keys,jsonb_object_keys', 'json -> text', keys),
-  define(
+  defineSet('json_array_elements,jsonb_array_elements', 'json -> json', elements(jsonOf), VALUE),
+  defineSet('json_array_elements_text,jsonb_array_elements_text', 'json -> text', elements(textOf), VALUE),
+  defineSet('json_each,jsonb_each', 'json -> json', entries(jsonOf), ENTRY),
+  defineSet('json_each_text,jsonb_each_text', 'json -> text', entries(textOf), ENTRY),
+  defineSet('json_object_keys,jsonb_object_keys', 'json -> text', keys),
+  defineSet(
     'json_to_record,jsonb_to_record',
     'json -> json',
     ([text]: readonly [string], call) => [recordOf(text, call)],
     DECLARED,
   ),
-  define('json_to_recordset,jsonb_to_recordset', 'json -> json', records, DECLARED),
+  defineSet('json_to_recordset,jsonb_to_recordset', 'json -> json', records, DECLARED),
 ]
 
-/** Whether a call in an expression returns a set. There, JSON_OBJECT_KEYS is the function that returns a JSON array. */
-export function isSetReturning(name: string): boolean {
-  return functionsNamed(name).length === 0 && setFunctionsNamed(name).length > 0
+const postgresSetFunctions = postgresSets.flatMap((set) => set.setFunctions ?? [])
+
+/** Whether a call in an expression returns a set. In `classic`, JSON_OBJECT_KEYS returns a JSON array there. */
+export function isSetReturning(name: string, dialect: Dialect = 'classic'): boolean {
+  return functionsNamed(name, dialect).length === 0 && setFunctionsNamed(name, dialect).length > 0
 }
 
-export function setFunctionsNamed(name: string): readonly SetFunction[] {
-  return setFunctions.filter(({ names }) => names.includes(name))
+export function setFunctionsNamed(name: string, dialect: Dialect = 'classic'): readonly SetFunction[] {
+  const isNamed = ({ names }: SetFunction): boolean => names.includes(name)
+  const own = dialect === 'postgres' ? postgresSetFunctions.filter(isNamed) : []
+  return own.length > 0 ? own : setFunctions.filter(isNamed)
 }

@@ -3,7 +3,7 @@
 import { columnNumber } from '../../binder/column-numbers.ts'
 import type { Evaluate } from '../../expression/expression.ts'
 import { detachedText } from '../../functions/characters.ts'
-import type { SetCall } from '../../functions/set-returning.ts'
+import type { SetCall } from '../../functions/set-function.ts'
 import { type ExpandNode, expressionsOf } from '../../planner/plan.ts'
 import { extentOf, type Value } from '../../types/value.ts'
 import { BatchBuilder } from './batch.ts'

@@ -2,6 +2,7 @@
 
 import type { AggregateFunction } from '../aggregate.ts'
 import type { SqlFunction } from '../function.ts'
+import type { SetFunction } from '../set-function.ts'
 
 export interface FunctionSet {
   readonly title: string
@@ -11,4 +12,6 @@ export interface FunctionSet {
   readonly hides: readonly number[]
   /** They replace all classic aggregates of the same name. */
   readonly aggregates?: readonly AggregateFunction[]
+  /** They replace all classic set-returning functions of the same name. */
+  readonly setFunctions?: readonly SetFunction[]
 }

@@ -1,0 +1,56 @@
+/**
+ * Definitions of set-returning functions. Each yields its rows lazily, and the work for one row is at most linear in the length of an
+ * argument, so the caller can pause or stop between any two rows.
+ */
+
+import type { Expression } from '../expression/expression.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import type { Value } from '../types/value.ts'
+import { type FunctionSignature, signature } from './function.ts'
+
+export type SetRows = Iterable<readonly Value[]>
+
+export interface SetFunction {
+  /** The name and its aliases. */
+  readonly names: readonly string[]
+  /**
+   * For several columns, the result type of a signature is a record of them. Otherwise it is the type of the last
+   * column, and any columns before that are text.
+   */
+  readonly signatures: readonly FunctionSignature[]
+  /** The column names, where '' takes the name of the call. Empty if a column definition list must supply them. */
+  readonly columns: readonly string[]
+  /** Whether a NULL argument means no rows. */
+  readonly isStrict: boolean
+  readonly rows: (args: readonly Value[], call: SetCall) => SetRows
+}
+
+export interface SetColumn {
+  readonly name: string
+  readonly type: SqlType
+  /** The n of VARCHAR(n), if the query declared one; otherwise 0. */
+  readonly length: number
+}
+
+/** A bound call. */
+export interface SetCall {
+  /** The name as written. */
+  readonly name: string
+  readonly callee: SetFunction
+  readonly args: readonly Expression[]
+  readonly columns: readonly SetColumn[]
+  /** An estimate of the number of rows. */
+  readonly rows: number
+  readonly at: number
+}
+
+export function defineSet(
+  called: string,
+  signatures: string | readonly FunctionSignature[],
+  rows: (args: never, call: SetCall) => SetRows,
+  { columns = [''], isStrict = true }: Partial<Pick<SetFunction, 'columns' | 'isStrict'>> = {},
+): SetFunction {
+  const all =
+    typeof signatures === 'string' ? signatures.split(',').map((text) => signature(text.trim())) : signatures
+  return { names: called.split(','), signatures: all, columns, isStrict, rows: rows as SetFunction['rows'] }
+}
