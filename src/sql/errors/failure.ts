@@ -12,6 +12,7 @@ import { expressionErrors } from './expression-errors.ts'
 import { jobErrors } from './job-errors.ts'
 import { queryErrors } from './query-errors.ts'
 import { relationErrors } from './relation-errors.ts'
+import { scalarErrors } from './scalar-errors.ts'
 import { schemaErrors } from './schema-errors.ts'
 import { syntaxErrors } from './syntax-errors.ts'
 import { valueErrors } from './value-errors.ts'
@@ -28,6 +29,7 @@ const forms = {
   ...relationErrors,
   ...jobErrors,
   ...accountErrors,
+  ...scalarErrors,
   ...catalogErrors,
 } as const
 

@@ -31,8 +31,8 @@ export function checkYear(year: number): void {
   if (!(year >= FIRST_YEAR && year <= LAST_YEAR)) throw new SqlFailure('OUT_OF_RANGE', ['date'])
 }
 
-const FIRST_DAY = daysOf(FIRST_YEAR, 1, 1)
-const LAST_DAY = daysOf(LAST_YEAR, 12, 31)
+export const FIRST_DAY = daysOf(FIRST_YEAR, 1, 1)
+export const LAST_DAY = daysOf(LAST_YEAR, 12, 31)
 
 export function checkDays(days: number): number {
   if (!(days >= FIRST_DAY && days <= LAST_DAY)) throw new SqlFailure('OUT_OF_RANGE', ['date'])
