@@ -1,5 +1,9 @@
 /** Error specifications: the number, SQLSTATE, message and hint of a SQL error. */
 
+export type ErrorFields = {
+  readonly [Field in 'detail' | 'schema' | 'table' | 'column' | 'constraint']?: string
+}
+
 export interface SqlErrorSpec {
   /** Must never change: the replies of replicated commands carry it. */
   readonly number: number
@@ -9,6 +13,8 @@ export interface SqlErrorSpec {
   readonly text: string
   /** A suggested fix. It may use the same placeholders. */
   readonly hint?: string
+  /** Templates for the fields of PostgreSQL's error message. */
+  readonly fields?: ErrorFields
   /** The error concerns the whole statement, whichever row exceeded the limit. */
   readonly isStatementLevel?: true
 }

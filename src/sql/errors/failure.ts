@@ -7,7 +7,7 @@ import { must } from '../../lib/assert.ts'
 import { accountErrors } from './account-errors.ts'
 import { catalogErrors } from './catalog-errors.ts'
 import { containerErrors } from './container-errors.ts'
-import type { SqlErrorSpec } from './error-spec.ts'
+import type { ErrorFields, SqlErrorSpec } from './error-spec.ts'
 import { expressionErrors } from './expression-errors.ts'
 import { jobErrors } from './job-errors.ts'
 import { queryErrors } from './query-errors.ts'
@@ -15,6 +15,7 @@ import { relationErrors } from './relation-errors.ts'
 import { scalarErrors } from './scalar-errors.ts'
 import { schemaErrors } from './schema-errors.ts'
 import { syntaxErrors } from './syntax-errors.ts'
+import { tableErrors } from './table-errors.ts'
 import { valueErrors } from './value-errors.ts'
 import { writeErrors } from './write-errors.ts'
 
@@ -29,6 +30,7 @@ const forms = {
   ...relationErrors,
   ...jobErrors,
   ...accountErrors,
+  ...tableErrors,
   ...scalarErrors,
   ...catalogErrors,
 } as const
@@ -72,6 +74,11 @@ export class SqlFailure extends Error {
 
   get form(): SqlErrorSpec {
     return forms[this.code]
+  }
+
+  get fields(): ErrorFields {
+    const templates = Object.entries(this.form.fields ?? {})
+    return Object.fromEntries(templates.map(([name, text]) => [name, fill(text, this.values)]))
   }
 
   /** The hint, or '' if there is none. */
