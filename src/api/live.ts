@@ -1,10 +1,11 @@
 /** The live query API for frontends: the rows of a SELECT, then every change to them in `_seq` order. */
 
+import type { Dialect, DialectChoice } from '../sql/environment.ts'
 import type { Value } from '../sql/types/value.ts'
 import type { ExecuteOptions } from './execute.ts'
 import type { ParameterValue, ResultColumn } from './sql.ts'
 
-export interface LiveRequest {
+export interface LiveRequest extends DialectChoice {
   /** The client's id for the subscription, and the id of its connection. `system.live` shows both. */
   readonly id: string
   readonly connection: string
@@ -26,6 +27,8 @@ export interface LiveRequest {
 
 /** The columns of a subscription's rows: the selected ones, the primary key and `_seq`. */
 export interface LiveShape {
+  /** The default is `classic`. */
+  readonly dialect?: Dialect
   readonly columns: readonly ResultColumn[]
   /** The column indexes of the primary key, in key order. Without a key, `_seq` identifies a row. */
   readonly keyAt: readonly number[]

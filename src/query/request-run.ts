@@ -10,7 +10,7 @@ import { clusterError } from '../api/sql.ts'
 import { encodeNote } from '../engine/accounts/audit.ts'
 import { assert } from '../lib/assert.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
-import { CLASSIC, DEFAULT_DATABASE, POSTGRES, type SqlEnvironment } from '../sql/environment.ts'
+import { requestEnvironment, type SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import { auditNoteOf } from './accounts/audit-notes.ts'
@@ -370,9 +370,7 @@ export class RequestRun {
   }
 
   #environment(): SqlEnvironment {
-    const { dialect, database = DEFAULT_DATABASE } = this.#request
-    const clusterVersion = this.#host.group.state.engineLevel
-    return dialect === 'postgres' ? { ...POSTGRES, clusterVersion, database } : { ...CLASSIC, clusterVersion }
+    return requestEnvironment(this.#request, this.#namespace, this.#host.group.state.engineLevel)
   }
 
   /** `inner` is the failed statement within a transaction. */

@@ -42,3 +42,20 @@ export function isSameEnvironment(a: SqlEnvironment, b: SqlEnvironment): boolean
       a.searchPath.every((schema, at) => schema === b.searchPath[at]))
   )
 }
+
+/** How an HTTP request or a live query selects its environment. The defaults are `classic` and `kvorum`. */
+export interface DialectChoice {
+  readonly dialect?: Dialect | undefined
+  readonly database?: string | undefined
+}
+
+/** The environment of a request outside a session. In `postgres`, a namespace other than `default` is the search path. */
+export function requestEnvironment(
+  { dialect, database = DEFAULT_DATABASE }: DialectChoice,
+  namespace: string,
+  clusterVersion: number,
+): SqlEnvironment {
+  if (dialect !== 'postgres') return { ...CLASSIC, clusterVersion }
+  const searchPath = namespace === 'default' ? POSTGRES.searchPath : [namespace]
+  return { ...POSTGRES, clusterVersion, database, searchPath }
+}

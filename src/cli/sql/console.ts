@@ -2,7 +2,7 @@
 
 import { createReadStream } from 'node:fs'
 import { readFailure } from '../../lib/text-file.ts'
-import { CliError, exitCodes, usageError } from '../exit.ts'
+import { CliError, exitCodes, note, usageError } from '../exit.ts'
 import { type MetaHost, type MetaOutcome, runMeta } from './meta-commands.ts'
 import type { ResultPrinter } from './output.ts'
 import type { RequestProgress } from './progress.ts'
@@ -10,6 +10,10 @@ import { exitStatusOf, outcomeOf } from './response.ts'
 import type { SqlSession } from './session.ts'
 import { type SqlChunk, StatementReader } from './statements.ts'
 import { TextLines } from './text-lines.ts'
+
+const CREATES_SCHEMA = /(?:^|;)\s*create\s+schema\b/i
+const SCHEMA_HINT =
+  "HINT: This is the classic dialect. For PostgreSQL's types and results, use \\dialect postgres or --dialect postgres."
 
 export class SqlConsole implements MetaHost {
   readonly session: SqlSession
@@ -89,6 +93,8 @@ export class SqlConsole implements MetaHost {
     const response = await this.#progress.during(before, this.session.ask(chunk.text))
     if (!this.output.show(response, chunk, columns))
       return exitStatusOf(response.status, outcomeOf(response.answer.error, chunk.text))
+    if (process.stderr.isTTY && this.session.dialect === 'classic' && CREATES_SCHEMA.test(chunk.text))
+      note(SCHEMA_HINT)
     await this.onDone(chunk.text)
     return exitCodes.ok
   }

@@ -34,6 +34,8 @@ export type ShowMessage = (message: LiveMessage, line: string) => readonly strin
 
 export interface LiveQueryRequest {
   readonly sql: string
+  /** The fields that a query in `postgres` needs: its dialect, database and namespace. */
+  readonly context?: Readonly<Record<string, string>>
   /** The /v1/live options for the initial request. */
   readonly options?: Readonly<Record<string, number>>
 }
@@ -67,10 +69,10 @@ export class LiveQueryFollower {
 
   /** Runs until stop(). Throws CliError for a server error or Ctrl-C. */
   async run(): Promise<void> {
-    const { sql, options = {} } = this.#followed
+    const { sql, context, options = {} } = this.#followed
     while (!this.#isStopped) {
       const start = this.#from > 0 ? { from: this.#from } : options
-      const query = new URLSearchParams({ sql, format: 'ndjson' })
+      const query = new URLSearchParams({ sql, ...context, format: 'ndjson' })
       for (const [name, value] of Object.entries(start)) query.set(name, `${value}`)
       try {
         await this.#session.follow(`/v1/live?${query}`, (line) => this.#take(line))
@@ -108,9 +110,9 @@ export async function resolveLiveQuery(session: SqlSession, text: string): Promi
   const at = result?.schema?.findIndex(({ name }) => name === 'subscription') ?? -1
   const followed = result?.rows?.[0]?.[at]
   if (typeof followed === 'string') {
-    const { sql, options = {} } = JSON.parse(followed) as LiveQueryRequest
+    const { id: _id, sql, options = {}, ...context } = JSON.parse(followed)
     const { batch_size = BATCH_ROWS_MAX } = options
-    return { sql, options: { ...options, batch_size: Math.min(batch_size, BATCH_ROWS_MAX) } }
+    return { sql, context, options: { ...options, batch_size: Math.min(batch_size, BATCH_ROWS_MAX) } }
   }
   const { code = '', message = 'the server did not return a live query' } = answer.error ?? {}
   throw new CliError(exitStatusOf(status, 'none'), `${code}: ${visibleText(message)}`)

@@ -3,6 +3,7 @@
  * name argument is only ever treated as a name, never as other SQL.
  */
 
+import { DIALECTS } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { QUOTED_NAME, SqlTokens, WORD } from '../../sql/parser/lexer.ts'
 import { type CliError, exitCodes, print, usageError } from '../exit.ts'
@@ -65,6 +66,21 @@ const commands: readonly MetaCommand[] = [
     argument: 'namespace',
     help: 'set the default namespace',
     run: ask((name) => `USE ${nameIn(name)}`),
+  },
+  {
+    names: ['dialect'],
+    argument: `[${DIALECTS.join('|')}]`,
+    help: 'set or show the SQL dialect',
+    run: async (host, name) => {
+      const dialect = DIALECTS.find((one) => one === name.toLowerCase())
+      if (name === '') print(host.session.dialect)
+      else if (dialect === undefined) throw usageFailure(`\\dialect requires one of: ${DIALECTS.join(', ')}`)
+      else {
+        host.session.dialect = dialect
+        await host.refresh()
+      }
+      return exitCodes.ok
+    },
   },
   {
     names: ['cluster'],

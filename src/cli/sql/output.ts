@@ -44,7 +44,7 @@ export class ResultPrinter {
       print(visibleText(message))
       if (this.#isDetailed) print(`Query OK, ${count} rows affected`)
     } else {
-      const columns = schema.map(({ name, data_type }) => ({ name, isNumeric: isNumeric(data_type) }))
+      const columns = schema.map((column) => ({ name: column.name, isNumeric: isNumeric(column) }))
       const cells = rows.map((row) => row.map((cell, at) => cellText(cell, schema[at]?.data_type ?? null)))
       const width = process.stdout.isTTY ? process.stdout.columns : Number.POSITIVE_INFINITY
       if (hasPlan && columns.length === 1 && columns[0]?.name === 'plan')

@@ -7,6 +7,7 @@ import { exitCodes } from '../exit.ts'
 export interface SqlApiColumn {
   readonly name: string
   readonly data_type: Json
+  readonly sql_type?: string
 }
 
 /** The result of one statement: rows with their columns, or a message. */

@@ -38,12 +38,16 @@ export async function runSql(
   if (options.command !== undefined && options.file !== undefined) {
     throw usageError('Specify either a statement or --file, not both')
   }
+  if (options.database !== undefined && options.dialect !== 'postgres')
+    throw usageError('--database requires --dialect postgres')
   const isShell = options.command === undefined && options.file === undefined && process.stdin.isTTY === true
   const session = new SqlSession(
     await serversFor(withHostAndPort(options, target), await accountOf(options)),
     timeouts,
     log,
   )
+  session.dialect = options.dialect ?? session.dialect
+  session.database = options.database ?? session.database
   const output = new ResultPrinter(formatOf(options), isDetailed || isShell)
   const console = new SqlConsole(
     session,

@@ -5,6 +5,7 @@
 import type { KvorumError } from '../../client/link/error.ts'
 import { Failures } from '../../client/link/failover.ts'
 import { readJson } from '../../lib/exact-json.ts'
+import { DEFAULT_DATABASE, type Dialect } from '../../sql/environment.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import type { HttpExchange, TextResponse } from '../http-exchange.ts'
 import { retryableFailure, ServerPool } from '../server-pool.ts'
@@ -32,6 +33,9 @@ export class SqlSession {
   readonly #trace: (text: string) => void
   #running: HttpExchange | null = null
   namespace = 'default'
+  dialect: Dialect = 'classic'
+  /** It applies in `postgres`. */
+  database = DEFAULT_DATABASE
   /** Credentials entered during the session. If empty, those of the server's address apply. */
   authorization = ''
 
@@ -47,9 +51,18 @@ export class SqlSession {
     return this.#pool.failover.current.url.host
   }
 
+  /** The current namespace, by the name that it has in the dialect. */
+  get schema(): string {
+    return this.dialect === 'postgres' && this.namespace === 'default' ? 'public' : this.namespace
+  }
+
   /** Throws CliError when there is no answer. */
   async ask(sql: string): Promise<SessionResponse> {
-    const response = await this.#send('/v1/api/sql', JSON.stringify({ sql, namespace_id: this.namespace }))
+    const { dialect, database } = this
+    // Older nodes refuse these fields.
+    const choice = dialect === 'postgres' ? { dialect, database } : {}
+    const body = JSON.stringify({ sql, namespace_id: this.namespace, ...choice })
+    const response = await this.#send('/v1/api/sql', body)
     const answer = this.#answerIn(response, sql)
     for (const { message = '' } of answer.results) {
       this.namespace = SWITCHED.exec(message)?.[1] ?? this.namespace

@@ -61,10 +61,9 @@ class SqlShell {
   }
 
   #prompt(): string {
-    const { host, namespace } = this.#console.session
-    return this.#reader.isEmpty
-      ? `${host} ${namespace}=> `
-      : `${' '.repeat(host.length + namespace.length)} -> `
+    const { host, dialect, schema } = this.#console.session
+    const head = `${host} (${dialect}) ${schema}`
+    return this.#reader.isEmpty ? `${head}=> ` : `${' '.repeat(head.length)}-> `
   }
 
   /** Cancels the running query, or else discards the input. */
@@ -123,7 +122,7 @@ class Completion {
   /** Errors are ignored, because the next statement will report them. */
   async reload(session: SqlSession): Promise<void> {
     try {
-      this.#names = namesIn((await session.ask(NAMES)).answer, session.namespace)
+      this.#names = namesIn((await session.ask(NAMES)).answer, session.schema)
     } catch {
       this.#names = []
     }

@@ -1,5 +1,6 @@
 /** The flags of `kvorum sql`, shared with `kalam-cli`. The implementation is large, so it is loaded lazily. */
 import { type Command, Option } from 'commander'
+import { DIALECTS, type Dialect } from '../../sql/environment.ts'
 import { PORT_MAX, targetOf, wholeNumber, withExamples } from '../subcommand.ts'
 import { FORMATS, type OutputFormat } from './formats.ts'
 
@@ -17,6 +18,8 @@ export interface SqlOptions {
   readonly json?: boolean
   readonly csv?: boolean
   readonly spinner?: boolean
+  readonly dialect?: Dialect
+  readonly database?: string
 }
 
 export function addSqlCommand(program: Command): void {
@@ -34,8 +37,16 @@ export function addSqlCommand(program: Command): void {
         log: () => {},
       })
     })
-  withExamples(withSqlOptions(sql), [
+  withSqlOptions(sql)
+    .addOption(
+      new Option('--dialect <dialect>', 'SQL dialect. The default is classic.')
+        .choices(DIALECTS)
+        .env('KVORUM_SQL_DIALECT'),
+    )
+    .option('--database <name>', 'Database, in the dialect postgres. The default is kvorum.')
+  withExamples(sql, [
     'kvorum sql                                     open a shell (\\? lists its commands)',
+    "kvorum sql --dialect postgres                  open a shell with PostgreSQL's types and functions",
     'kvorum sql "SELECT * FROM app.items"           run one statement',
     'kvorum sql --csv "SELECT * FROM app.items" > items.csv',
     'kvorum sql < schema.sql                        run a file, stopping at the first error',

@@ -36,6 +36,10 @@ export interface ClientOptions {
    * ±(2^53 − 1) is returned as a string, so it is never rounded.
    */
   readonly bigint?: 'bigint' | 'number' | 'string' | undefined
+  /** The dialect of SQL statements and live queries. Default `classic`. */
+  readonly dialect?: 'classic' | 'postgres' | undefined
+  /** The SQL database, in the dialect `postgres`. Default `kvorum`. */
+  readonly sqlDatabase?: string | undefined
 }
 
 /** Converts values to text and back. The `superjson` and `devalue` packages fit as they are. */

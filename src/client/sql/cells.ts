@@ -7,11 +7,16 @@ export interface Column {
   readonly name: string
   /** `Text`, `BigInt`, `Decimal` and so on. */
   readonly type: string
+  /** The `type` of the elements of an `Array`. */
+  readonly elementType?: string
+  /** PostgreSQL's name of the type, such as `numeric(10,2)`. In `classic`, only types from `postgres` have one. */
+  readonly sqlType?: string
 }
 
 export interface ColumnJson {
   readonly name: string
   readonly data_type: string | object
+  readonly sql_type?: string
 }
 
 const DAY_MS = 86_400_000
@@ -51,6 +56,9 @@ const READERS: Readonly<Record<string, (cell: never, bigint: ClientOptions['bigi
     if (bigint === 'bigint') return BigInt(digits)
     return bigint === 'number' && Number.isSafeInteger(Number(digits)) ? Number(digits) : digits
   },
+  // NaN and the infinities are strings.
+  Double: Number,
+  Float: Number,
   Json: (text: string) => JSON.parse(text),
   Bytes: (bytes: number[]) => Uint8Array.from(bytes),
   Timestamp: dateOfMicros,
@@ -64,15 +72,25 @@ const READERS: Readonly<Record<string, (cell: never, bigint: ClientOptions['bigi
   },
 }
 
+/** Types that arrive as text although a number holds them exactly. */
+const NUMBERS_AS_TEXT = /^(?:real|oid)(?:\[\])?$/
+
 function digits(number: number, count: number): string {
   return String(Math.floor(number)).padStart(count, '0')
 }
 
 export function columnsOf(schema: readonly ColumnJson[]): Column[] {
-  return schema.map(({ name, data_type: type }) => ({
+  return schema.map(({ name, data_type: type, sql_type: sqlType }) => ({
     name,
-    type: typeof type === 'string' ? type : (Object.keys(type)[0] as string),
+    type: typeName(type),
+    ...(typeof type === 'object' &&
+      'Array' in type && { elementType: typeName(type.Array as string | object) }),
+    ...(sqlType !== undefined && { sqlType }),
   }))
+}
+
+function typeName(type: ColumnJson['data_type']): string {
+  return typeof type === 'string' ? type : (Object.keys(type)[0] as string)
 }
 
 /** `cellOf` returns undefined for a column that the row omits. */
@@ -82,11 +100,17 @@ export function rowOf<Row>(
   bigint?: ClientOptions['bigint'],
 ): Row {
   const members: [string, unknown][] = []
-  for (const [at, { name, type }] of columns.entries()) {
-    const cell = cellOf(name, at)
-    const read = READERS[type]
-    if (cell !== undefined)
-      members.push([name, cell === null || read === undefined ? cell : read(cell as never, bigint)])
+  for (const [at, column] of columns.entries()) {
+    const cell = cellOf(column.name, at)
+    if (cell !== undefined) members.push([column.name, cellValue(cell, column, column.type, bigint)])
   }
   return Object.fromEntries(members) as Row
+}
+
+function cellValue(cell: unknown, column: Column, type: string, bigint: ClientOptions['bigint']): unknown {
+  if (cell === null) return null
+  const { elementType = '', sqlType } = column
+  if (type === 'Array') return (cell as unknown[]).map((item) => cellValue(item, column, elementType, bigint))
+  const read = sqlType !== undefined && NUMBERS_AS_TEXT.test(sqlType) ? Number : READERS[type]
+  return read === undefined ? cell : read(cell as never, bigint)
 }

@@ -5,18 +5,14 @@
 import { queryOf } from '../link/bytes.ts'
 import { hasCode } from '../link/error.ts'
 import { endingWith, Scope } from '../link/scope.ts'
-import type { ClientOptions } from '../link/settings.ts'
 import type { SubscriptionRequest } from '../link/subscription.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import { type Column, type ColumnJson, columnsOf, parseRows, rowOf } from './cells.ts'
+import { contextOf, type StatementOptions, unsupported } from './options.ts'
 import { partsOf, type Query } from './statement.ts'
 
 /** Options for a live query. */
-export interface LiveOptions {
-  /** The namespace of an unqualified table name. Default `default`. */
-  readonly namespace?: string | undefined
-  /** Overrides the client's `bigint` option. */
-  readonly bigint?: ClientOptions['bigint']
+export interface LiveOptions extends StatementOptions {
   /** Starts with only this many of the newest rows instead of all. */
   readonly lastRows?: number | undefined
   /** Ends the loop without an error. */
@@ -40,6 +36,7 @@ type RowJson = Readonly<Record<string, unknown>>
 interface MessageJson {
   readonly type: 'subscription_ack' | 'initial_data_batch' | 'change'
   readonly schema?: readonly ColumnJson[]
+  readonly dialect?: string
   readonly batch_control?: { readonly status: string; readonly last_seq_id?: number }
   readonly change_type?: 'insert' | 'update' | 'delete'
   readonly rows?: readonly RowJson[]
@@ -91,14 +88,15 @@ class LiveReader<Row> {
 
   resume(): SubscriptionRequest {
     const { text, params } = this.#query
-    const { lastRows, namespace: namespace_id } = this.#options
+    const { lastRows } = this.#options
+    const context = contextOf(this.#options)
     const from = this.#from
     // A node that is asked to resume from 0 starts with all rows.
     this.#first = from ? null : []
     const position = from === undefined ? { last_rows: lastRows } : { from }
-    const members = `"params":${params},${JSON.stringify({ sql: text, namespace_id, options: position }).slice(1, -1)}`
+    const members = `"params":${params},${JSON.stringify({ sql: text, ...context, options: position }).slice(1, -1)}`
     return {
-      path: `/v1/live?${queryOf({ sql: text, namespace_id, params: params === '[]' ? undefined : params, ...position })}`,
+      path: `/v1/live?${queryOf({ sql: text, ...context, params: params === '[]' ? undefined : params, ...position })}`,
       message: (id) => `{"type":"subscribe","subscription":{"id":${id},${members}}}`,
       parse: parseRows,
     }
@@ -110,6 +108,8 @@ class LiveReader<Row> {
     change_type: type,
     ...message
   }: MessageJson): Generator<LiveEvent<Row>> {
+    if (message.type === 'subscription_ack' && message.dialect !== contextOf(this.#options).dialect)
+      throw unsupported('the dialect postgres')
     if (schema !== undefined) this.#columns = columnsOf(schema)
     const { rows = [], old_values: olds = [] } = message
     if (type === undefined) {

@@ -3,17 +3,13 @@ import { queryOf } from '../link/bytes.ts'
 import { KvorumError } from '../link/error.ts'
 import type { RequestKind } from '../link/failover.ts'
 import type { Link } from '../link/link.ts'
-import type { ClientOptions, ReadOptions } from '../link/settings.ts'
+import type { ReadOptions } from '../link/settings.ts'
 import { type Column, type ColumnJson, columnsOf, parseRows, rowOf } from './cells.ts'
+import { contextOf, type StatementOptions, unsupported } from './options.ts'
 import { arrayLists, partsOf, type Query } from './statement.ts'
 
 /** Options for a SQL query. */
-export interface QueryOptions extends ReadOptions {
-  /** The namespace of unqualified table names. Default `default`. */
-  readonly namespace?: string | undefined
-  /** Overrides the client's `bigint` option. */
-  readonly bigint?: ClientOptions['bigint']
-}
+export interface QueryOptions extends ReadOptions, StatementOptions {}
 
 /** The rows of the last statement that returns a result set. */
 export interface Rows<Row> extends Array<Row> {
@@ -44,23 +40,20 @@ const ONLY_READS = /^[\s(]*(select|with|values|table|show|describe)\b[^;]*(;\s*)
 const WRITES_AFTER_WITH = /^[\s(]*with\b.*\b(insert|update|delete|merge)\b/is
 /** A change that is applied in several steps cannot have an idempotency key. */
 const IN_STEPS = /(^|;)\s*set\s+wide_statements\b/i
-/** How a node without batches rejects the field that holds one. */
-const NO_BATCHES = /the body is .statements.; .* sql, params, namespace_id$/
+/** How an older node rejects a field that it does not know. */
+const UNKNOWN_FIELD = /the body is .(statements|dialect).; .* sql, params, (?:statements, )?namespace_id$/
 
 /** Returns false when in doubt. */
 export function onlyReads(text: string): boolean {
   return ONLY_READS.test(text) && !WRITES_AFTER_WITH.test(text)
 }
 
-export async function query<Row>(link: Link, given: Query, options: QueryOptions = {}): Promise<Rows<Row>> {
+export async function query<Row>(link: Link, given: Query, options: QueryOptions): Promise<Rows<Row>> {
   const { text, params } = partsOf(given)
   const kind = onlyReads(text) ? 'read' : IN_STEPS.test(text) ? 'risky' : 'once'
   const lists = arrayLists(given)
-  if (lists.length > 0) await checkArrayLists(link, lists, params, options)
-  return rowsOf(
-    await send(link, membersOf(text, params), kind, options),
-    options.bigint ?? link.settings.bigint,
-  )
+  if (lists.length > 0 && options.dialect !== 'postgres') await checkArrayLists(link, lists, params, options)
+  return rowsOf(await send(link, membersOf(text, params), kind, options), options.bigint)
 }
 
 /**
@@ -98,17 +91,15 @@ function membersOf(text: string, params: string): string {
 export async function batch(
   link: Link,
   given: readonly Query[],
-  options: QueryOptions = {},
+  options: QueryOptions,
 ): Promise<Rows<unknown>[]> {
   if (!Array.isArray(given)) throw new TypeError('batch() takes an array of statements')
   const items = Array.from(given, itemOf)
   if (items.length === 0) return []
   const statements = items.map(({ text, params }) => `{${membersOf(text, params)}}`)
   const kind = items.every(({ text }) => onlyReads(text)) ? 'read' : 'once'
-  const results = await send(link, `"statements":[${statements.join(',')}]`, kind, options).catch(
-    explainOlderNode,
-  )
-  return results.map((result) => rowsOf([result], options.bigint ?? link.settings.bigint))
+  const results = await send(link, `"statements":[${statements.join(',')}]`, kind, options)
+  return results.map((result) => rowsOf([result], options.bigint))
 }
 
 function itemOf(item: Query, index: number): ReturnType<typeof partsOf> {
@@ -119,11 +110,9 @@ function itemOf(item: Query, index: number): ReturnType<typeof partsOf> {
 }
 
 function explainOlderNode(error: unknown): never {
-  if (!(error instanceof KvorumError && NO_BATCHES.test(error.message))) throw error
-  throw new KvorumError(error.code, 'This node does not support batch(): upgrade it', {
-    ...error,
-    cause: error,
-  })
+  const field = error instanceof KvorumError ? UNKNOWN_FIELD.exec(error.message)?.[1] : undefined
+  if (field === undefined) throw error
+  throw unsupported(field === 'statements' ? 'batch()' : 'the dialect postgres', error as KvorumError)
 }
 
 /** `members` are the JSON members of the body that hold the statements. */
@@ -133,15 +122,17 @@ async function send(
   kind: RequestKind,
   options: QueryOptions,
 ): Promise<readonly ResultJson[]> {
-  const { namespace, consistency } = options
+  const { consistency } = options
+  const context = JSON.stringify(contextOf(options)).slice(1, -1)
   const request = {
     path: `/v1/api/sql?${queryOf({ consistency })}`,
-    body: `{${members}${namespace === undefined ? '' : `,"namespace_id":${JSON.stringify(namespace)}`}}`,
+    body: `{${members}${context === '' ? '' : ','}${context}}`,
     kind,
     timeoutMs: TIMEOUT_MS,
     parse: parseRows,
   }
-  return (await link.ask<{ results: readonly ResultJson[] }>(request, options)).results
+  return (await link.ask<{ results: readonly ResultJson[] }>(request, options).catch(explainOlderNode))
+    .results
 }
 
 function rowsOf<Row>(results: readonly ResultJson[], bigint: QueryOptions['bigint']): Rows<Row> {

@@ -2,6 +2,7 @@
 import type { Link } from '../link/link.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
 import { type LiveEvent, type LiveOptions, live } from './live.ts'
+import { withDefaults } from './options.ts'
 import { type BatchRows, batch, type QueryOptions, query, type Rows } from './query.ts'
 import { type Query, sql } from './statement.ts'
 
@@ -29,10 +30,10 @@ export interface SqlClient {
 
 export function sqlClient(link: Link, subscriptions: Subscriptions): SqlClient {
   return {
-    sql: async (template, ...values) => query(link, sql(template, ...values)),
-    query: (statement, options) => query(link, statement, options),
-    batch: (statements, options) => batch(link, statements, options) as Promise<never>,
-    live: (statement, options) =>
-      live(subscriptions, statement, { ...options, bigint: options?.bigint ?? link.settings.bigint }),
+    sql: async (template, ...values) => query(link, sql(template, ...values), withDefaults(link.settings)),
+    query: (statement, options) => query(link, statement, withDefaults(link.settings, options)),
+    batch: (statements, options) =>
+      batch(link, statements, withDefaults(link.settings, options)) as Promise<never>,
+    live: (statement, options) => live(subscriptions, statement, withDefaults(link.settings, options)),
   }
 }

@@ -8,6 +8,7 @@ import {
   parseRows,
   rowOf,
 } from '../../client/sql/cells.ts'
+import { contextOf, type StatementOptions } from '../../client/sql/options.ts'
 import { type Json, writeJson } from '../../lib/exact-json.ts'
 import { onlyReads, statementsOf } from '../text/statements.ts'
 import { linkTo, trackChange } from './api.ts'
@@ -34,11 +35,18 @@ interface AnswerJson {
   readonly results: readonly (Partial<ConsoleSqlResult> & { readonly schema?: readonly ColumnJson[] })[]
 }
 
-export async function runSql(sql: string, signal?: AbortSignal): Promise<ConsoleSqlResponse> {
+export type ConsoleDialect = NonNullable<StatementOptions['dialect']>
+
+/** The console's own statements are in `classic`, which every node has. */
+export async function runSql(
+  sql: string,
+  signal?: AbortSignal,
+  dialect: ConsoleDialect = 'classic',
+): Promise<ConsoleSqlResponse> {
   const kind = onlyReads(sql) ? 'read' : 'once'
   const request = {
     path: '/v1/api/sql',
-    body: JSON.stringify({ sql }),
+    body: JSON.stringify({ sql, ...contextOf({ dialect }) }),
     kind,
     timeoutMs: TIMEOUT_MS,
     parse: parseRows,
@@ -66,11 +74,23 @@ export function cellText(column: Column, cell: unknown): string | null {
     case 'Date':
     case 'Time':
       return calendarText(column.type, cell)
+    case 'Array':
+      return arrayText({ ...column, type: column.elementType ?? '' }, cell as unknown[])
     case 'Bytes':
       return `0x${toHex(Uint8Array.from(cell as number[]))}`
     default:
       return typeof cell === 'object' ? JSON.stringify(cell) : String(cell)
   }
+}
+
+/** Elements are quoted where PostgreSQL quotes them. */
+function arrayText(element: Column, cells: readonly unknown[]): string {
+  const items = cells.map((cell) => {
+    const text = cellText(element, cell)
+    if (text === null) return 'NULL'
+    return /^(?:null)?$|[\s{},"\\]/i.test(text) ? `"${text.replace(/["\\]/g, '\\$&')}"` : text
+  })
+  return `{${items.join(',')}}`
 }
 
 function timestampText(micros: bigint): string {

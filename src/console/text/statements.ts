@@ -106,15 +106,11 @@ export function withoutPasswords(sql: string): string {
     .reduceRight((rest, { text, at }) => `${rest.slice(0, at)}…${rest.slice(at + text.length)}`, sql)
 }
 
-/** Qualifies the table of a SELECT with a namespace, as live queries require, and strips comments. */
+/** Strips comments, because a live query is sent in a URL. */
 export function liveQueryOf(sql: string): string {
-  let depth = 0
   let end = 0
-  const words = tokensOf(sql).map(({ text, at }, number, all) => {
-    const near = (step: number): string => all[number + step]?.text.toLowerCase() ?? ''
-    const isBare = depth === 0 && near(-1) === 'from' && near(-2) !== 'distinct' && near(1) !== '.'
-    const word = `${at > end ? ' ' : ''}${isBare ? ' default.' : ''}${text}`
-    depth += Number(text === '(') - Number(text === ')')
+  const words = tokensOf(sql).map(({ text, at }) => {
+    const word = at > end ? ` ${text}` : text
     end = at + text.length
     return word
   })

@@ -2,7 +2,10 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import type { LiveRequest } from '../../api/live.ts'
 import { type Json, readJson } from '../../lib/exact-json.ts'
+import type { DialectChoice } from '../../sql/environment.ts'
 import { liveParameters } from '../http/live/parameters.ts'
+import { ProblemError } from '../http/problem.ts'
+import { dialectChoiceOf } from '../http/sql/dialect.ts'
 
 /** The default number of rows in a batch. */
 const BATCH_ROWS = 1_000
@@ -21,7 +24,7 @@ export type SocketRequest =
   /** Batches are sent unrequested and every message counts as a heartbeat, so some requests need no action. */
   | { readonly kind: 'nothing' }
 
-export interface SubscribeRequest {
+export interface SubscribeRequest extends DialectChoice {
   readonly id: string
   readonly sql: string
   readonly namespace: string
@@ -115,10 +118,18 @@ function parametersIn(id: string, message: string): LiveRequest['parameters'] {
   throw new RefusedSubscription(id, 'INVALID_SQL', 'params must be an array')
 }
 
-function subscriptionOf(
-  { id: given, sql, namespace_id, params, options }: Members,
-  message: string,
-): SubscribeRequest {
+function dialectIn(id: string, members: Members): DialectChoice {
+  try {
+    return dialectChoiceOf((name) =>
+      members[name] == null ? null : textOf(members[name], `subscription.${name}`),
+    )
+  } catch (error) {
+    throw error instanceof ProblemError ? new RefusedSubscription(id, 'INVALID_SQL', error.message) : error
+  }
+}
+
+function subscriptionOf(members: Members, message: string): SubscribeRequest {
+  const { id: given, sql, namespace_id, params, options } = members
   const id = idOf(textOf(given, 'subscription.id'))
   const said = options === undefined || options === null ? {} : objectOf(options, 'options')
   const number = (name: string, least: number): number | null => {
@@ -132,6 +143,7 @@ function subscriptionOf(
     id,
     sql: textOf(sql, 'subscription.sql'),
     namespace: textOf(namespace_id ?? '', 'subscription.namespace_id'),
+    ...dialectIn(id, members),
     parameters: params === undefined || params === null ? undefined : parametersIn(id, message),
     from: number('from', 0) ?? number('from_seq_id', 0),
     lastRows: number('last_rows', 0),

@@ -5,7 +5,7 @@ import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { OutputColumn } from '../../sql/binder/bound-query.ts'
 import { tableColumns, type VisibleColumn } from '../../sql/binder/table-columns.ts'
-import { CLASSIC } from '../../sql/environment.ts'
+import { POSTGRES_LEVEL, requestEnvironment } from '../../sql/environment.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import { compile } from '../../sql/expression/compile.ts'
 import { comparisonOf, conjunctsOf } from '../../sql/expression/conditions.ts'
@@ -72,10 +72,10 @@ const CODES: Readonly<Partial<Record<SqlErrorName, LiveError>>> = {
 const CONSTANT_BYTES = 8 * limits.liveTextBytes
 const SYNTAX_HINT = 'a live query must have the form SELECT … FROM table [WHERE …]'
 
-type LiveText = Pick<LiveRequest, 'sql' | 'namespace' | 'parameters'>
+type LiveText = Pick<LiveRequest, 'sql' | 'namespace' | 'parameters' | 'dialect' | 'database'>
 
-export function textBytesOf({ sql, namespace = '', parameters }: LiveText): number {
-  return Buffer.byteLength(sql) + Buffer.byteLength(namespace) + (parameters?.bytes ?? 0)
+export function textBytesOf({ sql, namespace = '', database = '', parameters }: LiveText): number {
+  return Buffer.byteLength(sql) + Buffer.byteLength(namespace + database) + (parameters?.bytes ?? 0)
 }
 
 export class LivePlans {
@@ -108,17 +108,20 @@ export class LivePlans {
     const { sql, parameters: { values: parameters = [] } = {} } = requested
     if (textBytesOf(requested) > limits.liveTextBytes)
       throw new LiveFailure('INVALID_SQL', `a live query must be at most ${limits.liveTextBytes} bytes long`)
-    const [parsed, ...others] = parse(sql)
+    const { engineLevel, tables } = this.#host.group.state
+    if (requested.dialect === 'postgres' && engineLevel < POSTGRES_LEVEL)
+      throw new LiveFailure('SUBSCRIPTION_FAILED', 'UPGRADING')
+    const [parsed, ...others] = parse(sql, requested.dialect)
     if (parsed === undefined || others.length > 0) throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
     if (parsed.parameters > parameters.length)
       throw new SqlFailure('MISSING_PARAMETER', [`${parsed.parameters}`, `${parameters.length}`])
-    const { catalogue } = this.#host.group.state.tables
-    const resolution = { catalogue, namespace: requested.namespace || DEFAULT_NAMESPACE }
+    const namespace = requested.namespace || DEFAULT_NAMESPACE
+    const environment = requestEnvironment(requested, namespace, engineLevel)
+    const resolution = { catalogue: tables.catalogue, namespace, environment }
     authorizeStatement(actor, parsed.statement, resolution)
     const { plan: form, inputs } = this.#templates.get({
       parsed,
       parameters,
-      environment: CLASSIC,
       ...resolution,
     })
     context.beginRow?.()
@@ -165,7 +168,7 @@ export class LivePlans {
     return {
       number: ++this.#lastNumber,
       table,
-      shape,
+      shape: inputs.environment.dialect === 'postgres' ? { ...shape, dialect: 'postgres' } : shape,
       select: { ...query, items },
       items: items.map(compile),
       usedColumns: hasStar ? null : columnsIn(expressions),

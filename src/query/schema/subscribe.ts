@@ -29,10 +29,17 @@ export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql: text, op
     options[name] = count
   }
   answerAfterBarrier(host, call, done, () => {
-    let sql: string
+    const { dialect, database, searchPath } = call.environment
+    const choice = dialect === 'postgres' ? { dialect, database } : {}
+    const namespace = dialect === 'postgres' ? searchPath[0] : undefined
+    let sql = text
     try {
-      sql = withNamespace(text, call.namespace)
-      new LivePlans(host).get({ sql }, new GatewayContext(host, call.actor.user), call.actor)
+      if (dialect === 'classic') sql = withNamespace(text, call.namespace)
+      new LivePlans(host).get(
+        { sql, namespace, ...choice },
+        new GatewayContext(host, call.actor.user),
+        call.actor,
+      )
     } catch (error) {
       if (error instanceof LiveFailure || error instanceof SqlFailure)
         throw new SqlFailure('INVALID_OPTION', [error.message], at)
@@ -41,7 +48,8 @@ export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql: text, op
     const { httpAddress: address } = host.status()
     const id = `sub-${crc32(Buffer.from(sql)).toString(16).padStart(8, '0')}`
     const url = address === '' ? null : `${call.isSecure ? 'wss' : 'ws'}://${address}/v1/ws`
-    return answerOf(call, COLUMNS, [['active', url, JSON.stringify({ id, sql, options }), INSTRUCTIONS]])
+    const subscription = JSON.stringify({ id, sql, namespace_id: namespace, ...choice, options })
+    return answerOf(call, COLUMNS, [['active', url, subscription, INSTRUCTIONS]])
   })
 }
 

@@ -1,7 +1,10 @@
 /** JSON encoding of types and values in results, in the format that KalamDB's users expect. */
 
+import type { Dialect } from '../environment.ts'
 import { decimalText } from './decimal.ts'
 import { integerText } from './integer.ts'
+import { postgresTypeText } from './postgres/builtin-types.ts'
+import { postgresText } from './postgres/text-form.ts'
 import { embeddingText, printValue } from './print.ts'
 import type { SqlType, TypeKind } from './sql-type.ts'
 import type { Decimal, Integer, Value } from './value.ts'
@@ -26,8 +29,21 @@ const NAMES: Readonly<Partial<Record<TypeKind, string>>> = {
   unknown: 'Text',
 }
 
+/**
+ * The members of a result column that give its type. `data_type` says how its cells are encoded. `sql_type` is
+ * PostgreSQL's name for it, which `classic` adds only where KalamDB has no such type.
+ */
+export function typeMembers(type: SqlType, dialect?: Dialect): string {
+  const encoding = `"data_type":${kalamType(type)}`
+  const isClassic = type.kind in NAMES || type.kind === 'decimal' || type.kind === 'embedding'
+  if (isClassic && dialect !== 'postgres') return encoding
+  return `${encoding},"sql_type":${JSON.stringify(postgresTypeText(type))}`
+}
+
 /** A column's `data_type`. */
 export function kalamType(type: SqlType): string {
+  if (type.kind === 'array') return `{"Array":${kalamType(type.element)}}`
+  if (type.kind === 'jsonb') return '"Json"'
   if (type.kind === 'decimal') return `{"Decimal":{"precision":${type.precision},"scale":${type.scale}}}`
   return type.kind === 'embedding' ? `{"Embedding":${type.dimensions}}` : `"${NAMES[type.kind] ?? 'Text'}"`
 }
@@ -35,7 +51,8 @@ export function kalamType(type: SqlType): string {
 /** Characters that JSON must escape, and lone surrogates. */
 const UNUSUAL = /["\\\p{Cc}\p{Surrogate}]/u
 
-export function jsonCell(value: Value, type: SqlType): string {
+/** P4: an array is a JSON array of its elements' cells, and the other types of PostgreSQL are text. */
+export function jsonCell(value: Value, type: SqlType, dialect?: Dialect): string {
   if (value === null) return 'null'
   switch (type.kind) {
     case 'text':
@@ -54,7 +71,8 @@ export function jsonCell(value: Value, type: SqlType): string {
       return `"${value}"`
     case 'float':
     case 'double':
-      return Number.isFinite(value) ? String(value) : 'null'
+      if (Number.isFinite(value)) return String(value)
+      return dialect === 'postgres' ? `"${value}"` : 'null'
     case 'decimal':
       return `"${decimalText(value as Decimal)}"`
     case 'json':
@@ -66,8 +84,12 @@ export function jsonCell(value: Value, type: SqlType): string {
       return embeddingText(value as Float32Array)
     case 'interval':
       return `"${printValue(value, type)}"`
-    default:
+    case 'boolean':
       return String(value)
+    case 'array':
+      return `[${(value as readonly Value[]).map((item) => jsonCell(item, type.element, 'postgres')).join(',')}]`
+    default:
+      return JSON.stringify(postgresText(value, type, 'UTC'))
   }
 }
 

@@ -3,7 +3,9 @@ import { useState } from 'preact/hooks'
 import { queryOf } from '../../../client/link/bytes.ts'
 import { hasCode } from '../../../client/link/error.ts'
 import { type ColumnJson, columnsOf } from '../../../client/sql/cells.ts'
+import { contextOf } from '../../../client/sql/options.ts'
 import { follow } from '../../cluster/api.ts'
+import type { ConsoleDialect } from '../../cluster/sql.ts'
 import { counted } from '../../text/format.ts'
 import { useTask } from '../../ui/hooks.ts'
 import { Card, Empty, Loading, Problem } from '../../ui/parts.tsx'
@@ -48,7 +50,7 @@ class Copy {
   }
 }
 
-export function Live({ sql }: { sql: string }) {
+export function Live({ sql, dialect }: { sql: string; dialect: ConsoleDialect }) {
   const [copy] = useState(() => new Copy())
   const [, draw] = useState({})
   const [error, setError] = useState<unknown>(null)
@@ -57,7 +59,7 @@ export function Live({ sql }: { sql: string }) {
     let isDue = false
     try {
       for await (const message of follow<Message>(
-        () => `/v1/live?${queryOf({ sql, last_rows: KEPT_ROWS })}`,
+        () => `/v1/live?${queryOf({ sql, ...contextOf({ dialect }), last_rows: KEPT_ROWS })}`,
         signal,
       )) {
         copy.take(message)

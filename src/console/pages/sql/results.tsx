@@ -7,7 +7,7 @@ import { counted, latency } from '../../text/format.ts'
 import { Button, Card, Empty, Text } from '../../ui/parts.tsx'
 import { Table, type TableColumn } from '../../ui/table.tsx'
 
-const NUMBERS = /^(SmallInt|Int|BigInt|Float|Double|Decimal)$/
+const NUMBERS = /^(smallint|int|integer|bigint|float|double|double precision|real|decimal|numeric(\(.*\))?)$/
 /** Longer cells are truncated until the user expands them. */
 const CELL_CHARACTERS = 500
 const PLAN_LINE_CHARACTERS = 10_000
@@ -90,14 +90,18 @@ function Cell({ text }: { text: string }) {
   )
 }
 
+function typeName({ type, sqlType }: Column): string {
+  return sqlType ?? type.toLowerCase()
+}
+
 export function gridOf<Row>(
   columns: readonly Column[],
   cellOf: (row: Row, name: string, at: number) => unknown,
 ): TableColumn<Row>[] {
   return columns.map((column, at) => ({
     title: displayText(column.name),
-    note: column.type.toLowerCase(),
-    kind: NUMBERS.test(column.type) ? 'number' : 'code',
+    note: displayText(typeName(column)),
+    kind: NUMBERS.test(typeName(column)) ? 'number' : 'code',
     cell: (row) => {
       const text = cellText(column, cellOf(row, column.name, at))
       return text === null ? <small class="null">NULL</small> : <Cell text={text} />

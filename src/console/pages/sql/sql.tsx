@@ -1,7 +1,7 @@
 /** The SQL page: an editor above results, a plan or a live query. Destructive statements need confirmation. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { hasCode, KvorumError } from '../../../client/link/error.ts'
-import { type ConsoleSqlResponse, runSql } from '../../cluster/sql.ts'
+import { type ConsoleDialect, type ConsoleSqlResponse, runSql } from '../../cluster/sql.ts'
 import { destroyedBy, liveQueryOf, onlyReads, statementsOf, withoutPasswords } from '../../text/statements.ts'
 import { ConfirmDialog } from '../../ui/dialog.tsx'
 import { drafts, useDraft } from '../../ui/drafts.ts'
@@ -14,6 +14,7 @@ import { Results } from './results.tsx'
 import { loadCatalog, Tables } from './tables.tsx'
 
 const TEXT = 'sql'
+const DIALECTS: readonly ConsoleDialect[] = ['postgres', 'classic']
 const ONE_ONLY = 'Explain and Live work on one statement: select it first'
 const SELECT_ONLY = 'Live works only with a SELECT statement'
 
@@ -27,11 +28,21 @@ interface Submission {
 export function Sql() {
   const catalog = useLoad('catalog', loadCatalog)
   const editor = useRef<Editor | null>(null)
-  const runner = useRunner(editor, catalog.reload)
+  const [chosenDialect, setDialect] = useDraft<ConsoleDialect>('dialect')
+  const dialect = chosenDialect ?? 'postgres'
+  const runner = useRunner(editor, dialect, catalog.reload)
   const { live, round, answer, isBusy, error, unconfirmed, give } = runner
   return (
     <>
-      <PageHead title="SQL" />
+      <PageHead title="SQL">
+        <fieldset class="choice" aria-label="Dialect">
+          {DIALECTS.map((name) => (
+            <Button key={name} isPressed={name === dialect} onClick={() => setDialect(name)}>
+              {name}
+            </Button>
+          ))}
+        </fieldset>
+      </PageHead>
       <div class="sql">
         <div class="stack">
           <div class="card writing">
@@ -50,7 +61,7 @@ export function Sql() {
           </div>
           <Problem error={error} />
           {isBusy && <Loading />}
-          {live !== null && <Live key={round} sql={live} />}
+          {live !== null && <Live key={`${round} ${dialect}`} sql={live} dialect={dialect} />}
           {answer !== null && <Results answer={answer} />}
           {!isBusy && (live ?? answer ?? error) === null && (
             <Empty title="Results appear here">
@@ -76,7 +87,7 @@ export function Sql() {
   )
 }
 
-function useRunner(editor: EditorProps['editor'], onChanged: () => void) {
+function useRunner(editor: EditorProps['editor'], dialect: ConsoleDialect, onChanged: () => void) {
   const { isBusy, error, run } = useAction()
   const [answer, setAnswer] = useState<ConsoleSqlResponse | null>(null)
   const [live, setLive] = useDraft<string>('live query')
@@ -95,7 +106,7 @@ function useRunner(editor: EditorProps['editor'], onChanged: () => void) {
     begin(async () => {
       running.current = new AbortController()
       try {
-        setAnswer(await runSql(sql, running.current.signal))
+        setAnswer(await runSql(sql, running.current.signal, dialect))
       } catch (thrown) {
         if (hasCode(thrown, 'ABORTED')) throw new KvorumError('ABORTED', 'Stopped', thrown as KvorumError)
         const [error, offset] = locateError(thrown, sql, chosen)

@@ -11,6 +11,7 @@ import type { HttpCall } from '../call.ts'
 import { EventStream, type StreamFormat, type StreamSource, streamFormatOf } from '../event-stream.ts'
 import { badRequest, ProblemError } from '../problem.ts'
 import { onResponseEnd } from '../responses/response-end.ts'
+import { dialectChoiceOf } from '../sql/dialect.ts'
 import type { NativeApiState } from '../v1/native.ts'
 import { readConsistencyOf } from '../v1/request.ts'
 import { setNodeHeaders } from '../v1/response.ts'
@@ -45,6 +46,7 @@ export async function live(call: HttpCall, { streams }: NativeApiState): Promise
     connection: peerOf(call.request.raw.socket),
     sql,
     namespace: query.text('namespace_id') ?? undefined,
+    ...dialectChoiceOf((name) => query.text(name)),
     parameters: parametersOf(call),
     from: resumePosition(call) ?? count('from', 0),
     lastRows: count('last_rows', 0),

@@ -25,8 +25,10 @@ export function nameOf(subscription: string): string {
 /** `checkpoint` is null while initial rows are pending. Clients take `last_seq_id` as their resume position. */
 export function ackMessage(name: string, shape: LiveShape, total: number, checkpoint: number | null): string {
   const control = controlJson(0, checkpoint === null, checkpoint === null ? 'loading' : 'ready', checkpoint)
-  const schema = schemaJson(shape.columns)
-  return `{"type":"subscription_ack",${name},"total_rows":${total},${control},"schema":${schema}}`
+  const schema = schemaJson(shape.columns, shape.dialect)
+  // An older node ignores the dialect of a WebSocket subscription, so clients look for this confirmation.
+  const dialect = shape.dialect === 'postgres' ? ',"dialect":"postgres"' : ''
+  return `{"type":"subscription_ack",${name},"total_rows":${total},${control},"schema":${schema}${dialect}}`
 }
 
 export function batchMessage(
@@ -43,7 +45,7 @@ export function batchMessage(
 
 /** The header of each change. Pass `shape` if the columns differ from those last announced. */
 export function changeHead(name: string, shape: LiveShape | null = null): Buffer {
-  const schema = shape === null ? '' : `"schema":${schemaJson(shape.columns)},`
+  const schema = shape === null ? '' : `"schema":${schemaJson(shape.columns, shape.dialect)},`
   return Buffer.from(`{"type":"change",${name},${schema}`)
 }
 
@@ -84,7 +86,7 @@ function rowJson(shape: LiveShape, row: LiveRow): string {
   const before = namesOf(shape)
   let text = '{'
   for (const [at, { type }] of shape.columns.entries()) {
-    text += `${at === 0 ? '' : ','}${before[at]}${jsonCell(row[at] as Value, type)}`
+    text += `${at === 0 ? '' : ','}${before[at]}${jsonCell(row[at] as Value, type, shape.dialect)}`
   }
   return `${text}}`
 }
@@ -93,8 +95,9 @@ function rowJson(shape: LiveShape, row: LiveRow): string {
 function changesJson(shape: LiveShape, before: LiveRow, after: LiveRow): string {
   const { columns, keyAt, seqAt } = shape
   const cells = columns.flatMap(({ type }, at) => {
-    const cell = jsonCell(before[at] as Value, type)
-    const isIncluded = at === seqAt || keyAt.includes(at) || cell !== jsonCell(after[at] as Value, type)
+    const cell = jsonCell(before[at] as Value, type, shape.dialect)
+    const isIncluded =
+      at === seqAt || keyAt.includes(at) || cell !== jsonCell(after[at] as Value, type, shape.dialect)
     return isIncluded ? [`${namesOf(shape)[at]}${cell}`] : []
   })
   return `{${cells.join(',')}}`
@@ -107,7 +110,7 @@ function changesJson(shape: LiveShape, before: LiveRow, after: LiveRow): string 
 function goneJson(shape: LiveShape, row: LiveRow, seq: number): string {
   const cells = shape.columns.flatMap(({ name, type }, at) => {
     const isIncluded = row[at] !== undefined && at !== shape.seqAt && name !== DELETED
-    return isIncluded ? [`${namesOf(shape)[at]}${jsonCell(row[at] as Value, type)}`] : []
+    return isIncluded ? [`${namesOf(shape)[at]}${jsonCell(row[at] as Value, type, shape.dialect)}`] : []
   })
   if (shape.keyAt.includes(shape.seqAt)) cells.push(`"${ROW_ID}":"${row[shape.seqAt]}"`)
   return `{${[...cells, `"${SEQ}":"${seq}"`, `"${DELETED}":true`].join(',')}}`

@@ -1,4 +1,5 @@
 /** OpenAPI description of /v1/api/sql, for /openapi.json and /docs. */
+import { DIALECTS } from '../../../sql/environment.ts'
 import type { ApiContent, JsonSchema, RouteDoc } from '../v1/api.ts'
 import { consistency, idempotencyKey, minRevision } from '../v1/parameters.ts'
 
@@ -9,11 +10,10 @@ function object(properties: Readonly<Record<string, JsonSchema>>, required: read
   return { type: 'object', properties, required }
 }
 
-const column = object({ name: text, data_type: {}, index: count, flags: { type: 'array', items: text } }, [
-  'name',
-  'data_type',
-  'index',
-])
+const column = object(
+  { name: text, data_type: {}, sql_type: text, index: count, flags: { type: 'array', items: text } },
+  ['name', 'data_type', 'index'],
+)
 const result = object(
   {
     schema: { type: 'array', items: column },
@@ -70,6 +70,11 @@ export const sqlSchemas = {
         namespace_id: {
           type: ['string', 'null'],
           description: 'The default namespace for unqualified table names.',
+        },
+        dialect: { enum: [...DIALECTS, null], description: 'The SQL dialect. The default is classic.' },
+        database: {
+          type: ['string', 'null'],
+          description: 'The database, in the dialect postgres. The default is kvorum.',
         },
       },
       [],

@@ -3,7 +3,8 @@
  * charged as it grows (R20).
  */
 import type { ResultColumn, RowSink } from '../../../api/sql.ts'
-import { jsonCell, kalamType } from '../../../sql/types/kalam-json.ts'
+import type { Dialect } from '../../../sql/environment.ts'
+import { jsonCell, typeMembers } from '../../../sql/types/kalam-json.ts'
 import type { Value } from '../../../sql/types/value.ts'
 
 /** The amount of text that is sealed into one buffer. */
@@ -15,20 +16,22 @@ export class JsonRows implements RowSink {
   readonly #columns: readonly ResultColumn[]
   /** Charges additional bytes. Returns false if they do not fit. */
   readonly #grow: (bytes: number) => boolean
+  readonly #dialect: Dialect | undefined
   #chunks: Buffer[] = []
   #text = ''
   #chunkBytes = 0
   /** The response did not fit, so nothing more is kept. */
   #isOver = false
 
-  constructor(columns: readonly ResultColumn[], grow: (bytes: number) => boolean) {
+  constructor(columns: readonly ResultColumn[], grow: (bytes: number) => boolean, dialect?: Dialect) {
+    this.#dialect = dialect
     this.#columns = columns
     this.#grow = grow
   }
 
   /** The column schema as JSON. */
   get schema(): string {
-    return schemaJson(this.#columns)
+    return schemaJson(this.#columns, this.#dialect)
   }
 
   add(row: readonly Value[]): number {
@@ -36,7 +39,7 @@ export class JsonRows implements RowSink {
     let bytes = 0
     for (const [at, { type }] of this.#columns.entries()) {
       if (this.#isOver) break
-      bytes += this.#append(before + jsonCell(row[at] as Value, type))
+      bytes += this.#append(before + jsonCell(row[at] as Value, type, this.#dialect))
       before = ','
     }
     bytes += this.#append(before === ',' ? ']' : `${before}]`)
@@ -51,7 +54,7 @@ export class JsonRows implements RowSink {
   next(columns: readonly ResultColumn[]): JsonRows {
     if (this.#text !== '') this.#seal()
     if (!this.#grow(COLUMN_BYTES * this.#columns.length)) this.#isOver = true
-    const rows = new JsonRows(columns, this.#grow)
+    const rows = new JsonRows(columns, this.#grow, this.#dialect)
     rows.#isOver = this.#isOver
     return rows
   }
@@ -77,14 +80,18 @@ export class JsonRows implements RowSink {
   }
 }
 
-export function schemaJson(columns: readonly ResultColumn[]): string {
-  return `[${columns.map(columnJson).join(',')}]`
+export function schemaJson(columns: readonly ResultColumn[], dialect?: Dialect): string {
+  return `[${columns.map((column, index) => columnJson(column, index, dialect)).join(',')}]`
 }
 
-function columnJson({ name, type, isKey, isRequired, isUnique }: ResultColumn, index: number): string {
+function columnJson(
+  { name, type, isKey, isRequired, isUnique }: ResultColumn,
+  index: number,
+  dialect?: Dialect,
+): string {
   const flags = [isKey ? '"pk"' : '', isRequired ? '"nn"' : '', isUnique ? '"uq"' : ''].filter(
     (flag) => flag !== '',
   )
-  const kind = `{"name":${JSON.stringify(name)},"data_type":${kalamType(type)},"index":${index}`
+  const kind = `{"name":${JSON.stringify(name)},${typeMembers(type, dialect)},"index":${index}`
   return flags.length === 0 ? `${kind}}` : `${kind},"flags":[${flags.join(',')}]}`
 }

@@ -7,12 +7,13 @@ import type { ApiCall } from '../call.ts'
 import { ProblemError } from '../problem.ts'
 import { JsonFields } from '../v1/fields.ts'
 import { jsonBody } from '../v1/txn.ts'
+import { dialectChoiceOf } from './dialect.ts'
 
 const DEFAULT_NAMESPACE = 'default'
-const MEMBERS = ['sql', 'params', 'statements', 'namespace_id']
+const MEMBERS = ['sql', 'params', 'statements', 'namespace_id', 'dialect', 'database']
 const STATEMENT_MEMBERS = ['sql', 'params']
 
-export type SqlBody = Pick<SqlRequest, 'text' | 'parameters' | 'batch' | 'namespace'>
+export type SqlBody = Pick<SqlRequest, 'text' | 'parameters' | 'batch' | 'namespace' | 'dialect' | 'database'>
 
 /** Throws ProblemError. */
 export function sqlBodyOf(call: ApiCall): SqlBody {
@@ -26,7 +27,8 @@ export function sqlBodyOf(call: ApiCall): SqlBody {
   const fields = new JsonFields('the body', body, MEMBERS)
   const isGiven = (name: string): boolean => ((body as Record<string, unknown>)[name] ?? null) !== null
   const namespace = fields.text('namespace_id') || DEFAULT_NAMESPACE
-  if (!isGiven('statements')) return { namespace, ...textOf('the body', fields) }
+  const choice = dialectChoiceOf((name) => fields.text(name))
+  if (!isGiven('statements')) return { namespace, ...choice, ...textOf('the body', fields) }
   if (isGiven('sql') || isGiven('params'))
     throw new ProblemError('BAD_REQUEST', 'the body cannot contain sql or params together with statements')
   const batch = fields.list('statements', limits.sqlStatements).map((item, index) => {
@@ -35,7 +37,7 @@ export function sqlBodyOf(call: ApiCall): SqlBody {
   })
   // The line break ends a trailing comment.
   const text = `BEGIN; ${batch.map((item) => `${item.text}\n; `).join('')}COMMIT`
-  return { text, parameters: [], batch, namespace }
+  return { text, parameters: [], batch, namespace, ...choice }
 }
 
 function textOf(path: string, fields: JsonFields): ParameterizedSql {

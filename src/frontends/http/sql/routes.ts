@@ -54,19 +54,17 @@ async function query(call: ApiCall, beginWait?: () => () => void): Promise<void>
   const tookMs = (): number => frontend.clock.monotonicMs() - sinceMs
   keepRequestId(call)
   call.query = parseQuery(call.request.originalUrl, PARAMETERS)
-  const { text, parameters, batch, namespace } = sqlBodyOf(call)
+  const body = sqlBodyOf(call)
+  const { text, batch, dialect } = body
   const budget = new ResultBudget(frontend.responseBudget, reply.raw, text)
   let last: JsonRows | null = null
   const rows = (columns: readonly ResultColumn[]): JsonRows => {
-    last = last?.next(columns) ?? new JsonRows(columns, (bytes) => budget.grow(bytes))
+    last = last?.next(columns) ?? new JsonRows(columns, (bytes) => budget.grow(bytes), dialect)
     return last
   }
   const answered = beginWait?.()
   const answer = await call
-    .runSql(
-      { text, parameters, batch, namespace, idempotency: idempotencyOf(call), rows },
-      readConsistencyOf(call),
-    )
+    .runSql({ ...body, idempotency: idempotencyOf(call), rows }, readConsistencyOf(call))
     .finally(answered)
   const user = call.principal.name
   // In a batch that did not parse, an open quote could hide the literals of later statements from redaction.

@@ -1,5 +1,7 @@
 /** Parameters that several routes of the native API take. */
+
 import { limits } from '../../../protocol/limits.ts'
+import { DEFAULT_DATABASE, DIALECTS } from '../../../sql/environment.ts'
 import type { ApiParameter, JsonSchema } from './api.ts'
 import { IDEMPOTENCY_KEY_BYTES } from './request.ts'
 
@@ -133,6 +135,11 @@ export const live: readonly ApiParameter[] = [
   query('namespace_id', 'The namespace of an unqualified table name.', {
     type: 'string',
     default: 'default',
+  }),
+  query('dialect', 'The SQL dialect.', { enum: DIALECTS, default: 'classic' }),
+  query('database', 'The database, in the dialect `postgres`.', {
+    type: 'string',
+    default: DEFAULT_DATABASE,
   }),
   query('params', 'A JSON array with the values of $1, $2 and so on.', text),
   query('from', 'Sends only the changes after this `_seq`, without the initial rows.', {
