@@ -9,6 +9,7 @@ import type { ByteString } from '../lib/bytes.ts'
 import type { Command, DecodedCommand } from '../protocol/commands.ts'
 import { CostLimitExceeded } from '../protocol/cost-meter.ts'
 import { errorCodeReply } from '../protocol/reply.ts'
+import { POSTGRES_LEVEL } from '../sql/environment.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
 import { runWithAuthStamp } from './accounts/auth-stamp-check.ts'
 import { encodeGrowth } from './cluster/housekeeping.ts'
@@ -150,6 +151,7 @@ export class KvEngine implements Engine {
     if (before < CREATIONS_LEVEL && level >= CREATIONS_LEVEL)
       this.#context.presence.creations.begin(this.#revision)
     if (before < SQL_LEVEL && level >= SQL_LEVEL) this.#context.tables.begin(this.#stampMs)
+    if (before < POSTGRES_LEVEL && level >= POSTGRES_LEVEL) this.#context.tables.assignOids()
   }
 
   /**

@@ -12,21 +12,25 @@
 import { assert } from '../lib/assert.ts'
 import { ByteReader } from '../lib/byte-reader.ts'
 import { ByteWriter } from '../lib/byte-writer.ts'
+import { POSTGRES_LEVEL } from '../sql/environment.ts'
 import type { CommandContext } from './context.ts'
 import { ACCOUNTS_LEVEL, COLLECTIONS_LEVEL, CREATIONS_LEVEL, SQL_LEVEL, WALL_TIME_LEVEL } from './level.ts'
 import type { Sessions } from './sessions/sessions.ts'
+import type { TablesFormat } from './tables/tables.ts'
 import { tooNew } from './too-new.ts'
 
 /**
  * Version 1 had no idempotency keys or settings, 2 tracked flushes only for all databases together, 3 had no creations,
- * 4 no wall time, 5 no collections, 6 no tables, and 7 no origin of `_seq` after a restore.
+ * 4 no wall time, 5 no collections, 6 no tables, 7 no origin of `_seq` after a restore, and 8 no
+ * schema objects.
  */
-const STATE_VERSION = 8
+const STATE_VERSION = 9
 const WITHOUT_CREATIONS = 3
 const WITHOUT_WALL_TIME = 4
 const WITHOUT_COLLECTIONS = 5
 const WITHOUT_TABLES = 6
 const WITHOUT_SEQ_ORIGIN = 7
+const WITHOUT_OBJECTS = 8
 
 /** How far the log has been applied, as clients see it. */
 export interface AppliedClock {
@@ -53,7 +57,7 @@ export function saveState(
   context.idempotency.save(writer)
   context.settings.save(writer)
   if (version > WITHOUT_COLLECTIONS) context.collections.save(writer)
-  if (version > WITHOUT_TABLES) context.tables.save(writer, version > WITHOUT_SEQ_ORIGIN)
+  if (version > WITHOUT_TABLES) context.tables.save(writer, tablesFormat(version))
   sessions.save(writer)
   // Copy it to its exact length, because the store keeps it and the writer's buffer is larger.
   return Buffer.from(writer.finish())
@@ -83,15 +87,20 @@ export function loadState(
   context.idempotency.load(version === 1 ? null : reader)
   context.settings.load(version === 1 ? null : reader)
   context.collections.load(version > WITHOUT_COLLECTIONS ? reader : null)
-  context.tables.load(version > WITHOUT_TABLES ? reader : null, version > WITHOUT_SEQ_ORIGIN)
+  context.tables.load(version > WITHOUT_TABLES ? reader : null, tablesFormat(version))
   sessions.load(reader)
   reader.end()
   return { stampMs, revision }
 }
 
+function tablesFormat(version: number): TablesFormat {
+  return { hasSeqOrigin: version > WITHOUT_SEQ_ORIGIN, hasObjects: version > WITHOUT_OBJECTS }
+}
+
 /** The newest format that every binary of a cluster at `level` can read. */
 function stateVersionOf(level: number): number {
-  if (level >= ACCOUNTS_LEVEL) return STATE_VERSION
+  if (level >= POSTGRES_LEVEL) return STATE_VERSION
+  if (level >= ACCOUNTS_LEVEL) return WITHOUT_OBJECTS
   if (level >= SQL_LEVEL) return WITHOUT_SEQ_ORIGIN
   if (level >= COLLECTIONS_LEVEL) return WITHOUT_TABLES
   if (level >= WALL_TIME_LEVEL) return WITHOUT_COLLECTIONS

@@ -173,6 +173,8 @@ export const limits = {
   sqlNamespaces: 1_000,
   /** Tables in a cluster. The role `user` can use half of this limit. */
   sqlTables: 10_000,
+  /** Databases, views, sequences and enum types in a cluster. */
+  sqlObjects: 20_000,
   /** Total size of all schema definitions, including earlier versions. The role `user` can use half of this limit. */
   sqlSchemaBytes: 32 * MiB,
   /** Size of the options of one namespace. */

@@ -4,7 +4,9 @@
  */
 
 import { must } from '../../lib/assert.ts'
-import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Catalogue, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import { NameMap } from '../../sql/schema/name-map.ts'
+import { namesClash } from '../../sql/schema/name-match.ts'
 import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, SchemaRefusal, TableReplacement } from '../../sql/schema/schema-change.ts'
 import type { CommandContext } from '../context.ts'
@@ -14,6 +16,7 @@ import type { EndState } from './parquet/job-steps.ts'
 
 /** Meter charges. They let one command drop all tables that a cluster can have. */
 const REPLACED_TABLE_COST = 100_000
+const REPLACED_OBJECT_COST = 10_000
 const TABLE_LISTING_COST = 2_000
 const NAME_COST = 100
 
@@ -52,7 +55,9 @@ export function endSchemaJob(context: CommandContext, job: TableJob, state: EndS
 function replaceDefinitions(context: CommandContext, change: SchemaChange): SchemaRefusal | null {
   const { tables } = context
   const { catalogue, parquet } = tables
-  context.meter.charge(change.tables.length * REPLACED_TABLE_COST)
+  context.meter.charge(
+    change.tables.length * REPLACED_TABLE_COST + (change.objects?.length ?? 0) * REPLACED_OBJECT_COST,
+  )
   if (change.tables.some(({ after }) => after !== null && parquet.storage(after.options.storage) === null)) {
     return 'again'
   }
@@ -88,15 +93,17 @@ function reusesIndexName(
 ): boolean {
   if (after === null) return false
   const before = catalogue.tableById(id)
-  const added = new Set(indexNames(after))
-  for (const name of before === null ? [] : indexNames(before)) added.delete(name)
-  if (added.size === 0) return false
+  const kept = before?.namespace === after.namespace ? namedIndexes(before) : []
+  const added = namedIndexes(after).filter((index) => !kept.some((old) => namesClash(index, old)))
+  if (added.length === 0) return false
   const others = catalogue.tablesOf(after.namespace)
   meter.charge(others.reduce((sum, { indexes }) => sum + TABLE_LISTING_COST + indexes.length * NAME_COST, 0))
-  return others.some((other) => indexNames(other).some((name) => added.has(name)))
+  const names = new NameMap<IndexDefinition>()
+  for (const index of added) names.set(index)
+  return others.some((other) => namedIndexes(other).some((index) => names.clashWith(index) !== null))
 }
 
-function indexNames({ indexes, pending }: TableDefinition): readonly string[] {
+function namedIndexes({ indexes, pending }: TableDefinition): readonly IndexDefinition[] {
   const all = pending === undefined ? indexes : [...indexes, ...pending.indexes]
-  return all.filter(({ state }) => state !== 'dropped').map(({ name }) => name.toLowerCase())
+  return all.filter(({ state }) => state !== 'dropped')
 }

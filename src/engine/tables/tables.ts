@@ -6,7 +6,7 @@
 import { assert } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
-import { Schema } from '../../sql/schema/catalogue.ts'
+import { type SavedObjects, Schema } from '../../sql/schema/catalogue.ts'
 import type { Catalogue, NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import {
   decodeNamespace,
@@ -14,6 +14,7 @@ import {
   encodeNamespace,
   encodeTable,
 } from '../../sql/schema/definition-codec.ts'
+import { decodeObject, encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SchemaChange, SchemaRefusal } from '../../sql/schema/schema-change.ts'
 import { ExportState } from './parquet/export-state.ts'
 
@@ -51,6 +52,12 @@ interface Undo {
   readonly counter: Counter
   readonly rows: number
   readonly changes: number
+}
+
+/** What the format of the saved state includes. */
+export interface TablesFormat {
+  readonly hasSeqOrigin: boolean
+  readonly hasObjects: boolean
 }
 
 /** The read-only part of Tables, for code outside the engine. */
@@ -102,9 +109,16 @@ export class Tables {
    * that point, so this is called again for its first entry that has one.
    */
   begin(stampMs: number): void {
-    this.#schema = Schema.of(0, [{ ...DEFAULT_NAMESPACE, createdMs: stampMs }], [])
+    const schema = Schema.of(0, [{ ...DEFAULT_NAMESPACE, createdMs: stampMs }], [])
+    this.#schema = this.#schema.nextOid === 0 ? schema : schema.numbered()
     this.parquet.begin(stampMs)
     this.hasTime = stampMs > 0
+    this.commit()
+  }
+
+  /** Called when the cluster reaches version 12. */
+  assignOids(): void {
+    this.#schema = this.#schema.numbered()
     this.commit()
   }
 
@@ -237,8 +251,7 @@ export class Tables {
     this.parquet.rollBack()
   }
 
-  /** `hasSeqOrigin`: the format of the saved state includes the origin of `_seq`. */
-  save(writer: ByteWriter, hasSeqOrigin: boolean): void {
+  save(writer: ByteWriter, { hasSeqOrigin, hasObjects }: TablesFormat): void {
     writer.u64(this.#lastSeq)
     writer.u64(this.#lastId)
     writer.u64(this.#schema.epoch)
@@ -253,6 +266,7 @@ export class Tables {
       writer.u32(versions.length)
       for (const table of versions) writer.bytes(encodeTable(table))
     }
+    if (hasObjects) saveObjects(writer, this.#schema)
     this.parquet.save(writer)
     if (!hasSeqOrigin) return
     const { ms, seq } = this.#seqOrigin
@@ -261,7 +275,7 @@ export class Tables {
   }
 
   /** `reader` is null if the saved state predates tables. */
-  load(reader: ByteReader | null, hasSeqOrigin: boolean): void {
+  load(reader: ByteReader | null, { hasSeqOrigin, hasObjects }: TablesFormat): void {
     this.#lastSeq = reader?.u64() ?? 0
     this.#lastId = reader?.u64() ?? 0
     const epoch = reader?.u64() ?? 0
@@ -277,7 +291,12 @@ export class Tables {
         this.#counters.set(versions.at(-1)?.id ?? 0, counter)
       }
     }
-    this.#schema = Schema.of(epoch, namespaces, tables)
+    this.#schema = Schema.of(
+      epoch,
+      namespaces,
+      tables,
+      hasObjects && reader !== null ? loadObjects(reader) : undefined,
+    )
     this.hasTime = reader === null || this.#schema.namespace(DEFAULT_NAMESPACE.name)?.createdMs !== 0
     this.#committedSchema = this.#schema
     this.#undo = []
@@ -294,6 +313,20 @@ export class Tables {
     for (const id of this.#created) this.#counters.set(id, { rows: 0, changes: 0 })
     this.#dropped = []
     this.#created = []
+  }
+}
+
+function saveObjects(writer: ByteWriter, { nextOid, objectEpoch, objects }: SavedObjects): void {
+  writer.u32(nextOid)
+  writer.u64(objectEpoch)
+  writer.list(objects, (object) => writer.bytes(encodeObject(object)))
+}
+
+function loadObjects(reader: ByteReader): SavedObjects {
+  return {
+    nextOid: reader.u32(),
+    objectEpoch: reader.u64(),
+    objects: reader.list(() => decodeObject(reader.bytes())),
   }
 }
 

@@ -52,6 +52,7 @@ const LIMIT_NAMES: Readonly<Record<SchemaLimit, string>> = {
   sqlNamespaces: 'namespaces in the cluster',
   sqlTables: 'tables in the cluster',
   sqlSchemaBytes: 'bytes in schema definitions',
+  sqlObjects: 'databases, views, sequences and types in the cluster',
 }
 
 /** Binds runners to a host, for the dispatch table. */
@@ -73,7 +74,8 @@ export function changeSchema(
   done: StatementCallback,
   then: (job: string) => void,
 ): void {
-  const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change })]
+  const { epoch, nextOid } = call.catalogue
+  const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change, ...(nextOid > 0 && { epoch }) })]
   const record = call.record?.isStoredBySchemaChange ? call.record : null
   if (record !== null) args.push(encodeIdempotency(record.idempotency))
   host.group.execute({ spec: internalCommands.changeSchema, database: 0, args }, call.options, (result) => {

@@ -2,17 +2,32 @@
 
 import { SharedMap } from '../../lib/shared-map.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { Dialect } from '../environment.ts'
 import { isSameType } from '../expression/coerce.ts'
 import {
   type Catalogue,
-  type IndexDefinition,
+  isTable,
   liveColumns,
   type NamedIndex,
   type NamespaceDefinition,
+  type NamespaceMember,
   type TableDefinition,
   withoutPending,
 } from './definition.ts'
 import { encodeTable } from './definition-codec.ts'
+import { NameMap } from './name-map.ts'
+import { matchName, type Named, namedIn } from './name-match.ts'
+import { encodeObject } from './object-codec.ts'
+import type { DatabaseDefinition, SchemaObject } from './objects.ts'
+import {
+  DEFAULT_NAMESPACE_OID,
+  FIRST_OID,
+  LAST_OID,
+  oidsFrom,
+  oidsOfObject,
+  oidsOfTable,
+  withOids,
+} from './oids.ts'
 import {
   SCHEMA_LIMITS,
   type SchemaChange,
@@ -41,61 +56,113 @@ export interface ChangedSchema {
   readonly made: readonly number[]
 }
 
-interface NamespaceEntry {
-  readonly definition: NamespaceDefinition
-  /** Keyed by lower-case name. */
-  readonly tables: Tables
+/** What the saved state holds besides namespaces and tables, from cluster version 12 on. */
+export interface SavedObjects {
+  readonly nextOid: number
+  /** The epoch of the last change of an object. */
+  readonly objectEpoch: number
+  readonly objects: readonly SchemaObject[]
 }
 
-type Tables = SharedMap<string, TableDefinition>
+const NO_OBJECTS: SavedObjects = { nextOid: 0, objectEpoch: 0, objects: [] }
+
+interface NamespaceEntry extends Named {
+  readonly definition: NamespaceDefinition
+  readonly members: NameMap<NamespaceMember>
+}
+
 type Versions = readonly TableDefinition[]
 
 /** The versions kept per table for DESCRIBE … HISTORY, as long as all definitions stay below HISTORY_BYTES. */
 const VERSIONS_MAX = 100
 const HISTORY_BYTES = limits.sqlSchemaBytes / 2
 
-/** Immutable: a change produces a new Schema. */
-export class Schema implements Catalogue {
+const systemEntries = new NameMap<NamespaceEntry>()
+for (const { definition, tables } of systemNamespaces.values()) {
+  const members = new NameMap<NamespaceMember>()
+  for (const table of tables.values()) members.set(table)
+  systemEntries.set(entryOf(definition, members))
+}
+
+/** Immutable once it is returned: a change modifies a copy, which shares all that stays the same. */
+export class Schema implements Catalogue, SavedObjects {
   readonly epoch: number
-  /** Keyed by lower-case name. */
-  readonly #namespaces: ReadonlyMap<string, NamespaceEntry>
+  #objectEpoch: number
+  #nextOid: number
+  #bytes: number
+  #namespaceCount: number
+  #objectCount: number
+  readonly #namespaces: NameMap<NamespaceEntry>
+  readonly #databases: SharedMap<string, DatabaseDefinition>
   /** Keyed by table id. */
   readonly #versions: SharedMap<number, Versions>
-  readonly bytes: number
+  /** Has an entry for every OID that a table or object occupies. */
+  readonly #byOid: SharedMap<number, TableDefinition | SchemaObject>
+  /** The members of namespaces that this schema shares with no earlier one. */
+  readonly #ownMembers = new WeakSet<NameMap<NamespaceMember>>()
   /** Computed on first use. */
+  #sortedNamespaces: readonly NamespaceDefinition[] | null = null
   #tables: readonly TableDefinition[] | null = null
+  #objects: readonly SchemaObject[] | null = null
 
-  private constructor(
-    epoch: number,
-    spaces: ReadonlyMap<string, NamespaceEntry>,
-    versions: SharedMap<number, Versions>,
-    bytes: number,
-  ) {
+  private constructor(epoch: number, from: Schema | null) {
     this.epoch = epoch
-    this.#namespaces = spaces
-    this.#versions = versions
-    this.bytes = bytes
+    this.#objectEpoch = from?.objectEpoch ?? 0
+    this.#nextOid = from?.nextOid ?? 0
+    this.#bytes = from?.bytes ?? 0
+    this.#namespaceCount = from === null ? 0 : from.#namespaceCount
+    this.#objectCount = from === null ? 0 : from.#objectCount
+    this.#namespaces = new NameMap(from === null ? null : from.#namespaces)
+    this.#databases = new SharedMap(from === null ? null : from.#databases)
+    this.#versions = new SharedMap(from === null ? null : from.#versions)
+    this.#byOid = new SharedMap(from === null ? null : from.#byOid)
   }
 
   /** Restores a saved schema from the versions of each table, with the current one last. */
-  static of(epoch: number, namespaces: readonly NamespaceDefinition[], tables: readonly Versions[]): Schema {
-    const spaces = new Map<string, NamespaceEntry>()
-    for (const definition of namespaces) {
-      spaces.set(keyOf(definition.name), { definition, tables: new SharedMap() })
-    }
-    const byId = new SharedMap<number, Versions>()
-    let bytes = 0
-    for (const versions of tables) {
-      const table = versions.at(-1) as TableDefinition
-      spaces.get(keyOf(table.namespace))?.tables.set(keyOf(table.name), table)
-      byId.set(table.id, versions)
-      bytes += bytesOf(versions)
-    }
-    return new Schema(epoch, spaces, byId, bytes)
+  static of(
+    epoch: number,
+    namespaces: readonly NamespaceDefinition[],
+    tables: readonly Versions[],
+    { nextOid, objectEpoch, objects }: SavedObjects = NO_OBJECTS,
+  ): Schema {
+    const schema = new Schema(epoch, null)
+    schema.#nextOid = nextOid
+    schema.#objectEpoch = objectEpoch
+    for (const definition of namespaces) schema.#putNamespace(definition, null)
+    for (const versions of tables) schema.#addTable(versions)
+    for (const object of objects) schema.#addObject(object)
+    return schema
+  }
+
+  /** P3: gives everything an OID, in the order of names, when cluster version 12 is activated. */
+  numbered(): Schema {
+    const take = oidsFrom(FIRST_OID)
+    const namespaces = this.namespaces.map((namespace) => ({
+      ...namespace,
+      oid: namespace.name === 'default' ? DEFAULT_NAMESPACE_OID : take(1),
+    }))
+    const tables = this.tables.map((table) => [
+      ...this.versionsOf(table.id).slice(0, -1),
+      withOids(table, null, take),
+    ])
+    return Schema.of(this.epoch + 1, namespaces, tables, { ...NO_OBJECTS, nextOid: take(0) })
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  get nextOid(): number {
+    return this.#nextOid
+  }
+
+  get objectEpoch(): number {
+    return this.#objectEpoch
   }
 
   get namespaces(): readonly NamespaceDefinition[] {
-    return inOrder([...this.#namespaces.values()].map(({ definition }) => definition))
+    this.#sortedNamespaces ??= this.#namespaces.sorted().map(({ definition }) => definition)
+    return this.#sortedNamespaces
   }
 
   get tables(): readonly TableDefinition[] {
@@ -103,123 +170,220 @@ export class Schema implements Catalogue {
     return this.#tables
   }
 
+  get objects(): readonly SchemaObject[] {
+    this.#objects ??= [...new Set(this.#byOid.values())]
+      .filter((each): each is SchemaObject => !isTable(each))
+      .sort((a, b) => a.oid - b.oid)
+    return this.#objects
+  }
+
   get tableCount(): number {
     return this.#versions.size
   }
 
-  namespace(name: string): NamespaceDefinition | null {
-    return this.#find(name)?.definition ?? null
+  namespace(name: string, dialect: Dialect = 'classic'): NamespaceDefinition | null {
+    return this.#find(name, dialect)?.definition ?? null
+  }
+
+  database(name: string): DatabaseDefinition | null {
+    return this.#databases.get(name) ?? null
+  }
+
+  membersOf(namespace: string): readonly NamespaceMember[] {
+    return this.#find(namespace, 'classic')?.members.sorted() ?? []
+  }
+
+  member(namespace: string, name: string, dialect: Dialect = 'classic'): NamespaceMember | null {
+    return this.#find(namespace, dialect)?.members.get(name, dialect) ?? null
   }
 
   tablesOf(namespace: string): readonly TableDefinition[] {
-    return inOrder([...(this.#find(namespace)?.tables.values() ?? [])])
+    return this.membersOf(namespace).filter(isTable)
   }
 
-  indexNamed(namespace: string, name: string): NamedIndex | null {
-    const key = keyOf(name)
-    const matches = (index: IndexDefinition): boolean => keyOf(index.name) === key
-    for (const table of this.#find(namespace)?.tables.values() ?? []) {
-      const index = table.indexes.find(matches) ?? table.pending?.indexes.find(matches)
-      if (index !== undefined) return { table, index }
+  indexNamed(namespace: string, name: string, dialect: Dialect = 'classic'): NamedIndex | null {
+    const candidates: (NamedIndex & Named)[] = []
+    for (const table of this.#find(namespace, dialect)?.members.values() ?? []) {
+      if (!isTable(table)) continue
+      const index =
+        matchName(table.indexes, name, dialect) ?? matchName(table.pending?.indexes ?? [], name, dialect)
+      if (index !== null)
+        candidates.push({ name: index.name, ...namedIn(index.dialect ?? 'classic'), table, index })
     }
-    return null
+    const found = matchName(candidates, name, dialect)
+    return found && { table: found.table, index: found.index }
   }
 
-  table(namespace: string, name: string): TableDefinition | null {
-    return this.#find(namespace)?.tables.get(keyOf(name)) ?? null
+  table(namespace: string, name: string, dialect: Dialect = 'classic'): TableDefinition | null {
+    const member = this.member(namespace, name, dialect)
+    return member !== null && isTable(member) ? member : null
   }
 
   tableById(id: number): TableDefinition | null {
     return this.#versions.get(id)?.at(-1) ?? null
   }
 
+  tableByOid(oid: number): TableDefinition | null {
+    const found = this.#byOid.get(oid)
+    return found !== undefined && isTable(found) ? found : null
+  }
+
+  objectByOid(oid: number): SchemaObject | null {
+    const found = this.#byOid.get(oid)
+    return found === undefined || isTable(found) ? null : found
+  }
+
   versionsOf(id: number): Versions {
     return this.#versions.get(id) ?? []
   }
 
-  #find(namespace: string): NamespaceEntry | undefined {
-    return this.#namespaces.get(keyOf(namespace)) ?? systemNamespaces.get(keyOf(namespace))
+  #find(namespace: string, dialect: Dialect): NamespaceEntry | null {
+    return this.#namespaces.get(namespace, dialect) ?? systemEntries.get(namespace, dialect)
   }
 
   /** Returns the schema after `change`, or the reason why the change is refused (Q5). */
   changed(change: SchemaChange, context: SchemaApplyContext): ChangedSchema | SchemaRefusal {
-    const spaces = new Map(this.#namespaces)
-    const versions = new SharedMap(this.#versions)
+    if (!this.#isAsPlanned(change, context)) return 'again'
+    const { namespaces, tables, objects = [] } = change
+    const next = new Schema(this.epoch + 1, this)
+    if (objects.length > 0) next.#objectEpoch = next.epoch
+    const take = this.#nextOid === 0 ? null : oidsFrom(firstFreeOid(change, this.#nextOid))
+    for (const { name, before, after } of namespaces) {
+      const old = next.#namespaces.clashWith(after ?? { name, dialect: 'postgres' })
+      if ((old?.definition.revision ?? 0) !== before) return 'again'
+      if (after === null) continue
+      const createdMs = old?.definition.createdMs ?? context.nowMs
+      const numbered = take && { oid: after.oid ?? old?.definition.oid ?? take(1) }
+      next.#putNamespace({ ...after, createdMs, ...numbered }, old)
+    }
+    // All old names are given up first, so that one change can pass a name on.
+    for (const old of tables.flatMap(({ id }) => this.tableById(id) ?? []))
+      next.#forget(old, oidsOfTable(old))
+    for (const old of objects.flatMap(({ oid }) => this.objectByOid(oid) ?? [])) next.#removeObject(old)
     const left: number[] = []
     const made: number[] = []
-    let { bytes } = this
-    for (const { name, before, after } of change.namespaces) {
-      const space = spaces.get(keyOf(name))
-      if ((space?.definition.revision ?? 0) !== before) return 'again'
-      if (after === null) continue
-      const createdMs = space?.definition.createdMs ?? context.nowMs
-      spaces.set(keyOf(name), {
-        definition: { ...after, createdMs },
-        tables: space?.tables ?? new SharedMap(),
-      })
-    }
-    const tablesOf = copyOnWrite(spaces)
-    for (const { id, before, isEmpty } of change.tables) {
-      if (id === 0) continue
-      const table = this.tableById(id)
-      if (table === null || table.version !== before) return 'again'
-      if (isEmpty && context.rowsOf(id) > 0) return 'again'
-      tablesOf(table.namespace)?.delete(keyOf(table.name))
-    }
-    for (const replacement of change.tables) {
+    for (const replacement of tables) {
       const old = this.versionsOf(replacement.id)
-      const table = finalDefinition(replacement, old.at(-1) ?? null, context)
-      versions.delete(replacement.id)
-      bytes -= bytesOf(old)
+      const final = finalDefinition(replacement, old.at(-1) ?? null, context)
+      const table = final && take ? withOids(final, old.at(-1) ?? null, take) : final
+      if (take !== null && take(0) > LAST_OID) return 'sqlObjects'
+      next.#versions.delete(replacement.id)
+      next.#bytes -= bytesOf(old)
       if (replacement.id !== 0 && table?.id !== replacement.id) left.push(replacement.id)
       if (table === null) continue
       if (table.id !== replacement.id) made.push(table.id)
-      const tables = tablesOf(table.namespace)
-      if (tables === null || tables.get(keyOf(table.name)) !== undefined) return 'again'
-      tables.set(keyOf(table.name), table)
-      const history = bytes < HISTORY_BYTES ? old.filter(({ version }) => version < table.version) : []
-      const all = [...history.map(withoutPending), table].slice(-VERSIONS_MAX)
-      versions.set(table.id, all)
-      bytes += bytesOf(all)
+      const history = next.#bytes < HISTORY_BYTES ? old.filter(({ version }) => version < table.version) : []
+      if (!next.#addTable([...history.map(withoutPending), table].slice(-VERSIONS_MAX))) return 'again'
     }
-    for (const { name, after } of change.namespaces) {
-      if (after !== null) continue
-      if ((spaces.get(keyOf(name))?.tables.size ?? 0) > 0) return 'again'
-      spaces.delete(keyOf(name))
-    }
-    const schema = new Schema(this.epoch + 1, spaces, versions, bytes)
+    for (const { after } of objects) if (after !== null && !next.#addObject(after)) return 'again'
+    for (const { name, after } of namespaces)
+      if (after === null && !next.#removeNamespace(name)) return 'again'
+    next.#nextOid = take?.(0) ?? 0
+    if (next.#nextOid > LAST_OID) return 'sqlObjects'
     // A pending change must always be able to end. Both of its definitions were counted when it began.
-    const endsPending = change.tables.some(({ id }) => this.tableById(id)?.pending !== undefined)
-    return (endsPending ? null : schema.#excess(this)) ?? { schema, left, made }
+    const endsPending = tables.some(({ id }) => this.tableById(id)?.pending !== undefined)
+    return (endsPending ? null : next.#excess(this)) ?? { schema: next, left, made }
+  }
+
+  #isAsPlanned({ tables, objects = [], epoch }: SchemaChange, { rowsOf }: SchemaApplyContext): boolean {
+    if (epoch !== undefined && epoch < (objects.length > 0 ? this.epoch : this.#objectEpoch)) return false
+    return tables.every(
+      ({ id, before, isEmpty }) =>
+        id === 0 || (this.tableById(id)?.version === before && !(isEmpty && rowsOf(id) > 0)),
+    )
+  }
+
+  #putNamespace(definition: NamespaceDefinition, old: NamespaceEntry | null): void {
+    if (old === null) this.#namespaceCount++
+    else this.#namespaces.delete(old.name)
+    this.#bytes += commentBytes(definition) - commentBytes(old?.definition)
+    this.#namespaces.set(entryOf(definition, old?.members ?? new NameMap()))
+  }
+
+  /** Returns false if it is not empty. */
+  #removeNamespace(name: string): boolean {
+    const old = this.#namespaces.get(name, 'postgres')
+    if (old === null) return true
+    this.#namespaces.delete(old.name)
+    this.#namespaceCount--
+    this.#bytes -= commentBytes(old.definition)
+    return old.members.isEmpty
+  }
+
+  /** Returns false if its namespace is missing or its name is taken. */
+  #addTable(versions: Versions): boolean {
+    const table = versions.at(-1) as TableDefinition
+    this.#versions.set(table.id, versions)
+    this.#bytes += bytesOf(versions)
+    return this.#register(table, oidsOfTable(table))
+  }
+
+  #addObject(object: SchemaObject): boolean {
+    this.#objectCount++
+    this.#bytes += encodeObject(object).length
+    return this.#register(object, oidsOfObject(object))
+  }
+
+  #removeObject(object: SchemaObject): void {
+    this.#objectCount--
+    this.#bytes -= encodeObject(object).length
+    this.#forget(object, oidsOfObject(object))
+  }
+
+  #register(definition: TableDefinition | SchemaObject, oids: readonly number[]): boolean {
+    for (const oid of oids) this.#byOid.set(oid, definition)
+    if (definition.kind === 'database') {
+      const isFree = this.database(definition.name) === null
+      this.#databases.set(definition.name, definition)
+      return isFree
+    }
+    const members = this.#mutableMembers(definition.namespace)
+    if (members === null || members.clashWith(definition) !== null) return false
+    members.set(definition)
+    return true
+  }
+
+  #forget(definition: TableDefinition | SchemaObject, oids: readonly number[]): void {
+    for (const oid of oids) this.#byOid.delete(oid)
+    if (definition.kind === 'database') this.#databases.delete(definition.name)
+    else this.#mutableMembers(definition.namespace)?.delete(definition.name)
+  }
+
+  /** The members of a namespace are copied when they are first modified. */
+  #mutableMembers(namespace: string): NameMap<NamespaceMember> | null {
+    const entry = this.#namespaces.get(namespace, 'postgres')
+    if (entry === null || this.#ownMembers.has(entry.members)) return entry?.members ?? null
+    const members = new NameMap(entry.members)
+    this.#ownMembers.add(members)
+    this.#namespaces.set({ ...entry, members })
+    return members
   }
 
   /** The first limit that this schema exceeds while also having grown since `before`. */
   #excess(before: Schema): SchemaRefusal | null {
     const sizes = (schema: Schema): Readonly<Record<SchemaLimit, number>> => ({
-      sqlNamespaces: schema.#namespaces.size,
+      sqlNamespaces: schema.#namespaceCount,
       sqlTables: schema.tableCount,
       sqlSchemaBytes: schema.bytes,
+      sqlObjects: schema.#objectCount,
     })
     const [now, then] = [sizes(this), sizes(before)]
     return SCHEMA_LIMITS.find((name) => now[name] > limits[name] && now[name] > then[name]) ?? null
   }
 }
 
-/** Returns an accessor for the mutable tables of a namespace, which are copied on first access. */
-function copyOnWrite(spaces: Map<string, NamespaceEntry>): (namespace: string) => Tables | null {
-  const copies = new Map<string, Tables>()
-  return (namespace) => {
-    const key = keyOf(namespace)
-    const space = spaces.get(key)
-    if (space === undefined) return null
-    let tables = copies.get(key)
-    if (tables === undefined) {
-      tables = new SharedMap(space.tables)
-      copies.set(key, tables)
-      spaces.set(key, { definition: space.definition, tables })
-    }
-    return tables
-  }
+function entryOf(definition: NamespaceDefinition, members: NameMap<NamespaceMember>): NamespaceEntry {
+  return { name: definition.name, ...namedIn(definition.dialect ?? 'classic'), definition, members }
+}
+
+/** The lowest OID from `next` on that the gateway node has not given to anything in the change. */
+function firstFreeOid({ namespaces, tables, objects = [] }: SchemaChange, next: number): number {
+  const given = [
+    ...namespaces.flatMap(({ after }) => after?.oid ?? []),
+    ...tables.flatMap(({ after }) => (after === null ? [] : oidsOfTable(after))),
+    ...objects.flatMap(({ after }) => (after === null ? [] : oidsOfObject(after))),
+  ]
+  return given.reduce((free, oid) => Math.max(free, oid + 1), next)
 }
 
 /** The new definition with its id, seqs and times filled in; null if the table is dropped. */
@@ -250,13 +414,8 @@ function looksSame(a: TableDefinition, b: TableDefinition): boolean {
   })
 }
 
-/** Names are case-insensitive and ASCII (names.ts). */
-function keyOf(name: string): string {
-  return name.toLowerCase()
-}
-
-function inOrder<T extends { readonly name: string }>(items: T[]): readonly T[] {
-  return items.sort((a, b) => (keyOf(a.name) < keyOf(b.name) ? -1 : 1))
+function commentBytes(namespace: NamespaceDefinition | undefined): number {
+  return Buffer.byteLength(namespace?.comment ?? '')
 }
 
 function bytesOf(versions: Versions): number {

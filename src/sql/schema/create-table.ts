@@ -5,14 +5,8 @@ import type { Name } from '../parser/query-syntax.ts'
 import type { CreateTableSyntax } from '../parser/syntax.ts'
 import { keyColumn, newColumn } from './columns.ts'
 import { type TableDdlContext, withConstraint } from './constraints.ts'
-import {
-  type ColumnDefinition,
-  type NamespaceDefinition,
-  type TableDefinition,
-  type TableKind,
-  withoutPending,
-} from './definition.ts'
-import { encodeTable } from './definition-codec.ts'
+import type { ColumnDefinition, NamespaceDefinition, TableDefinition, TableKind } from './definition.ts'
+import { encodeTableShape } from './definition-codec.ts'
 import { checkName, checkQuotedName } from './names.ts'
 import { newTableOptions } from './options.ts'
 
@@ -78,8 +72,8 @@ export function emptied(table: TableDefinition): TableDefinition {
 /** Whether the same statement would create both tables. */
 export function isSameTable(a: TableDefinition, b: TableDefinition): boolean {
   const shape = (table: TableDefinition): Buffer =>
-    encodeTable({
-      ...withoutPending(table),
+    encodeTableShape({
+      ...table,
       id: 0,
       name: a.name,
       version: 1,

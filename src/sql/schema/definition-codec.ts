@@ -13,6 +13,7 @@ import {
   type ColumnDefinition,
   type Compression,
   type IndexDefinition,
+  type IndexKeyDefinition,
   isOwned,
   type NamespaceDefinition,
   type StoredExpression,
@@ -20,12 +21,28 @@ import {
   type TableOptions,
   withoutPending,
 } from './definition.ts'
+import {
+  BOOLEAN,
+  DEPENDENCY,
+  DIALECT,
+  type FieldCodec,
+  listOf,
+  oneOf,
+  readFields,
+  recordOf,
+  STRING,
+  type TaggedFields,
+  U32,
+  writeFields,
+} from './field-codec.ts'
 
 const FORMAT = 1
 /** For tables whose rows have owners: FORMAT, followed by the table kind and the TTL fields. */
 const OWNED_FORMAT = 2
 /** A table with a pending change: both of its definitions. Used from cluster version 10 on. */
 const PENDING_FORMAT = 3
+/** A definition in FORMAT or OWNED_FORMAT, followed by its optional fields. Used from cluster version 12 on. */
+const EXTENDED_FORMAT = 4
 /** Flags of a column. */
 const NULLABLE = 1
 const BOUNDED = 2
@@ -36,8 +53,50 @@ const COMPRESSION_CODES: readonly Compression[] = ['', ...COMPRESSIONS]
 const INDEX_STATES: readonly IndexDefinition['state'][] = ['filling', 'ready', 'failed', 'dropped']
 const CHECK_STATES: readonly CheckDefinition['state'][] = ['checking', 'ready', 'failed']
 
+const STORED_FIELDS: TaggedFields<StoredExpression> = {
+  source: [1, STRING, 'note'],
+  dependsOn: [2, listOf(DEPENDENCY), 'note'],
+}
+const STORED: FieldCodec<StoredExpression> = {
+  write: (writer, stored) => {
+    writeStored(writer, stored)
+    writeFields(writer, stored, STORED_FIELDS)
+  },
+  read: (reader) => ({ ...must(readStored(reader), 'expression'), ...readFields(reader, STORED_FIELDS) }),
+}
+const INDEX_KEY = recordOf<IndexKeyDefinition>({
+  isDescending: [1, BOOLEAN],
+  isNullsFirst: [2, BOOLEAN],
+  expression: [3, STORED],
+})
+
+/** Tags below 8 are reserved for fields that several kinds of definitions have. */
+const DESCRIBED = { dialect: [1, DIALECT, 'note'], comment: [2, STRING, 'note'] } as const
+const NUMBERED = { ...DESCRIBED, oid: [3, U32, 'note'] } as const
+const NAMESPACE_FIELDS: TaggedFields<NamespaceDefinition> = { ...NUMBERED, isDropped: [8, BOOLEAN] }
+const TABLE_FIELDS: TaggedFields<TableDefinition> = {
+  ...NUMBERED,
+  primaryKeyName: [8, STRING],
+  primaryKeyComment: [9, STRING, 'note'],
+  primaryKeyIndexComment: [10, STRING, 'note'],
+}
+const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
+  ...DESCRIBED,
+  generated: [8, STORED],
+  identity: [9, oneOf(['always', 'by default'])],
+}
+const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
+  ...NUMBERED,
+  isConstraint: [8, BOOLEAN, 'note'],
+  constraintComment: [9, STRING, 'note'],
+  keys: [10, listOf(INDEX_KEY)],
+  predicate: [11, STORED],
+}
+const CHECK_FIELDS: TaggedFields<CheckDefinition> = NUMBERED
+
 export function encodeNamespace(definition: NamespaceDefinition): Buffer {
   const writer = new ByteWriter()
+  writer.u8(EXTENDED_FORMAT)
   writer.u8(FORMAT)
   writer.text(definition.name)
   writer.u32(definition.revision)
@@ -47,17 +106,28 @@ export function encodeNamespace(definition: NamespaceDefinition): Buffer {
     writer.text(name)
     writer.text(value)
   })
+  return finishWith(writer, (fields) => writeFields(fields, definition, NAMESPACE_FIELDS))
+}
+
+/** `writer` starts with EXTENDED_FORMAT, which is cut off again if `write` finds no optional field. */
+function finishWith(writer: ByteWriter, write: (writer: ByteWriter) => number): Buffer {
+  const fields = new ByteWriter()
+  if (write(fields) === 0) return writer.finish().subarray(1)
+  writer.raw(fields.finish())
   return writer.finish()
 }
 
 export function decodeNamespace(bytes: Buffer): NamespaceDefinition {
   const reader = new ByteReader(Buffer.from(bytes))
+  const isExtended = bytes[0] === EXTENDED_FORMAT
+  if (isExtended) reader.u8()
   const format = reader.u8()
   assert(format === FORMAT, () => `Unknown definition format ${format}`)
   const [name, revision, createdMs, isPlain] = [reader.text(), reader.u32(), reader.u64(), reader.u8() === 1]
   const options = Object.fromEntries(reader.list(() => [reader.text(), reader.text()]))
+  const fields = isExtended ? readFields(reader, NAMESPACE_FIELDS) : {}
   reader.end()
-  return { name, revision, createdMs, options, isPlain }
+  return { name, revision, createdMs, options, isPlain, ...fields }
 }
 
 /** A cache, which is safe because definitions are immutable. */
@@ -66,17 +136,61 @@ const encoded = new WeakMap<TableDefinition, Buffer>()
 export function encodeTable(table: TableDefinition): Buffer {
   const known = encoded.get(table)
   if (known !== undefined) return known
-  const writer = new ByteWriter()
-  if (table.pending === undefined) writeTable(writer, table)
-  else {
-    writer.u8(PENDING_FORMAT)
-    writer.bytes(encodeTable(withoutPending(table)))
-    writer.bytes(encodeTable(table.pending))
-  }
   // The bytes are cached, so copy them out of the writer's oversized buffer.
-  const bytes = Buffer.from(writer.finish())
+  const bytes = Buffer.from(
+    table.pending === undefined ? encodeCurrent(table, true) : encodeBoth(table, table.pending),
+  )
   encoded.set(table, bytes)
   return bytes
+}
+
+/** For comparing definitions: it leaves out OIDs, comments and other notes, and a pending change. */
+export function encodeTableShape(table: TableDefinition): Buffer {
+  return encodeCurrent(table, false)
+}
+
+function encodeBoth(table: TableDefinition, pending: TableDefinition): Buffer {
+  const writer = new ByteWriter()
+  writer.u8(PENDING_FORMAT)
+  writer.bytes(encodeTable(withoutPending(table)))
+  writer.bytes(encodeTable(pending))
+  return writer.finish()
+}
+
+function encodeCurrent(table: TableDefinition, hasNotes: boolean): Buffer {
+  const writer = new ByteWriter()
+  writer.u8(EXTENDED_FORMAT)
+  writeTable(writer, table)
+  return finishWith(writer, (to) => {
+    let count = writeFields(to, table, TABLE_FIELDS, hasNotes)
+    for (const column of table.columns) {
+      count += writeFields(to, column, COLUMN_FIELDS, hasNotes)
+      if (column.default !== null) count += writeFields(to, column.default, STORED_FIELDS, hasNotes)
+    }
+    for (const index of table.indexes) count += writeFields(to, index, INDEX_FIELDS, hasNotes)
+    for (const check of table.checks) {
+      count += writeFields(to, check, CHECK_FIELDS, hasNotes)
+      count += writeFields(to, check.condition, STORED_FIELDS, hasNotes)
+    }
+    return count
+  })
+}
+
+function readExtended(reader: ByteReader): TableDefinition {
+  const table = readTable(reader, reader.u8())
+  const extended = <T>(part: T, fields: TaggedFields<T>): T => ({ ...part, ...readFields(reader, fields) })
+  return {
+    ...extended(table, TABLE_FIELDS),
+    columns: table.columns.map((column) => ({
+      ...extended(column, COLUMN_FIELDS),
+      default: column.default === null ? null : extended(column.default, STORED_FIELDS),
+    })),
+    indexes: table.indexes.map((index) => extended(index, INDEX_FIELDS)),
+    checks: table.checks.map((check) => ({
+      ...extended(check, CHECK_FIELDS),
+      condition: extended(check.condition, STORED_FIELDS),
+    })),
+  }
 }
 
 function writeTable(writer: ByteWriter, table: TableDefinition): void {
@@ -116,7 +230,9 @@ export function decodeTable(bytes: Buffer): TableDefinition {
   const table =
     format === PENDING_FORMAT
       ? { ...decodeTable(reader.bytes()), pending: decodeTable(reader.bytes()) }
-      : readTable(reader, format)
+      : format === EXTENDED_FORMAT
+        ? readExtended(reader)
+        : readTable(reader, format)
   reader.end()
   // The encoding is canonical: encoding the table again would give the same bytes.
   encoded.set(table, own)

@@ -2,13 +2,28 @@
  * Namespace and table definitions, which the engine replicates (engine/tables/). They are immutable, so holding one
  * gives a snapshot of the schema. A table definition keeps every column that it ever had, because a row is read by the
  * schema version that it was written with.
+ *
+ * Optional fields other than `pending` exist from cluster version 12 on, and must not be set before.
  */
 
+import type { Dialect } from '../environment.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
+import type { Named } from './name-match.ts'
+import type { DatabaseDefinition, Dependency, SchemaObject } from './objects.ts'
 
-export interface NamespaceDefinition {
+interface Described extends Named {
+  readonly comment?: string
+}
+
+interface Numbered extends Described {
+  /** P3. If it is absent from a schema change, it is assigned at apply (oids.ts). */
+  readonly oid?: number
+}
+
+export interface NamespaceDefinition extends Numbered {
+  /** Unique in the cluster. Outside the default database it is `database.schema` (namespace-names.ts). */
   readonly name: string
   /** Starts at 1, and increases by one with each change. */
   readonly revision: number
@@ -18,15 +33,21 @@ export interface NamespaceDefinition {
   readonly options: Readonly<Record<string, string>>
   /** PostgreSQL compatibility: tables need no primary key, and SELECT * shows no system columns. */
   readonly isPlain: boolean
+  /** For `default`, which always exists: DROP SCHEMA public has emptied it, and it no longer stands for `public`. */
+  readonly isDropped?: boolean
 }
 
 /** An expression in a definition, with the values that it refers to. */
 export interface StoredExpression {
   readonly expression: Expression
   readonly values: readonly Value[]
+  /** The expression as SQL text, for the catalogs. */
+  readonly source?: string
+  /** The sequences and enums that it refers to. */
+  readonly dependsOn?: readonly Dependency[]
 }
 
-export interface ColumnDefinition {
+export interface ColumnDefinition extends Described {
   /** Starts at 1. It never changes, and is never reused within the table. */
   readonly id: number
   readonly name: string
@@ -44,9 +65,12 @@ export interface ColumnDefinition {
   readonly initial: Value
   /** The schema version that dropped the column, or 0. */
   readonly droppedIn: number
+  /** GENERATED ALWAYS AS (…) STORED. It refers to other columns by id. */
+  readonly generated?: StoredExpression
+  readonly identity?: 'always' | 'by default'
 }
 
-export interface IndexDefinition {
+export interface IndexDefinition extends Numbered {
   /** Starts at 1, and never changes. */
   readonly id: number
   readonly name: string
@@ -59,9 +83,23 @@ export interface IndexDefinition {
    */
   readonly state: 'filling' | 'ready' | 'failed' | 'dropped'
   readonly problem: string
+  /** It was declared as a UNIQUE constraint. */
+  readonly isConstraint?: boolean
+  readonly constraintComment?: string
+  /** One for each of `columns`. If absent, all are plain columns in ascending order, with NULLs last. */
+  readonly keys?: readonly IndexKeyDefinition[]
+  /** The condition of a partial index. */
+  readonly predicate?: StoredExpression
 }
 
-export interface CheckDefinition {
+export interface IndexKeyDefinition {
+  readonly isDescending: boolean
+  readonly isNullsFirst: boolean
+  /** If present, the key is this expression, and its entry in `columns` is 0. */
+  readonly expression?: StoredExpression
+}
+
+export interface CheckDefinition extends Numbered {
   readonly name: string
   /** Refers to columns by id. */
   readonly condition: StoredExpression
@@ -93,7 +131,7 @@ export interface TableOptions {
 
 export type TableKind = 'shared' | 'user' | 'stream'
 
-export interface TableDefinition {
+export interface TableDefinition extends Numbered {
   /** The id of the physical database that holds the rows. It is never reused, and is 0 for system tables. */
   readonly id: number
   readonly namespace: string
@@ -106,6 +144,10 @@ export interface TableDefinition {
   readonly columns: readonly ColumnDefinition[]
   /** Column ids. If empty, the table has a hidden key that orders rows by insertion. */
   readonly primaryKey: readonly number[]
+  /** The name of the constraint and of its index. Read it with primaryKeyName(). */
+  readonly primaryKeyName?: string
+  readonly primaryKeyComment?: string
+  readonly primaryKeyIndexComment?: string
   readonly indexes: readonly IndexDefinition[]
   readonly checks: readonly CheckDefinition[]
   readonly options: TableOptions
@@ -133,7 +175,10 @@ export interface NamedIndex {
   readonly index: IndexDefinition
 }
 
-/** A snapshot of the schema. Names are case-insensitive. */
+/** Tables and the other objects of a namespace share one set of names. */
+export type NamespaceMember = TableDefinition | Exclude<SchemaObject, DatabaseDefinition>
+
+/** A snapshot of the schema. Names match as in `dialect`, or else as in `classic` (name-match.ts). */
 export interface Catalogue {
   /** Increases with every change. */
   readonly epoch: number
@@ -142,17 +187,38 @@ export interface Catalogue {
   readonly bytes: number
   /** Excludes the system namespaces, although lookups by name find them. */
   readonly namespaces: readonly NamespaceDefinition[]
-  namespace(name: string): NamespaceDefinition | null
+  namespace(name: string, dialect?: Dialect): NamespaceDefinition | null
   /** All tables except system tables, sorted by namespace and name. */
   readonly tables: readonly TableDefinition[]
   /** Sorted by name. */
   tablesOf(namespace: string): readonly TableDefinition[]
-  table(namespace: string, name: string): TableDefinition | null
+  table(namespace: string, name: string, dialect?: Dialect): TableDefinition | null
   tableById(id: number): TableDefinition | null
   /** Index names are unique in a namespace. A pending change reserves those of its new indexes. */
-  indexNamed(namespace: string, name: string): NamedIndex | null
+  indexNamed(namespace: string, name: string, dialect?: Dialect): NamedIndex | null
   /** A table's definitions from oldest to current. A very long history loses its oldest versions. */
   versionsOf(id: number): readonly TableDefinition[]
+  /** The lowest OID that was never used; 0 before cluster version 12. */
+  readonly nextOid: number
+  /** All databases, views, sequences and enums, sorted by OID. */
+  readonly objects: readonly SchemaObject[]
+  /** Sorted by name. */
+  membersOf(namespace: string): readonly NamespaceMember[]
+  member(namespace: string, name: string, dialect?: Dialect): NamespaceMember | null
+  /** Null for the default database, which has no definition. */
+  database(name: string): DatabaseDefinition | null
+  /** The table that has this OID, or whose row type, index or constraint has it. */
+  tableByOid(oid: number): TableDefinition | null
+  /** The OID of an enum's array type gives the enum. */
+  objectByOid(oid: number): SchemaObject | null
+}
+
+export function isTable(member: NamespaceMember | SchemaObject): member is TableDefinition {
+  return 'primaryKey' in member
+}
+
+export function primaryKeyName(table: TableDefinition): string {
+  return table.primaryKeyName ?? `${table.name}_pkey`
 }
 
 export function isOwned({ kind }: Pick<TableDefinition, 'kind'>): boolean {

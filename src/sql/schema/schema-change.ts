@@ -6,12 +6,14 @@ import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import type { NamespaceDefinition, TableDefinition } from './definition.ts'
 import { decodeNamespace, decodeTable, encodeNamespace, encodeTable } from './definition-codec.ts'
+import { decodeObject, encodeObject } from './object-codec.ts'
+import type { SchemaObject } from './objects.ts'
 
 export interface NamespaceReplacement {
   readonly name: string
   /** The expected revision; 0 if the namespace must not exist. */
   readonly before: number
-  /** Null drops the namespace, which must have no tables by then. */
+  /** Null drops the namespace, which must be empty by then. */
   readonly after: NamespaceDefinition | null
 }
 
@@ -28,21 +30,35 @@ export interface TableReplacement {
   readonly isEmpty: boolean
 }
 
+export interface ObjectReplacement {
+  readonly oid: number
+  /** Null drops the object. */
+  readonly after: SchemaObject | null
+}
+
 export interface SchemaChange {
   readonly namespaces: readonly NamespaceReplacement[]
   readonly tables: readonly TableReplacement[]
+  /** Requires `epoch`. */
+  readonly objects?: readonly ObjectReplacement[]
+  /**
+   * From cluster version 12 on: the epoch of the catalogue that the change was planned with. A change of objects
+   * requires that nothing has changed since, and any other change that no object has. Dependencies, names and new OIDs
+   * that the gateway node has checked therefore still hold at apply.
+   */
+  readonly epoch?: number
 }
 
 const NOTHING = Buffer.alloc(0)
 
 /** The limits that a change may exceed. The order must never change, because replies carry the index. */
-export const SCHEMA_LIMITS = ['sqlNamespaces', 'sqlTables', 'sqlSchemaBytes'] as const
+export const SCHEMA_LIMITS = ['sqlNamespaces', 'sqlTables', 'sqlSchemaBytes', 'sqlObjects'] as const
 export type SchemaLimit = (typeof SCHEMA_LIMITS)[number]
 
 /** Why a change was refused. 'again' means that its preconditions no longer hold (Q5). */
 export type SchemaRefusal = 'again' | SchemaLimit
 
-export function encodeSchemaChange({ namespaces, tables }: SchemaChange): Buffer {
+export function encodeSchemaChange({ namespaces, tables, objects = [], epoch }: SchemaChange): Buffer {
   const writer = new ByteWriter()
   writer.list(namespaces, ({ name, before, after }) => {
     writer.text(name)
@@ -54,6 +70,12 @@ export function encodeSchemaChange({ namespaces, tables }: SchemaChange): Buffer
     writer.u32(before)
     writer.u8((isEmptied ? 1 : 0) | (isEmpty ? 2 : 0))
     writer.bytes(after === null ? NOTHING : encodeTable(after))
+  })
+  if (epoch === undefined) return writer.finish()
+  writer.u64(epoch)
+  writer.list(objects, ({ oid, after }) => {
+    writer.u32(oid)
+    writer.bytes(after === null ? NOTHING : encodeObject(after))
   })
   return writer.finish()
 }
@@ -75,6 +97,17 @@ export function decodeSchemaChange(bytes: Buffer): SchemaChange {
       isEmpty: (flags & 2) !== 0,
     }
   })
+  const rest = reader.rest()
+  return rest.length === 0 ? { namespaces, tables } : { namespaces, tables, ...decodeObjects(rest) }
+}
+
+function decodeObjects(bytes: Buffer): Pick<SchemaChange, 'epoch' | 'objects'> {
+  const reader = new ByteReader(bytes)
+  const epoch = reader.u64()
+  const objects = reader.list(() => {
+    const [oid, after] = [reader.u32(), reader.bytes()]
+    return { oid, after: after.length === 0 ? null : decodeObject(after) }
+  })
   reader.end()
-  return { namespaces, tables }
+  return { epoch, objects }
 }

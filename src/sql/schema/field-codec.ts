@@ -1,0 +1,89 @@
+/**
+ * Field codec: the tagged fields of definitions, from cluster version 12 on. Each field that is present is written as
+ * its tag and its value, and a zero ends the list. A tag keeps its meaning forever.
+ */
+
+import { must } from '../../lib/assert.ts'
+import type { ByteReader } from '../../lib/byte-reader.ts'
+import type { ByteWriter } from '../../lib/byte-writer.ts'
+import { DIALECTS } from '../environment.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import { readType, writeType } from '../types/type-codec.ts'
+import type { Dependency } from './objects.ts'
+
+export interface FieldCodec<T> {
+  write(writer: ByteWriter, value: T): void
+  read(reader: ByteReader): T
+}
+
+/** A field marked 'note' identifies or describes its object, and is ignored when two definitions are compared. */
+export type TaggedFields<T> = {
+  readonly [K in keyof T]?: readonly [tag: number, codec: FieldCodec<NonNullable<T[K]>>, role?: 'note']
+}
+
+type AnyField = readonly [tag: number, codec: FieldCodec<unknown>, role?: 'note']
+
+export const U32: FieldCodec<number> = { write: (to, value) => to.u32(value), read: (from) => from.u32() }
+export const STRING: FieldCodec<string> = {
+  write: (to, value) => to.text(value),
+  read: (from) => from.text(),
+}
+export const BOOLEAN = oneOf([false, true])
+export const DIALECT = oneOf(DIALECTS)
+export const TYPE: FieldCodec<SqlType> = { write: writeType, read: readType }
+export const BIGINT: FieldCodec<bigint> = {
+  write: (to, value) => to.shortText(`${value}`),
+  read: (from) => BigInt(from.shortText()),
+}
+export const DEPENDENCY = recordOf<Dependency>({ oid: [1, U32], column: [2, U32] })
+
+/** Stores the index into `values`, so their order must never change. */
+export function oneOf<const T>(values: readonly T[]): FieldCodec<T> {
+  return {
+    write: (to, value) => to.u8(values.indexOf(value)),
+    read: (from) => must(values[from.u8()], 'choice'),
+  }
+}
+
+export function listOf<T>(item: FieldCodec<T>): FieldCodec<readonly T[]> {
+  return {
+    write: (to, values) => to.list(values, (value) => item.write(to, value)),
+    read: (from) => from.list(() => item.read(from)),
+  }
+}
+
+export function recordOf<T>(fields: Required<TaggedFields<T>>): FieldCodec<T> {
+  return {
+    write: (to, value) => writeFields(to, value, fields),
+    read: (from) => readFields(from, fields) as T,
+  }
+}
+
+/** Returns how many fields were present. */
+export function writeFields<T>(
+  writer: ByteWriter,
+  from: T,
+  fields: TaggedFields<T>,
+  hasNotes = true,
+): number {
+  let count = 0
+  for (const name in fields) {
+    const [tag, codec, role] = fields[name] as AnyField
+    if (from[name] === undefined || (role === 'note' && !hasNotes)) continue
+    writer.u8(tag)
+    codec.write(writer, from[name])
+    count++
+  }
+  writer.u8(0)
+  return count
+}
+
+export function readFields<T>(reader: ByteReader, fields: TaggedFields<T>): Partial<T> {
+  const values: Record<string, unknown> = {}
+  for (let tag = reader.u8(); tag !== 0; tag = reader.u8()) {
+    const known = Object.entries(fields as Record<string, AnyField>).find(([, field]) => field[0] === tag)
+    const [name, [, codec]] = must(known, 'field of a definition')
+    values[name] = codec.read(reader)
+  }
+  return values as Partial<T>
+}

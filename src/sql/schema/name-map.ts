@@ -1,0 +1,54 @@
+/** NameMap: a copy-on-write set of definitions, which are found by name under the rules of name-match.ts. */
+
+import { SharedMap } from '../../lib/shared-map.ts'
+import type { Dialect } from '../environment.ts'
+import { foldName, matchName, type Named, namesClash } from './name-match.ts'
+
+export class NameMap<T extends Named> {
+  /** Keyed by folded name. */
+  readonly #groups: SharedMap<string, readonly T[]>
+
+  constructor(from: NameMap<T> | null = null) {
+    this.#groups = new SharedMap(from === null ? null : from.#groups)
+  }
+
+  get isEmpty(): boolean {
+    return this.#groups.size === 0
+  }
+
+  get(name: string, dialect: Dialect): T | null {
+    return matchName(this.#groups.get(foldName(name)) ?? [], name, dialect)
+  }
+
+  /** The item that prevents adding one with this name. */
+  clashWith(named: Named): T | null {
+    return this.#groups.get(foldName(named.name))?.find((other) => namesClash(named, other)) ?? null
+  }
+
+  /** Replaces the item with exactly the same name, if there is one. */
+  set(item: T): void {
+    this.#groups.set(foldName(item.name), [...this.#others(item.name), item])
+  }
+
+  delete(name: string): void {
+    const others = this.#others(name)
+    if (others.length > 0) this.#groups.set(foldName(name), others)
+    else this.#groups.delete(foldName(name))
+  }
+
+  /** In no particular order. */
+  *values(): Generator<T> {
+    for (const group of this.#groups.values()) yield* group
+  }
+
+  /** Ignores case, unless nothing else differs. */
+  sorted(): T[] {
+    const keyed = [...this.values()].map((item) => ({ item, key: foldName(item.name) }))
+    keyed.sort((a, b) => ((a.key === b.key ? a.item.name < b.item.name : a.key < b.key) ? -1 : 1))
+    return keyed.map(({ item }) => item)
+  }
+
+  #others(name: string): readonly T[] {
+    return this.#groups.get(foldName(name))?.filter((other) => other.name !== name) ?? []
+  }
+}

@@ -1,0 +1,48 @@
+/**
+ * Namespace names (P3). A namespace has one name in the whole cluster, which records its database: `app` is a schema of
+ * the default database, and `shop.app` one of the database `shop`. `classic`, backups and exports use that name.
+ */
+
+import { DEFAULT_DATABASE } from '../environment.ts'
+import type { Catalogue } from './definition.ts'
+
+/** The namespace that `public` stands for in the default database, unless one is named `public`. */
+export const DEFAULT_NAMESPACE = 'default'
+export const PUBLIC_SCHEMA = 'public'
+export const PG_CATALOG = 'pg_catalog'
+/** The system namespace that `postgres` knows as `information_schema`. */
+export const POSTGRES_INFORMATION_SCHEMA = 'pg_catalog.information_schema'
+const DEFAULT_DATABASE_ALIAS = 'postgres'
+
+/** Replaces the alias of the default database by its name. */
+export function canonicalDatabase(database: string): string {
+  return database === DEFAULT_DATABASE_ALIAS ? DEFAULT_DATABASE : database
+}
+
+export function hasDatabase(catalogue: Catalogue, database: string): boolean {
+  return canonicalDatabase(database) === DEFAULT_DATABASE || catalogue.database(database) !== null
+}
+
+/** The first dot ends the database, so dots in its name are escaped. Different pairs never give the same name. */
+export function namespaceName(database: string, schema: string): string {
+  const name = canonicalDatabase(database)
+  if (name === DEFAULT_DATABASE && !schema.includes('.')) return schema
+  return `${name.replaceAll('%', '%25').replaceAll('.', '%2E')}.${schema}`
+}
+
+export function databaseOf(namespace: string): string {
+  const dot = namespace.indexOf('.')
+  return dot < 0 ? DEFAULT_DATABASE : namespace.slice(0, dot).replaceAll('%2E', '.').replaceAll('%25', '%')
+}
+
+/** The name of a namespace within its database, as `postgres` shows it. */
+export function schemaName(catalogue: Catalogue, namespace: string): string {
+  if (namespace === DEFAULT_NAMESPACE && isDefaultPublic(catalogue)) return PUBLIC_SCHEMA
+  return namespace.slice(namespace.indexOf('.') + 1)
+}
+
+export function isDefaultPublic(catalogue: Catalogue): boolean {
+  return (
+    catalogue.namespace(PUBLIC_SCHEMA, 'postgres') === null && catalogue.namespace(DEFAULT_NAMESPACE)?.isDropped !== true
+  )
+}

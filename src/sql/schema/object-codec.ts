@@ -1,0 +1,82 @@
+/** Object codec: encodes schema objects for commands and for the saved state. */
+
+import { ByteReader } from '../../lib/byte-reader.ts'
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import {
+  BIGINT,
+  BOOLEAN,
+  DEPENDENCY,
+  DIALECT,
+  type FieldCodec,
+  listOf,
+  oneOf,
+  recordOf,
+  STRING,
+  TYPE,
+  U32,
+} from './field-codec.ts'
+import type { EnumDefinition, SchemaObject, ViewColumn } from './objects.ts'
+
+type Kind = SchemaObject['kind']
+type Fields<K extends Kind> = Omit<Extract<SchemaObject, { kind: K }>, 'kind'>
+
+const KIND = oneOf<Kind>(['database', 'view', 'sequence', 'enum'])
+
+/** Tags below 16 are reserved for fields that all objects have. */
+const COMMON = {
+  oid: [1, U32],
+  namespace: [2, STRING],
+  name: [3, STRING],
+  dialect: [4, DIALECT],
+  comment: [5, STRING],
+} as const
+
+const VIEW_COLUMN = recordOf<ViewColumn>({ name: [1, STRING], type: [2, TYPE], comment: [3, STRING] })
+const LABEL = recordOf<EnumDefinition['labels'][number]>({ label: [1, STRING], value: [2, U32] })
+
+const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
+  database: recordOf<Fields<'database'>>(COMMON),
+  view: recordOf<Fields<'view'>>({
+    ...COMMON,
+    text: [16, STRING],
+    queryDialect: [17, DIALECT],
+    columns: [18, listOf(VIEW_COLUMN)],
+    dependsOn: [19, listOf(DEPENDENCY)],
+    searchPath: [20, listOf(STRING)],
+  }),
+  sequence: recordOf<Fields<'sequence'>>({
+    ...COMMON,
+    type: [16, TYPE],
+    start: [17, BIGINT],
+    increment: [18, BIGINT],
+    min: [19, BIGINT],
+    max: [20, BIGINT],
+    cache: [21, BIGINT],
+    isCyclic: [22, BOOLEAN],
+    owner: [23, DEPENDENCY],
+  }),
+  enum: recordOf<Fields<'enum'>>({ ...COMMON, labels: [16, listOf(LABEL)] }),
+}
+
+/** A cache, which is safe because objects are immutable. */
+const encoded = new WeakMap<SchemaObject, Buffer>()
+
+export function encodeObject(object: SchemaObject): Buffer {
+  const known = encoded.get(object)
+  if (known !== undefined) return known
+  const writer = new ByteWriter()
+  const codec: FieldCodec<unknown> = CODECS[object.kind]
+  KIND.write(writer, object.kind)
+  codec.write(writer, object)
+  const bytes = Buffer.from(writer.finish())
+  encoded.set(object, bytes)
+  return bytes
+}
+
+export function decodeObject(bytes: Buffer): SchemaObject {
+  const reader = new ByteReader(bytes)
+  const kind = KIND.read(reader)
+  const object = { kind, ...CODECS[kind].read(reader) } as SchemaObject
+  reader.end()
+  return object
+}

@@ -1,0 +1,70 @@
+/**
+ * Schema objects other than tables: databases, views, sequences and enums. They exist from cluster version 12 on, are
+ * immutable like table definitions, and refer to other objects by OID (P3).
+ */
+
+import type { Dialect } from '../environment.ts'
+import type { EnumType, SqlType } from '../types/sql-type.ts'
+
+/** What a definition needs in order to stay valid. */
+export interface Dependency {
+  readonly oid: number
+  /** The id of a column of that table, or 0 for the object as a whole. */
+  readonly column: number
+}
+
+interface ObjectBase {
+  /** The gateway node takes it from `Catalogue.nextOid`. */
+  readonly oid: number
+  /** '' for a database. */
+  readonly namespace: string
+  readonly name: string
+  /** The dialect that gave it its name. */
+  readonly dialect: Dialect
+  readonly comment?: string
+}
+
+/** The default database has no definition. */
+export interface DatabaseDefinition extends ObjectBase {
+  readonly kind: 'database'
+}
+
+export interface ViewColumn {
+  readonly name: string
+  readonly type: SqlType
+  readonly comment?: string
+}
+
+/** P10. */
+export interface ViewDefinition extends ObjectBase {
+  readonly kind: 'view'
+  /** The query, in `queryDialect`, with qualified table names. */
+  readonly text: string
+  readonly queryDialect: Dialect
+  readonly columns: readonly ViewColumn[]
+  readonly dependsOn: readonly Dependency[]
+  /** The schemas in which the query's unqualified type and sequence names are looked up. */
+  readonly searchPath: readonly string[]
+}
+
+/** P6. Its counter is not part of the schema. */
+export interface SequenceDefinition extends ObjectBase {
+  readonly kind: 'sequence'
+  readonly type: SqlType
+  readonly start: bigint
+  readonly increment: bigint
+  readonly min: bigint
+  readonly max: bigint
+  readonly cache: bigint
+  readonly isCyclic: boolean
+  /** OWNED BY: the sequence is dropped with this column. */
+  readonly owner?: Dependency
+}
+
+/** It takes two OIDs: the next one is that of its array type. */
+export interface EnumDefinition extends ObjectBase {
+  readonly kind: 'enum'
+  readonly labels: EnumType['labels']
+}
+
+export type SchemaObject = DatabaseDefinition | ViewDefinition | SequenceDefinition | EnumDefinition

@@ -1,0 +1,66 @@
+/** OIDs (P3): which numbers a definition occupies, and how a table gets those that it lacks. */
+
+import type { TableDefinition } from './definition.ts'
+import type { SchemaObject } from './objects.ts'
+
+/** As in PostgreSQL, lower OIDs belong to built-in objects. */
+export const FIRST_OID = 16_384
+export const LAST_OID = 0xffff_ffff
+/** PostgreSQL's OIDs for the database `postgres` and the schema `public`. */
+export const DEFAULT_DATABASE_OID = 5
+export const DEFAULT_NAMESPACE_OID = 2_200
+
+/** A table occupies consecutive OIDs. These are the offsets from its own. */
+export const TABLE_OIDS = { rowType: 1, primaryKeyIndex: 2, primaryKeyConstraint: 3, count: 4 } as const
+/** The same for an index, whether or not it is a constraint. */
+export const INDEX_OIDS = { constraint: 1, count: 2 } as const
+
+/** Reserves `count` consecutive OIDs, and returns the first. */
+export type TakeOids = (count: number) => number
+
+/** A counter that starts at `next`. */
+export function oidsFrom(next: number): TakeOids {
+  let free = next
+  return (count) => {
+    free += count
+    return free - count
+  }
+}
+
+/** Fills in the missing OIDs. What `old`, the previous version, already had keeps its OID. */
+export function withOids(
+  table: TableDefinition,
+  old: TableDefinition | null,
+  take: TakeOids,
+): TableDefinition {
+  const oid = table.oid ?? old?.oid ?? take(TABLE_OIDS.count)
+  const indexes = table.indexes.map((index) => ({
+    ...index,
+    oid: index.oid ?? old?.indexes.find(({ id }) => id === index.id)?.oid ?? take(INDEX_OIDS.count),
+  }))
+  const checks = table.checks.map((check) => ({
+    ...check,
+    oid: check.oid ?? old?.checks.find(({ name }) => name === check.name)?.oid ?? take(1),
+  }))
+  const numbered = { ...table, oid, indexes, checks }
+  return table.pending === undefined
+    ? numbered
+    : { ...numbered, pending: withOids(table.pending, numbered, take) }
+}
+
+/** The OIDs of a table and of its indexes and constraints. */
+export function oidsOfTable({ oid, indexes, checks }: TableDefinition): readonly number[] {
+  return [
+    ...consecutive(oid, TABLE_OIDS.count),
+    ...indexes.flatMap((index) => consecutive(index.oid, INDEX_OIDS.count)),
+    ...checks.flatMap((check) => consecutive(check.oid, 1)),
+  ]
+}
+
+export function oidsOfObject({ kind, oid }: SchemaObject): readonly number[] {
+  return consecutive(oid, kind === 'enum' ? 2 : 1)
+}
+
+function consecutive(first: number | undefined, count: number): number[] {
+  return first === undefined ? [] : Array.from({ length: count }, (_, offset) => first + offset)
+}

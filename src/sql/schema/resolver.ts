@@ -1,0 +1,127 @@
+/** Name resolution (P2, P3): finds the namespace, table, view, sequence, type or index that a name refers to. */
+
+import type { SqlEnvironment } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { QualifiedName } from '../parser/query-syntax.ts'
+import type { Catalogue, NamedIndex, NamespaceDefinition, NamespaceMember } from './definition.ts'
+import {
+  canonicalDatabase,
+  DEFAULT_NAMESPACE,
+  databaseOf,
+  isDefaultPublic,
+  namespaceName,
+  PG_CATALOG,
+  POSTGRES_INFORMATION_SCHEMA,
+  PUBLIC_SCHEMA,
+  schemaName,
+} from './namespace-names.ts'
+import { systemNamespaces } from './system-tables.ts'
+
+export interface NameResolution {
+  readonly catalogue: Catalogue
+  readonly environment: SqlEnvironment
+  /** Resolves unqualified names in `classic`, and is `default` if absent. `postgres` uses the search path. */
+  readonly namespace?: string | undefined
+}
+
+/** The namespace that a schema name refers to. The system namespaces are part of every database. */
+export function lookUpNamespace({ catalogue, environment }: NameResolution, schema: string): NamespaceDefinition | null {
+  if (environment.dialect === 'classic') return catalogue.namespace(schema)
+  if (schema === 'information_schema') return catalogue.namespace(POSTGRES_INFORMATION_SCHEMA) ?? catalogue.namespace(schema)
+  const name = namespaceName(environment.database, schema)
+  if (name === PUBLIC_SCHEMA && isDefaultPublic(catalogue)) return catalogue.namespace(DEFAULT_NAMESPACE)
+  const own = catalogue.namespace(name, 'postgres')
+  return own ?? (schema.includes('.') ? null : (systemNamespaces.get(schema)?.definition ?? null))
+}
+
+/** The schemas of the session's database, without the system namespaces. schemaName() gives their names. */
+export function schemasOf({ catalogue, environment }: NameResolution): readonly NamespaceDefinition[] {
+  const database = canonicalDatabase(environment.database)
+  const isGone = ({ name, isDropped }: NamespaceDefinition): boolean =>
+    isDropped === true && catalogue.membersOf(name).length === 0
+  return catalogue.namespaces.filter((each) => databaseOf(each.name) === database && !isGone(each))
+}
+
+/** The schemas of the search path that exist, without the implicit `pg_catalog`. */
+export function pathNamespaces(resolution: NameResolution): readonly NamespaceDefinition[] {
+  const { environment, namespace = DEFAULT_NAMESPACE } = resolution
+  const names = environment.dialect === 'classic' ? [namespace] : environment.searchPath
+  return [...new Set(names.flatMap((name) => lookUpNamespace(resolution, name) ?? []))]
+}
+
+/** The namespaces in which `name` is looked for, in order. Throws SqlFailure if it names another database. */
+function searchedFor(resolution: NameResolution, name: QualifiedName): readonly NamespaceDefinition[] {
+  if (name.namespace !== '') {
+    const named = lookUpNamespace(resolution, writtenSchema(resolution, name))
+    return named === null ? [] : [named]
+  }
+  const path = pathNamespaces(resolution)
+  const catalog = resolution.environment.dialect === 'postgres' ? lookUpNamespace(resolution, PG_CATALOG) : null
+  return catalog === null || path.includes(catalog) ? path : [catalog, ...path]
+}
+
+/** `classic` ignores the first of three parts unless it names a database, as it always has. */
+function writtenSchema({ catalogue, environment }: NameResolution, name: QualifiedName): string {
+  const { database, namespace, at } = name
+  if (database === undefined) return namespace
+  if (environment.dialect === 'classic')
+    return catalogue.database(database) === null ? namespace : namespaceName(database, namespace)
+  if (canonicalDatabase(database) === canonicalDatabase(environment.database)) return namespace
+  throw new SqlFailure('OTHER_DATABASE', [`${database}.${namespace}.${name.name}`], at)
+}
+
+/** The table, view, sequence or enum of this name. With `accepts`, the search goes on past other kinds. */
+export function lookUp(
+  resolution: NameResolution,
+  name: QualifiedName,
+  accepts: (member: NamespaceMember) => boolean = () => true,
+): NamespaceMember | null {
+  const { catalogue, environment } = resolution
+  for (const namespace of searchedFor(resolution, name)) {
+    const member = catalogue.member(namespace.name, name.name, environment.dialect)
+    if (member !== null && accepts(member)) return member
+  }
+  return null
+}
+
+/** The table, view or sequence of this name. */
+export function lookUpRelation(resolution: NameResolution, name: QualifiedName): NamespaceMember | null {
+  return lookUp(resolution, name, ({ kind }) => kind !== 'enum')
+}
+
+export function lookUpIndex(resolution: NameResolution, name: QualifiedName): NamedIndex | null {
+  const { catalogue, environment } = resolution
+  for (const namespace of searchedFor(resolution, name)) {
+    const found = catalogue.indexNamed(namespace.name, name.name, environment.dialect)
+    if (found !== null) return found
+  }
+  return null
+}
+
+/** Whether the name alone, without a schema, finds what `namespace` has under that name. */
+export function isVisible(resolution: NameResolution, { namespace, name }: Pick<NamespaceMember, 'namespace' | 'name'>): boolean {
+  const { catalogue, environment } = resolution
+  const first = searchedFor(resolution, { namespace: '', name, at: -1 }).find(
+    (each) => each.name === namespace || catalogue.member(each.name, name, environment.dialect) !== null,
+  )
+  return first?.name === namespace
+}
+
+/** The namespace in which CREATE puts `name`. Throws SqlFailure if there is none, or if it is a system namespace. */
+export function creationNamespace(resolution: NameResolution, name: QualifiedName, at = name.at): NamespaceDefinition {
+  const [found] = name.namespace === '' ? pathNamespaces(resolution) : searchedFor(resolution, name)
+  if (found !== undefined && !systemNamespaces.has(found.name)) return found
+  if (found !== undefined) throw new SqlFailure('MANAGED_TABLE', [`${found.name}.${name.name}`], name.at)
+  if (resolution.environment.dialect === 'classic')
+    throw new SqlFailure('CREATE_NAMESPACE_FIRST', [searchedName(resolution, name)], at)
+  if (name.namespace === '') throw new SqlFailure('NO_SCHEMA_SELECTED', [], name.at)
+  throw new SqlFailure('SCHEMA_NOT_FOUND', [name.namespace], name.at)
+}
+
+/** For messages about a name that was not found: the namespace as written, or else the default one. */
+export function searchedName(resolution: NameResolution, name: QualifiedName): string {
+  if (name.namespace !== '') return name.namespace
+  const { catalogue, environment, namespace = DEFAULT_NAMESPACE } = resolution
+  if (environment.dialect === 'classic') return namespace
+  return schemaName(catalogue, pathNamespaces(resolution)[0]?.name ?? PUBLIC_SCHEMA)
+}
