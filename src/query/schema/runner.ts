@@ -165,8 +165,11 @@ export function checkStorage({ group }: QueryHost, { options }: TableDefinition,
 }
 
 /** The table that a statement changes. */
-export function tableOf({ catalogue, namespace }: StatementCall, name: QualifiedName): TableDefinition {
-  const table = findTable(catalogue, namespace, name)
+export function tableOf(
+  { catalogue, namespace, environment }: StatementCall,
+  name: QualifiedName,
+): TableDefinition {
+  const table = findTable(catalogue, namespace, name, [], environment)
   if (table.kind !== 'system') return table
   throw new SqlFailure('MANAGED_TABLE', [`${table.namespace}.${table.name}`], name.at)
 }

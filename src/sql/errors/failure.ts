@@ -10,6 +10,7 @@ import { containerErrors } from './container-errors.ts'
 import type { ErrorFields, SqlErrorSpec } from './error-spec.ts'
 import { expressionErrors } from './expression-errors.ts'
 import { jobErrors } from './job-errors.ts'
+import { objectErrors } from './object-errors.ts'
 import { queryErrors } from './query-errors.ts'
 import { relationErrors } from './relation-errors.ts'
 import { scalarErrors } from './scalar-errors.ts'
@@ -30,6 +31,7 @@ const forms = {
   ...relationErrors,
   ...jobErrors,
   ...accountErrors,
+  ...objectErrors,
   ...tableErrors,
   ...scalarErrors,
   ...catalogErrors,

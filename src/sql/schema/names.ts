@@ -1,6 +1,7 @@
 /** Name validation for namespaces, tables, columns, indexes and constraints. */
 
 import { limits } from '../../protocol/limits.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Name } from '../parser/query-syntax.ts'
 
@@ -20,8 +21,31 @@ const RESERVED_NAMESPACES = new Set(
   ),
 )
 
-/** Throws SqlFailure if `name` is invalid. */
-export function checkName(name: Name): void {
+/** The system columns of PostgreSQL, which tables here do not have. */
+export const POSTGRES_SYSTEM_COLUMNS: ReadonlySet<string> = new Set([
+  'tableoid',
+  'xmin',
+  'cmin',
+  'xmax',
+  'cmax',
+  'ctid',
+])
+
+/** PostgreSQL's limit. */
+export const NAME_BYTES = 63
+
+/** Cuts `name` after the last whole character that fits, as PostgreSQL does. */
+export function truncateName(name: string, most = NAME_BYTES): string {
+  if (name.length * 3 <= most || Buffer.byteLength(name) <= most) return name
+  const bytes = Buffer.from(name.slice(0, most + 1))
+  let end = most
+  while (((bytes[end] as number) & 0xc0) === 0x80) end--
+  return bytes.toString('utf8', 0, end)
+}
+
+/** Throws SqlFailure if `name` is invalid. P2: in `postgres`, every name that the parser returns is valid. */
+export function checkName(name: Name, dialect: Dialect = 'classic'): void {
+  if (dialect === 'postgres') return
   checkQuotedName(name)
   const { text, at } = name
   if (!KEYWORDS.has(text.toLowerCase())) return
@@ -29,9 +53,15 @@ export function checkName(name: Name): void {
 }
 
 /** Like checkName(), but allows keywords, which can be written in double quotes as in PostgreSQL. */
-export function checkQuotedName({ text, at }: Name): void {
-  const problem = problemOf(text)
+export function checkQuotedName({ text, at }: Name, dialect: Dialect = 'classic'): void {
+  const problem = dialect === 'postgres' ? null : problemOf(text)
   if (problem !== null) throw new SqlFailure('INVALID_NAME', [problem], at)
+}
+
+export function checkColumnName(name: Name, dialect: Dialect): void {
+  checkQuotedName(name, dialect)
+  if (dialect === 'postgres' && POSTGRES_SYSTEM_COLUMNS.has(name.text))
+    throw new SqlFailure('SYSTEM_COLUMN_NAME', [name.text])
 }
 
 export function checkNamespaceName(name: Name): void {

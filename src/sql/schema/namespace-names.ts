@@ -43,6 +43,7 @@ export function schemaName(catalogue: Catalogue, namespace: string): string {
 
 export function isDefaultPublic(catalogue: Catalogue): boolean {
   return (
-    catalogue.namespace(PUBLIC_SCHEMA, 'postgres') === null && catalogue.namespace(DEFAULT_NAMESPACE)?.isDropped !== true
+    catalogue.namespace(PUBLIC_SCHEMA, 'postgres') === null &&
+    catalogue.namespace(DEFAULT_NAMESPACE)?.isDropped !== true
   )
 }

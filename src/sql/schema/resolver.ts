@@ -2,7 +2,7 @@
 
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { QualifiedName } from '../parser/query-syntax.ts'
+import type { QualifiedName as TwoPartName } from '../parser/query-syntax.ts'
 import type { Catalogue, NamedIndex, NamespaceDefinition, NamespaceMember } from './definition.ts'
 import {
   canonicalDatabase,
@@ -17,6 +17,8 @@ import {
 } from './namespace-names.ts'
 import { systemNamespaces } from './system-tables.ts'
 
+type QualifiedName = TwoPartName & { readonly database?: string }
+
 export interface NameResolution {
   readonly catalogue: Catalogue
   readonly environment: SqlEnvironment
@@ -25,9 +27,13 @@ export interface NameResolution {
 }
 
 /** The namespace that a schema name refers to. The system namespaces are part of every database. */
-export function lookUpNamespace({ catalogue, environment }: NameResolution, schema: string): NamespaceDefinition | null {
+export function lookUpNamespace(
+  { catalogue, environment }: NameResolution,
+  schema: string,
+): NamespaceDefinition | null {
   if (environment.dialect === 'classic') return catalogue.namespace(schema)
-  if (schema === 'information_schema') return catalogue.namespace(POSTGRES_INFORMATION_SCHEMA) ?? catalogue.namespace(schema)
+  if (schema === 'information_schema')
+    return catalogue.namespace(POSTGRES_INFORMATION_SCHEMA) ?? catalogue.namespace(schema)
   const name = namespaceName(environment.database, schema)
   if (name === PUBLIC_SCHEMA && isDefaultPublic(catalogue)) return catalogue.namespace(DEFAULT_NAMESPACE)
   const own = catalogue.namespace(name, 'postgres')
@@ -56,7 +62,8 @@ function searchedFor(resolution: NameResolution, name: QualifiedName): readonly 
     return named === null ? [] : [named]
   }
   const path = pathNamespaces(resolution)
-  const catalog = resolution.environment.dialect === 'postgres' ? lookUpNamespace(resolution, PG_CATALOG) : null
+  const catalog =
+    resolution.environment.dialect === 'postgres' ? lookUpNamespace(resolution, PG_CATALOG) : null
   return catalog === null || path.includes(catalog) ? path : [catalog, ...path]
 }
 
@@ -99,7 +106,10 @@ export function lookUpIndex(resolution: NameResolution, name: QualifiedName): Na
 }
 
 /** Whether the name alone, without a schema, finds what `namespace` has under that name. */
-export function isVisible(resolution: NameResolution, { namespace, name }: Pick<NamespaceMember, 'namespace' | 'name'>): boolean {
+export function isVisible(
+  resolution: NameResolution,
+  { namespace, name }: Pick<NamespaceMember, 'namespace' | 'name'>,
+): boolean {
   const { catalogue, environment } = resolution
   const first = searchedFor(resolution, { namespace: '', name, at: -1 }).find(
     (each) => each.name === namespace || catalogue.member(each.name, name, environment.dialect) !== null,
@@ -108,7 +118,11 @@ export function isVisible(resolution: NameResolution, { namespace, name }: Pick<
 }
 
 /** The namespace in which CREATE puts `name`. Throws SqlFailure if there is none, or if it is a system namespace. */
-export function creationNamespace(resolution: NameResolution, name: QualifiedName, at = name.at): NamespaceDefinition {
+export function creationNamespace(
+  resolution: NameResolution,
+  name: QualifiedName,
+  at = name.at,
+): NamespaceDefinition {
   const [found] = name.namespace === '' ? pathNamespaces(resolution) : searchedFor(resolution, name)
   if (found !== undefined && !systemNamespaces.has(found.name)) return found
   if (found !== undefined) throw new SqlFailure('MANAGED_TABLE', [`${found.name}.${name.name}`], name.at)

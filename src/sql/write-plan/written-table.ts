@@ -7,8 +7,8 @@ import { isPostgresCompatible } from '../binder/table-columns.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { tableScope } from '../expression/scope.ts'
 import type { Name, QualifiedName, SelectItem } from '../parser/query-syntax.ts'
-import type { TableDefinition } from '../schema/definition.ts'
-import { findTable } from '../schema/find-table.ts'
+import { isTable, type TableDefinition } from '../schema/definition.ts'
+import { findRelation } from '../schema/find-table.ts'
 import type { PreparedWrite } from './prepared-write.ts'
 
 interface Writing {
@@ -21,10 +21,13 @@ interface Writing {
 export function writableTable(
   command: PreparedWrite['verb'],
   name: QualifiedName,
-  { catalogue, namespace }: PlanContext,
+  { catalogue, namespace, inputs }: PlanContext,
   columns: readonly Name[] = [],
 ): TableDefinition {
-  const table = findTable(catalogue, namespace, name, columns)
+  const table = findRelation({ catalogue, namespace, environment: inputs.environment }, name, columns)
+  if (table.kind === 'view')
+    throw new SqlFailure('NOT_SUPPORTED', ['writing to a view', 'write to its table instead'], name.at)
+  if (!isTable(table)) throw new SqlFailure('WRONG_OBJECT_KIND', [table.name, 'a table', ''], name.at)
   if (table.kind !== 'system') return table
   throw new SqlFailure('SYSTEM_TABLE', [command, `${table.namespace}.${table.name}`], name.at)
 }
