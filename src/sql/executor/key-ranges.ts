@@ -43,7 +43,7 @@ export function keyRanges(
   const columns = access.index?.columns ?? table.primaryKey
   const types = columns.map((column) => columnOf(table, column).type)
   const coder = access.index === null ? keyCoder(types) : indexCoder(types)
-  const starts = combinations(access.points.map((points) => valuesOf(points, frame)))
+  const starts = combinations(pointValues(access.points, types, frame, constantOf))
   // Every point statement runs this code, and flatMap() is several times slower than a loop.
   const bounds: Value[] = []
   for (const bound of [access.low, access.high])
@@ -71,9 +71,37 @@ export function chargeKey({ context: { meter } }: EvalFrame, values: readonly Va
   meter?.hold(KEY_BYTES * size)
 }
 
-/** Drops NULLs, which equal nothing. */
-function valuesOf(points: readonly Expression[], frame: EvalFrame): readonly Value[] {
-  return points.map((point) => constantOf(point, frame)).filter((value) => value !== null)
+/** The memory of one combination of values. */
+const COMBINATION_BYTES = 128
+
+/**
+ * The values of each key column, without NULLs, which equal nothing. Where the column is not an array, an array stands
+ * for its elements. The planner only guesses their number, so the combinations are charged before they are built.
+ */
+export function pointValues(
+  columns: AccessPath['points'],
+  types: readonly SqlType[],
+  frame: EvalFrame,
+  evaluate: (point: Expression, frame: EvalFrame) => Value,
+): readonly (readonly Value[])[] {
+  let combined = 1
+  let hasArray = false
+  return columns.map((points, column) => {
+    const values: Value[] = []
+    for (let at = 0; at < points.length; at++) {
+      const point = points[at] as Expression
+      if (point.type.kind !== 'array' || types[column]?.kind === 'array') values.push(evaluate(point, frame))
+      else if (point !== points[at - 1]) {
+        const items = (evaluate(point, frame) ?? []) as readonly Value[]
+        frame.context.meter?.hold(COMBINATION_BYTES * items.length)
+        for (const item of items) values.push(item)
+        hasArray = true
+      }
+    }
+    combined *= values.length
+    if (hasArray && column > 0) frame.context.meter?.hold(COMBINATION_BYTES * combined)
+    return values.filter((value) => value !== null)
+  })
 }
 
 function constantOf(expression: Expression, { values }: EvalFrame): Value {

@@ -37,6 +37,8 @@ export interface CallExpression {
   readonly subquery?: number
   /** For FUNCTION.subquery: its syntax tree, by which GROUP BY and DISTINCT recognize it when it is repeated. */
   readonly syntax?: object
+  /** For x = ANY (array): about how many elements the array has. It is at least 2. */
+  readonly elements?: number
   /** With grouping sets: it is implied, like x IS NULL by x IS NOT NULL, and differs from a written one. */
   readonly isImplied?: boolean
 }

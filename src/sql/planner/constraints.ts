@@ -1,8 +1,9 @@
 /** Column constraints: the values and ranges to which a condition limits each column. Access paths are made of them. */
 
 import { comparisonOf, conjunctsOf, isOr } from '../expression/conditions.ts'
-import type { Expression } from '../expression/expression.ts'
+import type { CallExpression, Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
+import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { isSameRepresentation } from '../types/widening.ts'
 
@@ -91,6 +92,7 @@ function knownComparison(condition: Expression): ColumnComparison | null {
 
 function columnComparison(condition: Expression): ColumnComparison | null {
   if (condition.kind === 'call' && isOr(condition)) return alternatives(condition.args)
+  if (condition.kind === 'call' && condition.function === CONTAINER.inArray) return arrayComparison(condition)
   const comparison = comparisonOf(condition)
   if (comparison === null) return null
   const { operator, left, right } = comparison
@@ -107,6 +109,16 @@ function columnComparison(condition: Expression): ColumnComparison | null {
   )
     return null
   return { column: column.column, operator: isMirrored ? MIRRORED[operator] : operator, values }
+}
+
+/**
+ * column = ANY (array). The array stands in for each element that it is expected to have, so the list is weighed like
+ * that of IN. pointValues() replaces it with its elements in each execution.
+ */
+function arrayComparison({ args: [column, list], elements = 2 }: CallExpression): ColumnComparison | null {
+  if (column?.kind !== 'column' || (list?.kind !== 'value' && list?.kind !== 'constant')) return null
+  if (list.type.kind !== 'array' || !isExact(list.type.element, column.type)) return null
+  return { column: column.column, operator: 'in', values: new Array<Expression>(elements).fill(list) }
 }
 
 /** column LIKE 'abc%': strings sort by their bytes, so all those with a prefix are adjacent. */
@@ -152,6 +164,7 @@ function impliedByOr(
     const [only, other] = ENDS.filter(([end]) => all.every((one) => (one.points ?? one[end]) !== null))
     // The range around several closed ranges would be taken for narrow, however far apart they are.
     if (only === undefined || other !== undefined) return []
+    if (all.some(({ points }) => points?.some(({ type }) => type.kind === 'array'))) return []
     const [end, operator, number] = only
     const value = extremeOf(
       number,

@@ -374,7 +374,7 @@ function accessTexts(table: TableDefinition, access: AccessPath, print: Print): 
     const name = nameOf(table, columns[at] as number)
     const [first] = points
     if (first !== undefined && points.length === 1) return `${name} = ${print(first)}`
-    return `${name} IN (${points.map(print).join(', ')})`
+    return `${name} IN (${[...new Set(points)].map(print).join(', ')})`
   })
   const name =
     access.low === null && access.high === null ? '' : nameOf(table, columns[texts.length] as number)

@@ -5,7 +5,7 @@
 
 import type { PlannedItem } from '../binder/select-list.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { chargeKey } from '../executor/key-ranges.ts'
+import { chargeKey, pointValues } from '../executor/key-ranges.ts'
 import { compileOutput, evaluateOnce, NO_ROW } from '../expression/compile.ts'
 import type { EvalFrame, Evaluate, Expression } from '../expression/expression.ts'
 import type { StatementInputs as PlanInputs } from '../expression/inputs.ts'
@@ -82,11 +82,9 @@ export function evaluateAll(evaluates: readonly Evaluate[], frame: EvalFrame): V
 /** All distinct keys that the values combine to, in order. NULL matches nothing. */
 export function keysOf({ table, keys }: TargetAccess, frame: EvalFrame): WriteInputs['keys'] {
   let combined: Value[][] = [[]]
-  for (const column of keys ?? []) {
-    const values = column.map((one) => evaluateOnce(one, frame)).filter((value) => value !== null)
-    combined = combined.flatMap((before) => values.map((value) => [...before, value]))
-  }
   const types = keyTypesOf(table)
+  for (const values of pointValues(keys ?? [], types, frame, evaluateOnce))
+    combined = combined.flatMap((before) => values.map((value) => [...before, value]))
   const encoded = combined.map((values) => {
     chargeKey(frame, values)
     return encodeKey(types, values)
