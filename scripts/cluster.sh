@@ -47,7 +47,7 @@ uses deploy/kalamdb, or deploy/docker if containers or volumes of that project a
 Environment:
   KVORUM_PASSWORD      the cluster password
   CLUSTER_DATA         with --local: the data directory
-  CLUSTER_REDIS_PORT, CLUSTER_HTTP_PORT, CLUSTER_PEER_PORT
+  CLUSTER_REDIS_PORT, CLUSTER_HTTP_PORT, CLUSTER_PEER_PORT, CLUSTER_POSTGRES_PORT
                        with --local: the ports of node 1
   CLUSTER_DEPLOY       with --docker: kalamdb or docker, to choose the project explicitly
 TEXT
@@ -210,6 +210,7 @@ start_local() {
   # An existing cluster keeps its ports.
   if [[ ! -f "$DATA/cluster.json" ]]; then
     ports=(--nodes "$NODES" --redis-port "$REDIS_PORT" --http-port "$HTTP_PORT" --peer-port "$PEER_PORT")
+    if [[ -n "${CLUSTER_POSTGRES_PORT:-}" ]]; then ports+=(--postgres-port "$CLUSTER_POSTGRES_PORT"); fi
   fi
   kvorum cluster start --data "$DATA" ${ports[@]+"${ports[@]}"}
 }

@@ -44,8 +44,9 @@ RUN ln -s /app/bin/kvorum.js /usr/local/bin/kvorum \
 USER 1000:1000
 WORKDIR /data
 VOLUME /data
-# The Redis port, the HTTP port (which also accepts the other client protocols) and the peer port.
-EXPOSE 6379 8080 9090
+# The Redis port, the HTTP port (which also accepts the other client protocols) and the peer port. The PostgreSQL port
+# is open only with KVORUM_POSTGRES_PORT=5432.
+EXPOSE 5432 6379 8080 9090
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=10s --start-period=30s --retries=3 CMD ["node", "/app/bin/kvorum.js", "health"]
 ENTRYPOINT ["node", "/app/bin/kvorum.js"]

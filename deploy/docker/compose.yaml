@@ -6,6 +6,7 @@
 # is disconnected from kv-cluster.
 #
 # KVORUM_PUBLISH          address to publish ports on (default: 127.0.0.1)
+# KVORUM_POSTGRES         set it to any value to publish the PostgreSQL ports 5432 to 5434 (default: not published)
 # KVORUM_PASSWORD         client password (default: none; in that case, publish ports only on 127.0.0.1)
 # KVORUM_CLUSTER_SECRET   file with the cluster secret, readable by user 1000 (default: a development secret)
 
@@ -47,11 +48,15 @@ x-environment: &environment
   KVORUM_INSECURE: "true"
   # Answer inline (non-RESP) commands in the plain line protocol: OK, the value, or DELETED.
   KVORUM_INLINE: plain
+  KVORUM_POSTGRES_PORT: "5432"
 
 services:
   kv-node1:
     <<: *node
     container_name: simple-kv-node1
+    extends:
+      file: postgres-ports.yaml
+      service: node1${KVORUM_POSTGRES:+-published}
     environment:
       <<: *environment
       KVORUM_NODE_ID: node1
@@ -72,6 +77,9 @@ services:
   kv-node2:
     <<: *node
     container_name: simple-kv-node2
+    extends:
+      file: postgres-ports.yaml
+      service: node2${KVORUM_POSTGRES:+-published}
     environment:
       <<: *environment
       KVORUM_NODE_ID: node2
@@ -92,6 +100,9 @@ services:
   kv-node3:
     <<: *node
     container_name: simple-kv-node3
+    extends:
+      file: postgres-ports.yaml
+      service: node3${KVORUM_POSTGRES:+-published}
     environment:
       <<: *environment
       KVORUM_NODE_ID: node3

@@ -38,6 +38,9 @@ spec:
     - name: http
       port: 8080
       targetPort: http
+    - name: postgres
+      port: 5432
+      targetPort: postgres
 ---
 # Evict at most one pod at a time, so that two of the three nodes remain as a quorum.
 apiVersion: policy/v1
@@ -112,6 +115,8 @@ spec:
             # number of replicas.
             - name: KVORUM_EXPECT
               value: "3"
+            - name: KVORUM_POSTGRES_PORT
+              value: "5432"
             - name: KVORUM_PASSWORD_FILE
               value: /etc/kvorum/password
             - name: KVORUM_CLUSTER_SECRET_FILE
@@ -144,6 +149,8 @@ spec:
               containerPort: 6379
             - name: http
               containerPort: 8080
+            - name: postgres
+              containerPort: 5432
             - name: peer
               containerPort: 9090
           # The ports open after the log has been read, which can take up to a minute on a slow disk.

@@ -136,6 +136,11 @@ function withLaunchOptions(command: Command): Command {
     .addOption(port('--redis-port', 'Redis port', 6379))
     .addOption(port('--http-port', 'HTTP port', 8081))
     .addOption(port('--peer-port', 'Peer port', 9091))
+    .option(
+      '--postgres-port <PORT>',
+      'PostgreSQL port of node1, or off (default: 5432, or another if it is in use). The other nodes use the next ports.',
+      (text) => (text === 'off' ? text : wholeNumber(1, PORT_MAX)(text)),
+    )
 }
 
 function addLogs(cluster: Command): void {

@@ -28,9 +28,18 @@ class Workspace {
   port = 0
 
   async open(): Promise<void> {
-    this.port = await freePorts(9)
+    this.port = await freePorts(12)
     const [redis, http, peer] = [this.port, this.port + 3, this.port + 6]
-    this.ports = ['--redis-port', `${redis}`, '--http-port', `${http}`, '--peer-port', `${peer}`]
+    this.ports = [
+      '--redis-port',
+      `${redis}`,
+      '--http-port',
+      `${http}`,
+      '--peer-port',
+      `${peer}`,
+      '--postgres-port',
+      `${this.port + 9}`,
+    ]
   }
 
   run(...args: string[]): Promise<CliResult> {
@@ -82,7 +91,12 @@ describe('kvorum cluster', () => {
 
   test('a cluster that starts whole is led by node1', async () => {
     const result = await workspace.start()
-    assert.match(result.stderr, /^Web console: http:\/\/127\.0\.0\.1:\d+\/console\n$/)
+    assert.deepEqual(result.stderr.trimEnd().split('\n'), [
+      `Web console: http://127.0.0.1:${workspace.port + 3}/console`,
+      ...[1, 2, 3].map(
+        (n) => `PostgreSQL on node${n}: postgres://root@127.0.0.1:${workspace.port + 8 + n}/postgres`,
+      ),
+    ])
     assert.deepEqual(result.stdout.split('\n'), [
       `Starting node1 on port ${workspace.port} (PRIMARY)...`,
       `Starting node2 on port ${workspace.port + 1} (SECONDARY)...`,

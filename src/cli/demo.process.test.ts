@@ -43,7 +43,15 @@ describe('kvorum demo', () => {
 
   test('shows every scene, and takes commands, on a cluster for the clients of the first system', async () => {
     const port = await freePorts(9)
-    const ports = ['--redis-port', `${port}`, '--http-port', `${port + 3}`, '--peer-port', `${port + 6}`]
+    const ports = [
+      '--redis-port',
+      `${port}`,
+      '--http-port',
+      `${port + 3}`,
+      '--peer-port',
+      `${port + 6}`,
+      '--postgres-port=off',
+    ]
     const started = await run(['cluster', 'start', '--compat', 's1', ...ports])
     assert.equal(started.status, 0, started.stdout + started.stderr)
     assert.match(started.stdout, new RegExp(`Starting node1 on port ${port} \\(PRIMARY\\)`))
@@ -71,7 +79,15 @@ describe('kvorum demo', () => {
 
   test('says what to do when something else listens there', async () => {
     const port = await freePorts(9)
-    const ports = ['--redis-port', `${port}`, '--http-port', `${port + 3}`, '--peer-port', `${port + 6}`]
+    const ports = [
+      '--redis-port',
+      `${port}`,
+      '--http-port',
+      `${port + 3}`,
+      '--peer-port',
+      `${port + 6}`,
+      '--postgres-port=off',
+    ]
     await run(['cluster', 'start', '--nodes', '1', '--data', 'one', ...ports])
     const { status, stderr } = await run(['demo', '--port', `${port}`])
     await run(['cluster', 'stop', '--data', 'one'])

@@ -70,7 +70,12 @@ test('every KVORUM_ variable of a pod is a setting with a value that it takes, a
 })
 
 test('ports of services, pods and the program are the same, and probes ask what answers', () => {
-  const ports = { redis: config.redisPort, http: config.httpPort, peer: config.peerPort }
+  const ports = {
+    redis: config.redisPort,
+    http: config.httpPort,
+    postgres: config.postgresPort,
+    peer: config.peerPort,
+  }
   const open = (container.ports ?? []).map(({ name, containerPort }) => [name, containerPort])
   assert.deepEqual(Object.fromEntries(open), ports)
   const served = services.flatMap(({ spec }) => spec.ports)

@@ -16,6 +16,8 @@ export interface EmbeddedUrls {
   readonly redis: string
   /** `http[s]://host:port`. It has no password, because fetch() refuses such URLs. */
   readonly http: string
+  /** `postgres://root[:password]@host:port/postgres`. It is empty if `postgresPort` is `off`. */
+  readonly postgres: string
 }
 
 /** One node, which a test can stop and start again. */
@@ -118,7 +120,7 @@ function memberOf(cluster: EmbeddedCluster, report: ListeningReport, index: numb
   const start = (): Promise<void> => cluster.start(index)
   return {
     name: report.name,
-    urls: { redis: report.redisUrl, http: report.httpUrl },
+    urls: { redis: report.redisUrl, http: report.httpUrl, postgres: report.postgresUrl },
     data: report.data,
     get pid() {
       return cluster.pidOf(index)

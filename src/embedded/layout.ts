@@ -14,6 +14,8 @@ const NODES_MAX = 9
 const PORTS = ['redisPort', 'httpPort', 'peerPort'] as const
 /** One block per node. */
 export const EMBEDDED_PORTS: PortRange = { lowest: 12_000, blocks: 2_000, size: PORTS.length + 1 }
+/** A range of its own, because other versions of the package share the range above and must agree on its blocks. */
+const POSTGRES_PORTS: PortRange = { lowest: 10_000, blocks: 1_000, size: 2 }
 /** Settings that describe one node, or that `nodes` replaces. */
 const SINGLE_NODE_SETTINGS = ['nodeId', 'cluster', 'expect', 'addr', 'advertiseRedis', 'advertiseHttp']
 
@@ -43,12 +45,19 @@ export async function planLayout(options: OpenOptions): Promise<EmbeddedLayout> 
     if (temporary !== null) await rm(temporary, { recursive: true, force: true })
   }
   try {
-    for (let i = 0; i < nodes; i++) blocks.push(await reservePorts(EMBEDDED_PORTS, firstBlockFor(kept?.[i])))
+    const reserve = async (range: PortRange, index: number): Promise<number> => {
+      const block = await reservePorts(range, firstBlockFor(kept?.[index]))
+      blocks.push(block)
+      return block.first
+    }
+    const ports: Texts[] = []
+    for (let i = 0; i < nodes; i++)
+      ports.push(portsOf(settings, await reserve(EMBEDDED_PORTS, i), await reserve(POSTGRES_PORTS, i), i))
     if (kept === null) temporary = mkdtempSync(join(resolve(tmpdir()), 'kvorum-'))
     const directories = kept ?? directoriesIn(temporary as string, nodes)
     // All are created before any node starts, so that their number is the size of the cluster.
     if (nodes > 1) for (const directory of directories) mkdirSync(directory, { recursive: true })
-    const own = blocks.map((block, i) => ({ ...portsOf(settings, block, i), data: directories[i] as string }))
+    const own = ports.map((texts, i) => ({ ...texts, data: directories[i] as string }))
     const parts = nodes === 1 ? own.map((texts) => singleNode(settings, texts)) : clusterNodes(settings, own)
     const common = { kind: 'start', wantsLog: Boolean(log), isWholeCluster: nodes > 1 } as const
     return { starts: parts.map((part) => ({ ...common, ...part })), temporary, release }
@@ -102,12 +111,15 @@ function firstBlockFor(directory: string | undefined): number {
   return createHash('sha256').update(directory).digest().readUInt32BE()
 }
 
-function portsOf(settings: Texts, { first }: PortBlock, index: number): Texts {
-  const portOf = (given: string | undefined, offset: number): string => {
-    if (given === undefined || given === '0') return String(first + offset)
+function portsOf(settings: Texts, first: number, postgres: number, index: number): Texts {
+  const portOf = (given: string | undefined, reserved: number): string => {
+    if (given === undefined || given === '0') return String(reserved)
     return /^\d+$/.test(given) ? String(Number(given) + index) : given
   }
-  return Object.fromEntries(PORTS.map((name, offset) => [name, portOf(settings[name], offset)]))
+  return {
+    ...Object.fromEntries(PORTS.map((name, offset) => [name, portOf(settings[name], first + offset)])),
+    postgresPort: portOf(settings.postgresPort, postgres),
+  }
 }
 
 type NodeTexts = Pick<StartRequest, 'settings' | 'defaults'>

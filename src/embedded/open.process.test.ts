@@ -182,13 +182,14 @@ test('a failed open gives the reason and leaves nothing behind', async () => {
 })
 
 test('a named configuration file replaces the defaults, and options override it', async () => {
-  const [config, data, port] = [join(root, 'node.toml'), join(root, 'configured'), await freePorts(2)]
+  const [config, data, port] = [join(root, 'node.toml'), join(root, 'configured'), await freePorts(3)]
   writeFileSync(config, `data = '${data}'\npassword = 'filed'\nhttp_port = ${port}\nredis_port = 1\n`)
-  const node = await opened({ config, redisPort: port + 1 })
+  const node = await opened({ config, redisPort: port + 1, postgresPort: port + 2 })
   await node.client.set('a', 1)
   assert.deepEqual(node.urls, {
     http: `http://127.0.0.1:${port}`,
     redis: `redis://:filed@127.0.0.1:${port + 1}`,
+    postgres: `postgres://root:filed@127.0.0.1:${port + 2}/postgres`,
   })
   await node.close()
   assert.ok(existsSync(join(data, 'IDENTITY')))

@@ -23,6 +23,8 @@ export interface StartSettings {
   redisPort: number
   /** By default, a free port. With `nodes`, the first of consecutive ports. */
   httpPort: number
+  /** By default, a free port. With `nodes`, the first of consecutive ports. */
+  postgresPort: number | 'off'
   /** By default, a free port, or 9090 with `cluster`. With `nodes`, the first of consecutive ports. */
   peerPort: number
   /** The members of the cluster that this node belongs to, as `name=host:port` with peer ports, or `dns:NAME`. */
@@ -50,6 +52,7 @@ export interface StartSettings {
   tlsCrl: string
   tlsRedis: TlsMode
   tlsHttp: TlsMode
+  tlsPostgres: TlsMode
   tlsPeer: TlsMode
   tlsClients: 'none' | 'optional' | 'required'
   insecure: boolean

@@ -129,12 +129,19 @@ function listeningReport(config: NodeConfig, opened: Node, frontends: Frontends)
   const login = password === '' ? '' : `:${encodeURIComponent(password)}@`
   const redisScheme = `redis${secure(config.onePort ? tlsHttp : config.tlsRedis)}`
   const path = (file: string): string => (file === '' ? '' : resolve(file))
+  const { postgresPort } = frontends
+  const sslMode = secure(config.tlsPostgres) === '' ? '' : '?sslmode=require'
+  const root = login === '' ? 'root@' : `root${login}`
   return {
     kind: 'listening',
     name: opened.status().name,
     data: resolve(config.data),
     redisUrl: `${redisScheme}://${login}${formatHostPort(host, frontends.redisPort)}`,
     httpUrl: `http${secure(tlsHttp)}://${formatHostPort(host, frontends.httpPort)}`,
+    postgresUrl:
+      postgresPort === null
+        ? ''
+        : `postgres://${root}${formatHostPort(host, postgresPort)}/postgres${sslMode}`,
     password,
     hasCluster: config.cluster.length > 0,
     tls: { cert: path(tlsCert), key: path(tlsKey), ca: path(tlsCa), passphrase: config.tlsKeyPassphrase },

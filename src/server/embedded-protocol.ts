@@ -25,6 +25,8 @@ export interface ListeningReport {
   readonly data: string
   readonly redisUrl: string
   readonly httpUrl: string
+  /** '' if the port is off. */
+  readonly postgresUrl: string
   readonly password: string
   /** The node was given a list of members, or a DNS name. */
   readonly hasCluster: boolean

@@ -17,6 +17,7 @@ import {
   requireLayout,
   tlsDirectory,
 } from './layout.ts'
+import { notePostgresUrls } from './postgres-ports.ts'
 import { viewCluster } from './probe.ts'
 import { killNode, runningNodes, stopNodes } from './processes.ts'
 
@@ -50,6 +51,7 @@ export async function showStatus(folder: string, json: boolean): Promise<void> {
   } else {
     for (const { node, running } of rows)
       print(statusLine(layout, node, roleWord(node, view.leader), running))
+    notePostgresUrls(layout)
   }
   if (view.leader === '')
     throw new CliError(exitCodes.noQuorum, 'The cluster has no leader', 'kvorum cluster start')

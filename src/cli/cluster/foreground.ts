@@ -9,6 +9,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { exitCodes, narrate, note, printResult } from '../exit.ts'
 import { aborted, interruptSignal } from '../interrupted.ts'
 import { type ClusterLayout, type LocalNode, loadLayout } from './layout.ts'
+import { postgresUrl } from './postgres-ports.ts'
 import { viewCluster } from './probe.ts'
 import { findProcess, runningNodes, stopNodes } from './processes.ts'
 
@@ -47,8 +48,10 @@ async function stopOwn(layout: ClusterLayout | null, others: ReadonlySet<string>
 
 function hints(layout: ClusterLayout, stop: string): string {
   const [first] = layout.nodes
+  const url = first === undefined ? null : postgresUrl(first)
   return [
     `Try it:   redis-cli -p ${first?.redisPort} set greeting hello`,
+    ...(url === null ? [] : [`SQL:      psql ${url}`]),
     `Health:   curl http://127.0.0.1:${first?.httpPort}/readyz`,
     `Data:     ${layout.folder}`,
     `Stop:     ${stop}`,

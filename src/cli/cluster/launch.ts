@@ -27,6 +27,7 @@ import {
   saveLayout,
 } from './layout.ts'
 import { portHolder } from './ports.ts'
+import { notePostgresUrls, withFreePostgresPorts } from './postgres-ports.ts'
 import { nodeRole, readiness, viewCluster } from './probe.ts'
 import { findProcess, lastLogLines, startNode } from './processes.ts'
 import { StartLines } from './start-lines.ts'
@@ -44,9 +45,11 @@ export async function launchCluster(
   nodeArguments: readonly string[],
 ): Promise<ClusterLayout> {
   const saved = loadLayout(folder)
-  const layout = saved === null ? newLayout(folder, options) : adaptLayout(saved, options)
-  const down = layout.nodes.filter((node) => findProcess(layout, node) === null)
-  if (saved !== null && down.length < layout.nodes.length) requireUnchanged(saved, layout)
+  const wanted = saved === null ? newLayout(folder, options) : adaptLayout(saved, options)
+  const names = new Set(wanted.nodes.flatMap((node) => (findProcess(wanted, node) === null ? node.name : [])))
+  if (saved !== null && names.size < wanted.nodes.length) requireUnchanged(saved, wanted)
+  const layout = await withFreePostgresPorts(wanted, names)
+  const down = layout.nodes.filter(({ name }) => names.has(name))
   await requireFreePorts(down)
   await makeCertificates(layout)
   saveLayout(layout)
@@ -61,7 +64,10 @@ export async function launchCluster(
   const elected = await requireLeader(layout, leader)
   const console = consoleUrl(`${HOST}:${first.httpPort}`, first.caFile !== undefined)
   const nodes = layout.nodes.map((node) => ({ ...node, started: down.includes(node) }))
-  if (!isJsonOutput()) note(`Web console: ${console}`)
+  if (!isJsonOutput()) {
+    note(`Web console: ${console}`)
+    notePostgresUrls(layout)
+  }
   printResult(
     { leader: elected, console, folder: layout.folder, nodes },
     down.length > 0 ? 'Cluster started successfully!' : 'Cluster is already running.',
@@ -114,7 +120,9 @@ function requireUnchanged(saved: ClusterLayout, wanted: ClusterLayout): void {
   const differ = (of: (layout: ClusterLayout) => unknown): boolean =>
     JSON.stringify(of(saved)) !== JSON.stringify(of(wanted))
   const changes = [
-    differ(({ nodes }) => nodes.map((node) => [node.redisPort, node.httpPort])) ? 'ports' : '',
+    differ(({ nodes }) => nodes.map((node) => [node.redisPort, node.httpPort, node.postgresPort]))
+      ? 'ports'
+      : '',
     differ(({ nodes }) => nodes.map((node) => node.caFile)) ? '--tls' : '',
     differ(({ compat }) => compat) ? '--compat' : '',
   ].filter((change) => change !== '')
@@ -129,6 +137,7 @@ const PORT_FLAGS = [
   { flag: '--redis-port', key: 'redisPort', other: 16_379 },
   { flag: '--http-port', key: 'httpPort', other: 18_081 },
   { flag: '--peer-port', key: 'peerPort', other: 19_091 },
+  { flag: '--postgres-port', key: 'postgresPort', other: 15_432 },
 ] as const
 
 /** Throws if a port is in use, naming the process that holds it and suggesting a fix. */
@@ -138,10 +147,11 @@ async function requireFreePorts(nodes: readonly LocalNode[]): Promise<void> {
   const pids = new Set<number>()
   for (const node of nodes) {
     for (const row of PORT_FLAGS) {
-      const holder = await portHolder(HOST, node[row.key])
+      const port = node[row.key]
+      const holder = port === undefined ? null : await portHolder(HOST, port)
       if (holder === null) continue
       const who = holder.pid === null ? 'another process' : `process ${holder.pid}: ${holder.command}`
-      problems.push(`Port ${node[row.key]} (${node.name}) is in use by ${who}`)
+      problems.push(`Port ${port} (${node.name}) is in use by ${who}`)
       remedies.add(`${row.flag} ${row.other}`)
       if (holder.pid !== null) pids.add(holder.pid)
     }

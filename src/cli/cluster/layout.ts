@@ -12,7 +12,7 @@ import { join, resolve } from 'node:path'
 import { CliError, exitCodes, usageError } from '../exit.ts'
 
 export const DEFAULT_CLUSTER_DIRECTORY = './kvorum-data/cluster'
-export const DEFAULT_PORTS: BasePorts = { redis: 6379, http: 8081, peer: 9091 }
+export const DEFAULT_PORTS: BasePorts = { redis: 6379, http: 8081, peer: 9091, postgres: 5432 }
 export const DEFAULT_NODES = 3
 const LAYOUT_VERSION = 1
 const LAYOUT_FILE = 'cluster.json'
@@ -24,6 +24,7 @@ export interface BasePorts {
   readonly redis: number
   readonly http: number
   readonly peer: number
+  readonly postgres: number
 }
 
 export interface LocalNode {
@@ -31,6 +32,8 @@ export interface LocalNode {
   readonly redisPort: number
   readonly httpPort: number
   readonly peerPort: number
+  /** Absent if it is off, as in a cluster that an older version created. */
+  readonly postgresPort?: number
   /** The CA of the cluster's certificates. Absent without TLS. */
   readonly caFile?: string
 }
@@ -45,6 +48,8 @@ export interface ClusterLayout {
   readonly nodes: readonly LocalNode[]
   /** Null if no earlier system is emulated. */
   readonly compat: Compat | null
+  /** The user did not choose the PostgreSQL ports, so a start replaces those that are in use. */
+  readonly canMovePostgres?: boolean
 }
 
 /** The user's flags. An absent one means the saved value, or the default. */
@@ -53,6 +58,7 @@ export interface LayoutOptions {
   readonly redisPort?: number
   readonly httpPort?: number
   readonly peerPort?: number
+  readonly postgresPort?: number | 'off'
   /** Use TLS with generated certificates. */
   readonly tls?: boolean
   readonly compat?: Compat
@@ -91,13 +97,19 @@ export function loadLayout(folder: string): ClusterLayout | null {
     )
   }
   const compat = Object.hasOwn(compatInline, saved.compat ?? '') ? (saved.compat as Compat) : null
-  return { folder: resolve(folder), nodes: saved.nodes, compat }
+  return {
+    folder: resolve(folder),
+    nodes: saved.nodes,
+    compat,
+    canMovePostgres: saved.canMovePostgres === true,
+  }
 }
 
 interface SavedLayout {
   readonly version: number
   readonly nodes: readonly LocalNode[]
   readonly compat: string | null
+  readonly canMovePostgres?: boolean
 }
 
 function parseLayout(path: string): SavedLayout {
@@ -118,8 +130,8 @@ export function requireLayout(folder: string): ClusterLayout {
 export function saveLayout(layout: ClusterLayout): void {
   mkdirSync(layout.folder, { recursive: true })
   const path = layoutFile(layout)
-  const { compat, nodes } = layout
-  const saved = { version: LAYOUT_VERSION, compat, nodes }
+  const { compat, canMovePostgres, nodes } = layout
+  const saved = { version: LAYOUT_VERSION, compat, canMovePostgres, nodes }
   writeFileSync(`${path}.new`, `${JSON.stringify(saved, null, 2)}\n`)
   renameSync(`${path}.new`, path)
 }
@@ -137,8 +149,20 @@ export function newLayout(folder: string, options: LayoutOptions): ClusterLayout
     peerPort: base.peer + index,
     ...(options.tls === true ? { caFile: caFileOf(folder) } : {}),
   }))
+  const layout = { folder: resolve(folder), nodes, compat: options.compat ?? null }
+  if (options.postgresPort !== undefined) return withPostgresPorts(layout, options.postgresPort)
   requireDistinctPorts(nodes)
-  return { folder: resolve(folder), nodes, compat: options.compat ?? null }
+  const defaults = nodes.map((node, index) => ({ ...node, postgresPort: DEFAULT_PORTS.postgres + index }))
+  return { ...layout, nodes: defaults, canMovePostgres: true }
+}
+
+/** Applies the ports that the user chose. */
+function withPostgresPorts(layout: ClusterLayout, first: number | 'off'): ClusterLayout {
+  const nodes = layout.nodes.map(({ postgresPort: _old, ...node }, index) =>
+    first === 'off' ? node : { ...node, postgresPort: first + index },
+  )
+  requireDistinctPorts(nodes, true)
+  return { ...layout, nodes, canMovePostgres: false }
 }
 
 /** Applies new client ports to the saved layout. Size and peer ports are cluster state and cannot change. */
@@ -161,16 +185,30 @@ export function adaptLayout(saved: ClusterLayout, options: LayoutOptions): Clust
     redisPort: options.redisPort === undefined ? node.redisPort : options.redisPort + index,
     httpPort: options.httpPort === undefined ? node.httpPort : options.httpPort + index,
   }))
-  requireDistinctPorts(nodes)
-  return { ...saved, nodes, compat: options.compat ?? saved.compat }
+  const layout = { ...saved, nodes, compat: options.compat ?? saved.compat }
+  if (options.postgresPort !== undefined) return withPostgresPorts(layout, options.postgresPort)
+  requireDistinctPorts(nodes, saved.canMovePostgres !== true)
+  return layout
 }
 
 function caFileOf(folder: string): string {
   return join(tlsDirectory(folder), 'ca.crt')
 }
 
-function requireDistinctPorts(nodes: readonly LocalNode[]): void {
-  const ports = nodes.flatMap((node) => [node.redisPort, node.httpPort, node.peerPort])
+export function portsOf(
+  { redisPort, httpPort, peerPort, postgresPort }: LocalNode,
+  withPostgres = true,
+): number[] {
+  return [
+    redisPort,
+    httpPort,
+    peerPort,
+    ...(withPostgres && postgresPort !== undefined ? [postgresPort] : []),
+  ]
+}
+
+function requireDistinctPorts(nodes: readonly LocalNode[], withPostgres = false): void {
+  const ports = nodes.flatMap((node) => portsOf(node, withPostgres))
   const repeated = ports.find((port, index) => ports.indexOf(port) !== index)
   if (repeated !== undefined) throw usageError(`Port ${repeated} would be used twice`)
   const wrong = ports.find((port) => port < 1 || port > 65_535)

@@ -20,7 +20,7 @@ export async function portHolder(host: string, port: number): Promise<PortHolder
   return process.platform === 'linux' ? findHolder(port) : { pid: null, command: '' }
 }
 
-function canListen(host: string, port: number): Promise<boolean> {
+export function canListen(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer()
     server.once('error', () => resolve(false))

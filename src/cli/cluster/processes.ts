@@ -15,7 +15,12 @@ import type { ClusterLayout, LocalNode } from './layout.ts'
 import { dataDirectory, HOST, logFile, pidFile } from './layout.ts'
 
 /** Environment variables that apply to a single node and must not be inherited by all of them. */
-const PER_NODE_VARIABLES = ['KVORUM_ADVERTISE_REDIS', 'KVORUM_ADVERTISE_HTTP', 'KVORUM_NODE_PROGRAM']
+const PER_NODE_VARIABLES = [
+  'KVORUM_ADVERTISE_REDIS',
+  'KVORUM_ADVERTISE_HTTP',
+  'KVORUM_NODE_PROGRAM',
+  'KVORUM_POSTGRES_PORT',
+]
 /** A log larger than this is rotated when its node starts. */
 const LOG_BYTES_MAX = 64 * 1024 * 1024
 /** A node shuts down within 5 s (R17), so one that takes this long is hung. */
@@ -41,6 +46,7 @@ export function startNode(layout: ClusterLayout, node: LocalNode, more: readonly
       `--redis-port=${node.redisPort}`,
       `--http-port=${node.httpPort}`,
       `--peer-port=${node.peerPort}`,
+      ...(node.postgresPort === undefined ? [] : [`--postgres-port=${node.postgresPort}`]),
       `--data=${dataDirectory(layout, node)}`,
       `--cluster=${members}`,
       ...certificateFlags(layout, node),

@@ -114,6 +114,7 @@ export async function onTemporaryCluster(
       redisPort: base,
       httpPort: base + NODES,
       peerPort: base + 2 * NODES,
+      postgresPort: 'off' as const,
       compat: 's1' as const,
     }
     const layout = await launchCluster(folder, options, [])

@@ -82,7 +82,7 @@ test('the life of a local cluster prints nothing but JSON', { timeout: 300_000 }
   }
   try {
     const [started] = await run(
-      `cluster start --nodes 1 --redis-port ${port} --http-port ${port + 1} --peer-port ${port + 2}`,
+      `cluster start --nodes 1 --redis-port ${port} --http-port ${port + 1} --peer-port ${port + 2} --postgres-port off`,
     )
     assert.deepEqual([started.leader, started.console], ['node1', `http://127.0.0.1:${port + 1}/console`])
     assert.deepEqual(await run('shell', 'SET a "\\xff"\nGET a\n'), [

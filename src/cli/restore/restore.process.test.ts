@@ -93,7 +93,7 @@ test('a whole cluster is restored for kvorum cluster start', () =>
     assert.match((await restore(destination, data, '--cluster')).stderr, /is not empty/)
     const flags = ['--data', data, '--redis-port', String(port), '--http-port', String(port + 2)]
     try {
-      const started = await runKvorum(['cluster', 'start', ...flags])
+      const started = await runKvorum(['cluster', 'start', '--postgres-port=off', ...flags])
       assert.equal(started.status, 0, started.stderr)
       const { options } = cluster.node(0)
       await verify(new NodeProcess({ ...options, name: 'node2', redisPort: port + 1 }))

@@ -28,6 +28,7 @@ describe('scripts/cluster.sh --local', () => {
       'KVORUM_HOLD_MS=30000',
       `CLUSTER_DATA=${join(folder, 'data')}`,
       `CLUSTER_REDIS_PORT=${port}`,
+      'CLUSTER_POSTGRES_PORT=off',
       `CLUSTER_HTTP_PORT=${port + 3}`,
       `CLUSTER_PEER_PORT=${port + 6}`,
     ]

@@ -9,9 +9,17 @@ import { until } from '../processes/wait.ts'
 import { DEPLOY_DIRECTORY } from './prometheus.ts'
 
 /** The ports of the shipped configuration, by purpose. */
-const SHIPPED = { redis: 6390, redisLeader: 6391, http: 8090, httpLeader: 8091, statistics: 8404 } as const
+const SHIPPED = {
+  redis: 6390,
+  redisLeader: 6391,
+  http: 8090,
+  httpLeader: 8091,
+  postgres: 5440,
+  statistics: 8404,
+} as const
 const SHIPPED_REDIS = 6379
 const SHIPPED_HTTP = 8081
+const SHIPPED_POSTGRES = 5432
 
 export type HaproxyPorts = Readonly<Record<keyof typeof SHIPPED, number>>
 
@@ -24,7 +32,12 @@ export interface ServerState {
 
 /** The address of a node, whether or not it is running. */
 export interface BackendNode {
-  readonly options: { readonly host: string; readonly redisPort: number; readonly httpPort: number }
+  readonly options: {
+    readonly host: string
+    readonly redisPort: number
+    readonly httpPort: number
+    readonly postgresPort?: number
+  }
 }
 
 export class Haproxy {
@@ -95,7 +108,10 @@ function configFor(shipped: string, ports: HaproxyPorts, nodes: readonly Backend
     config = replaced(config, `bind :${port}`, `bind 127.0.0.1:${ports[name as keyof typeof SHIPPED]}`)
   }
   for (const [i, { options }] of nodes.entries()) {
-    const { host, redisPort, httpPort } = options
+    // A node without a PostgreSQL port still passes the checks of that section.
+    const { host, redisPort, httpPort, postgresPort = httpPort } = options
+    const postgres = `127.0.0.1:${SHIPPED_POSTGRES + i} check port ${SHIPPED_HTTP + i}`
+    config = replaced(config, postgres, `${host}:${postgresPort} check port ${httpPort}`)
     config = replaced(config, `127.0.0.1:${SHIPPED_REDIS + i} check`, `${host}:${redisPort} check`)
     config = replaced(config, `127.0.0.1:${SHIPPED_HTTP + i} check`, `${host}:${httpPort} check`)
   }

@@ -53,7 +53,7 @@ async function toOneMachine(drill: RestoreDrill): Promise<void> {
   const folder = join(drill.cluster.folder, 'local')
   await runKvorumOrThrow('restore', drill.destination, '--data', folder, ...cluster)
   try {
-    await runKvorumOrThrow('cluster', 'start', '--data', folder, ...ports)
+    await runKvorumOrThrow('cluster', 'start', '--data', folder, '--postgres-port=off', ...ports)
     const nodes = Array.from({ length: LOCAL_NODES }, (_, i) => {
       const name = `node${i + 1}`
       const [redisPort, httpPort] = [port + i, port + LOCAL_NODES + i]
