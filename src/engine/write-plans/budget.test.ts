@@ -7,9 +7,9 @@ import { limits } from '../../protocol/limits.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
 import { characterSteps } from '../../sql/functions/costs.ts'
 import type { ParameterType } from '../../sql/functions/function.ts'
+import { parameterAt } from '../../sql/functions/function.ts'
 import { FUNCTION } from '../../sql/functions/function-numbers.ts'
 import { allFunctions } from '../../sql/functions/function-table.ts'
-import { parameterAt } from '../../sql/functions/resolve.ts'
 import type { TypeKind } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { fixedStatementContext } from '../../testing/sql/expressions.ts'
@@ -24,7 +24,7 @@ const LAZY = ['and', 'or', 'case', 'case of', 'pg_typeof']
 /** Given as a parameter. */
 function kindOf(parameter: ParameterType): TypeKind {
   if (parameter === 'any' || parameter === 'shown' || parameter === 'same') return 'text'
-  return parameter === 'whole' ? 'int' : parameter
+  return parameter === 'whole' ? 'int' : (parameter as TypeKind)
 }
 
 function longest(kind: TypeKind, length: number): Value | undefined {

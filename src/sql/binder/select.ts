@@ -85,7 +85,7 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
   const { ofKeys, ofItems } = setCalls.expansions(keys, arranged.items, having)
   const countScope = blockScope(environment, { names: NO_NAMES, first, aggregate: null })
   const count = (count: ExpressionSyntax | null): Expression | null =>
-    count && coerce(bind(count, countScope), { kind: 'bigint' }, 'assignment', count.at)
+    count && coerce(bind(count, countScope), { kind: 'bigint' }, 'assignment', count.at, countScope.inputs)
   let bound: QueryBlock = {
     with: block.with,
     from: withDeletedRows(source, where, inputs),

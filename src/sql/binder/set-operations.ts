@@ -113,7 +113,12 @@ export function bindValues(
   checkRowLengths(rows)
   const unified = (rows[0] ?? []).map(({ at }, i) => {
     const items = bound.map((row) => row[i] as Expression)
-    if (commonType(items.map(({ type }) => type)) === null)
+    if (
+      commonType(
+        items.map(({ type }) => type),
+        scope.inputs,
+      ) === null
+    )
       throw new SqlFailure('VALUES_TYPES', [`${i + 1}`], at)
     return unifyColumn(items, 'VALUES', at, scope.inputs)
   })

@@ -205,8 +205,10 @@ function bindCallee(syntax: CallSyntax, scope: NameScope): Omit<WindowCall, 'fra
   const found = resolve(
     callees,
     bound.map(({ type }) => type),
+    scope.inputs,
   )
-  if (found === null || (name === 'count' && syntax.args.length === 0)) return refuseCall(name, bound, at)
+  if (found === null || (name === 'count' && syntax.args.length === 0))
+    return refuseCall(name, bound, at, scope.inputs)
   const { callee } = found
   const args = castArguments(found.signature, bound, name, at, scope.inputs, unifyColumn)
   if ('isOrderedSet' in callee && callee.isOrderedSet && !args.slice(1).every(isRowIndependent)) {
@@ -249,6 +251,8 @@ const OFFSET_TYPES: Readonly<Partial<Record<TypeKind, string>>> = {
   int: 'whole',
   bigint: 'whole',
   decimal: 'decimal',
+  numeric: 'numeric',
+  real: 'double',
   float: 'double',
   double: 'double',
   date: 'interval',
@@ -259,9 +263,10 @@ const OFFSET_TYPES: Readonly<Partial<Record<TypeKind, string>>> = {
 }
 
 function rangeOffset(offset: Expression, key: SqlType, { inputs }: NameScope, at: number): Expression {
-  const parameter = OFFSET_TYPES[key.kind]
+  const isNumeric = key.kind === 'decimal' && inputs.environment.dialect === 'postgres'
+  const parameter = OFFSET_TYPES[isNumeric ? 'numeric' : key.kind]
   const signatures = parameter === undefined ? [] : [signature(`${parameter} -> first`)]
-  const found = resolve([{ signatures }], [offset.type])
+  const found = resolve([{ signatures }], [offset.type], inputs)
   if (found !== null) return castArguments(found.signature, [offset], 'RANGE', at, inputs)[0] as Expression
   const what = `a RANGE offset of type ${typeText(offset.type)} for an ORDER BY column of type ${typeText(key)}`
   throw new SqlFailure(

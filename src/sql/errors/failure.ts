@@ -17,12 +17,14 @@ import { scalarErrors } from './scalar-errors.ts'
 import { schemaErrors } from './schema-errors.ts'
 import { syntaxErrors } from './syntax-errors.ts'
 import { tableErrors } from './table-errors.ts'
+import { typeErrors } from './type-errors.ts'
 import { valueErrors } from './value-errors.ts'
 import { writeErrors } from './write-errors.ts'
 
 const forms = {
   ...syntaxErrors,
   ...valueErrors,
+  ...typeErrors,
   ...containerErrors,
   ...expressionErrors,
   ...schemaErrors,

@@ -10,7 +10,7 @@ import { resolve } from '../functions/resolve.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { bindSetCall } from './bind-set-call.ts'
-import { callOf, castArguments, isRowIndependent, refuseCall, resultOf } from './call.ts'
+import { callOf, castArguments, dialectOf, isRowIndependent, refuseCall, resultOf } from './call.ts'
 import type { Expression } from './expression.ts'
 import type { Binder, CallSyntax } from './scope.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
@@ -38,12 +38,14 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   }
   if (name === 'grouping') return bindAggregate(binder, [groupingFunction], syntax)
   const { inputs, setCall } = binder.scope
-  if (isSetReturning(name)) {
+  if (isSetReturning(name, dialect)) {
     if (setCall === undefined) throw new SqlFailure('NO_SET_HERE', [name, 'here'], at)
     return setCall(bindSetCall(binder, syntax))
   }
   const bound = args.map((arg) => bindArgument(binder, name, arg))
-  const call = callOf(callees, bound, at, inputs) ?? refuseCall(name, bound, at)
+  const call =
+    callOf(functionsNamed(name, dialectOf(bound, inputs)), bound, at, inputs) ??
+    refuseCall(name, bound, at, inputs)
   const isSchema = call.kind === 'call' && call.function === FUNCTION.currentSchema
   if (!isSchema || inputs.namespace === undefined) return call
   return { kind: 'constant', type: call.type, value: inputs.namespace }
@@ -83,10 +85,12 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
   const outerNames = scope.outerNames?.()
   const bound = isCountStar ? [] : args.map((arg) => bindArgument(inner, name, arg, isDistinct))
   const found = resolve(
-    named,
+    name === 'grouping' ? named : aggregatesNamed(name, dialectOf(bound, scope.inputs)),
     bound.map(({ type }) => type),
+    scope.inputs,
   )
-  if (found === null || (name === 'count' && args.length === 0)) return refuseCall(name, bound, at)
+  if (found === null || (name === 'count' && args.length === 0))
+    return refuseCall(name, bound, at, scope.inputs)
   const cast = castArguments(found.signature, bound, name, at, scope.inputs)
   const { isOrderedSet } = found.callee
   if (isOrderedSet && !isWithinGroup && syntax.order.length > 0) {

@@ -33,8 +33,9 @@ export function bindSetCall(binder: Binder, { name, args, at }: SetCallSyntax): 
   const found = resolve(
     setFunctionsNamed(name, inputs.environment.dialect),
     bound.map(({ type }) => type),
+    inputs,
   )
-  if (found === null) return refuseCall(name, bound, at)
+  if (found === null) return refuseCall(name, bound, at, inputs)
   const { callee, signature } = found
   const cast = castArguments(signature, bound, name, at, inputs)
   const result = resultOf(signature, cast, inputs)

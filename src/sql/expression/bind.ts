@@ -22,10 +22,10 @@ import {
   negated,
   negativeForm,
 } from './bind-comparison.ts'
-import { callNumber, callOperator, coerceForComparison, unifyTypes } from './call.ts'
+import { callNumber, callOperator, coerceForComparison, dialectOf, unifyTypes } from './call.ts'
 import { BOOLEAN, castTo, coerce, condition, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
-import { STRUCTURED } from './inputs.ts'
+import { leastInteger, STRUCTURED } from './inputs.ts'
 import { chargeCopies, chargeNodes, nodesOf } from './plan-size.ts'
 import { qualifierOf } from './qualifier.ts'
 import type { Binder, NameScope, SubquerySyntax } from './scope.ts'
@@ -199,9 +199,13 @@ class ExpressionBinder implements Binder {
   #unary({ operator, operand, at }: Of<'unary'>): Expression {
     if (operator === 'not') return negated(this.condition(operand, 'NOT'))
     const bound = this.bind(operand)
+    const { inputs } = this.scope
+    const isPostgres = inputs.environment.dialect === 'postgres'
     // As in SQLite, a plus sign before text has no effect.
-    if (operator === '+' && bound.type.kind === 'text') return bound
-    return callOperator(operator, [bound], at, this.scope.inputs)
+    if (operator === '+' && bound.type.kind === 'text' && !isPostgres) return bound
+    const least =
+      isPostgres && operator === '-' && operand.kind === 'literal' && leastInteger(inputs, operand.index)
+    return least || callOperator(operator, [bound], at, inputs)
   }
 
   #binary({ operator, left, right, at }: Of<'binary'>): Expression {
@@ -275,7 +279,7 @@ class ExpressionBinder implements Binder {
     const nothing: Expression = { kind: 'constant', type: { kind: 'unknown' }, value: null }
     const results = this.#all(branches.map(({ then }) => then))
     results.push(otherwise === null ? nothing : this.bind(otherwise))
-    const thens = unifyTypes(results, 'CASE', at)
+    const thens = unifyTypes(results, 'CASE', at, this.scope.inputs)
     const type = (thens[0] as Expression).type
     const last = thens.pop() as Expression
     if (operand === null) {
@@ -295,8 +299,10 @@ class ExpressionBinder implements Binder {
 
   #cast({ operand, type, isTry, at }: Of<'cast'>): Expression {
     const value = this.bind(operand)
-    const cast = coerce(value, namedType(type), 'explicit', at)
-    const length = textLength(type)
+    const { inputs } = this.scope
+    const target = namedType(type, inputs)
+    const cast = coerce(value, target, 'explicit', at, inputs)
+    const length = inputs.environment.dialect === 'classic' ? textLength(type) : 0
     // A cast truncates a string that is too long, unlike an assignment to a column.
     if (length > 0) {
       const most: Expression = { kind: 'constant', type: { kind: 'int' }, value: length }
@@ -304,7 +310,9 @@ class ExpressionBinder implements Binder {
     }
     if (this.scope.hasGroupingSets && cast.kind === 'column' && cast !== value)
       return castTo(value, cast.type, at)
-    return isTry && cast.kind === 'call' && cast !== value ? { ...cast, function: FUNCTION.tryCast } : cast
+    if (!isTry || cast.kind !== 'call' || cast === value) return cast
+    const isClassic = dialectOf([value], inputs) === 'classic'
+    return { ...cast, function: isClassic ? FUNCTION.tryCast : FUNCTION.postgresTryCast }
   }
 
   #interval({ text, unit, at }: Of<'interval'>): Expression {

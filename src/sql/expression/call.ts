@@ -1,11 +1,14 @@
 /** Typed calls of functions and operators, with the implicit casts that their arguments need. */
 
+import { must } from '../../lib/assert.ts'
 import { nearestWord } from '../../lib/suggest.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import {
   type FunctionSignature,
   isIntegerType,
   type ParameterType,
+  parameterAt,
   type SqlFunction,
 } from '../functions/function.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
@@ -16,16 +19,29 @@ import {
   functionsNamed,
   windowFunctionsNamed,
 } from '../functions/function-table.ts'
-import { isExactly, parameterAt, resolve } from '../functions/resolve.ts'
+import { targetTypes } from '../functions/postgres/resolve.ts'
+import { isExactly, resolve } from '../functions/resolve.ts'
 import { setFunctions, setFunctionsNamed } from '../functions/set-returning.ts'
 import { readDecimal } from '../types/decimal.ts'
+import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
+import { canCast, withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { isSameRepresentation } from '../types/widening.ts'
-import { castTo, coerce, commonType, type DecimalType, decimalType, resolveUnknown, TEXT } from './coerce.ts'
+import {
+  castTo,
+  coerce,
+  commonType,
+  type DecimalType,
+  decimalType,
+  dialectFor,
+  resolveUnknown,
+  TEXT,
+} from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
+import { comparedOperands } from './postgres-comparison.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
 
 const REAL: readonly TypeKind[] = ['decimal', 'float', 'double']
@@ -38,7 +54,7 @@ export function callNumber(
   inputs: StatementInputs,
 ): Expression {
   const callee = functionOf(number)
-  return callOf([callee], args, at, inputs) ?? refuseOperator(callee.name, args, at)
+  return callOf([callee], args, at, inputs) ?? refuseOperator(callee.name, args, at, inputs)
 }
 
 /** As in PostgreSQL, a string literal is first assumed to have the type of the other operand. */
@@ -48,41 +64,67 @@ export function callOperator(
   at: number,
   inputs: StatementInputs,
 ): Expression {
-  const callees = functionsNamed(name, inputs.environment.dialect)
+  const dialect = dialectOf(args, inputs)
+  const callees = functionsNamed(name, dialect)
   const known = args.find(({ type }) => type.kind !== 'unknown')
   if (known !== undefined && args.length === 2 && args.some(({ type }) => type.kind === 'unknown')) {
-    const assumed = args.map(() => known.type)
-    const found = resolve(callees, assumed)
+    const type = dialect === 'postgres' ? withoutModifiers(asPostgresType(known.type)) : known.type
+    const assumed = args.map(() => type)
+    const found = resolve(callees, assumed, inputs)
     if (found !== null && isExactly(found.signature, assumed)) {
-      const typed = args.map((arg) =>
-        arg.type.kind === 'unknown' ? literalAs(arg, known.type, inputs) : arg,
-      )
-      return callOf([found.callee], typed, at, inputs) ?? refuseOperator(name, args, at)
+      const typed = args.map((arg) => (arg.type.kind === 'unknown' ? literalAs(arg, type, inputs) : arg))
+      return callOf([found.callee], typed, at, inputs) ?? refuseOperator(name, args, at, inputs)
     }
   }
-  return callOf(callees, args, at, inputs) ?? refuseOperator(name, args, at)
+  return callOf(callees, args, at, inputs) ?? refuseOperator(name, args, at, inputs)
 }
 
-function refuseOperator(name: string, args: readonly Expression[], at: number): never {
-  refuseUnsupportedFunction(name, at)
-  const [left = '', right] = args.map(({ type }) => typeText(type))
+export function dialectOf(args: readonly Expression[], inputs?: StatementInputs): Dialect {
+  return dialectFor(
+    args.map(({ type }) => type),
+    inputs,
+  )
+}
+
+/** The types of the arguments, for messages. */
+function typeNames(args: readonly Expression[], inputs?: StatementInputs): string[] {
+  const isPostgres = inputs?.environment.dialect === 'postgres'
+  return args.map(({ type }) =>
+    isPostgres ? postgresTypeText(withoutModifiers(asPostgresType(type))) : typeText(type),
+  )
+}
+
+function refuseOperator(
+  name: string,
+  args: readonly Expression[],
+  at: number,
+  inputs: StatementInputs,
+): never {
+  if (inputs.environment.dialect === 'classic') refuseUnsupportedFunction(name, at)
+  const [left = '', right] = typeNames(args, inputs)
   const shown = right === undefined ? `${name} ${left}` : `${left} ${name} ${right}`
   throw new SqlFailure('NO_OPERATOR', [shown], at)
 }
 
 /** Throws an error with the argument types, and the valid signatures or a similar name as a hint. */
-export function refuseCall(name: string, args: readonly Expression[], at: number): never {
-  const shown = `${name}(${args.map(({ type }) => typeText(type)).join(', ')})`
+export function refuseCall(
+  name: string,
+  args: readonly Expression[],
+  at: number,
+  inputs?: StatementInputs,
+): never {
+  const shown = `${name}(${typeNames(args, inputs).join(', ')})`
+  const dialect = dialectOf(args, inputs)
   const named = [
-    ...functionsNamed(name),
-    ...aggregatesNamed(name),
+    ...functionsNamed(name, dialect),
+    ...aggregatesNamed(name, dialect),
     ...windowFunctionsNamed(name),
     ...setFunctionsNamed(name),
   ]
   const forms = named.flatMap(({ signatures }) =>
     signatures.map(({ text }) => `${name}(${text.replace(/ ?->.*/, '').replaceAll(' ', ', ')})`),
   )
-  const known = [...callableNames(), ...setFunctions.flatMap(({ names }) => names)]
+  const known = [...callableNames(dialect), ...setFunctions.flatMap(({ names }) => names)]
   const near = named.length > 0 ? null : nearestWord(name, known)
   const hint = near === null ? [...new Set(forms)].join(', ') : `did you mean ${near}?`
   throw new SqlFailure('UNKNOWN_FUNCTION', [shown, hint], at)
@@ -98,6 +140,7 @@ export function callOf(
   const found = resolve(
     callees,
     args.map(({ type }) => type),
+    inputs,
   )
   if (found === null) return null
   const { callee, signature } = found
@@ -140,10 +183,25 @@ export function castArguments(
     at,
     inputs,
   )
+  const targets =
+    dialectOf(args, inputs) === 'postgres'
+      ? must(
+          targetTypes(
+            signature,
+            args.map(({ type }) => type),
+          ),
+          'types of a resolved call',
+        )
+      : null
   let next = 0
-  return args.map((arg, i) =>
-    isSame[i] ? (same[next++] as Expression) : castArgument(arg, parameterAt(signature, i), at, inputs),
-  )
+  return args.map((arg, i) => {
+    if (isSame[i]) return same[next++] as Expression
+    const parameter = parameterAt(signature, i)
+    const target = targets?.[i]
+    if (target === undefined || parameter === 'any') return castArgument(arg, parameter, at, inputs)
+    if (target.kind === 'unknown') throw new SqlFailure('UNKNOWN_POLYMORPHIC_TYPE', [], at)
+    return coerce(arg, target, parameter === 'shown' ? 'explicit' : 'implicit', at, inputs)
+  })
 }
 
 function castArgument(
@@ -174,7 +232,7 @@ function castArgument(
 
 /** Coerces a string literal to `type`. A decimal keeps all the digits of the literal. */
 function literalAs(arg: Expression, type: SqlType, inputs: StatementInputs): Expression {
-  if (type.kind !== 'decimal' || arg.kind !== 'value') return coerce(arg, type, 'implicit')
+  if (type.kind !== 'decimal' || arg.kind !== 'value') return coerce(arg, type, 'implicit', -1, inputs)
   const digits = assume(inputs, arg.index, digitsOfText)
   if (typeof digits !== 'number') return coerce(arg, type, 'implicit')
   const scale = digits % DIGITS
@@ -192,10 +250,21 @@ function digitsOfText(value: Value): number | null {
 }
 
 /** Coerces the arguments to a common type, for calls that return one of them. `what` names the construct. */
-export function unifyTypes(args: readonly Expression[], what: string, at: number): Expression[] {
-  const type = commonType(args.map((arg) => arg.type))
-  if (type === null) throw mismatch(args, what, at)
-  return args.map((arg) => coerce(arg, type, 'implicit', at))
+export function unifyTypes(
+  args: readonly Expression[],
+  what: string,
+  at: number,
+  inputs: StatementInputs,
+): Expression[] {
+  const type = commonType(
+    args.map((arg) => arg.type),
+    inputs,
+  )
+  if (type === null) throw mismatch(args, what, at, inputs)
+  const odd =
+    dialectOf(args, inputs) === 'postgres' && args.find((arg) => !canCast(arg.type, type, 'implicit'))
+  if (odd) throw new SqlFailure('CANNOT_CONVERT', [what, ...typeNames([odd, { ...odd, type }], inputs)], at)
+  return args.map((arg) => coerce(arg, type, 'implicit', at, inputs))
 }
 
 /**
@@ -209,7 +278,8 @@ export function unifyColumn(
   inputs: StatementInputs,
 ): Expression[] {
   const type = commonType(args.map((arg) => arg.type))
-  if (type?.kind !== 'decimal') return unifyTypes(args, what, at)
+  if (type?.kind !== 'decimal' || dialectOf(args, inputs) === 'postgres')
+    return unifyTypes(args, what, at, inputs)
   const typed = args.map((arg) => (arg.type.kind === 'unknown' ? literalAs(arg, type, inputs) : arg))
   const types = typed.map((arg) => decimalType(arg.type))
   const { precision } = commonType(types) as DecimalType
@@ -228,6 +298,12 @@ export function coerceForComparison(
   at: number,
   inputs: StatementInputs,
 ): Expression[] {
+  if (dialectOf(args, inputs) === 'postgres') {
+    return (
+      comparedOperands(args, at, inputs) ??
+      refuseOperator(/^[a-z]/i.test(what) ? '=' : what, args.slice(0, 2), at, inputs)
+    )
+  }
   const isTexts = args.some((arg) => arg.type.kind === 'text')
   const temporal = args.find((arg) => TEMPORAL.includes(arg.type.kind))?.type
   const shown = args.map((arg) => {
@@ -236,7 +312,7 @@ export function coerceForComparison(
     return coerce(arg, temporal, 'assignment', at)
   })
   const type = commonType(shown.map((arg) => arg.type))
-  if (type === null) throw mismatch(args, what, at)
+  if (type === null) throw mismatch(args, what, at, inputs)
   return shown.map((arg) => {
     if (arg.type.kind === 'unknown') return literalAs(arg, type, inputs)
     return isSameRepresentation(arg.type.kind, type.kind) ? arg : coerce(arg, type, 'implicit', at)
@@ -252,9 +328,19 @@ function isNumber(type: SqlType): boolean {
   return isIntegerType(type) || REAL.includes(type.kind)
 }
 
-function mismatch(args: readonly Expression[], what: string, at: number): SqlFailure {
+function mismatch(
+  args: readonly Expression[],
+  what: string,
+  at: number,
+  inputs: StatementInputs,
+): SqlFailure {
   const names = [
-    ...new Set(args.filter(({ type }) => type.kind !== 'unknown').map(({ type }) => typeText(type))),
+    ...new Set(
+      typeNames(
+        args.filter(({ type }) => type.kind !== 'unknown'),
+        inputs,
+      ),
+    ),
   ]
   if (/^[a-z]/i.test(what)) return new SqlFailure('TYPES_DIFFER', [what, names.join(', ')], at)
   return new SqlFailure('NO_OPERATOR', [`${names[0]} ${what} ${names[1]}`], at)

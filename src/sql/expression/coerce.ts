@@ -1,13 +1,23 @@
 /** Type coercion: which types are compatible, and the casts that convert expressions to a common type. */
 
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
-import { isCastable } from '../types/cast.ts'
+import { type CastContext, isCastable } from '../types/cast.ts'
 import { MAX_PRECISION } from '../types/decimal.ts'
+import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
+import {
+  canCast,
+  isPostgresOnly,
+  postgresCommonType,
+  withoutModifiers,
+} from '../types/postgres/cast-rules.ts'
+import { usesTimeZone } from '../types/postgres/cast-value.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import { INTEGER_DIGITS, isSameRepresentation } from '../types/widening.ts'
-import type { Expression } from './expression.ts'
+import type { CallExpression, Expression } from './expression.ts'
+import type { StatementInputs } from './inputs.ts'
 import { OpenType } from './open-type.ts'
 
 export const TEXT: SqlType = { kind: 'text' }
@@ -20,12 +30,34 @@ export type DecimalType = Extract<SqlType, { readonly kind: 'decimal' }>
 const NUMERIC: readonly TypeKind[] = ['smallint', 'int', 'bigint', 'decimal', 'float', 'double']
 const FRACTIONAL: readonly TypeKind[] = ['decimal', 'float', 'double']
 
+/** The dialect whose rules apply to values of these types. */
+export function dialectFor(types: readonly SqlType[], inputs?: StatementInputs): Dialect {
+  return inputs?.environment.dialect === 'postgres' || types.some(isPostgresOnly) ? 'postgres' : 'classic'
+}
+
 export function isSameType(a: SqlType, b: SqlType): boolean {
+  if (a === b) return true
   if (a.kind !== b.kind) return false
-  if (a.kind === 'decimal') {
-    return b.kind === 'decimal' && a.precision === b.precision && a.scale === b.scale
+  const other = <Type>(_same: Type): Type => b as Type
+  switch (a.kind) {
+    case 'decimal':
+      return a.precision === other(a).precision && a.scale === other(a).scale
+    case 'embedding':
+      return a.dimensions === other(a).dimensions
+    case 'array':
+      return a.variant === other(a).variant && isSameType(a.element, other(a).element)
+    case 'enum':
+      return a.oid === other(a).oid
+    case 'record': {
+      const { fields } = other(a)
+      return (
+        fields.length === a.fields.length &&
+        fields.every(({ type }, at) => isSameType(type, a.fields[at]?.type ?? UNKNOWN))
+      )
+    }
+    default:
+      return a.variant === other(a).variant && a.modifiers?.join() === other(a).modifiers?.join()
   }
-  return a.kind !== 'embedding' || (b.kind === 'embedding' && a.dimensions === b.dimensions)
 }
 
 /** Whether every value of `from` is already a valid value of `to`, so that a cast is a no-op. */
@@ -34,31 +66,86 @@ export function isBinaryCoercible(from: SqlType, to: SqlType): boolean {
     return from.scale === to.scale && from.precision <= to.precision
   }
   if (isSameType(from, to)) return true
+  if (isPostgresOnly(from) || isPostgresOnly(to) || isDeclared(to)) return isRelabeling(from, to)
   if (!isSameRepresentation(from.kind, to.kind)) return false
   // These types are all stored as text, but not every string is a valid value of them.
   if (isSameRepresentation(to.kind, 'text')) return to.kind === 'text'
   return from.kind !== 'double' && NUMERIC.indexOf(from.kind) <= NUMERIC.indexOf(to.kind)
 }
 
-/** Throws SqlFailure when `how` allows no such cast. Text literals and NULL fit every type. */
+/** Whether the type restricts the values of its kind, as VARCHAR(20) does. */
+function isDeclared(type: SqlType): boolean {
+  return 'variant' in type || 'modifiers' in type
+}
+
+function withoutDeclaration(type: SqlType): SqlType {
+  return isDeclared(type) ? ({ kind: type.kind } as SqlType) : type
+}
+
+function isRelabeling(from: SqlType, to: SqlType): boolean {
+  if (from.kind === 'array' && to.kind === 'array')
+    return from.element.kind === to.element.kind && isBinaryCoercible(from.element, to.element)
+  if ('modifiers' in to) return false
+  if (from.kind === 'text' && to.kind === 'text')
+    return to.variant === 'varchar' || to.variant === from.variant
+  if (from.kind === 'decimal' || from.kind === 'numeric') return to.kind === 'numeric'
+  return from.kind === 'oid' ? to.kind === 'oid' : from.kind === 'real' && to.kind === 'double'
+}
+
+/**
+ * Throws SqlFailure when `how` allows no such cast. Text literals and NULL fit every type. Without `inputs`, the
+ * dialect is classic.
+ */
 export function coerce(
   expression: Expression,
   type: SqlType,
-  how: 'implicit' | 'assignment' | 'explicit',
+  how: CastContext,
   at = -1,
+  inputs?: StatementInputs,
 ): Expression {
   const from = expression.type
   if (isSameType(from, type)) return expression
+  if (dialectFor([from, type], inputs) === 'postgres')
+    return coerceInPostgres(expression, type, how, at, inputs)
+  if (isDeclared(type))
+    return coerceInPostgres(coerce(expression, withoutDeclaration(type), how, at), type, how, at)
   if (from instanceof OpenType) from.determine(type)
-  if (isBinaryCoercible(from, type) || isText(from, type)) {
-    return expression.kind === 'call' ? castTo(expression, type, at) : { ...expression, type }
-  }
+  if (isBinaryCoercible(from, type) || isText(from, type)) return relabeled(expression, type, at)
   if (from.kind !== 'unknown' && !isCastable(from, type, how)) {
     throw new SqlFailure('CANNOT_CAST', [typeText(from), typeText(type)], at)
   }
   const isStrict = how === 'assignment' && INTEGER_DIGITS[type.kind] !== undefined
   const isWhole = isStrict && FRACTIONAL.includes(from.kind)
   return castTo(expression, type, at, isWhole ? FUNCTION.castWhole : FUNCTION.cast)
+}
+
+function relabeled(expression: Expression, type: SqlType, at: number): Expression {
+  return expression.kind === 'call' ? castTo(expression, type, at) : { ...expression, type }
+}
+
+function coerceInPostgres(
+  expression: Expression,
+  type: SqlType,
+  how: CastContext,
+  at: number,
+  inputs?: StatementInputs,
+): Expression {
+  const from = expression.type
+  if (isSameType(from, type)) return expression
+  if (from instanceof OpenType) from.determine(withoutModifiers(asPostgresType(type)))
+  if (!canCast(from, type, how)) {
+    const names = [from, type].map((each) => postgresTypeText(withoutModifiers(each)))
+    throw new SqlFailure(how === 'assignment' ? 'CANNOT_ASSIGN' : 'CANNOT_CAST', names, at)
+  }
+  const timeZone = usesTimeZone(from, type) ? (inputs?.environment.timeZone ?? 'UTC') : 'UTC'
+  const isExplicit = how === 'explicit'
+  if (timeZone !== 'UTC') {
+    const cast = castTo(expression, type, at, isExplicit ? FUNCTION.zonedCast : FUNCTION.zonedAssignmentCast)
+    return { ...cast, args: [expression, { kind: 'constant', type: TEXT, value: timeZone }] }
+  }
+  if (isBinaryCoercible(from, type) || (isText(from, type) && isBinaryCoercible(TEXT, type)))
+    return relabeled(expression, type, at)
+  return castTo(expression, type, at, isExplicit ? FUNCTION.explicitCast : FUNCTION.assignmentCast)
 }
 
 /** A text literal needs no cast to be text. */
@@ -72,7 +159,7 @@ export function castTo(
   type: SqlType,
   at = -1,
   number: number = FUNCTION.cast,
-): Expression {
+): CallExpression {
   const position = expression.kind === 'value' ? (expression.at ?? at) : at
   return { kind: 'call', type, function: number, args: [expression], at: position }
 }
@@ -90,10 +177,11 @@ export function resolveUnknown(expression: Expression): Expression {
 }
 
 /** The type that can hold all of `types`, or null if there is none. It is text if all are unknown. */
-export function commonType(types: readonly SqlType[]): SqlType | null {
+export function commonType(types: readonly SqlType[], inputs?: StatementInputs): SqlType | null {
+  if (dialectFor(types, inputs) === 'postgres') return postgresCommonType(types, isSameType)
   let found = UNKNOWN
   for (const type of types) {
-    const joined = join(found, type)
+    const joined = join(found, withoutDeclaration(type))
     if (joined === null) return null
     found = joined
   }

@@ -4,7 +4,7 @@
  * yield equal plans.
  */
 
-import { FUNCTION } from '../functions/function-numbers.ts'
+import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import type { Value } from '../types/value.ts'
 import { condition } from './coerce.ts'
@@ -136,7 +136,7 @@ function guarded(expression: Expression, guards: readonly Expression[]): Express
 function isLiteral(expression: Expression): boolean {
   if (expression.kind !== 'call') return true
   const [arg] = expression.args
-  return expression.function === FUNCTION.cast && (arg?.kind === 'value' || arg?.kind === 'constant')
+  return CASTS.has(expression.function) && (arg?.kind === 'value' || arg?.kind === 'constant')
 }
 
 /** Q2: whether the expression may appear in a write plan unchanged. */

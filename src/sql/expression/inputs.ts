@@ -3,13 +3,14 @@
 import { JsonNumber } from '../../lib/exact-json.ts'
 import { isWellFormed } from '../../lib/well-formed.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
-import { CLASSIC, type SqlEnvironment } from '../environment.ts'
+import { CLASSIC, type Dialect, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
 import type { Catalogue } from '../schema/definition.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { readDouble } from '../types/double.ts'
 import { integerOf } from '../types/integer.ts'
+import { readNumeric } from '../types/numeric.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Decimal, Value } from '../types/value.ts'
 import { BOOLEAN, type DecimalType, isSameType, UNKNOWN } from './coerce.ts'
@@ -84,7 +85,11 @@ export function inputsOf(
   environment: SqlEnvironment = CLASSIC,
   catalogue: Catalogue | null = null,
 ): StatementInputs {
-  const all = [...literals.map(literalInput), ...parameters.map(parameterInput)]
+  const { dialect } = environment
+  const all = [
+    ...literals.map((literal) => literalInput(literal, dialect)),
+    ...parameters.map((parameter) => parameterInput(parameter, dialect)),
+  ]
   return {
     environment,
     catalogue,
@@ -142,7 +147,7 @@ export function fitsInputs({ types, assumptions }: InputsKey, inputs: StatementI
   )
 }
 
-function literalInput(literal: Literal): TypedValue {
+function literalInput(literal: Literal, dialect: Dialect): TypedValue {
   switch (literal.kind) {
     case 'null':
       return { type: UNKNOWN, value: null }
@@ -151,18 +156,20 @@ function literalInput(literal: Literal): TypedValue {
     case 'text':
       return { type: UNKNOWN, value: literal.text }
     case 'bytes':
+      if (dialect === 'postgres')
+        throw new SqlFailure('NOT_SUPPORTED', ['a bit string literal', "write a bytea as '\\x1f'"])
       return { type: { kind: 'bytes' }, value: literal.value }
     default:
-      return numberInput(literal.text)
+      return numberInput(literal.text, dialect)
   }
 }
 
 /** A string fits every type, like a quoted literal. So does the JSON text of an array or object. */
-function parameterInput(value: ParameterInput): TypedValue {
+function parameterInput(value: ParameterInput, dialect: Dialect): TypedValue {
   if (typeof value === 'object' && value !== null && 'type' in value) return value
   if (typeof value === 'boolean') return { type: BOOLEAN, value }
-  if (typeof value === 'number') return numberInput(String(value))
-  if (value instanceof JsonNumber) return numberInput(value.text)
+  if (typeof value === 'number') return numberInput(String(value), dialect)
+  if (value instanceof JsonNumber) return numberInput(value.text, dialect)
   if (typeof value === 'string' && !isWellFormed(value)) {
     throw new SqlFailure('MALFORMED', ['unpaired UTF-16 surrogate in a parameter', '', ''])
   }
@@ -171,8 +178,8 @@ function parameterInput(value: ParameterInput): TypedValue {
     : { type: STRUCTURED, value: value.json }
 }
 
-/** Picks the first type that fits: INT, BIGINT, DECIMAL with exactly the digits given, or DOUBLE. */
-function numberInput(text: string): TypedValue {
+/** Picks the first type that fits: INT, BIGINT, and then numeric, or in classic DECIMAL or DOUBLE. */
+function numberInput(text: string, dialect: Dialect): TypedValue {
   const size = Math.abs(Number(text))
   if (/^-?\d{1,19}$/.test(text)) {
     // Most integers are small. Adding 0 turns -0 into 0.
@@ -182,6 +189,7 @@ function numberInput(text: string): TypedValue {
       return { type: { kind: 'bigint' }, value: integerOf(value) }
     }
   }
+  if (dialect === 'postgres') return { type: { kind: 'numeric' }, value: readNumeric(text) }
   const decimal = size !== 0 && (size >= DECIMAL_MAX || size < DECIMAL_MIN) ? null : readDecimal(text)
   if (decimal === null) return { type: { kind: 'double' }, value: readDouble(text) }
   return { type: typeOfDecimal(decimal), value: decimal }
@@ -191,4 +199,15 @@ function numberInput(text: string): TypedValue {
 export function typeOfDecimal({ units, scale }: Decimal): DecimalType {
   const digits = (units < 0n ? -units : units).toString().length
   return { kind: 'decimal', precision: Math.max(digits, scale, 1), scale }
+}
+
+/** The sign is part of a literal in PostgreSQL, so -2147483648 is an integer. Null for any other negated literal. */
+export function leastInteger(inputs: StatementInputs, index: number): Expression | null {
+  const { kind } = inputs.types[index] as SqlType
+  if (kind === 'bigint' && assume(inputs, index, (value) => value === INT_MAX + 1))
+    return { kind: 'constant', type: { kind: 'int' }, value: -INT_MAX - 1 }
+  const isLeast = (value: Value): boolean =>
+    (value as Decimal).units === BIGINT_MAX + 1n && (value as Decimal).scale === 0
+  if (kind !== 'numeric' || !assume(inputs, index, isLeast)) return null
+  return { kind: 'constant', type: { kind: 'bigint' }, value: -BIGINT_MAX - 1n }
 }

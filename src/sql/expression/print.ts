@@ -4,7 +4,7 @@
 
 import { must } from '../../lib/assert.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
-import { FUNCTION } from '../functions/function-numbers.ts'
+import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { isColumnWord } from '../parser/keywords.ts'
 import { printValue, typeText } from '../types/print.ts'
@@ -129,7 +129,7 @@ const forms: ReadonlyMap<number, (args: readonly string[], call: CallExpression)
   [FUNCTION.like, (args: readonly string[]) => printLike('LIKE', args)],
   [FUNCTION.ilike, (args: readonly string[]) => printLike('ILIKE', args)],
   [FUNCTION.array, (items: readonly string[]) => `ARRAY[${items.join(', ')}]`],
-  [FUNCTION.cast, printCast],
+  ...[...CASTS].map((number) => [number, printCast] as const),
   [FUNCTION.castWhole, printCast],
   [
     FUNCTION.tryCast,

@@ -39,4 +39,18 @@ export const FUNCTION = {
   jsonObject: 313,
   currentSchema: 351,
   subquery: 900,
+  explicitCast: 1000,
+  assignmentCast: 1001,
+  zonedCast: 1002,
+  zonedAssignmentCast: 1003,
+  postgresTryCast: 1004,
 } as const
+
+/** The casts of both dialects that fail on invalid input. The first argument is the operand. */
+export const CASTS: ReadonlySet<number> = new Set([
+  FUNCTION.cast,
+  FUNCTION.explicitCast,
+  FUNCTION.assignmentCast,
+  FUNCTION.zonedCast,
+  FUNCTION.zonedAssignmentCast,
+])

@@ -2,14 +2,24 @@
 
 import { must } from '../../lib/assert.ts'
 import type { CallExpression, Evaluate } from '../expression/expression.ts'
-import type { SqlType, TypeKind } from '../types/sql-type.ts'
+import { builtinTypes } from '../types/postgres/builtin-types.ts'
+import type { SqlType, TypeKind, TypeVariant } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 
 /**
  * What a parameter accepts: a type; `whole`, any integer type, without a cast; `any`, any type, without a cast;
- * `shown`, any type, cast to text; or `same`, which casts all such arguments to their common type.
+ * `shown`, any type, cast to text; or `same`, which casts all such arguments to their common type. The `postgres`
+ * dialect also has variants such as `name`, arrays such as `text[]`, and PostgreSQL's polymorphic types.
  */
-export type ParameterType = TypeKind | 'whole' | 'any' | 'shown' | 'same'
+export type ParameterType =
+  | TypeKind
+  | 'whole'
+  | 'any'
+  | 'shown'
+  | 'same'
+  | TypeVariant
+  | `${TypeKind | TypeVariant}[]`
+  | `any${'element' | 'nonarray' | 'enum' | 'array' | 'compatible' | 'compatiblearray'}`
 
 export interface FunctionSignature {
   readonly parameters: readonly ParameterType[]
@@ -66,20 +76,50 @@ export interface FunctionSteps {
 export function signature(text: string, result?: ResultTypeRule): FunctionSignature {
   const [left = '', right = ''] = text.split('->').map((part) => part.trim())
   const words = left === '' ? [] : left.split(/\s+/)
+  const parameters = words.map((word) => word.replace(/^\[|(?<!\[)\]|\*/g, '') as ParameterType)
   return {
-    parameters: words.map((word) => word.replace(/[[\]*]/g, '') as ParameterType),
+    parameters,
     required: words.filter((word) => !word.startsWith('[')).length,
     isVariadic: left.endsWith('*') || left.endsWith('*]'),
     text,
-    result: result ?? resultOf(right),
+    result: result ?? resultOf(right, parameters),
   }
 }
 
-function resultOf(text: string): ResultTypeRule {
+function resultOf(text: string, parameters: readonly ParameterType[]): ResultTypeRule {
   if (text === 'first') return (types) => must(types[0], 'type of the first argument')
   if (text === 'widest') return widestOf
-  const type = { kind: text } as SqlType
+  if (text.startsWith('any')) return polymorphicResult(text, parameters)
+  const type = declaredType(text)
   return () => type
+}
+
+/** It follows from the first parameter of the same family. */
+function polymorphicResult(result: string, parameters: readonly ParameterType[]): ResultTypeRule {
+  const isArray = (name = ''): boolean => name === 'anyarray' || name === 'anycompatiblearray'
+  const at = parameters.findIndex(
+    (name) => /^any./.test(name) && name.includes('compatible') === result.includes('compatible'),
+  )
+  return (types) => {
+    const type = must(types[at], 'polymorphic argument')
+    const element = isArray(parameters[at]) && type.kind === 'array' ? type.element : type
+    return isArray(result) ? { kind: 'array', element } : element
+  }
+}
+
+const VARIANTS: ReadonlyMap<string, SqlType> = new Map(
+  builtinTypes.flatMap(({ type }) => ('variant' in type ? [[type.variant as string, type]] : [])),
+)
+
+/** The type that a word of a signature names. */
+export function declaredType(word: string): SqlType {
+  if (word.endsWith('[]')) return { kind: 'array', element: declaredType(word.slice(0, -2)) }
+  return VARIANTS.get(word) ?? ({ kind: word } as SqlType)
+}
+
+/** The parameter that argument `at` is passed to. */
+export function parameterAt({ parameters, isVariadic }: FunctionSignature, at: number): ParameterType {
+  return parameters[isVariadic ? Math.min(at, parameters.length - 1) : at] as ParameterType
 }
 
 /** From narrow to wide. */

@@ -4,13 +4,18 @@
  * tie.
  */
 
-import { isBinaryCoercible } from '../expression/coerce.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { dialectFor, isBinaryCoercible } from '../expression/coerce.ts'
+import type { StatementInputs } from '../expression/inputs.ts'
 import { OpenType } from '../expression/open-type.ts'
 import { isCastable } from '../types/cast.ts'
+import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import { type FunctionSignature, isIntegerType, type ParameterType } from './function.ts'
+import { type FunctionSignature, isIntegerType, type ParameterType, parameterAt } from './function.ts'
+import { bestCandidate } from './postgres/resolve.ts'
 
 interface Callable {
+  readonly names?: readonly string[]
   readonly signatures: readonly FunctionSignature[]
 }
 
@@ -21,11 +26,13 @@ export interface ResolvedCall<Kind> {
 
 const PREFERRED = new Set<ParameterType>(['double', 'text', 'timestamp', 'interval', 'boolean'])
 
-/** Null when nothing fits. */
+/** Null when nothing fits. Without `inputs`, the dialect is classic. */
 export function resolve<Kind extends Callable>(
   callees: readonly Kind[],
   types: readonly SqlType[],
+  inputs?: StatementInputs,
 ): ResolvedCall<Kind> | null {
+  if (dialectFor(types, inputs) === 'postgres') return resolveInPostgres(callees, types)
   let best: ResolvedCall<Kind> | null = null
   for (const callee of callees) {
     for (const signature of callee.signatures) {
@@ -36,17 +43,29 @@ export function resolve<Kind extends Callable>(
   return best
 }
 
+function resolveInPostgres<Kind extends Callable>(
+  callees: readonly Kind[],
+  types: readonly SqlType[],
+): ResolvedCall<Kind> | null {
+  const candidates = callees.flatMap((callee) =>
+    callee.signatures.map((signature) => ({ callee, signature })),
+  )
+  const found = bestCandidate(candidates, types)
+  if (found !== 'ambiguous') return found
+  const name = callees[0]?.names?.[0] ?? ''
+  const shown = types.map(postgresTypeText)
+  const call = /^\w/.test(name)
+    ? `function ${name}(${shown.join(', ')})`
+    : `operator ${shown.join(` ${name} `)}`
+  throw new SqlFailure('AMBIGUOUS_CALL', [call])
+}
+
 function isBetter(a: FunctionSignature, b: FunctionSignature, types: readonly SqlType[]): boolean {
   for (const rule of RULES) {
     const lead = countOf(a, types, rule) - countOf(b, types, rule)
     if (lead !== 0) return lead > 0
   }
   return false
-}
-
-/** The parameter that argument `at` is passed to. */
-export function parameterAt({ parameters, isVariadic }: FunctionSignature, at: number): ParameterType {
-  return parameters[isVariadic ? Math.min(at, parameters.length - 1) : at] as ParameterType
 }
 
 function fits(signature: FunctionSignature, types: readonly SqlType[]): boolean {

@@ -19,6 +19,10 @@ export interface QualifiedName {
 /** A type as written: VARCHAR(30), DOUBLE PRECISION (as 'double precision'), INT[]. */
 export interface TypeSyntax {
   readonly name: string
+  /** In `postgres`: the schema, if the name is qualified. */
+  readonly namespace?: string
+  /** In `postgres`: the name is quoted or qualified, so it is not a key word such as INTEGER or CHAR. */
+  readonly isExact?: boolean
   readonly parameters: readonly number[]
   readonly isArray: boolean
   readonly at: number

@@ -12,10 +12,17 @@ export function parseType(reader: TokenReader): TypeSyntax {
   if (reader.word === 'setof') reader.unsupported('SETOF')
   if (reader.kind !== QUOTED_NAME && (reader.kind !== WORD || isReserved(reader.word)))
     reader.fail('a type is expected')
+  const isPostgres = reader.dialect === 'postgres'
+  let exact: Pick<TypeSyntax, 'namespace' | 'isExact'> = reader.kind === QUOTED_NAME ? { isExact: true } : {}
   let name = reader.anyName().text
-  while (reader.take('.')) name = reader.anyName().text
+  while (reader.take('.')) {
+    exact = { namespace: name, isExact: true }
+    name = reader.anyName().text
+  }
   name = parseRest(reader, name)
-  if (name === 'interval') parseUnit(reader)
+  const unit = name === 'interval' ? parseUnit(reader) : ''
+  if (isPostgres && unit !== '')
+    reader.unsupported(`the type INTERVAL ${unit.toUpperCase()}`, 'use INTERVAL without fields', at)
   const parameters: number[] = []
   if (reader.take('(')) {
     do {
@@ -27,7 +34,7 @@ export function parseType(reader: TokenReader): TypeSyntax {
   }
   // TIMESTAMP(3) WITH TIME ZONE
   if (name === 'timestamp' || name === 'time') name += parseZone(reader)
-  return { name, parameters, isArray: parseArray(reader), at }
+  return { name, ...(isPostgres ? exact : {}), parameters, isArray: parseArray(reader), at }
 }
 
 /** Parses the rest of a multi-word type name. */

@@ -29,7 +29,7 @@ export function doubleText(value: number): string {
   const size = Math.abs(value)
   if ((size < 1e15 && size >= 1e-4) || !Number.isFinite(value)) return String(value)
   if (value === 0) return Object.is(value, -0) ? '-0' : '0'
-  return value.toExponential().replace(/(?<=e[+-])(?=\d$)/, '0')
+  return withExponent(value)
 }
 
 /** The shortest digits that round-trip for a 32-bit float. */
@@ -39,6 +39,20 @@ export function singleText(value: number): string {
     if (Math.fround(short) === value) return String(short)
   }
   return String(Number(value.toPrecision(9)))
+}
+
+/** As PostgreSQL prints a real: with an exponent from 1e6 on and below 0.0001. */
+export function realText(value: number): string {
+  if (value === 0 || !Number.isFinite(value)) return doubleText(value)
+  // Subnormal numbers have fewer than six digits.
+  let digits = Math.abs(value) < 1.2e-38 ? 1 : 6
+  while (digits < 9 && Math.fround(Number(value.toPrecision(digits))) !== value) digits++
+  const short = Number(value.toPrecision(digits))
+  return Math.abs(short) >= 1e6 ? withExponent(short) : doubleText(short)
+}
+
+function withExponent(value: number): string {
+  return value.toExponential().replace(/(?<=e[+-])(?=\d$)/, '0')
 }
 
 /** Rounds half to even, as in PostgreSQL. */

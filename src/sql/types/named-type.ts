@@ -1,8 +1,12 @@
 /** Type name resolution: KalamDB's names, and their synonyms in PostgreSQL and MySQL. */
 
+import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { TypeSyntax } from '../parser/query-syntax.ts'
+import type { Catalogue } from '../schema/definition.ts'
 import { MAX_PRECISION } from './decimal.ts'
+import { builtinOf } from './postgres/builtin-types.ts'
+import { builtinNamed, checkParameter, missingType } from './postgres/type-names.ts'
 import type { PlainKind, SqlType } from './sql-type.ts'
 
 const DIMENSIONS_MAX = 8_192
@@ -34,8 +38,33 @@ const kinds: ReadonlyMap<string, PlainKind> = new Map(
   Object.entries(names).flatMap(([kind, list]) => list.split(',').map((name) => [name, kind as PlainKind])),
 )
 
-/** Throws SqlFailure when there is no such type. */
-export function namedType({ name, parameters, isArray, at }: TypeSyntax): SqlType {
+export interface TypeScope {
+  readonly environment: SqlEnvironment
+  readonly catalogue: Catalogue | null
+}
+
+/** Without a scope, the dialect is classic. Throws SqlFailure when there is no such type. */
+export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
+  if (scope?.environment.dialect !== 'postgres') return classicType(syntax)
+  const type = builtinNamed(syntax) ?? userType(syntax, scope) ?? ownType(syntax)
+  if (!syntax.isArray || (type.kind === 'array' && type.variant === undefined)) return type
+  if (type.kind === 'enum' || (builtinOf(type)?.arrayOid && type.kind !== 'array' && type.kind !== 'file'))
+    return { kind: 'array', element: type }
+  throw new SqlFailure('NOT_SUPPORTED', [`the type ${syntax.name}[]`, ''], syntax.at)
+}
+
+/** The enum of that name, or null. */
+function userType(_syntax: TypeSyntax, _scope: TypeScope): SqlType | null {
+  return null
+}
+
+/** The classic types that PostgreSQL has nothing like. */
+function ownType(syntax: TypeSyntax): SqlType {
+  if (syntax.name !== 'embedding' && syntax.name !== 'file') throw missingType(syntax)
+  return classicType({ ...syntax, isArray: false })
+}
+
+function classicType({ name, parameters, isArray, at }: TypeSyntax): SqlType {
   if (isArray) {
     throw new SqlFailure(
       'NOT_SUPPORTED',
@@ -47,21 +76,16 @@ export function namedType({ name, parameters, isArray, at }: TypeSyntax): SqlTyp
     // As in PostgreSQL, a precision alone means whole numbers.
     const { precision, scale } =
       parameters[0] === undefined ? DECIMAL : { precision: parameters[0], scale: parameters[1] ?? 0 }
-    check('DECIMAL precision', precision, 1, MAX_PRECISION, at)
-    check('DECIMAL scale', scale, 0, precision, at)
+    checkParameter('DECIMAL precision', precision, 1, MAX_PRECISION, at)
+    checkParameter('DECIMAL scale', scale, 0, precision, at)
     return { kind: 'decimal', precision, scale }
   }
   if (name === 'embedding') {
     const dimensions = parameters[0] ?? 0
-    check('EMBEDDING dimension', dimensions, 1, DIMENSIONS_MAX, at)
+    checkParameter('EMBEDDING dimension', dimensions, 1, DIMENSIONS_MAX, at)
     return { kind: 'embedding', dimensions }
   }
   const kind = kinds.get(name)
   if (kind === undefined) throw new SqlFailure('TYPE_NOT_FOUND', [name], at)
   return { kind: kind === 'float' && (parameters[0] ?? 0) > FLOAT_DIGITS ? 'double' : kind }
-}
-
-function check(what: string, value: number, min: number, max: number, at: number): void {
-  if (value >= min && value <= max) return
-  throw new SqlFailure('INVALID_TYPE_PARAMETER', [what, `${value}`, `${min}`, `${max}`], at)
 }

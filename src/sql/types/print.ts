@@ -4,6 +4,8 @@ import { decimalText } from './decimal.ts'
 import { doubleText, singleText } from './double.ts'
 import { integerText } from './integer.ts'
 import { intervalText } from './interval.ts'
+import { isPostgresOnly } from './postgres/cast-rules.ts'
+import { postgresText } from './postgres/text-form.ts'
 import type { PlainKind, SqlType } from './sql-type.ts'
 import { dateText, timestampText, timeText } from './times.ts'
 import type { Decimal, Integer, Interval, Value } from './value.ts'
@@ -70,7 +72,7 @@ export function printValue(value: Value, type: SqlType): string {
     case 'embedding':
       return embeddingText(value as Float32Array)
     default:
-      return String(value)
+      return isPostgresOnly(type) ? postgresText(value, type, 'UTC') : String(value)
   }
 }
 

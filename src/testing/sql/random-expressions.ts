@@ -9,11 +9,11 @@ import {
   type FunctionSignature,
   isIntegerType,
   type ParameterType,
+  parameterAt,
   type SqlFunction,
 } from '../../sql/functions/function.ts'
 import { FUNCTION } from '../../sql/functions/function-numbers.ts'
 import { allFunctions } from '../../sql/functions/function-table.ts'
-import { parameterAt } from '../../sql/functions/resolve.ts'
 import { isCastable } from '../../sql/types/cast.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'

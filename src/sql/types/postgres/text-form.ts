@@ -1,17 +1,117 @@
 /** PostgreSQL's text form of values: what its input functions read and its output functions print. */
 
-import { castValue } from '../cast.ts'
-import { printValue } from '../print.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import { decimalText } from '../decimal.ts'
+import { doubleText, realText } from '../double.ts'
+import { inetText } from '../inet.ts'
+import { integerText } from '../integer.ts'
+import { checkJson, readJsonb } from '../jsonb.ts'
+import { readNumeric } from '../numeric.ts'
 import type { SqlType } from '../sql-type.ts'
-import type { Value } from '../value.ts'
+import type { Decimal, Integer, Value } from '../value.ts'
+import { arrayText, readArray, recordText } from './array-text.ts'
+import { asPostgresType } from './builtin-types.ts'
+import { readBytea, readPostgresUuid } from './bytes-input.ts'
+import {
+  padded,
+  readAddress,
+  readBoolean,
+  readFloat,
+  readLabel,
+  readOid,
+  readString,
+  readWhole,
+} from './scalar-text.ts'
+import { readTemporal } from './time-input.ts'
+import { temporalText } from './time-output.ts'
 
 /** `value` must not be NULL. */
-export function postgresText(value: Value, type: SqlType, _timeZone: string): string {
-  if (type.kind === 'boolean') return value === true ? 't' : 'f'
-  return printValue(value, type)
+export function postgresText(value: Value, type: SqlType, timeZone: string): string {
+  switch (type.kind) {
+    case 'text':
+      return type.variant === 'bpchar' ? padded(value as string, type.modifiers?.[0] ?? 0) : (value as string)
+    case 'smallint':
+    case 'int':
+    case 'bigint':
+      return integerText(value as Integer)
+    case 'boolean':
+      return value === true ? 't' : 'f'
+    case 'real':
+      return realText(value as number)
+    case 'float':
+    case 'double':
+      return doubleText(value as number)
+    case 'numeric':
+    case 'decimal':
+      return decimalText(value as Decimal)
+    case 'bytes':
+      return `\\x${(value as Buffer).toString('hex')}`
+    case 'date':
+    case 'time':
+    case 'timestamp':
+    case 'datetime':
+    case 'interval':
+      return temporalText(value, type.kind, timeZone)
+    case 'inet':
+      return inetText(value as Buffer)
+    case 'enum':
+      return type.labels.find((label) => label.value === value)?.label ?? String(value)
+    case 'embedding':
+      return `{${Array.from(value as Float32Array, realText).join(',')}}`
+    case 'array':
+      return arrayText(value as readonly Value[], type, (item, of) => postgresText(item, of, timeZone))
+    case 'record':
+      return recordText(value as readonly Value[], type, (item, of) => postgresText(item, of, timeZone))
+    default:
+      return String(value)
+  }
 }
 
-/** Throws SqlFailure if `text` is not a value of the type. */
-export function readPostgresText(text: string, type: SqlType, _timeZone: string): Value {
-  return castValue(text, { kind: 'unknown' }, type)
+/**
+ * Returns a value of asPostgresType(given), to which a cast still has to apply the length or scale. Throws SqlFailure if
+ * `text` is not such a value.
+ */
+export function readPostgresText(text: string, given: SqlType, timeZone: string): Value {
+  const type = asPostgresType(given)
+  switch (type.kind) {
+    case 'text':
+      return readString(text, type.variant)
+    case 'smallint':
+    case 'int':
+    case 'bigint':
+      return readWhole(text, type.kind)
+    case 'boolean':
+      return readBoolean(text)
+    case 'real':
+    case 'double':
+      return readFloat(text, type.kind)
+    case 'numeric':
+      return readNumeric(text)
+    case 'oid':
+      return readOid(text)
+    case 'bytes':
+      return readBytea(text)
+    case 'uuid':
+      return readPostgresUuid(text)
+    case 'date':
+    case 'time':
+    case 'timestamp':
+    case 'datetime':
+    case 'interval':
+      return readTemporal(text, type, timeZone)
+    case 'json':
+      return checkJson(text)
+    case 'jsonb':
+      return readJsonb(text)
+    case 'inet':
+      return readAddress(text)
+    case 'enum':
+      return readLabel(text, type)
+    case 'array':
+      return readArray(text, type, (item, of) => readPostgresText(item, of, timeZone))
+    case 'record':
+      throw new SqlFailure('NOT_SUPPORTED', ['input of anonymous composite types', ''])
+    default:
+      return type.kind === 'void' ? '' : text
+  }
 }

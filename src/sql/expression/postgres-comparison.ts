@@ -1,0 +1,82 @@
+/** Operand types of comparisons in the `postgres` dialect, as PostgreSQL's operators would take them. */
+
+import { decimalText } from '../types/decimal.ts'
+import { asPostgresType } from '../types/postgres/builtin-types.ts'
+import { canCast, postgresCommonType, withoutModifiers } from '../types/postgres/cast-rules.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import type { Decimal, Value } from '../types/value.ts'
+import { coerce, type DecimalType, isSameType, TEXT } from './coerce.ts'
+import type { Expression } from './expression.ts'
+import { assume, type StatementInputs } from './inputs.ts'
+
+/** Whether the type has equality and ordering operators. */
+export function isComparable(given: SqlType): boolean {
+  const type = asPostgresType(given)
+  if (type.kind === 'record') return type.fields.every((field) => isComparable(field.type))
+  return type.kind === 'array' ? isComparable(type.element) : type.kind !== 'json' && type.kind !== 'void'
+}
+
+/** Null if no operator takes the arguments. A column gets no needless cast, so that its indexes stay usable. */
+export function comparedOperands(
+  args: readonly Expression[],
+  at: number,
+  inputs: StatementInputs,
+): Expression[] | null {
+  const type = operandType(args.map((arg) => arg.type))
+  if (type === null) return null
+  const fixed = args.find((arg) => arg.kind === 'column' && arg.type.kind === 'decimal')?.type as
+    | DecimalType
+    | undefined
+  return args.map((arg) => {
+    if (type.kind === 'numeric' && fixed !== undefined && fitsDecimal(arg, fixed, inputs))
+      return coerce(arg, fixed, 'assignment', at, inputs)
+    return isComparedAsIs(arg.type, type, inputs) ? arg : coerce(arg, type, 'implicit', at, inputs)
+  })
+}
+
+function operandType(types: readonly SqlType[]): SqlType | null {
+  const common = postgresCommonType(types, isSameType)
+  if (common === null || !isComparable(common) || !types.every((type) => canCast(type, common, 'implicit'))) {
+    // "char" has a category of its own, but is cast to text implicitly.
+    return types.every(({ kind }) => kind === 'text' || kind === 'unknown') ? TEXT : null
+  }
+  const type = withoutModifiers(common.kind === 'embedding' ? common : asPostgresType(common))
+  const known = types
+    .filter(({ kind }) => kind !== 'unknown')
+    .map((each) => withoutModifiers(asPostgresType(each)))
+  const isUniform = known.every((each) => isSameType(each, type))
+  if (type.kind === 'array') return isUniform ? type : null
+  // The items of a list are first cast to their common type, but a single operand goes to real = double precision.
+  if (type.kind === 'real') return isUniform || types.length > 2 ? type : { kind: 'double' }
+  if (type.kind !== 'text') return type
+  const variants = known.map((each) => ('variant' in each ? each.variant : 'text'))
+  if (
+    variants.includes('bpchar') &&
+    variants.every((variant) => variant === 'bpchar' || variant === 'varchar')
+  )
+    return { kind: 'text', variant: 'bpchar' }
+  return isUniform && type.variant !== 'varchar' ? type : TEXT
+}
+
+const INTEGERS = ['smallint', 'int', 'bigint']
+
+function isComparedAsIs(from: SqlType, to: SqlType, { environment }: StatementInputs): boolean {
+  if (from.kind === 'text' && to.kind === 'text') return to.variant !== 'bpchar' || from.variant === 'bpchar'
+  if (from.kind === 'timestamp' && to.kind === 'datetime') return environment.timeZone === 'UTC'
+  if (from.kind === 'float' || from.kind === 'decimal') return asPostgresType(from).kind === to.kind
+  return from.kind === to.kind || (INTEGERS.includes(from.kind) && INTEGERS.includes(to.kind))
+}
+
+const PLAIN_NUMBER = /^-?0*(\d{0,38}?)(?:\.(\d{0,38}?)0{0,38})?$/
+
+/** Whether the argument is a value that a classic DECIMAL column can hold, and so can be looked up in its keys. */
+function fitsDecimal(arg: Expression, { precision, scale }: DecimalType, inputs: StatementInputs): boolean {
+  if (arg.kind !== 'value' || arg.isOuter === true || inputs.listParameters !== undefined) return false
+  const fits = (value: Value): boolean => {
+    if (value === null) return false
+    const text = typeof value === 'object' ? decimalText(value as Decimal) : String(value)
+    const [, whole, fraction = ''] = text.length > 80 ? [] : (PLAIN_NUMBER.exec(text) ?? [])
+    return whole !== undefined && whole.length <= precision - scale && fraction.length <= scale
+  }
+  return assume(inputs, arg.index, fits) === true
+}

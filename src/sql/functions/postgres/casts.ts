@@ -1,0 +1,55 @@
+/** The cast functions of the `postgres` dialect. A second argument is the time zone, which is otherwise UTC. */
+
+import { must } from '../../../lib/assert.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import { postgresTypeText } from '../../types/postgres/builtin-types.ts'
+import { withoutModifiers } from '../../types/postgres/cast-rules.ts'
+import { postgresCast } from '../../types/postgres/cast-value.ts'
+import { type CompileCall, define, type SqlFunction } from '../function.ts'
+import { FUNCTION } from '../function-numbers.ts'
+
+function cast(isExplicit: boolean): CompileCall {
+  return (call, [first, zone]) => {
+    const operand = must(first, 'operand')
+    const from = must(call.args[0], 'operand').type
+    const inUtc = { timeZone: 'UTC', isExplicit }
+    return (row, frame) => {
+      const settings = zone === undefined ? inUtc : { timeZone: zone(row, frame) as string, isExplicit }
+      return postgresCast(operand(row, frame), from, call.type, settings)
+    }
+  }
+}
+
+/** Returns NULL if the cast fails. Errors in the operand still propagate. */
+const tryCast: CompileCall = (call, [first, zone]) => {
+  const operand = must(first, 'operand')
+  const from = must(call.args[0], 'operand').type
+  return (row, frame) => {
+    const value = operand(row, frame)
+    const timeZone = (zone?.(row, frame) ?? 'UTC') as string
+    try {
+      return postgresCast(value, from, call.type, { timeZone, isExplicit: true })
+    } catch (error) {
+      if (error instanceof SqlFailure) return null
+      throw error
+    }
+  }
+}
+
+const typeOf: CompileCall = (call) => {
+  const name = postgresTypeText(withoutModifiers(must(call.args[0], 'operand').type))
+  return () => name
+}
+
+const CAST = 'any [text] -> first'
+const traits = { isSpecialForm: true, steps: { call: 5_000, character: 60 } }
+
+export const postgresCastFunctions: readonly SqlFunction[] = [
+  define(FUNCTION.explicitCast, 'cast', CAST, cast(true), traits),
+  define(FUNCTION.assignmentCast, 'cast', CAST, cast(false), traits),
+  // The rules of a named time zone differ between Node versions.
+  define(FUNCTION.zonedCast, 'cast', CAST, cast(true), { ...traits, isFrozen: false }),
+  define(FUNCTION.zonedAssignmentCast, 'cast', CAST, cast(false), { ...traits, isFrozen: false }),
+  define(FUNCTION.postgresTryCast, 'try_cast', CAST, tryCast, { ...traits, isFrozen: false }),
+  define(1005, 'pg_typeof,typeof', 'any -> text', typeOf),
+]

@@ -1,0 +1,188 @@
+/**
+ * Overload resolution in the `postgres` dialect, by the rules in the chapter "Type Conversion" of PostgreSQL's manual.
+ * The order of the function table breaks a tie between signatures, because the dialect's own precede the classic ones.
+ */
+
+import { isSameType } from '../../expression/coerce.ts'
+import { asPostgresType } from '../../types/postgres/builtin-types.ts'
+import {
+  canCast,
+  categoryOf,
+  isPreferred,
+  postgresCommonType,
+  withoutModifiers,
+} from '../../types/postgres/cast-rules.ts'
+import type { SqlType } from '../../types/sql-type.ts'
+import {
+  declaredType,
+  type FunctionSignature,
+  isIntegerType,
+  type ParameterType,
+  parameterAt,
+} from '../function.ts'
+
+const INT: SqlType = { kind: 'int' }
+const TEXT: SqlType = { kind: 'text' }
+
+/** The polymorphic parameters of one family share an element type. */
+const FAMILIES: Readonly<Partial<Record<ParameterType, 'identical' | 'compatible'>>> = {
+  anyelement: 'identical',
+  anynonarray: 'identical',
+  anyenum: 'identical',
+  anyarray: 'identical',
+  anycompatible: 'compatible',
+  anycompatiblearray: 'compatible',
+}
+
+/** The types to which a call casts its arguments, or null if they do not fit. One that stays unknown is undecided. */
+export function targetTypes(
+  signature: FunctionSignature,
+  types: readonly SqlType[],
+): readonly SqlType[] | null {
+  const { parameters, required, isVariadic } = signature
+  if (types.length < required || (types.length > parameters.length && !isVariadic)) return null
+  const identical = elementOf('identical', signature, types)
+  const compatible = elementOf('compatible', signature, types)
+  if (identical === null || compatible === null) return null
+  const targets: SqlType[] = []
+  for (const [at, type] of types.entries()) {
+    const parameter = parameterAt(signature, at)
+    const target = targetOf(parameter, type, FAMILIES[parameter] === 'identical' ? identical : compatible)
+    if (target === null || !canCast(type, target, parameter === 'shown' ? 'explicit' : 'implicit'))
+      return null
+    targets.push(target)
+  }
+  return targets
+}
+
+function elementOf(family: string, signature: FunctionSignature, types: readonly SqlType[]): SqlType | null {
+  const elements: SqlType[] = []
+  for (const [at, given] of types.entries()) {
+    const parameter = parameterAt(signature, at)
+    if (FAMILIES[parameter] !== family || given.kind === 'unknown') continue
+    const type = asPostgresType(given)
+    if (parameter !== 'anyarray' && parameter !== 'anycompatiblearray') elements.push(type)
+    else if (type.kind === 'array') elements.push(type.element)
+    else return null
+  }
+  if (family === 'identical' && elements.length === 0) return { kind: 'unknown' }
+  const common = postgresCommonType(elements, isSameType)
+  if (common === null || family === 'compatible') return common
+  return elements.every((type) => isSameType(withoutModifiers(type), withoutModifiers(common)))
+    ? common
+    : null
+}
+
+function targetOf(parameter: ParameterType, type: SqlType, element: SqlType): SqlType | null {
+  const isUnknown = type.kind === 'unknown'
+  switch (parameter) {
+    case 'any':
+    case 'same':
+      return type
+    case 'shown':
+      return TEXT
+    case 'whole':
+      return isIntegerType(type) ? type : isUnknown ? INT : null
+    // These classic types have no counterpart. Their values go to the overloads for numeric and double precision.
+    case 'decimal':
+    case 'float':
+      return null
+    case 'record':
+    case 'embedding':
+      return type.kind === parameter ? type : null
+    case 'anyenum':
+      return element.kind === 'enum' ? element : null
+    case 'anynonarray':
+      return element.kind === 'array' ? null : element
+    case 'anyelement':
+    case 'anycompatible':
+      return isUnknown ? withoutModifiers(element) : element
+    case 'anyarray':
+    case 'anycompatiblearray':
+      if (element.kind === 'unknown' || element.kind === 'array')
+        return element.kind === 'array' ? null : element
+      if (parameter === 'anyarray' && type.kind === 'array') return type
+      return { kind: 'array', element: isUnknown ? withoutModifiers(element) : element }
+    default:
+      return declaredType(parameter)
+  }
+}
+
+interface Candidate {
+  readonly signature: FunctionSignature
+}
+
+/** Null if no candidate fits. */
+export function bestCandidate<Kind extends Candidate>(
+  all: readonly Kind[],
+  given: readonly SqlType[],
+): Kind | 'ambiguous' | null {
+  const types = given.map((type) => withoutModifiers(asPostgresType(type)))
+  let found = all.filter(({ signature }) => targetTypes(signature, given) !== null)
+  for (const rule of [isExact, isExactOrPreferred])
+    found = withMost(
+      found,
+      (signature) => types.filter((type, at) => rule(type, parameterAt(signature, at))).length,
+    )
+  if (found.length <= 1 || !types.some(({ kind }) => kind === 'unknown')) return found[0] ?? null
+  return byUnknownCategories(found, types) ?? byKnownType(found, types) ?? 'ambiguous'
+}
+
+function withMost<Kind extends Candidate>(
+  all: readonly Kind[],
+  score: (signature: FunctionSignature) => number,
+): Kind[] {
+  const scores = all.map(({ signature }) => score(signature))
+  const most = Math.max(...scores)
+  return all.filter((_candidate, at) => scores[at] === most)
+}
+
+/** The type that stands for a parameter when candidates are ranked. Null if it is polymorphic. */
+function rankedType(parameter: ParameterType): SqlType | null {
+  if (parameter === 'whole') return INT
+  return /^(?:any|same|shown|record|embedding)/.test(parameter) ? null : declaredType(parameter)
+}
+
+function isExact(type: SqlType, parameter: ParameterType): boolean {
+  const declared = rankedType(parameter)
+  return parameter === 'whole'
+    ? isIntegerType(type)
+    : (type.kind === parameter && declared === null) || (declared !== null && isSameType(type, declared))
+}
+
+function isExactOrPreferred(type: SqlType, parameter: ParameterType): boolean {
+  const declared = rankedType(parameter)
+  return (
+    isExact(type, parameter) ||
+    (declared !== null && isPreferred(declared) && categoryOf(declared) === categoryOf(type))
+  )
+}
+
+/** An unknown argument is a string if any candidate takes one. Otherwise all must agree on its category. */
+function byUnknownCategories<Kind extends Candidate>(
+  all: readonly Kind[],
+  types: readonly SqlType[],
+): Kind | null {
+  let found = all
+  for (const [at, { kind }] of types.entries()) {
+    if (kind !== 'unknown') continue
+    const declared = (signature: FunctionSignature): SqlType | null => {
+      const parameter = parameterAt(signature, at)
+      return parameter === 'shown' ? TEXT : rankedType(parameter)
+    }
+    const category = (signature: FunctionSignature): string =>
+      categoryOf(declared(signature) ?? { kind: 'void' })
+    found = withMost(found, (signature) => Number(category(signature) === 'S'))
+    if (new Set(found.map(({ signature }) => category(signature))).size > 1) return null
+    found = withMost(found, (signature) => Number(isPreferred(declared(signature) ?? INT)))
+  }
+  return (found.length > 1 ? byKnownType(found, types) : null) ?? found[0] ?? null
+}
+
+/** If all other arguments have one type, the unknown ones are assumed to have it too. */
+function byKnownType<Kind extends Candidate>(all: readonly Kind[], types: readonly SqlType[]): Kind | null {
+  const [known, ...others] = types.filter(({ kind }) => kind !== 'unknown')
+  if (known === undefined || !others.every((type) => isSameType(type, known))) return null
+  const assumed = types.map(() => known)
+  return all.find(({ signature }) => targetTypes(signature, assumed) !== null) ?? null
+}

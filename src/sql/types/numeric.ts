@@ -1,0 +1,71 @@
+/** The numeric type (P4): exact decimal numbers of up to 1,000 digits, each with a scale of its own. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { checkPrecision, divideRounded, powerOfTen, rescale } from './decimal.ts'
+import { type Decimal, shortened } from './value.ts'
+
+/** The most significant digits of a value, and its largest scale. */
+export const NUMERIC_DIGITS = 1_000
+
+const BOUND = powerOfTen(NUMERIC_DIGITS)
+const NEGATED_BOUND = -BOUND
+
+export function numericOverflow(): SqlFailure {
+  return new SqlFailure('NUMERIC_TOO_LONG', [`${NUMERIC_DIGITS}`])
+}
+
+export function checkNumeric(value: Decimal): Decimal {
+  if (value.scale <= NUMERIC_DIGITS && value.units < BOUND && value.units > NEGATED_BOUND) return value
+  throw numericOverflow()
+}
+
+export function magnitude(units: bigint): bigint {
+  return units < 0n ? -units : units
+}
+
+/** The digits of the units; 0 for zero. */
+export function digitCount(units: bigint): number {
+  return units === 0n ? 0 : magnitude(units).toString().length
+}
+
+export function notFinite(): SqlFailure {
+  return new SqlFailure('NOT_SUPPORTED', ['NaN or Infinity as a numeric', 'use double precision'])
+}
+
+const NUMBER = /^[ \t-\r]*([+-]?)(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d{1,9}))?[ \t-\r]*$/
+const NOT_FINITE = /^\s*(?:nan|[+-]?inf(?:inity)?)\s*$/i
+
+/** Keeps the scale as written. Throws SqlFailure. */
+export function readNumeric(text: string): Decimal {
+  if (text.length > 3 * NUMERIC_DIGITS) throw numericOverflow()
+  const [, sign, whole = '', fraction = '', exponent = '0'] = NUMBER.exec(text.trimEnd()) ?? []
+  if (whole === '' && fraction === '') {
+    throw NOT_FINITE.test(text) ? notFinite() : new SqlFailure('INVALID_TEXT', ['numeric', shortened(text)])
+  }
+  const scale = fraction.length - Number(exponent)
+  if (Math.abs(scale) > NUMERIC_DIGITS) throw numericOverflow()
+  const units = BigInt(`${sign}${whole}${fraction}`)
+  return checkNumeric(scale < 0 ? { units: units * powerOfTen(-scale), scale: 0 } : { units, scale })
+}
+
+/** Rounds half away from zero. A negative scale rounds to tens, hundreds and so on. */
+export function roundNumeric(value: Decimal, scale: number): Decimal {
+  if (scale >= 0) return rescale(value, scale)
+  return { units: divideRounded(value.units, powerOfTen(value.scale - scale)) * powerOfTen(-scale), scale: 0 }
+}
+
+/** Rounds to NUMERIC(precision, scale), and throws if too many digits remain. */
+export function fitNumeric(value: Decimal, precision: number, scale: number): Decimal {
+  return checkPrecision(roundNumeric(value, scale), precision - Math.min(scale, 0))
+}
+
+/** The equal value with the smallest scale. */
+export function trimScale(value: Decimal): Decimal {
+  const { units, scale } = value
+  if (scale === 0 || units % 10n !== 0n) return value
+  if (units === 0n) return { units, scale: 0 }
+  const digits = units.toString()
+  let zeros = 1
+  while (zeros < scale && digits[digits.length - 1 - zeros] === '0') zeros++
+  return { units: units / powerOfTen(zeros), scale: scale - zeros }
+}

@@ -1,0 +1,115 @@
+/** PostgreSQL's cast table: which types convert to which, and in what context. */
+
+import type { CastContext } from '../cast.ts'
+import type { SqlType, TypeKind } from '../sql-type.ts'
+import { asPostgresType, builtinOf } from './builtin-types.ts'
+
+/** From narrow to wide. A cast to a wider one is implicit, and the reverse is an assignment cast. */
+const NUMBERS: readonly TypeKind[] = ['smallint', 'int', 'bigint', 'numeric', 'real', 'double']
+
+/** By source type. The casts among numbers, and those through the text form, are not listed. */
+const CASTS: Readonly<Partial<Record<TypeKind, Readonly<Partial<Record<TypeKind, CastContext>>>>>> = {
+  boolean: { int: 'explicit' },
+  smallint: { oid: 'implicit' },
+  int: { oid: 'implicit', boolean: 'explicit' },
+  bigint: { oid: 'implicit' },
+  oid: { int: 'assignment', bigint: 'assignment' },
+  date: { timestamp: 'implicit', datetime: 'implicit' },
+  time: { interval: 'implicit' },
+  timestamp: { datetime: 'implicit', date: 'assignment', time: 'assignment' },
+  datetime: { timestamp: 'assignment', date: 'assignment', time: 'assignment' },
+  interval: { time: 'assignment' },
+  json: { jsonb: 'assignment' },
+  jsonb: {
+    json: 'assignment',
+    boolean: 'explicit',
+    ...Object.fromEntries(NUMBERS.map((kind) => [kind, 'explicit'])),
+  },
+}
+
+const CONTEXTS: readonly CastContext[] = ['implicit', 'assignment', 'explicit']
+
+export function canCast(from: SqlType, to: SqlType, how: CastContext): boolean {
+  const least = contextOf(asPostgresType(from), asPostgresType(to))
+  return least !== null && CONTEXTS.indexOf(least) <= CONTEXTS.indexOf(how)
+}
+
+/** The first context that allows the cast. */
+function contextOf(from: SqlType, to: SqlType): CastContext | null {
+  if (from.kind === 'unknown') return 'implicit'
+  if (from.kind === 'array' && to.kind === 'array') return contextOf(from.element, to.element)
+  if (from.kind === 'enum' && to.kind === 'enum') return from.oid === to.oid ? 'implicit' : null
+  if (from.kind === 'text' && to.kind === 'text')
+    return to.variant === 'char' && from.variant !== 'char' ? 'assignment' : 'implicit'
+  if (from.kind === to.kind) return 'implicit'
+  const [source, target] = [NUMBERS.indexOf(from.kind), NUMBERS.indexOf(to.kind)]
+  if (source !== -1 && target !== -1) return source < target ? 'implicit' : 'assignment'
+  if (from.kind === 'text' && from.variant === 'char') return to.kind === 'int' ? 'explicit' : null
+  if (to.kind === 'text' && to.variant === 'char') return from.kind === 'int' ? 'explicit' : null
+  if (to.kind === 'text') return 'assignment'
+  if (from.kind === 'text') return to.kind === 'oid' && to.variant === 'regclass' ? 'implicit' : 'explicit'
+  return CASTS[from.kind]?.[to.kind] ?? null
+}
+
+/** The letter of pg_type.typcategory. */
+export function categoryOf(type: SqlType): string {
+  return builtinOf(type)?.category ?? (type.kind === 'enum' ? 'E' : 'A')
+}
+
+const PREFERRED: ReadonlySet<TypeKind> = new Set([
+  'boolean',
+  'double',
+  'oid',
+  'text',
+  'datetime',
+  'interval',
+  'inet',
+])
+
+/** Whether the type is the one that its category prefers when a call or a common type is resolved. */
+export function isPreferred(type: SqlType): boolean {
+  return PREFERRED.has(type.kind) && !('variant' in type)
+}
+
+export function withoutModifiers(type: SqlType): SqlType {
+  if (type.kind === 'array') return { ...type, element: withoutModifiers(type.element) }
+  if (!('modifiers' in type)) return type
+  return type.variant === undefined ? { kind: type.kind } : { kind: type.kind, variant: type.variant }
+}
+
+const POSTGRES_KINDS: ReadonlySet<TypeKind> = new Set([
+  'real',
+  'numeric',
+  'jsonb',
+  'inet',
+  'oid',
+  'void',
+  'array',
+  'enum',
+  'record',
+])
+
+/** Whether only `postgres` can create the type. A classic statement follows PostgreSQL's rules for its values. */
+export function isPostgresOnly({ kind }: SqlType): boolean {
+  return POSTGRES_KINDS.has(kind)
+}
+
+/** The type of CASE, UNION and similar constructs, or null if there is none. It is text if all are unknown. */
+export function postgresCommonType(
+  types: readonly SqlType[],
+  isSame: (a: SqlType, b: SqlType) => boolean,
+): SqlType | null {
+  const [first] = types
+  if (first !== undefined && first.kind !== 'unknown' && types.every((type) => isSame(type, first)))
+    return first
+  let found: SqlType | null = null
+  for (const given of types) {
+    if (given.kind === 'unknown') continue
+    const type = asPostgresType(given)
+    found ??= type
+    if (categoryOf(type) !== categoryOf(found)) return null
+    if (!isPreferred(found) && canCast(found, type, 'implicit') && !canCast(type, found, 'implicit'))
+      found = type
+  }
+  return withoutModifiers(found ?? { kind: 'text' })
+}

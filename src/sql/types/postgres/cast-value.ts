@@ -1,0 +1,175 @@
+/** Value conversion for PostgreSQL's casts. cast-rules.ts says which exist. */
+
+import { SqlFailure } from '../../errors/failure.ts'
+import { castValue } from '../cast.ts'
+import { decimalText, decimalToDouble } from '../decimal.ts'
+import { inetText } from '../inet.ts'
+import { readJsonb } from '../jsonb.ts'
+import { fitNumeric, notFinite, readNumeric } from '../numeric.ts'
+import type { PlainType, SqlType, TypeKind } from '../sql-type.ts'
+import { type Decimal, type Integer, shortened, type Value } from '../value.ts'
+import { asPostgresType, postgresTypeText } from './builtin-types.ts'
+import { afterCharacters, readFloat, readString, toReal, withoutPadding } from './scalar-text.ts'
+import { postgresText, readPostgresText } from './text-form.ts'
+import { castTemporal, TEMPORAL_KINDS } from './time-values.ts'
+import { sessionZone } from './time-zone.ts'
+
+export interface CastSettings {
+  /** It matters only if usesTimeZone() says so. */
+  readonly timeZone: string
+  /** An explicit cast truncates a string that is too long, and others refuse it. */
+  readonly isExplicit: boolean
+}
+
+export function postgresCast(value: Value, from: SqlType, to: SqlType, settings: CastSettings): Value {
+  if (value === null) return null
+  if (from.kind === 'embedding' && to.kind !== 'embedding' && to.kind !== 'json')
+    return postgresCast(Array.from(value as Float32Array), asPostgresType(from), to, settings)
+  if (from.kind === 'array' && to.kind === 'array')
+    return (value as readonly Value[]).map((item) => postgresCast(item, from.element, to.element, settings))
+  return withModifiers(convert(value, from, to, settings.timeZone), to, settings)
+}
+
+function convert(value: Value, from: SqlType, to: SqlType, timeZone: string): Value {
+  if (to.kind === 'text') return readString(toText(value, from, to, timeZone), to.variant)
+  if (from.kind === 'text' && from.variant === 'char') return (value as string).charCodeAt(0) || 0
+  if (to.kind === 'embedding' || to.kind === 'file') return toClassic(value, from, to)
+  if (from.kind === 'text' || from.kind === 'unknown')
+    return readPostgresText(value as string, asPostgresType(to), timeZone)
+  if (from.kind === 'jsonb' && to.kind !== 'jsonb') return ofJsonb(String(value), to)
+  if (TEMPORAL_KINDS.has(to.kind)) return castTemporal(value, from.kind, to, sessionZone(timeZone))
+  switch (to.kind) {
+    case 'numeric':
+    case 'decimal':
+      return toNumeric(value, from)
+    case 'real':
+      return isExact(from) ? readFloat(decimalText(value as Decimal), 'real') : toReal(Number(value))
+    case 'float':
+    case 'double':
+      return castValue(isExact(from) ? toDouble(value as Decimal) : value, { kind: 'double' }, to)
+    case 'smallint':
+    case 'int':
+    case 'bigint':
+      if (from.kind === 'oid' && to.kind === 'int') return (value as number) | 0
+      return castValue(
+        value,
+        isExact(from) ? ANY_DECIMAL : from.kind === 'real' ? { kind: 'double' } : from,
+        to,
+      )
+    case 'oid':
+      return toOid(value as Integer, from)
+    case 'jsonb':
+      return from.kind === 'jsonb' ? value : readJsonb(value as string)
+    default:
+      return from.kind === to.kind ? value : castValue(value, from, to)
+  }
+}
+
+const ANY_DECIMAL: SqlType = { kind: 'decimal', precision: 38, scale: 0 }
+
+function isExact({ kind }: SqlType): boolean {
+  return kind === 'numeric' || kind === 'decimal'
+}
+
+function toText(value: Value, from: SqlType, to: PlainType, timeZone: string): string {
+  if (from.kind === 'text' || from.kind === 'unknown') return value as string
+  if (to.variant === 'char') return characterOf(value as number)
+  // These two have cast functions that differ from their output functions.
+  if (from.kind === 'boolean' && to.variant !== 'name') return String(value)
+  if (from.kind === 'inet' && to.variant !== 'name') return inetText(value as Buffer, true)
+  return postgresText(value, from, timeZone)
+}
+
+function characterOf(code: number): string {
+  if (code < -128 || code > 127) throw new SqlFailure('OUT_OF_RANGE', ['"char"'])
+  return code === 0 ? '' : String.fromCharCode(code & 0xff)
+}
+
+/** EMBEDDING and FILE keep their classic input, which is JSON. An embedding also takes an array. */
+function toClassic(value: Value, from: SqlType, to: SqlType): Value {
+  if (from.kind === to.kind) return castValue(value, from, to)
+  const text = from.kind === 'array' ? postgresText(value, from, 'UTC') : String(value)
+  return castValue(to.kind === 'embedding' ? text.replace(/^\{(.*)\}$/s, '[$1]') : text, { kind: 'text' }, to)
+}
+
+function ofJsonb(text: string, to: SqlType): Value {
+  if (to.kind === 'json') return text
+  const kind = JSON_KINDS[text[0] ?? ''] ?? 'numeric'
+  if (kind !== (to.kind === 'boolean' ? 'boolean' : 'numeric'))
+    throw new SqlFailure('INVALID_ARGUMENT', [`cannot cast jsonb ${kind} to type ${postgresTypeText(to)}`])
+  return kind === 'boolean' ? text === 'true' : convert(readNumeric(text), { kind: 'numeric' }, to, 'UTC')
+}
+
+const JSON_KINDS: Readonly<Record<string, string>> = {
+  '{': 'object',
+  '[': 'array',
+  '"': 'string',
+  n: 'null',
+  t: 'boolean',
+  f: 'boolean',
+}
+
+/** A float keeps as many digits as every value of its type preserves. */
+function toNumeric(value: Value, from: SqlType): Decimal {
+  if (isExact(from)) return value as Decimal
+  if (from.kind !== 'real' && from.kind !== 'float' && from.kind !== 'double')
+    return { units: BigInt(value as Integer), scale: 0 }
+  if (!Number.isFinite(value)) throw notFinite()
+  return readNumeric(
+    significant(value as number, from.kind === 'real' ? 6 : 15)
+      .replace(/\.?0*e/, 'e')
+      .replace(/^e/, '0e'),
+  )
+}
+
+/** Like toExponential(), but an exact half is rounded to even, as in C. */
+function significant(value: number, digits: number): string {
+  const [, kept, exponent] =
+    new RegExp(`^(-?\\d\\.\\d{${digits - 2}}[02468])50*(e.*)$`).exec(value.toExponential(100)) ?? []
+  return kept === undefined ? value.toExponential(digits - 1) : `${kept}${exponent}`
+}
+
+function toDouble(value: Decimal): number {
+  const double = decimalToDouble(value)
+  if (Number.isFinite(double) && (double !== 0 || value.units === 0n)) return double
+  throw new SqlFailure('INPUT_OUT_OF_RANGE', ['double precision', shortened(decimalText(value))])
+}
+
+function toOid(value: Integer, from: SqlType): number {
+  if (from.kind === 'bigint' && (value < 0 || value > 0xffff_ffff))
+    throw new SqlFailure('OUT_OF_RANGE', ['OID'])
+  return Number(value) >>> 0
+}
+
+/** Makes a value fit the length, precision or scale of its type. */
+function withModifiers(value: Value, type: SqlType, settings: CastSettings): Value {
+  if (value === null) return null
+  if (type.kind === 'decimal') return fitNumeric(value as Decimal, type.precision, type.scale)
+  if (type.kind === 'array' && 'modifiers' in type.element)
+    return (value as readonly Value[]).map((item) => withModifiers(item, type.element, settings))
+  const [first, second = 0] = 'modifiers' in type ? (type.modifiers ?? []) : []
+  if (first === undefined) return value
+  if (type.kind === 'numeric') return fitNumeric(value as Decimal, first, second)
+  return type.kind === 'text' ? fitString(value as string, type, first, settings) : value
+}
+
+function fitString(text: string, type: PlainType, length: number, { isExplicit }: CastSettings): string {
+  if (text.length <= length) return text
+  const { end } = afterCharacters(text, length)
+  if (!isExplicit && withoutPadding(text).length > end)
+    throw new SqlFailure('TOO_LONG_FOR_TYPE', [postgresTypeText(type)])
+  return readString(text.slice(0, end), type.variant)
+}
+
+const ZONELESS: readonly TypeKind[] = ['text', 'unknown', 'date', 'time', 'timestamp']
+
+/** Whether the result of the cast depends on the session's time zone. */
+export function usesTimeZone(from: SqlType, to: SqlType): boolean {
+  if (from.kind === 'array' && to.kind === 'array') return usesTimeZone(from.element, to.element)
+  return (hasInstant(from) && ZONELESS.includes(to.kind)) || (hasInstant(to) && ZONELESS.includes(from.kind))
+}
+
+function hasInstant(type: SqlType): boolean {
+  if (type.kind === 'record') return type.fields.some((field) => hasInstant(field.type))
+  return type.kind === 'array' ? hasInstant(type.element) : type.kind === 'datetime'
+}
