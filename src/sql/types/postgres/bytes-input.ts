@@ -1,6 +1,5 @@
 /** Input of bytea and uuid values, and the validation of text that comes from bytes. */
 
-import { isUtf8 } from 'node:buffer'
 import { SqlFailure } from '../../errors/failure.ts'
 import { shortened } from '../value.ts'
 
@@ -73,6 +72,8 @@ export function checkNoNul(text: string): string {
 }
 
 export function textOfUtf8(bytes: Buffer): string {
-  if (!isUtf8(bytes)) throw new SqlFailure('INVALID_UTF8', [''])
-  return checkNoNul(bytes.toString())
+  const text = bytes.toString()
+  // Invalid bytes are decoded as U+FFFD, and so do not survive a round trip.
+  if (text.includes('\ufffd') && !bytes.equals(Buffer.from(text))) throw new SqlFailure('INVALID_UTF8', [''])
+  return checkNoNul(text)
 }

@@ -1,0 +1,49 @@
+/** Binding of calls that depend on a time zone (functions/postgres/zoned.ts). */
+
+import type { ConstantArgument } from '../functions/function.ts'
+import { functionOf } from '../functions/function-table.ts'
+import { zoneRuleOf } from '../functions/postgres/zoned.ts'
+import { findFixedZone, sessionZone } from '../types/postgres/time-zone.ts'
+import type { CallExpression, Expression } from './expression.ts'
+
+/** Completes a resolved call: it gets the session's zone if it needs it, and the number for its kind of zone. */
+export function withZone(
+  call: CallExpression,
+  timeZone: string,
+  constant?: ConstantArgument,
+): CallExpression {
+  const rule = zoneRuleOf(functionOf(call.function))
+  if (rule === undefined) return call
+  if (rule.argument !== undefined) {
+    const name = constant?.(rule.argument)
+    const isFixed = typeof name === 'string' && findFixedZone(name) !== null
+    return { ...call, function: isFixed ? rule.fixed : rule.named }
+  }
+  const zone: Expression = { kind: 'constant', type: { kind: 'text' }, value: timeZone }
+  const number = sessionZone(timeZone).isFixed ? rule.fixed : rule.named
+  return { ...call, function: number, args: [...call.args, zone] }
+}
+
+function takesSessionZone(call: CallExpression): boolean {
+  const rule = zoneRuleOf(functionOf(call.function))
+  return rule !== undefined && rule.argument === undefined
+}
+
+/** The arguments without the session's zone, for printing. */
+export function writtenArguments(call: CallExpression): readonly Expression[] {
+  return takesSessionZone(call) ? call.args.slice(0, -1) : call.args
+}
+
+export function usesSessionZone(expression: Expression): boolean {
+  return expression.kind === 'call' && (takesSessionZone(expression) || expression.args.some(usesSessionZone))
+}
+
+/** The expression as a session in another zone would have bound it. */
+export function inSessionZone(expression: Expression, timeZone: string): Expression {
+  if (expression.kind !== 'call') return expression
+  const call = {
+    ...expression,
+    args: writtenArguments(expression).map((arg) => inSessionZone(arg, timeZone)),
+  }
+  return takesSessionZone(call) ? withZone(call, timeZone) : call
+}
