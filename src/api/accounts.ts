@@ -4,6 +4,7 @@ import type { AuditNote } from '../engine/accounts/audit.ts'
 import type { TokenKey } from '../engine/accounts/token-keys.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { ExecuteOptions } from './execute.ts'
+import type { PasswordProof, ScramChallenge } from './scram.ts'
 
 /** An account as this node has applied it. All its users share one object for as long as it is held. */
 export interface LiveAccount {
@@ -55,7 +56,21 @@ export interface Accounts {
     options: ExecuteOptions,
     done: (account: Account | null, error: ErrorCode | null) => void,
   ): void
-  logIn(name: string, password: Buffer, options: ExecuteOptions, done: (login: LoginResult) => void): void
+  /**
+   * The salt for a SCRAM login, or null if the account needs no password. A name without a password gets a made-up salt,
+   * which is the same on every node.
+   */
+  challenge(
+    name: string,
+    options: ExecuteOptions,
+    done: (challenge: ScramChallenge | null, error: ErrorCode | null) => void,
+  ): void
+  logIn(
+    name: string,
+    password: Buffer | PasswordProof,
+    options: ExecuteOptions,
+    done: (login: LoginResult) => void,
+  ): void
   /** `edit` runs again after a concurrent change to the account. `options.note` goes to the audit log. */
   change(name: string, edit: EditAccount, options: ExecuteOptions, done: AccountChangeDone): void
   /** Visits the accounts that are not dropped, in name order, until `visit` returns false. */

@@ -15,6 +15,7 @@ import type { ConfState, Role } from '../raft/types.ts'
 import type { BackupSource } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
 import type { Accounts, LiveAccount } from './accounts.ts'
+import type { Backends } from './backends.ts'
 import type { BackupMetrics } from './backup-metrics.ts'
 import type { BlockingApi } from './blocking.ts'
 import type { ListingDone, ListingOptions } from './listing.ts'
@@ -276,6 +277,7 @@ export interface Executor {
   readonly sql: SqlExecutor
   readonly accounts: Accounts
   readonly live: LiveQueries
+  readonly backends: Backends
   /** Runs the long work of the whole node, including that of the frontends. */
   readonly scheduler: Scheduler
   openSession(): Session

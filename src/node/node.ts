@@ -35,6 +35,7 @@ import { limits } from '../protocol/limits.ts'
 import type { Member } from '../protocol/members.ts'
 import { ParquetExport } from '../query/parquet/parquet-export.ts'
 import { RaftGroup } from '../replica/raft-group.ts'
+import { BackendRegistry } from '../services/backend-registry.ts'
 import type { Connection } from '../transport/network.ts'
 import { FrameType, type PeerInfo, type Transport } from '../transport/types.ts'
 import type { BootstrapResult } from './bootstrap/bootstrap.ts'
@@ -68,6 +69,7 @@ export class Node implements Executor {
   readonly accounts: Accounts
   readonly live: LiveQueries
   readonly waiting: BlockingApi
+  readonly backends: BackendRegistry
   readonly backups: BackupSources
   readonly group: RaftGroup
   /** The engine and the storage are public for offline tools and the simulation's checkers. */
@@ -121,6 +123,13 @@ export class Node implements Executor {
     this.accounts = this.#services.accounts
     this.live = this.#services.live
     this.waiting = this.#services.waiting
+    this.backends = new BackendRegistry({
+      clock,
+      random: seams.random,
+      self: resources.self.peerId,
+      peers: () => this.#transport.peers().map(({ info }) => info.peerId),
+      send: (to, chunks) => this.#transport.send(to, 'control', FrameType.backends, DEFAULT_GROUP, chunks),
+    })
     this.backups = new BackupSources({
       clock,
       group: this.group,
@@ -339,6 +348,7 @@ export class Node implements Executor {
     if (this.#stopped) return
     if (type === FrameType.formation) return this.#bootstrap.receive(from, payload)
     if (type === FrameType.invite) return this.#onInvitation(payload)
+    if (type === FrameType.backends) return this.backends.receive(from.peerId, payload)
     if (group !== this.group.id) return
     if (type === FrameType.files) this.files?.receive(from.peerId, payload)
     else this.group.onFrame(from, type, payload)

@@ -18,8 +18,14 @@ export const limits = {
   inlineBytes: 64 * KiB,
   /** Length of a line in the text protocols (--inline json or plain). */
   textLineBytes: 16 * MiB + 65 * KiB,
-  /** Total size of incomplete text protocol lines over 64 KiB, across all connections. */
+  /** Total size of long incomplete text protocol lines, and of large PostgreSQL messages and portals, on one node. */
   textUnfinishedBytes: 128 * MiB,
+  /** Size of a PostgreSQL message before the login. */
+  postgresStartupBytes: 10_000,
+  /** Named portals on one PostgreSQL connection. */
+  postgresPortals: 256,
+  /** Memory for the portals of one PostgreSQL connection, and for its statements that wait for a Sync. */
+  postgresPortalBytes: 64 * MiB,
   /** Commands queued in one MULTI. */
   multiCommands: 10_000,
   /** Total size of the commands queued in one MULTI. */

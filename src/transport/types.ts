@@ -36,6 +36,8 @@ export const FrameType = {
   adminReply: 66,
   /** A leader invites a new node to become a member. */
   invite: 67,
+  /** Cancellation of a PostgreSQL client's statement through another node (P24). */
+  backends: 68,
 } as const
 export type FrameType = (typeof FrameType)[keyof typeof FrameType]
 

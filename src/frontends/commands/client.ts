@@ -92,7 +92,7 @@ const list = localCommand('client|list', {
   syntax: '[TYPE ( NORMAL | MASTER | REPLICA | PUBSUB )] [ID client-id:integer...]',
   since: '2.4.0',
   summary: 'Lists the client connections of this node.',
-  note: 'Fields that describe Redis buffers are 0. Adds the fields `consistency` and `speaks` (resp, json, plain or http).',
+  note: 'Fields that describe Redis buffers are 0. Adds the fields `consistency` and `speaks` (resp, json, plain, http or postgres).',
   run: (client, args, frontend) => {
     const clients = chooseClients(args, frontend)
     if (Buffer.isBuffer(clients)) return clients

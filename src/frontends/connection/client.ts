@@ -6,8 +6,8 @@ import type { Consistency, Principal, Session } from '../../api/execute.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { Identity } from '../security/identity.ts'
 
-/** RESP, a text protocol (--inline json or plain), or HTTP. */
-export type WireProtocol = 'resp' | 'json' | 'plain' | 'http'
+/** RESP, a text protocol (--inline json or plain), HTTP, or PostgreSQL's. */
+export type WireProtocol = 'resp' | 'json' | 'plain' | 'http' | 'postgres'
 
 export interface ConnectedClient {
   readonly id: number

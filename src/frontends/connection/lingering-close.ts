@@ -14,7 +14,7 @@ export const REFUSED_MS = 1_000
  * Sends a rejected client its error and half-closes. Input is discarded until the client closes or times out: closing
  * with unread input would reset the connection and lose the error.
  */
-export function refuseConnection(clock: Clock, socket: Socket, error: string): void {
+export function refuseConnection(clock: Clock, socket: Socket, error: string | Buffer): void {
   const timeout = clock.setTimer(REFUSED_MS, () => socket.destroy())
   socket.on('error', () => socket.destroy())
   socket.on('close', () => timeout.cancel())

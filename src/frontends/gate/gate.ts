@@ -70,7 +70,7 @@ export class Gate {
   readonly budget: ByteBudget
   readonly inFlight: InFlight
   readonly replies: ReplyBudget
-  /** Unfinished lines of text clients. */
+  /** Unfinished lines of text clients, and the unfinished messages and portals of PostgreSQL clients. */
   readonly lines: BudgetShare<BudgetHolder>
   readonly pause: Pause
   readonly aclLog: AclLog
@@ -193,13 +193,22 @@ export class Gate {
   runSql(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlRunResult) => void): void {
     const bytes = Buffer.byteLength(request.text)
     this.inFlight.add(bytes)
-    const spec = READS_ONLY.test(request.text) ? internalCommands.kvRead : internalCommands.kv
+    const spec = this.isReadOnlySql(request.text) ? internalCommands.kvRead : internalCommands.kv
     this.whenAllowed(spec, options, (allowed) => {
       this.#executor.sql.run(request, allowed, (answer) => {
         this.inFlight.remove(bytes)
         done(answer)
       })
     })
+  }
+
+  isReadOnlySql(text: string): boolean {
+    return READS_ONLY.test(text)
+  }
+
+  /** Calls `go` at once, or after CLIENT PAUSE, for a SQL connection, which counts and times its statements itself. */
+  whenSqlAllowed(isWrite: boolean, session: Session, go: () => void): void {
+    this.pause.pass(isWrite ? internalCommands.kv : internalCommands.kvRead, session, go)
   }
 
   /** Opens a watch (Executor.watch()). Yields 'forbidden' if the account may not read the whole range. */

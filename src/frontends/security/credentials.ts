@@ -2,7 +2,16 @@
  * Root's password (R19), and the previous one during a rotation. Both can change while the node runs. Authenticated
  * connections stay open; everyone else needs a current password.
  */
-import { createHash, timingSafeEqual } from 'node:crypto'
+import { createHash, pbkdf2Sync, randomBytes, timingSafeEqual } from 'node:crypto'
+import {
+  type PasswordProof,
+  SCRAM_ITERATIONS,
+  SCRAM_SALT_SIZE,
+  type ScramChallenge,
+  saslPrepared,
+  scramKeys,
+} from '../../api/scram.ts'
+import type { ScramVerifier } from '../../engine/accounts/account.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { markOf } from '../../lib/text-file.ts'
 import { AuthLimiter } from './auth-limiter.ts'
@@ -11,9 +20,14 @@ import { AuthLimiter } from './auth-limiter.ts'
 export type PasswordCheck = 'right' | 'wrong' | 'later'
 
 export class Credentials {
+  /** For SCRAM logins. It outlasts a change of password, which may come in the middle of an exchange. */
+  readonly challenge: ScramChallenge = { salt: randomBytes(SCRAM_SALT_SIZE), iterations: SCRAM_ITERATIONS }
   readonly #clock: Clock
   readonly #limiter = new AuthLimiter()
   #hashes: readonly Buffer[] = []
+  #passwords: readonly Buffer[] = []
+  /** Derived at the first SCRAM login, because that takes some milliseconds. */
+  #verifiers: readonly ScramVerifier[] | null = null
 
   constructor(clock: Clock, password: string, previous: string) {
     this.#clock = clock
@@ -23,7 +37,9 @@ export class Credentials {
   /** '' means none. Without a password, every client is the user 'default', regardless of `previous`. */
   change(password: string, previous: string): void {
     const accepted = password === '' ? [] : [password, previous].filter((text) => text !== '')
-    this.#hashes = accepted.map((text) => sha256(withoutBom(Buffer.from(text))))
+    this.#passwords = accepted.map((text) => withoutBom(Buffer.from(text)))
+    this.#hashes = this.#passwords.map(sha256)
+    this.#verifiers = null
   }
 
   get hasPassword(): boolean {
@@ -36,9 +52,9 @@ export class Credentials {
   }
 
   /** Checks root's password. `address` is the client's address without a port. */
-  check(address: string, password: Buffer): PasswordCheck {
+  check(address: string, password: Buffer | PasswordProof): PasswordCheck {
     if (!this.mayTry(address)) return 'later'
-    if (this.isPassword(password)) return 'right'
+    if (typeof password === 'function' ? this.#isProved(password) : this.isPassword(password)) return 'right'
     this.recordFailure(address)
     return 'wrong'
   }
@@ -65,6 +81,15 @@ export class Credentials {
     let isMatch = this.#hashes.length === 0
     for (const hash of this.#hashes) if (timingSafeEqual(given, hash)) isMatch = true
     return isMatch
+  }
+
+  #isProved(proof: PasswordProof): boolean {
+    const { salt, iterations } = this.challenge
+    this.#verifiers ??= this.#passwords.map((password) => {
+      const salted = pbkdf2Sync(saslPrepared(password), salt, iterations, 32, 'sha256')
+      return { id: 0, salt, iterations, ...scramKeys(salted) }
+    })
+    return this.#verifiers.some(proof)
   }
 }
 

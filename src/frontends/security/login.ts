@@ -3,6 +3,7 @@
  * password is checked locally. Accounts are read from the cluster, which may take a while.
  */
 import type { Consistency, Executor, Session } from '../../api/execute.ts'
+import type { PasswordProof, ScramChallenge } from '../../api/scram.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { hostOf } from '../../transport/address.ts'
@@ -39,7 +40,7 @@ export function logIn(
   frontend: AuthContext,
   peer: string,
   user: string,
-  password: Buffer,
+  password: Buffer | PasswordProof,
   consistency: Consistency,
   done: (who: Identity | ErrorCode) => void,
 ): void {
@@ -70,6 +71,29 @@ export function logIn(
     if (login.kind === 'wrong') credentials.recordFailure(address)
     refuse(login.kind === 'error' ? login.code : CODES[login.kind])
   })
+}
+
+/**
+ * The first step of a SCRAM login. `done` gets the salt, or an identity if no password is needed. As over HTTP, every
+ * name is root while root has no password and no user was ever created.
+ */
+export function challengeFor(
+  frontend: AuthContext,
+  peer: string,
+  user: string,
+  done: (found: ScramChallenge | Identity | ErrorCode) => void,
+): void {
+  const { credentials, executor, gate, clock, hasPassword } = frontend
+  if (ROOT_NAMES.includes(user)) return done(hasPassword ? credentials.challenge : AS_ROOT)
+  if (!credentials.mayTry(hostOf(peer))) return done('TOO_MANY_ATTEMPTS')
+  const options = gate.executeOptions(frontend.authSession, UNAUTHENTICATED, clock.monotonicMs())
+  const lookUp = (): void =>
+    executor.accounts.challenge(user, options, (challenge, error) => {
+      if (error === null && challenge === null) logIn(frontend, peer, user, () => false, 'linearizable', done)
+      else done(error ?? (challenge as ScramChallenge))
+    })
+  if (hasPassword) return lookUp()
+  executor.accounts.anyExist(options, (are) => (are ? lookUp() : done(AS_ROOT)))
 }
 
 const CODES = { wrong: 'WRONG_PASSWORD', locked: 'ACCOUNT_LOCKED', busy: 'OVERLOADED' } as const

@@ -63,6 +63,8 @@ export interface FrontendConfig {
   readonly httpSmallReplyBytes: number
   /** How long a client may take to begin a TLS handshake, in milliseconds. */
   readonly tlsHandshakeMs: number
+  /** How long a PostgreSQL client may take from connecting to being logged in, in milliseconds. */
+  readonly postgresLoginMs: number
 }
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
@@ -121,4 +123,5 @@ export const defaultFrontendConfig: FrontendConfig = {
   httpReplyBytes: limits.httpReplyBytes,
   httpSmallReplyBytes: limits.httpSmallReplyBytes,
   tlsHandshakeMs: 10_000,
+  postgresLoginMs: 20_000,
 }

@@ -15,6 +15,7 @@ export class FrontendStats {
   readonly errors = new ErrorStats()
   readonly http = new RequestStats()
   readonly live = new LiveStats()
+  readonly postgres = new PostgresStats()
   bytesIn = 0
   bytesOut = 0
   httpRequests = 0
@@ -91,5 +92,15 @@ export class LiveStats {
   /** The changes sent, by kind. */
   readonly changes = { insert: 0, update: 0, delete: 0 }
   /** The errors with which the node rejected or ended queries. */
+  readonly errors = new ErrorStats()
+}
+
+/** Statistics of the PostgreSQL port. */
+export class PostgresStats {
+  /** Open connections that have logged in. */
+  connections = 0
+  /** Query messages, and Execute messages or batches of them. */
+  requests = 0
+  /** By SQLSTATE. */
   readonly errors = new ErrorStats()
 }

@@ -4,6 +4,7 @@
  * that lags.
  */
 
+import { createHmac } from 'node:crypto'
 import {
   type AccountChangeDone,
   type AccountDraft,
@@ -16,6 +17,12 @@ import {
 } from '../../api/accounts.ts'
 import { type EffectsListener, type ExecuteOptions, ROOT } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
+import {
+  type PasswordProof,
+  SCRAM_ITERATIONS,
+  SCRAM_SALT_SIZE,
+  type ScramChallenge,
+} from '../../api/scram.ts'
 import {
   ACCOUNTS_RANGE,
   type Account,
@@ -37,6 +44,7 @@ import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { limits } from '../../protocol/limits.ts'
 import { isErrorReply } from '../../protocol/reply.ts'
+import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { AccountCache } from './account-cache.ts'
 import { Passwords, type PasswordsOptions } from './passwords.ts'
 
@@ -62,6 +70,7 @@ export class AccountService implements Accounts, EffectsListener {
   #tokenKeys: readonly TokenKey[] | null = null
   /** Null until first needed. */
   #hasAccounts: boolean | null = null
+  #fallbackSecret: Buffer | null = null
 
   constructor(options: AccountServiceOptions) {
     this.#options = options
@@ -98,7 +107,35 @@ export class AccountService implements Accounts, EffectsListener {
     })
   }
 
-  logIn(name: string, password: Buffer, options: ExecuteOptions, done: (login: LoginResult) => void): void {
+  challenge(
+    name: string,
+    options: ExecuteOptions,
+    done: (challenge: ScramChallenge | null, error: ErrorCode | null) => void,
+  ): void {
+    // Both lookups are made for every name, so that the response time does not show which names exist.
+    this.read(name, options, (account, error) => {
+      if (error !== null) return done(null, error)
+      this.tokenKeys(null, options, ([key]) => {
+        const active = account?.isOn === true && account.droppedMs === 0 ? account : null
+        if (active?.needsNoPassword === true) return done(null, null)
+        // A full disk can prevent the first key, and must not prevent logins.
+        this.#fallbackSecret ??= this.#options.random.bytes(32)
+        const secret = key?.secret ?? this.#fallbackSecret
+        const salt = createHmac('sha256', secret)
+          .update(`salt\0${name}`)
+          .digest()
+          .subarray(0, SCRAM_SALT_SIZE)
+        done(account?.verifiers[0] ?? { salt, iterations: SCRAM_ITERATIONS }, null)
+      })
+    })
+  }
+
+  logIn(
+    name: string,
+    password: Buffer | PasswordProof,
+    options: ExecuteOptions,
+    done: (login: LoginResult) => void,
+  ): void {
     this.#logIn(name, password, options, done, LOOKUPS_MAX)
   }
 
@@ -223,7 +260,7 @@ export class AccountService implements Accounts, EffectsListener {
 
   #logIn(
     name: string,
-    password: Buffer,
+    password: Buffer | PasswordProof,
     options: ExecuteOptions,
     done: (login: LoginResult) => void,
     lookupsLeft: number,
@@ -290,10 +327,13 @@ export class AccountService implements Accounts, EffectsListener {
     if (account.verifiers.length >= limits.accountPasswords) {
       return done(null, { text: `a user can have at most ${limits.accountPasswords} passwords` })
     }
-    this.#passwords.make(added, account.verifiers, (made) => {
+    // Older nodes check a password only as it was typed.
+    const make = this.#options.group.state.engineLevel >= POSTGRES_LEVEL ? 'makePrepared' : 'make'
+    this.#passwords[make](added, account.verifiers, (made) => {
       if (made === null) return busy()
       const isDuplicate = account.verifiers.some(({ storedKey }) => storedKey.equals(made.storedKey))
-      const verifiers = isDuplicate ? account.verifiers : [...account.verifiers, made]
+      const others = account.verifiers.filter(({ id }) => id !== made.id)
+      const verifiers = isDuplicate ? account.verifiers : [...others, made]
       const rest = { account: { ...account, verifiers }, addedPasswords: addedPasswords.slice(1) }
       this.#withPasswords(rest, done)
     })

@@ -3,7 +3,14 @@
  * loop free. Correct passwords are cached, so a client that sends its password with every request pays for hashing
  * once.
  */
-import { createHash, createHmac, timingSafeEqual } from 'node:crypto'
+import { createHmac, timingSafeEqual } from 'node:crypto'
+import {
+  type PasswordProof,
+  SCRAM_ITERATIONS,
+  SCRAM_SALT_SIZE,
+  saslPrepared,
+  scramKeys,
+} from '../../api/scram.ts'
 import type { Account, ScramVerifier } from '../../engine/accounts/account.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Random } from '../../lib/random.ts'
@@ -20,15 +27,12 @@ export type PasswordHasher = (
 /** Gets the id of the matching verifier, or 0 if none matches. */
 type Checked = (verifier: number | null) => void
 
-/** Takes about 6 ms on one thread. */
-const ITERATIONS = 16_384
-const SALT_SIZE = 16
 const CACHE_MS = 5 * 60_000
 /** Users without a password are checked against this verifier. Nothing matches it, but it takes as long. */
 const DUMMY_VERIFIER: ScramVerifier = {
   id: 0,
-  iterations: ITERATIONS,
-  salt: Buffer.alloc(SALT_SIZE),
+  iterations: SCRAM_ITERATIONS,
+  salt: Buffer.alloc(SCRAM_SALT_SIZE),
   storedKey: Buffer.alloc(32),
   serverKey: Buffer.alloc(32),
 }
@@ -56,8 +60,10 @@ export class Passwords {
    * Reports the id of the verifier that the password matches, 0 if none does, or null if the hashing queue is full.
    * `account` is null for an unknown user.
    */
-  check(name: string, account: Account | null, password: Buffer, done: Checked): void {
+  check(name: string, account: Account | null, password: Buffer | PasswordProof, done: Checked): void {
     const verifiers = account?.verifiers ?? []
+    if (typeof password === 'function')
+      return done((verifiers.length === 0 ? [DUMMY_VERIFIER] : verifiers).find(password)?.id ?? 0)
     const cacheKey = this.#cacheKeyOf(name, account?.revision ?? 0, password)
     const known = this.#verified.get(cacheKey)
     if (known !== undefined && known.untilMs > this.#options.clock.monotonicMs()) return done(known.verifier)
@@ -76,8 +82,16 @@ export class Passwords {
     })
   }
 
-  /** Like check(), but without the cache. */
+  /** Like check(), but without the cache. Verifiers from before cluster version 12 were made without SASLprep. */
   find(verifiers: readonly ScramVerifier[], password: Buffer, done: Checked): void {
+    const prepared = saslPrepared(password)
+    this.#findExact(verifiers, prepared, (found) => {
+      if (found !== 0 || prepared.equals(password)) done(found)
+      else this.#findExact(verifiers, password, done)
+    })
+  }
+
+  #findExact(verifiers: readonly ScramVerifier[], password: Buffer, done: Checked): void {
     const [first] = verifiers
     if (first === undefined) return done(0)
     const { salt, iterations } = first
@@ -85,10 +99,10 @@ export class Passwords {
       verifier.iterations === iterations && verifier.salt.equals(salt)
     this.#options.work(password, salt, iterations, (salted) => {
       if (salted === null) return done(null)
-      const { storedKey } = keysOf(salted)
+      const { storedKey } = scramKeys(salted)
       const found = verifiers.find((one) => hasSameSalt(one) && timingSafeEqual(one.storedKey, storedKey))
       if (found !== undefined) return done(found.id)
-      this.find(
+      this.#findExact(
         verifiers.filter((one) => !hasSameSalt(one)),
         password,
         done,
@@ -103,9 +117,25 @@ export class Passwords {
     done: (verifier: ScramVerifier | null) => void,
   ): void {
     const { work, random } = this.#options
-    const { salt, iterations } = existing[0] ?? { salt: random.bytes(SALT_SIZE), iterations: ITERATIONS }
+    const { salt, iterations } = existing[0] ?? {
+      salt: random.bytes(SCRAM_SALT_SIZE),
+      iterations: SCRAM_ITERATIONS,
+    }
     work(password, salt, iterations, (salted) => {
-      done(salted === null ? null : { id: random.u32() || 1, iterations, salt, ...keysOf(salted) })
+      done(salted === null ? null : { id: random.u32() || 1, iterations, salt, ...scramKeys(salted) })
+    })
+  }
+
+  /** Like make(), with SASLprep. If the password has a verifier without it, the result has its id and replaces it. */
+  makePrepared(
+    password: Buffer,
+    existing: readonly ScramVerifier[],
+    done: (verifier: ScramVerifier | null) => void,
+  ): void {
+    const prepared = saslPrepared(password)
+    this.make(prepared, existing, (made) => {
+      if (made === null || prepared.equals(password)) return done(made)
+      this.#findExact(existing, password, (id) => done(id === null ? null : { ...made, id: id || made.id }))
     })
   }
 
@@ -120,13 +150,5 @@ export class Passwords {
     this.#verified.set(cacheKey, { verifier, untilMs: this.#options.clock.monotonicMs() + CACHE_MS })
     const [oldest] = this.#verified.size > limits.knownPasswords ? this.#verified.keys() : []
     if (oldest !== undefined) this.#verified.delete(oldest)
-  }
-}
-
-function keysOf(salted: Buffer): Pick<ScramVerifier, 'storedKey' | 'serverKey'> {
-  const of = (name: string): Buffer => createHmac('sha256', salted).update(name).digest()
-  return {
-    storedKey: createHash('sha256').update(of('Client Key')).digest(),
-    serverKey: of('Server Key'),
   }
 }

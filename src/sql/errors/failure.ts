@@ -19,6 +19,7 @@ import { syntaxErrors } from './syntax-errors.ts'
 import { tableErrors } from './table-errors.ts'
 import { typeErrors } from './type-errors.ts'
 import { valueErrors } from './value-errors.ts'
+import { wireErrors } from './wire-errors.ts'
 import { writeErrors } from './write-errors.ts'
 
 const forms = {
@@ -33,6 +34,7 @@ const forms = {
   ...relationErrors,
   ...jobErrors,
   ...accountErrors,
+  ...wireErrors,
   ...objectErrors,
   ...tableErrors,
   ...scalarErrors,

@@ -41,6 +41,7 @@ import { encodeWrite, reportingAccountChange } from '../../replica/authorization
 import { EffectsHub } from '../../replica/effects-hub.ts'
 import { randomKeyPosition } from '../../replica/random-key.ts'
 import type { AccountService } from '../../services/accounts/account-service.ts'
+import { BackendRegistry } from '../../services/backend-registry.ts'
 import type { BlockedClients } from '../../services/blocking/blocked-clients.ts'
 import type { Listings } from '../../services/listings.ts'
 import type { WatchHub } from '../../services/watches/watch-hub.ts'
@@ -70,6 +71,13 @@ export class FakeExecutor implements Executor {
   readonly live: LiveHub
   readonly accounts: AccountService
   readonly waiting: BlockedClients
+  readonly backends = new BackendRegistry({
+    clock: realClock,
+    random: new SeededRandom(2),
+    self: 1,
+    peers: () => [],
+    send: () => false,
+  })
   /** The commands received while `isRecording`, oldest first. */
   readonly seen: { command: Command; options: ExecuteOptions }[] = []
   isRecording = false

@@ -29,9 +29,25 @@ export const frontendFamilies: readonly MetricFamily[] = [
     'Open text protocol connections (--inline json or plain).',
     ({ frontend }) => frontend.stats.textConnections,
   ),
+  gauge(
+    'kvorum_postgres_connections',
+    'PostgreSQL clients that are logged in.',
+    ({ frontend }) => frontend.stats.postgres.connections,
+  ),
+  counter(
+    'kvorum_postgres_requests_total',
+    'Queries, executed portals and pipelined transactions of PostgreSQL clients.',
+    ({ frontend }) => frontend.stats.postgres.requests,
+  ),
+  counters(
+    'kvorum_postgres_errors_total',
+    'Errors sent to PostgreSQL clients, by SQLSTATE.',
+    ['sqlstate'],
+    ({ frontend }) => [...frontend.stats.postgres.errors.counts].map(([code, count]) => [[code], count]),
+  ),
   counter(
     'kvorum_connections_received_total',
-    'Connections accepted on the Redis and HTTP ports.',
+    'Connections accepted on the client ports.',
     ({ frontend }) => frontend.stats.connectionsReceived,
   ),
   counter(
@@ -41,12 +57,12 @@ export const frontendFamilies: readonly MetricFamily[] = [
   ),
   counter(
     'kvorum_received_bytes_total',
-    'Bytes received from Redis and text clients.',
+    'Bytes received from Redis, text and PostgreSQL clients.',
     ({ frontend }) => frontend.stats.bytesIn,
   ),
   counter(
     'kvorum_sent_bytes_total',
-    'Bytes sent to Redis and text clients.',
+    'Bytes sent to Redis, text and PostgreSQL clients.',
     ({ frontend }) => frontend.stats.bytesOut,
   ),
   counters(

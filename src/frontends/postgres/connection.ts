@@ -1,0 +1,351 @@
+/**
+ * A PostgreSQL connection after its login. It moves bytes between the socket and the query protocol, applies the gate
+ * and the memory budgets (R20), and ends the session. The replies to everything that arrived together share one write.
+ */
+import type { Socket } from 'node:net'
+import type { Backend, BackendKey, BackendSignal } from '../../api/backends.ts'
+import type { Principal, Session } from '../../api/execute.ts'
+import type { SqlConnection } from '../../api/sql-connection.ts'
+import { must } from '../../lib/assert.ts'
+import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { hostOf } from '../../transport/address.ts'
+import { localOf, peerOf } from '../connection/addresses.ts'
+import { Backpressure } from '../connection/backpressure.ts'
+import type { ConnectedClient } from '../connection/client.ts'
+import { LingeringClose } from '../connection/lingering-close.ts'
+import { readShared } from '../connection/shared-reads.ts'
+import type { FrontendContext } from '../context.ts'
+import type { BudgetHolder } from '../gate/byte-budget.ts'
+import { watchIdentity } from '../security/identity.ts'
+import { ClientMessage, type MessageReader, protocolViolation } from './message-reader.ts'
+import { type MessageWriter, ServerMessage } from './message-writer.ts'
+import { ConnectionOutput } from './output.ts'
+import { type ProtocolHost, QueryProtocol } from './query-protocol.ts'
+import { fatalReport, type LoggedIn } from './startup.ts'
+
+/** Less input than this is not counted: the number of connections bounds it. */
+const FREE_BYTES = 32 * 1024
+const MESSAGE_TYPES: ReadonlySet<number> = new Set(
+  Object.values(ClientMessage).filter((type) => type !== ClientMessage.password),
+)
+
+export class PostgresConnection implements ConnectedClient, Backend, BudgetHolder, ProtocolHost {
+  readonly id: number
+  readonly speaks = 'postgres'
+  readonly principal: Principal
+  readonly peer: string
+  readonly local: string
+  readonly connectedAtMs: number
+  lastActiveMs: number
+  lastCommand = 'NULL'
+  /** The bytes of input and portals that are charged to the budget. */
+  held = 0
+  readonly out: MessageWriter
+
+  readonly #frontend: FrontendContext
+  readonly #socket: Socket
+  readonly #session: Session
+  readonly #key: BackendKey
+  readonly #input: MessageReader
+  readonly #output: ConnectionOutput
+  readonly #backpressure: Backpressure
+  readonly #close: LingeringClose
+  readonly #unwatch: () => void
+  readonly #onClosed: () => void
+  /** Both are null until the SQL session is open. */
+  #sql: SqlConnection | null = null
+  #protocol: QueryProtocol | null = null
+  /** `finishing`: the session has ended, and the last output is being sent. */
+  #stage: 'open' | 'finishing' | 'closed' = 'open'
+  #isPumping = false
+  #isDirty = false
+  /** The size of the statement that counts as in flight, or -1. */
+  #inFlightBytes = -1
+  /** When the running statement was received, or -1. */
+  #startedAtMs = -1
+  #isWrite = false
+
+  constructor(frontend: FrontendContext, login: LoggedIn, onClosed: () => void) {
+    const { socket, identity } = login
+    this.#frontend = frontend
+    this.#socket = socket
+    this.#input = login.input
+    this.#onClosed = onClosed
+    this.id = frontend.clients.nextId()
+    this.principal = identity.principal
+    this.peer = peerOf(socket)
+    this.local = localOf(socket)
+    this.connectedAtMs = frontend.clock.monotonicMs()
+    this.lastActiveMs = this.connectedAtMs
+    this.#session = frontend.executor.openSession()
+    this.#key = frontend.executor.backends.add(this)
+    this.#output = new ConnectionOutput(frontend, socket, () => this.destroy())
+    this.out = this.#output.writer
+    this.#backpressure = new Backpressure(socket, frontend, this.#output, this)
+    this.#close = new LingeringClose(socket, frontend.clock, () => this.destroy())
+    this.#unwatch = watchIdentity(
+      identity,
+      () => {},
+      () => this.#terminate('because its account or password is no longer valid'),
+    )
+    frontend.clients.add(this)
+    frontend.stats.postgres.connections++
+    readShared(socket, (length, buffer) => this.#data(buffer, length))
+    socket.on('data', (chunk: Buffer) => this.#data(chunk, chunk.length))
+    socket.on('end', () => this.finish())
+    socket.on('drain', () => this.#drained())
+    socket.on('error', () => this.destroy())
+    socket.on('close', () => this.destroy())
+  }
+
+  get pendingCommands(): number {
+    return this.#protocol?.pendingStatements ?? 1
+  }
+
+  get replyBytes(): number {
+    return this.#output.bytes
+  }
+
+  get isFull(): boolean {
+    return this.#output.isFull
+  }
+
+  /** Opens the SQL session, and then serves the client. */
+  open({ database, settings }: LoggedIn): void {
+    const { executor, hasPassword } = this.#frontend
+    const options = {
+      session: this.#session,
+      principal: this.principal,
+      database,
+      settings,
+      address: hostOf(this.peer),
+      isRootOpen: !hasPassword,
+      isSecure: 'encrypted' in this.#socket,
+      processId: this.#key.processId,
+      signal: (processId: number, action: BackendSignal): boolean => {
+        const outcome = executor.backends.signal(processId, action, this.principal)
+        if (outcome === 'denied') throw new SqlFailure('SIGNAL_DENIED')
+        return outcome === 'sent'
+      },
+    }
+    this.#backpressure.stop()
+    this.#socket.resume()
+    executor.sql.connect(options, (sql, error) => {
+      if (this.#stage !== 'open') return sql?.close()
+      if (sql === null) return this.report({ ...must(error, 'reason'), severity: 'FATAL' })
+      this.#sql = sql
+      this.#protocol = new QueryProtocol(this, sql)
+      this.#greet(this.#protocol)
+    })
+  }
+
+  /** After a FIN (R15) and at shutdown (R17): answers what was already read, and then closes. */
+  finish(): void {
+    this.#backpressure.end()
+    this.#schedule()
+  }
+
+  signal(action: BackendSignal): void {
+    if (action === 'terminate') this.#terminate('due to administrator command')
+    else if (this.#stage === 'open' && this.#protocol?.isBusy === true) this.#sql?.cancel()
+  }
+
+  destroy(): void {
+    if (this.#stage === 'closed') return
+    this.#endSession()
+    this.#stage = 'closed'
+    this.#close.onClosed()
+    this.#output.abandon()
+    this.#frontend.clients.delete(this)
+    this.#frontend.stats.postgres.connections--
+    this.#socket.destroy()
+    this.#onClosed()
+  }
+
+  /** Called after a statement has ended outside a read, or when the in-flight limit has room again. */
+  flush(): void {
+    this.#isDirty = false
+    this.#pump()
+  }
+
+  hasRoom(bytes: number): boolean {
+    const added = this.#chargeFor(bytes) - this.held
+    return added <= 0 || added <= this.#frontend.gate.lines.room
+  }
+
+  admit(text: string, isWrite: boolean | null, bytes: number, start: () => void): void {
+    const { gate, stats } = this.#frontend
+    stats.commands++
+    stats.postgres.requests++
+    this.lastCommand = isWrite === null ? 'query' : 'execute'
+    this.#isWrite = isWrite ?? !gate.isReadOnlySql(text)
+    this.#startedAtMs = this.lastActiveMs
+    this.#inFlightBytes = bytes
+    gate.inFlight.add(bytes)
+    if (!gate.pause.isActive) return start()
+    gate.whenSqlAllowed(this.#isWrite, this.#session, () => {
+      if (this.#stage === 'open') start()
+    })
+  }
+
+  idle(): void {
+    if (this.#startedAtMs >= 0) {
+      const { commands, clock } = this.#frontend
+      const seconds = (clock.monotonicMs() - this.#startedAtMs) / 1000
+      commands.durations.of(this.#isWrite ? 'write' : 'read').record(seconds)
+      this.#startedAtMs = -1
+      this.#leaveFlight()
+    }
+    if (!this.#isPumping) this.#schedule()
+  }
+
+  wrote(): void {
+    this.#output.sendIfLarge()
+    // A client that does not read must not use up the in-flight limit of the others.
+    if (this.#output.isFull) this.#leaveFlight()
+  }
+
+  worked(text: string, workMs: number): void {
+    const { slow } = this.#frontend
+    if (workMs >= slow.workFromMs) slow.noteSql(text, { peer: this.peer, user: this.principal.name }, workMs)
+  }
+
+  report(error: ErrorReport): void {
+    if (this.#stage !== 'open') return
+    this.#frontend.stats.postgres.errors.add(error.code)
+    this.out.report(error)
+    if (error.severity === 'FATAL') this.#closeAfterOutput()
+  }
+
+  #greet(protocol: QueryProtocol): void {
+    protocol.reportSettings()
+    const at = this.out.begin(ServerMessage.backendKey)
+    this.out.int32(this.#key.processId)
+    this.out.int32(this.#key.secret)
+    this.out.end(at)
+    protocol.ready()
+    this.#schedule()
+  }
+
+  #data(chunk: Buffer, length: number): void {
+    this.#frontend.stats.bytesIn += length
+    if (this.#stage !== 'open' || this.#backpressure.hasEnded) return
+    this.#input.push(chunk, length)
+    this.#pump()
+    this.#input.keep()
+    this.#backpressure.onBytes(length)
+  }
+
+  #schedule(): void {
+    if (this.#isDirty) return
+    this.#isDirty = true
+    this.#frontend.flushes.add(this)
+  }
+
+  #drained(): void {
+    this.#output.review()
+    if (this.#stage === 'open' && !this.#output.isFull) this.#protocol?.resume()
+    this.#schedule()
+  }
+
+  /** Handles messages for as long as allowed, then sends what the client may be waiting for. */
+  #pump(): void {
+    const protocol = this.#protocol
+    if (this.#stage !== 'open' || this.#isPumping || protocol === null) return
+    this.#isPumping = true
+    this.lastActiveMs = this.#frontend.clock.monotonicMs()
+    try {
+      this.#handleMessages(protocol)
+    } catch (error) {
+      this.report(fatalReport(this.#frontend, error))
+    }
+    this.#isPumping = false
+    if (this.#stage !== 'open') return
+    if (protocol.isFlushDue) this.#output.send()
+    protocol.isFlushDue = false
+    this.#backpressure.regulate(protocol.isBusy || this.#output.isFull, this.#pumpIfInput)
+  }
+
+  readonly #pumpIfInput = (): void => {
+    if (this.#input.pendingBytes > 0 || this.#backpressure.hasEnded) this.#pump()
+  }
+
+  #handleMessages(protocol: QueryProtocol): void {
+    const input = this.#input
+    while (this.#stage === 'open' && !protocol.isBusy && this.#mayHandle(input.nextType)) {
+      const type = input.nextType
+      if (type >= 0 && !MESSAGE_TYPES.has(type))
+        throw protocolViolation(`invalid frontend message type ${type}`)
+      if (!input.next()) {
+        if (this.#backpressure.hasEnded) return this.#inputEnded()
+        break
+      }
+      if (type === ClientMessage.terminate) return this.#closeAfterOutput()
+      protocol.handle(input)
+      this.#output.sendIfLarge()
+    }
+    if (this.#stage !== 'open') return
+    input.keep()
+    // Input that arrives while a statement runs is bounded by backpressure.
+    if (!protocol.isBusy && input.pendingBytes > FREE_BYTES && !this.hasRoom(0))
+      throw new SqlFailure('NO_INPUT_MEMORY')
+    this.#frontend.gate.lines.hold(this, this.#chargeFor(0))
+  }
+
+  #mayHandle(type: number): boolean {
+    // A Sync that only confirms finished statements adds no load, and its client has a right to their results.
+    if (type === ClientMessage.sync && this.pendingCommands === 0) return !this.#output.isFull
+    return !this.#output.isFull && !this.#backpressure.isCongested
+  }
+
+  #chargeFor(added: number): number {
+    const bytes = this.#input.pendingBytes + (this.#protocol?.heldBytes ?? 0) + added
+    return bytes > FREE_BYTES ? bytes : 0
+  }
+
+  #leaveFlight(): void {
+    if (this.#inFlightBytes >= 0) this.#frontend.gate.inFlight.remove(this.#inFlightBytes)
+    this.#inFlightBytes = -1
+  }
+
+  #inputEnded(): void {
+    if (!this.#frontend.isClosing) return this.#closeAfterOutput()
+    this.report(
+      fatalReport(
+        this.#frontend,
+        new SqlFailure('CONNECTION_TERMINATED', ['because the node is shutting down']),
+      ),
+    )
+  }
+
+  /** P20: the error must not suggest that a write in progress has failed. */
+  #terminate(reason: string): void {
+    if (this.#stage !== 'open') return
+    const code = this.#sql?.hasUnresolvedWrite === true ? 'TERMINATED_DURING_WRITE' : 'CONNECTION_TERMINATED'
+    this.report({ ...reportOfFailure(new SqlFailure(code, [reason])), severity: 'FATAL' })
+    if (this.#output.isFull) this.destroy()
+  }
+
+  #closeAfterOutput(): void {
+    this.#endSession()
+    this.#output.send()
+    this.#close.begin()
+  }
+
+  /** Releases everything but the socket and its unsent output. */
+  #endSession(): void {
+    if (this.#stage !== 'open') return
+    this.#stage = 'finishing'
+    const { executor, gate } = this.#frontend
+    this.#unwatch()
+    this.#sql?.close()
+    this.#protocol = null
+    this.#input.discard()
+    executor.closeSession(this.#session)
+    executor.backends.remove(this.#key)
+    this.#leaveFlight()
+    gate.lines.hold(this, 0)
+    gate.inFlight.forget(this)
+  }
+}

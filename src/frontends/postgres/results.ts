@@ -1,0 +1,253 @@
+/** Result writers: turn what a run produces into messages, for a Query, for one portal, or for a deferred batch. */
+import type { DescribedColumn, RunOutput, StatementRun } from '../../api/sql-connection.ts'
+import { must } from '../../lib/assert.ts'
+import type { ErrorReport } from '../../sql/errors/error-report.ts'
+import type { Value } from '../../sql/types/value.ts'
+import type { StatementBinding } from './bind.ts'
+import { MessageWriter, ServerMessage } from './message-writer.ts'
+import { ALL_TEXT, RowFormat } from './row-format.ts'
+
+/** The most memory that the name of a statement takes. */
+const NAME_BYTES = 160
+
+/** The connection, as its results see it. */
+export interface ResultHost {
+  readonly out: MessageWriter
+  readonly timeZone: string
+  /** The client is not reading, so no more rows may be produced. */
+  readonly isFull: boolean
+  /** Sends the output if enough has accumulated. */
+  wrote(): void
+  /** The run has answered the message that started or continued it. */
+  answered(error: ErrorReport | null): void
+  /** The run has ended after this much execution time. */
+  worked(text: string, workMs: number): void
+}
+
+export abstract class ResultWriter implements RunOutput {
+  /** Null until the call that starts the run has returned. */
+  run: StatementRun | null = null
+  protected readonly host: ResultHost
+  protected format: RowFormat | null = null
+
+  constructor(host: ResultHost) {
+    this.host = host
+  }
+
+  get isFull(): boolean {
+    return this.host.isFull
+  }
+
+  abstract begin(columns: readonly DescribedColumn[], index: number): void
+  abstract end(error: ErrorReport | null, workMs: number): void
+
+  row(row: readonly Value[]): number {
+    const { host } = this
+    const bytes = must(this.format, 'row format').writeRow(host.out, row, host.timeZone)
+    host.wrote()
+    return bytes
+  }
+
+  complete(tag: string, _index: number): void {
+    this.host.out.message(ServerMessage.commandComplete, tag)
+    this.host.wrote()
+  }
+
+  notice(report: ErrorReport): void {
+    this.host.out.report(report)
+    this.host.wrote()
+  }
+}
+
+/** The results of a Query message, each with its own RowDescription. */
+export class QueryResults extends ResultWriter {
+  readonly #text: string
+  #isEmpty = true
+
+  constructor(host: ResultHost, text: string) {
+    super(host)
+    this.#text = text
+  }
+
+  begin(columns: readonly DescribedColumn[]): void {
+    this.format = new RowFormat(columns, ALL_TEXT)
+    this.format.writeDescription(this.host.out)
+  }
+
+  override complete(tag: string, index: number): void {
+    this.#isEmpty = false
+    super.complete(tag, index)
+  }
+
+  end(error: ErrorReport | null, workMs: number): void {
+    if (error === null && this.#isEmpty) this.host.out.message(ServerMessage.emptyQuery)
+    this.host.worked(this.#text, workMs)
+    this.host.answered(error)
+  }
+}
+
+/** A portal: a bound statement and the state of its run. Each Execute message fetches some or all of its rows. */
+export class Portal extends ResultWriter {
+  readonly binding: StatementBinding
+  /** The memory that it is charged for. */
+  readonly bytes: number
+  /** `deferred`: it is part of a batch. `suspended`: it has reached the row limit of its last Execute. */
+  state: 'bound' | 'deferred' | 'running' | 'suspended' | 'done' | 'closed' = 'bound'
+  /** Its memory is charged to a batch. */
+  isInBatch = false
+  /** The command tag once it is done. */
+  tag = ''
+  /** An error that ended the run while it was suspended. The next Execute reports it. */
+  error: ErrorReport | null = null
+  #limit = 0
+  #fetched = 0
+  #wasSuspended = false
+
+  constructor(host: ResultHost, binding: StatementBinding, bytes: number) {
+    super(host)
+    this.binding = binding
+    this.bytes = bytes
+  }
+
+  override get isFull(): boolean {
+    return this.state === 'suspended' || (this.state === 'running' && this.host.isFull)
+  }
+
+  /** Prepares for an Execute message. A limit of 0 means all rows. */
+  fetch(limit: number): void {
+    this.#wasSuspended = this.state === 'suspended'
+    this.state = 'running'
+    this.#limit = limit
+    this.#fetched = 0
+  }
+
+  close(): void {
+    const isPaused = this.state === 'suspended' && this.error === null
+    this.state = 'closed'
+    if (isPaused) this.run?.skip()
+  }
+
+  begin(columns: readonly DescribedColumn[]): void {
+    this.format = this.binding.format?.forColumns(columns) ?? null
+  }
+
+  override row(row: readonly Value[]): number {
+    const bytes = super.row(row)
+    if (++this.#fetched !== this.#limit) return bytes
+    this.state = 'suspended'
+    this.host.out.message(ServerMessage.portalSuspended)
+    this.host.answered(null)
+    return bytes
+  }
+
+  override complete(tag: string, index: number): void {
+    if (this.state !== 'running') return
+    this.tag = tag
+    super.complete(this.#wasSuspended ? withRowCount(tag, this.#fetched) : tag, index)
+  }
+
+  end(error: ErrorReport | null, workMs: number): void {
+    this.host.worked(this.binding.statement.text, workMs)
+    if (this.state === 'suspended') this.error = error
+    if (this.state !== 'running') return
+    this.state = 'done'
+    this.host.answered(error)
+  }
+}
+
+/** PostgreSQL's tag counts only the rows of one Execute. */
+export function withRowCount(tag: string, count: number): string {
+  return tag.replace(/\d+$/, String(count))
+}
+
+interface DeferredExecute {
+  readonly portal: Portal
+  readonly limit: number
+  /** How many bytes of `replies` and prepared statements came before it. */
+  readonly repliesBefore: number
+  readonly parsedBefore: number
+}
+
+/**
+ * P24: the Execute messages from the first write up to a Sync, which run as one transaction. The messages between them
+ * are handled as they arrive, but their replies wait here, and are sent in order among the results. After an error the
+ * client must see the remaining messages as skipped, so their replies are dropped.
+ */
+export class DeferredBatch extends ResultWriter {
+  readonly replies = new MessageWriter()
+  /** The statements that were prepared since the batch began. */
+  readonly #parsed: string[] = []
+  /** The memory of its portals and names. */
+  bytes = 0
+  readonly #executes: DeferredExecute[] = []
+  /** The index of the first statement that has not completed. */
+  #next = 0
+  #repliesSent = 0
+  #rowsLeft = Number.POSITIVE_INFINITY
+
+  get size(): number {
+    return this.#executes.length
+  }
+
+  get statements(): StatementBinding[] {
+    return this.#executes.map(({ portal }) => portal.binding)
+  }
+
+  /** After an error: the statements whose ParseComplete the client never gets. */
+  get skippedStatements(): string[] {
+    return this.#parsed.slice(this.#executes[this.#next]?.parsedBefore ?? this.#parsed.length)
+  }
+
+  prepared(name: string): void {
+    this.#parsed.push(name)
+    this.bytes += NAME_BYTES
+  }
+
+  add(portal: Portal, limit: number): void {
+    portal.state = 'deferred'
+    portal.isInBatch = true
+    this.bytes += portal.bytes
+    this.#executes.push({
+      portal,
+      limit,
+      repliesBefore: this.replies.length,
+      parsedBefore: this.#parsed.length,
+    })
+  }
+
+  begin(columns: readonly DescribedColumn[], index: number): void {
+    const { portal, limit } = must(this.#executes[index], 'deferred statement')
+    this.#sendRepliesBefore(index)
+    this.format = portal.binding.format?.forColumns(columns) ?? null
+    if (limit > 0) this.#rowsLeft = limit
+  }
+
+  /** Rows beyond a limit are dropped, because the portal ends with the transaction. */
+  override row(row: readonly Value[]): number {
+    return this.#rowsLeft-- > 0 ? super.row(row) : 0
+  }
+
+  override complete(tag: string, index: number): void {
+    const { portal } = must(this.#executes[index], 'deferred statement')
+    this.#sendRepliesBefore(index)
+    if (this.#rowsLeft > 0) {
+      super.complete(tag, index)
+      portal.tag = tag
+      portal.state = 'done'
+    } else this.host.out.message(ServerMessage.portalSuspended)
+    this.#rowsLeft = Number.POSITIVE_INFINITY
+    this.#next = index + 1
+  }
+
+  end(error: ErrorReport | null, workMs: number): void {
+    this.#sendRepliesBefore(this.#next)
+    this.host.worked(this.#executes[0]?.portal.binding.statement.text ?? '', workMs)
+    this.host.answered(error)
+  }
+
+  #sendRepliesBefore(index: number): void {
+    const end = this.#executes[index]?.repliesBefore ?? this.replies.length
+    if (end > this.#repliesSent) this.host.out.raw(this.replies.view(this.#repliesSent, end))
+    this.#repliesSent = end
+  }
+}

@@ -1,0 +1,124 @@
+/** RowFormat: the RowDescription and DataRow messages of one result, with the text or binary form of each column. */
+import type { DescribedColumn } from '../../api/sql-connection.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { postgresBinary } from '../../sql/types/postgres/binary-form.ts'
+import { builtinOf, modifierOf, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
+import { postgresText } from '../../sql/types/postgres/text-form.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import type { Value } from '../../sql/types/value.ts'
+import { MessageWriter, ServerMessage } from './message-writer.ts'
+
+/** As in a Bind message: no code means text, and a single code applies to all values. */
+export type FormatCodes = readonly number[]
+
+export const ALL_TEXT: FormatCodes = []
+const BINARY = 1
+const ENUM_SIZE = 4
+
+type WriteValue = (out: MessageWriter, value: Value, type: SqlType, timeZone: string) => void
+
+export function isBinary(codes: FormatCodes, index: number): boolean {
+  return codes.length > 0 && codes[codes.length === 1 ? 0 : index] === BINARY
+}
+
+export class RowFormat {
+  /** The format that was last used for a prepared statement's columns. */
+  static readonly #cache = new WeakMap<readonly DescribedColumn[], RowFormat>()
+  readonly columns: readonly DescribedColumn[]
+  readonly #codes: FormatCodes
+  readonly #writers: readonly WriteValue[]
+  #description: Buffer | null = null
+
+  constructor(columns: readonly DescribedColumn[], codes: FormatCodes) {
+    this.columns = columns
+    this.#codes = codes
+    this.#writers = columns.map(({ type }, index) => writerOf(type, isBinary(codes, index)))
+  }
+
+  static cached(columns: readonly DescribedColumn[], codes: FormatCodes): RowFormat {
+    const known = RowFormat.#cache.get(columns)
+    if (known !== undefined && isSameList(known.#codes, codes)) return known
+    const format = new RowFormat(columns, codes)
+    RowFormat.#cache.set(columns, format)
+    return format
+  }
+
+  /** The same formats for the columns as they were planned for one run. */
+  forColumns(columns: readonly DescribedColumn[]): RowFormat {
+    return columns === this.columns ? this : RowFormat.cached(columns, this.#codes)
+  }
+
+  /** The RowDescription message. */
+  get description(): Buffer {
+    if (this.#description === null) {
+      const out = new MessageWriter()
+      this.writeDescription(out)
+      this.#description = out.view()
+    }
+    return this.#description
+  }
+
+  writeDescription(out: MessageWriter): void {
+    const at = out.begin(ServerMessage.rowDescription)
+    out.int16(this.columns.length)
+    for (const [index, { name, type }] of this.columns.entries()) {
+      out.string(name)
+      // The OID of the table and the number of the column are not reported.
+      out.int32(0)
+      out.int16(0)
+      out.int32(oidOfType(type))
+      out.int16(type.kind === 'enum' ? ENUM_SIZE : (builtinOf(type)?.length ?? -1))
+      out.int32(modifierOf(type))
+      out.int16(isBinary(this.#codes, index) ? BINARY : 0)
+    }
+    out.end(at)
+  }
+
+  /** Returns the size of the message. If it throws, nothing was written. */
+  writeRow(out: MessageWriter, row: readonly Value[], timeZone: string): number {
+    const start = out.length
+    try {
+      const at = out.begin(ServerMessage.dataRow)
+      out.int16(this.columns.length)
+      for (let index = 0; index < this.columns.length; index++) {
+        const value = row[index] ?? null
+        const { type } = this.columns[index] as DescribedColumn
+        if (value === null) out.int32(-1)
+        else (this.#writers[index] as WriteValue)(out, value, type, timeZone)
+        // Many columns can show one large value, so a row can be far larger than its query's memory.
+        if (out.length - start > limits.queryBytes)
+          throw new SqlFailure('DATA_ROW_TOO_LARGE', [String(limits.queryBytes)])
+      }
+      out.end(at)
+      return out.length - start
+    } catch (error) {
+      out.length = start
+      throw error
+    }
+  }
+}
+
+function isSameList(a: FormatCodes, b: FormatCodes): boolean {
+  return a === b || (a.length === b.length && a.every((code, index) => code === b[index]))
+}
+
+function writerOf({ kind }: SqlType, binary: boolean): WriteValue {
+  if (binary) return kind === 'int' ? writeBinaryInt : writeBinary
+  return kind === 'int' || kind === 'bigint' || kind === 'smallint' ? writeInteger : writeText
+}
+
+const writeInteger: WriteValue = (out, value) => out.sizedText(String(value))
+const writeText: WriteValue = (out, value, type, timeZone) =>
+  out.sizedText(postgresText(value, type, timeZone))
+
+const writeBinaryInt: WriteValue = (out, value) => {
+  out.int32(4)
+  out.int32(value as number)
+}
+
+const writeBinary: WriteValue = (out, value, type) => {
+  const bytes = postgresBinary(value, type)
+  out.int32(bytes.length)
+  out.raw(bytes)
+}
