@@ -1,0 +1,281 @@
+/**
+ * Dependencies between schema objects. The gateway node completes each change with what follows from it, and the
+ * change's epoch ensures that no dependency appears before it is applied (schema-change.ts).
+ */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { columnsOf } from '../expression/conditions.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import { withoutIndex } from './alter-table.ts'
+import {
+  type Catalogue,
+  type ColumnDefinition,
+  type IndexDefinition,
+  isTable,
+  liveColumns,
+  type StoredExpression,
+  type TableDefinition,
+} from './definition.ts'
+import type { Dependency, SchemaObject, ViewDefinition } from './objects.ts'
+import type { ObjectReplacement, SchemaChange, TableReplacement } from './schema-change.ts'
+
+type Replacements = Required<Pick<SchemaChange, 'tables' | 'objects'>>
+
+/** The most dependents that an error lists. */
+const LISTED = 20
+
+/**
+ * Adds the sequences that dropped tables and columns own and, with `isCascade`, everything else that depends on what
+ * `change` drops. Throws SqlFailure if something would be left without what it needs.
+ */
+export function withDependents(
+  catalogue: Catalogue,
+  change: Partial<Replacements>,
+  isCascade: boolean,
+): Replacements {
+  const { tables = [], objects = [] } = change
+  if (catalogue.objects.length === 0) return { tables, objects }
+  const cascade = new Cascade(catalogue, { tables, objects })
+  const [first] = cascade.dropped
+  cascade.run()
+  if (isCascade || first === undefined || cascade.reasons.length === 0) return cascade.change
+  const what = describe(catalogue, first)
+  throw new SqlFailure('HAS_DEPENDENTS', [what, cascade.reasons.slice(0, LISTED).join('\n')])
+}
+
+/** The views that use a table, view, sequence or enum. */
+export function viewsUsing(catalogue: Catalogue, oid: number): readonly ViewDefinition[] {
+  return usersOf(catalogue, oid).filter((user) => user.kind === 'view')
+}
+
+class Cascade {
+  /** A work list, which grows while it is processed. */
+  readonly dropped: Dependency[] = []
+  /** One line for each dependent that only CASCADE may drop. */
+  readonly reasons: string[] = []
+  readonly #catalogue: Catalogue
+  readonly #created: readonly TableReplacement[]
+  /** Keyed by table id. */
+  readonly #tables: Map<number, TableReplacement>
+  readonly #objects: Map<number, ObjectReplacement>
+
+  constructor(catalogue: Catalogue, { tables, objects }: Replacements) {
+    this.#catalogue = catalogue
+    this.#created = tables.filter(({ id }) => id === 0)
+    this.#tables = new Map(tables.filter(({ id }) => id !== 0).map((table) => [table.id, table]))
+    this.#objects = new Map(objects.map((object) => [object.oid, object]))
+    for (const { id, after } of this.#tables.values()) this.#noteTable(catalogue.tableById(id), after)
+    for (const { oid, after } of objects) this.#noteObject(catalogue.objectByOid(oid), after)
+  }
+
+  get change(): Replacements {
+    return { tables: [...this.#created, ...this.#tables.values()], objects: [...this.#objects.values()] }
+  }
+
+  run(): void {
+    const isTypeOrSequence = ({ oid }: Dependency): boolean =>
+      (this.#catalogue.objectByOid(oid)?.kind ?? 'view') !== 'view'
+    for (const gone of this.dropped) {
+      for (const user of usersOf(this.#catalogue, gone.oid)) this.#dropIfUsing(user, gone)
+      if (!isTypeOrSequence(gone)) continue
+      for (const table of tablesUsing(this.#catalogue, gone.oid)) this.#strip(table, gone)
+    }
+  }
+
+  #noteTable(before: TableDefinition | null, after: TableDefinition | null): void {
+    if (before?.oid === undefined) return
+    const { oid } = before
+    if (after === null) this.dropped.push({ oid, column: 0 })
+    const kept = new Map(
+      after === null ? [] : liveColumns(after.pending ?? after).map((column) => [column.id, column]),
+    )
+    for (const column of after === null ? [] : liveColumns(before)) {
+      const next = kept.get(column.id)
+      const dependency = { oid, column: column.id }
+      if (next === undefined) this.dropped.push(dependency)
+      else if (next !== column && declaredType(next) !== declaredType(column)) {
+        const view = viewsUsing(this.#catalogue, oid).find((each) => uses(each, dependency))
+        if (view !== undefined) throw new SqlFailure('USED_BY_VIEW', [view.name, column.name])
+      }
+    }
+  }
+
+  /** The text of a view refers to types, labels and sequences by name. */
+  #noteObject(before: SchemaObject | null, after: SchemaObject | null): void {
+    if (before === null) return
+    if (after === null) this.dropped.push({ oid: before.oid, column: 0 })
+    if (after === null || before.kind === 'view' || keepsNames(before, after)) return
+    const [view] = viewsUsing(this.#catalogue, before.oid)
+    if (view === undefined) return
+    const what = `renaming ${describe(this.#catalogue, { oid: before.oid, column: 0 })} while a view uses it`
+    throw new SqlFailure('NOT_SUPPORTED', [what, `drop the view ${view.name} first, and create it again`])
+  }
+
+  #dropIfUsing(object: SchemaObject, gone: Dependency): void {
+    const { oid } = object
+    const replacement = this.#objects.get(oid)
+    const current = replacement === undefined ? object : replacement.after
+    if (current === null || !uses(current, gone)) return
+    if (current.kind === 'view') this.#blame(`view ${current.name}`, gone)
+    this.#objects.set(oid, { oid, after: null })
+    this.dropped.push({ oid, column: 0 })
+  }
+
+  /** Removes the columns, defaults, checks and indexes of a table that need a dropped type or sequence. */
+  #strip(table: TableDefinition, gone: Dependency): void {
+    const replacement = this.#tables.get(table.id)
+    const current = replacement === undefined ? { ...table, version: table.version + 1 } : replacement.after
+    if (current === null || !neededBy(current).has(gone.oid)) return
+    if (current.pending !== undefined)
+      throw new SqlFailure('TABLE_BUSY', [`${table.namespace}.${table.name}`])
+    const needs = (stored: StoredExpression | null | undefined): boolean => oidsIn(stored).includes(gone.oid)
+    const blame = <T>(what: string, result: T): T => {
+      this.#blame(`${what} of table ${table.name}`, gone)
+      return result
+    }
+    const lost = liveColumns(current).filter(
+      (column) => enumOf(column.type) === gone.oid || needs(column.generated),
+    )
+    for (const { id, name } of lost)
+      blame(`column ${name}`, this.dropped.push({ oid: table.oid ?? 0, column: id }))
+    const stripped: TableDefinition = {
+      ...current,
+      columns: current.columns.map((column) =>
+        needs(column.default) && !lost.includes(column)
+          ? blame(`default value for column ${column.name}`, { ...column, default: null })
+          : column,
+      ),
+      checks: current.checks.filter(
+        ({ name, condition }) => !needs(condition) || blame(`constraint ${name}`, false),
+      ),
+    }
+    const indexes = current.indexes.filter((index) => expressionsOf(index).some(needs))
+    for (const { name } of indexes) blame(`index ${name}`, null)
+    const after = lost.reduce(
+      (each, column) => withoutColumn(each, column),
+      indexes.reduce(withoutIndex, stripped),
+    )
+    this.#tables.set(table.id, {
+      id: table.id,
+      before: table.version,
+      isEmptied: false,
+      isEmpty: false,
+      ...replacement,
+      after,
+    })
+  }
+
+  #blame(dependent: string, gone: Dependency): void {
+    this.reasons.push(`${dependent} depends on ${describe(this.#catalogue, gone)}`)
+  }
+}
+
+function withoutColumn(table: TableDefinition, { id, name }: ColumnDefinition): TableDefinition {
+  if (table.primaryKey.includes(id))
+    throw new SqlFailure('COLUMN_IN_USE', ['drop', name, 'it is part of the primary key'])
+  const usesIt = (stored: StoredExpression | undefined): boolean =>
+    stored !== undefined && columnsOf(stored.expression).has(id)
+  const indexes = table.indexes.filter(
+    (index) => index.columns.includes(id) || expressionsOf(index).some(usesIt),
+  )
+  const rest: TableDefinition = {
+    ...indexes.reduce(withoutIndex, table),
+    columns: table.columns.map(({ generated, ...column }, at) =>
+      column.id === id
+        ? { ...column, droppedIn: table.version, default: null, initial: null }
+        : (table.columns[at] as ColumnDefinition),
+    ),
+    checks: table.checks.filter(({ condition }) => !usesIt(condition)),
+  }
+  const derived = liveColumns(rest).find(({ generated }) => usesIt(generated))
+  if (derived === undefined) return rest
+  throw new SqlFailure('COLUMN_IN_USE', ['drop', name, `the generated column ${derived.name} uses it`])
+}
+
+function dependenciesOf(object: SchemaObject): readonly Dependency[] {
+  if (object.kind === 'view') return object.dependsOn
+  return object.kind === 'sequence' && object.owner !== undefined ? [object.owner] : []
+}
+
+function uses(object: SchemaObject, { oid, column }: Dependency): boolean {
+  return dependenciesOf(object).some((each) => each.oid === oid && (column === 0 || each.column === column))
+}
+
+function keepsNames(before: SchemaObject, after: SchemaObject): boolean {
+  if (before.name !== after.name || before.namespace !== after.namespace) return false
+  if (before.kind !== 'enum' || after.kind !== 'enum') return true
+  const labels = new Map(after.labels.map(({ label, value }) => [label, value]))
+  return before.labels.every(({ label, value }) => labels.get(label) === value)
+}
+
+/** An enum is the same type whatever its name and labels are. */
+function declaredType({ type, maxLength }: ColumnDefinition): string {
+  return JSON.stringify([type, maxLength], (key, value) =>
+    key === 'labels' || key === 'name' ? undefined : value,
+  )
+}
+
+/** The OID of the enum that a type is, or is an array of; otherwise 0. */
+export function enumOf(type: SqlType): number {
+  return type.kind === 'array' ? enumOf(type.element) : type.kind === 'enum' ? type.oid : 0
+}
+
+function oidsIn(stored: StoredExpression | null | undefined): readonly number[] {
+  return stored?.dependsOn?.map(({ oid }) => oid) ?? []
+}
+
+function expressionsOf({ state, keys = [], predicate }: IndexDefinition): (StoredExpression | undefined)[] {
+  return state === 'dropped' ? [] : [predicate, ...keys.map(({ expression }) => expression)]
+}
+
+const neededByTable = new WeakMap<TableDefinition, ReadonlySet<number>>()
+
+/** The enums and sequences that a table or its pending change uses. */
+function neededBy(table: TableDefinition): ReadonlySet<number> {
+  const known = neededByTable.get(table)
+  if (known !== undefined) return known
+  const needed = new Set([
+    ...liveColumns(table).flatMap((column) => [
+      enumOf(column.type),
+      ...oidsIn(column.default),
+      ...oidsIn(column.generated),
+    ]),
+    ...table.checks.flatMap(({ condition }) => oidsIn(condition)),
+    ...table.indexes.flatMap(expressionsOf).flatMap(oidsIn),
+    ...(table.pending === undefined ? [] : neededBy(table.pending)),
+  ])
+  needed.delete(0)
+  neededByTable.set(table, needed)
+  return needed
+}
+
+/** Returns a lookup of the items that need an OID. Its index is built once for each catalogue. */
+function reverseIndex<T>(
+  items: (catalogue: Catalogue) => readonly T[],
+  oidsOf: (item: T) => Iterable<number>,
+): (catalogue: Catalogue, oid: number) => readonly T[] {
+  const indexes = new WeakMap<Catalogue, Map<number, T[]>>()
+  const build = (catalogue: Catalogue): Map<number, T[]> => {
+    const index = new Map<number, T[]>()
+    for (const item of items(catalogue))
+      for (const oid of oidsOf(item)) if (index.get(oid)?.push(item) === undefined) index.set(oid, [item])
+    indexes.set(catalogue, index)
+    return index
+  }
+  return (catalogue, oid) => (indexes.get(catalogue) ?? build(catalogue)).get(oid) ?? []
+}
+
+const usersOf = reverseIndex(
+  ({ objects }) => objects,
+  (object) => new Set(dependenciesOf(object).map(({ oid }) => oid)),
+)
+const tablesUsing = reverseIndex(({ tables }) => tables, neededBy)
+
+/** As PostgreSQL names an object in its messages. */
+function describe(catalogue: Catalogue, { oid, column }: Dependency): string {
+  const found = catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
+  if (found === null) return `object ${oid}`
+  if (!isTable(found)) return `${found.kind === 'enum' ? 'type' : found.kind} ${found.name}`
+  const name = found.columns.find(({ id }) => id === column)?.name
+  return name === undefined ? `table ${found.name}` : `column ${name} of table ${found.name}`
+}
