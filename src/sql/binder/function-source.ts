@@ -30,7 +30,7 @@ export function bindFunction(
   const { alias, hasOrdinality, types, at } = syntax
   const first = statement.relations
   const calls = callsOf(syntax, scope).map((call) => ({
-    ...withDefinitions(call, syntax),
+    ...withDefinitions(call, syntax, scope),
     relation: statement.newRelation(),
   }))
   // The alias of a function names its column too, unless the function has a name for it.
@@ -59,7 +59,13 @@ function callsOf({ name, args, at }: FunctionSyntax, scope: NameScope): readonly
 }
 
 /** Applies the column definition list, AS x (a INT, b TEXT). */
-function withDefinitions(call: SetCall, { name, columns: names, types, at }: FunctionSyntax): SetCall {
+function withDefinitions(
+  call: SetCall,
+  { name, columns: names, types, at }: FunctionSyntax,
+  { inputs }: NameScope,
+): SetCall {
+  if (call.columns[0]?.type.kind === 'record')
+    throw new SqlFailure('NOT_SUPPORTED', [`${name}() of records in FROM`, 'call it in the select list'], at)
   const needsList = call.columns.length === 0
   if (needsList !== types.length > 0)
     throw new SqlFailure('COLUMN_DEFINITIONS', [needsList ? 'required' : 'not allowed', name], at)
@@ -68,7 +74,7 @@ function withDefinitions(call: SetCall, { name, columns: names, types, at }: Fun
   const columns = names.map(({ text, at: position }, i) => {
     if (seen.has(text)) throw new SqlFailure('DEFINITION_REPEATED', [text], position)
     seen.add(text)
-    return declaredColumn(text, types[i] as TypeSyntax)
+    return declaredColumn(text, types[i] as TypeSyntax, inputs)
   })
   return { ...call, columns }
 }

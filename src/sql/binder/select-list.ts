@@ -1,13 +1,14 @@
 /** Binding of select lists and RETURNING lists: their expressions and output names. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { bind } from '../expression/bind.ts'
+import { bind, binderOf } from '../expression/bind.ts'
+import { expandedFields } from '../expression/bind-containers.ts'
 import { resolveUnknown } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import { qualifierOf } from '../expression/qualifier.ts'
-import type { NameScope } from '../expression/scope.ts'
+import type { NameScope, WholeRow } from '../expression/scope.ts'
 import type { ExpressionSyntax, QueryBody, SelectItem } from '../parser/query-syntax.ts'
 import type { BoundQuery } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
@@ -40,6 +41,8 @@ export function planItems(
   const { names, omitsSystemColumns } = source
   const planned = items.flatMap((item) => {
     const { expression: syntax } = item
+    if (syntax.kind === 'field' && syntax.name === null)
+      return expandedFields(binderOf(scope), syntax).map(fieldItem)
     if (syntax.kind !== 'star') return [plannedItem(item, names, scope)]
     const table = qualifierOf(scope, syntax).toLowerCase()
     const columns = (table === '' ? names : names.tables.get(table))?.columns()
@@ -57,6 +60,11 @@ export function planItems(
       }))
   })
   return source.isPlain ? planned : withUniqueNames(planned)
+}
+
+function fieldItem({ name, expression }: WholeRow['fields'][number]): PlannedItem {
+  const shown = { name, type: expression.type, ...COMPUTED }
+  return { shown, expression, untyped: expression, isSystem: false, isNamed: true }
 }
 
 /** The items of a query as the columns of `relation`, for the query that reads it. */
@@ -144,7 +152,10 @@ function nameOf(syntax: ExpressionSyntax): string | null {
   switch (syntax.kind) {
     case 'column':
     case 'call':
+    case 'field':
       return syntax.name
+    case 'subscript':
+      return nameOf(syntax.operand)
     case 'cast':
       return nameOf(syntax.operand) ?? syntax.type.name
     case 'case':

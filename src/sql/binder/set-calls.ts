@@ -1,6 +1,7 @@
 /** Binding of the set-returning functions in a select list, ORDER BY or GROUP BY. */
 
 import { SqlFailure } from '../errors/failure.ts'
+import { recordOf } from '../expression/bind-containers.ts'
 import { columnsOf, matchByValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { ExpressionIndex } from '../expression/expression-index.ts'
@@ -26,12 +27,18 @@ export class SetCallList {
   readonly collect = (call: SetCall): Expression => {
     const { name, columns, at } = call
     const [column, other] = columns
-    if (column === undefined || other !== undefined) {
+    const isPostgres = this.#statement.context.inputs.environment.dialect === 'postgres'
+    if (column === undefined || (other !== undefined && !isPostgres)) {
       const hint = `it returns several columns, so call it in FROM: SELECT * FROM ${name}(…)`
       throw new SqlFailure('NOT_SUPPORTED', [`${name}() outside FROM`, hint], at)
     }
     this.#statement.isSimple = false
-    return columnAt(column.type, columnNumber(this.#numbered(call).relation, 0))
+    const { relation } = this.#numbered(call)
+    const fields = columns.map((one, i) => ({
+      name: one.name,
+      expression: columnAt(one.type, columnNumber(relation, i)),
+    }))
+    return other === undefined ? columnAt(column.type, columnNumber(relation, 0)) : recordOf(fields, at)
   }
 
   #numbered(call: SetCall): NumberedCall {

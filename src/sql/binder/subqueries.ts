@@ -10,6 +10,7 @@ import { chargeNodes } from '../expression/plan-size.ts'
 import type { Binder, SubquerySyntax } from '../expression/scope.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregatesNamed, functionOf } from '../functions/function-table.ts'
+import { arrayOf } from '../functions/postgres/arrays.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { blockOver, type Subquery } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
@@ -80,14 +81,15 @@ function bindArray(syntax: SubquerySyntax, environment: Environment): Expression
   const [column, other] = query.columns
   if (column === undefined || other !== undefined) throw new SqlFailure('SUBQUERY_NOT_SCALAR', [], at)
   const source = { kind: 'query', relation: statement.newRelation(), query } as const
-  const type = { kind: 'json' } as const
-  const aggregate = must(aggregatesNamed('array_agg')[0], 'ARRAY_AGG')
+  const { dialect } = statement.context.inputs.environment
+  const type: SqlType = dialect === 'postgres' ? arrayOf(column.type) : { kind: 'json' }
+  const aggregate = must(aggregatesNamed('array_agg', dialect)[0], 'ARRAY_AGG')
   const args = [columnAt(column.type, columnNumber(source.relation, 0))]
   const aggregates = [{ aggregate, type, args, isDistinct: false, filter: null, order: [] }]
   const relation = statement.newRelation()
   const results = [
     columnAt(type, columnNumber(relation, 0)),
-    { kind: 'constant', type, value: '[]' } as const,
+    { kind: 'constant', type, value: dialect === 'postgres' ? [] : '[]' } as const,
   ]
   const expression = { kind: 'call', type, function: FUNCTION.coalesce, args: results } as const
   const grouping = { keys: [], relation, aggregates, having: [], expansions: [], sets: null }

@@ -11,6 +11,7 @@ import { isSetReturning } from '../functions/set-returning.ts'
 import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { bindSetCall } from './bind-set-call.ts'
 import { callOf, castArguments, dialectOf, isRowIndependent, refuseCall, resultOf } from './call.ts'
+import { bindAsPath, withOneJsonType } from './classic-json.ts'
 import type { Expression } from './expression.ts'
 import type { Binder, CallSyntax } from './scope.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
@@ -42,7 +43,10 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
     if (setCall === undefined) throw new SqlFailure('NO_SET_HERE', [name, 'here'], at)
     return setCall(bindSetCall(binder, syntax))
   }
-  const bound = args.map((arg) => bindArgument(binder, name, arg))
+  const given = args.map((arg, i) =>
+    i === 1 && /^jsonb?_set$/.test(name) ? bindAsPath(binder, arg) : bindArgument(binder, name, arg),
+  )
+  const bound = withOneJsonType(binder, name, given)
   const call =
     callOf(functionsNamed(name, dialectOf(bound, inputs)), bound, at, inputs) ??
     refuseCall(name, bound, at, inputs)

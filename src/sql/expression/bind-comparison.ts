@@ -8,12 +8,13 @@ import { membersOf, rootSpan } from '../functions/json-text.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { typeText } from '../types/print.ts'
 import type { TypeKind } from '../types/sql-type.ts'
+import { isExpanded } from './bind-containers.ts'
 import { coerceForComparison } from './call.ts'
+import { bindOperands } from './classic-json.ts'
 import { BOOLEAN, condition, resolveUnknown, UNKNOWN } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { assume, STRUCTURED } from './inputs.ts'
 import type { Binder } from './scope.ts'
-import { unsupportedExpression } from './unsupported.ts'
 
 type RowSyntax = Extract<ExpressionSyntax, { readonly kind: 'array' | 'row' }>
 
@@ -56,13 +57,17 @@ export function bindComparison(
   right: ExpressionSyntax,
   at: number,
 ): Expression {
-  if (left.kind === 'row' && right.kind === 'row') return compareRows(binder, number, left, right, at)
+  if (isRowList(left) && isRowList(right)) return compareRows(binder, number, left, right, at)
   if (left.kind === 'row' && right.kind === 'subquery' && number !== FUNCTION.isDistinct) {
     return binder.subquery({ kind: 'row', operand: left, comparison: number, query: right.query, at })
   }
-  if (left.kind === 'row') throw unsupportedExpression(left)
-  if (right.kind === 'row') throw unsupportedExpression(right)
-  return compare(binder, number, binder.bind(left), binder.bind(right), at)
+  const [a, b] = bindOperands(binder, '=', left, right) as [Expression, Expression]
+  return compare(binder, number, a, b, at)
+}
+
+/** Two lists are compared item by item, unless the number of their items depends on a table. */
+function isRowList(syntax: ExpressionSyntax): syntax is RowSyntax {
+  return syntax.kind === 'row' && !syntax.items.some(isExpanded)
 }
 
 export function compare(

@@ -8,7 +8,8 @@ import { eachArgument, setFunctionsNamed, unnestJson, unnestText } from '../func
 import type { ExpressionSyntax, TypeSyntax } from '../parser/query-syntax.ts'
 import { namedType } from '../types/named-type.ts'
 import { textLength } from '../types/text-length.ts'
-import { castArguments, refuseCall, resultOf, unifyColumn } from './call.ts'
+import { castArguments, dialectOf, refuseCall, resultOf, unifyColumn } from './call.ts'
+import { bindAsJson, withOneJsonType } from './classic-json.ts'
 import { coerce, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { assume, type StatementInputs } from './inputs.ts'
@@ -25,13 +26,19 @@ const USUAL_ROWS = 100
 /** The call has no columns if it needs a column definition list. */
 export function bindSetCall(binder: Binder, { name, args, at }: SetCallSyntax): SetCall {
   const [first] = args
-  const array =
-    name === 'unnest' && args.length === 1 && first !== undefined && unnestArray(binder, first, at)
-  if (array) return array
   const { inputs } = binder.scope
-  const bound = args.map((arg) => binder.bind(arg))
+  const { dialect, timeZone } = inputs.environment
+  const array =
+    dialect === 'classic' &&
+    name === 'unnest' &&
+    args.length === 1 &&
+    first !== undefined &&
+    unnestArray(binder, first, at)
+  if (array) return array
+  const given = args.map((arg) => (name.includes('json') ? bindAsJson(binder, arg) : binder.bind(arg)))
+  const bound = withOneJsonType(binder, name === 'unnest' ? 'json_array_elements' : name, given)
   const found = resolve(
-    setFunctionsNamed(name, inputs.environment.dialect),
+    setFunctionsNamed(name, dialectOf(bound, inputs)),
     bound.map(({ type }) => type),
     inputs,
   )
@@ -45,7 +52,7 @@ export function bindSetCall(binder: Binder, { name, args, at }: SetCallSyntax): 
     type: fields[i]?.type ?? (i === all.length - 1 ? result : TEXT),
     length: 0,
   }))
-  return { name, callee, args: cast, columns, rows: estimatedRows(name, bound, inputs), at }
+  return { name, callee, args: cast, columns, rows: estimatedRows(name, bound, inputs), timeZone, at }
 }
 
 /** A series of integers is assumed to start near 0. The plan is valid only for the order of magnitude of its end. */
@@ -62,11 +69,11 @@ export function valuesCall(name: string, values: readonly Expression[], at: numb
   return { name, callee: eachArgument, args: values, columns, rows: values.length, at }
 }
 
-export function declaredColumn(name: string, type: TypeSyntax): SetColumn {
-  return { name, type: namedType(type), length: textLength(type) }
+export function declaredColumn(name: string, type: TypeSyntax, inputs?: StatementInputs): SetColumn {
+  return { name, type: namedType(type, inputs), length: textLength(type) }
 }
 
-/** There is no array type, so UNNEST recognizes ARRAY[…] and casts such as $1::INT[] by their syntax. */
+/** `classic` has no array type, so UNNEST recognizes ARRAY[…] and casts such as $1::INT[] by their syntax. */
 function unnestArray(binder: Binder, array: ExpressionSyntax, at: number): SetCall | null {
   const name = 'unnest'
   if (array.kind === 'array') {

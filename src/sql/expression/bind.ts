@@ -10,8 +10,9 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { readInterval } from '../types/interval.ts'
 import { namedType } from '../types/named-type.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import type { ArrayType, SqlType } from '../types/sql-type.ts'
 import { textLength } from '../types/text-length.ts'
+import { bindAny } from './bind-any.ts'
 import { bindCall } from './bind-call.ts'
 import {
   bindComparison,
@@ -22,7 +23,9 @@ import {
   negated,
   negativeForm,
 } from './bind-comparison.ts'
+import { bindArray, bindField, bindRow, bindSubscript, recordOfRow, tableRow } from './bind-containers.ts'
 import { callNumber, callOperator, coerceForComparison, dialectOf, unifyTypes } from './call.ts'
+import { bindAsJson, bindOperands } from './classic-json.ts'
 import { BOOLEAN, castTo, coerce, condition, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { leastInteger, STRUCTURED } from './inputs.ts'
@@ -30,7 +33,7 @@ import { chargeCopies, chargeNodes, nodesOf } from './plan-size.ts'
 import { qualifierOf } from './qualifier.ts'
 import type { Binder, NameScope, SubquerySyntax } from './scope.ts'
 import { unsupportedExpression } from './unsupported.ts'
-import { bindRowIsNull, bindRowName } from './whole-row.ts'
+import { bindRowIsNull, bindRowName, recordIsNull } from './whole-row.ts'
 
 type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { readonly kind: Kind }>
 
@@ -96,7 +99,7 @@ class ExpressionBinder implements Binder {
       case 'in':
         return bindIn(this, syntax)
       case 'quantified':
-        return bindQuantified(this, syntax)
+        return this.#quantified(syntax)
       case 'interval':
         return this.#interval(syntax)
       default:
@@ -119,7 +122,18 @@ class ExpressionBinder implements Binder {
       }
       case 'case':
         return this.#case(syntax)
+      case 'subscript':
+        return bindSubscript(this, syntax)
+      case 'field':
+        return bindField(this, syntax)
+      case 'row':
+        if (!this.#isPostgres) throw unsupportedExpression(syntax)
+        return bindRow(this, syntax)
+      case 'star':
+        if (!this.#isPostgres || syntax.table === '') throw unsupportedExpression(syntax)
+        return recordOfRow(tableRow(this.scope, syntax), syntax.at)
       case 'array':
+        if (this.#isPostgres) return bindArray(this, syntax)
         return callNumber(FUNCTION.array, this.#all(syntax.items), syntax.at, this.scope.inputs)
       case 'array query':
         return this.subquery({ ...syntax, kind: 'array' })
@@ -129,6 +143,19 @@ class ExpressionBinder implements Binder {
       default:
         throw unsupportedExpression(syntax)
     }
+  }
+
+  get #isPostgres(): boolean {
+    return this.scope.inputs.environment.dialect === 'postgres'
+  }
+
+  /** `classic` takes lists apart by their syntax. Only its array columns are arrays. */
+  #quantified(syntax: Of<'quantified'>): Expression {
+    const { right } = syntax
+    if (right.kind === 'query') return bindQuantified(this, syntax)
+    if (this.#isPostgres) return bindAny(this, syntax, this.bind(right))
+    const list = right.kind === 'column' ? this.column(right) : null
+    return list?.type.kind === 'array' ? bindAny(this, syntax, list) : bindQuantified(this, syntax)
   }
 
   condition(syntax: ExpressionSyntax, what: string): Expression {
@@ -200,7 +227,7 @@ class ExpressionBinder implements Binder {
     if (operator === 'not') return negated(this.condition(operand, 'NOT'))
     const bound = this.bind(operand)
     const { inputs } = this.scope
-    const isPostgres = inputs.environment.dialect === 'postgres'
+    const isPostgres = this.#isPostgres
     // As in SQLite, a plus sign before text has no effect.
     if (operator === '+' && bound.type.kind === 'text' && !isPostgres) return bound
     const least =
@@ -220,7 +247,7 @@ class ExpressionBinder implements Binder {
     }
     const number = comparisonNumbers.get(operator)
     if (number !== undefined) return bindComparison(this, number, left, right, at)
-    return callOperator(operator, [this.bind(left), this.bind(right)], at, this.scope.inputs)
+    return callOperator(operator, bindOperands(this, operator, left, right), at, this.scope.inputs)
   }
 
   #between({ operand, low, high, isSymmetric, isNegated, at }: Of<'between'>): Expression {
@@ -265,6 +292,7 @@ class ExpressionBinder implements Binder {
     const ofRow = what === 'null' ? bindRowIsNull(this, operand, isNegated) : null
     if (ofRow !== null) return ofRow
     const value = what === 'null' ? this.bind(operand) : this.condition(operand, `IS ${what.toUpperCase()}`)
+    if (value.type.kind === 'record') return recordIsNull(value, isNegated)
     const number = {
       null: FUNCTION.isNull,
       unknown: FUNCTION.isNull,
@@ -298,8 +326,10 @@ class ExpressionBinder implements Binder {
   }
 
   #cast({ operand, type, isTry, at }: Of<'cast'>): Expression {
-    const value = this.bind(operand)
     const { inputs } = this.scope
+    if (operand.kind === 'array' && type.isArray && this.#isPostgres)
+      return bindArray(this, operand, (namedType(type, inputs) as ArrayType).element)
+    const value = /^jsonb?$/.test(type.name) ? bindAsJson(this, operand) : this.bind(operand)
     const target = namedType(type, inputs)
     const cast = coerce(value, target, 'explicit', at, inputs)
     const length = inputs.environment.dialect === 'classic' ? textLength(type) : 0

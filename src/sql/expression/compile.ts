@@ -71,7 +71,7 @@ function compileCall(call: CallExpression, around: CallWrapper | null): Evaluate
     const { kind } = must(call.args[at], 'argument').type
     return LONG_KINDS.has(kind) ? charged(arg, call, at) : arg
   })
-  const evaluate = functionOf(call.function).compile(call, given)
+  const evaluate = functionOf(call.function).compile(call, given, compile)
   if (LONG_KINDS.has(call.type.kind)) return withLongResult(evaluate)
   return call.args.some(({ type }) => LONG_KINDS.has(type.kind)) ? withShortResult(evaluate) : evaluate
 }

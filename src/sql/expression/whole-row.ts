@@ -1,19 +1,22 @@
 /**
- * Whole-row values, as in TO_JSON(t), COUNT(t) and t IS NULL. There is no record type, so each supported use is
- * rewritten to an expression over the row's fields.
+ * Whole-row values, as in TO_JSON(t), COUNT(t) and t IS NULL. In `postgres` they are records. `classic` has no
+ * record type, so each supported use is rewritten to an expression over the row's fields.
  */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
+import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { negated } from './bind-comparison.ts'
+import { recordOfRow } from './bind-containers.ts'
+import { bindAsJson } from './classic-json.ts'
 import { BOOLEAN, condition, resolveUnknown, TEXT } from './coerce.ts'
 import { columnsOf, conjunction } from './conditions.ts'
 import type { Expression } from './expression.ts'
+import { JSON_TYPE, withSessionTimes } from './json-operands.ts'
 import { qualifierOf } from './qualifier.ts'
 import type { Binder, NameScope, WholeRow } from './scope.ts'
 
-const JSON_TYPE = { kind: 'json' } as const
 const TRUE: Expression = { kind: 'constant', type: BOOLEAN, value: true }
 
 /** The functions that convert their arguments to JSON. An array is JSON too. */
@@ -27,12 +30,19 @@ export function bindArgument(
   syntax: ExpressionSyntax,
   isDistinct = false,
 ): Expression {
+  const { inputs } = binder.scope
+  if (inputs.environment.dialect === 'postgres') return withSessionTimes(name, binder.bind(syntax), inputs)
   const row = name === 'count' || CONVERTS_TO_JSON.test(name) ? rowOf(binder, syntax) : null
-  if (row === null) return binder.bind(syntax)
+  if (row === null) return /json|^array_agg$/.test(name) ? bindAsJson(binder, syntax) : binder.bind(syntax)
   if (name !== 'count' || isDistinct) return jsonOf(row)
   // A column must appear in the argument, because it decides which query the aggregate belongs to.
   const field = row.fields.find(({ expression }) => columnsOf(expression).size > 0)
   return row.marker ?? (field === undefined ? TRUE : condition(FUNCTION.isNull, [field.expression]))
+}
+
+/** Like bindRowIsNull(), for a value of a record type. */
+export function recordIsNull(record: Expression, isNegated: boolean): Expression {
+  return condition(isNegated ? CONTAINER.hasNoNulls : CONTAINER.hasOnlyNulls, [record])
 }
 
 /** A row IS NULL if all its fields are, and IS NOT NULL if none is. Returns null if `syntax` is not a row. */
@@ -41,7 +51,7 @@ export function bindRowIsNull(
   syntax: ExpressionSyntax,
   isNegated: boolean,
 ): Expression | null {
-  const row = rowOf(binder, syntax)
+  const row = binder.scope.inputs.environment.dialect === 'classic' ? rowOf(binder, syntax) : null
   if (row === null) return null
   const tests = row.fields.map(({ expression }) => condition(FUNCTION.isNull, [expression]))
   return conjunction(isNegated ? tests.map(negated) : tests) ?? TRUE
@@ -51,6 +61,7 @@ export function bindRowIsNull(
 export function bindRowName(scope: NameScope, name: string, at: number): Expression | null {
   const row = scope.row?.(name) ?? null
   if (row?.isScalar) return row.fields[0]?.expression ?? null
+  if (row !== null && scope.inputs.environment.dialect === 'postgres') return recordOfRow(row, at)
   // Every table that can be written has _seq.
   if (row === null && scope.column(name, '_seq') === null) return null
   const hint = `name a column; only a SELECT can convert the row with TO_JSON(${name})`

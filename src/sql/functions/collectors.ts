@@ -217,7 +217,7 @@ interface JoinFormat {
   /** The opening and closing delimiters. */
   readonly ends: readonly [string, string]
   /** Precedes each part except the first. */
-  readonly separator: (second: Value) => string
+  readonly separator: (second: Value, value: Value) => string
   readonly part: (value: Value, second: Value) => string
 }
 
@@ -235,7 +235,7 @@ export class JoinedText implements Collector {
 
   add(value: Value, second: Value): void {
     const { part, separator } = this.#format
-    const text = `${this.#count === 0 ? '' : separator(second)}${part(value, second)}`
+    const text = `${this.#count === 0 ? '' : separator(second, value)}${part(value, second)}`
     this.#count++
     this.#length += text.length
     checkLength(this.#length)

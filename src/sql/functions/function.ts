@@ -1,7 +1,7 @@
 /** Function definitions: the entries of the function table, and helpers for declaring them. */
 
 import { must } from '../../lib/assert.ts'
-import type { CallExpression, Evaluate } from '../expression/expression.ts'
+import type { CallExpression, Evaluate, Expression } from '../expression/expression.ts'
 import { builtinTypes } from '../types/postgres/builtin-types.ts'
 import type { SqlType, TypeKind, TypeVariant } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
@@ -44,8 +44,12 @@ export type ConstantArgument = (argument: number) => Value | undefined
  */
 export type Stability = 'always' | 'statement' | 'never' | 'subquery'
 
-/** Compiles a call into a closure. `args` are the closures of its arguments. */
-export type CompileCall = (call: CallExpression, args: readonly Evaluate[]) => Evaluate
+/** Compiles a call into a closure. `args` are the closures of its arguments, and `compile` makes further ones. */
+export type CompileCall = (
+  call: CallExpression,
+  args: readonly Evaluate[],
+  compile?: (expression: Expression) => Evaluate,
+) => Evaluate
 
 export interface SqlFunction {
   /** Must never change: write plans in the log carry it. A function with a different result needs a new number. */

@@ -25,7 +25,8 @@ export function jsonText(value: Value, type: SqlType): string {
   if (value === null) return 'null'
   switch (type.kind) {
     case 'json':
-      return value as string
+    case 'jsonb':
+      return String(value)
     case 'float':
     case 'double':
       return Number.isFinite(value) ? printValue(value, type) : JSON.stringify(printValue(value, type))

@@ -55,13 +55,13 @@ function scalarKey(value: Json): string {
 const STEP = 700
 
 /** `whole` is the index of the containing argument. */
-function contains(whole: 0 | 1): CompileCall {
+export function contains(whole: 0 | 1): CompileCall {
   return (_call, args) => {
     const [first, second] = args as [Evaluate, Evaluate]
     return (row, frame) => {
       const texts = [first(row, frame), second(row, frame)] as const
       if (texts[0] === null || texts[1] === null) return null
-      const [outer, part] = [readJson(texts[whole] as string), readJson(texts[1 - whole] as string)]
+      const [outer, part] = [readJson(String(texts[whole])), readJson(String(texts[1 - whole]))]
       const search = new Search()
       // An array contains a scalar that is one of its elements.
       const result = search.contains(outer, Array.isArray(outer) && isScalar(part) ? [part] : part)

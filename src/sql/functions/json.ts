@@ -48,7 +48,7 @@ function ofKind(kind: string, evaluate: (text: string) => Value): ReturnType<typ
 }
 
 /** The keys of an object, the string elements of an array, or the value itself if it is a string. */
-function namesIn(text: string): ReadonlySet<string> {
+export function namesIn(text: string): ReadonlySet<string> {
   const whole = rootSpan(text)
   const kind = jsonKind(text, whole)
   if (kind === 'string') return new Set([unquote(text.slice(whole.start, whole.end))])

@@ -41,6 +41,8 @@ export interface SetCall {
   readonly columns: readonly SetColumn[]
   /** An estimate of the number of rows. */
   readonly rows: number
+  /** The session's time zone, in `postgres`. */
+  readonly timeZone?: string
   readonly at: number
 }
 

@@ -5,39 +5,23 @@ import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { castValue } from '../types/cast.ts'
 import { MAX_PRECISION, powerOfTen } from '../types/decimal.ts'
-import { integerOf } from '../types/integer.ts'
 import { intervalMicros } from '../types/interval.ts'
 import { unquote } from '../types/json-tree.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Decimal, Integer, Interval, Value } from '../types/value.ts'
-import { characterCount, finderOf } from './characters.ts'
+import { characterCount } from './characters.ts'
 import { checkArgumentLength } from './costs.ts'
 import { type ResultTypeRule, signature } from './function.ts'
 import { FUNCTION } from './function-numbers.ts'
 import { functionsNamed, postgresSets } from './function-table.ts'
 import { listItems } from './json-path.ts'
 import { type JsonMember, type JsonSpan, jsonKind, membersOf, rootSpan, textOf } from './json-text.ts'
+import { integerSeries, isRising } from './series.ts'
 import { defineSet, type SetCall, type SetColumn, type SetFunction, type SetRows } from './set-function.ts'
+import { fieldsOfText } from './split-text.ts'
 import { addInterval } from './times.ts'
 
 const TEXT: SqlType = { kind: 'text' }
-
-/** Whether a series with this step counts up. */
-function isRising(step: Integer): boolean {
-  if (Number(step) === 0) throw new SqlFailure('INVALID_ARGUMENT', ['step size cannot equal zero'])
-  return step > 0
-}
-
-function* integerSeries([start, stop, step = 1]: readonly [Integer, Integer, Integer?]): SetRows {
-  const isUp = isRising(step)
-  if (typeof start === 'number' && typeof stop === 'number' && typeof step === 'number') {
-    // A sum that is too large to be exact is also beyond `stop`.
-    for (let value = start; isUp ? value <= stop : value >= stop; value += step) yield [value]
-    return
-  }
-  for (let value = BigInt(start); isUp ? value <= stop : value >= stop; value += BigInt(step))
-    yield [integerOf(value)]
-}
 
 /** The values of a series have the scale of its start or its step, whichever is greater. */
 const seriesDecimal: ResultTypeRule = ([start, , step]) => {
@@ -67,26 +51,10 @@ function* timeSeries([start, stop, step]: readonly [Integer, Integer, Interval])
     yield [value]
 }
 
-/** A NULL delimiter splits the text into characters. A field that equals `nullText` becomes NULL. */
-function* splitText([text, delimiter, nullText]: readonly [
-  string | null,
-  string | null,
-  (string | null)?,
-]): SetRows {
-  if (text === null || text === '') return
-  for (const field of delimiter === null ? text : fieldsOf(text, delimiter))
-    yield [field === nullText ? null : field]
-}
-
-function* fieldsOf(text: string, delimiter: string): Iterable<string> {
-  checkArgumentLength(Math.max(text.length, delimiter.length), FUNCTION.position, 'string_to_table')
-  const find = finderOf(delimiter)
-  let from = 0
-  for (let at = delimiter === '' ? -1 : find(text, 0); at !== -1; at = find(text, from)) {
-    yield text.slice(from, at)
-    from = at + delimiter.length
-  }
-  yield text.slice(from)
+function* splitText([text, delimiter, nullText]: Parameters<typeof fieldsOfText>): SetRows {
+  if (text && delimiter !== null)
+    checkArgumentLength(Math.max(text.length, delimiter.length), FUNCTION.position, 'string_to_table')
+  for (const field of fieldsOfText(text, delimiter, nullText)) yield [field]
 }
 
 /** The members of a JSON value, which must be of the given kind. */

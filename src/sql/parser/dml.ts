@@ -2,6 +2,7 @@
 
 import { parseRestoredUser } from './accounts.ts'
 import { parseSources } from './from-clause.ts'
+import { parseSubscripts } from './operands.ts'
 import { parseItems } from './queries.ts'
 import type { Name, QuerySyntax, SelectItem } from './query-syntax.ts'
 import { parseActor } from './sessions.ts'
@@ -14,6 +15,7 @@ import type {
   UpdateSyntax,
 } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
+import { depthOfSyntax } from './walk.ts'
 
 export function parseInsert(reader: TokenReader): StatementSyntax {
   const { at } = reader
@@ -104,6 +106,7 @@ function parseAssignments(reader: TokenReader): Assignment[] {
   const found: Assignment[] = []
   do {
     if (reader.word === '(') found.push(...parseSeveral(reader))
+    else if (reader.dialect === 'postgres' && reader.peek() === '[') found.push(parseElement(reader, found))
     else {
       const column = parseTarget(reader)
       reader.expect('=')
@@ -112,6 +115,24 @@ function parseAssignments(reader: TokenReader): Assignment[] {
   } while (reader.take(','))
   return found
 }
+
+/** a[i] = v assigns the changed array. It takes the place of an assignment to an element before it. */
+function parseElement(reader: TokenReader, earlier: Assignment[]): Assignment {
+  const column = reader.name('a column name')
+  const { text: name, at } = column
+  const subscripts = parseSubscripts(reader)
+  reader.expect('=')
+  const index = earlier.findIndex(
+    (one) => one.column.text === name && one.value.kind === 'subscript' && one.value.assigned !== null,
+  )
+  const [previous] = index === -1 ? [] : earlier.splice(index, 1)
+  const operand = previous?.value ?? { kind: 'column', table: '', name, isQuoted: false, at }
+  if (previous !== undefined && depthOfSyntax(operand) > MOST_ELEMENTS)
+    reader.unsupported(`assignment to more than ${MOST_ELEMENTS} elements of an array`)
+  return { column, value: { kind: 'subscript', operand, subscripts, assigned: reader.expression(), at } }
+}
+
+const MOST_ELEMENTS = 50
 
 function parseSeveral(reader: TokenReader): Assignment[] {
   const columns = parseColumns(reader)

@@ -1,6 +1,7 @@
 /** Grammar of the FROM clause: tables, subqueries, functions, their aliases, and joins. */
 
 import { isFunctionWord, STANDARD_FUNCTIONS } from './keywords.ts'
+import { skipInformationSchema } from './operands.ts'
 import type { ExpressionSyntax, Name, SourceSyntax, TypeSyntax } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseType } from './types.ts'
@@ -81,6 +82,7 @@ function parseSource(reader: TokenReader): SourceSyntax {
   if (reader.word === '(') return parseParentheses(reader, isLateral)
   if (reader.word === 'rows' && reader.peek() === 'from') reader.unsupported('ROWS FROM')
   if (reader.peek(3) === '(') reader.takeAll(`${STANDARD_FUNCTIONS} .`)
+  skipInformationSchema(reader)
   if (isCallNext(reader)) return parseFunction(reader)
   if (isLateral) reader.fail(AFTER_LATERAL)
   reader.take('only')

@@ -3,7 +3,7 @@
 import { isFunctionCall, isSpecialCall, parseCall, parseSpecialCall } from './calls.ts'
 import { STANDARD_FUNCTIONS, typeWords } from './keywords.ts'
 import { BYTES, INTEGER, PARAMETER, QUOTED_NAME, TEXT, WORD } from './lexer.ts'
-import type { ColumnQualifier, ExpressionSyntax, QuerySyntax } from './query-syntax.ts'
+import type { ColumnQualifier, ExpressionSyntax, QuerySyntax, SubscriptSyntax } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseType, parseUnit } from './types.ts'
 
@@ -15,14 +15,38 @@ export function parseOperand(reader: TokenReader): ExpressionSyntax {
     if (word === '::') {
       reader.advance()
       found = { kind: 'cast', operand: found, type: parseType(reader), isTry: false, at }
-      reader.enter()
-      links++
-    } else if (word === '[') reader.unsupported('an array subscript')
-    else if (word === '.') reader.unsupported('selecting a field of a row')
-    else break
+    } else if (word === '[') {
+      if (reader.dialect === 'classic') reader.unsupported('an array subscript')
+      found = { kind: 'subscript', operand: found, subscripts: parseSubscripts(reader), assigned: null, at }
+    } else if (word === '.') {
+      if (reader.dialect === 'classic') reader.unsupported('selecting a field of a row')
+      reader.advance()
+      const name = reader.take('*') ? null : reader.anyName('a field name').text
+      found = { kind: 'field', operand: found, name, at }
+    } else break
+    reader.enter()
+    links++
   }
   reader.leave(links)
   return found
+}
+
+/** Parses [i] or [i:j], and any that follow. */
+export function parseSubscripts(reader: TokenReader): readonly SubscriptSyntax[] {
+  const subscripts: SubscriptSyntax[] = []
+  while (reader.take('[')) {
+    const from = reader.is(':') ? null : reader.expression()
+    const isSlice = reader.take(':')
+    subscripts.push({ from, to: isSlice && !reader.is(']') ? reader.expression() : null, isSlice })
+    reader.expect(']')
+  }
+  return subscripts
+}
+
+/** Skips the schema in information_schema._pg_expandarray(…), which drivers call. */
+export function skipInformationSchema(reader: TokenReader): void {
+  if (reader.dialect === 'postgres' && reader.peek(2) === '_pg_expandarray')
+    reader.takeAll('information_schema .')
 }
 
 /** Parses (a, b) or (SELECT …), and returns the contents of the parentheses. */
@@ -101,6 +125,7 @@ function parseWord(reader: TokenReader): ExpressionSyntax {
 
 /** Parses a column, a call, or a typed literal such as DATE '2026-01-02'. */
 function parseNamed(reader: TokenReader): ExpressionSyntax {
+  skipInformationSchema(reader)
   const { at, kind } = reader
   const next = reader.kindAt()
   const nextWord = reader.peek()

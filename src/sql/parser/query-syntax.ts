@@ -132,6 +132,15 @@ export type ExpressionSyntax = Positioned &
         readonly window: WindowSyntax | null
       }
     | { readonly kind: 'array' | 'row'; readonly items: readonly ExpressionSyntax[] }
+    /** a[i] and a[i:j]. In SET a[i] = v, `assigned` is v, and the expression is the changed array. */
+    | {
+        readonly kind: 'subscript'
+        readonly operand: ExpressionSyntax
+        readonly subscripts: readonly SubscriptSyntax[]
+        readonly assigned: ExpressionSyntax | null
+      }
+    /** (x).f, or (x).* if `name` is null. */
+    | { readonly kind: 'field'; readonly operand: ExpressionSyntax; readonly name: string | null }
     /** EXISTS (SELECT …), (SELECT …) and ARRAY (SELECT …). */
     | { readonly kind: 'exists' | 'subquery' | 'array query'; readonly query: QuerySyntax }
     /** x = ANY (…), x < ALL (…). */
@@ -145,6 +154,13 @@ export type ExpressionSyntax = Positioned &
     /** DEFAULT in a SET list or in VALUES. */
     | { readonly kind: 'default' }
   )
+
+/** Only a slice may lack `from`, and only a slice may have `to`. */
+export interface SubscriptSyntax {
+  readonly from: ExpressionSyntax | null
+  readonly to: ExpressionSyntax | null
+  readonly isSlice: boolean
+}
 
 export interface WindowSyntax {
   /** The named window that this one refers to or extends; '' if there is none. */

@@ -12,11 +12,20 @@ export function unquote(quoted: string): string {
   return quoted.includes('\\') ? (JSON.parse(quoted) as string) : quoted.slice(1, -1)
 }
 
+/** Parsing cannot pause, so the length of a document is limited. */
+const LONGEST_PARSED = 2 * 1024 * 1024
+
+export function checkParsedLength(length: number): void {
+  if (length > LONGEST_PARSED)
+    throw new SqlFailure('TEXT_TOO_LONG_FOR', ['JSONB', `${LONGEST_PARSED}`, `${length}`])
+}
+
 /** `text` must be valid JSON. `scalar` converts each scalar and key as it is written. Of equal keys, the last wins. */
 export function parseTree(
   text: string,
   scalar: (written: string) => string = (written) => written,
 ): JsonTree {
+  checkParsedLength(text.length)
   let at = 0
   /** Skips whitespace and separators, and returns the next character. */
   const peek = (): string | undefined => {

@@ -1,5 +1,286 @@
-/** Functions of the `postgres` dialect: arrays. */
+/** Functions of the `postgres` dialect: arrays. They have one dimension, so other dimensions give NULL. */
 
+import { must } from '../../../lib/assert.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import { hashKeyOf } from '../../executor/hash-key.ts'
+import { retainValue } from '../../executor/retained-values.ts'
+import { compareValues } from '../../types/compare.ts'
+import { checkElements, multidimensional, otherLowerBound } from '../../types/postgres/array-text.ts'
+import { asPostgresType } from '../../types/postgres/builtin-types.ts'
+import { postgresText } from '../../types/postgres/text-form.ts'
+import type { ArrayType, SqlType } from '../../types/sql-type.ts'
+import { ELEMENT_EXTENT, extentOf, type Value } from '../../types/value.ts'
+import { sizeOfValue } from '../../types/value-codec.ts'
+import type { AggregateFunction, Collector } from '../aggregate.ts'
+import { checkLength } from '../characters.ts'
+import { type CompileCall, define, nonStrict, type SqlFunction, signature, strict } from '../function.ts'
+import { defineSet, type SetFunction, type SetRows } from '../set-function.ts'
+import { fieldsOfText } from '../split-text.ts'
+import {
+  containerForms,
+  HASHING,
+  keysOf,
+  lowerBoundOf,
+  type ValueList,
+  withLowerBound,
+} from './container-forms.ts'
 import type { FunctionSet } from './function-set.ts'
+import { seriesFunctions } from './series.ts'
 
-export const arraySet: FunctionSet = { title: 'Arrays', functions: [], hides: [] }
+/** As in IS NOT DISTINCT FROM, NULL equals NULL. */
+function isSame(a: Value, b: Value): boolean {
+  return a === null || b === null ? a === b : compareValues(a, b) === 0
+}
+
+function contains(whole: ValueList, part: ValueList): boolean {
+  const keys = keysOf(whole)
+  return part.every((item) => item !== null && keys.has(hashKeyOf(item)))
+}
+
+function overlaps(a: ValueList, b: ValueList): boolean {
+  const keys = keysOf(b)
+  return a.some((item) => item !== null && keys.has(hashKeyOf(item)))
+}
+
+/** Compiles a function of one dimension of an array. An empty array has none. */
+function ofDimension(evaluate: (lower: number, length: number) => Value): CompileCall {
+  return withLowerBound((lower, { length }, dimension: number = 1) =>
+    length > 0 && dimension === 1 ? evaluate(lower, length) : null,
+  )
+}
+
+/** Compiles a function that returns NULL for a NULL array, but accepts NULL for its other arguments. */
+function ofArray(evaluate: (items: ValueList, rest: ValueList, lower: number) => Value): CompileCall {
+  return nonStrict(([items, ...rest], call) =>
+    items === null ? null : evaluate(items as ValueList, rest, lowerBoundOf(must(call.args[0], 'array'))),
+  )
+}
+
+function position(items: ValueList, [sought = null, start]: ValueList, lower: number): Value {
+  if (start === null && items.length > 0) throw new SqlFailure('NULL_NOT_ALLOWED', ['initial position'])
+  const from = start === undefined ? 0 : (start as number) - lower
+  const at = items.findIndex((item, i) => i >= from && isSame(item, sought))
+  return at === -1 ? null : at + lower
+}
+
+function fill([value = null, lengths, lowers = [1]]: ValueList): ValueList {
+  if (
+    lengths === null ||
+    lowers === null ||
+    [...(lengths as ValueList), ...(lowers as ValueList)].includes(null)
+  )
+    throw new SqlFailure('NULL_NOT_ALLOWED', ['a dimension or lower bound'])
+  const [length = 0, other] = lengths as readonly number[]
+  if (other !== undefined) throw multidimensional()
+  if ((lowers as ValueList).join() !== '1') throw otherLowerBound()
+  checkElements(length < 0 ? Number.POSITIVE_INFINITY : length)
+  checkLength(length * (ELEMENT_EXTENT + extentOf(value)))
+  return new Array<Value>(length).fill(value)
+}
+
+function trim(items: ValueList, count: number): ValueList {
+  if (count >= 0 && count <= items.length) return items.slice(0, items.length - count)
+  throw new SqlFailure('ARRAY_SUBSCRIPT', [
+    `number of elements to trim must be between 0 and ${items.length}`,
+  ])
+}
+
+/** A NULL element is left out, unless there is a text for it. The binder has printed those that need a time zone. */
+const join = nonStrict(([items, separator, nullText = null], call) => {
+  if (items === null || separator === null) return null
+  const { element } = must(call.args[0], 'array').type as ArrayType
+  const texts: string[] = []
+  let length = 0
+  for (const item of items as ValueList) {
+    const text = item === null ? (nullText as string | null) : postgresText(item, element, 'UTC')
+    if (text === null) continue
+    length += text.length + (separator as string).length
+    checkLength(length)
+    texts.push(text)
+  }
+  return texts.join(separator as string)
+})
+
+const split = nonStrict((args) => {
+  if (args[0] === null) return null
+  const items: Value[] = []
+  for (const field of fieldsOfText(...(args as Parameters<typeof fieldsOfText>)))
+    checkElements(items.push(field))
+  return items
+})
+
+const append = nonStrict(([items, item = null]) => ((items ?? []) as ValueList).concat([item]))
+const prepend = nonStrict(([item = null, items]) => [item].concat((items ?? []) as ValueList))
+const concatenate = nonStrict(([a = null, b = null]) =>
+  a === null || b === null ? (a ?? b) : (a as ValueList).concat(b as ValueList),
+)
+
+const PAIR = 'anyarray anyarray -> boolean'
+const SEARCH = 'anycompatiblearray anycompatible'
+const hashing = { steps: { call: 500, ...HASHING } }
+const comparing = { steps: { call: 300, character: 6 } }
+
+const functions: readonly SqlFunction[] = [
+  define(1220, '@>', PAIR, strict(contains), hashing),
+  define(
+    1221,
+    '<@',
+    PAIR,
+    strict((a: ValueList, b: ValueList) => contains(b, a)),
+    hashing,
+  ),
+  define(1222, '&&', PAIR, strict(overlaps), hashing),
+  define(1223, '||,array_cat', 'anycompatiblearray anycompatiblearray -> anycompatiblearray', concatenate),
+  define(1224, '||,array_append', `${SEARCH} -> anycompatiblearray`, append),
+  define(1225, '||,array_prepend', 'anycompatible anycompatiblearray -> anycompatiblearray', prepend),
+  define(
+    1226,
+    'array_length',
+    'anyarray int -> int',
+    ofDimension((_lower, length) => length),
+  ),
+  define(
+    1227,
+    'array_lower',
+    'anyarray int -> int',
+    ofDimension((lower) => lower),
+  ),
+  define(
+    1228,
+    'array_upper',
+    'anyarray int -> int',
+    ofDimension((lower, length) => lower + length - 1),
+  ),
+  define(
+    1229,
+    'array_ndims',
+    'anyarray -> int',
+    ofDimension(() => 1),
+  ),
+  define(
+    1230,
+    'array_dims',
+    'anyarray -> text',
+    ofDimension((lower, length) => `[${lower}:${lower + length - 1}]`),
+  ),
+  define(
+    1231,
+    'cardinality',
+    'anyarray -> int',
+    strict((items: ValueList) => items.length),
+  ),
+  define(
+    1232,
+    'array_remove',
+    `${SEARCH} -> anycompatiblearray`,
+    ofArray((items, [sought = null]) => items.filter((item) => !isSame(item, sought))),
+    comparing,
+  ),
+  define(
+    1233,
+    'array_replace',
+    `${SEARCH} anycompatible -> anycompatiblearray`,
+    ofArray((items, [sought = null, other = null]) =>
+      items.map((item) => (isSame(item, sought) ? other : item)),
+    ),
+    comparing,
+  ),
+  define(1234, 'array_position', `${SEARCH} [int] -> int`, ofArray(position), comparing),
+  define(
+    1235,
+    'array_positions',
+    `${SEARCH} -> int[]`,
+    ofArray((items, [sought = null], lower) =>
+      items.flatMap((item, at) => (isSame(item, sought) ? at + lower : [])),
+    ),
+    comparing,
+  ),
+  define(
+    1236,
+    'array_fill',
+    'anyelement int[] -> anyarray, anyelement int[] int[] -> anyarray',
+    nonStrict(fill),
+  ),
+  define(1237, 'trim_array', 'anyarray int -> anyarray', strict(trim)),
+  define(1238, 'array_to_string', 'anyarray text [text] -> text', join, {
+    steps: { call: 500, character: 40 },
+  }),
+  define(1239, 'string_to_array', 'text text [text] -> text[]', split, {
+    steps: { call: 500, character: 60 },
+  }),
+]
+
+class Elements implements Collector {
+  readonly #items: Value[] = []
+  #extent = 0
+  heldBytes = 0
+
+  add(value: Value): void {
+    this.#extent += ELEMENT_EXTENT + extentOf(value)
+    checkElements(this.#items.push(retainValue(value)))
+    checkLength(this.#extent)
+    this.heldBytes += 8 + sizeOfValue(value)
+  }
+
+  /** A window asks for the result and then adds more rows. */
+  result(): Value {
+    return this.#items.length === 0 ? null : this.#items.slice()
+  }
+}
+
+export function arrayOf(given: SqlType): ArrayType {
+  const element = asPostgresType(given)
+  if (element.kind === 'array') throw multidimensional()
+  return { kind: 'array', element }
+}
+
+const arrayAggregate: AggregateFunction = {
+  names: ['array_agg'],
+  signatures: [signature('any -> anyarray', ([type]) => arrayOf(must(type, 'argument')))],
+  takesNulls: true,
+  dependsOnOrder: true,
+  isOrderedSet: false,
+  collectors: () => () => new Elements(),
+}
+
+const INT: SqlType = { kind: 'int' }
+
+const setFunctions: readonly SetFunction[] = [
+  ...seriesFunctions,
+  defineSet('unnest', 'anyarray -> anyelement', function* ([items]: readonly [ValueList]): SetRows {
+    for (const item of items) yield [item]
+  }),
+  defineSet(
+    'generate_subscripts',
+    'anyarray int [boolean] -> int',
+    function* ([{ length }, dimension, isReverse]: readonly [ValueList, number, boolean?], call): SetRows {
+      const lower = lowerBoundOf(must(call.args[0], 'array'))
+      for (let at = 0; at < length && dimension === 1; at++)
+        yield [lower + (isReverse ? length - 1 - at : at)]
+    },
+  ),
+  defineSet(
+    '_pg_expandarray',
+    [
+      signature('anyarray -> record', ([type]) => ({
+        kind: 'record',
+        fields: [
+          { name: 'x', type: (type as ArrayType).element },
+          { name: 'n', type: INT },
+        ],
+      })),
+    ],
+    function* ([items]: readonly [ValueList]): SetRows {
+      for (const [at, item] of items.entries()) yield [item, at + 1]
+    },
+    { columns: ['x', 'n'] },
+  ),
+]
+
+export const arraySet: FunctionSet = {
+  title: 'Arrays',
+  functions: [...containerForms, ...functions],
+  hides: [],
+  aggregates: [arrayAggregate],
+  setFunctions,
+}

@@ -1,6 +1,7 @@
 /** The numbers of the special forms on arrays, records and JSON, which the binder and planner refer to. */
 
 export const CONTAINER = {
+  jsonArray: 312,
   array: 1200,
   row: 1201,
   field: 1202,
@@ -14,6 +15,6 @@ export const CONTAINER = {
   hasNoNulls: 1210,
   jsonInZone: 1211,
   jsonByValue: 1212,
-  jsonArray: 1213,
+  jsonPath: 1213,
   jsonbSubscript: 1214,
 } as const

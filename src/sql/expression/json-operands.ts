@@ -1,0 +1,51 @@
+/** JSON operands: how values are prepared for JSON functions, and for being compared, sorted and grouped. */
+
+import { POSTGRES_LEVEL } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { CONTAINER } from '../functions/postgres/container-numbers.ts'
+import { withTextTimes } from '../functions/postgres/json-builders.ts'
+import { postgresTypeText } from '../types/postgres/builtin-types.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import { castTo, coerce, isSameType, TEXT } from './coerce.ts'
+import type { Expression } from './expression.ts'
+import type { StatementInputs } from './inputs.ts'
+import { isComparable } from './postgres-comparison.ts'
+
+export const JSON_TYPE: SqlType = { kind: 'json' }
+export const JSONB_TYPE: SqlType = { kind: 'jsonb' }
+
+/** Whether P1's corrections of `classic` apply. Older replicas do not know their functions. */
+export function isCorrectedClassic({ environment }: StatementInputs): boolean {
+  return environment.dialect === 'classic' && environment.clusterVersion >= POSTGRES_LEVEL
+}
+
+/**
+ * The expression to compare, sort or group by. In `classic`, JSON becomes a value that compares like jsonb but keeps its
+ * text, which withText() returns. In `postgres`, json cannot be compared at all.
+ */
+export function comparable(expression: Expression, inputs: StatementInputs): Expression {
+  const { type } = expression
+  if (inputs.environment.dialect === 'postgres' && !isComparable(type))
+    throw new SqlFailure('NOT_COMPARABLE', [postgresTypeText(type)])
+  if (type.kind !== 'json' || !isCorrectedClassic(inputs)) return expression
+  return { kind: 'call', type: JSONB_TYPE, function: CONTAINER.jsonByValue, args: [expression] }
+}
+
+/** Undoes comparable() for a result, where `original` is the type that went in. */
+export function withText(result: Expression, original: SqlType): Expression {
+  const isWrapped = original.kind === 'json' && result.type.kind === 'jsonb'
+  return isWrapped ? castTo(result, JSON_TYPE, -1, FUNCTION.explicitCast) : result
+}
+
+const PRINTING = /^(?:\w*to_jsonb?|jsonb?_build_\w+|jsonb?_(?:object_)?agg|array_to_string)$/
+
+/** The functions that turn their arguments into JSON or text write UTC, so other zones are applied before. */
+export function withSessionTimes(name: string, arg: Expression, inputs: StatementInputs): Expression {
+  const { timeZone } = inputs.environment
+  const type = timeZone === 'UTC' || !PRINTING.test(name) ? arg.type : withTextTimes(arg.type)
+  if (isSameType(type, arg.type)) return arg
+  if (name === 'array_to_string') return coerce(arg, { kind: 'array', element: TEXT }, 'explicit', -1, inputs)
+  const zone: Expression = { kind: 'constant', type: TEXT, value: timeZone }
+  return { kind: 'call', type, function: CONTAINER.jsonInZone, args: [arg, zone] }
+}

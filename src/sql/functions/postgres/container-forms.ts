@@ -1,0 +1,158 @@
+/** Special forms on arrays and records: constructors, subscripts, fields, ANY and ALL. The binder gives them types. */
+
+import { must } from '../../../lib/assert.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import { type HashKey, hashKeyOf } from '../../executor/hash-key.ts'
+import type { Evaluate, Expression } from '../../expression/expression.ts'
+import { checkElements, otherLowerBound } from '../../types/postgres/array-text.ts'
+import type { ArrayType } from '../../types/sql-type.ts'
+import type { Value } from '../../types/value.ts'
+import { type CompileCall, define, nonStrict, type SqlFunction, specialForm, strict } from '../function.ts'
+import { CONTAINER } from './container-numbers.ts'
+
+export type ValueList = readonly Value[]
+
+/** The subscript of the first element. */
+export function lowerBoundOf({ type }: Expression): number {
+  return (type as ArrayType).variant === undefined ? 1 : 0
+}
+
+/** Compiles a strict function whose first argument is an array, and which needs its lower bound. */
+export function withLowerBound(
+  evaluate: (lower: number, items: ValueList, ...rest: never[]) => Value,
+): CompileCall {
+  return (call, args) => {
+    const lower = lowerBoundOf(must(call.args[0], 'array'))
+    return strict((items: ValueList, ...rest: never[]) => evaluate(lower, items, ...rest))(call, args)
+  }
+}
+
+/** Arrays that are longer than this are hashed once, and then serve all rows. */
+const SHORT_LIST = 8
+const keySets = new WeakMap<ValueList, ReadonlySet<HashKey>>()
+
+export function keysOf(items: ValueList): ReadonlySet<HashKey> {
+  const known = items.length > SHORT_LIST ? keySets.get(items) : undefined
+  if (known !== undefined) return known
+  const keys = new Set(items.map(hashKeyOf))
+  if (items.length > SHORT_LIST) keySets.set(items, keys)
+  return keys
+}
+
+/** Steps for each unit of the extent of an array that is hashed. */
+export const HASHING = { character: 8 }
+
+/** x = ANY (array). An array that all rows share is charged once for each execution, and not for each row. */
+const inArray: CompileCall = (call, args) => {
+  const [operand, charged] = args as [Evaluate, Evaluate]
+  const list = must(call.args[1], 'array')
+  const index = list.kind === 'value' && list.isOuter !== true ? list.index : -1
+  const paid = new WeakSet<ValueList>()
+  return (row, frame) => {
+    const isPaid = index !== -1 && paid.has(frame.values)
+    const items = (isPaid ? frame.values[index] : charged(row, frame)) as ValueList | null
+    if (index !== -1 && !isPaid) paid.add(frame.values)
+    const value = operand(row, frame)
+    if (items === null) return null
+    if (value === null) return items.length === 0 ? false : null
+    const keys = keysOf(items)
+    return keys.has(hashKeyOf(value)) || (keys.has(null) ? null : false)
+  }
+}
+
+/**
+ * x op ANY (array) and x op ALL (array). The other arguments are the function number of the operator, whether its
+ * result is negated, and the result that ends the search: true for ANY. They may be hoisted, so they are read late.
+ */
+const quantified: CompileCall = (call, args, compile) => {
+  const [left, list] = call.args as [Expression, Expression]
+  const operands: Expression[] = [
+    { kind: 'column', type: left.type, column: 0 },
+    { kind: 'column', type: (list.type as ArrayType).element, column: 1 },
+  ]
+  const tests = new Map<number, Evaluate>()
+  return (row, frame) => {
+    const [value = null, items, operator, isNegated, decisive = null] = args.map((arg) => arg(row, frame))
+    if (items === null) return null
+    const number = operator as number
+    const test =
+      tests.get(number) ??
+      must(compile, 'compiler')({ kind: 'call', type: call.type, function: number, args: operands })
+    tests.set(number, test)
+    let result: Value = !decisive
+    for (const item of items as ValueList) {
+      const found = test({ at: (column) => (column === 0 ? value : item) }, frame)
+      if (found === null) result = null
+      else if ((found !== isNegated) === decisive) return decisive
+    }
+    return result
+  }
+}
+
+/** A subscript past the end extends the array with NULLs. */
+function withElement([given, index, value = null]: ValueList): ValueList {
+  if (index === null) throw new SqlFailure('NULL_NOT_ALLOWED', ['array subscript in assignment'])
+  const items = [...((given ?? []) as ValueList)]
+  const at = (index as number) - 1
+  if (at < 0 || (at > 0 && items.length === 0)) throw otherLowerBound()
+  checkElements(at + 1)
+  while (items.length < at) items.push(null)
+  items[at] = value
+  return items
+}
+
+function form(number: number, name: string, compile: CompileCall, steps = {}): SqlFunction {
+  return define(number, name, [], compile, { ...specialForm, steps })
+}
+
+export const containerForms: readonly SqlFunction[] = [
+  form(
+    CONTAINER.array,
+    'array',
+    nonStrict((values) => values),
+  ),
+  form(
+    CONTAINER.row,
+    'row',
+    nonStrict((values) => values),
+  ),
+  form(
+    CONTAINER.field,
+    'field',
+    strict((fields: ValueList, at: number) => fields[at] ?? null),
+  ),
+  form(
+    CONTAINER.element,
+    'subscript',
+    withLowerBound((lower, items, at: number) => items[at - lower] ?? null),
+  ),
+  form(
+    CONTAINER.slice,
+    'slice',
+    withLowerBound((lower, items, from: number, to: number) =>
+      items.slice(Math.max(from - lower, 0), Math.max(to - lower + 1, 0)),
+    ),
+  ),
+  form(CONTAINER.withElement, 'array_set_element', nonStrict(withElement)),
+  form(CONTAINER.inArray, 'any', inArray, HASHING),
+  form(CONTAINER.quantified, 'any', quantified, { call: 1_000, character: 16 }),
+  define(CONTAINER.quantifiedAtGateway, 'any', [], quantified, {
+    ...specialForm,
+    isFrozen: false,
+    steps: { call: 1_000, character: 16 },
+  }),
+  form(
+    CONTAINER.hasOnlyNulls,
+    'is_null',
+    nonStrict(([row]) => row === null || (row as ValueList).every(isNull)),
+  ),
+  form(
+    CONTAINER.hasNoNulls,
+    'is_not_null',
+    nonStrict(([row]) => row !== null && !(row as ValueList).some(isNull)),
+  ),
+]
+
+function isNull(value: Value): boolean {
+  return value === null
+}

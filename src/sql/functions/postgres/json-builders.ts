@@ -1,0 +1,238 @@
+/** Functions and aggregates of the `postgres` dialect that build json and jsonb from SQL values. */
+
+import { SqlFailure } from '../../errors/failure.ts'
+import { Jsonb } from '../../types/jsonb.ts'
+import { arrayText } from '../../types/postgres/array-text.ts'
+import { temporalJsonText } from '../../types/postgres/time-output.ts'
+import type { ArrayType, SqlType } from '../../types/sql-type.ts'
+import type { Value } from '../../types/value.ts'
+import type { AggregateFunction, Collector } from '../aggregate.ts'
+import { checkLength } from '../characters.ts'
+import { JoinedText } from '../collectors.ts'
+import {
+  type CompileCall,
+  define,
+  nonStrict,
+  type SqlFunction,
+  signature,
+  specialForm,
+  strict,
+} from '../function.ts'
+import type { ValueList } from './container-forms.ts'
+import { CONTAINER } from './container-numbers.ts'
+import {
+  canonicalArray,
+  canonicalObject,
+  invalidArgument,
+  type JsonKind,
+  type JsonValue,
+  JsonWriter,
+  jsonValue,
+  typeAt,
+} from './json-values.ts'
+
+type Member = readonly [key: string, json: string]
+
+function objectOf(kind: JsonKind, members: readonly Member[]): JsonValue {
+  if (kind === 'jsonb') return new Jsonb(canonicalObject(new Map(members)))
+  return `{${members.map(([key, json]) => `${JSON.stringify(key)} : ${json}`).join(', ')}}`
+}
+
+function convert(kind: JsonKind): CompileCall {
+  return nonStrict(([value = null, isPretty], call) => {
+    if (value === null || isPretty === null) return null
+    return jsonValue(kind, new JsonWriter(kind).write(value, typeAt(call, 0), isPretty ? ',\n ' : ','))
+  })
+}
+
+function buildArray(kind: JsonKind): CompileCall {
+  return nonStrict((values, call) => {
+    const writer = new JsonWriter(kind)
+    return jsonValue(kind, canonicalArray(values.map((value, at) => writer.write(value, typeAt(call, at)))))
+  })
+}
+
+function buildObject(kind: JsonKind): CompileCall {
+  return nonStrict((values, call) => {
+    if (values.length % 2 !== 0) throw invalidArgument('argument list must have even number of elements')
+    const writer = new JsonWriter(kind)
+    const members: Member[] = []
+    for (let at = 0; at < values.length; at += 2) {
+      const key = writer.key(values[at] ?? null, typeAt(call, at))
+      members.push([key, writer.write(values[at + 1] ?? null, typeAt(call, at + 1))])
+    }
+    return objectOf(kind, members)
+  })
+}
+
+/** Takes one array of keys and values in turn, or an array of each. */
+function objectOfTexts(kind: JsonKind): CompileCall {
+  return nonStrict(([first, second]) => {
+    if (first === null || second === null) return null
+    const every = (rest: number): ValueList => (first as ValueList).filter((_item, at) => at % 2 === rest)
+    const [keys, values] =
+      second === undefined ? [every(0), every(1)] : [first as ValueList, second as ValueList]
+    if (keys.length !== values.length)
+      throw new SqlFailure('ARRAY_SUBSCRIPT', ['each key requires one value'])
+    if (keys.includes(null)) throw new SqlFailure('NULL_NOT_ALLOWED', ['an object key'])
+    return objectOf(
+      kind,
+      keys.map((key, at) => [key as string, JSON.stringify(values[at])]),
+    )
+  })
+}
+
+/** Converting json to jsonb parses it, which is the slowest case. */
+const WRITING = {
+  json: { steps: { call: 3_000, character: 20 } },
+  jsonb: { steps: { call: 4_000, character: 40 } },
+}
+
+function builders(kind: JsonKind, first: number): readonly SqlFunction[] {
+  const traits = WRITING[kind]
+  return [
+    define(first, `to_${kind}`, `anyelement -> ${kind}`, convert(kind), traits),
+    define(first + 1, `${kind}_build_array`, `[any*] -> ${kind}`, buildArray(kind), traits),
+    define(first + 2, `${kind}_build_object`, `[any*] -> ${kind}`, buildObject(kind), traits),
+    define(
+      first + 3,
+      `${kind}_object`,
+      `text[] -> ${kind}, text[] text[] -> ${kind}`,
+      objectOfTexts(kind),
+      traits,
+    ),
+  ]
+}
+
+export const jsonBuilderFunctions: readonly SqlFunction[] = [
+  ...builders('json', 1380),
+  ...builders('jsonb', 1385),
+  define(1390, 'row_to_json', 'record [boolean] -> json', convert('json'), WRITING.json),
+  define(1391, 'array_to_json', 'anyarray [boolean] -> json', convert('json'), WRITING.json),
+  define(
+    CONTAINER.jsonInZone,
+    'json_times',
+    [],
+    nonStrict(([value = null, zone], call) => textTimes(value, typeAt(call, 0), zone as string)),
+    { ...specialForm, isFrozen: false, steps: { call: 5_000, character: 150 } },
+  ),
+  define(
+    CONTAINER.jsonByValue,
+    'json_by_value',
+    [],
+    strict((text: string) => new Jsonb(text)),
+    specialForm,
+  ),
+  define(
+    CONTAINER.jsonPath,
+    'json_path',
+    [],
+    nonStrict((steps) => arrayText(steps, TEXTS, String)),
+    {
+      ...specialForm,
+      ...WRITING.json,
+    },
+  ),
+]
+
+const TEXTS: ArrayType = { kind: 'array', element: { kind: 'text' } }
+
+/** The type in which each timestamp with time zone is text. */
+export function withTextTimes(type: SqlType): SqlType {
+  if (type.kind === 'array') return { ...type, element: withTextTimes(type.element) }
+  if (type.kind !== 'record') return type.kind === 'datetime' ? TEXTS.element : type
+  return { ...type, fields: type.fields.map((field) => ({ ...field, type: withTextTimes(field.type) })) }
+}
+
+/** Converts a value to withTextTimes(type). */
+function textTimes(value: Value, type: SqlType, zone: string): Value {
+  if (value === null) return null
+  if (type.kind === 'array') return (value as ValueList).map((item) => textTimes(item, type.element, zone))
+  if (type.kind === 'record')
+    return type.fields.map((field, at) => textTimes((value as ValueList)[at] ?? null, field.type, zone))
+  return type.kind === 'datetime' ? temporalJsonText(value, type.kind, zone) : value
+}
+
+class JsonbElements extends JoinedText {
+  override result(): Value {
+    const text = super.result()
+    return text === null ? null : new Jsonb(text as string)
+  }
+}
+
+/** Its keys are sorted in one step at the end, so their number is limited. */
+const MOST_MEMBERS = 100_000
+const MEMBER_BYTES = 96
+
+class JsonbMembers implements Collector {
+  readonly #member: (key: Value, value: Value) => Member
+  readonly #members = new Map<string, string>()
+  #length = 0
+
+  constructor(member: (key: Value, value: Value) => Member) {
+    this.#member = member
+  }
+
+  add(first: Value, second: Value): void {
+    const [key, json] = this.#member(first, second)
+    this.#length += key.length + json.length
+    checkLength(this.#length)
+    if (this.#members.set(key, json).size > MOST_MEMBERS)
+      throw new SqlFailure('NOT_SUPPORTED', [`jsonb_object_agg of more than ${MOST_MEMBERS} keys`, ''])
+  }
+
+  result(): Value {
+    return this.#members.size === 0 ? null : new Jsonb(canonicalObject(this.#members))
+  }
+
+  get heldBytes(): number {
+    return MEMBER_BYTES * this.#members.size + 2 * this.#length
+  }
+}
+
+function aggregate(
+  name: string,
+  text: string,
+  collectors: AggregateFunction['collectors'],
+): AggregateFunction {
+  const traits = { takesNulls: true, dependsOnOrder: true, isOrderedSet: false }
+  return { names: [name], signatures: [signature(text)], collectors, ...traits }
+}
+
+function memberOf(kind: JsonKind, call: Parameters<typeof typeAt>[0]): (key: Value, value: Value) => Member {
+  return (key, value) => {
+    const writer = new JsonWriter(kind)
+    return [writer.key(key, typeAt(call, 0)), writer.write(value, typeAt(call, 1))]
+  }
+}
+
+export const jsonAggregates: readonly AggregateFunction[] = [
+  aggregate('json_agg', 'anyelement -> json', (call) => {
+    const type = typeAt(call, 0)
+    // As in PostgreSQL, each further array or row starts a line.
+    const line = type.kind === 'array' || type.kind === 'record' ? '\n ' : ''
+    return () =>
+      new JoinedText({
+        ends: ['[', ']'],
+        separator: (_second, value) => (value === null ? ', ' : `, ${line}`),
+        part: (value) => new JsonWriter('json').write(value, type),
+      })
+  }),
+  aggregate('jsonb_agg', 'anyelement -> jsonb', (call) => {
+    const part = (value: Value): string => new JsonWriter('jsonb').write(value, typeAt(call, 0))
+    return () => new JsonbElements({ ends: ['[', ']'], separator: () => ', ', part })
+  }),
+  aggregate('json_object_agg', 'any any -> json', (call) => {
+    const member = memberOf('json', call)
+    const part = (first: Value, second: Value): string => {
+      const [key, json] = member(first, second)
+      return `${JSON.stringify(key)} : ${json}`
+    }
+    return () => new JoinedText({ ends: ['{ ', ' }'], separator: () => ', ', part })
+  }),
+  aggregate(
+    'jsonb_object_agg',
+    'any any -> jsonb',
+    (call) => () => new JsonbMembers(memberOf('jsonb', call)),
+  ),
+]
