@@ -159,7 +159,7 @@ describe('layers', () => {
         .filter((file) => PURE.includes(layerOf(file.path)) && file.path !== 'src/lib/crc32.ts')
         .flatMap((file) =>
           file.imports
-            .filter((entry) => !entry.from.startsWith('.'))
+            .filter((entry) => !entry.from.startsWith('.') && entry.from !== 're2js')
             .map((entry) => `${file.path}: ${entry.from}`),
         ),
     )

@@ -42,6 +42,7 @@ import {
 import type { Expression } from './expression.ts'
 import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
 import { comparedOperands } from './postgres-comparison.ts'
+import { withZone } from './session-zone.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
 
 const REAL: readonly TypeKind[] = ['decimal', 'float', 'double']
@@ -145,7 +146,9 @@ export function callOf(
   if (found === null) return null
   const { callee, signature } = found
   const cast = castArguments(signature, args, callee.name, at, inputs)
-  return { kind: 'call', type: resultOf(signature, cast, inputs), function: callee.number, args: cast, at }
+  const type = resultOf(signature, cast, inputs)
+  const call = { kind: 'call', type, function: callee.number, args: cast, at } as const
+  return withZone(call, inputs.environment.timeZone, (argument) => constantOf(cast[argument], inputs))
 }
 
 export function resultOf(

@@ -13,6 +13,7 @@ import {
   withoutModifiers,
 } from '../types/postgres/cast-rules.ts'
 import { usesTimeZone } from '../types/postgres/cast-value.ts'
+import { sessionZone } from '../types/postgres/time-zone.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import { INTEGER_DIGITS, isSameRepresentation } from '../types/widening.ts'
@@ -137,15 +138,29 @@ function coerceInPostgres(
     const names = [from, type].map((each) => postgresTypeText(withoutModifiers(each)))
     throw new SqlFailure(how === 'assignment' ? 'CANNOT_ASSIGN' : 'CANNOT_CAST', names, at)
   }
-  const timeZone = usesTimeZone(from, type) ? (inputs?.environment.timeZone ?? 'UTC') : 'UTC'
-  const isExplicit = how === 'explicit'
-  if (timeZone !== 'UTC') {
-    const cast = castTo(expression, type, at, isExplicit ? FUNCTION.zonedCast : FUNCTION.zonedAssignmentCast)
-    return { ...cast, args: [expression, { kind: 'constant', type: TEXT, value: timeZone }] }
-  }
-  if (isBinaryCoercible(from, type) || (isText(from, type) && isBinaryCoercible(TEXT, type)))
-    return relabeled(expression, type, at)
-  return castTo(expression, type, at, isExplicit ? FUNCTION.explicitCast : FUNCTION.assignmentCast)
+  const cast = castTo(
+    expression,
+    type,
+    at,
+    how === 'explicit' ? FUNCTION.explicitCast : FUNCTION.assignmentCast,
+  )
+  const timeZone = inputs?.environment.timeZone ?? 'UTC'
+  // Even in UTC, a call keeps its cast, which a default must repeat in the zone of each session.
+  if (usesTimeZone(from, type) && (timeZone !== 'UTC' || expression.kind === 'call'))
+    return castInZone(cast, timeZone)
+  const isRelabeled = isBinaryCoercible(from, type) || (isText(from, type) && isBinaryCoercible(TEXT, type))
+  return isRelabeled ? relabeled(expression, type, at) : cast
+}
+
+/** Gives an explicit or assignment cast the session's zone. It is frozen unless the zone is a named one (P5). */
+export function castInZone(cast: CallExpression, timeZone: string): CallExpression {
+  const isExplicit = cast.function === FUNCTION.explicitCast || cast.function === FUNCTION.zonedCast
+  const [fixed, named] = isExplicit
+    ? [FUNCTION.explicitCast, FUNCTION.zonedCast]
+    : [FUNCTION.assignmentCast, FUNCTION.zonedAssignmentCast]
+  const zone: Expression[] = timeZone === 'UTC' ? [] : [{ kind: 'constant', type: TEXT, value: timeZone }]
+  const args = [...cast.args.slice(0, 1), ...zone]
+  return { ...cast, function: sessionZone(timeZone).isFixed ? fixed : named, args }
 }
 
 /** A text literal needs no cast to be text. */

@@ -11,6 +11,7 @@ import { printValue, typeText } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type { CallExpression, Expression } from './expression.ts'
+import { writtenArguments } from './session-zone.ts'
 
 /** The text to print in place of a value that is not known, such as $1. */
 export class Placeholder {
@@ -155,7 +156,7 @@ function printLike(operator: string, [text, pattern, mark]: readonly string[]): 
 }
 
 function printCall(call: CallExpression, print: Print): string {
-  const args = call.args.map(print)
+  const args = writtenArguments(call).map(print)
   const form = forms.get(call.function)
   if (form !== undefined) return form(args, call)
   const { name } = functionOf(call.function)

@@ -1,9 +1,12 @@
 /** Binding of calls that depend on a time zone (functions/postgres/zoned.ts). */
 
 import type { ConstantArgument } from '../functions/function.ts'
+import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { zoneRuleOf } from '../functions/postgres/zoned.ts'
+import { usesTimeZone } from '../types/postgres/cast-value.ts'
 import { findFixedZone, sessionZone } from '../types/postgres/time-zone.ts'
+import { castInZone } from './coerce.ts'
 import type { CallExpression, Expression } from './expression.ts'
 
 /** Completes a resolved call: it gets the session's zone if it needs it, and the number for its kind of zone. */
@@ -34,8 +37,16 @@ export function writtenArguments(call: CallExpression): readonly Expression[] {
   return takesSessionZone(call) ? call.args.slice(0, -1) : call.args
 }
 
+/** The cast of the `classic` dialect always means UTC. */
+function isZonedCast({ function: number, args: [operand], type }: CallExpression): boolean {
+  return (
+    CASTS.has(number) && number !== FUNCTION.cast && operand !== undefined && usesTimeZone(operand.type, type)
+  )
+}
+
 export function usesSessionZone(expression: Expression): boolean {
-  return expression.kind === 'call' && (takesSessionZone(expression) || expression.args.some(usesSessionZone))
+  if (expression.kind !== 'call') return false
+  return takesSessionZone(expression) || isZonedCast(expression) || expression.args.some(usesSessionZone)
 }
 
 /** The expression as a session in another zone would have bound it. */
@@ -45,5 +56,6 @@ export function inSessionZone(expression: Expression, timeZone: string): Express
     ...expression,
     args: writtenArguments(expression).map((arg) => inSessionZone(arg, timeZone)),
   }
+  if (isZonedCast(call)) return castInZone(call, timeZone)
   return takesSessionZone(call) ? withZone(call, timeZone) : call
 }

@@ -60,7 +60,7 @@ function eraOf(year: number, length: number): number {
   return year > 0 ? Math.floor((year + length - 1) / length) : -Math.floor((length - year) / length)
 }
 
-const fields: Readonly<Record<string, Field>> = {
+export const fields: Readonly<Record<string, Field>> = {
   microsecond: { scale: 0, of: ({ micros }) => micros % MINUTE },
   millisecond: { scale: 3, of: ({ micros }) => micros % MINUTE },
   second: { scale: 6, of: ({ micros }) => micros % MINUTE },
@@ -80,13 +80,13 @@ const fields: Readonly<Record<string, Field>> = {
   millennium: { scale: 0, of: ({ year }) => eraOf(year, 1000) },
   epoch: { scale: 6, of: ({ days, micros }) => joinMicros(days, micros) },
 }
-const TIME_FIELDS = new Set(['microsecond', 'millisecond', 'second', 'minute', 'hour', 'epoch'])
+export const TIME_FIELDS = new Set(['microsecond', 'millisecond', 'second', 'minute', 'hour', 'epoch'])
 
 /** PostgreSQL counts years as 365.25 days here. */
 const YEAR_MICROS = 365.25 * DAY
 const MONTH_MICROS = 30 * DAY
 
-const intervalFields: Readonly<Record<string, (interval: Interval) => Integer>> = {
+export const intervalFields: Readonly<Record<string, (interval: Interval) => Integer>> = {
   microsecond: ({ micros }) => partOf(micros, MINUTE),
   millisecond: ({ micros }) => partOf(micros, MINUTE),
   second: ({ micros }) => partOf(micros, MINUTE),
@@ -201,7 +201,7 @@ const MICROS: ReadonlyMap<string, number> = new Map([
   ['day', DAY],
 ])
 
-function truncation(name: string): (timestamp: Value) => Value {
+export function truncation(name: string): (timestamp: Value) => Value {
   const unit = fieldNamed(name)
   const size = MICROS.get(unit)
   if (size !== undefined) {
@@ -249,7 +249,7 @@ function intervalTruncation(name: string): (interval: Value) => Value {
 }
 
 /** The start of the bin that contains `timestamp`. Bins are `stride` wide and aligned with `origin`. */
-function bin(stride: Interval, timestamp: Integer, origin: Integer = 0): Integer {
+export function bin(stride: Interval, timestamp: Integer, origin: Integer = 0): Integer {
   if (stride.months !== 0) {
     throw new SqlFailure('INVALID_ARGUMENT', [
       'timestamps cannot be binned into intervals containing months or years',

@@ -61,7 +61,7 @@ function timeOfDay(micros: Integer): number {
 }
 
 /** The difference of two timestamps in calendar years, months and days. */
-function age(a: Integer, b: Integer): Interval {
+export function age(a: Integer, b: Integer): Interval {
   if (a < b) return negatedInterval(age(b, a))
   const [later, earlier] = [splitMicros(a), splitMicros(b)]
   const [to, from] = [dateOf(later.days), dateOf(earlier.days)]
@@ -108,13 +108,13 @@ function timestampOfSeconds(seconds: number): Integer {
 }
 
 /** Converts each 24 hours into a day. */
-function justifyHours({ months, days, micros }: Interval): Interval {
+export function justifyHours({ months, days, micros }: Interval): Interval {
   const more = Number(BigInt(micros) / BigInt(DAY))
   return alignSigns(intervalOf(months, days + more, subtractIntegers(micros, multiplyIntegers(more, DAY))))
 }
 
 /** Converts each 30 days into a month. */
-function justifyDays({ months, days, micros }: Interval): Interval {
+export function justifyDays({ months, days, micros }: Interval): Interval {
   const more = Math.trunc(days / MONTH_DAYS)
   const [month, day] = [months + more, days - more * MONTH_DAYS]
   if (month > 0 && day < 0) return intervalOf(month - 1, day + MONTH_DAYS, micros)
@@ -130,7 +130,7 @@ function alignSigns({ months, days, micros }: Interval): Interval {
 }
 
 /** Gives all parts the sign of the largest one. */
-function justify(interval: Interval): Interval {
+export function justify(interval: Interval): Interval {
   const { months, days, micros } = justifyDays(justifyHours(interval))
   if (months > 0 && (days < 0 || (days === 0 && micros < 0)))
     return alignSigns(intervalOf(months - 1, days + MONTH_DAYS, micros))

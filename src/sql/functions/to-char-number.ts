@@ -72,7 +72,7 @@ interface Rounded {
 }
 
 /** A number that rounds to 0 has no sign. */
-function roundedDecimal(value: Decimal, fraction: number): Rounded {
+export function roundedDecimal(value: Decimal, fraction: number): Rounded {
   const rounded = rescale(value, Math.min(value.scale, fraction))
   return { value: rounded, isNegative: rounded.units < 0n, fraction }
 }
@@ -81,7 +81,7 @@ function roundedDecimal(value: Decimal, fraction: number): Rounded {
 const DOUBLE_DIGITS = 15
 
 /** Rounds the exact binary value. Going through a shorter decimal string would round twice. */
-function roundedDouble(value: number, most: number): Rounded {
+export function roundedDouble(value: number, most: number): Rounded {
   const isNegative = value < 0
   if (!Number.isFinite(value)) return { value: null, isNegative, fraction: most }
   const whole = decimalText(roundDouble(Math.abs(value), 0)).length
@@ -146,7 +146,7 @@ function show({ positions, hasPoint, isNegative }: Digits, { tokens, isFillMode,
 }
 
 /** Caches the parsed template, which is usually the same for all rows. */
-function byTemplate<Kind>(round: (value: Kind, fraction: number) => Rounded): CompileCall {
+export function byTemplate<Kind>(round: (value: Kind, fraction: number) => Rounded): CompileCall {
   return (call, args) => {
     let known: string | null = null
     let template = readTemplate('')

@@ -9,7 +9,7 @@ import type { TimestampParts } from './time-fields.ts'
 import { isoWeekOf, JULIAN_1970, shownYear, weekdayOf } from './time-fields.ts'
 
 /** A number with a minimum count of digits, or a string that is padded to a width. */
-type Piece =
+export type TemplatePiece =
   | { readonly digits: number; readonly value: number }
   | { readonly text: string; readonly width: number }
 
@@ -20,8 +20,8 @@ const DAYS = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday'.split(' 
 const ROMAN = 'I II III IV V VI VII VIII IX X XI XII'.split(' ')
 const NAME_WIDTH = 9
 
-const number = (digits: number, value: number): Piece => ({ digits, value })
-const text = (shown: string, width = 0): Piece => ({ text: shown, width })
+const number = (digits: number, value: number): TemplatePiece => ({ digits, value })
+const text = (shown: string, width = 0): TemplatePiece => ({ text: shown, width })
 
 /** Returns the name in the case of its pattern: MONTH, Month or month. */
 function matchCase(pattern: string, name: string): string {
@@ -33,7 +33,7 @@ function hour12(micros: number): number {
   return ((Math.floor(micros / HOUR) + 11) % 12) + 1
 }
 
-function half(pattern: string, isSecond: boolean, names: readonly [string, string]): Piece {
+function half(pattern: string, isSecond: boolean, names: readonly [string, string]): TemplatePiece {
   const name = names[isSecond ? 1 : 0]
   const dotted = pattern.includes('.') ? name.replace(/(.)/g, '$1.') : name
   return text(pattern === pattern.toLowerCase() ? dotted.toLowerCase() : dotted)
@@ -46,7 +46,9 @@ const day = (pattern: string, { days }: TimestampParts): string =>
 const dayOfYear = ({ days, year }: TimestampParts): number => days - daysOf(year, 1, 1) + 1
 
 /** Keyed by the pattern in upper case. A pattern comes before those that are its prefixes. */
-const patterns: Readonly<Record<string, (timestamp: TimestampParts, pattern: string) => Piece>> = {
+export const patterns: Readonly<
+  Record<string, (timestamp: TimestampParts, pattern: string) => TemplatePiece>
+> = {
   'A.D.': ({ year }, pattern) => half(pattern, year > 0, ['BC', 'AD']),
   'B.C.': ({ year }, pattern) => half(pattern, year > 0, ['BC', 'AD']),
   'A.M.': ({ micros }, pattern) => half(pattern, micros >= 12 * HOUR, ['AM', 'PM']),
@@ -106,7 +108,7 @@ const patterns: Readonly<Record<string, (timestamp: TimestampParts, pattern: str
 }
 
 /** The leading digits of the microseconds, always padded with zeros. */
-function fraction(micros: number, digits: number): Piece {
+function fraction(micros: number, digits: number): TemplatePiece {
   return text(
     String(micros % SECOND)
       .padStart(6, '0')
@@ -118,7 +120,7 @@ const names = Object.keys(patterns).map((name) => name.replace(/\./g, '\\.'))
 const TOKENS = new RegExp(`"((?:[^"\\\\]|\\\\.)*)"?|(FM)?(${names.join('|')})(TH)?|(TM|SP|FX)|[^]`, 'gi')
 
 /** The ordinal suffix: st, nd, rd or th. */
-function ordinal(value: number): string {
+export function ordinal(value: number): string {
   const isTeen = Math.floor((value % 100) / 10) === 1
   return isTeen ? 'th' : (['th', 'st', 'nd', 'rd'][value % 10] ?? 'th')
 }

@@ -5,6 +5,7 @@ import { SqlFailure } from '../../errors/failure.ts'
 import { postgresTypeText } from '../../types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../types/postgres/cast-rules.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
+import { frozenZoneNamed, zoneNamed } from '../../types/postgres/time-zone.ts'
 import { type CompileCall, define, type SqlFunction } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
 
@@ -12,10 +13,10 @@ function cast(isExplicit: boolean): CompileCall {
   return (call, [first, zone]) => {
     const operand = must(first, 'operand')
     const from = must(call.args[0], 'operand').type
-    const inUtc = { timeZone: 'UTC', isExplicit }
     return (row, frame) => {
-      const settings = zone === undefined ? inUtc : { timeZone: zone(row, frame) as string, isExplicit }
-      return postgresCast(operand(row, frame), from, call.type, settings)
+      const timeZone = (zone?.(row, frame) ?? 'UTC') as string
+      const findZone = frame.context.gateway === undefined ? frozenZoneNamed : zoneNamed
+      return postgresCast(operand(row, frame), from, call.type, { timeZone, isExplicit, findZone })
     }
   }
 }

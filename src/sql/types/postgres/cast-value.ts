@@ -12,13 +12,15 @@ import { asPostgresType, postgresTypeText } from './builtin-types.ts'
 import { afterCharacters, readFloat, readString, toReal, withoutPadding } from './scalar-text.ts'
 import { postgresText, readPostgresText } from './text-form.ts'
 import { castTemporal, TEMPORAL_KINDS } from './time-values.ts'
-import { sessionZone } from './time-zone.ts'
+import { sessionZone, type ZoneFinder } from './time-zone.ts'
 
 export interface CastSettings {
   /** It matters only if usesTimeZone() says so. */
   readonly timeZone: string
   /** An explicit cast truncates a string that is too long, and others refuse it. */
   readonly isExplicit: boolean
+  /** Resolves a time zone that a text names. */
+  readonly findZone?: ZoneFinder
 }
 
 export function postgresCast(value: Value, from: SqlType, to: SqlType, settings: CastSettings): Value {
@@ -27,15 +29,15 @@ export function postgresCast(value: Value, from: SqlType, to: SqlType, settings:
     return postgresCast(Array.from(value as Float32Array), asPostgresType(from), to, settings)
   if (from.kind === 'array' && to.kind === 'array')
     return (value as readonly Value[]).map((item) => postgresCast(item, from.element, to.element, settings))
-  return withModifiers(convert(value, from, to, settings.timeZone), to, settings)
+  return withModifiers(convert(value, from, to, settings.timeZone, settings.findZone), to, settings)
 }
 
-function convert(value: Value, from: SqlType, to: SqlType, timeZone: string): Value {
+function convert(value: Value, from: SqlType, to: SqlType, timeZone: string, findZone?: ZoneFinder): Value {
   if (to.kind === 'text') return readString(toText(value, from, to, timeZone), to.variant)
   if (from.kind === 'text' && from.variant === 'char') return (value as string).charCodeAt(0) || 0
   if (to.kind === 'embedding' || to.kind === 'file') return toClassic(value, from, to)
   if (from.kind === 'text' || from.kind === 'unknown')
-    return readPostgresText(value as string, asPostgresType(to), timeZone)
+    return readPostgresText(value as string, asPostgresType(to), timeZone, findZone)
   if (from.kind === 'jsonb' && to.kind !== 'jsonb') return ofJsonb(String(value), to)
   if (TEMPORAL_KINDS.has(to.kind)) return castTemporal(value, from.kind, to, sessionZone(timeZone))
   switch (to.kind) {

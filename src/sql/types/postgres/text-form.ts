@@ -24,6 +24,7 @@ import {
 } from './scalar-text.ts'
 import { readTemporal } from './time-input.ts'
 import { temporalText } from './time-output.ts'
+import type { ZoneFinder } from './time-zone.ts'
 
 /** `value` must not be NULL. */
 export function postgresText(value: Value, type: SqlType, timeZone: string): string {
@@ -71,7 +72,12 @@ export function postgresText(value: Value, type: SqlType, timeZone: string): str
  * Returns a value of asPostgresType(given), to which a cast still has to apply the length or scale. Throws SqlFailure if
  * `text` is not such a value.
  */
-export function readPostgresText(text: string, given: SqlType, timeZone: string): Value {
+export function readPostgresText(
+  text: string,
+  given: SqlType,
+  timeZone: string,
+  findZone?: ZoneFinder,
+): Value {
   const type = asPostgresType(given)
   switch (type.kind) {
     case 'text':
@@ -98,7 +104,7 @@ export function readPostgresText(text: string, given: SqlType, timeZone: string)
     case 'timestamp':
     case 'datetime':
     case 'interval':
-      return readTemporal(text, type, timeZone)
+      return readTemporal(text, type, timeZone, findZone)
     case 'json':
       return checkJson(text)
     case 'jsonb':
@@ -108,7 +114,7 @@ export function readPostgresText(text: string, given: SqlType, timeZone: string)
     case 'enum':
       return readLabel(text, type)
     case 'array':
-      return readArray(text, type, (item, of) => readPostgresText(item, of, timeZone))
+      return readArray(text, type, (item, of) => readPostgresText(item, of, timeZone, findZone))
     case 'record':
       throw new SqlFailure('NOT_SUPPORTED', ['input of anonymous composite types', ''])
     default:

@@ -18,13 +18,13 @@ import {
   timestampAt,
   withTimePrecision,
 } from './time-values.ts'
-import { findFixedZone, sessionZone, type TimeZone, zoneNamed } from './time-zone.ts'
+import { findFixedZone, sessionZone, type TimeZone, type ZoneFinder, zoneNamed } from './time-zone.ts'
 
 export const MONTH_NAMES =
   'January February March April May June July August September October November December'.split(' ')
 export const DAY_NAMES = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday'.split(' ')
 /** The Julian day of 1 January 1970. */
-export const JULIAN_1970 = 2_440_588
+const JULIAN_1970 = 2_440_588
 
 const MONTHS: ReadonlyMap<string, number> = new Map([
   ['sept', 9],
@@ -82,7 +82,7 @@ class TimeFields {
   zone: TimeZone | undefined
   readonly #text: string
   readonly #type: SqlType
-  readonly #findZone: typeof zoneNamed
+  readonly #findZone: ZoneFinder
   #year: number | undefined
   #month: number | undefined
   #day: number | undefined
@@ -95,7 +95,7 @@ class TimeFields {
   /** T or J, which says that the next field is a time or a Julian day. */
   #prefix = ''
 
-  constructor(text: string, type: SqlType, findZone: typeof zoneNamed) {
+  constructor(text: string, type: SqlType, findZone: ZoneFinder) {
     this.#text = text
     this.#type = type
     this.#findZone = findZone

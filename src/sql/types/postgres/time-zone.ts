@@ -225,6 +225,16 @@ export function findFixedZone(name: string): TimeZone | null {
   return fixedZoneNamed(lowerName(name), true)
 }
 
+/** Like zoneNamed(), for replicas, which cannot even tell whether a named zone exists. */
+export function frozenZoneNamed(name: string): TimeZone {
+  const zone = findFixedZone(name)
+  if (zone !== null || !name.includes('/')) return zone ?? refuseZone(name)
+  const hint = 'read the rows with SELECT first, then change them by primary key'
+  throw new SqlFailure('NOT_SUPPORTED', [`the time zone "${name}" in a column that a write converts`, hint])
+}
+
+export type ZoneFinder = typeof zoneNamed
+
 function refuseZone(name: string): never {
   throw new SqlFailure('UNKNOWN_TIME_ZONE', [shortened(name)])
 }

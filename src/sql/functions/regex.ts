@@ -1,0 +1,176 @@
+/**
+ * Regular expression matching with RE2, in time linear in the text (P5). A call cannot pause, so its work is bounded by
+ * the size of the expression times the characters that it reads.
+ */
+
+import { type Matcher, RE2JS, RE2JSSyntaxException } from 're2js'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { detachedText, isSurrogatePair } from './characters.ts'
+import { invalidRegex, type TranslatedRegex, translateRegex } from './regex-syntax.ts'
+
+/** Steps (costs.ts) for each instruction and character, for starting a search, and for compiling an instruction. */
+const READ_STEPS = 8
+const SEARCH_STEPS = 1000
+const COMPILE_STEPS = 4000
+/** The limits on cached expressions, on their instructions together, and on the automaton that each builds lazily. */
+const CACHED_EXPRESSIONS = 64
+const CACHED_INSTRUCTIONS = 50_000
+const AUTOMATON_BYTES = 256 * 1024
+
+/** Is charged the steps of a call. */
+export type Spend = (steps: number) => void
+
+/** The start and end of the match and of each group, in code units. A group that took no part has -1 for both. */
+export type RegexMatch = readonly (readonly [start: number, end: number])[]
+
+function compiled(source: string, flags: number): RE2JS {
+  try {
+    const program = RE2JS.compile(source, flags | RE2JS.LOOKBEHINDS)
+    const { dfa } = program.re2()
+    dfa.stateBudget = AUTOMATON_BYTES
+    dfa.memBudget = AUTOMATON_BYTES
+    return program
+  } catch (error) {
+    if (!(error instanceof RE2JSSyntaxException)) throw error
+    if (/lookbehind/i.test(error.message))
+      throw new SqlFailure('NOT_SUPPORTED', [
+        'this lookbehind in a regular expression',
+        'use (?:…) for its groups',
+      ])
+    throw invalidRegex('regular expression is too complex')
+  }
+}
+
+/** The steps of one call. */
+class RegexBudget {
+  #steps = 0
+
+  charge(steps: number): void {
+    this.#steps += steps
+    if (this.#steps > limits.sqlCallSteps) throw new SqlFailure('REGEX_TOO_SLOW', [`${limits.sqlCallSteps}`])
+  }
+
+  /** Passes on the steps so far, and starts again. */
+  settle(spend: Spend): void {
+    spend(this.#steps)
+    this.#steps = 0
+  }
+}
+
+/** A search can read far beyond its match, so that finding all matches takes quadratic time. This text charges for it. */
+class MeteredText extends String {
+  readonly #text: string
+  readonly #budget: RegexBudget
+  readonly #steps: number
+
+  constructor(text: string, budget: RegexBudget, steps: number) {
+    super(text)
+    this.#text = text
+    this.#budget = budget
+    this.#steps = steps
+  }
+
+  override charCodeAt(at: number): number {
+    this.#budget.charge(this.#steps)
+    return this.#text.charCodeAt(at)
+  }
+
+  override indexOf(part: string, from = 0): number {
+    const found = this.#text.indexOf(part, from)
+    this.#budget.charge((found === -1 ? this.#text.length : found) - from)
+    return found
+  }
+}
+
+export class Regex {
+  readonly size: number
+  readonly groups: number
+  readonly #syntax: TranslatedRegex
+  readonly #longest: RE2JS
+  readonly #shortest: RE2JS | null
+  /** For each character. Every thread of the matcher copies the positions of the groups. */
+  readonly #steps: number
+
+  constructor(syntax: TranslatedRegex) {
+    this.#syntax = syntax
+    this.#longest = compiled(syntax.source, RE2JS.LONGEST_MATCH)
+    this.#shortest = syntax.prefersShortest ? compiled(syntax.lazySource, 0) : null
+    this.size = this.#longest.programSize()
+    this.groups = this.#longest.groupCount()
+    this.#steps = this.size * (READ_STEPS + (this.groups >> 1))
+  }
+
+  test(text: string, spend: Spend): boolean {
+    const budget = new RegexBudget()
+    budget.charge(this.size * READ_STEPS * text.length)
+    budget.settle(spend)
+    return this.#longest.test(text)
+  }
+
+  /** The matches from code unit `from` on. With `isLazy`, the caller may pause between them, so each has the limit. */
+  *matches(text: string, from: number, spend: Spend, isLazy = false): Generator<RegexMatch> {
+    const budget = new RegexBudget()
+    const metered = (part: string): string => new MeteredText(part, budget, this.#steps) as unknown as string
+    const matcher = (this.#shortest ?? this.#longest).matcher(metered(text))
+    try {
+      for (let at = from; at <= text.length; ) {
+        budget.charge(SEARCH_STEPS + this.#steps)
+        if (!matcher.find(at)) return
+        const match =
+          this.#shortest === null ? this.#groupsOf(matcher, 0) : this.#shortened(matcher, text, metered)
+        if (isLazy) budget.settle(spend)
+        yield match
+        const [start, end] = match[0] as RegexMatch[number]
+        at = end > start ? end : end + (isSurrogatePair(text, end) ? 2 : 1)
+      }
+    } finally {
+      budget.settle(spend)
+    }
+  }
+
+  /**
+   * With only non-greedy quantifiers, RE2 finds the shortest match, except that it takes the first alternative that
+   * fits. The groups then divide that match as their own quantifiers prefer.
+   */
+  #shortened(found: Matcher, text: string, metered: (part: string) => string): RegexMatch {
+    const { needsContext, hasAlternatives } = this.#syntax
+    const start = found.start()
+    let end = found.end()
+    while (hasAlternatives && !needsContext && end > start) {
+      const shorter = found.pattern().matcher(metered(text.slice(start, end - 1)))
+      if (!shorter.lookingAt()) break
+      end = start + shorter.end()
+    }
+    if (this.groups === 0) return [[start, end]]
+    const exact = this.#longest.matcher(metered(text.slice(start, end)))
+    return exact.matches() ? this.#groupsOf(exact, start) : this.#groupsOf(found, 0)
+  }
+
+  #groupsOf(matcher: Matcher, offset: number): RegexMatch {
+    return Array.from({ length: this.groups + 1 }, (_none, group) => {
+      const start = matcher.start(group)
+      return start < 0 ? [-1, -1] : [offset + start, offset + matcher.end(group)]
+    })
+  }
+}
+
+const cache = new Map<string, Regex>()
+let cachedInstructions = 0
+
+/** `flags` are PostgreSQL's option letters, without `g`. */
+export function regexOf(pattern: string, flags: string, spend: Spend): Regex {
+  const key = `${flags.length} ${flags}${pattern}`
+  const known = cache.get(key)
+  if (known !== undefined) return known
+  const regex = new Regex(translateRegex(pattern, flags))
+  const size = regex.size + key.length
+  if (cache.size >= CACHED_EXPRESSIONS || cachedInstructions + size > CACHED_INSTRUCTIONS) {
+    cache.clear()
+    cachedInstructions = 0
+  }
+  cache.set(detachedText(key), regex)
+  cachedInstructions += size
+  spend(COMPILE_STEPS * size)
+  return regex
+}
