@@ -6,13 +6,25 @@
 
 import { type AccountRole, isAtLeast } from '../engine/accounts/account.ts'
 import { limits } from '../protocol/limits.ts'
+import { CLASSIC, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { QualifiedName } from '../sql/parser/query-syntax.ts'
 import type { CreateTableSyntax, StatementSyntax, TableChange } from '../sql/parser/syntax.ts'
 import { tablesInFrom } from '../sql/parser/walk.ts'
-import type { AccessLevel, Catalogue, TableDefinition, TableKind } from '../sql/schema/definition.ts'
-import { findTable } from '../sql/schema/find-table.ts'
+import {
+  type AccessLevel,
+  type Catalogue,
+  isTable,
+  type NamespaceMember,
+  type TableDefinition,
+  type TableKind,
+} from '../sql/schema/definition.ts'
+import { findRelation } from '../sql/schema/find-table.ts'
+import { foldName } from '../sql/schema/name-match.ts'
+import type { ViewDefinition } from '../sql/schema/objects.ts'
 import { requestedKind } from '../sql/schema/options.ts'
+import { lookUpIndex, lookUpRelation, type NameResolution, searchedName } from '../sql/schema/resolver.ts'
+import { foldViews } from '../sql/schema/views.ts'
 import type { Actor } from './actor.ts'
 import { WIDE_STATEMENTS } from './schema/session-settings.ts'
 
@@ -77,11 +89,8 @@ interface TableUse {
   readonly use: 'read' | 'write to' | 'extend' | 'alter'
 }
 
-export interface NameResolution {
-  readonly catalogue: Catalogue
-  /** Resolves unqualified names. */
-  readonly namespace: string
-}
+/** Names must resolve exactly as they will for the statement. The default environment is that of `classic`. */
+type Names = Omit<NameResolution, 'environment'> & { readonly environment?: SqlEnvironment }
 
 /** The kind of a new table. It defaults to USER if a non-admin creates it in the namespace with their name. */
 export function newTableKind(
@@ -89,7 +98,8 @@ export function newTableKind(
   { user, role }: Pick<Actor, 'user' | 'role'>,
   namespace: string,
 ): TableKind {
-  const isHome = !isAtLeast(role, 'dba') && namespace.toLowerCase() === user.toLowerCase()
+  const isHome =
+    !isAtLeast(role, 'dba') && foldName(namespace.slice(namespace.indexOf('.') + 1)) === foldName(user)
   return requestedKind(statement) || (isHome ? 'user' : 'shared')
 }
 
@@ -100,7 +110,7 @@ export function newTableKind(
 export function authorizeStatement(
   actor: Actor,
   statement: StatementSyntax,
-  resolution: NameResolution,
+  names: Names,
   isEarly = false,
 ): void {
   const { role } = actor
@@ -111,26 +121,26 @@ export function authorizeStatement(
   if (!isAtLeast(role, required)) {
     throw new SqlFailure(required === 'dba' ? 'ADMIN_ONLY' : 'NOT_PERMITTED', [what], statement.at)
   }
+  const resolution = { environment: CLASSIC, ...names }
   const isGrowth = statement.kind === 'create table' || statement.kind === 'alter table'
   if (isGrowth && !isAtLeast(role, WRITER)) checkSchemaQuota(resolution.catalogue, statement.at)
   if (statement.kind === 'create table' && !isAtLeast(role, WRITER)) {
-    const namespace = statement.table.namespace || resolution.namespace
+    const namespace = searchedName(resolution, statement.table)
     if (newTableKind(statement, actor, namespace) === 'shared')
       throw new SqlFailure('NOT_PERMITTED', ['create shared tables'], statement.at)
   }
   if (statement.kind === 'drop index') {
-    const { namespace, name, at } = statement.index
-    const { catalogue } = resolution
-    const found = catalogue.indexNamed(namespace === '' ? resolution.namespace : namespace, name)
-    if (found !== null) authorizeTableUse(role, found.table, 'alter', at)
+    const found = lookUpIndex(resolution, statement.index)
+    if (found !== null) authorizeTableUse(role, found.table, 'alter', statement.index.at)
   }
-  for (const { name, use } of usesOf(statement)) {
-    const namespace = name.namespace === '' ? resolution.namespace : name.namespace
-    const table = resolution.catalogue.table(namespace, name.name)
-    if (table !== null) authorizeTableUse(role, table, use, name.at)
-    // A missing table must fail as early as a hidden one. Otherwise another error in the statement tells them apart.
-    else if (role === 'user' && !isEarly && (use === 'read' || use === 'write to'))
-      findTable(resolution.catalogue, namespace, name)
+  for (const { name, use } of usesOf(statement, resolution.environment.dialect)) {
+    const found = lookUpRelation(resolution, name)
+    if (found === null) {
+      // A missing table must fail as early as a hidden one. Otherwise another error in the statement tells them apart.
+      if (role === 'user' && !isEarly && (use === 'read' || use === 'write to'))
+        findRelation(resolution, name)
+    } else if (isTable(found)) authorizeTableUse(role, found, use, name.at)
+    else authorizeObjectUse(role, resolution.catalogue, found, use, name.at)
   }
 }
 
@@ -146,13 +156,19 @@ function checkSchemaQuota({ tableCount, bytes }: Catalogue, at: number): void {
 }
 
 /** EXECUTE AS USER is meant to reach that user's rows. Throws SqlFailure if it names a shared table. */
-export function checkOwned(statement: StatementSyntax, { catalogue, namespace }: NameResolution): void {
-  for (const { name } of usesOf(statement)) {
-    const table = catalogue.table(name.namespace || namespace, name.name)
-    if (table?.kind !== 'shared') continue
-    throw new SqlFailure('SHARED_AS_USER', [`${table.namespace}:${table.name}`], name.at)
+export function checkOwned(statement: StatementSyntax, names: Names): void {
+  const resolution = { environment: CLASSIC, ...names }
+  for (const { name } of usesOf(statement, resolution.environment.dialect)) {
+    const found = lookUpRelation(resolution, name)
+    if (found?.kind === 'shared' || (found?.kind === 'view' && readsShared(names.catalogue, found)))
+      throw new SqlFailure('SHARED_AS_USER', [`${found.namespace}:${found.name}`], name.at)
   }
 }
+
+const readsShared = foldViews(
+  ({ kind }) => kind === 'shared',
+  (inputs) => inputs.includes(true),
+)
 
 /** The failure that `role` gets. It must not reveal whether a table that the role cannot see exists. */
 export function redactFailure(role: AccountRole, failure: SqlFailure): SqlFailure {
@@ -160,9 +176,37 @@ export function redactFailure(role: AccountRole, failure: SqlFailure): SqlFailur
   return isHidden ? new SqlFailure('TABLE_HIDDEN', [], failure.at) : failure
 }
 
-export function mayRead(role: AccountRole, { kind, namespace, options }: TableDefinition): boolean {
-  if (kind === 'system') return namespace === 'information_schema' || isAtLeast(role, 'dba')
-  return kind !== 'shared' || isAtLeast(role, READERS[options.accessLevel])
+export function mayRead(role: AccountRole, table: TableDefinition): boolean {
+  return isAtLeast(role, readerOf(table))
+}
+
+/** Q12: a view grants nothing. It is read with the privileges of its reader, who must be able to read all its tables. */
+export function mayReadView(role: AccountRole, catalogue: Catalogue, view: ViewDefinition): boolean {
+  return isAtLeast(role, viewReaderOf(catalogue, view))
+}
+
+/** The lowest role that may read a table. The standard catalogs show each account only what it may see. */
+function readerOf({ kind, namespace, options }: TableDefinition): AccountRole {
+  if (kind === 'system') return namespace === 'system' ? 'dba' : 'user'
+  return kind === 'shared' ? READERS[options.accessLevel] : 'user'
+}
+
+const viewReaderOf = foldViews(readerOf, (roles) =>
+  roles.reduce<AccountRole>((highest, role) => (isAtLeast(role, highest) ? role : highest), 'user'),
+)
+
+function authorizeObjectUse(
+  role: AccountRole,
+  catalogue: Catalogue,
+  object: Exclude<NamespaceMember, TableDefinition>,
+  use: TableUse['use'],
+  at: number,
+): void {
+  const isReadable = object.kind === 'view' ? mayReadView(role, catalogue, object) : isAtLeast(role, WRITER)
+  if (!isReadable && role === 'user') throw new SqlFailure('TABLE_HIDDEN', [], at)
+  if (isReadable && (use === 'read' || isAtLeast(role, WRITER))) return
+  const what = `${isReadable ? use : 'read'} ${object.kind} '${object.namespace}.${object.name}'`
+  throw new SqlFailure('NOT_PERMITTED', [what], at)
 }
 
 function authorizeTableUse(
@@ -191,14 +235,14 @@ function authorizeTableUse(
   throw new SqlFailure('NOT_PERMITTED', [`alter table '${namespace}.${name}' except with ${extension}`], at)
 }
 
-/** Keyed by syntax tree, which statements of the same shape share. */
+/** Keyed by syntax tree, which statements of the same shape and dialect share. */
 const usesCache = new WeakMap<StatementSyntax, readonly TableUse[]>()
 
-function usesOf(statement: StatementSyntax): readonly TableUse[] {
+function usesOf(statement: StatementSyntax, dialect: Dialect): readonly TableUse[] {
   const uses = usesCache.get(statement)
   if (uses !== undefined) return uses
   const found = ownUses(statement)
-  for (const name of tablesInFrom(statement)) found.push({ name, use: 'read' })
+  for (const name of tablesInFrom(statement, dialect)) found.push({ name, use: 'read' })
   usesCache.set(statement, found)
   return found
 }

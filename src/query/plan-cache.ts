@@ -8,6 +8,7 @@ import type { Meter } from '../protocol/cost-meter.ts'
 import { limits } from '../protocol/limits.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../sql/environment.ts'
 import {
+  addInputs,
   fitsInputs,
   type InputsKey,
   inputsOf,
@@ -27,6 +28,8 @@ interface CacheEntry<Plan> {
   readonly namespace: string
   readonly environment: SqlEnvironment
   readonly key: InputsKey
+  /** The literals of the views that the plan uses. */
+  readonly added: Pick<StatementInputs, 'types' | 'values'>
   /** The memory that planning was charged for. */
   readonly bytes: number
 }
@@ -79,15 +82,19 @@ export class PlanCache<Plan> {
     ) {
       // Each statement of a transaction encodes its plan, so repeating a large one must not be free.
       inputs.meter.hold(cached.bytes)
+      addInputs(inputs, cached.added.types, cached.added.values)
       return { plan: cached.plan, inputs }
     }
     const held = inputs.meter.heldBytes
+    const given = inputs.values.length
     const plan = this.#make(call, inputs)
     const bytes = inputs.meter.heldBytes - held
     // The parser does not keep the tree of a long text, so its plan ends with the request.
     this.#bytes += bytes + (parsed.text.length <= limits.sqlShapeLength ? bytesOfBound(inputs) : 0)
-    const key = keyOfInputs(inputs)
-    if (key.isCacheable) this.#entries.set(parsed.statement, { plan, namespace, environment, key, bytes })
+    const key = keyOfInputs(inputs, given)
+    const added = { types: inputs.types.slice(given), values: inputs.values.slice(given) }
+    if (key.isCacheable)
+      this.#entries.set(parsed.statement, { plan, namespace, environment, key, added, bytes })
     return { plan, inputs }
   }
 }

@@ -340,8 +340,9 @@ export class RequestRun {
     const { catalogue } = this.#host.group.state.tables
     const effective = effectiveStatement(given, caller, this.#impersonated, this.#request.address ?? '')
     const { statement } = effective.parsed
-    if (effective.note !== null) checkOwned(statement, { catalogue, namespace })
-    authorizeStatement(effective.actor, statement, { catalogue, namespace }, isEarly)
+    const resolution = { catalogue, namespace, environment: this.#environment(namespace) }
+    if (effective.note !== null) checkOwned(statement, resolution)
+    authorizeStatement(effective.actor, statement, resolution, isEarly)
     return effective
   }
 
@@ -369,8 +370,8 @@ export class RequestRun {
     }
   }
 
-  #environment(): SqlEnvironment {
-    return requestEnvironment(this.#request, this.#namespace, this.#host.group.state.engineLevel)
+  #environment(namespace = this.#namespace): SqlEnvironment {
+    return requestEnvironment(this.#request, namespace, this.#host.group.state.engineLevel)
   }
 
   /** `inner` is the failed statement within a transaction. */

@@ -97,9 +97,25 @@ function readSource(
   done: (outcome: StatementOutcome) => void,
 ): void {
   const end = (outcome: SqlReadOutcome): void => done(run.end(outcome))
-  const { tableQuery } = run.plan
-  if (tableQuery === null) readTables(host, reads, run, end)
+  const { tableQuery, views } = run.plan
+  if (views?.length) readViews(host, reads, run, end)
+  else if (tableQuery === null) readTables(host, reads, run, end)
   else readOneTable(host, reads, run, tableQuery, end)
+}
+
+/** A view may have been replaced through another node, which the versions of its tables do not show. */
+function readViews(
+  host: QueryHost,
+  reads: SqlReads,
+  run: SelectRun,
+  end: (outcome: SqlReadOutcome) => void,
+): void {
+  reads.confirm(run.call.options, (error) => {
+    const { catalogue } = host.group.state.tables
+    if (error !== null) end({ kind: 'error', error })
+    else if (run.plan.views?.some((view) => catalogue.objectByOid(view.oid) !== view)) end({ kind: 'again' })
+    else readTables(host, reads, run, end)
+  })
 }
 
 /** P10: all tables are read in one snapshot. */

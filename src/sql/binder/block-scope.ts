@@ -10,7 +10,7 @@ import type { Aggregate } from '../functions/aggregate.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregateArguments } from './bound-query.ts'
 import { relationOf } from './column-numbers.ts'
-import type { SourceNames } from './source-names.ts'
+import { type SourceNames, sourceNamed } from './source-names.ts'
 import type { Environment, StatementBinding } from './statement.ts'
 import { bindSubquery } from './subqueries.ts'
 
@@ -28,6 +28,7 @@ export interface BlockScopeOptions {
 export function blockScope(environment: Environment, options: BlockScopeOptions): NameScope {
   const { outer, statement } = environment
   const { inputs } = statement.context
+  const { dialect } = statement
   const { names } = options
   const relations = statement.relations - options.first
   let outerNames = 0
@@ -47,8 +48,8 @@ export function blockScope(environment: Environment, options: BlockScopeOptions)
         .map(({ shown }) => shown.name),
     column: (table, name, at) => {
       inputs.meter.charge(LOOKUP_COST * (1 + relations))
-      const qualified = table === '' ? undefined : names.tables.get(table.toLowerCase())
-      const [found, other] = (table === '' ? names : qualified)?.find(name.toLowerCase()) ?? []
+      const qualified = table === '' ? undefined : sourceNamed(names, table, dialect)
+      const [found, other] = (table === '' ? names : qualified)?.find(name, dialect) ?? []
       if (other !== undefined) throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name], at)
       // A qualifier hides the tables of the same name in enclosing queries.
       if (found === undefined)
@@ -57,7 +58,7 @@ export function blockScope(environment: Environment, options: BlockScopeOptions)
       return found.expression
     },
     row: (name) => {
-      const table = names.tables.get(name.toLowerCase())
+      const table = sourceNamed(names, name, dialect)
       return table === undefined ? (askOuter()?.row?.(name) ?? null) : wholeRow(table, statement)
     },
     subquery: (binder, syntax) => {

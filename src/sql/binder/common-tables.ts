@@ -6,6 +6,7 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { isSameType } from '../expression/coerce.ts'
 import type { CommonTableSyntax, QuerySyntax } from '../parser/query-syntax.ts'
+import { localName } from '../schema/name-match.ts'
 import type { BoundQuery, CommonTable, OutputColumn } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import { bindSelectAll } from './select.ts'
@@ -68,7 +69,7 @@ export function bindWith(query: QuerySyntax, around: Environment): BoundWith {
     return definition.bound
   }
   query.with.forEach((syntax, position) => {
-    const name = syntax.name.text.toLowerCase()
+    const name = localName(syntax.name.text, statement.dialect)
     if (definitions.has(name)) throw new SqlFailure('DUPLICATE_WITH', [syntax.name.text], syntax.name.at)
     definitions.set(name, { syntax, position, bound: null })
   })
@@ -90,7 +91,7 @@ function bindRecursive(syntax: CommonTableSyntax, around: Environment): BoundSel
   }
   let use = (at: number): CommonTableUse =>
     refuse('must have the form non-recursive-term UNION [ALL] recursive-term', at)
-  const own = name.text.toLowerCase()
+  const own = localName(name.text, statement.dialect)
   const named: Environment = {
     ...around,
     commonTable: (other, at) => (other === own ? use(at) : around.commonTable(other, at)),

@@ -1,6 +1,8 @@
 /** Binding of the FROM clause: tables, subqueries and joins, and the names that they make visible. */
 
+import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { bindCondition } from '../expression/bind.ts'
 import { coerceForComparison, unifyColumn } from '../expression/call.ts'
@@ -11,8 +13,11 @@ import type { StatementInputs } from '../expression/inputs.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { Name, SourceSyntax } from '../parser/query-syntax.ts'
-import { SEQ_COLUMN } from '../schema/definition.ts'
-import { findTable } from '../schema/find-table.ts'
+import { isTable, SEQ_COLUMN } from '../schema/definition.ts'
+import { findRelation } from '../schema/find-table.ts'
+import { localName } from '../schema/name-match.ts'
+import type { ViewDefinition } from '../schema/objects.ts'
+import { inputOf, sourceColumns } from '../schema/views.ts'
 import { blockScope } from './block-scope.ts'
 import { leavesOf, queriesOf, type Source } from './bound-query.ts'
 import { columnAt, columnNumber, MARKER_INDEX, relationOf } from './column-numbers.ts'
@@ -22,6 +27,7 @@ import {
   joinNames,
   type NamedColumn,
   NO_NAMES,
+  referencedNames,
   relationNames,
   renamed,
   type SourceNames,
@@ -29,6 +35,7 @@ import {
 } from './source-names.ts'
 import type { Environment } from './statement.ts'
 import { COMPUTED, isPostgresCompatible } from './table-columns.ts'
+import { bindView } from './views.ts'
 
 type Of<Kind extends SourceSyntax['kind']> = Extract<SourceSyntax, { readonly kind: Kind }>
 
@@ -75,22 +82,55 @@ class FromBinder {
   }
 
   #table(syntax: Of<'table'>): BoundSource {
-    const { statement, commonTable } = this.#environment
+    const { statement, commonTable, viewSource } = this.#environment
     const { context } = statement
     const { namespace, name } = syntax.table
     const alias = syntax.alias || name
-    const used = namespace === '' ? commonTable(name.toLowerCase(), syntax.at) : null
+    const used = namespace === '' ? commonTable(localName(name, statement.dialect), syntax.at) : null
     if (used !== null)
       return this.#labeled(used.source, alias, relationNames(alias, renamed(used.columns, syntax)))
     const hint = namespace.toLowerCase() === 'system' ? ABSENT.get(name.toLowerCase()) : undefined
     if (hint !== undefined)
       throw new SqlFailure('NOT_SUPPORTED', [`system.${name.toLowerCase()}`, hint], syntax.at)
-    const table = findTable(context.catalogue, context.namespace, syntax.table)
+    const { catalogue, inputs } = context
+    const former = viewSource?.(syntax.table)
+    const table =
+      former === undefined
+        ? findRelation(
+            { catalogue, namespace: context.namespace, environment: inputs.environment },
+            syntax.table,
+          )
+        : inputOf(catalogue, former)
+    if (table === null) throw new SqlFailure('TABLE_NOT_FOUND', [namespace, name, '', name], syntax.at)
+    if (table.kind === 'view') return this.#view(table, syntax, former?.columns)
+    if (!isTable(table))
+      throw new SqlFailure('NOT_SUPPORTED', ['a sequence in FROM', 'read pg_sequences instead'], syntax.at)
     const relation = statement.newRelation()
     statement.tables.add(table)
+    context.observer?.source(syntax.table, table, relation)
     const isPlain = table.kind === 'system' || isPostgresCompatible(table, context)
     const source = { kind: 'table', relation, table, isDeleted: false } as const
-    return this.#labeled(source, alias, tableNames(table, relation, isPlain, syntax))
+    return this.#labeled(source, alias, tableNames(table, relation, isPlain, syntax, former?.columns))
+  }
+
+  /** `known` are the columns that the query knows the view to have, which has gained more if it was replaced. */
+  #view(view: ViewDefinition, syntax: Of<'table'>, known = sourceColumns(view)): BoundSource {
+    const { statement } = this.#environment
+    const { query, items } = bindView(view, this.#environment, syntax.at)
+    const relation = statement.newRelation()
+    statement.context.observer?.source(syntax.table, view, relation)
+    const all = outputColumns(items, relation)
+    const columns = known.map(({ id, name, dialect }): NamedColumn => {
+      const { shown, expression } = must(all[id - 1], 'column of a view')
+      return {
+        shown: { ...shown, name, ...COMPUTED },
+        expression,
+        isSystem: false,
+        isCaseless: dialect !== 'postgres',
+      }
+    })
+    const names = referencedNames(view, syntax, renamed(columns, syntax))
+    return this.#labeled({ kind: 'query', relation, query }, syntax.alias || syntax.table.name, names)
   }
 
   #query(syntax: Of<'query'>, preceding: SourceNames): BoundSource {
@@ -152,14 +192,15 @@ class FromBinder {
 
   #join(syntax: Of<'join'>, preceding: SourceNames): BoundSource {
     const { join, at } = syntax
+    const { dialect } = this.#environment.statement
     this.#environment.statement.isSimple = false
     const left = this.bind(syntax.left, preceding)
-    const right = this.bind(syntax.right, joinNames(preceding, left.names, [], at))
+    const right = this.bind(syntax.right, joinNames(preceding, left.names, [], at, dialect))
     if (join === 'right' || join === 'full') refuseLateral(left.source, right.source, at)
-    const using = syntax.isNatural ? commonNames(left.names, right.names, at) : syntax.using
+    const using = syntax.isNatural ? commonNames(left.names, right.names, at, dialect) : syntax.using
     const pairs = this.#pairs(using, left.names, right.names)
     const merged = pairs.map((pair) => mergedColumn(pair, syntax, this.#environment.statement.context.inputs))
-    const names = joinNames(left.names, right.names, merged, at)
+    const names = joinNames(left.names, right.names, merged, at, dialect)
     const scope = blockScope(this.#environment, { names, first: this.#first, aggregate: null })
     const equal = (pair: ColumnPair): Expression =>
       condition(
@@ -184,13 +225,14 @@ class FromBinder {
 
   /** The columns of both sides that USING names. */
   #pairs(using: readonly Name[], left: SourceNames, right: SourceNames): readonly ColumnPair[] {
+    const { dialect } = this.#environment.statement
     const seen = new Set<string>()
     return using.map(({ text, at }) => {
-      const name = text.toLowerCase()
+      const name = localName(text, dialect)
       if (seen.has(name)) throw new SqlFailure('USING_REPEATED', [text], at)
       seen.add(name)
       const columnOf = (names: SourceNames, side: string): NamedColumn => {
-        const [found, other] = names.find(name)
+        const [found, other] = names.find(text, dialect)
         if (found === undefined) throw new SqlFailure('USING_UNKNOWN', [text, side], at)
         if (other !== undefined) throw new SqlFailure('USING_AMBIGUOUS', [text, side], at)
         chargeNodes(this.#environment.statement.context.inputs, 2 * nodesOf(found.expression))
@@ -206,9 +248,12 @@ const COLUMN_BYTES = 300
 type ColumnPair = readonly [left: NamedColumn, right: NamedColumn]
 
 /** The columns of NATURAL JOIN. All tables have _seq and _deleted, so those do not count. */
-function commonNames(left: SourceNames, right: SourceNames, at: number): readonly Name[] {
-  const names = left.columns().flatMap(({ shown, isSystem }) => (isSystem ? [] : [shown.name.toLowerCase()]))
-  return [...new Set(names)].filter((name) => right.find(name).length > 0).map((text) => ({ text, at }))
+function commonNames(left: SourceNames, right: SourceNames, at: number, dialect: Dialect): readonly Name[] {
+  const names = left.columns().flatMap(({ shown, isSystem }) => (isSystem ? [] : [shown.name]))
+  const distinct = new Map(names.map((name) => [localName(name, dialect), name]))
+  return [...distinct.values()]
+    .filter((name) => right.find(name, dialect).length > 0)
+    .map((text) => ({ text, at }))
 }
 
 /** The one column that USING makes of two. It takes the value of a side that is not filled with NULLs. */
@@ -223,7 +268,12 @@ function mergedColumn(pair: ColumnPair, { join, at }: Of<'join'>, inputs: Statem
   const { type } = preserved
   const expression: Expression =
     join === 'full' ? { kind: 'call', type, function: FUNCTION.coalesce, args } : preserved
-  return { shown: { name: pair[0].shown.name, type, ...COMPUTED }, expression, isSystem: false }
+  return {
+    shown: { name: pair[0].shown.name, type, ...COMPUTED },
+    expression,
+    isSystem: false,
+    isCaseless: pair[0].isCaseless === true,
+  }
 }
 
 /** The unmatched rows of the right side would have no row of the left side to refer to. */

@@ -39,5 +39,9 @@ export function planGeneric<Plan>(
   const determined = types.map((type) => (type instanceof OpenType ? TEXT : type))
   const inputs = { ...given, types: determined, listParameters }
   const parameters = determined.map((type, index) => ({ type, isList: listParameters.has(index) }))
-  return { plan: plan(inputs), inputs, parameters: parameters.slice(literals.length) }
+  return {
+    plan: plan(inputs),
+    inputs,
+    parameters: parameters.slice(literals.length, literals.length + count),
+  }
 }

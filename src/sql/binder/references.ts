@@ -14,7 +14,10 @@ import type { NameScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, OrderSyntax } from '../parser/query-syntax.ts'
 import type { AggregateList } from './grouping.ts'
 import type { PlannedItem } from './select-list.ts'
-import type { SourceNames } from './source-names.ts'
+import { bestMatches, type SourceNames } from './source-names.ts'
+
+/** Units of the cost meter for comparing two names. */
+const COMPARISON_COST = 30
 
 export function groupKey(
   syntax: ExpressionSyntax,
@@ -24,7 +27,9 @@ export function groupKey(
   aggregates: AggregateList,
 ): Expression {
   const isColumn =
-    syntax.kind === 'column' && syntax.table === '' && names.find(syntax.name.toLowerCase()).length > 0
+    syntax.kind === 'column' &&
+    syntax.table === '' &&
+    names.find(syntax.name, scope.inputs.environment.dialect).length > 0
   const key = isColumn ? bind(syntax, scope) : bindOutputReference(syntax, items, scope, 'GROUP BY')
   aggregates.refuseIn(key, syntax.at)
   return key
@@ -103,13 +108,15 @@ export function itemNamed(
   clause: string,
   at: number,
 ): Expression | null {
-  const { meter } = scope.inputs
-  const named = namesOf(items).get(name.toLowerCase()) ?? []
+  const { meter, environment } = scope.inputs
+  const similar = namesOf(items).get(name.toLowerCase()) ?? []
+  meter.charge(COMPARISON_COST * similar.length)
+  const named = bestMatches(similar, name, environment.dialect)
   const [first] = named
   if (first === undefined) return null
   if (!named.every(({ expression }) => isSameExpression(expression, first.expression, { meter })))
     throw new SqlFailure('AMBIGUOUS_NAME', [clause, name], at)
   // The others are the same, so the next reference need not compare them.
-  named.length = 1
+  if (named.length === similar.length) similar.length = 1
   return repeated(first, scope)
 }

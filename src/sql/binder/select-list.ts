@@ -12,7 +12,7 @@ import type { NameScope, WholeRow } from '../expression/scope.ts'
 import type { ExpressionSyntax, QueryBody, SelectItem } from '../parser/query-syntax.ts'
 import type { BoundQuery } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
-import type { NamedColumn, SourceNames } from './source-names.ts'
+import { type NamedColumn, NO_NAMES, type SourceNames, sourceNamed } from './source-names.ts'
 import { COMPUTED } from './table-columns.ts'
 
 const UNNAMED = '?column?'
@@ -44,15 +44,18 @@ export function planItems(
     if (syntax.kind === 'field' && syntax.name === null)
       return expandedFields(binderOf(scope), syntax).map(fieldItem)
     if (syntax.kind !== 'star') return [plannedItem(item, names, scope)]
-    const table = qualifierOf(scope, syntax).toLowerCase()
-    const columns = (table === '' ? names : names.tables.get(table))?.columns()
+    const table = qualifierOf(scope, syntax)
+    const columns = (
+      table === '' ? names : sourceNamed(names, table, scope.inputs.environment.dialect)
+    )?.columns()
     if (columns === undefined) throw new SqlFailure('UNKNOWN_SOURCE', [syntax.table], syntax.at)
-    if (columns.length === 0) throw new SqlFailure('STAR_WITHOUT_TABLE', [], syntax.at)
+    if (names === NO_NAMES) throw new SqlFailure('STAR_WITHOUT_TABLE', [], syntax.at)
     for (const { expression } of columns) chargeNodes(scope.inputs, nodesOf(expression))
     return columns
       .filter(({ isSystem }) => !(isSystem && omitsSystemColumns))
-      .map(({ shown, expression, isSystem }) => ({
+      .map(({ shown, expression, isSystem, isCaseless = false }) => ({
         shown,
+        isCaseless,
         expression,
         untyped: expression,
         isSystem,
@@ -69,8 +72,9 @@ function fieldItem({ name, expression }: WholeRow['fields'][number]): PlannedIte
 
 /** The items of a query as the columns of `relation`, for the query that reads it. */
 export function outputColumns(items: readonly PlannedItem[], relation: number): readonly NamedColumn[] {
-  return items.map(({ shown, isSystem }, i) => ({
+  return items.map(({ shown, isSystem, isCaseless = false }, i) => ({
     shown,
+    isCaseless,
     expression: columnAt(shown.type, columnNumber(relation, i)),
     isSystem,
   }))
@@ -130,7 +134,7 @@ function plannedItem(item: SelectItem, names: SourceNames, scope: NameScope): Pl
   while (named.kind === 'cast') named = named.operand
   const column =
     named.kind === 'column' && expression.kind === 'column'
-      ? names.find(named.name.toLowerCase())[0]
+      ? names.find(named.name, scope.inputs.environment.dialect)[0]
       : undefined
   const { isKey, isRequired, isUnique } = column?.shown ?? COMPUTED
   return {

@@ -1,13 +1,17 @@
-/** The names that a FROM clause makes visible, and how a column reference finds one of them. Names ignore case. */
+/** The names that a FROM clause makes visible, and how a column reference finds one of them (P2). */
 
+import { must } from '../../lib/assert.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { fullNameOf } from '../expression/qualifier.ts'
-import type { Name } from '../parser/query-syntax.ts'
-import { SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
+import type { Name, QualifiedName } from '../parser/query-syntax.ts'
+import { type ColumnDefinition, liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
+import { localName } from '../schema/name-match.ts'
+import type { SourceColumn } from '../schema/objects.ts'
 import type { OutputColumn } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
-import { tableColumns } from './table-columns.ts'
+import { SYSTEM_COLUMNS, tableColumn, type VisibleColumn } from './table-columns.ts'
 
 export interface NamedColumn {
   readonly shown: OutputColumn
@@ -19,14 +23,16 @@ export interface NamedColumn {
   readonly isScalar?: boolean
   /** Its name in its table. As in PostgreSQL, the table's whole row uses that name even if the column has an alias. */
   readonly declaredName?: string
+  /** It was named in `classic`, so `postgres` also finds it under a name that differs in case. */
+  readonly isCaseless?: boolean
 }
 
 export interface SourceNames {
   /** What `*` expands to. */
   columns(): readonly NamedColumn[]
-  /** The columns that an unqualified name in lower case can mean. */
-  find(name: string): readonly NamedColumn[]
-  /** The tables and aliases that can qualify a column, by their names in lower case. */
+  /** The columns that an unqualified name can mean. Of many, it returns two. */
+  find(name: string, dialect: Dialect): readonly NamedColumn[]
+  /** The tables and aliases that can qualify a column. sourceNamed() searches them. */
   readonly tables: ReadonlyMap<string, SourceNames>
 }
 
@@ -46,9 +52,37 @@ export function relationNames(
     else known.push(column)
   }
   const tables = new Map<string, SourceNames>()
-  const names = { columns: () => columns, find: (name: string) => byName.get(name) ?? [], tables }
-  if (alias !== '') tables.set(alias.toLowerCase(), names)
+  const find: SourceNames['find'] = (name, dialect) =>
+    bestMatches(byName.get(name.toLowerCase()) ?? [], name, dialect).slice(0, 2)
+  const names = { columns: () => columns, find, tables }
+  if (alias !== '') tables.set(alias, names)
   return names
+}
+
+/** `similar` are columns whose names differ from `name` at most in case. An exact match wins. */
+export function bestMatches<Column extends NamedColumn>(
+  similar: readonly Column[],
+  name: string,
+  dialect: Dialect,
+): readonly Column[] {
+  if (similar.every(({ shown }) => shown.name === name)) return similar
+  const exact = similar.filter(({ shown }) => shown.name === name)
+  if (exact.length > 0) return exact
+  return dialect === 'classic' ? similar : similar.filter(({ isCaseless }) => isCaseless === true)
+}
+
+/** The table or alias that qualifies a column. */
+export function sourceNamed(
+  { tables }: Pick<SourceNames, 'tables'>,
+  name: string,
+  dialect: Dialect,
+): SourceNames | undefined {
+  const exact = tables.get(name)
+  if (exact !== undefined || dialect === 'postgres') return exact
+  const folded = name.toLowerCase()
+  for (const [other, names] of tables)
+    if (other.length === name.length && other.toLowerCase() === folded) return names
+  return undefined
 }
 
 export interface Alias {
@@ -57,27 +91,59 @@ export interface Alias {
   readonly at: number
 }
 
-/** With `isPlain`, `*` omits the system columns. */
+/** How a statement refers to a table or view: by its name as written, unless it gives an alias. */
+export interface TableReference extends Alias {
+  readonly table: Pick<QualifiedName, 'namespace' | 'name'>
+}
+
+/** With `isPlain`, `*` omits the system columns. `former` are the columns that a view knows the table to have. */
 export function tableNames(
   table: TableDefinition,
   relation: number,
   isPlain: boolean,
-  alias: Alias,
+  reference: TableReference,
+  former?: readonly SourceColumn[],
 ): SourceNames {
-  const all = tableColumns(table, false).map(({ column, ...shown }) => ({
+  const named = ({ column, ...shown }: VisibleColumn, isCaseless: boolean): NamedColumn => ({
     shown,
     expression: columnAt(shown.type, columnNumber(relation, column)),
     isSystem: column >= SEQ_COLUMN,
     declaredName: shown.name,
+    isCaseless,
+  })
+  const declared = (former === undefined ? liveColumns(table) : formerColumns(table, former)).map((column) =>
+    named(tableColumn(table, column), column.dialect !== 'postgres' && table.kind !== 'system'),
+  )
+  const own = renamed(declared, reference)
+  const system = SYSTEM_COLUMNS.filter(({ name }) => !declared.some(({ shown }) => shown.name === name)).map(
+    (column) => named(column, false),
+  )
+  return referencedNames(table, reference, isPlain ? own : [...own, ...system], isPlain ? system : [])
+}
+
+/** A dropped column keeps its position, which a list of aliases relies on. The view does not use its values. */
+function formerColumns(table: TableDefinition, former: readonly SourceColumn[]): readonly ColumnDefinition[] {
+  const byId = new Map(table.columns.map((column) => [column.id, column]))
+  return former.map(({ id, name, dialect = 'classic' }) => ({
+    ...must(byId.get(id), 'column of a view'),
+    name,
+    dialect,
   }))
-  const declared = all.filter(({ isSystem }) => !isSystem)
-  const own = renamed(declared, alias)
-  const system = all.slice(declared.length)
-  const name = alias.alias || table.name
-  const names = isPlain ? relationNames(name, own, system) : relationNames(name, [...own, ...system])
-  if (alias.alias !== '') return names
-  const full = fullNameOf(table.namespace, name).toLowerCase()
-  return { ...names, tables: new Map(names.tables).set(full, names) }
+}
+
+/** Without an alias, the namespace can qualify the name too. */
+export function referencedNames(
+  { namespace }: { readonly namespace: string },
+  { alias, table }: TableReference,
+  columns: readonly NamedColumn[],
+  hidden: readonly NamedColumn[] = [],
+): SourceNames {
+  const names = relationNames(alias || table.name, columns, hidden)
+  if (alias !== '') return names
+  return {
+    ...names,
+    tables: new Map(names.tables).set(fullNameOf(table.namespace || namespace, table.name), names),
+  }
 }
 
 /** Applies the column list of AS alias (a, b). */
@@ -90,7 +156,9 @@ export function renamed(
   }
   return columns.map((column, i) => {
     const name = names[i]?.text
-    return name === undefined ? column : { ...column, shown: { ...column.shown, name }, isSystem: false }
+    return name === undefined
+      ? column
+      : { ...column, shown: { ...column.shown, name }, isSystem: false, isCaseless: false }
   })
 }
 
@@ -100,14 +168,17 @@ export function joinNames(
   right: SourceNames,
   merged: readonly NamedColumn[],
   at: number,
+  dialect: Dialect,
 ): SourceNames {
   const tables = new Map(left.tables)
   for (const [name, table] of right.tables) {
-    if (tables.has(name)) throw new SqlFailure('DUPLICATE_ALIAS', [name], at)
+    if (sourceNamed(left, name, dialect) !== undefined)
+      throw new SqlFailure('DUPLICATE_ALIAS', [localName(name, dialect)], at)
     tables.set(name, table)
   }
   const own = relationNames('', merged)
-  const isShown = ({ shown }: NamedColumn): boolean => own.find(shown.name.toLowerCase()).length === 0
+  const isShown = ({ shown, isCaseless }: NamedColumn): boolean =>
+    own.find(shown.name, isCaseless === true ? 'classic' : dialect).length === 0
   return {
     tables,
     columns: () => {
@@ -115,10 +186,12 @@ export function joinNames(
       return merged.length === 0 ? both : merged.concat(both.filter(isShown))
     },
     find: (name) => {
-      const found = own.find(name)
+      const found = own.find(name, dialect)
       if (found.length > 0) return found
-      const [first, second] = [left.find(name), right.find(name)]
-      return first.length > 1 || second.length === 0 ? first : first.concat(second)
+      return bestMatches(left.find(name, dialect).concat(right.find(name, dialect)), name, dialect).slice(
+        0,
+        2,
+      )
     },
   }
 }

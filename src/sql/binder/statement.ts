@@ -1,14 +1,17 @@
 /** What all queries of one statement share while they are bound, and what they can see of the queries around them. */
 
 import { limits } from '../../protocol/limits.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
 import { chargeNodes } from '../expression/plan-size.ts'
 import type { NameScope } from '../expression/scope.ts'
 import { functionOf } from '../functions/function-table.ts'
-import type { QuerySyntax } from '../parser/query-syntax.ts'
+import type { QualifiedName, QuerySyntax } from '../parser/query-syntax.ts'
 import type { Catalogue, TableDefinition } from '../schema/definition.ts'
+import type { ViewDefinition, ViewSource } from '../schema/objects.ts'
+import type { ViewInput } from '../schema/views.ts'
 import {
   type BoundQuery,
   leavesOf,
@@ -31,6 +34,15 @@ export interface PlanContext {
   readonly rowsOf: (table: number) => number
   /** If false, the query is planned as written, with full scans and nested loops. Tests compare the results. */
   readonly rewrites?: boolean
+  /** The query is that of a view. Its `*` has no system columns, whatever the namespaces' options are. */
+  readonly isInView?: boolean
+  readonly observer?: BindingObserver
+}
+
+/** Learns what a query uses, for the dependencies of a view. It is not told what the views in that query use. */
+export interface BindingObserver {
+  source(name: QualifiedName, input: ViewInput, relation: number): void
+  expression(expression: Expression): void
 }
 
 /** A bound query whose select list can still be given other types. */
@@ -50,10 +62,12 @@ export interface Environment {
   readonly statement: StatementBinding
   /** Resolves the columns of enclosing queries; null if there are none. */
   readonly outer: NameScope | null
-  /** Binds a use of the WITH query of that name in lower case. Returns null if there is none. */
+  /** Binds a use of the WITH query whose localName() is `name`. Returns null if there is none. */
   readonly commonTable: (name: string, at: number) => CommonTableUse | null
   /** `*` omits _seq and _deleted, because the rows are going to be compared with others. */
   readonly omitsSystemColumns: boolean
+  /** Within a view: what a table name meant when the view was created. */
+  readonly viewSource?: (name: QualifiedName) => ViewSource
 }
 
 /** How EXPLAIN names the columns of a relation in FROM. */
@@ -70,10 +84,11 @@ const QUERY_DEPTH = 3
 const WINDOW_DEPTH = 4
 
 export class StatementBinding {
-  readonly context: PlanContext
+  #context: PlanContext
   /** Binds a nested query. It is passed in because the clauses and the query refer to each other. */
   readonly bindQuery: (syntax: QuerySyntax, environment: Environment) => BoundSelect
   readonly tables = new Set<TableDefinition>()
+  readonly views = new Set<ViewDefinition>()
   readonly subqueries: Subquery[] = []
   readonly labels = new Map<number, RelationLabel>()
   /** For each relation that an outer join can fill with NULLs, a column that is NULL only then. */
@@ -87,8 +102,25 @@ export class StatementBinding {
   #nesting = 0
 
   constructor(context: PlanContext, bindQuery: StatementBinding['bindQuery']) {
-    this.context = context
+    this.#context = context
     this.bindQuery = bindQuery
+  }
+
+  /** That of the statement, or of the view that is being bound. */
+  get context(): PlanContext {
+    return this.#context
+  }
+
+  get dialect(): Dialect {
+    return this.#context.inputs.environment.dialect
+  }
+
+  within<Result>(context: PlanContext, bind: () => Result): Result {
+    const around = this.#context
+    this.#context = context
+    const result = bind()
+    this.#context = around
+    return result
   }
 
   newRelation(): number {
@@ -111,6 +143,7 @@ export class StatementBinding {
   /** Derives the properties of a block. `first` is the number of the first relation that belongs to it. */
   complete(block: QueryBlock, first: number, at: number): BoundQuery {
     const outer = new Map<number, ColumnExpression>()
+    const { observer } = this.#context
     let isVolatile = false
     let depth = 0
     const addColumn = (column: ColumnExpression): void => {
@@ -127,6 +160,7 @@ export class StatementBinding {
       for (const arg of call.args) add(arg, level + 1)
     }
     const add = (expression: Expression, level = 0): Expression => {
+      observer?.expression(expression)
       if (expression.kind === 'column') addColumn(expression)
       else if (expression.kind === 'call') addCall(expression, level)
       return expression

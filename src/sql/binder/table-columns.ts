@@ -1,7 +1,6 @@
 /** The columns that a table shows to statements. */
 
 import {
-  type Catalogue,
   type ColumnDefinition,
   DELETED_COLUMN,
   liveColumns,
@@ -9,6 +8,7 @@ import {
   type TableDefinition,
 } from '../schema/definition.ts'
 import type { OutputColumn } from './bound-query.ts'
+import type { PlanContext } from './statement.ts'
 
 export interface VisibleColumn extends OutputColumn {
   /** The column id. */
@@ -21,8 +21,9 @@ export const COMPUTED = { isKey: false, isRequired: false, isUnique: false }
 /** Whether PostgreSQL compatibility applies. For system tables, or without a table, the request's namespace decides. */
 export function isPostgresCompatible(
   table: TableDefinition | null,
-  { catalogue, namespace }: { readonly catalogue: Catalogue; readonly namespace: string },
+  { catalogue, namespace, inputs, isInView }: PlanContext,
 ): boolean {
+  if (inputs.environment.dialect === 'postgres' || isInView === true) return true
   const isOwn = table !== null && table.kind !== 'system'
   return catalogue.namespace(isOwn ? table.namespace : namespace)?.isPlain === true
 }
@@ -33,7 +34,7 @@ export function tableColumns(table: TableDefinition, isPlain: boolean): readonly
   return isPlain ? columns : [...columns, ...SYSTEM_COLUMNS]
 }
 
-function tableColumn(
+export function tableColumn(
   table: TableDefinition,
   { id, name, type, isNullable }: ColumnDefinition,
 ): VisibleColumn {
@@ -44,7 +45,7 @@ function tableColumn(
   return { column: id, name, type, isKey: table.primaryKey.includes(id), isRequired: !isNullable, isUnique }
 }
 
-const SYSTEM_COLUMNS: readonly VisibleColumn[] = [
+export const SYSTEM_COLUMNS: readonly VisibleColumn[] = [
   { column: SEQ_COLUMN, name: '_seq', type: { kind: 'bigint' }, ...COMPUTED },
   { column: DELETED_COLUMN, name: '_deleted', type: { kind: 'boolean' }, ...COMPUTED },
 ]

@@ -102,6 +102,18 @@ export function inputsOf(
   }
 }
 
+/** Appends the literals of a view, which follow the parameters, and returns the index of the first. */
+export function addInputs(
+  inputs: StatementInputs,
+  types: readonly SqlType[],
+  values: readonly Value[],
+): number {
+  const first = inputs.values.length
+  for (const type of types) (inputs.types as SqlType[]).push(type)
+  for (const value of values) (inputs.values as Value[]).push(value)
+  return first
+}
+
 /** Returns the result of `probe` on a value, and records that the plan is valid only for that result. */
 export function assume(inputs: StatementInputs, index: number, probe: Probe = (value) => value): Value {
   const found = probe(inputs.values[index] as Value)
@@ -128,8 +140,10 @@ export function isLiteral(syntax: object): syntax is Extract<ExpressionSyntax, {
   return 'kind' in syntax && syntax.kind === 'literal'
 }
 
-/** Call this after the statement has been bound. */
-export function keyOfInputs({ types, assumptions }: StatementInputs): InputsKey {
+/** Call this after the statement has been bound. Inputs from `given` on are literals of views, and never vary. */
+export function keyOfInputs(inputs: StatementInputs, given = inputs.types.length): InputsKey {
+  const types = inputs.types.slice(0, given)
+  const assumptions = inputs.assumptions.filter(({ index }) => index < given)
   const isLong = ({ found }: Assumption): boolean =>
     typeof found === 'string' && found.length > MAX_CACHED_LENGTH
   return { types, assumptions, isCacheable: !assumptions.some(isLong) }

@@ -1,9 +1,17 @@
 /** Scopes: name resolution for expressions. */
 
+import type { Dialect } from '../environment.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { SetCall } from '../functions/set-function.ts'
 import type { ExpressionSyntax, QuerySyntax, WindowSyntax } from '../parser/query-syntax.ts'
-import { DELETED_COLUMN, liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
+import {
+  type ColumnDefinition,
+  DELETED_COLUMN,
+  liveColumns,
+  SEQ_COLUMN,
+  type TableDefinition,
+} from '../schema/definition.ts'
+import { foldName, matchName, type Named, namesClash } from '../schema/name-match.ts'
 import type { Expression } from './expression.ts'
 import type { StatementInputs } from './inputs.ts'
 
@@ -76,18 +84,42 @@ export function tableScope(
   aggregate: NameScope['aggregate'] = null,
 ): NameScope {
   const { columns, names } = columnsOf(table)
-  const called = (alias === '' ? table.name : alias).toLowerCase()
+  const { dialect } = inputs.environment
+  const called = alias === '' ? table : { name: alias, dialect }
   return {
-    column: (of, name) =>
-      of !== '' && of.toLowerCase() !== called ? null : (columns.get(name.toLowerCase()) ?? null),
+    column: (of, name) => {
+      if (of !== '' && !namesClash(called, { name: of, dialect })) return null
+      return (columns.get(name, dialect) ?? SYSTEM_COLUMNS.get(name, dialect))?.expression ?? null
+    },
     columnNames: () => names,
     inputs,
     aggregate,
   }
 }
 
+interface ScopeColumn extends Named {
+  readonly expression: Expression
+}
+
+/** P2: declared columns hide them. */
+const SYSTEM_COLUMNS = columnMap([
+  { id: SEQ_COLUMN, name: '_seq', type: { kind: 'bigint' } },
+  { id: DELETED_COLUMN, name: '_deleted', type: { kind: 'boolean' } },
+])
+
+function columnMap(
+  columns: readonly Pick<ColumnDefinition, 'id' | 'name' | 'type' | 'dialect'>[],
+): Columns['columns'] {
+  const byName = new Map<string, ScopeColumn[]>()
+  for (const { id, name, type, dialect = 'classic' } of columns) {
+    const column = { name, dialect, expression: { kind: 'column', type, column: id } } as const
+    if (byName.get(foldName(name))?.push(column) === undefined) byName.set(foldName(name), [column])
+  }
+  return { get: (name, dialect) => matchName(byName.get(foldName(name)) ?? [], name, dialect) }
+}
+
 interface Columns {
-  readonly columns: ReadonlyMap<string, Expression>
+  readonly columns: { get(name: string, dialect: Dialect): ScopeColumn | null }
   readonly names: readonly string[]
 }
 
@@ -98,15 +130,7 @@ function columnsOf(table: TableDefinition): Columns {
   const found = columnCache.get(table)
   if (found !== undefined) return found
   const living = liveColumns(table)
-  const columns = new Map<string, Expression>([
-    ['_seq', { kind: 'column', type: { kind: 'bigint' }, column: SEQ_COLUMN }],
-    ['_deleted', { kind: 'column', type: { kind: 'boolean' }, column: DELETED_COLUMN }],
-    ...living.map(({ id, name, type }): [string, Expression] => [
-      name.toLowerCase(),
-      { kind: 'column', type, column: id },
-    ]),
-  ])
-  const made = { columns, names: living.map(({ name }) => name) }
+  const made = { columns: columnMap(living), names: living.map(({ name }) => name) }
   columnCache.set(table, made)
   return made
 }

@@ -1,10 +1,12 @@
 /** SQL parser: the entry point that turns text into statements. */
 
+import { assert } from '../../lib/assert.ts'
 import { isWellFormed } from '../../lib/well-formed.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { SqlTokens } from './lexer.ts'
 import { ParseCache, type ParsedShape, statementOf } from './parse-cache.ts'
+import type { QuerySyntax } from './query-syntax.ts'
 import { grammar, parseStatement } from './statements.ts'
 import type { ParsedStatement } from './syntax.ts'
 import { TokenReader } from './token-reader.ts'
@@ -40,6 +42,16 @@ export function parseCounted(
 } {
   const statements = parse(text, dialect)
   return { statements, tokens: tokens.count }
+}
+
+/** Parses the stored text of a view. */
+export function parseViewQuery(
+  text: string,
+  dialect: Dialect,
+): Pick<ParsedStatement, 'literals'> & { readonly query: QuerySyntax } {
+  const [parsed] = parse(text, dialect)
+  assert(parsed?.statement.kind === 'select', 'The text of a view must be a query')
+  return { query: parsed.statement.query, literals: parsed.literals }
 }
 
 function countInputs({ literalTokens }: ParsedShape): number {

@@ -22,6 +22,9 @@ type With = Pick<QuerySyntax, 'with' | 'isRecursive'>
 const NO_TABLES: With = { with: [], isRecursive: false }
 const NO_GROUPS = { group: [], groupingSets: null } as const
 const CHANGE_WORDS = new Set(['insert', 'update', 'delete', 'merge'])
+const AFTER_ITEMS = new Set(
+  'from where group having window order limit offset fetch union intersect except )'.split(' '),
+)
 const SET_WORDS = new Set(['union', 'intersect', 'except'])
 
 export function parseQuery(reader: TokenReader): QuerySyntax {
@@ -195,7 +198,9 @@ function parseSelect(reader: TokenReader): SelectSyntax {
   const { at } = reader
   reader.advance()
   const distinct = parseDistinct(reader)
-  const items = parseItems(reader)
+  const isEmpty =
+    reader.dialect === 'postgres' && distinct === 'all' && (reader.isEnd() || AFTER_ITEMS.has(reader.word))
+  const items = isEmpty ? [] : parseItems(reader)
   if (reader.word === 'into') reader.unsupported('SELECT INTO', 'use CREATE TABLE, then INSERT … SELECT')
   const from = reader.take('from') ? parseSources(reader) : null
   const where = reader.take('where') ? reader.expression() : null
@@ -239,7 +244,9 @@ export function parseItems(reader: TokenReader): SelectItem[] {
 
 function parseAlias(reader: TokenReader): string {
   if (reader.take('as')) return reader.anyName('an alias').text
-  if (reader.kind === QUOTED_NAME || (reader.kind === WORD && isBareAlias(reader.word))) {
+  const isBare =
+    isBareAlias(reader.word) || (reader.dialect === 'postgres' && /^(ignore|respect)$/.test(reader.word))
+  if (reader.kind === QUOTED_NAME || (reader.kind === WORD && isBare)) {
     return reader.anyName().text
   }
   return ''

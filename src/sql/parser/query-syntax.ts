@@ -10,6 +10,8 @@ export interface Name {
 }
 
 export interface QualifiedName {
+  /** The first of three parts. */
+  readonly database?: string
   /** '' when none is given. */
   readonly namespace: string
   readonly name: string

@@ -4,6 +4,7 @@ import { nearestWord, suggestion } from '../../lib/suggest.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { truncateName } from '../schema/names.ts'
 import { isColumnWord, isFunctionWord, isReserved } from './keywords.ts'
 import {
   BYTES,
@@ -168,7 +169,11 @@ export class TokenReader {
   /** The text of a token, in lower case unless it is quoted. */
   text(token: number): string {
     const raw = this.tokens.slice(token)
-    return this.tokens.kinds[token] === QUOTED_NAME ? raw.slice(1, -1).replaceAll('""', '"') : foldedWord(raw)
+    const text =
+      this.tokens.kinds[token] === QUOTED_NAME ? raw.slice(1, -1).replaceAll('""', '"') : foldedWord(raw)
+    if (this.dialect === 'classic') return text
+    if (text.includes('\0')) throw new SqlFailure('MALFORMED', ['NUL character in a name', '', ''], token)
+    return truncateName(text)
   }
 
   /** A name of a table, a column or an alias. */
@@ -184,7 +189,9 @@ export class TokenReader {
   }
 
   isName(): boolean {
-    return this.kind === QUOTED_NAME || (this.kind === WORD && isColumnWord(this.word))
+    if (this.kind !== WORD) return this.kind === QUOTED_NAME
+    // PostgreSQL reserves this word only from version 16 on.
+    return isColumnWord(this.word) || (this.word === 'system_user' && this.dialect === 'postgres')
   }
 
   isFunctionName(): boolean {
@@ -205,16 +212,19 @@ export class TokenReader {
     return this.word === 'default' ? this.anyName() : this.name('a namespace name')
   }
 
-  /** Parses [namespace.]name. Of a.b.c it keeps the last two parts. */
+  /** Parses [[database.]namespace.]name. Of a longer name, `classic` keeps the last three parts. */
   qualified(what = 'a table name'): QualifiedName {
     const { at } = this
+    let database = ''
     let namespace = ''
     let name = (this.peek() === '.' ? this.namespace() : this.name(what)).text
     while (this.take('.')) {
+      if (database !== '' && this.dialect === 'postgres') this.fail('a name has at most three parts')
+      database = namespace
       namespace = name
       name = this.anyName(what).text
     }
-    return { namespace, name, at }
+    return { ...(database !== '' && { database }), namespace, name, at }
   }
 
   expression(): ExpressionSyntax {

@@ -1,6 +1,8 @@
 /** Syntax tree traversal, and the facts about a statement that it finds without the schema. */
 
+import type { Dialect } from '../environment.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
+import { localName } from '../schema/name-match.ts'
 import type { ExpressionSyntax, QualifiedName, QueryBody, QuerySyntax, SourceSyntax } from './query-syntax.ts'
 import type { StatementSyntax } from './syntax.ts'
 
@@ -46,33 +48,41 @@ interface WithScope {
  * The tables in the FROM clauses of a statement, in the order written. Authorization relies on this, so a name must be
  * taken for a WITH query only where the binder does the same (binder/common-tables.ts).
  */
-export function tablesInFrom(statement: object): QualifiedName[] {
+export function tablesInFrom(statement: object, dialect: Dialect = 'classic'): QualifiedName[] {
   const tables: QualifiedName[] = []
   walkSyntax<WithScope | null>(statement, null, (node, scope) => {
     const position = scope?.byNode.get(node)
     if (scope !== null && position !== undefined) return { ...scope, visible: position }
     // A subquery in FROM has the same kind as a query, but no WITH clause.
-    if (node.kind === 'query' && 'with' in node) return scopeOf(node as QuerySyntax, scope)
+    if (node.kind === 'query' && 'with' in node) return scopeOf(node as QuerySyntax, scope, dialect)
     const { table } = node as Partial<Extract<SourceSyntax, { readonly kind: 'table' }>>
-    if (node.kind === 'table' && table !== undefined && !isInScope(table, scope)) tables.push(table)
+    if (node.kind === 'table' && table !== undefined && !isInScope(table, scope, dialect)) tables.push(table)
     return scope
   })
   return tables.sort((a, b) => a.at - b.at)
 }
 
-function scopeOf({ with: queries, isRecursive }: QuerySyntax, outer: WithScope | null): WithScope | null {
+function scopeOf(
+  { with: queries, isRecursive }: QuerySyntax,
+  outer: WithScope | null,
+  dialect: Dialect,
+): WithScope | null {
   if (queries.length === 0) return outer
   return {
-    byName: new Map(queries.map(({ name }, position) => [name.text.toLowerCase(), position])),
+    byName: new Map(queries.map(({ name }, position) => [localName(name.text, dialect), position])),
     byNode: new Map(isRecursive ? [] : queries.map((query, position) => [query, position])),
     visible: queries.length,
     outer,
   }
 }
 
-function isInScope({ namespace, name }: QualifiedName, innermost: WithScope | null): boolean {
+function isInScope(
+  { namespace, name }: QualifiedName,
+  innermost: WithScope | null,
+  dialect: Dialect,
+): boolean {
   if (namespace !== '' || innermost === null) return false
-  const key = name.toLowerCase()
+  const key = localName(name, dialect)
   for (let scope: WithScope | null = innermost; scope !== null; scope = scope.outer) {
     if ((scope.byName.get(key) ?? scope.visible) < scope.visible) return true
   }

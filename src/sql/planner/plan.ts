@@ -20,6 +20,7 @@ import type { SortDirection } from '../executor/row-order.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { TableDefinition } from '../schema/definition.ts'
+import type { ViewDefinition } from '../schema/objects.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { AccessPath } from './access-path.ts'
 
@@ -34,6 +35,7 @@ export interface QueryPlan {
   readonly subqueries: ReadonlyMap<number, SubqueryPlan>
   /** Every table that the statement names, with its row count at the time of planning. */
   readonly tables: ReadonlyMap<TableDefinition, number>
+  readonly views?: readonly ViewDefinition[]
   /** Null unless the query reads one stored table and needs none of the operators that write plans lack. */
   readonly tableQuery: TableQuery | null
   /** Evaluated once per execution. The slot of an outer column starts as NULL. */

@@ -37,3 +37,8 @@ export function namesClash(a: Named, b: Named): boolean {
 export function namedIn(dialect: Dialect): Pick<Named, 'dialect'> {
   return dialect === 'postgres' ? { dialect } : {}
 }
+
+/** The key of a name that a statement itself defines, such as that of a WITH query. */
+export function localName(name: string, dialect: Dialect): string {
+  return dialect === 'postgres' ? name : name.toLowerCase()
+}

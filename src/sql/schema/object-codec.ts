@@ -15,7 +15,7 @@ import {
   TYPE,
   U32,
 } from './field-codec.ts'
-import type { EnumDefinition, SchemaObject, ViewColumn } from './objects.ts'
+import type { EnumDefinition, SchemaObject, SourceColumn, ViewColumn, ViewSource } from './objects.ts'
 
 type Kind = SchemaObject['kind']
 type Fields<K extends Kind> = Omit<Extract<SchemaObject, { kind: K }>, 'kind'>
@@ -32,6 +32,13 @@ const COMMON = {
 } as const
 
 const VIEW_COLUMN = recordOf<ViewColumn>({ name: [1, STRING], type: [2, TYPE], comment: [3, STRING] })
+const VIEW_SOURCE = recordOf<ViewSource>({
+  at: [1, U32],
+  oid: [2, U32],
+  namespace: [3, STRING],
+  name: [4, STRING],
+  columns: [5, listOf(recordOf<SourceColumn>({ id: [1, U32], name: [2, STRING], dialect: [3, DIALECT] }))],
+})
 const LABEL = recordOf<EnumDefinition['labels'][number]>({ label: [1, STRING], value: [2, U32] })
 
 const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
@@ -43,6 +50,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     columns: [18, listOf(VIEW_COLUMN)],
     dependsOn: [19, listOf(DEPENDENCY)],
     searchPath: [20, listOf(STRING)],
+    sources: [21, listOf(VIEW_SOURCE)],
   }),
   sequence: recordOf<Fields<'sequence'>>({
     ...COMMON,

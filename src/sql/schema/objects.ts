@@ -5,6 +5,7 @@
 
 import type { Dialect } from '../environment.ts'
 import type { EnumType, SqlType } from '../types/sql-type.ts'
+import type { Named } from './name-match.ts'
 
 /** What a definition needs in order to stay valid. */
 export interface Dependency {
@@ -35,13 +36,30 @@ export interface ViewColumn {
   readonly comment?: string
 }
 
+export interface SourceColumn extends Named {
+  readonly id: number
+}
+
+/** A table or view that the text of a view names, as it was when the view was created. */
+export interface ViewSource {
+  /** The number of the name's first token. */
+  readonly at: number
+  /** 0 for a system table, which is found by its name. */
+  readonly oid: number
+  readonly namespace: string
+  readonly name: string
+  readonly columns: readonly SourceColumn[]
+}
+
 /** P10. */
 export interface ViewDefinition extends ObjectBase {
   readonly kind: 'view'
-  /** The query, in `queryDialect`, with qualified table names. */
+  /** The query, in `queryDialect`, as it was written. viewText() qualifies its names. */
   readonly text: string
   readonly queryDialect: Dialect
   readonly columns: readonly ViewColumn[]
+  /** In the order of the text. */
+  readonly sources: readonly ViewSource[]
   readonly dependsOn: readonly Dependency[]
   /** The schemas in which the query's unqualified type and sequence names are looked up. */
   readonly searchPath: readonly string[]

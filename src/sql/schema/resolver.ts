@@ -2,7 +2,7 @@
 
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { QualifiedName as TwoPartName } from '../parser/query-syntax.ts'
+import type { QualifiedName } from '../parser/query-syntax.ts'
 import type { Catalogue, NamedIndex, NamespaceDefinition, NamespaceMember } from './definition.ts'
 import {
   canonicalDatabase,
@@ -16,8 +16,6 @@ import {
   schemaName,
 } from './namespace-names.ts'
 import { systemNamespaces } from './system-tables.ts'
-
-type QualifiedName = TwoPartName & { readonly database?: string }
 
 export interface NameResolution {
   readonly catalogue: Catalogue

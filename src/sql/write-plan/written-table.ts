@@ -13,6 +13,7 @@ import type { PreparedWrite } from './prepared-write.ts'
 
 interface Writing {
   readonly at: number
+  readonly table: QualifiedName
   readonly alias: string
   readonly returning: readonly SelectItem[]
 }
@@ -33,13 +34,13 @@ export function writableTable(
 }
 
 export function planReturning(
-  { returning, alias, at }: Writing,
+  { table: name, returning, alias, at }: Writing,
   table: TableDefinition,
   context: PlanContext,
 ): readonly PlannedItem[] {
   if (returning.length === 0) return []
   const isPlain = isPostgresCompatible(table, context)
-  const names = tableNames(table, 0, isPlain, { alias, columns: [], at })
+  const names = tableNames(table, 0, isPlain, { table: name, alias, columns: [], at })
   return planItems(
     returning,
     { names, isPlain, omitsSystemColumns: false },

@@ -1,0 +1,61 @@
+/**
+ * Binding of views (P10). A view is bound like a subquery, in its own dialect. Its tables are found by OID and show the
+ * columns that they had when it was created, under their names of then, so no later change alters its meaning.
+ */
+
+import { must } from '../../lib/assert.ts'
+import { addInputs, inputsOf, isLiteral } from '../expression/inputs.ts'
+import { chargeNodes } from '../expression/plan-size.ts'
+import { parseViewQuery } from '../parser/parse.ts'
+import type { QuerySyntax } from '../parser/query-syntax.ts'
+import { databaseOf } from '../schema/namespace-names.ts'
+import type { ViewDefinition, ViewSource } from '../schema/objects.ts'
+import type { BoundSelect, Environment } from './statement.ts'
+
+/** Units of the cost meter for parsing one character of a view. */
+const CHARACTER_COST = 200
+
+/** `at` is where the statement names the view. All errors in the view point there. */
+export function bindView(view: ViewDefinition, { statement }: Environment, at: number): BoundSelect {
+  const around = statement.context
+  const { meter } = around.inputs
+  meter.charge(CHARACTER_COST * view.text.length)
+  const { query, literals } = parseViewQuery(view.text, view.queryDialect)
+  const environment = {
+    ...around.inputs.environment,
+    dialect: view.queryDialect,
+    database: databaseOf(view.namespace),
+    searchPath: view.searchPath,
+  }
+  const { types, values } = inputsOf(literals, [], meter, environment)
+  const firstLiteral = addInputs(around.inputs, types, values)
+  const written = new Map(view.sources.map((source) => [source.at, source]))
+  const sources = new Map<object, ViewSource>()
+  let nodes = 0
+  const copy = (node: unknown): unknown => {
+    if (typeof node !== 'object' || node === null) return node
+    if (Array.isArray(node)) return node.map(copy)
+    nodes++
+    if (isLiteral(node)) return { ...node, index: firstLiteral + node.index, at }
+    const copied = Object.fromEntries(
+      Object.entries(node).map(([key, part]) => [key, key === 'at' ? at : copy(part)]),
+    )
+    const source = 'namespace' in node && 'at' in node ? written.get(node.at as number) : undefined
+    if (source !== undefined) sources.set(copied, source)
+    return copied
+  }
+  const own = copy(query) as QuerySyntax
+  chargeNodes(around.inputs, Math.ceil(nodes / 2))
+  statement.views.add(view)
+  const { observer: _, ...shared } = around
+  const context = { ...shared, inputs: { ...around.inputs, environment }, isInView: true }
+  return statement.within(context, () =>
+    statement.bindQuery(own, {
+      statement,
+      outer: null,
+      commonTable: () => null,
+      omitsSystemColumns: false,
+      viewSource: (name) => must(sources.get(name), 'source of a view'),
+    }),
+  )
+}
