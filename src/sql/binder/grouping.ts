@@ -6,6 +6,7 @@ import type { Expression } from '../expression/expression.ts'
 import { ExpressionIndex } from '../expression/expression-index.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
+import { comparable, withText } from '../expression/json-operands.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { groupingFunction } from '../functions/aggregates.ts'
 import type { GroupingSetsSyntax } from '../parser/query-syntax.ts'
@@ -108,6 +109,13 @@ class KeyList {
     return index
   }
 
+  /** The key as the rows are grouped by it. */
+  compared(index: number): NamedExpression {
+    const key = this.all[index] as NamedExpression
+    const expression = comparable(key.expression, this.#inputs)
+    return expression === key.expression ? key : { column: columnNumber(this.#relation, index), expression }
+  }
+
   indexOfColumn(column: number): number | undefined {
     return this.#plain.get(column)
   }
@@ -146,9 +154,13 @@ export function groupedBy(block: QueryBlock, clauses: GroupClauses, statement: S
     for (const arg of call.args) clauses.aggregates.refuseIn(arg, call.at)
     isDetermined.set(call.relation, false)
   }
+  const compared = keys.all.map((_key, i) => keys.compared(i))
   const overGroup = (part: Expression): Expression | null => {
     const key = keys.indexOf(part)
-    if (key !== undefined) return columnAt(part.type, (keys.all[key] as NamedExpression).column)
+    if (key !== undefined) {
+      const { column, expression } = compared[key] ?? (keys.all[key] as NamedExpression)
+      return withText(columnAt(part.type.kind === 'json' ? expression.type : part.type, column), part.type)
+    }
     if (part.kind !== 'column') return null
     const isAllowed = isDetermined.get(relationOf(part.column))
     if (isAllowed === false) {
@@ -167,7 +179,7 @@ export function groupedBy(block: QueryBlock, clauses: GroupClauses, statement: S
   meter.hold(KEY_BYTES * sets.length * dependent.length)
   const isPlain = clauses.sets === null && groupings.size === 0
   const grouping = {
-    keys: keys.all,
+    keys: [...compared, ...keys.all.slice(declared)],
     relation,
     aggregates,
     having,

@@ -7,6 +7,8 @@ import { conjunctsOf, isSameExpression, matchByValue } from '../expression/condi
 import type { Expression } from '../expression/expression.ts'
 import { ExpressionIndex } from '../expression/expression-index.ts'
 import { assume, type StatementInputs } from '../expression/inputs.ts'
+import { comparable } from '../expression/json-operands.ts'
+import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import type { NameScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, QuerySyntax, SelectSyntax } from '../parser/query-syntax.ts'
 import { blockScope } from './block-scope.ts'
@@ -94,7 +96,7 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
     expansions: ofItems,
     windows: windows.all,
     columns: items.map(({ shown }) => shown),
-    ...arranged,
+    ...withComparableKeys(arranged, inputs),
     limit: count(syntax.limit),
     offset: count(syntax.offset),
     withTies: syntax.withTies,
@@ -153,7 +155,7 @@ function arrange(
   scope: NameScope,
   index: ExpressionIndex<number>,
   isRepeated: IsRepeated,
-): Pick<QueryBlock, 'items' | 'order' | 'distinct'> {
+): Arranged {
   const items = listed.map(({ expression }) => expression)
   let indexed = 0
   const itemOf = (expression: Expression): number => {
@@ -180,6 +182,27 @@ function arrange(
     left.delete(item)
   }
   return { items, order, distinct: { items: [...on], isOn: true } }
+}
+
+type Arranged = Pick<QueryBlock, 'items' | 'order' | 'distinct'>
+
+/** An item that is not compared as it is gets a hidden item for ORDER BY and DISTINCT. */
+function withComparableKeys({ items: listed, order, distinct }: Arranged, inputs: StatementInputs): Arranged {
+  const items = [...listed]
+  const keys = new Map<number, number>()
+  const keyOf = (item: number): number => {
+    const key = comparable(items[item] as Expression, inputs)
+    if (key !== items[item] && !keys.has(item)) {
+      chargeNodes(inputs, nodesOf(key))
+      keys.set(item, items.push(key) - 1)
+    }
+    return keys.get(item) ?? item
+  }
+  return {
+    order: order.map((key) => ({ ...key, item: keyOf(key.item) })),
+    distinct: distinct && { ...distinct, items: distinct.items.map(keyOf) },
+    items,
+  }
 }
 
 /** The order of magnitude of LIMIT plus OFFSET. The plan is valid only for that magnitude. */

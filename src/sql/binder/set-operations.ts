@@ -5,6 +5,7 @@ import { bind } from '../expression/bind.ts'
 import { unifyColumn } from '../expression/call.ts'
 import { commonType } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
+import { comparable, withText } from '../expression/json-operands.ts'
 import type { ExpressionSyntax, QueryBody, QuerySyntax } from '../parser/query-syntax.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { blockScope } from './block-scope.ts'
@@ -57,10 +58,19 @@ export function combine(
   statement: StatementBinding,
 ): BoundSource {
   const { operator, isAll } = syntax
-  const operands = unifyOperands(syntax, bound, statement)
+  const { inputs } = statement.context
+  const unified = unifyOperands(syntax, bound, statement)
+  const keysOf = ({ items, columns }: BoundQuery): Expression[] =>
+    items.slice(0, columns.length).map((item) => comparable(item, inputs))
+  const operands =
+    operator === 'union' && isAll ? unified : unified.map((query) => withItems(query, keysOf(query), inputs))
   const relation = statement.newRelation()
-  const columns = numberedColumns((operands[0] as BoundQuery).columns, relation)
-  statement.labels.set(relation, { name: '', columns })
+  const compared = numberedColumns((operands[0] as BoundQuery).columns, relation)
+  statement.labels.set(relation, { name: '', columns: compared })
+  const columns = compared.map((column, i) => {
+    const type = unified[0]?.columns[i]?.type as SqlType
+    return { ...column, shown: { ...column.shown, type }, expression: withText(column.expression, type) }
+  })
   return { source: { kind: 'set', relation, operator, isAll, operands }, names: relationNames('', columns) }
 }
 

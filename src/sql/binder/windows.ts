@@ -8,6 +8,7 @@ import { coerce, resolveUnknown } from '../expression/coerce.ts'
 import { columnsOf, matchByValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { ExpressionIndex } from '../expression/expression-index.ts'
+import { comparable } from '../expression/json-operands.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import type { CallSyntax, NameScope } from '../expression/scope.ts'
 import { bindArgument } from '../expression/whole-row.ts'
@@ -138,7 +139,7 @@ export class WindowList {
     const key = (one: ExpressionSyntax): Expression =>
       one.kind === 'ordinal'
         ? { kind: 'constant', type: BIGINT, value: 0 }
-        : resolveUnknown(bind(one, this.#scope))
+        : comparable(resolveUnknown(bind(one, this.#scope)), this.#scope.inputs)
     const partition = [...base.partition, ...syntax.partition.map(key)]
     const order = [...base.order, ...syntax.order.map((one) => orderBy(key(one.expression), one))]
     return { partition, order, frame: syntax.frame && this.#frame(syntax.frame, order, at) }
@@ -189,7 +190,8 @@ function invalid(message: string, at: number): SqlFailure {
 function bindCallee(syntax: CallSyntax, scope: NameScope): Omit<WindowCall, 'frame' | 'column'> {
   const { name, filter, at } = syntax
   const functions = windowFunctionsNamed(name)
-  const callees: readonly WindowCall['callee'][] = functions.length > 0 ? functions : aggregatesNamed(name)
+  const callees: readonly WindowCall['callee'][] =
+    functions.length > 0 ? functions : aggregatesNamed(name, scope.inputs.environment.dialect)
   if (callees.length === 0 && functionsNamed(name).length > 0)
     throw new SqlFailure('NOT_A_WINDOW_FUNCTION', [name], at)
   for (const [isPresent, what] of [

@@ -12,7 +12,9 @@ import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { bindSetCall } from './bind-set-call.ts'
 import { callOf, castArguments, dialectOf, isRowIndependent, refuseCall, resultOf } from './call.ts'
 import { bindAsPath, withOneJsonType } from './classic-json.ts'
-import type { Expression } from './expression.ts'
+import type { CallExpression, Expression } from './expression.ts'
+import type { StatementInputs } from './inputs.ts'
+import { comparable, withText } from './json-operands.ts'
 import type { Binder, CallSyntax } from './scope.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
 import { bindArgument } from './whole-row.ts'
@@ -50,9 +52,26 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   const call =
     callOf(functionsNamed(name, dialectOf(bound, inputs)), bound, at, inputs) ??
     refuseCall(name, bound, at, inputs)
+  if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
   const isSchema = call.kind === 'call' && call.function === FUNCTION.currentSchema
   if (!isSchema || inputs.namespace === undefined) return call
   return { kind: 'constant', type: call.type, value: inputs.namespace }
+}
+
+/** The functions and aggregates that compare values, and return one of them. */
+const COMPARING: ReadonlySet<string> = new Set([
+  'greatest',
+  'least',
+  'nullif',
+  'min',
+  'max',
+  'mode',
+  'percentile_disc',
+])
+
+function byValue(call: CallExpression, inputs: StatementInputs): Expression {
+  const args = call.args.map((arg) => comparable(arg, inputs))
+  return withText({ ...call, type: must(args[0], 'argument').type, args }, call.type)
 }
 
 function bindWindowCall(
@@ -95,7 +114,12 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
   )
   if (found === null || (name === 'count' && args.length === 0))
     return refuseCall(name, bound, at, scope.inputs)
-  const cast = castArguments(found.signature, bound, name, at, scope.inputs)
+  const typed = castArguments(found.signature, bound, name, at, scope.inputs)
+  const cast = typed.map((arg, i) =>
+    i === 0 && (isDistinct || COMPARING.has(name)) ? comparable(arg, scope.inputs) : arg,
+  )
+  // PostgreSQL finds distinct values by sorting them, and applications rely on that order.
+  const isSorted = isDistinct && syntax.order.length === 0 && dialectOf(bound, scope.inputs) === 'postgres'
   const { isOrderedSet } = found.callee
   if (isOrderedSet && !isWithinGroup && syntax.order.length > 0) {
     const hint = `use ${name}(…) WITHIN GROUP (ORDER BY …)`
@@ -111,9 +135,11 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
       syntax.filter === null
         ? null
         : binder.inner({ ...scope, window: undefined }).condition(syntax.filter, 'FILTER'),
-    order: isOrderedSet
-      ? [orderBy(must(cast[0], 'argument'), isWithinGroup ? syntax.order[0] : undefined)]
-      : syntax.order.map((key) => orderBy(inner.bind(key.expression), key)),
+    order:
+      isOrderedSet || (isSorted && found.callee.dependsOnOrder)
+        ? [orderBy(must(cast[0], 'argument'), isWithinGroup ? syntax.order[0] : undefined)]
+        : syntax.order.map((key) => orderBy(comparable(inner.bind(key.expression), scope.inputs), key)),
   }
-  return scope.aggregate(aggregate, scope.outerNames?.() !== outerNames)
+  const result = scope.aggregate(aggregate, scope.outerNames?.() !== outerNames)
+  return cast[0] === typed[0] ? result : withText(result, must(typed[0], 'argument').type)
 }

@@ -1,5 +1,6 @@
 /** Binding of arrays and records in the `postgres` dialect: constructors, whole rows, subscripts and fields. */
 
+import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { arrayOf } from '../functions/postgres/arrays.ts'
@@ -12,6 +13,7 @@ import type { RowType, SqlType } from '../types/sql-type.ts'
 import { unifyTypes } from './call.ts'
 import { coerce, condition, resolveUnknown, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
+import { chargeNodes } from './plan-size.ts'
 import { qualifierOf } from './qualifier.ts'
 import type { Binder, NameScope, WholeRow } from './scope.ts'
 
@@ -66,10 +68,20 @@ export function expandedFields(binder: Binder, syntax: Of<'star' | 'field'>): Fi
   }))
 }
 
+/** The row of a table or alias. The scope of a write has the columns of one table, which has _seq. */
+export function rowNamed(scope: NameScope, table: string): WholeRow | null {
+  if (scope.row !== undefined) return scope.row(table)
+  if (scope.column(table, '_seq') === null) return null
+  const fields = Array.from(scope.columnNames(), (name) => ({
+    name,
+    expression: must(scope.column(table, name), 'column'),
+  }))
+  chargeNodes(scope.inputs, fields.length)
+  return { fields, marker: null, isScalar: false }
+}
+
 export function tableRow(scope: NameScope, syntax: Of<'star'>): WholeRow {
-  if (scope.row === undefined)
-    throw new SqlFailure('NOT_SUPPORTED', ['a whole row in a write', ''], syntax.at)
-  const row = scope.row(qualifierOf(scope, syntax))
+  const row = rowNamed(scope, qualifierOf(scope, syntax))
   if (row === null) throw new SqlFailure('UNKNOWN_SOURCE', [syntax.table], syntax.at)
   return row
 }

@@ -41,6 +41,7 @@ import {
 } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
+import { comparable } from './json-operands.ts'
 import { comparedOperands } from './postgres-comparison.ts'
 import { withZone } from './session-zone.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
@@ -316,6 +317,7 @@ export function coerceForComparison(
   })
   const type = commonType(shown.map((arg) => arg.type))
   if (type === null) throw mismatch(args, what, at, inputs)
+  if (type.kind === 'json') return shown.map((arg) => comparable(coerce(arg, type, 'implicit', at), inputs))
   return shown.map((arg) => {
     if (arg.type.kind === 'unknown') return literalAs(arg, type, inputs)
     return isSameRepresentation(arg.type.kind, type.kind) ? arg : coerce(arg, type, 'implicit', at)

@@ -21,8 +21,8 @@ export function isCorrectedClassic({ environment }: StatementInputs): boolean {
 }
 
 /**
- * The expression to compare, sort or group by. In `classic`, JSON becomes a value that compares like jsonb but keeps its
- * text, which withText() returns. In `postgres`, json cannot be compared at all.
+ * The expression to compare, sort or group by. In `classic`, JSON becomes a value that compares like jsonb but keeps
+ * its text, which withText() returns. In `postgres`, json cannot be compared at all.
  */
 export function comparable(expression: Expression, inputs: StatementInputs): Expression {
   const { type } = expression

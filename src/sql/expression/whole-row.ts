@@ -8,7 +8,7 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { negated } from './bind-comparison.ts'
-import { recordOfRow } from './bind-containers.ts'
+import { recordOfRow, rowNamed } from './bind-containers.ts'
 import { bindAsJson } from './classic-json.ts'
 import { BOOLEAN, condition, resolveUnknown, TEXT } from './coerce.ts'
 import { columnsOf, conjunction } from './conditions.ts'
@@ -59,9 +59,10 @@ export function bindRowIsNull(
 
 /** Binds a name that is not a column. Returns null unless it names a table or alias. */
 export function bindRowName(scope: NameScope, name: string, at: number): Expression | null {
-  const row = scope.row?.(name) ?? null
+  const isPostgres = scope.inputs.environment.dialect === 'postgres'
+  const row = isPostgres ? rowNamed(scope, name) : (scope.row?.(name) ?? null)
   if (row?.isScalar) return row.fields[0]?.expression ?? null
-  if (row !== null && scope.inputs.environment.dialect === 'postgres') return recordOfRow(row, at)
+  if (row !== null && isPostgres) return recordOfRow(row, at)
   // Every table that can be written has _seq.
   if (row === null && scope.column(name, '_seq') === null) return null
   const hint = `name a column; only a SELECT can convert the row with TO_JSON(${name})`

@@ -105,8 +105,13 @@ export function characterSteps(number: number): number {
 /** An element of an embedding counts as this many characters, the minimum length of its text. */
 const NUMBER_LENGTH = 4
 
+/** Comparing jsonb values computes their keys, which takes this many steps for each character. */
+const JSONB_KEY = 100
+const JSONB_COMPARISONS: ReadonlySet<number> = new Set([7, 9, 10, 17, 20, 21, 22, 23, 24, 25, 26, 27])
+
 /** Steps for each character, byte or element of an argument of type `kind` to function `number`. */
 export function lengthSteps(number: number, kind: TypeKind): number {
+  if (kind === 'jsonb' && JSONB_COMPARISONS.has(number)) return JSONB_KEY
   return characterSteps(number) * (kind === 'embedding' ? NUMBER_LENGTH : 1)
 }
 

@@ -1,6 +1,6 @@
 /**
- * Definitions of set-returning functions. Each yields its rows lazily, and the work for one row is at most linear in the length of an
- * argument, so the caller can pause or stop between any two rows.
+ * Definitions of set-returning functions. Each yields its rows lazily, and the work for one row is at most linear in
+ * the length of an argument, so the caller can pause or stop between any two rows.
  */
 
 import type { Expression } from '../expression/expression.ts'

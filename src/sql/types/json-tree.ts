@@ -1,4 +1,4 @@
-/** JSON trees: parsed documents with exact numbers, and their canonical text, which is what PostgreSQL's jsonb prints. */
+/** JSON trees: parsed documents with exact numbers, and their canonical text, as PostgreSQL prints jsonb. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { endOfString } from './json.ts'

@@ -1,6 +1,6 @@
 /**
- * The jsonb type (P4). A value is its canonical text, so every part of it is a canonical text too, and it can be stored,
- * sent and searched without being parsed. Only comparing it needs more: its key.
+ * The jsonb type (P4). A value is its canonical text, so every part of it is a canonical text too, and it can be
+ * stored, sent and searched without being parsed. Only comparing it needs more: its key.
  */
 
 import { limits } from '../../protocol/limits.ts'
@@ -27,8 +27,8 @@ export class Jsonb {
   }
 
   /**
-   * Bytes, one in each character, that sort as PostgreSQL sorts the values. Equal values, such as 1.0 and 1.00, have the
-   * same key, and no key is a prefix of another. Indexes store keys, so their format must never change.
+   * Bytes, one in each character, that sort as PostgreSQL sorts the values. Equal values, such as 1.0 and 1.00, have
+   * the same key, and no key is a prefix of another. Indexes store keys, so their format must never change.
    */
   get key(): string {
     this.#key ??= jsonKey(this.text)

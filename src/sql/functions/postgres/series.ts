@@ -3,12 +3,12 @@
 import { compareValues } from '../../types/compare.ts'
 import { rescale } from '../../types/decimal.ts'
 import { intervalMicros } from '../../types/interval.ts'
-import { instantOf, isFiniteTimestamp, localTime, timeOutOfRange } from '../../types/postgres/time-values.ts'
+import { isFiniteTimestamp, timeOutOfRange } from '../../types/postgres/time-values.ts'
 import { sessionZone } from '../../types/postgres/time-zone.ts'
 import type { Decimal, Integer, Interval } from '../../types/value.ts'
 import { integerSeries, isRising } from '../series.ts'
 import { defineSet, type SetCall, type SetFunction, type SetRows } from '../set-function.ts'
-import { addInterval } from '../times.ts'
+import { addIntervalIn } from './time-arithmetic.ts'
 
 /** Each value is the previous one plus the step, so only the first keeps the scale of the start. */
 function* numericSeries([start, stop, step = { units: 1n, scale: 0 }]: readonly [
@@ -32,18 +32,8 @@ function* timeSeries([start, stop, step]: readonly [Integer, Integer, Interval],
   const isUp = isRising(intervalMicros(step))
   if (!isFiniteTimestamp(start)) throw timeOutOfRange('timestamp')
   const zone = sessionZone((call.args[0]?.type.kind === 'datetime' && call.timeZone) || 'UTC')
-  const locally = (value: Integer, months: number, days: number): Integer =>
-    months === 0 && days === 0
-      ? value
-      : instantOf(addInterval(localTime(value, zone), { months, days, micros: 0 }), zone)
-  for (let value = start; isUp ? value <= stop : value >= stop; ) {
+  for (let value = start; isUp ? value <= stop : value >= stop; value = addIntervalIn(value, step, zone))
     yield [value]
-    value = addInterval(locally(locally(value, step.months, 0), 0, step.days), {
-      ...step,
-      months: 0,
-      days: 0,
-    })
-  }
 }
 
 export const seriesFunctions: readonly SetFunction[] = [

@@ -41,6 +41,8 @@ function contextOf(from: SqlType, to: SqlType): CastContext | null {
   if (from.kind === 'enum' && to.kind === 'enum') return from.oid === to.oid ? 'implicit' : null
   if (from.kind === 'text' && to.kind === 'text')
     return to.variant === 'char' && from.variant !== 'char' ? 'assignment' : 'implicit'
+  if (from.kind === 'record')
+    return to.kind === 'text' ? 'assignment' : hasSameFields(from, to) ? 'implicit' : null
   if (from.kind === to.kind) return 'implicit'
   const [source, target] = [NUMBERS.indexOf(from.kind), NUMBERS.indexOf(to.kind)]
   if (source !== -1 && target !== -1) return source < target ? 'implicit' : 'assignment'
@@ -49,6 +51,19 @@ function contextOf(from: SqlType, to: SqlType): CastContext | null {
   if (to.kind === 'text') return 'assignment'
   if (from.kind === 'text') return to.kind === 'oid' && to.variant === 'regclass' ? 'implicit' : 'explicit'
   return CASTS[from.kind]?.[to.kind] ?? null
+}
+
+/** A record does not carry its type, so it fits only a type whose fields are represented alike. */
+function hasSameFields(from: SqlType, to: SqlType | undefined): boolean {
+  if (to === undefined) return false
+  if (from.kind === 'array' && to.kind === 'array') return hasSameFields(from.element, to.element)
+  if (from.kind !== 'record' || to.kind !== 'record')
+    return from.kind === to.kind && canCast(from, to, 'implicit')
+  const { fields } = to
+  return (
+    fields.length === from.fields.length &&
+    from.fields.every(({ type }, at) => hasSameFields(type, fields[at]?.type))
+  )
 }
 
 /** The letter of pg_type.typcategory. */
