@@ -3,6 +3,7 @@
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
+import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import { type CastContext, isCastable } from '../types/cast.ts'
 import { MAX_PRECISION } from '../types/decimal.ts'
 import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
@@ -133,6 +134,14 @@ function coerceInPostgres(
 ): Expression {
   const from = expression.type
   if (isSameType(from, type)) return expression
+  if (expression.kind === 'call' && expression.function === FUNCTION.array && type.kind === 'array') {
+    // The classic ARRAY[…] has cast its items for an embedding, which would round them.
+    const items = expression.args.map((arg) =>
+      arg.kind === 'call' && arg.function === FUNCTION.cast ? arg.args[0] : arg,
+    )
+    const args = items.map((item) => coerceInPostgres(item as Expression, type.element, how, at, inputs))
+    return { ...expression, type, function: CONTAINER.array, args }
+  }
   if (from instanceof OpenType) from.determine(withoutModifiers(asPostgresType(type)))
   if (!canCast(from, type, how)) {
     const names = [from, type].map((each) => postgresTypeText(withoutModifiers(each)))

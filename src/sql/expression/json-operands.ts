@@ -22,14 +22,21 @@ export function isCorrectedClassic({ environment }: StatementInputs): boolean {
 
 /**
  * The expression to compare, sort or group by. In `classic`, JSON becomes a value that compares like jsonb but keeps
- * its text, which withText() returns. In `postgres`, json cannot be compared at all.
+ * its text, which withText() returns. In `postgres`, json cannot be compared at all. The keys of jsonb values are
+ * computed here, where the work is charged to their row, because a sort would compute many without a pause.
  */
 export function comparable(expression: Expression, inputs: StatementInputs): Expression {
   const { type } = expression
   if (inputs.environment.dialect === 'postgres' && !isComparable(type))
     throw new SqlFailure('NOT_COMPARABLE', [postgresTypeText(type)])
+  if (hasJsonb(type)) return { kind: 'call', type, function: CONTAINER.withKeys, args: [expression] }
   if (type.kind !== 'json' || !isCorrectedClassic(inputs)) return expression
   return { kind: 'call', type: JSONB_TYPE, function: CONTAINER.jsonByValue, args: [expression] }
+}
+
+function hasJsonb(type: SqlType): boolean {
+  if (type.kind === 'record') return type.fields.some((field) => hasJsonb(field.type))
+  return type.kind === 'array' ? hasJsonb(type.element) : type.kind === 'jsonb'
 }
 
 /** Undoes comparable() for a result, where `original` is the type that went in. */

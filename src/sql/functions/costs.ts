@@ -14,7 +14,7 @@ import type { CallExpression, Expression } from '../expression/expression.ts'
 import { LONG_KINDS, type TypeKind } from '../types/sql-type.ts'
 import { isLookup } from './comparison.ts'
 import { isIntegerType } from './function.ts'
-import { FUNCTION } from './function-numbers.ts'
+import { CASTS, FUNCTION } from './function-numbers.ts'
 import { functionOf } from './function-table.ts'
 
 /** Units of the cost meter for one step. */
@@ -105,13 +105,8 @@ export function characterSteps(number: number): number {
 /** An element of an embedding counts as this many characters, the minimum length of its text. */
 const NUMBER_LENGTH = 4
 
-/** Comparing jsonb values computes their keys, which takes this many steps for each character. */
-const JSONB_KEY = 100
-const JSONB_COMPARISONS: ReadonlySet<number> = new Set([7, 9, 10, 17, 20, 21, 22, 23, 24, 25, 26, 27])
-
 /** Steps for each character, byte or element of an argument of type `kind` to function `number`. */
 export function lengthSteps(number: number, kind: TypeKind): number {
-  if (kind === 'jsonb' && JSONB_COMPARISONS.has(number)) return JSONB_KEY
   return characterSteps(number) * (kind === 'embedding' ? NUMBER_LENGTH : 1)
 }
 
@@ -179,6 +174,19 @@ export function callSurcharge(expression: Expression): number {
   return units
 }
 
+/** The functions of `postgres` that parse a whole JSON document, and the comparisons, which parse jsonb for its key. */
+const JSON_PARSERS: ReadonlySet<number> = new Set([
+  1212, 1215, 1308, 1328, 1343, 1344, 1345, 1370, 1371, 1372,
+])
+const COMPARISONS: ReadonlySet<number> = new Set([7, 9, 10, 17, 20, 21, 22, 23, 24, 25, 26, 27, 1206])
+const PARSED_JSON: LengthSurcharge = { cost: 300, bytes: 50 }
+
+function parsesJson({ function: number, type, args }: CallExpression, at: number): boolean {
+  const from = args[at]?.type.kind
+  if (from === 'jsonb') return JSON_PARSERS.has(number) || COMPARISONS.has(number)
+  return JSON_PARSERS.has(number) || (type.kind === 'jsonb' && (from === 'json' || CASTS.has(number)))
+}
+
 /** For each character, byte or number of a value. */
 export interface LengthSurcharge {
   /** Units of the cost meter. */
@@ -188,10 +196,9 @@ export interface LengthSurcharge {
 }
 
 /** For the long argument `at` of a call, beyond lengthSteps(). */
-export function lengthSurcharge(
-  { function: number, args }: CallExpression,
-  at: number,
-): LengthSurcharge | null {
+export function lengthSurcharge(call: CallExpression, at: number): LengthSurcharge | null {
+  const { function: number, args } = call
+  if (parsesJson(call, at)) return PARSED_JSON
   if (PRINTING.has(number) && args[at]?.type.kind === 'embedding') return { cost: PRINTED_NUMBER, bytes: 0 }
   // An array index with a fraction makes the search keep a table entry for each element.
   if (at === 0 && JSON_READERS.includes(number) && args.some(isReal)) return { cost: 500, bytes: 100 }

@@ -31,8 +31,13 @@ export class Jsonb {
    * the same key, and no key is a prefix of another. Indexes store keys, so their format must never change.
    */
   get key(): string {
+    return this.withKey().#key as string
+  }
+
+  /** Computes the key now. */
+  withKey(): this {
     this.#key ??= jsonKey(this.text)
-    return this.#key
+    return this
   }
 
   toString(): string {

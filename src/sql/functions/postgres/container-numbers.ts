@@ -17,4 +17,5 @@ export const CONTAINER = {
   jsonByValue: 1212,
   jsonPath: 1213,
   jsonbSubscript: 1214,
+  withKeys: 1215,
 } as const

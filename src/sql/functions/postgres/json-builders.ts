@@ -5,7 +5,7 @@ import { Jsonb } from '../../types/jsonb.ts'
 import { arrayText } from '../../types/postgres/array-text.ts'
 import { temporalJsonText } from '../../types/postgres/time-output.ts'
 import type { ArrayType, SqlType } from '../../types/sql-type.ts'
-import type { Value } from '../../types/value.ts'
+import { isList, type Value } from '../../types/value.ts'
 import type { AggregateFunction, Collector } from '../aggregate.ts'
 import { checkLength } from '../characters.ts'
 import { JoinedText } from '../collectors.ts'
@@ -88,6 +88,14 @@ const WRITING = {
   jsonb: { steps: { call: 4_000, character: 40 } },
 }
 
+/** costs.ts adds to these steps, which limit the length of a value. */
+const KEYING = { ...specialForm, steps: { call: 1_000, character: 30 } }
+
+function withKeys(value: Value): Value {
+  if (value instanceof Jsonb) return value.withKey()
+  return isList(value) ? value.map(withKeys) : value
+}
+
 function builders(kind: JsonKind, first: number): readonly SqlFunction[] {
   const traits = WRITING[kind]
   return [
@@ -120,9 +128,10 @@ export const jsonBuilderFunctions: readonly SqlFunction[] = [
     CONTAINER.jsonByValue,
     'json_by_value',
     [],
-    strict((text: string) => new Jsonb(text)),
-    specialForm,
+    strict((text: string) => withKeys(new Jsonb(text))),
+    KEYING,
   ),
+  define(CONTAINER.withKeys, 'json_by_value', [], strict(withKeys), KEYING),
   define(
     CONTAINER.jsonPath,
     'json_path',

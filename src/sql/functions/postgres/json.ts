@@ -111,7 +111,7 @@ function pretty({ text }: Jsonb): string {
 }
 
 const scanning = { steps: { call: 1_000, character: 30 } }
-const parsing = { steps: { call: 2_500, character: 120 } }
+const parsing = { steps: { call: 2_500, character: 60 } }
 
 function partOf(kind: JsonKind): ReadPart {
   return (text, part) => (part === null ? null : jsonValue(kind, text.slice(part.start, part.end)))

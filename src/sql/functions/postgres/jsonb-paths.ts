@@ -61,7 +61,7 @@ function jsonbOfTree(tree: JsonTree | undefined): Jsonb | null {
   return tree === undefined ? null : new Jsonb(treeText(tree))
 }
 
-const searching = { steps: { call: 5_000, character: 150 } }
+const searching = { steps: { call: 5_000, character: 60 } }
 
 export const pathFunctions: readonly SqlFunction[] = [
   define(
