@@ -17,6 +17,7 @@ export class ApplyStatementContext implements StatementContext {
   readonly user: string
   /** Evaluated during planning, so write plans never read it. */
   readonly version = ''
+  readonly isReplicated = true
 
   constructor(context: CommandContext, { nowMs, user }: WritePlanHeader, budget: WriteBudget) {
     this.#context = context

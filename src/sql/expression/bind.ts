@@ -10,6 +10,7 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { readInterval } from '../types/interval.ts'
 import { namedType } from '../types/named-type.ts'
+import { readPostgresInterval } from '../types/postgres/interval-input.ts'
 import type { ArrayType, SqlType } from '../types/sql-type.ts'
 import { textLength } from '../types/text-length.ts'
 import { bindAny } from './bind-any.ts'
@@ -24,11 +25,12 @@ import {
   negativeForm,
 } from './bind-comparison.ts'
 import { bindArray, bindField, bindRow, bindSubscript, recordOfRow, tableRow } from './bind-containers.ts'
+import { bindLike, matchedText } from './bind-pattern.ts'
 import { callNumber, callOperator, coerceForComparison, dialectOf, unifyTypes } from './call.ts'
 import { bindAsJson, bindOperands } from './classic-json.ts'
 import { BOOLEAN, castTo, coerce, condition, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
-import { leastInteger, STRUCTURED } from './inputs.ts'
+import { leastInteger } from './inputs.ts'
 import { chargeCopies, chargeNodes, nodesOf } from './plan-size.ts'
 import { qualifierOf } from './qualifier.ts'
 import type { Binder, NameScope, SubquerySyntax } from './scope.ts'
@@ -113,7 +115,7 @@ class ExpressionBinder implements Binder {
       case 'between':
         return this.#between(syntax)
       case 'like':
-        return this.#like(syntax)
+        return bindLike(this, syntax)
       case 'is':
         return this.#is(syntax)
       case 'distinct': {
@@ -247,6 +249,9 @@ class ExpressionBinder implements Binder {
     }
     const number = comparisonNumbers.get(operator)
     if (number !== undefined) return bindComparison(this, number, left, right, at)
+    const { inputs } = this.scope
+    if (/^!?~\*?$/.test(operator))
+      return callOperator(operator, [matchedText(this.bind(left), inputs), this.bind(right)], at, inputs)
     return callOperator(operator, bindOperands(this, operator, left, right), at, this.scope.inputs)
   }
 
@@ -274,18 +279,6 @@ class ExpressionBinder implements Binder {
         compare(this, FUNCTION.lessOrEqual, this.copy(value, at), this.copy(to, at), at),
       ])
     return condition(FUNCTION.or, [within(low, high), within(high, low)])
-  }
-
-  #like(syntax: Of<'like'>): Expression {
-    const { operator, operand, pattern, isNegated, at } = syntax
-    if (operator === 'similar') {
-      throw new SqlFailure('NOT_SUPPORTED', ['SIMILAR TO', 'use LIKE with the wildcards % and _'], at)
-    }
-    const args = this.#all(syntax.escape === null ? [operand, pattern] : [operand, pattern, syntax.escape])
-    // Its JSON text would be one pattern, so NOT LIKE would match every row.
-    if (args[1]?.type === STRUCTURED) throw new SqlFailure('ARRAY_AS_PATTERN', [operator.toUpperCase()], at)
-    const found = callNumber(FUNCTION[operator], args, at, this.scope.inputs)
-    return isNegated ? negativeForm(found, this) : found
   }
 
   #is({ operand, what, isNegated, at }: Of<'is'>): Expression {
@@ -346,7 +339,8 @@ class ExpressionBinder implements Binder {
   }
 
   #interval({ text, unit, at }: Of<'interval'>): Expression {
-    const value = readInterval(text, unit)
+    const isPostgres = this.scope.inputs.environment.dialect === 'postgres'
+    const value = isPostgres ? readPostgresInterval(text, unit) : readInterval(text, unit)
     if (value === null) throw new SqlFailure('INVALID_TEXT', ['INTERVAL', text], at)
     return { kind: 'constant', type: { kind: 'interval' }, value }
   }

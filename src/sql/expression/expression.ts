@@ -51,6 +51,8 @@ export interface StatementContext {
   readonly user: string
   /** The version of the binary, for VERSION(). It is read only on the node that plans the statement. */
   readonly version: string
+  /** Every replica evaluates the expression, so nothing may depend on the runtime (Q2). */
+  readonly isReplicated?: boolean
   /** Absent at apply and in live queries. */
   readonly gateway?: GatewayState | undefined
   /** Returns the next id for SNOWFLAKE_ID(). */

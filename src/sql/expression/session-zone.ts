@@ -6,7 +6,7 @@ import { functionOf } from '../functions/function-table.ts'
 import { zoneRuleOf } from '../functions/postgres/zoned.ts'
 import { usesTimeZone } from '../types/postgres/cast-value.ts'
 import { findFixedZone, sessionZone } from '../types/postgres/time-zone.ts'
-import { castInZone } from './coerce.ts'
+import { castInZone, TEXT } from './coerce.ts'
 import type { CallExpression, Expression } from './expression.ts'
 
 /** Completes a resolved call: it gets the session's zone if it needs it, and the number for its kind of zone. */
@@ -22,8 +22,10 @@ export function withZone(
     const isFixed = typeof name === 'string' && findFixedZone(name) !== null
     return { ...call, function: isFixed ? rule.fixed : rule.named }
   }
-  const zone: Expression = { kind: 'constant', type: { kind: 'text' }, value: timeZone }
-  const number = sessionZone(timeZone).isFixed ? rule.fixed : rule.named
+  const isNeeded = !rule.printsArguments || call.args.some(({ type }) => usesTimeZone(type, TEXT))
+  const value = isNeeded ? timeZone : 'UTC'
+  const zone: Expression = { kind: 'constant', type: TEXT, value }
+  const number = sessionZone(value).isFixed ? rule.fixed : rule.named
   return { ...call, function: number, args: [...call.args, zone] }
 }
 

@@ -14,7 +14,6 @@ export function unsupportedExpression({ kind, at }: ExpressionSyntax): SqlFailur
   return new SqlFailure('NOT_SUPPORTED', [...(names[kind] ?? [kind, ''])], at)
 }
 
-const PATTERN_HINT = 'use LIKE or ILIKE with the wildcards % and _'
 const RANKS = 'use COUNT(*) FILTER (WHERE x < $1) + 1 to compute the rank of a value'
 /** Functions that users of KalamDB and PostgreSQL may expect, with a hint for each. */
 const calls: ReadonlyMap<string, string> = new Map([
@@ -23,10 +22,8 @@ const calls: ReadonlyMap<string, string> = new Map([
   ['vector_search', "use ORDER BY COSINE_DISTANCE(column, '[…]') LIMIT n to find the nearest rows"],
 ])
 
-/** Throws if `name` is a known but unsupported function, or a regular expression operator. */
+/** Throws if `name` is a known but unsupported function. */
 export function refuseUnsupportedFunction(name: string, at: number): void {
   const hint = calls.get(name)
   if (hint !== undefined) throw new SqlFailure('NOT_SUPPORTED', [`${name.toUpperCase()}(…)`, hint], at)
-  if (!/^(?:!?~\*?|regexp_.*)$/.test(name)) return
-  throw new SqlFailure('NOT_SUPPORTED', [`regular expression matching (${name})`, PATTERN_HINT], at)
 }

@@ -24,6 +24,7 @@ import { sessionSet } from './postgres/session.ts'
 import { stringSet } from './postgres/strings.ts'
 import { timeSet } from './postgres/times.ts'
 import { quoteFunctions } from './quotes.ts'
+import { regexFunctions } from './regex-functions.ts'
 import { textFunctions } from './strings.ts'
 import { timeFieldFunctions } from './time-fields.ts'
 import { timeFunctions } from './times.ts'
@@ -69,7 +70,7 @@ assert(byNumber.size === numbered.length, 'Two functions have the same number')
 
 const hidden = new Set(postgresSets.flatMap(({ hides }) => hides))
 const byName = {
-  classic: grouped(allFunctions),
+  classic: grouped([...allFunctions, ...regexFunctions]),
   postgres: grouped([...postgresFunctions, ...allFunctions.filter(({ number }) => !hidden.has(number))]),
 }
 const aggregatesByName = {

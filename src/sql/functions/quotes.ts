@@ -8,7 +8,7 @@ function doubled(text: string, character: string): string {
   return text.split(character).join(character + character)
 }
 
-function quoteLiteral(text: string): string {
+export function quoteLiteral(text: string): string {
   const quoted = `'${doubled(text, "'")}'`
   return text.includes('\\') ? `E${doubled(quoted, '\\')}` : quoted
 }

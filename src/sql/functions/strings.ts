@@ -185,7 +185,7 @@ function characterOf(point: Integer): string {
 }
 
 /** NULLs are left out. */
-function concat(values: readonly Value[], separator: string): string {
+export function concat(values: readonly Value[], separator: string): string {
   const texts = values.filter((value): value is string => value !== null)
   checkLength(texts.reduce((sum, text) => sum + text.length + separator.length, 0))
   return texts.join(separator)
@@ -224,7 +224,7 @@ function withoutBlanks(text: string): string {
   return bytes.toString('latin1', 0, length)
 }
 
-function decode(text: string, name: string): Buffer {
+export function decode(text: string, name: string): Buffer {
   const encoding = encodingOf(name)
   const digits = withoutBlanks(text)
   const isValid =

@@ -61,11 +61,11 @@ export function parseSpecialCall(reader: TokenReader): ExpressionSyntax {
   reader.advance()
   const read = Object.hasOwn(SPECIAL, word) ? SPECIAL[word] : undefined
   if (read === undefined) {
-    if (reader.take('(')) {
-      if (reader.word !== ')') reader.integer('a precision')
-      reader.expect(')')
-    }
-    return plainCall(word, [], at)
+    if (!reader.take('(')) return plainCall(word, [], at)
+    const precision = reader.word === ')' ? null : reader.integer('a precision')
+    reader.expect(')')
+    if (precision === null || reader.dialect === 'classic') return plainCall(word, [], at)
+    return plainCall(word, [reader.constant({ kind: 'integer', text: `${precision}` }, at)], at)
   }
   reader.expect('(')
   const found = read(reader, at)
@@ -88,7 +88,7 @@ export function parseCall(reader: TokenReader): ExpressionSyntax {
   }
   const name = reader.anyName().text
   reader.expect('(')
-  const given = parseArguments(reader)
+  const given = name === 'make_interval' ? parseIntervalFields(reader) : parseArguments(reader)
   const { args, isDistinct } = given
   reader.expect(')')
   const isWithin = !isDistinct && given.order.length === 0 && reader.takeAll('within group')
@@ -139,6 +139,24 @@ function parseArguments(reader: TokenReader): {
     if (reader.word === '=>' || reader.word === ':=') reader.unsupported('a named argument')
   } while (reader.take(','))
   return { args, isDistinct, order: reader.word === 'order' ? reader.grammar.order(reader) : [] }
+}
+
+const INTERVAL_FIELDS = ['years', 'months', 'weeks', 'days', 'hours', 'mins', 'secs']
+
+/** The arguments of make_interval, which is usually called with names, as in make_interval(days => 10). */
+function parseIntervalFields(reader: TokenReader): ReturnType<typeof parseArguments> {
+  const given = new Map<string, ExpressionSyntax>()
+  let hasNames = false
+  while (reader.word !== ')' && (given.size === 0 || reader.take(','))) {
+    const isNamed = reader.peek() === '=>' || reader.peek() === ':='
+    const name = isNamed ? reader.expectOne(INTERVAL_FIELDS) : INTERVAL_FIELDS[given.size]
+    if (name === undefined || given.has(name) || (hasNames && !isNamed)) reader.fail()
+    if (isNamed) reader.advance()
+    hasNames = isNamed
+    given.set(name, reader.expression())
+  }
+  const zero = (): ExpressionSyntax => reader.constant({ kind: 'integer', text: '0' }, reader.at)
+  return { args: INTERVAL_FIELDS.map((name) => given.get(name) ?? zero()), isDistinct: false, order: [] }
 }
 
 function parseOver(reader: TokenReader): WindowSyntax | null {
@@ -213,7 +231,13 @@ function parseSubstring(reader: TokenReader, at: number): ExpressionSyntax {
     while (reader.take(',')) args.push(reader.expression())
     return plainCall('substring', args, at)
   }
-  if (reader.word === 'similar') reader.unsupported('SUBSTRING … SIMILAR')
+  if (reader.word === 'similar') {
+    if (reader.dialect === 'classic') reader.unsupported('SUBSTRING … SIMILAR')
+    reader.advance()
+    args.push(reader.expression())
+    reader.expect('escape')
+    return plainCall('substring', [...args, reader.expression()], at)
+  }
   let from: ExpressionSyntax | null = null
   let length: ExpressionSyntax | null = null
   while (reader.word === 'from' || reader.word === 'for') {

@@ -1,6 +1,7 @@
 /** Expression parser: parses operators by precedence climbing. operands.ts parses their operands. */
 
 import { plainCall } from './calls.ts'
+import { STANDARD_FUNCTIONS } from './keywords.ts'
 import { SYMBOL } from './lexer.ts'
 import { parseGroup, parseOperand } from './operands.ts'
 import type { ExpressionSyntax } from './query-syntax.ts'
@@ -21,8 +22,8 @@ const PRECEDENCE = {
   product: 9,
   power: 10,
   zone: 11,
-  /** Operators that are recognized only to be reported as unsupported. */
-  refused: 12,
+  /** COLLATE, and OVERLAPS, whose operands are rows. */
+  postfix: 12,
   sign: 13,
 } as const
 
@@ -40,8 +41,8 @@ const precedences: ReadonlyMap<string, number> = new Map([
   ...['*', '/', '%'].map((sign) => [sign, PRECEDENCE.product] as const),
   ['^', PRECEDENCE.power],
   ['at', PRECEDENCE.zone],
-  ['collate', PRECEDENCE.refused],
-  ['overlaps', PRECEDENCE.refused],
+  ['collate', PRECEDENCE.postfix],
+  ['overlaps', PRECEDENCE.postfix],
 ])
 /** Symbols that are not operators. */
 const punctuation = new Set(['(', ')', '[', ']', ',', ';', '.', ':', '::', ':=', '=>', '..'])
@@ -55,6 +56,12 @@ function precedenceOf(word: string, isSymbol: boolean): number {
 
 type Like = Extract<ExpressionSyntax, { readonly kind: 'like' }>['operator']
 
+const LIKE_SYMBOLS: ReadonlyMap<string, Like> = new Map([
+  ['~~', 'like'],
+  ['!~~', 'like'],
+  ['~~*', 'ilike'],
+  ['!~~*', 'ilike'],
+])
 const LIKE_WORDS = ['between', 'in', 'like', 'ilike', 'similar']
 
 export function parseExpression(
@@ -68,9 +75,12 @@ export function parseExpression(
   // The precedence of the operator just parsed, if it is non-associative: a < b < c is an error.
   let nonAssociative = 0
   for (;;) {
-    const level = precedenceOf(reader.word, reader.kind === SYMBOL)
+    const level = isQualifiedOperator(reader)
+      ? PRECEDENCE.other
+      : precedenceOf(reader.word, reader.kind === SYMBOL)
     if (level === 0 || level < lowest || (isRestricted && !isRestrictedOperator(reader, level))) break
     if (reader.word === 'not' && !LIKE_WORDS.includes(reader.peek())) break
+    if (reader.word === 'similar' && reader.dialect === 'postgres' && reader.peek() !== 'to') break
     if (level === nonAssociative) reader.fail('comparisons cannot be chained; add parentheses')
     left = parseNext(reader, left, level, isRestricted)
     nonAssociative = isOpen(left, level) ? level : 0
@@ -79,6 +89,24 @@ export function parseExpression(
   }
   reader.leave(links)
   return left
+}
+
+function isQualifiedOperator(reader: TokenReader): boolean {
+  return reader.word === 'operator' && reader.dialect === 'postgres' && reader.peek() === '('
+}
+
+/** Parses a symbol, or OPERATOR(pg_catalog.symbol). */
+function parseOperator(reader: TokenReader): string {
+  const isQualified = reader.takeAll('operator (')
+  if (isQualified && reader.kind !== SYMBOL) {
+    if (reader.anyName().text !== STANDARD_FUNCTIONS) reader.unsupported('an operator outside pg_catalog')
+    reader.expect('.')
+  }
+  const { word } = reader
+  if (reader.kind !== SYMBOL || punctuation.has(word)) reader.fail('an operator is expected')
+  reader.advance()
+  if (isQualified) reader.expect(')')
+  return word === '!=' ? '<>' : word
 }
 
 function isRestrictedOperator(reader: TokenReader, level: number): boolean {
@@ -109,6 +137,15 @@ function parsePrefix(reader: TokenReader, isRestricted: boolean): ExpressionSynt
     reader.advance()
     return { kind: 'unary', operator: 'not', operand: parseExpression(reader, PRECEDENCE.not), at }
   }
+  if (isQualifiedOperator(reader)) {
+    const operator = parseOperator(reader)
+    return {
+      kind: 'unary',
+      operator,
+      operand: parseExpression(reader, PRECEDENCE.other + 1, isRestricted),
+      at,
+    }
+  }
   if (reader.kind !== SYMBOL || word === '(') return parseOperand(reader)
   const isSign = word === '-' || word === '+'
   if (!isSign && (word === '?' || word === '`' || precedenceOf(word, true) !== PRECEDENCE.other))
@@ -135,8 +172,8 @@ function parseNext(
       return parseLike(reader, left)
     case PRECEDENCE.zone:
       return parseZone(reader, left)
-    case PRECEDENCE.refused:
-      if (reader.word !== 'collate') reader.unsupported(reader.word.toUpperCase())
+    case PRECEDENCE.postfix:
+      if (reader.word === 'overlaps') return parseOverlaps(reader, left)
       parseCollation(reader)
       return left
     default:
@@ -151,12 +188,28 @@ function parseBinary(
   isRestricted: boolean,
 ): ExpressionSyntax {
   const { at } = reader
-  const operator = reader.word === '!=' ? '<>' : reader.word
-  reader.advance()
-  const quantified = parseQuantified(reader, left, operator, at)
+  const operator = parseOperator(reader)
+  const like = LIKE_SYMBOLS.get(operator)
+  const isNegated = operator.startsWith('!')
+  const spelled = like === undefined ? operator : isNegated ? `not ${like}` : like
+  const quantified = parseQuantified(reader, left, spelled, at)
   if (quantified !== null) return quantified
   const right = parseExpression(reader, level + 1, isRestricted)
-  return { kind: 'binary', operator, left, right, at }
+  if (like === undefined) return { kind: 'binary', operator, left, right, at }
+  return { kind: 'like', operand: left, pattern: right, escape: null, operator: like, isNegated, at }
+}
+
+/** (start, end) OVERLAPS (start, end) */
+function parseOverlaps(reader: TokenReader, left: ExpressionSyntax): ExpressionSyntax {
+  const { at } = reader
+  if (reader.dialect === 'classic') reader.unsupported('OVERLAPS')
+  reader.advance()
+  const bounds = [left, parseOperand(reader)].flatMap((period) =>
+    period.kind === 'row' && period.items.length === 2
+      ? period.items
+      : reader.fail('each side of OVERLAPS must be a pair'),
+  )
+  return plainCall('overlaps', bounds, at)
 }
 
 /** Parses ANY, SOME or ALL after an operator. */

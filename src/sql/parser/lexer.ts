@@ -4,6 +4,7 @@
  */
 
 import { limits } from '../../protocol/limits.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 
 export const END = 0
@@ -41,6 +42,7 @@ for (const [group, characters] of [
 const QUOTE = 39
 const DOUBLE_QUOTE = 34
 const DOLLAR = 36
+const AMPERSAND = 38
 const DOT = 46
 const COLON = 58
 const SEMICOLON = 59
@@ -70,6 +72,7 @@ const LOOKALIKES = /[\u00a0\u00ab\u00bb\u2000-\u206f\u3000\ufeff]/
 
 export class SqlTokens {
   text = ''
+  dialect: Dialect = 'classic'
   /** The number of tokens, not counting the final END. */
   count = 0
   kinds = new Uint8Array(256)
@@ -79,8 +82,9 @@ export class SqlTokens {
   literals = 0
 
   /** Throws SqlFailure. Even then, `starts` is valid up to and including the offending token. */
-  read(text: string): void {
+  read(text: string, dialect: Dialect = 'classic'): void {
     this.text = text
+    this.dialect = dialect
     this.count = 0
     this.literals = 0
     this.#statements = 0
@@ -214,6 +218,11 @@ export class SqlTokens {
       if (letter === 110) return this.#add(TEXT, this.#quoted(end, false))
       if (letter === 120) return this.#add(BYTES, this.#quoted(end, false))
       if (letter === 98) throw new SqlFailure('NOT_SUPPORTED', ['BIT', "write bytes as X'DEAD'"], this.count)
+    }
+    // U&'…' and U&"…". In `classic`, that is a column u and an operator.
+    if (next === AMPERSAND && end === from + 1 && (first | 32) === 117 && this.dialect === 'postgres') {
+      if (this.text.charCodeAt(end + 1) === QUOTE) return this.#add(TEXT, this.#quoted(end + 1, false))
+      if (this.text.charCodeAt(end + 1) === DOUBLE_QUOTE) return this.#add(QUOTED_NAME, this.#name(end + 1))
     }
     if (this.#hasNonAscii) this.#checkLookalikes(from, end)
     return this.#add(WORD, end)

@@ -1,6 +1,9 @@
 /** Literal decoding: converts literal tokens into values. */
 
+import { isWellFormed } from '../../lib/well-formed.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { checkNoNul, textOfUtf8 } from '../types/postgres/bytes-input.ts'
 import { BYTES, INTEGER, NUMBER, type SqlTokens } from './lexer.ts'
 import type { Literal } from './query-syntax.ts'
 
@@ -14,15 +17,38 @@ export function literalOf(tokens: SqlTokens, token: number): Literal {
   if (kind === INTEGER) return { kind: 'integer', text: digitsOf(text) }
   if (kind === NUMBER) return { kind: 'number', text: text.replaceAll('_', '') }
   if (kind === BYTES) return { kind: 'bytes', value: bytesOf(text, token) }
-  return { kind: 'text', text: unquote(text, token) }
+  return { kind: 'text', text: unquote(text, token, tokens.dialect) }
 }
 
 /** Decodes a string literal in any quoting style. */
-export function unquote(text: string, token: number): string {
+export function unquote(text: string, token: number, dialect: Dialect = 'classic'): string {
+  const value = stringOf(text, token, dialect)
+  return dialect === 'postgres' ? checkNoNul(value) : value
+}
+
+function stringOf(text: string, token: number, dialect: Dialect): string {
   const first = text[0]
   if (first === "'") return piecesOf(text, 0)
   if (first === '$') return text.slice(text.indexOf('$', 1) + 1, text.lastIndexOf('$', text.length - 2))
-  return first === 'e' || first === 'E' ? withoutEscapes(text, token) : piecesOf(text, 1)
+  if (text[1] === '&') return withoutUnicodeEscapes(piecesOf(text, 2), token)
+  return first === 'e' || first === 'E' ? withoutEscapes(text, token, dialect) : piecesOf(text, 1)
+}
+
+/** Decodes "a""b" or U&"a\0062". */
+export function unquoteName(text: string, token: number): string {
+  const name = text.slice(text.indexOf('"') + 1, -1).replaceAll('""', '"')
+  return text[0] === '"' ? name : withoutUnicodeEscapes(name, token)
+}
+
+function withoutUnicodeEscapes(text: string, token: number): string {
+  const decoded = text.replace(/\\(?:\\|([\da-f]{4})|\+([\da-f]{6}))?/gi, (escaped, short, long) => {
+    if (escaped === '\\\\') return '\\'
+    const code = Number.parseInt(short ?? long, 16)
+    return code > 0 && code <= 0x10ffff
+      ? String.fromCodePoint(code)
+      : fail('invalid Unicode escape', escaped, '', token)
+  })
+  return isWellFormed(decoded) ? decoded : fail('invalid Unicode surrogate pair', '', '', token)
 }
 
 function digitsOf(text: string): string {
@@ -47,15 +73,42 @@ function piecesOf(text: string, from: number): string {
 }
 
 /** E'a\\nb' and its continuations. */
-function withoutEscapes(text: string, token: number): string {
+function withoutEscapes(text: string, token: number, dialect: Dialect): string {
   let found = ''
   for (const [, piece = ''] of text.matchAll(/'((?:[^'\\]|''|\\[\s\S])*)'/g)) {
-    found += piece.replace(ESCAPE, (escaped) => (escaped === "''" ? "'" : characterOf(escaped, token)))
+    found +=
+      dialect === 'postgres'
+        ? piece.replace(POSTGRES_ESCAPES, (escaped, bytes, pair) =>
+            postgresCharacters(escaped, bytes, pair, token),
+          )
+        : piece.replace(ESCAPE, (escaped) => characterOf(escaped, token))
   }
   return found
 }
 
+/** Several escapes can form one character: the bytes of its UTF-8, or a surrogate pair. */
+const POSTGRES_ESCAPES = new RegExp(
+  `((?:\\\\(?:x[\\da-fA-F]{1,2}|[0-7]{1,3}))+)|(\\\\u[dD][89abAB]\\w\\w\\\\u[dD][c-fC-F]\\w\\w)|${ESCAPE.source}`,
+  'g',
+)
+
+function postgresCharacters(
+  escaped: string,
+  bytes: string | undefined,
+  pair: string | undefined,
+  token: number,
+): string {
+  if ((bytes ?? pair) === undefined) return escaped === '\\v' ? 'v' : characterOf(escaped, token)
+  const codes = escaped
+    .split('\\')
+    .slice(1)
+    .map((digits) => Number(/^[xu]/.test(digits) ? `0x${digits.slice(1)}` : `0o${digits}`))
+  if (codes.some(Number.isNaN)) fail('invalid Unicode escape', escaped, '', token)
+  return pair === undefined ? textOfUtf8(Buffer.from(codes)) : String.fromCharCode(...codes)
+}
+
 function characterOf(escaped: string, token: number): string {
+  if (escaped === "''") return "'"
   const form = escaped[1] ?? ''
   if (escaped.length === 2 && !/[0-7]/.test(form)) {
     if (/[uU]/.test(form)) fail('invalid Unicode escape', escaped, '', token)

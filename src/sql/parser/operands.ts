@@ -244,6 +244,8 @@ function isIntervalNext(reader: TokenReader): boolean {
 /** INTERVAL '1 hour', INTERVAL '1-2' YEAR TO MONTH, and without quotes INTERVAL 5 DAY. */
 function parseInterval(reader: TokenReader): ExpressionSyntax {
   const { at } = reader
+  const hasUnit = /^(?:year|month|day|hour|minute|second)$/.test(reader.peek(2))
+  if (reader.dialect === 'postgres' && !hasUnit) return parseTyped(reader)
   reader.advance()
   if (reader.take('(')) {
     reader.integer()

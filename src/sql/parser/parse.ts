@@ -21,7 +21,7 @@ const caches: Readonly<Record<Dialect, ParseCache>> = {
 export function parse(text: string, dialect: Dialect = 'classic'): readonly ParsedStatement[] {
   if (!isWellFormed(text))
     throw new SqlFailure('MALFORMED', ['unpaired UTF-16 surrogate in the SQL text', '', ''])
-  tokens.read(text)
+  tokens.read(text, dialect)
   const shapes = caches[dialect]
   const key = ParseCache.isCacheable(tokens) ? ParseCache.keyOf(tokens) : null
   const known = key === null ? undefined : shapes.find(key)

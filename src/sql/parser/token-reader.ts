@@ -18,7 +18,7 @@ import {
   TEXT,
   WORD,
 } from './lexer.ts'
-import { literalOf, unquote } from './literals.ts'
+import { literalOf, unquote, unquoteName } from './literals.ts'
 import type {
   ExpressionSyntax,
   Literal,
@@ -169,8 +169,7 @@ export class TokenReader {
   /** The text of a token, in lower case unless it is quoted. */
   text(token: number): string {
     const raw = this.tokens.slice(token)
-    const text =
-      this.tokens.kinds[token] === QUOTED_NAME ? raw.slice(1, -1).replaceAll('""', '"') : foldedWord(raw)
+    const text = this.tokens.kinds[token] === QUOTED_NAME ? unquoteName(raw, token) : foldedWord(raw)
     if (this.dialect === 'classic') return text
     if (text.includes('\0')) throw new SqlFailure('MALFORMED', ['NUL character in a name', '', ''], token)
     return truncateName(text)
@@ -252,7 +251,7 @@ export class TokenReader {
     if (this.kind !== TEXT) this.fail(`${what} is expected`)
     const { at } = this
     this.advance()
-    return unquote(this.tokens.slice(at), at)
+    return unquote(this.tokens.slice(at), at, this.dialect)
   }
 
   /** Parses an integer that is part of the statement's shape, as in VARCHAR(30). */

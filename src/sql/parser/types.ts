@@ -1,6 +1,6 @@
 /** Grammar of type names, in column definitions and casts. */
 
-import { isReserved } from './keywords.ts'
+import { isReserved, STANDARD_FUNCTIONS } from './keywords.ts'
 import { QUOTED_NAME, WORD } from './lexer.ts'
 import type { TypeSyntax } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
@@ -79,11 +79,14 @@ const UNITS = ['year', 'month', 'day', 'hour', 'minute', 'second']
 
 /** Parses DAY, HOURS or DAY TO SECOND. Returns '' if no unit follows. */
 export function parseUnit(reader: TokenReader): string {
-  const first = reader.kind === WORD ? reader.word.replace(/s$/, '') : ''
+  const isPostgres = reader.dialect === 'postgres'
+  // To PostgreSQL, a plural is an alias.
+  const first = reader.kind !== WORD ? '' : isPostgres ? reader.word : reader.word.replace(/s$/, '')
   if (!UNITS.includes(first)) return ''
   reader.advance()
   const unit = reader.take('to') ? `${first} to ${reader.expectOne(UNITS)}` : first
   if (unit.endsWith('second') && reader.take('(')) {
+    if (isPostgres) reader.unsupported('a precision after SECOND', 'use INTERVAL(p) instead')
     reader.integer()
     reader.expect(')')
   }
@@ -97,6 +100,7 @@ const COLLATIONS = ['C', 'c', 'POSIX', 'posix', 'ucs_basic', 'default']
 export function parseCollation(reader: TokenReader): void {
   const { at } = reader
   reader.expect('collate')
+  if (reader.peek() === '.' && reader.text(reader.at) === STANDARD_FUNCTIONS) reader.moveTo(reader.at + 2)
   const { text } = reader.anyName('a collation name')
   if (COLLATIONS.includes(text)) return
   reader.unsupported(`COLLATE "${text}"`, 'strings are always sorted by their bytes, as with COLLATE "C"', at)

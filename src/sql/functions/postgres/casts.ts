@@ -15,7 +15,7 @@ function cast(isExplicit: boolean): CompileCall {
     const from = must(call.args[0], 'operand').type
     return (row, frame) => {
       const timeZone = (zone?.(row, frame) ?? 'UTC') as string
-      const findZone = frame.context.gateway === undefined ? frozenZoneNamed : zoneNamed
+      const findZone = frame.context.isReplicated === true ? frozenZoneNamed : zoneNamed
       return postgresCast(operand(row, frame), from, call.type, { timeZone, isExplicit, findZone })
     }
   }

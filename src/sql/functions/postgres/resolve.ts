@@ -90,6 +90,9 @@ function targetOf(parameter: ParameterType, type: SqlType, element: SqlType): Sq
     case 'record':
     case 'embedding':
       return type.kind === parameter ? type : null
+    case 'bpchar':
+      // The length determines the padding.
+      return type.kind === 'text' && type.variant === 'bpchar' ? type : declaredType(parameter)
     case 'anyenum':
       return element.kind === 'enum' ? element : null
     case 'anynonarray':

@@ -4,10 +4,12 @@ import { daysOf } from '../../../lib/calendar.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { isDate } from '../../types/calendar.ts'
 import { roundHalfEven } from '../../types/double.ts'
+import { readTemporal } from '../../types/postgres/time-input.ts'
 import {
   castTemporal,
   checkedDate,
   checkedInterval,
+  dateOfTimestamp,
   instantOf,
   isFiniteDate,
   isFiniteTimestamp,
@@ -16,7 +18,14 @@ import {
   timeOutOfRange,
   timestampAt,
 } from '../../types/postgres/time-values.ts'
-import { offsetZoneName, sessionZone, type TimeZone, UTC, zoneNamed } from '../../types/postgres/time-zone.ts'
+import {
+  frozenZoneNamed,
+  offsetZoneName,
+  sessionZone,
+  type TimeZone,
+  UTC,
+  zoneNamed,
+} from '../../types/postgres/time-zone.ts'
 import type { PlainKind } from '../../types/sql-type.ts'
 import { DAY, HOUR, MINUTE, SECOND, splitMicros } from '../../types/times.ts'
 import type { Integer, Interval } from '../../types/value.ts'
@@ -158,6 +167,12 @@ const ZONE_FIRST = { ...SLOW, argument: 0 } as const
 const ZONE_LAST = { ...SLOW, argument: 6 } as const
 const conversions = (zone: string): string => `${zone} datetime -> timestamp, ${zone} timestamp -> datetime`
 const now: CompileCall = () => (_row, frame) => frame.context.nowMicros
+const DATE = { kind: 'date' } as const
+const dateIn = strict((instant: Integer, zone: string) =>
+  castTemporal(instant, 'datetime', DATE, sessionZone(zone)),
+)
+const dateOfText = strict((text: string) => readTemporal(text, DATE, 'UTC', frozenZoneNamed))
+const sameDate = strict((date: number) => date)
 const always = strict(() => true)
 
 const functions: readonly SqlFunction[] = [
@@ -192,6 +207,10 @@ const functions: readonly SqlFunction[] = [
   define(1566, 'isfinite', 'datetime -> boolean, timestamp -> boolean', strict(isFiniteTimestamp)),
   define(1567, 'isfinite', 'date -> boolean', strict(isFiniteDate)),
   define(1568, 'isfinite', 'interval -> boolean', always),
+  ...defineZoned([1569, 1669], 'date', 'datetime -> date', dateIn, SLOW),
+  define(1570, 'date', 'timestamp -> date', strict(dateOfTimestamp), SLOW),
+  define(1571, 'date', 'text -> date', dateOfText, { steps: { call: 5000, character: 60 } }),
+  define(1572, 'date', 'date -> date', sameDate),
 ]
 
 /** Of the classic functions for times, only `time - time` and to_timestamp_millis remain. */

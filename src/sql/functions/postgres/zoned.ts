@@ -11,11 +11,14 @@ export interface ZonedFunction extends SqlFunction {
     readonly named: number
     /** The argument that names the zone. If it is absent, the binder appends the session's zone to the arguments. */
     readonly argument: number | undefined
+    /** It needs the zone only to print an argument of type timestamptz, and otherwise gets UTC. */
+    readonly printsArguments: boolean
   }
 }
 
 interface ZonedTraits extends Partial<Pick<SqlFunction, 'stability' | 'steps'>> {
   readonly argument?: number
+  readonly printsArguments?: boolean
   readonly isSpecialForm?: boolean
 }
 
@@ -27,9 +30,9 @@ export function defineZoned(
   called: string,
   signatures: string | readonly FunctionSignature[],
   compile: CompileCall,
-  { argument, steps = {}, ...traits }: ZonedTraits = {},
+  { argument, printsArguments = false, steps = {}, ...traits }: ZonedTraits = {},
 ): ZonedFunction[] {
-  const zone = { fixed, named, argument }
+  const zone = { fixed, named, argument, printsArguments }
   const slower = { ...steps, call: (steps.call ?? 0) + NAMED_ZONE_STEPS }
   const unfrozen = { ...traits, steps: slower, isFrozen: false, isSpecialForm: true }
   return [
