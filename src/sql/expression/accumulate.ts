@@ -3,9 +3,11 @@
 import { GrowingMap } from '../../lib/growing-map.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { StepSort } from '../../lib/step-sort.ts'
+import { hashKeyOf } from '../executor/hash-key.ts'
 import { retainValue } from '../executor/retained-values.ts'
 import { type CompareRows, rowOrder } from '../executor/row-order.ts'
 import type { Accumulator, Aggregate, Collector } from '../functions/aggregate.ts'
+import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { printValue } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
@@ -84,6 +86,14 @@ class PlainAccumulator implements Accumulator {
   }
 }
 
+/**
+ * The keys of DISTINCT are replicated behavior. Before cluster version 12 they were texts, which differ for equal
+ * intervals, so from then on the binder declares such an argument as INTERVAL(6) (P1).
+ */
+function isComparedAsText(type: SqlType): boolean {
+  return !isPostgresOnly(type) && !('modifiers' in type)
+}
+
 /** Passes on each value once. */
 class Distinct implements Collector {
   readonly #collector: Collector
@@ -97,7 +107,8 @@ class Distinct implements Collector {
   }
 
   add(value: Value, second: Value): void {
-    const key = value !== null && typeof value === 'object' ? printValue(value, this.#type) : value
+    const isPrinted = value !== null && typeof value === 'object' && isComparedAsText(this.#type)
+    const key = isPrinted ? printValue(value, this.#type) : hashKeyOf(value)
     if (this.#seen.get(key) === true) return
     this.#seen.add(key, true)
     this.#seenBytes += ENTRY_BYTES + sizeOfValue(key)

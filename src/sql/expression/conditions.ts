@@ -1,7 +1,7 @@
 /** Predicate analysis for the planner: conjuncts, comparisons and equality of bound expressions. */
 
 import { FUNCTION } from '../functions/function-numbers.ts'
-import { compareValues } from '../types/compare.ts'
+import { isIdentical } from '../types/compare.ts'
 import { extentOf, type Value } from '../types/value.ts'
 import { condition, isSameType } from './coerce.ts'
 import type { Expression } from './expression.ts'
@@ -126,7 +126,7 @@ function isSameValue(
 ): boolean {
   if (a === undefined || b === undefined) return false
   meter?.charge(COMPARISON_COST + Math.min(extentOf(a), extentOf(b)))
-  return a === b || (a !== null && b !== null && compareValues(a, b) === 0)
+  return isIdentical(a, b)
 }
 
 /** The ids of the columns that an expression refers to. */

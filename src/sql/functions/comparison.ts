@@ -22,6 +22,8 @@ const PLAIN = new Set<TypeKind>([
   'time',
   'timestamp',
   'datetime',
+  'oid',
+  'enum',
 ])
 /** For these types, only === agrees with SQL. */
 const TEXTS = new Set<TypeKind>(['text', 'file', 'uuid', 'json'])

@@ -79,7 +79,17 @@ function planSubqueries(
 }
 
 /** Equal values of these types can differ, as 0 and -0 do, so they cannot be the key of a cached result. */
-const INEXACT: readonly TypeKind[] = ['float', 'double', 'interval', 'embedding']
+const INEXACT: readonly TypeKind[] = [
+  'float',
+  'double',
+  'interval',
+  'embedding',
+  'real',
+  'numeric',
+  'jsonb',
+  'array',
+  'record',
+]
 
 function planSubquery(
   { query: bound, ...subquery }: Subquery,

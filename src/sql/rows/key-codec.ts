@@ -2,18 +2,24 @@
  * Order-preserving key encoding (Q3): the bytes of keys sort in the same order as their values.
  *
  *   boolean                       a byte
- *   integers, dates, times        8 bytes, big-endian, sign bit flipped: widening a type touches no key
- *   float double                  8 bytes: all inverted when negative, else the sign bit; -0 is 0, NaN the greatest
+ *   integers, times, oid, enum    8 bytes, big-endian, sign bit flipped: widening a type touches no key
+ *   real float double             8 bytes: all inverted when negative, else the sign bit; -0 is 0, NaN the greatest
  *   decimal, interval             16 bytes, as integers: units at the scale of the type; length in microseconds
  *   uuid                          16 bytes
- *   text json file bytes          as they are, text in UTF-8: 00 becomes 00 ff, the end is 00 01
+ *   text json file bytes inet     as they are, text in UTF-8: 00 becomes 00 ff, the end is 00 01
  *   embedding                     4 bytes for each number, then as bytes
+ *   numeric                       01 negative, 02 zero, 03 positive; then the exponent u32, the digits and 00, all
+ *                                 inverted when negative
+ *   jsonb                         its key, as bytes
+ *   array record                  each element as a column of an index entry, then 00
  *
  * The last column of a primary key is neither escaped nor terminated. In index entries all columns are, and a marker
  * byte precedes each: 01 value, 02 NULL.
+ *
+ * Equal values have one key (P4), so decoding gives a value that is equal but may print differently, and NULL for jsonb.
  */
 
-import { assert } from '../../lib/assert.ts'
+import { assert, must } from '../../lib/assert.ts'
 import { bigEndian32, readBigEndian32 } from '../../lib/big-endian.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -21,12 +27,17 @@ import { SqlFailure } from '../errors/failure.ts'
 import { rescale } from '../types/decimal.ts'
 import { uuidOfKey, uuidToKey } from '../types/int128-codec.ts'
 import { intervalMicros } from '../types/interval.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import type { Jsonb } from '../types/jsonb.ts'
+import { magnitude, trimScale } from '../types/numeric.ts'
+import type { ArrayType, RowType, SqlType } from '../types/sql-type.ts'
+import { DAY } from '../types/times.ts'
 import type { Decimal, Integer, Interval, Value } from '../types/value.ts'
 
 const END = '\0\x01'
 const VALUE = '\x01'
 const NULL = '\x02'
+const LIST_END = '\0'
+const [NEGATIVE, ZERO, POSITIVE] = ['\x01', '\x02', '\x03']
 const HIGH = 2 ** 32
 const SIGN = 0x8000_0000
 
@@ -90,7 +101,10 @@ function encodePart(type: SqlType, value: Value, isLast: boolean): ByteString {
     case 'datetime':
     case 'date':
     case 'time':
+    case 'oid':
+    case 'enum':
       return encodeInteger(value as Integer)
+    case 'real':
     case 'float':
     case 'double':
       return encodeDouble(value as number)
@@ -100,6 +114,19 @@ function encodePart(type: SqlType, value: Value, isLast: boolean): ByteString {
       return encodeWide(intervalMicros(value as Interval))
     case 'uuid':
       return uuidToKey(value as string)
+    case 'numeric':
+      return encodeNumeric(value as Decimal)
+    case 'jsonb':
+      return terminated((value as Jsonb).key, isLast)
+    case 'array':
+    case 'record': {
+      const items = value as readonly Value[]
+      return `${encodeNullableColumns(
+        items.map((_item, at) => itemType(type, at)),
+        items,
+      )}${LIST_END}`
+    }
+    case 'inet':
     case 'bytes':
       return terminated(toByteString(value as Buffer), isLast)
     case 'embedding':
@@ -145,6 +172,22 @@ function encodeInteger(value: Integer): ByteString {
 function encodeWide(value: bigint): ByteString {
   const [first, ...rest] = [96n, 64n, 32n, 0n].map((bits) => Number((value >> bits) & 0xffff_ffffn))
   return bigEndian32(((first as number) ^ SIGN) >>> 0) + rest.map(bigEndian32).join('')
+}
+
+function itemType(type: ArrayType | RowType, at: number): SqlType {
+  return type.kind === 'array' ? type.element : must(type.fields[at], 'field of a record').type
+}
+
+function encodeNumeric(value: Decimal): ByteString {
+  if (value.units === 0n) return ZERO
+  const { units, scale } = trimScale(value)
+  const digits = magnitude(units).toString()
+  const bytes = `${bigEndian32(SIGN + digits.length - scale)}${digits}\0`
+  return units < 0n ? NEGATIVE + inverted(bytes) : POSITIVE + bytes
+}
+
+function inverted(bytes: ByteString): ByteString {
+  return toByteString(Buffer.from(fromByteString(bytes).map((byte) => ~byte)))
 }
 
 const NAN = '\xff\xf8\0\0\0\0\0\0'
@@ -193,8 +236,11 @@ class KeyReader {
       case 'datetime':
       case 'date':
       case 'time':
+      case 'oid':
+      case 'enum':
         this.at += 8
         return decodeInteger(this.#key, this.at - 8)
+      case 'real':
       case 'float':
       case 'double':
         return this.#double()
@@ -203,17 +249,45 @@ class KeyReader {
       case 'uuid':
         this.at += 16
         return uuidOfKey(this.#key.slice(this.at - 16, this.at))
+      case 'numeric':
+        return this.#numeric(type.modifiers?.[1] ?? 0)
+      case 'interval': {
+        const micros = this.#wide()
+        return { months: 0, days: Number(micros / BigInt(DAY)), micros: Number(micros % BigInt(DAY)) }
+      }
+      case 'jsonb':
+        this.#terminated(isLast)
+        return null
+      case 'array':
+      case 'record':
+        return this.#list(type)
+      case 'inet':
       case 'bytes':
         return fromByteString(this.#terminated(isLast))
       case 'embedding':
         return decodeEmbedding(this.#terminated(isLast))
       default:
-        assert(
-          type.kind !== 'interval',
-          'An interval cannot be decoded from a key, because 1 month and 30 days encode identically',
-        )
         return decodeText(this.#terminated(isLast))
     }
+  }
+
+  #list(type: ArrayType | RowType): Value[] {
+    const items: Value[] = []
+    while (this.#key[this.at] !== LIST_END) items.push(this.nullable(itemType(type, items.length)))
+    this.at++
+    return items
+  }
+
+  #numeric(leastScale: number): Decimal {
+    const sign = this.#key[this.at++]
+    if (sign === ZERO) return { units: 0n, scale: Math.max(leastScale, 0) }
+    const end = this.#key.indexOf(sign === NEGATIVE ? '\xff' : '\0', this.at + 4)
+    const stored = this.#key.slice(this.at, end)
+    const bytes = sign === NEGATIVE ? inverted(stored) : stored
+    this.at = end + 1
+    const scale = bytes.length - 4 - (readBigEndian32(bytes, 0) - SIGN)
+    const units = BigInt(bytes.slice(4))
+    return rescale({ units: sign === NEGATIVE ? -units : units, scale }, Math.max(scale, leastScale))
   }
 
   #double(): number {

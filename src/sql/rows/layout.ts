@@ -2,6 +2,7 @@
 
 import { must } from '../../lib/assert.ts'
 import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
+import { MAX_PRECISION } from '../types/decimal.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { isSameInKeys } from '../types/widening.ts'
@@ -19,14 +20,16 @@ export const FORM = {
   text: 5,
   bytes: 6,
   embedding: 7,
+  /** In the format of sql/types/value-codec.ts. */
+  tagged: 8,
   /** An integer at a fixed offset in the primary key. */
-  keyInteger: 8,
+  keyInteger: 9,
   /** In the primary key. */
-  key: 9,
+  key: 10,
   /** Not stored in rows of this version: every row has the same value. */
-  fixed: 10,
+  fixed: 11,
   /** Stored with a different type in rows of this version. */
-  changed: 11,
+  changed: 12,
 } as const
 
 export interface ColumnSlot {
@@ -79,7 +82,7 @@ const FORMS: Readonly<Record<TypeKind, number>> = {
   text: FORM.text,
   json: FORM.text,
   file: FORM.text,
-  interval: FORM.text,
+  interval: FORM.tagged,
   unknown: FORM.text,
   bytes: FORM.bytes,
   embedding: FORM.embedding,
@@ -87,15 +90,31 @@ const FORMS: Readonly<Record<TypeKind, number>> = {
   oid: FORM.integer,
   enum: FORM.integer,
   void: FORM.text,
-  numeric: FORM.text,
-  jsonb: FORM.text,
+  numeric: FORM.tagged,
+  jsonb: FORM.tagged,
   inet: FORM.bytes,
-  array: FORM.text,
-  record: FORM.text,
+  array: FORM.tagged,
+  record: FORM.tagged,
 }
 
 /** Slot sizes by form. Variable-length forms store a u32. */
-const SIZES: readonly number[] = [1, 8, 8, 16, 16, 4, 4, 4]
+const SIZES: readonly number[] = [1, 8, 8, 16, 16, 4, 4, 4, 4]
+
+/** The scale of all stored values of the type, or null if they are not stored as units of one scale. */
+export function storedScale(type: SqlType): number | null {
+  if (type.kind === 'decimal') return type.scale
+  const [precision, scale = -1] = type.kind === 'numeric' ? (type.modifiers ?? []) : []
+  return precision !== undefined && precision <= MAX_PRECISION && scale >= 0 ? scale : null
+}
+
+function formOf(type: SqlType): number {
+  return storedScale(type) === null ? FORMS[type.kind] : FORM.decimal
+}
+
+/** P4: equal values have one key, as 1.0 and 1.00 do. The row then stores the column too, even in a primary key. */
+function isLostInKeys({ kind }: SqlType): boolean {
+  return FORMS[kind] === FORM.tagged
+}
 
 const ROW_NUMBER: readonly SqlType[] = [{ kind: 'bigint' }]
 
@@ -129,7 +148,7 @@ function makeLayout(table: TableDefinition, version: number): RowLayout {
   const isStored = (column: ColumnDefinition): boolean =>
     column.addedIn <= version &&
     (column.droppedIn === 0 || column.droppedIn > version) &&
-    !table.primaryKey.includes(column.id)
+    (!table.primaryKey.includes(column.id) || isLostInKeys(column.type))
   const columns = table.columns.filter(isStored)
   const slots: (ColumnSlot | undefined)[] = []
   const stored: ColumnSlot[] = []
@@ -138,10 +157,10 @@ function makeLayout(table: TableDefinition, version: number): RowLayout {
   columns.forEach((column, i) => {
     const types = typesSince(column, version)
     const type = types[0] as SqlType
-    const form = FORMS[type.kind]
+    const form = formOf(type)
     const size = SIZES[form] as number
     const nulls = { nullAt: HEADER_SIZE + (i >> 3), nullBit: 1 << (i & 7) }
-    const scale = type.kind === 'decimal' ? type.scale : 0
+    const scale = storedScale(type) ?? 0
     const slot = slotOf(column, { type, form, scale, at, size, before, ...nulls })
     stored.push(slot)
     const isSame = types.every((each) => isReadAlike(type, each))
@@ -152,7 +171,7 @@ function makeLayout(table: TableDefinition, version: number): RowLayout {
     at += size
   })
   for (const column of table.columns) slots[column.id] ??= slotOf(column, { fixed: column.initial })
-  for (const slot of keySlots(table)) slots[slot.column.id] = slot
+  for (const slot of keySlots(table)) if (!isLostInKeys(slot.type)) slots[slot.column.id] = slot
   return { version, keyTypes: keyTypesOf(table), stored, slots, textsAt: at }
 }
 
@@ -171,7 +190,11 @@ function typesSince(column: ColumnDefinition, version: number): readonly SqlType
 
 /** Whether a value stored as `written` can be read as `type` without conversion. */
 function isReadAlike(written: SqlType, type: SqlType): boolean {
-  return isSameInKeys(written, type) && FORMS[written.kind] === FORMS[type.kind]
+  return (
+    isSameInKeys(written, type) &&
+    formOf(written) === formOf(type) &&
+    storedScale(written) === storedScale(type)
+  )
 }
 
 function keySlots(table: TableDefinition): readonly ColumnSlot[] {

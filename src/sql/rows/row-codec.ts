@@ -8,13 +8,16 @@
  */
 
 import { assert } from '../../lib/assert.ts'
+import { ByteReader } from '../../lib/byte-reader.ts'
+import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, copyToKeep, readU16, readU32, writeU16, writeU32 } from '../../lib/bytes.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { DELETED_COLUMN, isOwned, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
-import { castValue } from '../types/cast.ts'
 import { rescale } from '../types/decimal.ts'
 import { readI128, readUuid, writeI128, writeUuid } from '../types/int128-codec.ts'
 import { type Decimal, extentOf, type Integer, type Tuple, type Value } from '../types/value.ts'
+import { readValue, writeValue } from '../types/value-codec.ts'
+import { widen } from '../types/widening.ts'
 import { decodeInteger, decodeKey, readKeyInteger } from './key-codec.ts'
 import { type ColumnSlot, FORM, HEADER_SIZE, layoutOf, type RowLayout } from './layout.ts'
 import { readText } from './short-texts.ts'
@@ -54,14 +57,21 @@ export function encodeRow(
     } else if (slot.form < FORM.text) {
       writeSlot(row, slot, value)
     } else {
-      row = withRoom(row, end, value)
-      end = writeTail(row, end, value)
+      const tail = slot.form === FORM.tagged ? tagged(value) : value
+      row = withRoom(row, end, tail)
+      end = writeTail(row, end, tail)
     }
     if (slot.form >= FORM.text) writeU32(row, slot.at, end)
   }
   const bytes = Buffer.allocUnsafe(end)
   row.copy(bytes, 0, 0, end)
   return bytes
+}
+
+function tagged(value: Value): Buffer {
+  const writer = new ByteWriter()
+  writeValue(writer, value)
+  return writer.finish()
 }
 
 /** `row`, or a larger copy of its first `end` bytes that has room for `value`. */
@@ -115,9 +125,8 @@ function writeSlot(bytes: Buffer, slot: ColumnSlot, value: Value): void {
   }
 }
 
-function writeDecimal(bytes: Buffer, { at, type }: ColumnSlot, value: Decimal): void {
-  const { units } = type.kind === 'decimal' ? rescale(value, type.scale) : value
-  writeI128(bytes, at, units)
+function writeDecimal(bytes: Buffer, { at, scale }: ColumnSlot, value: Decimal): void {
+  writeI128(bytes, at, rescale(value, scale).units)
 }
 
 function writeI64(bytes: Buffer, at: number, value: Integer): void {
@@ -188,11 +197,14 @@ const READ = {
   printedNumber: 1_100,
   printedByte: 4,
   keyByte: 10,
+  taggedByte: 20,
   layoutColumn: 250,
 } as const
 /** The memory overhead of a string, and the memory of a decimal, UUID or buffer. */
 const VALUE_BYTES = 16
 const OBJECT_BYTES = 64
+/** A NULL or boolean in an array has one byte in a row, and eight in memory. */
+const TAGGED_GROWTH = 8
 
 /** A view of an encoded row. One object is reused for many rows. */
 export class StoredRow implements Tuple {
@@ -273,10 +285,10 @@ export class StoredRow implements Tuple {
     return this.#read((this.#layout as RowLayout).slots[column] as ColumnSlot)
   }
 
-  /** The bytes of a text, byte string or embedding that this row stores for a column; 0 for any other value. */
+  /** The bytes of a variable-length value that this row stores for a column; 0 for any other value. */
   storedBytesOf(column: number): number {
     const slot = (this.#layout as RowLayout).slots[column]
-    const isLong = slot !== undefined && slot.form >= FORM.text && slot.form <= FORM.embedding
+    const isLong = slot !== undefined && slot.form >= FORM.text && slot.form <= FORM.tagged
     return isLong ? this.#end(slot) - this.#begin(slot) : 0
   }
 
@@ -369,7 +381,7 @@ export class StoredRow implements Tuple {
         size * (written.form === FORM.embedding ? READ.printedNumber / 4 : READ.printedByte),
         4 * size,
       )
-      return types.reduce<Value>((old, to, i) => castValue(old, types[i - 1] ?? to, to), value)
+      return types.reduce<Value>((old, to, i) => widen(old, types[i - 1] ?? to, to), value)
     }
     this.#charge(READ.object, OBJECT_BYTES)
     const bytes = this.#bytes
@@ -377,6 +389,10 @@ export class StoredRow implements Tuple {
     if (slot.form === FORM.uuid) return readUuid(bytes, at)
     const tail = bytes.subarray(this.#begin(slot), this.#end(slot))
     if (slot.form === FORM.bytes) return tail
+    if (slot.form === FORM.tagged) {
+      this.#charge(READ.taggedByte * tail.length, TAGGED_GROWTH * tail.length)
+      return readValue(new ByteReader(tail))
+    }
     this.#charge(READ.number * (tail.length / 4), tail.length)
     const numbers = new Float32Array(tail.length / 4)
     for (let i = 0; i < numbers.length; i++) numbers[i] = tail.readFloatLE(4 * i)

@@ -79,3 +79,14 @@ function compareEmbeddings(a: Float32Array, b: Float32Array): number {
   }
   return a.length - b.length
 }
+
+/** Whether nothing tells the values apart, unlike 1.0 and 1.00, or '1 day' and '24 hours', which are only equal. */
+export function isIdentical(a: Value, b: Value): boolean {
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return Object.is(a, b)
+  if (isList(a))
+    return isList(b) && a.length === b.length && a.every((item, at) => isIdentical(item, b[at] as Value))
+  if (a instanceof Jsonb) return a.text === (b as Jsonb).text
+  if ('units' in a && a.scale !== (b as Decimal).scale) return false
+  if ('months' in a && (a.months !== (b as Interval).months || a.days !== (b as Interval).days)) return false
+  return compareObjects(a, b) === 0
+}

@@ -2,10 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { checkPrecision, divideRounded, powerOfTen, rescale } from './decimal.ts'
-import { type Decimal, shortened } from './value.ts'
-
-/** The most significant digits of a value, and its largest scale. */
-export const NUMERIC_DIGITS = 1_000
+import { type Decimal, NUMERIC_DIGITS, shortened } from './value.ts'
 
 const BOUND = powerOfTen(NUMERIC_DIGITS)
 const NEGATED_BOUND = -BOUND

@@ -88,7 +88,6 @@ export const LONG_KINDS: ReadonlySet<TypeKind> = new Set([
   'file',
   'bytes',
   'embedding',
-  'numeric',
   'jsonb',
   'array',
   'record',

@@ -3,7 +3,7 @@
  *
  *   0 NULL   1 false   2 true   3 i32   4 i64   5 double   6 text   7 bytes
  *   8 decimal: scale u8, i128   9 interval: months i32, days i32, i64   10 embedding: u32, f32 each
- *   11 array or record: u32, values   12 jsonb: text
+ *   11 array or record: u32, values   12 jsonb: text   13 long numeric: scale u32, negative u8, bytes big-endian
  */
 
 import { unreachable } from '../../lib/assert.ts'
@@ -11,7 +11,16 @@ import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { readI128, writeI128 } from './int128-codec.ts'
 import { Jsonb } from './jsonb.ts'
-import { type Decimal, type Integer, type Interval, isList, type Value } from './value.ts'
+import { magnitude } from './numeric.ts'
+import {
+  type Decimal,
+  type Integer,
+  type Interval,
+  isList,
+  isLongNumeric,
+  NUMERIC_DIGITS,
+  type Value,
+} from './value.ts'
 
 export function writeValue(writer: ByteWriter, value: Value): void {
   if (value === null) writer.u8(0)
@@ -65,6 +74,12 @@ function writeObject(writer: ByteWriter, value: Buffer | Float32Array | Decimal 
       bytes.writeFloatLE(each)
       writer.raw(bytes)
     }
+  } else if ('units' in value && isLongNumeric(value)) {
+    const digits = magnitude(value.units).toString(16)
+    writer.u8(13)
+    writer.u32(value.scale)
+    writer.u8(Number(value.units < 0n))
+    writer.bytes(Buffer.from(digits.length % 2 === 0 ? digits : `0${digits}`, 'hex'))
   } else if ('units' in value) {
     writer.u8(8)
     writer.u8(value.scale)
@@ -114,6 +129,10 @@ export function readValue(reader: ByteReader): Value {
       return reader.list(() => readValue(reader))
     case 12:
       return new Jsonb(reader.text())
+    case 13: {
+      const [scale, sign] = [reader.u32(), reader.u8() === 1 ? -1n : 1n]
+      return { units: sign * BigInt(`0x${reader.bytes().toString('hex')}`), scale }
+    }
     default:
       return unreachable(form as never, 'value encoding')
   }
@@ -133,5 +152,6 @@ export function sizeOfValue(value: Value): number {
   // It may come to hold its key too.
   if (value instanceof Jsonb) return 96 + 4 * value.text.length
   if (Buffer.isBuffer(value)) return 96 + value.length
-  return value instanceof Float32Array ? 96 + 4 * value.length : 64
+  if (value instanceof Float32Array) return 96 + 4 * value.length
+  return 'units' in value && isLongNumeric(value) ? 64 + NUMERIC_DIGITS / 2 : 64
 }

@@ -87,10 +87,23 @@ export function lengthOf(value: Value): number {
 /** The characters or bytes of a variable-length value; 0 for other values. */
 export function extentOf(value: Value): number {
   if (typeof value === 'string') return value.length
-  if (typeof value !== 'object') return 0
+  if (typeof value !== 'object' || value === null) return 0
   if (ArrayBuffer.isView(value)) return value.byteLength
   if (isList(value)) return extentOfList(value)
-  return value instanceof Jsonb ? value.text.length : 0
+  if (value instanceof Jsonb) return value.text.length
+  return 'units' in value && isLongNumeric(value) ? NUMERIC_DIGITS : 0
+}
+
+/** The most significant digits of a numeric, and its largest scale. */
+export const NUMERIC_DIGITS = 1_000
+
+const SHORT_UNITS = 2n ** 127n
+const NEGATED_SHORT_UNITS = -SHORT_UNITS
+const SHORT_SCALE = 76
+
+/** Whether a numeric exceeds every DECIMAL. Measuring it would be slow, so it counts as having the most digits. */
+export function isLongNumeric({ units, scale }: Decimal): boolean {
+  return scale > SHORT_SCALE || units >= SHORT_UNITS || units < NEGATED_SHORT_UNITS
 }
 
 /** A row as expressions see it. */

@@ -1,11 +1,10 @@
 /** The hash table of joins and of IN: rows stored by column, with a chain through the rows of each key. */
 
 import { GrowingMap } from '../../../lib/growing-map.ts'
-import { rescale } from '../../types/decimal.ts'
 import { LONG_KINDS, type SqlType } from '../../types/sql-type.ts'
-import type { Decimal, Value } from '../../types/value.ts'
+import type { Value } from '../../types/value.ts'
 import { sizeOfValue } from '../../types/value-codec.ts'
-import { type HashKey, hashKeyOf, hashKeyOfRow } from '../hash-key.ts'
+import { type HashKey, hashKeyOfRow } from '../hash-key.ts'
 import { sizeOfKey } from '../pipeline/distinct.ts'
 import type { MemoryAccount } from '../pipeline/operator.ts'
 import { type Column, emptyColumns } from './batch.ts'
@@ -18,20 +17,12 @@ const ROW_BYTES = 16
 /** Turns the values of a key into a key of the table; null if one of them is NULL, which equals nothing. */
 export type KeyOf = (values: Value[]) => HashKey
 
-/** `types` has the types that each value can have. Decimals are compared at the larger scale. */
-export function keyFunction(types: readonly (readonly SqlType[])[]): KeyOf {
-  const scales = types.map((all) =>
-    Math.max(...all.map((type) => (type.kind === 'decimal' ? type.scale : -1))),
-  )
-  const keyOf: KeyOf = (values) => {
-    for (let i = 0; i < values.length; i++) {
-      if (values[i] === null) return null
-      const scale = scales[i] as number
-      if (scale >= 0) values[i] = rescale(values[i] as Decimal, scale)
-    }
-    return values.length === 1 ? hashKeyOf(values[0] as Value) : hashKeyOfRow(values)
-  }
-  if (!types.flat().some(({ kind }) => LONG_KINDS.has(kind))) return keyOf
+function keyOf(values: Value[]): HashKey {
+  return values.includes(null) ? null : hashKeyOfRow(values)
+}
+
+export function keyFunction(types: readonly SqlType[]): KeyOf {
+  if (!types.some(({ kind }) => LONG_KINDS.has(kind))) return keyOf
   // A join reuses the array, which would keep values that are not counted.
   return (values) => {
     const key = keyOf(values)

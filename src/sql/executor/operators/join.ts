@@ -82,7 +82,7 @@ export function compileJoin(node: JoinNode, needed: Needed, compile: CompileNode
     build: { ...build, shown: fromTable.positions },
     probe: { ...probe, shown: fromProbe.positions },
     stored: stored.positions,
-    keyOf: keyFunction(keys.map((key) => key.map(({ type }) => type))),
+    keyOf: keyFunction(keys.flat().map(({ type }) => type)),
     condition:
       node.condition && new Layout([...probe.input.columns, ...stored.columns]).compile(node.condition),
     filtered: filtered.map(([probed, built]) => [probed, inTable.positionOf(built)]),

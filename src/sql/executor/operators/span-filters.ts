@@ -7,6 +7,7 @@ import { SPAN_ROWS } from '../../../lib/row-span.ts'
 import { type ComparisonOperator, comparisonOf } from '../../expression/conditions.ts'
 import type { Expression } from '../../expression/expression.ts'
 import { FUNCTION } from '../../functions/function-numbers.ts'
+import { storedScale } from '../../rows/layout.ts'
 import type { SpanReader, TextTest } from '../../rows/span-reader.ts'
 import { powerOfTen } from '../../types/decimal.ts'
 import type { SqlType, TypeKind } from '../../types/sql-type.ts'
@@ -32,7 +33,7 @@ const OUTCOMES: Readonly<Partial<Record<ComparisonOperator, number>>> = {
 
 /** Types whose values a double holds exactly. */
 const NARROW: readonly TypeKind[] = ['smallint', 'int', 'date', 'time']
-const EXACT: readonly TypeKind[] = [...NARROW, 'bigint', 'timestamp', 'datetime', 'decimal']
+const EXACT: readonly TypeKind[] = [...NARROW, 'bigint', 'timestamp', 'datetime', 'decimal', 'numeric']
 /** Below this, a double also holds the middle between two integers. */
 const MAX_BOUND = 2n ** 52n
 /** A subquery builds its filters again for each outer row. */
@@ -92,9 +93,9 @@ function boundOf(value: Value, from: SqlType, to: SqlType): number {
   if (to.kind === 'double' || to.kind === 'float')
     return Number.isFinite(value) ? (value as number) : Number.NaN
   if (!EXACT.includes(from.kind) || !EXACT.includes(to.kind)) return Number.NaN
-  const isDecimal = to.kind === 'decimal'
+  const isDecimal = to.kind === 'decimal' || to.kind === 'numeric'
   const units = isDecimal
-    ? (value as Decimal).units * powerOfTen(from.kind === 'decimal' ? from.scale : 0)
+    ? (value as Decimal).units * powerOfTen(storedScale(from) ?? 0)
     : BigInt(value as Integer)
   const isDays = from.kind === 'date' && to.kind !== 'date'
   const divisor = isDecimal ? powerOfTen((value as Decimal).scale) : BigInt(isDays ? DAY : 1)

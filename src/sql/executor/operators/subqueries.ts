@@ -8,7 +8,6 @@ import { SqlFailure } from '../../errors/failure.ts'
 import { FUNCTION } from '../../functions/function-numbers.ts'
 import type { SubqueryPlan } from '../../planner/plan.ts'
 import { compareValues } from '../../types/compare.ts'
-import type { SqlType } from '../../types/sql-type.ts'
 import { extentOf, type Value } from '../../types/value.ts'
 import { sizeOfValue } from '../../types/value-codec.ts'
 import { type HashKey, hashKeyOfRow } from '../hash-key.ts'
@@ -122,7 +121,7 @@ interface AnyRows {
 function anySubquery(plan: SubqueryPlan, all: CompiledNode): RunSubquery {
   const isEquality = plan.comparison === FUNCTION.equal
   const root = isEquality || all.columns.length > 1 ? all : extremesOf(all)
-  const keyOf = keyFunction(plan.columns.map(({ type }, i) => [type, plan.operandTypes[i] as SqlType]))
+  const keyOf = keyFunction([...plan.columns.map(({ type }) => type), ...plan.operandTypes])
   const closures = plan.columns.map(new Layout(root.columns).compile)
   const positions = root.columns.map((_column, position) => position)
 

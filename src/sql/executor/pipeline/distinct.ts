@@ -35,10 +35,17 @@ export class SeenKeys {
 export class Distinct implements Operator<ComputedRow> {
   readonly #seen: SeenKeys
   readonly #columns: readonly number[] | null
+  readonly #hasOneScale: boolean
   readonly #next: Operator<ComputedRow>
 
-  /** `columns` holds the indexes of the columns to compare; null means all. */
-  constructor(columns: readonly number[] | null, memory: MemoryAccount, next: Operator<ComputedRow>) {
+  /** `columns` holds the indexes of the columns to compare; null means all. See hashKeyOfRow() for `hasOneScale`. */
+  constructor(
+    columns: readonly number[] | null,
+    memory: MemoryAccount,
+    next: Operator<ComputedRow>,
+    hasOneScale = false,
+  ) {
+    this.#hasOneScale = hasOneScale
     this.#seen = new SeenKeys(memory)
     this.#columns = columns
     this.#next = next
@@ -47,7 +54,7 @@ export class Distinct implements Operator<ComputedRow> {
   add(row: ComputedRow): boolean {
     const values =
       this.#columns === null ? row.values : this.#columns.map((column) => row.at(column) as Value)
-    return !this.#seen.add(hashKeyOfRow(values)) || this.#next.add(row)
+    return !this.#seen.add(hashKeyOfRow(values, this.#hasOneScale)) || this.#next.add(row)
   }
 
   finish(slice: Slice): boolean {

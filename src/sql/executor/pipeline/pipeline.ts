@@ -8,6 +8,7 @@ import { compileOutput, evaluateOnce } from '../../expression/compile.ts'
 import type { EvalFrame, Evaluate, Expression } from '../../expression/expression.ts'
 import type { Aggregate } from '../../functions/aggregate.ts'
 import type { SortKey } from '../../planner/access-path.ts'
+import { isPostgresOnly } from '../../types/postgres/cast-rules.ts'
 import { rowOrder } from '../row-order.ts'
 import { Distinct } from './distinct.ts'
 import { type CompiledGrouping, compileGrouping, HashAggregate } from './hash-aggregate.ts'
@@ -100,13 +101,15 @@ export class QueryPipeline {
     context: RunContext,
     end: Operator<ComputedRow>,
   ): Operator {
-    const { distinct, isSortedLast } = this.#plan
+    const { distinct, isSortedLast, items } = this.#plan
+    // The length of the keys is charged, so those of the classic types must stay as they are.
+    const isClassic = !items.some(({ type }) => isPostgresOnly(type))
     const { frame, memory } = context
     if (isSortedLast) {
       const sorted = sort === null ? end : sortRows(sort, maxRows, context, end)
-      return new Project(this.#items, frame, new Distinct(distinct, memory, sorted))
+      return new Project(this.#items, frame, new Distinct(distinct, memory, sorted, isClassic))
     }
-    const next = distinct === null ? end : new Distinct(distinct, memory, end)
+    const next = distinct === null ? end : new Distinct(distinct, memory, end, isClassic)
     if (sort === null) return new Project(this.#items, frame, next)
     return sortRows(sort, distinct === null ? maxRows : Number.POSITIVE_INFINITY, context, next)
   }

@@ -138,6 +138,7 @@ function comparable(key: Value, kind: TypeKind): Value {
 /** Adds or subtracts an offset. A numeric result may be outside the range of the key's type. */
 function shift(key: Value, kind: TypeKind, offset: Value, sign: 1 | -1, isUpperLimit: boolean): Value {
   switch (kind) {
+    case 'real':
     case 'float':
     case 'double': {
       checkSize(offset as number)
@@ -146,6 +147,7 @@ function shift(key: Value, kind: TypeKind, offset: Value, sign: 1 | -1, isUpperL
       // Every number is within an infinite distance of infinity.
       return isUpperLimit ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY
     }
+    case 'numeric':
     case 'decimal': {
       const scale = Math.max((key as Decimal).scale, (offset as Decimal).scale)
       const { units } = rescale(offset as Decimal, scale)

@@ -3,8 +3,8 @@
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { TypeSyntax } from '../../parser/query-syntax.ts'
-import { NUMERIC_DIGITS } from '../numeric.ts'
 import type { PlainType, SqlType } from '../sql-type.ts'
+import { NUMERIC_DIGITS } from '../value.ts'
 import { builtinTypes } from './builtin-types.ts'
 
 /** The spellings that are key words, and so cannot be quoted or qualified, by their names in pg_type. */
