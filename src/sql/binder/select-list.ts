@@ -1,5 +1,6 @@
 /** Binding of select lists and RETURNING lists: their expressions and output names. */
 
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { bind, binderOf } from '../expression/bind.ts'
 import { expandedFields } from '../expression/bind-containers.ts'
@@ -10,6 +11,7 @@ import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import { qualifierOf } from '../expression/qualifier.ts'
 import type { NameScope, WholeRow } from '../expression/scope.ts'
 import type { ExpressionSyntax, QueryBody, SelectItem } from '../parser/query-syntax.ts'
+import { catalogName } from '../types/postgres/type-names.ts'
 import type { BoundQuery } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import { type NamedColumn, NO_NAMES, type SourceNames, sourceNamed } from './source-names.ts'
@@ -138,7 +140,13 @@ function plannedItem(item: SelectItem, names: SourceNames, scope: NameScope): Pl
       : undefined
   const { isKey, isRequired, isUnique } = column?.shown ?? COMPUTED
   return {
-    shown: { name: outputName(item), type: expression.type, isKey, isRequired, isUnique },
+    shown: {
+      name: outputName(item, scope.inputs.environment.dialect),
+      type: expression.type,
+      isKey,
+      isRequired,
+      isUnique,
+    },
     expression,
     untyped,
     isUntypedInput: untyped.kind === 'value' && untyped.type.kind === 'unknown',
@@ -148,39 +156,49 @@ function plannedItem(item: SelectItem, names: SourceNames, scope: NameScope): Pl
 }
 
 /** The alias of a result column, or else the default name that PostgreSQL chooses. */
-function outputName({ alias, expression }: SelectItem): string {
-  return alias === '' ? (nameOf(expression) ?? UNNAMED) : alias
+function outputName({ alias, expression }: SelectItem, dialect: Dialect): string {
+  return alias === '' ? (nameOf(expression, dialect) ?? UNNAMED) : alias
 }
 
-function nameOf(syntax: ExpressionSyntax): string | null {
+/** Within a cast or CASE, PostgreSQL ignores the names that only say what kind of expression it is. */
+function nameOf(syntax: ExpressionSyntax, dialect: Dialect, isInner = false): string | null {
+  const isIgnored = isInner && dialect === 'postgres'
   switch (syntax.kind) {
     case 'column':
     case 'call':
-    case 'field':
       return syntax.name
+    case 'star':
+      return syntax.table
+    case 'field':
+      return syntax.name ?? nameOf(syntax.operand, dialect, isInner)
     case 'subscript':
-      return nameOf(syntax.operand)
-    case 'cast':
-      return nameOf(syntax.operand) ?? syntax.type.name
+      return nameOf(syntax.operand, dialect, isInner)
+    case 'cast': {
+      const type = dialect === 'postgres' ? catalogName(syntax.type) : syntax.type.name
+      return nameOf(syntax.operand, dialect, true) ?? (isIgnored ? null : type)
+    }
     case 'case':
-      return (syntax.otherwise === null ? null : nameOf(syntax.otherwise)) ?? 'case'
+      return (syntax.otherwise && nameOf(syntax.otherwise, dialect, true)) ?? (isIgnored ? null : 'case')
     case 'subquery':
-      return firstNameOf(syntax.query.body)
+      return firstNameOf(syntax.query.body, dialect) ?? (dialect === 'postgres' ? UNNAMED : null)
     case 'array query':
       return 'array'
+    case 'interval':
+      return isIgnored ? null : syntax.kind
     case 'array':
     case 'row':
     case 'exists':
-    case 'interval':
       return syntax.kind
     default:
       return null
   }
 }
 
-function firstNameOf(body: QueryBody): string | null {
-  if (body.kind === 'set') return firstNameOf(body.left)
+function firstNameOf(body: QueryBody, dialect: Dialect): string | null {
+  if (body.kind === 'set') return firstNameOf(body.left, dialect)
   if (body.kind === 'values') return 'column1'
   const [item] = body.items
-  return item === undefined ? null : item.alias || nameOf(item.expression)
+  return item === undefined || item.expression.kind === 'star'
+    ? null
+    : item.alias || nameOf(item.expression, dialect)
 }

@@ -34,7 +34,7 @@ const keySets = new WeakMap<ValueList, ReadonlySet<HashKey>>()
 export function keysOf(items: ValueList): ReadonlySet<HashKey> {
   const known = items.length > SHORT_LIST ? keySets.get(items) : undefined
   if (known !== undefined) return known
-  const keys = new Set(items.map(hashKeyOf))
+  const keys = new Set(items.map((item) => hashKeyOf(item)))
   if (items.length > SHORT_LIST) keySets.set(items, keys)
   return keys
 }
