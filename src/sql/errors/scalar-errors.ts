@@ -18,6 +18,7 @@ export const scalarErrors = {
   },
   TIME_UNIT_NOT_SUPPORTED: { number: 905, state: '0A000', text: 'unit "{0}" not supported for type {1}' },
   INVALID_TIME_FORMAT: { number: 906, state: '22007', text: '{0}' },
+  INVALID_NUMBER_FORMAT: { number: 907, state: '42601', text: '{0}' },
   INVALID_REGEX: { number: 910, state: '2201B', text: 'invalid regular expression: {0}' },
   REGEX_TOO_SLOW: {
     number: 911,

@@ -146,12 +146,16 @@ function show({ positions, hasPoint, isNegative }: Digits, { tokens, isFillMode,
 }
 
 /** Caches the parsed template, which is usually the same for all rows. */
-export function byTemplate<Kind>(round: (value: Kind, fraction: number) => Rounded): CompileCall {
+export function byTemplate<Kind>(
+  round: (value: Kind, fraction: number) => Rounded,
+  check?: (template: string) => void,
+): CompileCall {
   return (call, args) => {
     let known: string | null = null
     let template = readTemplate('')
     return strict((value: Kind, text: string) => {
       if (text !== known) {
+        check?.(text)
         template = readTemplate(text)
         known = text
       }

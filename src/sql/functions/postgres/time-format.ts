@@ -12,12 +12,12 @@ import {
 import { offsetText, sessionZone, type TimeZone } from '../../types/postgres/time-zone.ts'
 import { HOUR, MINUTE, SECOND, splitMicros, twoDigits } from '../../types/times.ts'
 import type { Decimal, Integer, Interval } from '../../types/value.ts'
-import { define, type SqlFunction, strict } from '../function.ts'
+import { type CompileCall, define, type SqlFunction, strict } from '../function.ts'
 import { ordinal, patterns, type TemplatePiece } from '../to-char.ts'
 import { byTemplate, roundedDecimal, roundedDouble } from '../to-char-number.ts'
 import { readByTemplate } from './time-scan.ts'
 import { templateParts } from './time-template.ts'
-import { toNumber } from './to-number.ts'
+import { checkNumberTemplate, toNumber } from './to-number.ts'
 import { defineZoned } from './zoned.ts'
 
 /** An empty template yields NULL. */
@@ -119,7 +119,12 @@ const toTimestamp = strict((text: string, template: string, zone: string) => {
   const time = timestampAt(days, micros - (offset ?? 0) * SECOND)
   return offset === null ? instantOf(time, sessionZone(zone)) : time
 })
-const integerToChar = byTemplate((value: Integer, fraction) =>
+
+function numberToChar<Kind>(round: Parameters<typeof byTemplate<Kind>>[0]): CompileCall {
+  return byTemplate(round, checkNumberTemplate)
+}
+
+const integerToChar = numberToChar((value: Integer, fraction) =>
   roundedDecimal({ units: BigInt(value), scale: 0 }, fraction),
 )
 
@@ -129,9 +134,9 @@ export const timeFormats: readonly SqlFunction[] = [
   ...defineZoned([1575, 1675], 'to_char', 'datetime text -> text', instantToChar, SLOW),
   define(1576, 'to_char', 'timestamp text -> text', localToChar, SLOW),
   define(1577, 'to_char', 'interval text -> text', strict(intervalToChar), SLOW),
-  define(1578, 'to_char', 'numeric text -> text', byTemplate<Decimal>(roundedDecimal), SLOW),
+  define(1578, 'to_char', 'numeric text -> text', numberToChar<Decimal>(roundedDecimal), SLOW),
   define(1579, 'to_char', 'int text -> text, bigint text -> text', integerToChar, SLOW),
-  define(1580, 'to_char', 'double text -> text', byTemplate(roundedDouble), {
+  define(1580, 'to_char', 'double text -> text', numberToChar(roundedDouble), {
     steps: { call: 35_000, character: 100 },
   }),
   define(1581, 'to_date', 'text text -> date', toDate, SLOW),

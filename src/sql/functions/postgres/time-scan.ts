@@ -179,6 +179,7 @@ function daysOfFields({ fields, names }: TemplateScanner): number | null {
   const year = signed < 0 ? signed + 1 : signed
   const january4 = daysOf(year, 1, 4)
   const first = isIso ? january4 - weekdayOf(january4) + 1 : january4 - 3
+  if (week && given === 0) throw invalid('cannot calculate day of year without year information')
   if (week) return first + (week - 1) * 7 + (isIso ? (weekday || 1) - 1 : 0)
   if (!dayOfYear || (month && day))
     return isDate(year, month || 1, day || 1) ? daysOf(year, month || 1, day || 1) : null

@@ -1,4 +1,4 @@
-/** to_number: reads a number by a template, as PostgreSQL does in the locale C. */
+/** to_number, which reads a number by a template as PostgreSQL does in the locale C, and the rules for such templates. */
 
 import { SqlFailure } from '../../errors/failure.ts'
 import type { Decimal } from '../../types/value.ts'
@@ -31,7 +31,7 @@ class NumberScanner {
 
   #read(pattern: string): void {
     if (pattern === '9' || pattern === '.') this.#readPosition()
-    else if (pattern === ',') this.#take(',')
+    else if (pattern === ',' && !this.#template.includes('FM')) this.#take(',')
     else if (pattern === 'MI' && this.#take('-')) this.isNegative = true
     else if (pattern === 'MI' || pattern === 'L') this.#at += /[\d.,+-]/.test(this.#next) ? 0 : 1
     else if (pattern === '') this.#at++
@@ -62,10 +62,23 @@ class NumberScanner {
 
 const SYNONYMS: Readonly<Record<string, string>> = { 0: '9', D: '.', G: ',' }
 
-export function toNumber(text: string, template: string): Decimal | null {
-  if (template === '') return null
+/** Throws if patterns contradict each other. */
+export function checkNumberTemplate(template: string): void {
   if (template.length > LONGEST_TEMPLATE)
     throw new SqlFailure('INVALID_ARGUMENT', [`a template has at most ${LONGEST_TEMPLATE} characters`])
+  const plain = template.replace(/"[^"]*"?/g, '"')
+  if (/[.D].*[.D]/is.test(plain)) throw new SqlFailure('INVALID_NUMBER_FORMAT', ['multiple decimal points'])
+  const signs: readonly string[] = plain.toUpperCase().match(/MI|PL|SG|PR|S/g) ?? []
+  if (signs.length > 1 && (signs.includes('S') || signs.includes('PR')))
+    throw new SqlFailure('INVALID_NUMBER_FORMAT', ['"S" and "PR" cannot be used together with another sign'])
+  // PostgreSQL drops what follows such a point, depending on the value.
+  if (/[.D][^09]/i.test(plain))
+    throw new SqlFailure('NOT_SUPPORTED', ['a point without digits inside a template', ''])
+}
+
+export function toNumber(text: string, template: string): Decimal | null {
+  if (template === '') return null
+  checkNumberTemplate(template)
   const patterns = Array.from(template.matchAll(PATTERN), ([, known = '', refused]) => {
     if (refused !== undefined) throw new SqlFailure('NOT_SUPPORTED', [`${refused} in to_number`, ''])
     return SYNONYMS[known.toUpperCase()] ?? known.toUpperCase()
