@@ -10,6 +10,7 @@ import { withoutModifiers } from '../types/postgres/cast-rules.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { isList, type Value } from '../types/value.ts'
 import { compare, comparisonNumbers, negated } from './bind-comparison.ts'
+import { matchedText } from './bind-pattern.ts'
 import { callNumber, callOperator, coerceForComparison } from './call.ts'
 import { BOOLEAN, coerce, condition, UNKNOWN } from './coerce.ts'
 import type { CallExpression, Expression } from './expression.ts'
@@ -67,8 +68,14 @@ function bindOperator(
   let test: Expression
   if (comparison !== undefined) test = compare(binder, comparison, value, element, at)
   else if (like !== undefined)
-    test = callNumber(FUNCTION[like as 'like' | 'ilike'], [value, element], at, inputs)
-  else test = callOperator(operator, [value, element], at, inputs)
+    test = callNumber(FUNCTION[like as 'like' | 'ilike'], [matchedText(value, inputs), element], at, inputs)
+  else
+    test = callOperator(
+      operator,
+      [operator.includes('~') ? matchedText(value, inputs) : value, element],
+      at,
+      inputs,
+    )
   if (test.type.kind !== 'boolean') throw new SqlFailure('NOT_AN_ARRAY', ['operator to yield boolean'], at)
   const right = test.kind === 'call' && test.args.length === 2 ? test.args[1] : undefined
   if (right?.kind === 'column' || (right?.kind === 'call' && CASTS.has(right.function)))

@@ -11,9 +11,9 @@ import type { TypeKind } from '../types/sql-type.ts'
 import { isExpanded } from './bind-containers.ts'
 import { coerceForComparison } from './call.ts'
 import { bindOperands } from './classic-json.ts'
-import { BOOLEAN, condition, resolveUnknown, UNKNOWN } from './coerce.ts'
+import { BOOLEAN, condition, resolveUnknown, STRUCTURED, UNKNOWN } from './coerce.ts'
 import type { Expression } from './expression.ts'
-import { assume, STRUCTURED } from './inputs.ts'
+import { assume } from './inputs.ts'
 import type { Binder } from './scope.ts'
 
 type RowSyntax = Extract<ExpressionSyntax, { readonly kind: 'array' | 'row' }>

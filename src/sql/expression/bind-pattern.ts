@@ -5,8 +5,9 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { negativeForm } from './bind-comparison.ts'
 import { callNumber, callOperator } from './call.ts'
+import { STRUCTURED } from './coerce.ts'
 import type { Expression } from './expression.ts'
-import { STRUCTURED, type StatementInputs } from './inputs.ts'
+import type { StatementInputs } from './inputs.ts'
 import type { Binder } from './scope.ts'
 
 export function bindLike(

@@ -25,6 +25,8 @@ import { OpenType } from './open-type.ts'
 export const TEXT: SqlType = { kind: 'text' }
 export const BOOLEAN: SqlType = { kind: 'boolean' }
 export const UNKNOWN: SqlType = { kind: 'unknown' }
+/** The type of an array or object parameter. It is `unknown`, but a plan for strings is not reused for it. */
+export const STRUCTURED: SqlType = { kind: 'unknown' }
 
 export type DecimalType = Extract<SqlType, { readonly kind: 'decimal' }>
 
@@ -141,6 +143,21 @@ function coerceInPostgres(
     )
     const args = items.map((item) => coerceInPostgres(item as Expression, type.element, how, at, inputs))
     return { ...expression, type, function: CONTAINER.array, args }
+  }
+  if (from === STRUCTURED && type.kind === 'array') {
+    const keepsJson: Expression = {
+      kind: 'constant',
+      type: BOOLEAN,
+      value: type.element.kind.startsWith('json'),
+    }
+    const texts = castTo(expression, { kind: 'array', element: UNKNOWN }, at, CONTAINER.arrayOfJson)
+    return coerceInPostgres(
+      { ...texts, args: [{ ...expression, type: TEXT }, keepsJson] },
+      type,
+      how,
+      at,
+      inputs,
+    )
   }
   if (from instanceof OpenType) from.determine(withoutModifiers(asPostgresType(type)))
   if (!canCast(from, type, how)) {

@@ -13,7 +13,7 @@ import { integerOf } from '../types/integer.ts'
 import { readNumeric } from '../types/numeric.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Decimal, Value } from '../types/value.ts'
-import { BOOLEAN, type DecimalType, isSameType, UNKNOWN } from './coerce.ts'
+import { BOOLEAN, type DecimalType, isSameType, STRUCTURED, UNKNOWN } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { QueryMeter } from './query-meter.ts'
 
@@ -61,9 +61,6 @@ export type ParameterInput =
   | JsonNumber
   | { readonly json: string }
   | TypedValue
-
-/** The type of an array or object parameter. It is `unknown`, but a plan for strings is not reused for it. */
-export const STRUCTURED: SqlType = { kind: 'unknown' }
 
 export interface TypedValue {
   readonly type: SqlType

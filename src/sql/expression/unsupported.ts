@@ -19,6 +19,10 @@ const RANKS = 'use COUNT(*) FILTER (WHERE x < $1) + 1 to compute the rank of a v
 const calls: ReadonlyMap<string, string> = new Map([
   ['file', 'store the contents of the file in a BYTES column, or its path in a TEXT column'],
   ...['rank', 'dense_rank', 'percent_rank', 'cume_dist'].map((name) => [name, RANKS] as const),
+  ...['json', 'jsonb']
+    .flatMap((kind) => [`${kind}_populate_record`, `${kind}_populate_recordset`])
+    .map((name) => [name, 'use JSON_TO_RECORD or JSON_TO_RECORDSET with a column definition list'] as const),
+  ['jsonb_path_match', 'compare the result of JSONB_PATH_QUERY_FIRST'],
   ['vector_search', "use ORDER BY COSINE_DISTANCE(column, '[…]') LIMIT n to find the nearest rows"],
 ])
 

@@ -1,5 +1,6 @@
 /** JSON trees: parsed documents with exact numbers, and their canonical text, as PostgreSQL prints jsonb. */
 
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { endOfString } from './json.ts'
 
@@ -38,17 +39,19 @@ export function parseTree(
     else while (isInWord(text.charCodeAt(at))) at++
     return scalar(text.slice(start, at))
   }
-  const value = (): JsonTree => {
+  const value = (depth: number): JsonTree => {
     const first = peek()
     if (first !== '[' && first !== '{') return token()
+    // The builders of `classic` do not limit the depth.
+    if (depth > limits.sqlJsonDepth) throw new SqlFailure('JSON_TOO_DEEP', [`${limits.sqlJsonDepth}`])
     at++
     const container = first === '[' ? [] : new Map<string, JsonTree>()
-    if (container instanceof Map) while (peek() !== '}') container.set(unquote(token()), value())
-    else while (peek() !== ']') (container as JsonTree[]).push(value())
+    if (container instanceof Map) while (peek() !== '}') container.set(unquote(token()), value(depth + 1))
+    else while (peek() !== ']') (container as JsonTree[]).push(value(depth + 1))
     at++
     return container
   }
-  return value()
+  return value(1)
 }
 
 /** Whether a number or keyword continues with this code unit: it is not whitespace, a comma or a closing bracket. */

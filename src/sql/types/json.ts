@@ -55,9 +55,10 @@ function hasLoneSurrogate(text: string): boolean {
 }
 
 /** Limits the depth, so that other code can traverse values recursively. Brackets in strings do not count. */
-function checkDepth(text: string): void {
+export function checkDepth(text: string, enclosing = 0): void {
+  if (enclosing + text.length <= limits.sqlJsonDepth) return
   const marks = /["[\]{}]/g
-  let depth = 0
+  let depth = enclosing
   for (let found = marks.exec(text); found !== null; found = marks.exec(text)) {
     const [mark] = found
     if (mark === '"') marks.lastIndex = endOfString(text, found.index)

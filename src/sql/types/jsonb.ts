@@ -5,7 +5,7 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { isJson } from './json.ts'
+import { checkDepth, isJson } from './json.ts'
 import {
   canonicalScalar,
   type JsonTree,
@@ -54,6 +54,12 @@ export function checkJson(text: string): string {
 /** The input function of jsonb. */
 export function readJsonb(text: string): Jsonb {
   return jsonbOf(checkJson(text))
+}
+
+/** For a value that contains others, which may already be as deep as a value can be. */
+export function nestedJsonb(canonical: string): Jsonb {
+  checkDepth(canonical)
+  return new Jsonb(canonical)
 }
 
 /** Exponents may make a document this many characters longer, so that the work stays linear in its length. */

@@ -18,4 +18,5 @@ export const CONTAINER = {
   jsonPath: 1213,
   jsonbSubscript: 1214,
   withKeys: 1215,
+  arrayOfJson: 1216,
 } as const

@@ -41,7 +41,7 @@ function objectOf(kind: JsonKind, members: readonly Member[]): JsonValue {
 function convert(kind: JsonKind): CompileCall {
   return nonStrict(([value = null, isPretty], call) => {
     if (value === null || isPretty === null) return null
-    return jsonValue(kind, new JsonWriter(kind).write(value, typeAt(call, 0), isPretty ? ',\n ' : ','))
+    return jsonValue(kind, new JsonWriter(kind).write(value, typeAt(call, 0), 0, isPretty ? ',\n ' : ','))
   })
 }
 

@@ -5,6 +5,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
+import { checkDepth } from '../../types/json.ts'
 import { canonicalScalar, sortedMembers } from '../../types/json-tree.ts'
 import { Jsonb, jsonbOf } from '../../types/jsonb.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
@@ -69,17 +70,19 @@ export class JsonWriter {
     this.#kind = kind
   }
 
-  /** `separator` stands between the outermost elements or fields of json. */
-  write(value: Value, type: SqlType, separator = ','): string {
+  /** `depth` counts the containers around the value. `separator` stands between the items of json at this level. */
+  write(value: Value, type: SqlType, depth = 1, separator = ','): string {
     if (value === null) return 'null'
     const items = value as readonly Value[]
     if (type.kind === 'array') {
-      const texts = items.map((item) => this.write(item, type.element))
+      const texts = items.map((item) => this.write(item, type.element, depth + 1))
       return this.#kind === 'json' ? `[${texts.join(separator)}]` : canonicalArray(texts)
     }
+    if (type.kind === 'json' || type.kind === 'jsonb') checkDepth(String(value), depth)
     if (type.kind !== 'record') return this.#counted(this.#scalar(value, type))
     const members = type.fields.map(
-      ({ name, type: field }, at) => [this.#counted(name), this.write(items[at] ?? null, field)] as const,
+      ({ name, type: field }, at) =>
+        [this.#counted(name), this.write(items[at] ?? null, field, depth + 1)] as const,
     )
     if (this.#kind === 'jsonb') return canonicalObject(new Map(members))
     return `{${members.map(([name, text]) => `${JSON.stringify(name)}:${text}`).join(separator)}}`

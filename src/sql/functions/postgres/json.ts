@@ -1,9 +1,10 @@
 /** Functions of the `postgres` dialect: operators and functions that read json and jsonb. */
 
+import { SqlFailure } from '../../errors/failure.ts'
 import { endOfString } from '../../types/json.ts'
 import { type JsonTree, parseTree, sortedMembers, unquote } from '../../types/json-tree.ts'
 import type { Jsonb } from '../../types/jsonb.ts'
-import type { Value } from '../../types/value.ts'
+import { shortened, type Value } from '../../types/value.ts'
 import { checkLength } from '../characters.ts'
 import { type CompileCall, define, nonStrict, type SqlFunction, specialForm, strict } from '../function.ts'
 import { jsonFunctions, namesIn } from '../json.ts'
@@ -144,6 +145,15 @@ function hasNames(quantifier: 'some' | 'every'): CompileCall {
   })
 }
 
+/** The elements of a JSON array as the texts that an array of any type is read from. */
+function arrayOfJson(text: string, keepsJson: boolean): ValueList {
+  if (typeOf(text) !== 'array') throw new SqlFailure('MALFORMED_LITERAL', ['array', shortened(text)])
+  return Array.from(membersOf(text, rootSpan(text)), (part) => {
+    const found = sqlTextOf(text, part)
+    return keepsJson && found !== null ? text.slice(part.start, part.end) : found
+  })
+}
+
 const naming = { steps: { call: 2_500, character: 60 } }
 
 const jsonbReaders: readonly SqlFunction[] = [
@@ -152,6 +162,7 @@ const jsonbReaders: readonly SqlFunction[] = [
   define(1342, '?&,jsonb_exists_all', 'jsonb text[] -> boolean', hasNames('every'), naming),
   define(1343, '@>,jsonb_contains', 'jsonb jsonb -> boolean', contains(0), parsing),
   define(1344, '<@,jsonb_contained', 'jsonb jsonb -> boolean', contains(1), parsing),
+  define(CONTAINER.arrayOfJson, 'array', [], strict(arrayOfJson), { ...specialForm, ...parsing }),
   define(1345, 'jsonb_pretty', 'jsonb -> text', strict(pretty), parsing),
   define(CONTAINER.jsonbSubscript, 'subscript', [], atPath(partOf('jsonb')), { ...specialForm, ...scanning }),
 ]

@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../../errors/failure.ts'
 import { unquote } from '../../types/json-tree.ts'
-import { Jsonb } from '../../types/jsonb.ts'
+import { Jsonb, nestedJsonb } from '../../types/jsonb.ts'
 import { shortened, type Value } from '../../types/value.ts'
 import { define, nonStrict, type SqlFunction, strict } from '../function.ts'
 import { type JsonSpan, jsonKind, membersOf, rootSpan, spanAtPath } from '../json-text.ts'
@@ -32,7 +32,7 @@ function concatenate(a: Jsonb, b: Jsonb): Jsonb {
   if (left instanceof Map && right instanceof Map)
     return new Jsonb(canonicalObject(new Map([...left, ...right])))
   const elements = (Array.isArray(left) ? left : [a.text]).concat(Array.isArray(right) ? right : [b.text])
-  return new Jsonb(canonicalArray(elements))
+  return nestedJsonb(canonicalArray(elements))
 }
 
 /** Removes the members with these keys, or the elements that are these strings. */
@@ -100,7 +100,7 @@ function changeAt(document: Jsonb, path: Path, change: Change): Jsonb {
   if (contents === null) return document
   if (contents instanceof Map) change.member(contents, step)
   else change.element(contents, index < 0 ? index + contents.length : index)
-  return new Jsonb(text.slice(0, part.start) + textOfContents(contents) + text.slice(part.end))
+  return nestedJsonb(text.slice(0, part.start) + textOfContents(contents) + text.slice(part.end))
 }
 
 function isEmpty({ text }: Jsonb): boolean {

@@ -3,7 +3,7 @@
 import { SqlFailure } from '../../errors/failure.ts'
 import { isJson } from '../../types/json.ts'
 import { type JsonTree, parseTree, sortedMembers, treeText, unquote } from '../../types/json-tree.ts'
-import { Jsonb } from '../../types/jsonb.ts'
+import { type Jsonb, nestedJsonb } from '../../types/jsonb.ts'
 import { shortened } from '../../types/value.ts'
 import { define, type SqlFunction, strict } from '../function.ts'
 import { defineSet, type SetFunction } from '../set-function.ts'
@@ -58,7 +58,7 @@ function query({ text }: Jsonb, path: string): JsonTree[] {
 }
 
 function jsonbOfTree(tree: JsonTree | undefined): Jsonb | null {
-  return tree === undefined ? null : new Jsonb(treeText(tree))
+  return tree === undefined ? null : nestedJsonb(treeText(tree))
 }
 
 const searching = { steps: { call: 5_000, character: 60 } }
