@@ -1,6 +1,7 @@
 /** Binding of calls by name: functions, and aggregates where the scope allows them. */
 
 import { must } from '../../lib/assert.ts'
+import { POSTGRES_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/aggregate.ts'
 import { groupingFunction } from '../functions/aggregates.ts'
@@ -9,9 +10,12 @@ import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functi
 import { resolve } from '../functions/resolve.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
+import { canCast } from '../types/postgres/cast-rules.ts'
+import { builtinNamed } from '../types/postgres/type-names.ts'
 import { bindSetCall } from './bind-set-call.ts'
 import { callOf, castArguments, dialectOf, isRowIndependent, refuseCall, resultOf } from './call.ts'
 import { bindAsPath, withOneJsonType } from './classic-json.ts'
+import { coerce } from './coerce.ts'
 import type { CallExpression, Expression } from './expression.ts'
 import type { StatementInputs } from './inputs.ts'
 import { comparable, withText } from './json-operands.ts'
@@ -51,6 +55,7 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   const bound = withOneJsonType(binder, name, given)
   const call =
     callOf(functionsNamed(name, dialectOf(bound, inputs)), bound, at, inputs) ??
+    castByName(name, bound, at, inputs) ??
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
   const isSchema = call.kind === 'call' && call.function === FUNCTION.currentSchema
@@ -72,6 +77,26 @@ const COMPARING: ReadonlySet<string> = new Set([
 function byValue(call: CallExpression, inputs: StatementInputs): Expression {
   const args = call.args.map((arg) => comparable(arg, inputs))
   return withText({ ...call, type: must(args[0], 'argument').type, args }, call.type)
+}
+
+/** In PostgreSQL, the name of a type is also a cast function: float8(n). Null for any other call. */
+function castByName(
+  name: string,
+  [arg, other]: readonly Expression[],
+  at: number,
+  inputs: StatementInputs,
+): Expression | null {
+  if (inputs.environment.dialect !== 'postgres' || arg === undefined || other !== undefined) return null
+  const type = builtinNamed({ name, isExact: true, parameters: [], isArray: false, at })
+  return type !== null && canCast(arg.type, type, 'explicit')
+    ? coerce(arg, type, 'explicit', at, inputs)
+    : null
+}
+
+/** P1: equal intervals are one value for DISTINCT. The declared precision tells accumulate.ts so. */
+function withEqualIntervals(arg: Expression, inputs: StatementInputs): Expression {
+  if (arg.type.kind !== 'interval' || inputs.environment.clusterVersion < POSTGRES_LEVEL) return arg
+  return coerce(arg, { kind: 'interval', modifiers: [6] }, 'implicit', -1, inputs)
 }
 
 function bindWindowCall(
@@ -129,7 +154,7 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
   const aggregate: Aggregate = {
     aggregate: found.callee,
     type: resultOf(found.signature, cast, scope.inputs),
-    args: cast,
+    args: isDistinct ? cast.map((arg) => withEqualIntervals(arg, scope.inputs)) : cast,
     isDistinct,
     filter:
       syntax.filter === null

@@ -70,7 +70,8 @@ export function callOperator(
   const callees = functionsNamed(name, dialect)
   const known = args.find(({ type }) => type.kind !== 'unknown')
   if (known !== undefined && args.length === 2 && args.some(({ type }) => type.kind === 'unknown')) {
-    const type = dialect === 'postgres' ? withoutModifiers(asPostgresType(known.type)) : known.type
+    const declared = dialect === 'postgres' ? withoutModifiers(asPostgresType(known.type)) : known.type
+    const type = declared.kind === 'text' ? TEXT : declared
     const assumed = args.map(() => type)
     const found = resolve(callees, assumed, inputs)
     if (found !== null && isExactly(found.signature, assumed)) {

@@ -6,11 +6,11 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import { withTextTimes } from '../functions/postgres/json-builders.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
+import { isComparable } from '../types/postgres/cast-rules.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { castTo, coerce, isSameType, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import type { StatementInputs } from './inputs.ts'
-import { isComparable } from './postgres-comparison.ts'
 
 export const JSON_TYPE: SqlType = { kind: 'json' }
 export const JSONB_TYPE: SqlType = { kind: 'jsonb' }

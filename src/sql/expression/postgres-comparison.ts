@@ -2,19 +2,12 @@
 
 import { decimalText } from '../types/decimal.ts'
 import { asPostgresType } from '../types/postgres/builtin-types.ts'
-import { canCast, postgresCommonType, withoutModifiers } from '../types/postgres/cast-rules.ts'
+import { canCast, isComparable, postgresCommonType, withoutModifiers } from '../types/postgres/cast-rules.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Decimal, Value } from '../types/value.ts'
 import { coerce, type DecimalType, isSameType, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { assume, type StatementInputs } from './inputs.ts'
-
-/** Whether the type has equality and ordering operators. */
-export function isComparable(given: SqlType): boolean {
-  const type = asPostgresType(given)
-  if (type.kind === 'record') return type.fields.every((field) => isComparable(field.type))
-  return type.kind === 'array' ? isComparable(type.element) : type.kind !== 'json' && type.kind !== 'void'
-}
 
 /** Null if no operator takes the arguments. A column gets no needless cast, so that its indexes stay usable. */
 export function comparedOperands(

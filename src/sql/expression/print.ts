@@ -96,6 +96,7 @@ export function printLiteral(value: PrintedValue, type: SqlType): string {
     case 'int':
     case 'bigint':
     case 'decimal':
+    case 'numeric':
       return text
     case 'float':
     case 'double':

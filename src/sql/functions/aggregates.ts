@@ -67,6 +67,8 @@ function define(
   return { names: called.split(','), signatures: all, takesNulls, dependsOnOrder, isOrderedSet, collectors }
 }
 
+export { define as defineAggregate }
+
 function typeOf({ args }: Call, at = 0): SqlType {
   return must(args[at], 'argument').type
 }

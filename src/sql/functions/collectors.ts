@@ -184,14 +184,18 @@ export class SumOfIntervals implements Collector {
 
 export class Extreme implements Collector {
   readonly #sign: 1 | -1
+  /** The least order at which a value replaces the best one. */
+  readonly #threshold: number
   #best: Value = null
 
-  constructor(sign: 1 | -1) {
+  /** `takesLast` chooses among equal values such as 1.0 and 1.00. */
+  constructor(sign: 1 | -1, takesLast = false) {
+    this.#threshold = takesLast ? 0 : 1
     this.#sign = sign
   }
 
   add(value: Value): void {
-    if (this.#best === null || this.#sign * compareValues(value, this.#best) > 0)
+    if (this.#best === null || this.#sign * compareValues(value, this.#best) >= this.#threshold)
       this.#best = retainValue(value)
   }
 

@@ -63,12 +63,12 @@ function logarithmOf(x: number, evaluate: (x: number) => number): number {
   return evaluate(x)
 }
 
-function squareRoot(x: number): number {
+export function squareRoot(x: number): number {
   if (x < 0) throw new SqlFailure('NO_POWER', ['cannot take square root of a negative number'])
   return Math.sqrt(x)
 }
 
-function powerOf(x: number, y: number): number {
+export function powerOf(x: number, y: number): number {
   if (x === 0 && y < 0) throw new SqlFailure('NO_POWER', ['zero raised to a negative power is undefined'])
   if (x < 0 && Number.isFinite(y) && !Number.isInteger(y)) {
     throw new SqlFailure('NO_POWER', [

@@ -43,7 +43,7 @@ export function resolve<Kind extends Callable>(
   return best
 }
 
-function resolveInPostgres<Kind extends Callable>(
+export function resolveInPostgres<Kind extends Callable>(
   callees: readonly Kind[],
   types: readonly SqlType[],
 ): ResolvedCall<Kind> | null {

@@ -11,8 +11,10 @@ import type { PipelineGrouping, PipelinePlan } from '../executor/pipeline/pipeli
 import { readExpression, writeExpression } from '../expression/codec.ts'
 import type { EvalFrame, Expression } from '../expression/expression.ts'
 import { evaluateHoisted, isFrozen, rewriteExpression } from '../expression/hoist.ts'
-import type { Aggregate } from '../functions/aggregate.ts'
+import type { Aggregate, AggregateFunction } from '../functions/aggregate.ts'
 import { aggregateFunctions } from '../functions/aggregates.ts'
+import { aggregatesNamed } from '../functions/function-table.ts'
+import { resolveInPostgres } from '../functions/resolve.ts'
 import type { SortKey } from '../planner/access-path.ts'
 import { readType, writeType } from '../types/type-codec.ts'
 import type { Value } from '../types/value.ts'
@@ -95,7 +97,8 @@ class QueryEncoder {
 
   readonly #aggregate = ({ aggregate, type, args, isDistinct, filter, order }: Aggregate): void => {
     const { writer } = this
-    writer.text(must(aggregate.names[0], 'name of an aggregate'))
+    const prefix = aggregateFunctions.includes(aggregate) ? '' : POSTGRES_PREFIX
+    writer.text(prefix + must(aggregate.names[0], 'name of an aggregate'))
     writeType(writer, type)
     writer.list(args, this.#expression)
     writer.u8(Number(isDistinct))
@@ -154,13 +157,22 @@ function readGrouping(reader: ByteReader): PipelineGrouping {
   }
 }
 
+/** It precedes the name of an aggregate of the `postgres` dialect, whose overload follows from its arguments. */
+const POSTGRES_PREFIX = 'pg_catalog.'
+
+function aggregateNamed(name: string, args: readonly Expression[]): AggregateFunction | undefined {
+  if (!name.startsWith(POSTGRES_PREFIX)) return aggregateFunctions.find(({ names }) => names.includes(name))
+  const types = args.map(({ type }) => type)
+  return resolveInPostgres(aggregatesNamed(name.slice(POSTGRES_PREFIX.length), 'postgres'), types)?.callee
+}
+
 function readAggregate(reader: ByteReader): Aggregate {
-  const name = reader.text()
-  const aggregate = aggregateFunctions.find(({ names }) => names.includes(name))
+  const [name, type] = [reader.text(), readType(reader)]
+  const args = reader.list(() => readExpression(reader))
   return {
-    aggregate: must(aggregate, 'aggregate of a result query'),
-    type: readType(reader),
-    args: reader.list(() => readExpression(reader)),
+    aggregate: must(aggregateNamed(name, args), 'aggregate of a result query'),
+    type,
+    args,
     isDistinct: reader.u8() === 1,
     filter: readOptional(reader, () => readExpression(reader)),
     order: reader.list(() => readSortKey(reader)),

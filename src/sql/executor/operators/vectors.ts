@@ -2,6 +2,7 @@
 
 import type { EvalFrame, Expression } from '../../expression/expression.ts'
 import { cheapOperationOf } from '../../functions/arithmetic.ts'
+import { numericOperationOf } from '../../functions/postgres/numerics.ts'
 import type { Value } from '../../types/value.ts'
 import type { Batch, Column } from './batch.ts'
 import type { Layout } from './layout.ts'
@@ -18,7 +19,8 @@ export function compileVector(expression: Expression, layout: Layout): EvaluateB
   if (expression.kind === 'value') {
     return ({ count }, { values }) => new Array<Value>(count).fill(values[expression.index] as Value)
   }
-  const operation = expression.kind === 'call' ? cheapOperationOf(expression) : null
+  const operation =
+    expression.kind === 'call' ? (cheapOperationOf(expression) ?? numericOperationOf(expression)) : null
   if (expression.kind !== 'call' || operation === null) return null
   const [first, second] = expression.args.map((arg) => compileVector(arg, layout))
   if (!first || !second) return null

@@ -128,3 +128,10 @@ export function postgresCommonType(
   }
   return withoutModifiers(found ?? { kind: 'text' })
 }
+
+/** Whether the type has equality and ordering operators. */
+export function isComparable(given: SqlType): boolean {
+  const type = asPostgresType(given)
+  if (type.kind === 'record') return type.fields.every((field) => isComparable(field.type))
+  return type.kind === 'array' ? isComparable(type.element) : type.kind !== 'json' && type.kind !== 'void'
+}

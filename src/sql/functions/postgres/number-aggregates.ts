@@ -1,0 +1,139 @@
+/** Aggregates whose results or types differ in the `postgres` dialect: sums, means, extremes and variances. */
+
+import { must } from '../../../lib/assert.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import { checkNumeric } from '../../types/numeric.ts'
+import {
+  exactProduct,
+  exactSum,
+  negatedNumeric,
+  numericQuotient,
+  numericRoot,
+  wholeNumeric,
+} from '../../types/numeric-arithmetic.ts'
+import { asPostgresType, postgresTypeText } from '../../types/postgres/builtin-types.ts'
+import { isComparable, withoutModifiers } from '../../types/postgres/cast-rules.ts'
+import type { Decimal, Value } from '../../types/value.ts'
+import type { Aggregate, AggregateFunction, Collector } from '../aggregate.ts'
+import { defineAggregate } from '../aggregates.ts'
+import { Extreme, Folded, Mean, SumOfDoubles, SumOfIntegers, SumOfIntervals } from '../collectors.ts'
+import { type ResultTypeRule, signature } from '../function.ts'
+import { Variance } from '../statistics.ts'
+import { checked } from './floats.ts'
+
+type Call = Pick<Aggregate, 'type' | 'args'>
+
+interface ExactSums {
+  readonly count: number
+  readonly sum: Decimal
+  readonly squares: Decimal
+}
+
+const ZERO = wholeNumeric(0)
+
+/** Exact sums of integers or numerics. Integers are added as such, which is much faster. */
+class ExactCollector implements Collector {
+  readonly heldBytes = 0
+  readonly #result: (sums: ExactSums) => Value
+  readonly #needsSquares: boolean
+  readonly #integers = new SumOfIntegers()
+  #count = 0
+  #sum = ZERO
+  #squares = ZERO
+
+  constructor(result: (sums: ExactSums) => Value, needsSquares = false) {
+    this.#result = result
+    this.#needsSquares = needsSquares
+  }
+
+  add(value: Value): void {
+    this.#count++
+    if (typeof value === 'object') this.#sum = exactSum(this.#sum, value as Decimal)
+    else this.#integers.add(value)
+    if (!this.#needsSquares) return
+    const number = typeof value === 'object' ? (value as Decimal) : wholeNumeric(value as number)
+    this.#squares = exactSum(this.#squares, exactProduct(number, number))
+  }
+
+  merge(other: this): void {
+    this.#count += other.#count
+    this.#integers.merge(other.#integers)
+    this.#sum = exactSum(this.#sum, other.#sum)
+    this.#squares = exactSum(this.#squares, other.#squares)
+  }
+
+  result(): Value {
+    if (this.#count === 0) return null
+    const sum = exactSum(this.#sum, wholeNumeric(this.#integers.total ?? 0))
+    return this.#result({ count: this.#count, sum, squares: this.#squares })
+  }
+}
+
+function sumOf({ type: { kind } }: Call): () => Collector {
+  if (kind === 'bigint') return () => new SumOfIntegers()
+  if (kind === 'interval') return () => new SumOfIntervals(false)
+  if (kind === 'numeric') return () => new ExactCollector(({ sum }) => checkNumeric(sum))
+  const add = checked((a, b) => a + b, kind === 'real')
+  return () => new Folded<number>(add)
+}
+
+function meanOf({ type: { kind } }: Call): () => Collector {
+  if (kind === 'interval') return () => new SumOfIntervals(true)
+  if (kind === 'double') return () => new Mean(new SumOfDoubles())
+  return () => new ExactCollector(({ sum, count }) => numericQuotient(sum, wholeNumeric(count)))
+}
+
+const NUMBERS = 'whole -> numeric, numeric -> numeric, double -> double'
+
+/** `lost` is the number of degrees of freedom that the estimate loses: 1 for a sample. */
+function variance(called: string, lost: 0 | 1, isDeviation: boolean): AggregateFunction {
+  const ofDoubles = (squares: number, count: number): Value => {
+    if (count <= lost) return null
+    return isDeviation ? Math.sqrt(squares / (count - lost)) : squares / (count - lost)
+  }
+  const exactly = ({ count, sum, squares }: ExactSums): Value => {
+    if (count <= lost) return null
+    const spread = exactSum(
+      exactProduct(wholeNumeric(count), squares),
+      negatedNumeric(exactProduct(sum, sum)),
+    )
+    if (spread.units === 0n) return ZERO
+    const result = numericQuotient(spread, wholeNumeric(BigInt(count) * BigInt(count - lost)))
+    return isDeviation ? numericRoot(result, result.scale) : result
+  }
+  return defineAggregate(
+    called,
+    NUMBERS,
+    ({ type }) =>
+      () =>
+        type.kind === 'double' ? new Variance(ofDoubles) : new ExactCollector(exactly, true),
+  )
+}
+
+/** A `character` keeps its length, which says how it is padded. */
+const extremeType: ResultTypeRule = ([given]) => {
+  const type = given?.kind === 'embedding' ? given : asPostgresType(must(given, 'argument'))
+  if (!isComparable(type) || type.kind === 'jsonb')
+    throw new SqlFailure('NO_COMPARISON', ['an ordering', postgresTypeText(type)])
+  if (type.kind !== 'text') return withoutModifiers(type)
+  return type.variant === 'bpchar' ? type : { kind: 'text' }
+}
+
+function extreme(name: string, sign: 1 | -1): AggregateFunction {
+  return defineAggregate(name, [signature('any -> first', extremeType)], () => () => new Extreme(sign, true))
+}
+
+export const numberAggregates: readonly AggregateFunction[] = [
+  defineAggregate(
+    'sum',
+    'smallint -> bigint, int -> bigint, bigint -> numeric, numeric -> numeric, real -> real, double -> double, interval -> interval',
+    sumOf,
+  ),
+  defineAggregate('avg,mean', `${NUMBERS}, interval -> interval`, meanOf),
+  extreme('max', 1),
+  extreme('min', -1),
+  variance('stddev,stddev_samp', 1, true),
+  variance('stddev_pop', 0, true),
+  variance('variance,var_samp', 1, false),
+  variance('var_pop', 0, false),
+]
