@@ -55,6 +55,8 @@ export interface BoundStatement {
 export interface RunOutput {
   /** While this is true, no method is called and the run is paused. Call StatementRun.resume() when it changes. */
   readonly isFull: boolean
+  /** It is full because its portal has reached the row limit of an Execute, so no statement is in progress. */
+  readonly isSuspended?: boolean
   /** Called once for a statement that returns rows, before the first of them. */
   begin(columns: readonly DescribedColumn[], index: number): void
   /** `row` is reused, and may be longer than the columns. Returns its size in bytes. May throw SqlFailure. */
@@ -62,7 +64,7 @@ export interface RunOutput {
   /** `tag` is PostgreSQL's command tag, such as `INSERT 0 1`. A text without statements completes nothing. */
   complete(tag: string, index: number): void
   notice(report: ErrorReport): void
-  /** The last call, also while `isFull`. After a FATAL error the frontend must close the connection. */
+  /** The last call. A success may come while `isFull`. After a FATAL error the frontend must close the connection. */
   end(error: ErrorReport | null, workMs: number): void
 }
 

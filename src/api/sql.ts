@@ -4,6 +4,7 @@ import type { JsonNumber } from '../lib/exact-json.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'
 import type { Dialect } from '../sql/environment.ts'
+import type { ErrorReport } from '../sql/errors/error-report.ts'
 import type { SqlFailure } from '../sql/errors/failure.ts'
 import type { TypedValue } from '../sql/expression/inputs.ts'
 import type { SqlType } from '../sql/types/sql-type.ts'
@@ -24,6 +25,8 @@ export interface ResultColumn {
 export interface RowSink {
   /** The response has no room for more results. */
   readonly isOver?: boolean
+  /** It passes its rows on at once, so their bytes are not charged to the query. */
+  readonly isStreaming?: boolean
   /** `row` is reused for the next row. Returns the bytes that the row now takes, which are charged to the query. */
   add(row: readonly Value[]): number
 }
@@ -86,7 +89,8 @@ export type StatementResult =
         readonly count: number
       } | null
     }
-  | { readonly kind: 'done'; readonly message: string; readonly count: number }
+  /** `notice` is for a PostgreSQL client, which does not get the message. */
+  | { readonly kind: 'done'; readonly message: string; readonly count: number; readonly notice?: ErrorReport }
 
 /** Why a request ended early: a SQL error, or the cluster refused or lost a statement. */
 export type StatementError = (

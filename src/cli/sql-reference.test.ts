@@ -13,7 +13,7 @@ const PAGE = 'docs/reference/sql-statements.md'
 const markdown = readFileSync(join(projectRoot(), PAGE), 'utf8')
 
 /** One statement of each kind, with its keywords in capitals. A new kind does not compile until it is listed here. */
-const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported'>, string>> = {
+const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported' | 'session'>, string>> = {
   select: 'SELECT 1',
   insert: 'INSERT INTO t values (1)',
   update: 'UPDATE t SET a = 1',

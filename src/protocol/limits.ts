@@ -157,6 +157,16 @@ export const limits = {
   sqlJsonSteps: 100_000,
   /** Encoded size of a row's primary key, or of its indexed columns. */
   sqlKeyBytes: 4 * KiB,
+  /** Characters in the names and values of the settings of one SQL session. */
+  sqlSettingsLength: 64 * KiB,
+  /** Memory for the prepared statements of one PostgreSQL connection. */
+  sqlPreparedBytes: 16 * MiB,
+  /** Memory for the named prepared statements of all connections of one node. */
+  sqlAllPreparedBytes: 256 * MiB,
+  /** Length of a prepared statement whose syntax tree and plan are kept. */
+  sqlPreparedLength: 32 * KiB,
+  /** How long a query may keep its snapshot while it waits for its client. */
+  sqlPausedMs: 600_000,
   /** Statements in one SQL request. */
   sqlStatements: 10_000,
   /** Tokens in one SQL request. */

@@ -22,3 +22,10 @@ export function actorOf({ account }: Principal): Actor | null {
   if (now?.isOn !== true) return null
   return { user: now.name, owner: ownerOf(now), role: now.role, revision: now.revision }
 }
+
+/** Whether the principal still has the privileges that it had when `actor` was made. */
+export function isUnchanged({ revision }: Actor, { account }: Principal): boolean {
+  if (account === null) return true
+  const { now } = account
+  return now?.isOn === true && now.revision === revision
+}

@@ -39,6 +39,7 @@ const STATEMENTS: { readonly [K in Kind]: readonly [role: AccountRole, what: str
   begin: ['user', ''],
   commit: ['user', ''],
   rollback: ['user', ''],
+  session: ['user', ''],
   'use namespace': ['user', ''],
   // Authorized as the equivalent SELECT.
   subscribe: ['user', ''],

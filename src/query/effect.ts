@@ -27,13 +27,25 @@ export function writeOf({
   return own.kind === 'insert' || own.kind === 'update' || own.kind === 'delete' ? own : null
 }
 
+const UNCHANGING: ReadonlySet<string> = new Set(
+  'select,explain,show,describe,subscribe,check storage,set,session,use namespace,begin,commit,rollback,unsupported'.split(
+    ',',
+  ),
+)
+
+/** Whether a transaction would have to be able to undo the statement. */
+export function isChange({ statement }: ParsedStatement): boolean {
+  return !UNCHANGING.has((statement.kind === 'execute as' ? statement.statement : statement).kind)
+}
+
 /** `step` is one statement, or a whole transaction starting at BEGIN. */
 export function mayChange(step: readonly ParsedStatement[]): boolean {
   if (step.at(-1)?.statement.kind === 'rollback') return false
-  return step.some((parsed) => writeOf(parsed) !== null || isDdl(parsed))
+  return step.some(isChange)
 }
 
 export function hasChanged(step: readonly ParsedStatement[], results: readonly StatementResult[]): boolean {
+  if (step.at(-1)?.statement.kind === 'rollback') return false
   return results.some((result) => result.kind === 'changed' && result.count > 0) || step.some(isDdl)
 }
 

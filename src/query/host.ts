@@ -21,6 +21,9 @@ import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import type { Catalogue } from '../sql/schema/definition.ts'
 import type { Actor } from './actor.ts'
 import type { ParquetExport } from './parquet/parquet-export.ts'
+import type { RunControl } from './run-control.ts'
+import type { ResultType } from './session/result-type.ts'
+import type { SessionState } from './session/session-state.ts'
 
 export interface QueryHost {
   readonly group: Group
@@ -36,12 +39,6 @@ export interface QueryHost {
   readonly live: () => readonly LiveQueryStatus[]
 }
 
-/** The values of SET, which last for one request. */
-export interface SessionSettings {
-  /** What happens to an UPDATE or DELETE that exceeds the size limit of one write. */
-  wideStatements: 'refuse' | 'batches'
-}
-
 /** A statement being executed, with the schema that it was planned against. */
 export interface StatementCall {
   readonly parsed: ParsedStatement
@@ -51,7 +48,10 @@ export interface StatementCall {
   /** Resolves unqualified names. */
   readonly namespace: string
   readonly actor: Actor
-  readonly settings: SessionSettings
+  readonly session: SessionState
+  readonly control: RunControl
+  /** For a prepared statement that returns rows. */
+  readonly resultType: ResultType | undefined
   readonly options: ExecuteOptions
   /** Root has no password, so unauthenticated clients are root. */
   readonly isRootOpen: boolean

@@ -12,10 +12,12 @@ import { parse, parseCounted } from '../sql/parser/parse.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import { extentOf } from '../sql/types/value.ts'
 import { atStatement } from './effect.ts'
+import type { ResultType } from './session/result-type.ts'
 
 export interface RequestStatement extends ParsedStatement {
   /** The values of its $1, $2 and so on. */
   readonly values: readonly ParameterValue[]
+  readonly resultType?: ResultType | undefined
 }
 
 export const ENDS: ReadonlySet<string> = new Set(['commit', 'rollback'])
@@ -34,6 +36,12 @@ export function parseRequest(request: SqlRequest): readonly RequestStatement[] {
   checkSizes(request.batch ?? [request])
   const { batch, dialect } = request
   return batch === undefined ? parseText(request, dialect) : parseBatch(batch, dialect)
+}
+
+/** Parses the text of a PostgreSQL message. Throws SqlFailure. */
+export function parseMessage(text: string): readonly ParsedStatement[] {
+  checkSizes([{ text, parameters: [] }])
+  return parse(text, 'postgres')
 }
 
 function checkSizes(texts: readonly ParameterizedSql[]): void {

@@ -89,8 +89,9 @@ export class PlanCache<Plan> {
     const given = inputs.values.length
     const plan = this.#make(call, inputs)
     const bytes = inputs.meter.heldBytes - held
-    // The parser does not keep the tree of a long text, so its plan ends with the request.
-    this.#bytes += bytes + (parsed.text.length <= limits.sqlShapeLength ? bytesOfBound(inputs) : 0)
+    // Neither the parser nor a prepared statement keeps the tree of a long text, so its plan ends with the request.
+    const keptLength = environment.dialect === 'postgres' ? limits.sqlPreparedLength : limits.sqlShapeLength
+    this.#bytes += bytes + (parsed.text.length <= keptLength ? bytesOfBound(inputs) : 0)
     const key = keyOfInputs(inputs, given)
     const added = { types: inputs.types.slice(given), values: inputs.values.slice(given) }
     if (key.isCacheable)

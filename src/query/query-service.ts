@@ -1,5 +1,5 @@
 /**
- * QueryService: the entry point for SQL requests. It waits until the cluster version supports SQL, parses the request,
+ * QueryService: the entry point for SQL requests and connections. It waits until the cluster version supports SQL, parses the request,
  * and runs its statements.
  */
 
@@ -9,11 +9,17 @@ import { clusterError } from '../api/sql.ts'
 import type { ConnectDone, SqlConnectionOptions } from '../api/sql-connection.ts'
 import { SQL_LEVEL } from '../engine/level.ts'
 import { POSTGRES_LEVEL } from '../sql/environment.ts'
-import { outcomeOfThrown } from './effect.ts'
+import { SqlFailure } from '../sql/errors/failure.ts'
+import { hasDatabase } from '../sql/schema/namespace-names.ts'
+import { errorOf, outcomeOfThrown } from './effect.ts'
 import type { QueryHost } from './host.ts'
 import { parseRequest, type RequestStatement } from './parse-request.ts'
 import { type AnswerCallback, RequestRun } from './request-run.ts'
 import { makeRunners, type Runners } from './runners.ts'
+import { type ConnectionDeps, PostgresSession } from './session/connection.ts'
+import { executeOptionsOf } from './session/connection-state.ts'
+import { Describer } from './session/describe.ts'
+import { reportOf } from './session/reports.ts'
 
 /** How long a request waits for a newly bootstrapped or upgraded cluster to support SQL. */
 const VERSION_WAIT_MS = 1_000
@@ -22,10 +28,14 @@ const POLL_MS = 20
 export class QueryService implements SqlExecutor {
   readonly #host: QueryHost
   readonly #runners: Runners
+  readonly #connections: ConnectionDeps
 
   constructor(host: QueryHost) {
     this.#host = host
-    this.#runners = makeRunners(host)
+    const runners = makeRunners(host)
+    this.#runners = runners
+    const prepared = { bytes: 0, keptLength: 0 }
+    this.#connections = { host, runners, describer: new Describer(host, runners), prepared }
   }
 
   run(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
@@ -33,18 +43,40 @@ export class QueryService implements SqlExecutor {
     const level = levelOf(request)
     clock.defer(() => {
       if (group.state.engineLevel >= level) return this.#begin(request, options, done)
-      // R7: this node may lag. After the barrier, the cluster version that all members support follows shortly.
-      group.readBarrier(options, (error) => {
-        if (error !== null) return done(refused(request, clusterError(error)))
-        this.#whenSupported(level, clock.monotonicMs() + VERSION_WAIT_MS, () =>
-          this.#begin(request, options, done),
-        )
-      })
+      this.#catchUp(level, options, (error) =>
+        error === null ? this.#begin(request, options, done) : done(refused(request, error)),
+      )
     })
   }
 
-  connect(_options: SqlConnectionOptions, done: ConnectDone): void {
-    done(null, { severity: 'FATAL', code: '57P03', message: 'the database system is starting up' })
+  connect(client: SqlConnectionOptions, done: ConnectDone): void {
+    const { state } = this.#host.group
+    const hasItsDatabase = (): boolean => hasDatabase(state.tables.catalogue, client.database)
+    const refuse = (error: StatementError): void => done(null, { ...reportOf(error), severity: 'FATAL' })
+    const open = (error: StatementError | null): void => {
+      if (error !== null) return refuse(error)
+      let connection: PostgresSession
+      try {
+        if (!hasItsDatabase()) throw new SqlFailure('UNKNOWN_DATABASE', [client.database])
+        connection = new PostgresSession(this.#connections, client)
+      } catch (thrown) {
+        return refuse(errorOf(this.#host, thrown))
+      }
+      done(connection, null)
+    }
+    if (state.engineLevel >= POSTGRES_LEVEL && hasItsDatabase()) open(null)
+    else this.#catchUp(POSTGRES_LEVEL, executeOptionsOf(client), open)
+  }
+
+  /** R7: this node may lag. After the barrier, the cluster version that all members support follows shortly. */
+  #catchUp(level: number, options: ExecuteOptions, done: (error: StatementError | null) => void): void {
+    const { clock, group } = this.#host
+    group.readBarrier(options, (error) => {
+      if (error !== null) return done(clusterError(error))
+      this.#whenSupported(level, clock.monotonicMs() + VERSION_WAIT_MS, () =>
+        done(group.state.engineLevel < level ? clusterError('UPGRADING') : null),
+      )
+    })
   }
 
   #whenSupported(level: number, untilMs: number, then: () => void): void {
@@ -54,9 +86,7 @@ export class QueryService implements SqlExecutor {
   }
 
   #begin(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
-    const { clock, group } = this.#host
-    if (group.state.engineLevel < levelOf(request)) return done(refused(request, clusterError('UPGRADING')))
-    const beganMs = clock.monotonicMs()
+    const beganMs = this.#host.clock.monotonicMs()
     let statements: readonly RequestStatement[]
     try {
       statements = parseRequest(request)

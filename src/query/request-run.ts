@@ -10,17 +10,18 @@ import { clusterError } from '../api/sql.ts'
 import { encodeNote } from '../engine/accounts/audit.ts'
 import { assert } from '../lib/assert.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
-import { requestEnvironment, type SqlEnvironment } from '../sql/environment.ts'
+import type { SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import { auditNoteOf } from './accounts/audit-notes.ts'
-import { type Actor, actorOf } from './actor.ts'
+import { type Actor, actorOf, isUnchanged } from './actor.ts'
 import { authorizeStatement, checkOwned, redactFailure } from './authorization.ts'
 import {
   atStatement,
   effectOfError,
   effectOfRequest,
   hasChanged,
+  isChange,
   isDdl,
   mayChange,
   outcomeOfThrown,
@@ -37,14 +38,18 @@ import {
 import {
   failed,
   type QueryHost,
+  type RunStatement,
   refusedWith,
-  type SessionSettings,
   type StatementCall,
   type StepOutcome,
   type TransactionOutcome,
 } from './host.ts'
 import { ENDS, type RequestStatement } from './parse-request.ts'
+import { RunControl } from './run-control.ts'
 import type { Runners } from './runners.ts'
+import { commandOf } from './session/command-tags.ts'
+import { SessionState } from './session/session-state.ts'
+import { changeSettings } from './session/statements.ts'
 import { StepLoop } from './step-loop.ts'
 import { StepRecord } from './step-record.ts'
 
@@ -55,19 +60,30 @@ const READS: ReadonlySet<string> = new Set(['select', 'show', 'describe', 'expla
 
 export type AnswerCallback = (answer: SqlRunResult) => void
 
+/** What a run gets from the connection that it is a step of. Any other request is a session by itself. */
+export interface RunScope {
+  readonly session: SessionState
+  readonly control: RunControl
+  /** Replaces the runner of the statement, which is then described and not executed. */
+  readonly describe: RunStatement | null
+}
+
 type OnOutcome = (outcome: StepOutcome) => void
 
 export class RequestRun {
   readonly #host: QueryHost
   readonly #runners: Runners
   readonly #request: SqlRequest
-  readonly #options: ExecuteOptions
+  readonly #givenOptions: ExecuteOptions
+  /** With the consistency that the session has chosen. */
+  #options: ExecuteOptions
   readonly #statements: readonly RequestStatement[]
   readonly #done: AnswerCallback
   readonly #results: StatementResult[] = []
   /** The user that each statement ran as. */
   readonly #users: string[] = []
-  readonly #settings: SessionSettings = { wideStatements: 'refuse' }
+  readonly #scope: RunScope
+  readonly #ownsSession: boolean
   #namespace: string
   /** Has the account's current privileges, which may change while the request runs. */
   #actor: Actor | null
@@ -95,10 +111,18 @@ export class RequestRun {
     options: ExecuteOptions,
     statements: readonly RequestStatement[],
     done: AnswerCallback,
+    scope?: RunScope,
   ) {
+    this.#ownsSession = scope === undefined
+    this.#scope = scope ?? {
+      session: new SessionState(options.principal),
+      control: new RunControl(),
+      describe: null,
+    }
     this.#host = host
     this.#runners = runners
     this.#request = request
+    this.#givenOptions = options
     this.#options = options
     this.#statements = statements
     this.#done = done
@@ -110,8 +134,8 @@ export class RequestRun {
   }
 
   /** Starts the request. `beganMs` is when parsing began. */
-  begin(beganMs: number): void {
-    this.#workMs = this.#host.clock.monotonicMs() - beganMs
+  begin(beganMs?: number): void {
+    if (beganMs !== undefined) this.#workMs = this.#host.clock.monotonicMs() - beganMs
     // An unsupported statement fails the request before anything runs.
     const refused = this.#statements.findIndex(({ statement }) => statement.kind === 'unsupported')
     this.#at = Math.max(0, refused)
@@ -193,6 +217,11 @@ export class RequestRun {
     const step = this.#stepAt(this.#at)
     this.#current = step
     if (step.length === 0) return this.#end(null)
+    const { session, control } = this.#scope
+    if (control.failure !== null) return this.#end({ kind: 'sql', failure: control.failure })
+    control.beginStatement(this.#host.clock, session.statementTimeoutMs)
+    const { consistency } = session
+    this.#options = consistency === undefined ? this.#givenOptions : { ...this.#givenOptions, consistency }
     const record = this.#recordOf(step)
     this.#record = record
     if (record === null) return this.#execute(step, this.#finish)
@@ -224,6 +253,8 @@ export class RequestRun {
 
   readonly #finish = (outcome: StepOutcome): void => {
     const step = this.#current
+    const { session, control } = this.#scope
+    control.endStatement()
     const { isReplay = false, isLost = false } = this.#record ?? {}
     this.#isReplay ||= isReplay
     if (isLost) {
@@ -242,8 +273,11 @@ export class RequestRun {
     const { statement } = step[0] as ParsedStatement
     if (statement.kind === 'use namespace') {
       const { text } = statement.name
-      this.#namespace = this.#host.group.state.tables.catalogue.namespace(text)?.name ?? text
+      if (this.#request.dialect === 'postgres')
+        changeSettings(session, [{ name: 'search_path', values: [text], isLocal: false }])
+      else this.#namespace = this.#host.group.state.tables.catalogue.namespace(text)?.name ?? text
     }
+    if (this.#ownsSession) session.endTransaction(true)
     this.#at += step.length
     this.#steps.next()
   }
@@ -253,15 +287,15 @@ export class RequestRun {
     this.#attempt((actor, done) => {
       const effective = this.#authorize(parsed, actor, this.#namespace)
       const { kind } = effective.parsed.statement
-      const run = this.#runners.statements.get(kind)
+      const run = this.#scope.describe ?? this.#runners.statements.get(kind)
       if (run === undefined) {
         throw new SqlFailure('NOT_SUPPORTED', [kind.toUpperCase(), ''], statement.at)
       }
       run(this.#call(effective, parsed), (outcome) => {
         if (outcome.kind !== 'result') return done(outcome)
         const results = { kind: 'results', results: [outcome.result] } as const
-        if (!READS.has(kind)) return done(results)
-        if (!this.#hasSamePrivileges(actor)) return done({ kind: 'again' })
+        if (!READS.has(kind) || this.#scope.describe !== null) return done(results)
+        if (!isUnchanged(actor, this.#options.principal)) return done({ kind: 'again' })
         if (effective.note === null) return done(results)
         // If the impersonated user was dropped meanwhile, the purge may have removed rows before the read.
         const onAudited = (code: ErrorCode | null): void => done(code === null ? results : refusedWith(code))
@@ -274,6 +308,8 @@ export class RequestRun {
     const inner = step.slice(1, -1)
     const isKept = step.at(-1)?.statement.kind === 'commit'
     this.#attempt((actor, done) => {
+      const begin = step[0]?.statement
+      if (begin?.kind === 'begin') changeSettings(this.#scope.session, begin.modes ?? [])
       const calls = inner.map((parsed, index) =>
         atStatement(index, () => this.#call(this.#authorize(parsed, actor, this.#namespace), parsed)),
       )
@@ -315,10 +351,6 @@ export class RequestRun {
     plan()
   }
 
-  #hasSamePrivileges({ revision }: Actor): boolean {
-    return actorOf(this.#options.principal)?.revision === revision
-  }
-
   #readBarrier(fail: OnOutcome, then: () => void): void {
     this.#host.group.readBarrier(this.#options, (error) => {
       if (error === null) then()
@@ -346,7 +378,13 @@ export class RequestRun {
     return effective
   }
 
-  #call({ parsed, actor, note: acting }: EffectiveStatement, { values }: RequestStatement): StatementCall {
+  #call(
+    { parsed, actor, note: acting }: EffectiveStatement,
+    { values, resultType }: RequestStatement,
+  ): StatementCall {
+    const { session, control, describe } = this.#scope
+    if (session.isReadOnly && describe === null && isChange(parsed))
+      throw new SqlFailure('READ_ONLY', [commandOf(parsed)])
     const { catalogue } = this.#host.group.state.tables
     const { address = '', isRootOpen = false, isSecure = false } = this.#request
     const about = { actor: actor.user, namespace: this.#namespace, address }
@@ -358,7 +396,9 @@ export class RequestRun {
       environment: this.#environment(),
       namespace: this.#namespace,
       actor,
-      settings: this.#settings,
+      session,
+      control,
+      resultType,
       options: note === null ? this.#options : { ...this.#options, note },
       isRootOpen,
       isSecure,
@@ -371,7 +411,8 @@ export class RequestRun {
   }
 
   #environment(namespace = this.#namespace): SqlEnvironment {
-    return requestEnvironment(this.#request, namespace, this.#host.group.state.engineLevel)
+    const { dialect = 'classic', database } = this.#request
+    return this.#scope.session.environment(dialect, database, namespace, this.#host.group.state.engineLevel)
   }
 
   /** `inner` is the failed statement within a transaction. */

@@ -18,6 +18,7 @@ import { set } from './schema/session-settings.ts'
 import { describe, show } from './schema/show.ts'
 import { subscribe } from './schema/subscribe.ts'
 import { createTable, dropTable, truncate } from './schema/tables.ts'
+import { runSessionStatement } from './session/statements.ts'
 import { SqlWrites } from './writes/writes.ts'
 
 const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
@@ -33,6 +34,7 @@ const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   describe,
   show,
   set,
+  session: runSessionStatement,
   subscribe,
   'create storage': createStorage,
   'alter storage': alterStorage,

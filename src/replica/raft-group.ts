@@ -155,6 +155,8 @@ export class RaftGroup implements Group {
         (inTime) => {
           if (!inTime) done('BEHIND')
           else if (!isProtected || store.hasPinRoom) done(store.pin(isProtected))
+          else if (options.makeRoom?.() === true)
+            clock.defer(() => (this.#isStopped ? done('SHUTTING_DOWN') : pinWhenRoom()))
           else if (options.session.closed || clock.monotonicMs() >= options.deadlineMs) done('OVERLOADED')
           else clock.setTimer(PIN_ROOM_MS, () => (this.#isStopped ? done('SHUTTING_DOWN') : pinWhenRoom()))
         },

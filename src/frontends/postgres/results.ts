@@ -113,6 +113,10 @@ export class Portal extends ResultWriter {
     return this.state === 'suspended' || (this.state === 'running' && this.host.isFull)
   }
 
+  get isSuspended(): boolean {
+    return this.state === 'suspended'
+  }
+
   /** Prepares for an Execute message. A limit of 0 means all rows. */
   fetch(limit: number): void {
     this.#wasSuspended = this.state === 'suspended'

@@ -11,6 +11,8 @@ import type { SqlReads } from './reads.ts'
 import { executeSelect, prepare, type SelectPlans } from './select.ts'
 import { SelectRun } from './select-run.ts'
 
+export const POSTGRES_PLAN_COLUMN = 'QUERY PLAN'
+
 export function explainRunner(host: QueryHost, reads: SqlReads, plans: SelectPlans): RunStatement {
   return (call, done) => {
     const { statement, isAnalyze } = call.parsed.statement as Extract<
@@ -46,7 +48,7 @@ export function explainRunner(host: QueryHost, reads: SqlReads, plans: SelectPla
 export function explainResult(call: StatementCall, lines: readonly string[]): StatementOutcome {
   return answerOf(
     call,
-    { plan: 'text' },
+    { [call.environment.dialect === 'postgres' ? POSTGRES_PLAN_COLUMN : 'plan']: 'text' },
     lines.map((line) => [line]),
   )
 }

@@ -8,6 +8,12 @@ import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 /** The memory of all queries on a node. */
 export class QueryMemoryPool {
   bytes = 0
+  /** Ends a query that can give up its memory. Returns false if there is none. */
+  readonly makeRoom: () => boolean
+
+  constructor(makeRoom = (): boolean => false) {
+    this.makeRoom = makeRoom
+  }
 
   /** Opens the account of one query, which lasts until its release(). */
   open(maxBytes: number = limits.queryBytes): QueryMemory {
@@ -27,16 +33,20 @@ export class QueryMemory implements MemoryAccount {
     this.#node = node
   }
 
+  get bytes(): number {
+    return this.#bytes
+  }
+
   take(bytes: number, operator: string): void {
-    const all = this.#node.bytes + bytes
     if (bytes > 0) {
       if (this.#bytes + bytes > this.#maxBytes) {
         throw new SqlFailure('QUERY_TOO_LARGE', [operator, `${this.#maxBytes}`])
       }
-      if (all > limits.queriesBytes) throw new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`])
+      while (this.#node.bytes + bytes > limits.queriesBytes)
+        if (!this.#node.makeRoom()) throw new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`])
     }
     this.#bytes += bytes
-    this.#node.bytes = all
+    this.#node.bytes += bytes
     if (this.#bytes > this.peakBytes) this.peakBytes = this.#bytes
     assert(this.#bytes >= 0, 'A query released more memory than it reserved')
   }

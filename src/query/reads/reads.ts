@@ -23,8 +23,9 @@ import type { PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { Actor } from '../actor.ts'
 import { type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import { NodeIds } from '../writes/node-ids.ts'
+import { PausedQueries } from './paused-queries.ts'
 import { QueryMemoryPool } from './query-memory.ts'
-import { metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
+import { FINISHED, metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
 import { scanByAccess } from './table-scan.ts'
 import { withoutExpiredRows } from './unexpired-rows.ts'
 
@@ -59,13 +60,16 @@ export interface SearchedState {
 }
 
 export class SqlReads {
-  readonly memory = new QueryMemoryPool()
+  readonly memory: QueryMemoryPool
   /** For queries that generate ids. */
   readonly ids: NodeIds
   readonly #host: QueryHost
+  readonly #paused: PausedQueries
 
   constructor(host: QueryHost) {
     this.#host = host
+    this.#paused = new PausedQueries(host.clock)
+    this.memory = new QueryMemoryPool(this.#paused.freeMemory)
     this.ids = new NodeIds(host.group)
   }
 
@@ -99,7 +103,7 @@ export class SqlReads {
 
   /** Runs in time slices on data that is already in memory. */
   run(caller: QueryCaller, begin: () => QueryExecution, done: (outcome: SqlReadOutcome) => void): void {
-    new QueryTask(this.#host.scheduler, this.#host.clock, caller, (error) =>
+    new QueryTask(this.#host, this.#paused, caller, false, (error) =>
       done(error === null ? { kind: 'done' } : { kind: 'error', error: this.#errorOf(error) }),
     ).start(begin)
   }
@@ -117,9 +121,10 @@ export class SqlReads {
       outcome = error as Error
     }
     caller.worked(clock.monotonicMs() - beganMs)
-    if (outcome === 'done') done({ kind: 'done' })
-    else if (outcome instanceof Error) done({ kind: 'error', error: this.#errorOf(outcome) })
-    else this.run(caller, () => work, done)
+    if (outcome instanceof Error) done({ kind: 'error', error: this.#errorOf(outcome) })
+    else if (outcome !== 'done') this.run(caller, () => work, done)
+    else if ((caller.control?.sleepMs ?? 0) > 0) this.run(caller, () => FINISHED, done)
+    else done({ kind: 'done' })
   }
 
   /** Runs synchronously to the end. Only for work that takes no longer than a command. */
@@ -198,7 +203,7 @@ export class SqlReads {
 
   #attempt(read: PinnedRead, wasEvicted: boolean, settled = 0): void {
     const { caller, tables, begin, done } = read
-    const { clock, group } = this.#host
+    const { group } = this.#host
     // Each STREAM table has its own barrier, which makes the expiry of its rows final (Q15).
     const streams = tables.filter(({ kind }) => kind === 'stream')
     const stream = streams[settled]
@@ -208,19 +213,22 @@ export class SqlReads {
         error === null ? this.#attempt(read, wasEvicted, settled + 1) : done(refusedWith(error)),
       )
     }
-    group.snapshot({ ...caller.options, isProtected: true, barrier }, (snapshot) => {
-      if (typeof snapshot === 'string') return done(refusedWith(snapshot))
-      if (!tables.every((table) => isCurrent(table, group.state.tables.catalogue))) {
-        snapshot.release()
-        return done({ kind: 'again' })
-      }
-      new QueryTask(this.#host.scheduler, clock, caller, (failure) => {
-        snapshot.release()
-        if (failure === null) done({ kind: 'done' })
-        else if (errorCode(failure) === 'GONE' && !wasEvicted) this.#attempt(read, true)
-        else done({ kind: 'error', error: this.#errorOf(failure) })
-      }).start((ready) => begin((table) => this.#hideExpired(snapshot, table, caller.options), ready))
-    })
+    group.snapshot(
+      { ...caller.options, isProtected: true, barrier, makeRoom: this.#paused.freeSnapshot },
+      (snapshot) => {
+        if (typeof snapshot === 'string') return done(refusedWith(snapshot))
+        if (!tables.every((table) => isCurrent(table, group.state.tables.catalogue))) {
+          snapshot.release()
+          return done({ kind: 'again' })
+        }
+        new QueryTask(this.#host, this.#paused, caller, true, (failure) => {
+          snapshot.release()
+          if (failure === null) done({ kind: 'done' })
+          else if (errorCode(failure) === 'GONE' && !wasEvicted) this.#attempt(read, true)
+          else done({ kind: 'error', error: this.#errorOf(failure) })
+        }).start((ready) => begin((table) => this.#hideExpired(snapshot, table, caller.options), ready))
+      },
+    )
   }
 
   /** Q15: rows of a STREAM table expire by the applied log time, as they do for all other commands. */

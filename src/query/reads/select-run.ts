@@ -13,6 +13,7 @@ import { ResultSink } from '../../sql/executor/pipeline/result-sink.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { QueryPlan, TableQuery } from '../../sql/planner/plan.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
+import { isUnchanged } from '../actor.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 import type { QueryMemory, QueryMemoryPool } from './query-memory.ts'
 import type { QueryExecution } from './query-task.ts'
@@ -106,6 +107,8 @@ export class SelectRun {
         this.#slice = slice
         return work.step(slice)
       },
+      heldBytes: () =>
+        this.#memory.bytes + this.#batchMemory.bytes + this.#scanMemory.bytes + this.#planMemory.bytes,
     }
   }
 
@@ -142,10 +145,14 @@ export class SelectRun {
     this.counts?.clear()
     const sink = this.call.rows(columns)
     if (sink.isOver === true) throw new SqlFailure('QUERY_TOO_LARGE', ['The result', `${limits.queryBytes}`])
+    const isStreaming = sink.isStreaming === true
     const add: RowSink['add'] = (row) => {
+      // A row that has been sent cannot be withheld at the end of the statement.
+      if (isStreaming && !isUnchanged(this.call.actor, this.call.options.principal))
+        throw new SqlFailure('PRIVILEGES_CHANGED')
       const bytes = sink.add(row)
       this.#slice?.weigh?.(bytes)
-      return bytes
+      return isStreaming ? 0 : bytes
     }
     this.#sink = sink
     this.#answer = new ResultSink({ add }, columns.length, this.#memory)
@@ -161,6 +168,8 @@ export class SelectRun {
   end(outcome: SqlReadOutcome): StatementOutcome {
     this.#release()
     this.#planMemory.release()
+    const failure = outcome.kind === 'error' && outcome.error.kind === 'sql' ? outcome.error.failure : null
+    if (failure?.code === 'PRIVILEGES_CHANGED' && this.resultRows === 0) return { kind: 'again' }
     if (outcome.kind !== 'done') return outcome
     const sink = must(this.#sink, 'result sink')
     return {

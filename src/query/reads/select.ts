@@ -50,7 +50,7 @@ export function prepare(
   plans: SelectPlans,
   call: StatementCall,
 ): { readonly prepared: CompiledPlan; readonly frame: EvalFrame } {
-  const context = new GatewayContext(host, call.actor.user, reads.ids)
+  const context = new GatewayContext(host, call, reads.ids)
   const { plan: prepared, inputs } = plans.get(call, context.meter)
   const values = evaluateHoisted(prepared.plan.taken, { values: inputs.values, context })
   return { prepared, frame: { values, context } }
@@ -59,6 +59,7 @@ export function prepare(
 export function selectRunner(host: QueryHost, reads: SqlReads, plans: SelectPlans): RunStatement {
   return (call, done) => {
     const { prepared, frame } = prepare(host, reads, plans, call)
+    call.resultType?.check(prepared.plan.columns)
     runSelect(host, reads, call, prepared, frame, done)
   }
 }

@@ -174,12 +174,9 @@ export function tableOf(
   throw new SqlFailure('MANAGED_TABLE', [`${table.namespace}.${table.name}`], name.at)
 }
 
-export function ddlContext(
-  host: QueryHost,
-  { parsed, parameters, catalogue, environment, actor }: StatementCall,
-  hasRows: boolean,
-): TableDdlContext {
-  const context = new GatewayContext(host, actor.user)
+export function ddlContext(host: QueryHost, call: StatementCall, hasRows: boolean): TableDdlContext {
+  const { parsed, parameters, catalogue, environment } = call
+  const context = new GatewayContext(host, call)
   const inputs = inputsOf(parsed.literals, parameters, undefined, environment, catalogue)
   return { catalogue, inputs, context, hasRows }
 }

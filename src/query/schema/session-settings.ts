@@ -1,4 +1,4 @@
-/** Session settings that other databases' clients set and query on connecting. Each request is its own session. */
+/** The settings of the `classic` dialect, which clients set and query on connecting. A request is a session. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
@@ -18,24 +18,24 @@ const FIXED: Readonly<Record<string, readonly string[]>> = {
 
 export function settingValue(
   host: QueryHost,
-  { namespace, settings }: StatementCall,
+  { namespace, session }: StatementCall,
   name: string,
   at: number,
 ): string {
   if (name === 'search_path') return namespace
-  if (name === WIDE_STATEMENTS) return settings.wideStatements
+  if (name === WIDE_STATEMENTS) return session.setting(name) ?? ''
   if (name === 'server_version') return host.status().version
   return allowedFor(name, at)[0] ?? ''
 }
 
 /** Accepts only the fixed value of a setting. The exception is wide_statements, which a request may choose. */
-export const set: SchemaRunner<'set'> = (_host, { settings }, { name, value, at }, done) => {
+export const set: SchemaRunner<'set'> = (_host, { session }, { name, value, at }, done) => {
   if (name === WIDE_STATEMENTS) {
     const mode = value.toLowerCase() === 'default' ? 'refuse' : value.toLowerCase()
     if (mode !== 'refuse' && mode !== 'batches') {
       throw new SqlFailure('INVALID_OPTION', [`${name} must be 'refuse' or 'batches'`], at)
     }
-    settings.wideStatements = mode
+    session.set(name, mode, false)
     return done(messageResult('SET'))
   }
   const values = allowedFor(name, at)

@@ -35,7 +35,7 @@ export function retryInBatches(
   error: StatementError,
   done: (outcome: StatementOutcome) => void,
 ): void {
-  const isAllowed = call.settings.wideStatements === 'batches' && plan.verb !== 'insert'
+  const isAllowed = call.session.allowsBatches && plan.verb !== 'insert'
   if (!isAllowed || !isTooLarge(error)) return done({ kind: 'error', error })
   const refused = refusalOf(plan, call)
   if (refused === '') return new BatchedWrite(deps, call, plan, step, context, done).next()

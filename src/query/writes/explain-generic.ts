@@ -21,7 +21,7 @@ export function explainGeneric(host: QueryHost, call: StatementCall): readonly s
   const { statement } = parsed
   const rowsOf = (table: number): number => host.group.state.tables.rowsOf(table)
   const contextOf = (inputs: StatementInputs): PlanContext => ({ catalogue, namespace, inputs, rowsOf })
-  const context = new GatewayContext(host, call.actor.user)
+  const context = new GatewayContext(host, call)
   /** Hoisted expressions are evaluated, unless they depend on a parameter. */
   const valuesOf = (
     taken: readonly Expression[],

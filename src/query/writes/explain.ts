@@ -46,7 +46,7 @@ function linesOf(
   call: StatementCall,
 ): readonly string[] {
   const { plan, inputs } = plans.get(call)
-  const context = new GatewayContext(host, call.actor.user)
+  const context = new GatewayContext(host, call)
   const { computed } = plan
   let query: readonly string[] = []
   if (computed !== null) {

@@ -6,24 +6,27 @@ import type { StatementContext } from '../../sql/expression/expression.ts'
 import { QueryMeter } from '../../sql/expression/query-meter.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
 import type { Integer } from '../../sql/types/value.ts'
-import type { QueryHost } from '../host.ts'
+import type { QueryHost, StatementCall } from '../host.ts'
 import type { NodeIds } from './node-ids.ts'
 
 export class GatewayContext implements StatementContext {
   readonly nowMs: number
   readonly user: string
+  readonly gateway: StatementCall | undefined
   readonly meter = new QueryMeter()
 
   readonly #host: QueryHost
   readonly #ids: NodeIds | null
 
-  /** `ids` must have been prepared. It is null where ids may not be generated. */
-  constructor(host: QueryHost, user: string, ids: NodeIds | null = null) {
+  /** `caller` is a statement, or only a user's name. `ids` must have been prepared; null forbids generating ids. */
+  constructor(host: QueryHost, caller: StatementCall | string, ids: NodeIds | null = null) {
     const { group } = host
     this.#host = host
     this.#ids = ids
-    this.nowMs = group.state.wallTime.toWall(Math.floor(group.logTimeMs()))
-    this.user = user
+    this.gateway = typeof caller === 'string' ? undefined : caller
+    this.user = typeof caller === 'string' ? caller : caller.actor.user
+    const logTimeMs = this.gateway?.session.transactionMs ?? group.logTimeMs()
+    this.nowMs = group.state.wallTime.toWall(Math.floor(logTimeMs))
   }
 
   get nowMicros(): number {

@@ -36,6 +36,7 @@ export function selectPart(
       'run the query outside BEGIN … COMMIT or the batch; one statement reads all its tables from one snapshot'
     throw new SqlFailure('NOT_SUPPORTED', [`${name} in a transaction`, hint], at)
   }
+  call.resultType?.check(prepared.plan.columns)
   const values = evaluateHoisted(taken, given)
   const frame = { values, context: query !== null ? given.context : contextWithIds(deps, call) }
   const run = new SelectRun(call, prepared, frame, reads.memory)
@@ -69,8 +70,8 @@ export function selectPart(
 }
 
 /** NOW() is already among the values, so it remains the transaction's time. */
-function contextWithIds({ host, reads }: WriteDeps, { actor }: StatementCall): GatewayContext {
-  return new GatewayContext(host, actor.user, reads.ids)
+function contextWithIds({ host, reads }: WriteDeps, call: StatementCall): GatewayContext {
+  return new GatewayContext(host, call, reads.ids)
 }
 
 function* storedRows(

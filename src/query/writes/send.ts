@@ -63,12 +63,14 @@ function reachesOwned(template: WriteTemplate, catalogue: Catalogue): boolean {
 
 export function sendWritePlans(
   { group }: QueryHost,
-  { actor, catalogue, options, record }: StatementCall,
+  { actor, catalogue, options, record, control }: StatementCall,
   { plans, wantsRows, results, nowMs, isKept }: WritePlanBatch,
   done: (outcome: WritePlansOutcome) => void,
 ): void {
   // The privileges may have changed since the rows were found. From here on, the authorization stamp covers that.
   if (actorOf(options.principal)?.revision !== actor.revision) return done({ kind: 'plan' })
+  const { failure } = control
+  if (failure !== null) return done({ kind: 'error', error: { kind: 'sql', failure }, statement: 0 })
   const rowsFor = wantsRows ? group.returnedRows.nextNumber() : 0
   const isOwners = plans.some(({ template }) => reachesOwned(template, catalogue))
   const owner = isOwners ? actor.owner : ''
@@ -90,6 +92,7 @@ export function sendWritePlans(
   }
   // A transaction that is rolled back is safe to repeat.
   const once = isKept ? record : null
+  control.isWriting = true
   group.execute(
     once === null ? command : onceCommand(once.idempotency, command),
     options,
@@ -99,11 +102,15 @@ export function sendWritePlans(
         return done({ kind: 'error', error: clusterError(error), statement: 0 })
       }
       const returned = wantsRows ? group.returnedRows.take(rowsFor) : null
-      if (once === null) return done(outcomeOf(reply, returned))
+      const end = (outcome: WritePlansOutcome): void => {
+        control.isWriting = outcome.kind === 'done' && wantsRows
+        done(outcome)
+      }
+      if (once === null) return end(outcomeOf(reply, returned))
       once.isChecked = true
       const inner = decodeOnceReply(reply)
       if (inner.isReplay) done({ kind: 'replayed', outcome: once.replay(inner.reply) })
-      else done(outcomeOf(inner.reply, returned))
+      else end(outcomeOf(inner.reply, returned))
     },
   )
 }

@@ -48,6 +48,7 @@ export function writePart(
   const given = { values: inputs.values, context }
   const wantsRows = plan.returning.length > 0
   const output = wantsRows ? outputOf(plan, given) : null
+  if (output !== null) call.resultType?.check(output.columns)
   const step = { template: plan.template, output, rows: plan.rows }
   return {
     step: { ...step, ...inputsOf(deps, plan, call, inputs, context) },

@@ -110,8 +110,11 @@ export class WritePlanRequest {
       plans,
       wantsRows: this.#steps.some(({ output }) => output !== null),
       results,
-      // Q7: a statement that searched for its rows keeps the time of that search.
-      nowMs: this.#steps.some(({ inputs }) => isFinder(inputs)) ? context.nowMs : 0,
+      // Q7: a statement that searched for its rows keeps the time of that search, or of the start of its transaction.
+      nowMs:
+        call.session.transactionMs !== null || this.#steps.some(({ inputs }) => isFinder(inputs))
+          ? context.nowMs
+          : 0,
       isKept,
     }
     sendWritePlans(deps.host, call, sent, (outcome) => {

@@ -59,7 +59,7 @@ export class SqlWrites {
   }
 
   readonly run: RunStatement = (call, done) => {
-    const context = new GatewayContext(this.#deps.host, call.actor.user)
+    const context = new GatewayContext(this.#deps.host, call)
     const planned = this.#plans.get(call, context.meter)
     const part = writePart(this.#deps, planned, call, context)
     this.#execute([part], { call, context, isKept: true, messages: null }, (outcome) => {
@@ -87,7 +87,7 @@ export class SqlWrites {
     ] as const
     const [first] = calls
     if (first === undefined) return done({ kind: 'results', results: messages })
-    const context = new GatewayContext(this.#deps.host, first.actor.user)
+    const context = new GatewayContext(this.#deps.host, first)
     const written = new Set<number>()
     const parts = calls.map((call, index) =>
       atStatement(index, () => {
@@ -149,7 +149,8 @@ export class SqlWrites {
       const changed = isKept ? applied.counts.reduce((sum, count) => sum + count, 0) : 0
       makeResults(this.#makers(parts, call, applied), changed, (outcome) => {
         if (outcome.kind !== 'results' || messages === null) return done(outcome)
-        const inner = isKept ? outcome.results : outcome.results.map(rolledBack)
+        const isPlain = isKept || call.environment.dialect === 'postgres'
+        const inner = isPlain ? outcome.results : outcome.results.map(rolledBack)
         done({ kind: 'results', results: [messages[0], ...inner, messages[1]] })
       })
     }

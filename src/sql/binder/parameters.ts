@@ -24,16 +24,18 @@ export interface GenericPlan<Plan> {
 
 /**
  * `plan` binds or plans the statement, and throws SqlFailure. It runs once to determine the types, and once with them.
- * A parameter whose uses imply no type is text.
+ * A parameter that is not `declared`, and whose uses imply no type, is text.
  */
 export function planGeneric<Plan>(
   { literals, parameters: count }: Pick<ParsedStatement, 'literals' | 'parameters'>,
   plan: (inputs: StatementInputs) => Plan,
   { environment, catalogue }: Partial<Pick<StatementInputs, 'environment' | 'catalogue'>> = {},
+  declared: readonly (SqlType | null)[] = [],
 ): GenericPlan<Plan> {
   const given = inputsOf(literals, new Array<null>(count).fill(null), undefined, environment, catalogue)
   const types = [...given.types]
-  for (let index = literals.length; index < types.length; index++) types[index] = new OpenType(types, index)
+  for (let index = literals.length; index < types.length; index++)
+    types[index] = declared[index - literals.length] ?? new OpenType(types, index)
   const listParameters = new Set<number>()
   plan({ ...given, types, listParameters })
   const determined = types.map((type) => (type instanceof OpenType ? TEXT : type))

@@ -1,6 +1,8 @@
 /** Error reports (P25): errors and notices with the fields and the wording that PostgreSQL's clients expect. */
 
-import type { SqlFailure } from './failure.ts'
+import { sourcePositionOf } from '../parser/source-position.ts'
+import { fill, type SqlFailure } from './failure.ts'
+import { POSTGRES_WORDING } from './postgres-wording.ts'
 
 export interface ErrorReport {
   readonly severity: 'FATAL' | 'ERROR' | 'WARNING' | 'NOTICE'
@@ -21,7 +23,17 @@ export interface ErrorReport {
 
 /** `text` is the SQL that the failure's position refers to. */
 export function reportOfFailure(failure: SqlFailure, text = ''): ErrorReport {
-  const { at, form, message, hint } = failure
-  const position = at < 0 || text === '' ? undefined : [...text.slice(0, at)].length + 1
-  return { severity: 'ERROR', code: form.state, message, hint: hint || undefined, position }
+  const { code, at, values } = failure
+  const form = { ...failure.form, ...POSTGRES_WORDING[code] }
+  const fields = Object.entries(form.fields ?? {}).map(([name, template]) => [name, fill(template, values)])
+  const offset = at < 0 || text === '' ? -1 : sourcePositionOf(text, at).offset
+  return {
+    severity: 'ERROR',
+    code: form.state,
+    message: fill(form.text, values),
+    hint: fill(form.hint ?? '', values) || undefined,
+    position: offset < 0 ? undefined : [...text.slice(0, offset)].length + 1,
+    routine: code === 'RESULT_TYPE_CHANGED' ? 'RevalidateCachedQuery' : undefined,
+    ...Object.fromEntries(fields.filter(([, value]) => value !== '')),
+  }
 }

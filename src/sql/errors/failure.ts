@@ -15,6 +15,7 @@ import { queryErrors } from './query-errors.ts'
 import { relationErrors } from './relation-errors.ts'
 import { scalarErrors } from './scalar-errors.ts'
 import { schemaErrors } from './schema-errors.ts'
+import { sessionErrors } from './session-errors.ts'
 import { syntaxErrors } from './syntax-errors.ts'
 import { tableErrors } from './table-errors.ts'
 import { typeErrors } from './type-errors.ts'
@@ -34,6 +35,7 @@ const forms = {
   ...relationErrors,
   ...jobErrors,
   ...accountErrors,
+  ...sessionErrors,
   ...wireErrors,
   ...objectErrors,
   ...tableErrors,
@@ -93,6 +95,6 @@ export class SqlFailure extends Error {
   }
 }
 
-function fill(text: string, values: readonly string[]): string {
+export function fill(text: string, values: readonly string[]): string {
   return text.replace(/\{(\d)\}/g, (_all, index) => values[Number(index)] ?? '')
 }

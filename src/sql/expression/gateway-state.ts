@@ -5,11 +5,16 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Catalogue } from '../schema/definition.ts'
 import type { Integer } from '../types/value.ts'
 
+/** P25: the version of PostgreSQL that clients are told. */
+export const SERVER_VERSION = '15.18'
+
 export interface GatewayState {
   readonly environment: SqlEnvironment
   readonly catalogue: Catalogue
   readonly actor: { readonly user: string; readonly owner: string; readonly role: string }
   readonly session: SqlSession
+  /** An expression cannot wait, so pg_sleep() adds to this, and the query pauses before its next row. */
+  readonly control: { sleepMs: number }
 }
 
 /** The state of a PostgreSQL connection, or of one HTTP request. */

@@ -14,7 +14,7 @@ export function quoteLiteral(text: string): string {
 }
 
 /** Keywords are quoted too. Replicas run this (Q2), so the keywords that it quotes must never change. */
-function quoteName(name: string): string {
+export function quoteName(name: string): string {
   const isPlain = /^[a-z_][a-z0-9_]*$/.test(name) && !keywords.has(name)
   return isPlain ? name : `"${doubled(name, '"')}"`
 }

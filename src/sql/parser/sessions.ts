@@ -108,6 +108,12 @@ const SHOWN: Readonly<Record<string, string>> = {
   all: 'all',
 }
 
+/** Whether SHOW with this word lists objects, and not settings. */
+export function isListShown(word: string): boolean {
+  const others = ['columns', 'indexes', 'stats', 'create', 'export', 'consumer']
+  return (word !== 'all' && Object.hasOwn(SHOWN, word)) || others.includes(word)
+}
+
 export function parseShow(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('show')

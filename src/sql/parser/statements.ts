@@ -8,6 +8,7 @@ import { parseDelete, parseInsert, parseUpdate } from './dml.ts'
 import { parseExpression } from './expressions.ts'
 import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from './namespaces.ts'
 import { parseOptions } from './options.ts'
+import { parseSessionStatement } from './postgres-sessions.ts'
 import { parseOrder, parseQuery, parseQueryRest } from './queries.ts'
 import { parseActor, parseDescribe, parseSet, parseShow, parseTransaction, parseUse } from './sessions.ts'
 import { parseDropStorage, parseFlush, parseKill, parseStorage, parseStorageWork } from './storages.ts'
@@ -74,7 +75,8 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
   const isActing = reader.word === 'execute' && reader.peek() === 'as'
   const isKnown = isActing || EXPLAINED.has(reader.word)
   reader.links = 0
-  const statement = (isKnown ? null : parseUnsupported(reader)) ?? parseKnown(reader)
+  const session = reader.dialect === 'postgres' ? parseSessionStatement(reader) : null
+  const statement = session ?? (isKnown ? null : parseUnsupported(reader)) ?? parseKnown(reader)
   if (!reader.isEnd()) reader.fail()
   // In (a + b + …) + c + …, the second chain makes the first one deeper after its nesting has been checked.
   if (reader.links > limits.sqlNesting && depthOfSyntax(statement) > TREE_DEPTH)

@@ -15,6 +15,7 @@ import type {
   SourceSyntax,
   TypeSyntax,
 } from './query-syntax.ts'
+import type { SessionSyntax, SettingChange } from './session-syntax.ts'
 
 export interface Assignment {
   readonly column: Name
@@ -147,7 +148,10 @@ export type StatementSyntax = Positioned &
           { readonly kind: 'select' | 'insert' | 'update' | 'delete' }
         >
       }
-    | { readonly kind: 'begin' | 'commit' | 'rollback' }
+    /** Only `postgres` records the modes. */
+    | { readonly kind: 'begin'; readonly modes?: readonly SettingChange[] }
+    | { readonly kind: 'commit' | 'rollback' }
+    | SessionSyntax
     | CreateTableSyntax
     | {
         readonly kind: 'drop table'

@@ -1,5 +1,128 @@
-/** Functions of the `postgres` dialect: session. */
+/** Functions of the `postgres` dialect that read or change the session. They run only on the gateway node (P5). */
 
+import { SqlFailure } from '../../errors/failure.ts'
+import type { StatementContext } from '../../expression/expression.ts'
+import { type GatewayState, gatewayOf, SERVER_VERSION } from '../../expression/gateway-state.ts'
+import { PG_CATALOG, schemaName } from '../../schema/namespace-names.ts'
+import { pathNamespaces } from '../../schema/resolver.ts'
+import type { Value } from '../../types/value.ts'
+import { define, type SqlFunction, type Stability, strict } from '../function.ts'
 import type { FunctionSet } from './function-set.ts'
 
-export const sessionSet: FunctionSet = { title: 'Session', functions: [], hides: [] }
+type Evaluation = (gateway: GatewayState, args: readonly Value[], context: StatementContext) => Value
+
+function onGateway(
+  number: number,
+  names: string,
+  signatures: string,
+  stability: Stability,
+  evaluate: Evaluation,
+): SqlFunction {
+  const [name = ''] = names.split(',')
+  return define(
+    number,
+    names,
+    signatures,
+    (_call, args) => (row, frame) => {
+      const values = args.map((arg) => arg(row, frame))
+      return evaluate(gatewayOf(frame.context, name), values, frame.context)
+    },
+    { isFrozen: false, stability },
+  )
+}
+
+function schemasOnPath(gateway: GatewayState, withImplicit: boolean): string[] {
+  const { catalogue, environment } = gateway
+  const names = pathNamespaces(gateway).map(({ name }) => schemaName(catalogue, name))
+  const isImplicit = !environment.searchPath.includes(PG_CATALOG)
+  const explicit = isImplicit ? names.filter((name) => name !== PG_CATALOG) : names
+  return [...new Set(withImplicit && isImplicit ? [PG_CATALOG, ...explicit] : explicit)]
+}
+
+const currentSetting: Evaluation = ({ session }, [name, isOptional = false]) => {
+  if (name === null || isOptional === null) return null
+  const value = session.setting(name as string)
+  if (value === null && isOptional === false) throw new SqlFailure('UNKNOWN_SETTING', [name as string])
+  return value
+}
+
+const setConfig: Evaluation = ({ session }, [name, value, isLocal]) => {
+  if (name === null) throw new SqlFailure('SETTING_NEEDS_NAME')
+  session.set(name as string, value as string | null, isLocal === true)
+  return session.setting(name as string)
+}
+
+const sleep: Evaluation = ({ control }, [seconds]) => {
+  if (seconds === null) return null
+  if ((seconds as number) > 0) control.sleepMs += 1000 * (seconds as number)
+  return ''
+}
+
+function signal(action: 'cancel' | 'terminate'): Evaluation {
+  return ({ session }, [id]) => (id === null ? null : session.signal(id as number, action))
+}
+
+export const sessionSet: FunctionSet = {
+  title: 'Session',
+  functions: [
+    onGateway(
+      1900,
+      'version',
+      '-> text',
+      'statement',
+      (_gateway, _args, { version }) => `PostgreSQL ${SERVER_VERSION} (Kvorum ${version})`,
+    ),
+    onGateway(
+      1901,
+      'current_database,current_catalog',
+      '-> name',
+      'statement',
+      (gateway) => gateway.environment.database,
+    ),
+    onGateway(
+      1902,
+      'current_schema',
+      '-> name',
+      'statement',
+      (gateway) => schemasOnPath(gateway, false)[0] ?? null,
+    ),
+    onGateway(1903, 'current_schemas', 'boolean -> name[]', 'statement', (gateway, [all]) =>
+      all === null ? null : schemasOnPath(gateway, all === true),
+    ),
+    define(
+      1904,
+      'current_user,session_user,user,current_role',
+      '-> name',
+      () => (_row, frame) => frame.context.user,
+      {
+        stability: 'statement',
+      },
+    ),
+    onGateway(1905, 'current_setting', 'text [boolean] -> text', 'statement', currentSetting),
+    onGateway(1906, 'set_config', 'text text boolean -> text', 'never', setConfig),
+    onGateway(1907, 'pg_backend_pid', '-> int', 'statement', ({ session }) => session.processId),
+    onGateway(1908, 'pg_sleep', 'double -> void', 'never', sleep),
+    onGateway(1909, 'pg_cancel_backend', 'int -> boolean', 'never', signal('cancel')),
+    onGateway(1910, 'pg_terminate_backend', 'int -> boolean', 'never', signal('terminate')),
+    // Every node accepts writes.
+    define(
+      1911,
+      'pg_is_in_recovery',
+      '-> boolean',
+      strict(() => false),
+      { isFrozen: false },
+    ),
+    // Connection pools call it to reset a session, which can hold no advisory locks.
+    define(
+      1912,
+      'pg_advisory_unlock_all',
+      '-> void',
+      strict(() => ''),
+      { isFrozen: false },
+    ),
+    onGateway(1913, 'pg_client_encoding', '-> name', 'statement', ({ session }) =>
+      session.setting('client_encoding'),
+    ),
+  ],
+  hides: [343, 344, 350, 351],
+}

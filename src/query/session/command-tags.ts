@@ -1,0 +1,39 @@
+/** Command tags: how PostgreSQL names a statement when it has completed, and in errors. */
+
+import type { StatementResult } from '../../api/sql.ts'
+import type { ParsedStatement } from '../../sql/parser/syntax.ts'
+
+/** The other tags are the kind of the statement in upper case. */
+const TAGS: ReadonlyMap<string, string> = new Map([
+  ['create namespace', 'CREATE SCHEMA'],
+  ['alter namespace', 'ALTER SCHEMA'],
+  ['drop namespace', 'DROP SCHEMA'],
+  ['create user', 'CREATE ROLE'],
+  ['alter user', 'ALTER ROLE'],
+  ['drop user', 'DROP ROLE'],
+  ['use namespace', 'SET'],
+  ['truncate', 'TRUNCATE TABLE'],
+])
+
+export function commandOf({ statement, text }: ParsedStatement): string {
+  if (statement.kind === 'session') return statement.tag
+  if (statement.kind === 'begin' && /^start/i.test(text)) return 'START TRANSACTION'
+  const { kind } = statement.kind === 'execute as' ? statement.statement : statement
+  return TAGS.get(kind) ?? kind.toUpperCase()
+}
+
+export function tagOf(parsed: ParsedStatement, { count }: StatementResult): string {
+  const { statement } = parsed
+  switch ((statement.kind === 'execute as' ? statement.statement : statement).kind) {
+    case 'select':
+      return `SELECT ${count}`
+    case 'insert':
+      return `INSERT 0 ${count}`
+    case 'update':
+      return `UPDATE ${count}`
+    case 'delete':
+      return `DELETE ${count}`
+    default:
+      return commandOf(parsed)
+  }
+}

@@ -1,0 +1,308 @@
+/**
+ * ConnectionRun: executes the statements of one Query message, or of the Execute messages up to a Sync. Each step is a
+ * RequestRun. The next step starts only when the client has taken the results of the last.
+ */
+
+import type { ResultColumn, RowSink, SqlRunResult, StatementError, StatementResult } from '../../api/sql.ts'
+import type { RunOutput, StatementRun } from '../../api/sql-connection.ts'
+import type { ErrorReport } from '../../sql/errors/error-report.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+import { actorOf } from '../actor.ts'
+import { errorOf, isChange } from '../effect.ts'
+import type { RequestStatement } from '../parse-request.ts'
+import { RunControl } from '../run-control.ts'
+import { StepLoop } from '../step-loop.ts'
+import { commandOf, tagOf } from './command-tags.ts'
+import type { ConnectionState } from './connection-state.ts'
+import { reportOf, unresolvedReport, warning } from './reports.ts'
+import { ResultBuffer } from './result-buffer.ts'
+import { changeSettings } from './statements.ts'
+import {
+  checkOneCommand,
+  checkTransactions,
+  endOfTransaction,
+  leavesBlockOpen,
+  runsAlone,
+  secondSnapshotFailure,
+} from './transactions.ts'
+
+export interface ConnectionStatement extends RequestStatement {
+  /** The text of its message, which positions refer to. */
+  readonly source: string
+}
+
+/** query: a Query message. sync: Execute messages that Sync follows. open: the transaction may continue. */
+export type RunKind = 'query' | 'sync' | 'open'
+
+function control(kind: 'begin' | 'commit' | 'rollback'): RequestStatement {
+  return { statement: { kind, at: -1 }, text: kind, literals: [], parameters: 0, values: [] }
+}
+
+const BEGIN = control('begin')
+const COMMIT = control('commit')
+const ROLLBACK = control('rollback')
+const OUTSIDE_BLOCKS: ReadonlySet<string> = new Set(['DISCARD ALL', 'VACUUM'])
+
+export class ConnectionRun implements StatementRun {
+  readonly #state: ConnectionState
+  readonly #statements: readonly ConnectionStatement[]
+  readonly #kind: RunKind
+  readonly #output: RunOutput
+  readonly #control = new RunControl()
+  readonly #steps = new StepLoop(() => this.#advance())
+  /** The results that the client has yet to take, the first one last. */
+  #results: ResultBuffer[] = []
+  /** The first statement of the step that is running, or else of the next one. */
+  #at = 0
+  /** The number of statements in the step that is running; 0 between steps. */
+  #running = 0
+  /** The index of the end of the current transaction; less than #at if that is not yet known. */
+  #end = -1
+  /** Between BEGIN and its end. */
+  #isBlock = false
+  /** The last step changes something. It is committed if it is no longer running. */
+  #isChange = false
+  /** The rows of the running statement are no longer wanted. */
+  #isSkipping = false
+  #isEnded = false
+  #error: ErrorReport | null = null
+  /** The revision of the account that was allowed to read the waiting results. */
+  #revision: number | undefined
+  #workMs = 0
+
+  constructor(
+    state: ConnectionState,
+    statements: readonly ConnectionStatement[],
+    kind: RunKind,
+    output: RunOutput,
+  ) {
+    this.#state = state
+    this.#statements = statements
+    this.#kind = kind
+    this.#output = output
+  }
+
+  get hasUnresolvedWrite(): boolean {
+    return this.#isChange && !this.#isEnded
+  }
+
+  start(): this {
+    const statements = this.#statements
+    this.#state.runs.add(this)
+    try {
+      this.#state.checkUsable(statements[0])
+      checkTransactions(statements, this.#kind !== 'open')
+    } catch (error) {
+      // The client may ignore the error, and its next statements must then not be committed one by one.
+      this.#isBlock = leavesBlockOpen(statements)
+      const hasOneText = this.#kind === 'query' || statements.length === 1
+      this.#fail(errorOf(this.#state.host, error), hasOneText ? statements[0]?.source : '')
+    }
+    this.#steps.next()
+    return this
+  }
+
+  resume(): void {
+    if (this.#isEnded) return
+    const isReading = this.#results.length > 0 && !this.#isChange
+    if (isReading && actorOf(this.#state.options.principal)?.revision !== this.#revision)
+      this.#abandon(new SqlFailure('PRIVILEGES_CHANGED'))
+    this.#control.resume()
+    this.#steps.next()
+  }
+
+  skip(): void {
+    if (this.#isEnded) return
+    this.#results.pop()
+    if (this.#running > 0 && this.#control.output !== null) {
+      this.#isSkipping = true
+      this.#control.cancel(new SqlFailure('CANCELED'))
+    }
+    this.#steps.next()
+  }
+
+  /** A portal that waits for its next Execute is not in progress, and cannot be canceled. */
+  cancel(): void {
+    if (this.#output.isSuspended === true) return
+    const failure = new SqlFailure('CANCELED')
+    if (this.#isChange) return this.#control.cancel(failure)
+    this.#abandon(failure)
+    this.#steps.next()
+  }
+
+  /** Ends the run without another call of its output. */
+  drop(): void {
+    this.#isEnded = true
+    this.#state.runs.delete(this)
+    this.#control.cancel(new SqlFailure('CANCELED'))
+  }
+
+  /** Fails a read at once, whatever it is waiting for. */
+  #abandon(failure: SqlFailure): void {
+    this.#control.cancel(failure)
+    this.#fail({ kind: 'sql', failure })
+  }
+
+  #advance(): void {
+    if (this.#isEnded) return
+    try {
+      while (this.#results.at(-1)?.flush() === true) this.#results.pop()
+    } catch (error) {
+      const report = reportOf(errorOf(this.#state.host, error))
+      this.#control.cancel(new SqlFailure('CANCELED'))
+      this.#failWith(this.#isChange ? unresolvedReport(report, true) : report)
+    }
+    if (this.#error !== null) {
+      if (!this.#output.isFull) this.#finish()
+      return
+    }
+    if (this.#running > 0 || this.#results.length > 0) return
+    const parsed = this.#statements[this.#at]
+    if (parsed === undefined) return this.#finish()
+    if (this.#output.isFull) return
+    try {
+      this.#step(parsed)
+    } catch (error) {
+      this.#fail(errorOf(this.#state.host, error), parsed.source)
+      this.#steps.next()
+    }
+  }
+
+  #step(parsed: ConnectionStatement): void {
+    const { statement } = parsed
+    const statements = this.#statements
+    const { session, host } = this.#state
+    if (statement.kind === 'commit' || statement.kind === 'rollback')
+      return this.#endTransaction(statement.kind === 'commit')
+    this.#isChange = false
+    if (this.#end < this.#at) this.#end = endOfTransaction(statements, this.#at)
+    if (this.#end > this.#at + 1 || this.#kind === 'open') session.transactionMs ??= host.group.logTimeMs()
+    if (statement.kind === 'begin') {
+      if (this.#isBlock) this.#warn('25001', 'there is already a transaction in progress')
+      this.#isBlock = true
+      changeSettings(session, statement.modes ?? [])
+      return this.#complete(commandOf(parsed))
+    }
+    if (statement.kind === 'session') this.#checkPlace(statement)
+    const needsSnapshot = statement.kind === 'select' && session.needsOneSnapshot
+    if (!needsSnapshot && !isChange(parsed)) return this.#run([parsed], 1)
+    if (this.#state.hasSnapshot) throw secondSnapshotFailure()
+    this.#state.hasSnapshot = needsSnapshot
+    const isAlone = needsSnapshot ? this.#end === this.#at + 1 : runsAlone(statements, this.#at, this.#end)
+    if (isAlone) return this.#run([parsed], 1)
+    const inner = statements.slice(this.#at, this.#end)
+    checkOneCommand(inner)
+    const isKept = statements[this.#end]?.statement.kind !== 'rollback'
+    this.#run([BEGIN, ...inner, isKept ? COMMIT : ROLLBACK], inner.length)
+  }
+
+  #checkPlace({ tag, action }: Extract<StatementSyntax, { readonly kind: 'session' }>): void {
+    const isInside = this.#isBlock || this.#statements.length > 1
+    if (isInside && OUTSIDE_BLOCKS.has(tag)) throw new SqlFailure('BLOCK_FORBIDDEN', [tag])
+    const change = action.kind === 'set' ? action.changes[0] : undefined
+    if (isInside || change?.isLocal !== true) return
+    const what = change.name.startsWith('transaction_') ? 'TRANSACTION' : 'LOCAL'
+    this.#warn('25P01', `SET ${what} can only be used in transaction blocks`)
+  }
+
+  #endTransaction(isCommit: boolean): void {
+    const state = this.#state
+    const isKept = isCommit && state.status === 'idle'
+    if (!this.#isBlock && state.status === 'idle') this.#warn('25P01', 'there is no transaction in progress')
+    this.#isBlock = false
+    state.status = 'idle'
+    state.endTransaction(isKept)
+    this.#complete(isKept ? 'COMMIT' : 'ROLLBACK')
+  }
+
+  #warn(code: string, message: string): void {
+    if (this.#state.session.wants('WARNING')) this.#output.notice(warning(code, message))
+  }
+
+  #complete(tag: string): void {
+    const result = new ResultBuffer(this.#output, null, this.#at++, false)
+    result.tag = tag
+    this.#results = [result]
+    this.#steps.next()
+  }
+
+  /** `count` is the number of the client's statements among `statements`. */
+  #run(statements: readonly RequestStatement[], count: number): void {
+    const { kind } = (statements[0] as RequestStatement).statement
+    this.#running = count
+    this.#isChange = statements.at(-1) !== ROLLBACK && statements.some(isChange)
+    this.#control.output = kind === 'select' ? this.#output : null
+    this.#revision = actorOf(this.#state.options.principal)?.revision
+    this.#state.run(statements, this.#control, this.#openSink, this.#onAnswer)
+  }
+
+  readonly #openSink = (columns: readonly ResultColumn[]): RowSink => {
+    if (this.#control.output === null) return new ResultBuffer(this.#output, columns, -1, false)
+    if (this.#control.failure !== null) throw this.#control.failure
+    // The query has started again, on a new snapshot or with a new plan.
+    if (this.#results[0]?.hasBegun === true) throw new SqlFailure('SNAPSHOT_TOO_OLD')
+    this.#revision = actorOf(this.#state.options.principal)?.revision
+    const sink = new ResultBuffer(this.#output, columns, this.#at, true)
+    this.#results = [sink]
+    return sink
+  }
+
+  readonly #onAnswer = ({ results, error, effect, failed, workMs }: SqlRunResult): void => {
+    const count = this.#running
+    const first = this.#at
+    this.#running = 0
+    this.#at += count
+    this.#workMs += workMs
+    if (this.#isEnded || this.#error !== null) return
+    if (this.#isSkipping) {
+      this.#isSkipping = false
+      this.#control.reset()
+    } else if (error !== null) {
+      const text = this.#kind === 'query' || count === 1 ? this.#statements[first]?.source : undefined
+      const report = reportOf(error, text ?? (failed > 0 ? this.#statements[first + failed - 1]?.source : ''))
+      const isOpen = effect === 'unknown' || effect === 'applied'
+      this.#failWith(isOpen ? unresolvedReport(report, effect === 'applied') : report)
+    } else {
+      // A transaction also has results for the BEGIN and the end that were added to it.
+      const skipped = results.length > count ? 1 : 0
+      this.#results = []
+      for (let at = count - 1; at >= 0; at--)
+        this.#results.push(this.#bufferOf(results[at + skipped] as StatementResult, first + at))
+      this.#notify(results[0] as StatementResult)
+    }
+    this.#steps.next()
+  }
+
+  #notify(result: StatementResult): void {
+    const notice = result.kind === 'done' ? result.notice : undefined
+    if (notice !== undefined && this.#state.session.wants(notice.severity)) this.#output.notice(notice)
+  }
+
+  #bufferOf(result: StatementResult, index: number): ResultBuffer {
+    const sink =
+      result.kind === 'rows' ? result.sink : result.kind === 'changed' ? result.returned?.sink : null
+    const buffer = sink instanceof ResultBuffer ? sink : new ResultBuffer(this.#output, null, index, false)
+    buffer.index = index
+    buffer.tag = tagOf(this.#statements[index] as ConnectionStatement, result)
+    return buffer
+  }
+
+  #fail(error: StatementError, text = ''): void {
+    this.#failWith(reportOf(error, text))
+  }
+
+  #failWith(report: ErrorReport): void {
+    this.#error ??= report
+    this.#results = []
+  }
+
+  #finish(): void {
+    const state = this.#state
+    this.#isEnded = true
+    state.runs.delete(this)
+    if (this.#error !== null && this.#isBlock) state.status = 'failed'
+    if (this.#kind === 'query' || this.#error !== null) state.endTransaction(this.#error === null)
+    this.#output.end(this.#error, this.#workMs)
+  }
+}

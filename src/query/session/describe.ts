@@ -1,0 +1,135 @@
+/** Describer (P7): finds the types of a statement's parameters and result, without running it. */
+
+import type { DescribedColumn } from '../../api/sql-connection.ts'
+import { limits } from '../../protocol/limits.ts'
+import { bindStatement } from '../../sql/binder/bind-query.ts'
+import { planGeneric } from '../../sql/binder/parameters.ts'
+import { isSameEnvironment, type SqlEnvironment } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { TEXT } from '../../sql/expression/coerce.ts'
+import type { StatementInputs } from '../../sql/expression/inputs.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import { typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import type { QueryHost, StatementCall, StatementOutcome } from '../host.ts'
+import { POSTGRES_PLAN_COLUMN } from '../reads/explain.ts'
+import type { Runners } from '../runners.ts'
+import { messageResult } from '../schema/runner.ts'
+import { planWrite } from '../writes/write-part.ts'
+
+export interface Description {
+  readonly parameters: readonly SqlType[]
+  readonly columns: readonly DescribedColumn[] | null
+  /** It is valid only for these. */
+  readonly catalogue: Catalogue
+  readonly environment: SqlEnvironment
+}
+
+const PLANNED: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete', 'explain'])
+/** These change nothing and are cheap, so running them is the simplest way to learn their columns. */
+const LISTINGS: ReadonlySet<string> = new Set(['show', 'describe', 'subscribe', 'check storage'])
+const UNKNOWN_OID = 705
+/** The most parameters and columns in the cache. */
+const CACHED_TYPES = 100_000
+
+export class Describer {
+  readonly #host: QueryHost
+  readonly #runners: Runners
+  /** By declared types and text. Some drivers parse a statement each time that they run it. */
+  readonly #cache = new Map<string, Description>()
+  #cachedTypes = 0
+  #catalogue: Catalogue | null = null
+
+  constructor(host: QueryHost, runners: Runners) {
+    this.#host = host
+    this.#runners = runners
+  }
+
+  /** Acts as the statement's runner. `found` is called before a successful outcome. Throws SqlFailure. */
+  describe(
+    call: StatementCall,
+    oids: readonly number[],
+    found: (description: Description) => void,
+    done: (outcome: StatementOutcome) => void,
+  ): void {
+    const { parsed, catalogue, environment } = call
+    const { statement } = parsed
+    if (PLANNED.has(statement.kind)) {
+      found(this.#cached(call, oids))
+      return done(messageResult(''))
+    }
+    const parameters = declaredTypes(call, oids).map((type) => type ?? TEXT)
+    const isListing = statement.kind === 'session' ? statement.tag === 'SHOW' : LISTINGS.has(statement.kind)
+    const onOutcome = (outcome: StatementOutcome): void => {
+      const columns =
+        outcome.kind === 'result' && outcome.result.kind === 'rows' ? outcome.result.columns : null
+      found({ parameters, columns, catalogue, environment })
+      done(outcome)
+    }
+    if (isListing) this.#runners.statements.get(statement.kind)?.(call, onOutcome)
+    else onOutcome(messageResult(''))
+  }
+
+  #cached(call: StatementCall, oids: readonly number[]): Description {
+    const { parsed, catalogue, environment } = call
+    if (parsed.text.length > limits.sqlShapeLength) return this.#plan(call, oids)
+    if (
+      catalogue !== this.#catalogue ||
+      this.#cache.size >= limits.sqlShapes ||
+      this.#cachedTypes > CACHED_TYPES
+    ) {
+      this.#catalogue = catalogue
+      this.#cache.clear()
+      this.#cachedTypes = 0
+    }
+    const key = `${oids.join()} ${parsed.text}`
+    const known = this.#cache.get(key)
+    if (known !== undefined && isSameEnvironment(known.environment, environment)) return known
+    const description = this.#plan(call, oids)
+    this.#cache.set(key, description)
+    this.#cachedTypes += description.parameters.length + (description.columns?.length ?? 0)
+    return description
+  }
+
+  #plan(call: StatementCall, oids: readonly number[]): Description {
+    const { parsed, catalogue, namespace, environment } = call
+    const statement = parsed.statement.kind === 'explain' ? parsed.statement.statement : parsed.statement
+    const rowsOf = (table: number): number => this.#host.group.state.tables.rowsOf(table)
+    const columnsOf = (inputs: StatementInputs): readonly DescribedColumn[] | null => {
+      const context = { catalogue, namespace, inputs, rowsOf }
+      if (statement.kind === 'select') return bindStatement(statement.query, context).query.columns
+      const { returning } = planWrite(statement, context)
+      return returning.length === 0 ? null : returning.map(({ shown }) => shown)
+    }
+    const declared = declaredTypes(call, oids)
+    const generic = planGeneric({ ...parsed, parameters: declared.length }, columnsOf, call, declared)
+    const columns =
+      statement === parsed.statement ? generic.plan : [{ name: POSTGRES_PLAN_COLUMN, type: TEXT }]
+    return {
+      parameters: generic.parameters.map(({ type, isList }) =>
+        isList && type.kind !== 'array' ? { kind: 'array', element: type } : type,
+      ),
+      columns: columns?.map(({ name, type }) => ({ name, type })) ?? null,
+      catalogue,
+      environment,
+    }
+  }
+}
+
+/** One for each parameter; null where the client has left the type open. */
+function declaredTypes({ parsed, catalogue }: StatementCall, oids: readonly number[]): (SqlType | null)[] {
+  return Array.from({ length: Math.max(parsed.parameters, oids.length) }, (_, at) => {
+    const oid = oids[at] ?? 0
+    if (oid === 0 || oid === UNKNOWN_OID) return null
+    const type = typeOfOid(oid) ?? enumOfOid(catalogue, oid)
+    if (type !== null) return type
+    const element = enumOfOid(catalogue, oid - 1)
+    if (element === null) throw new SqlFailure('UNKNOWN_TYPE_OID', [`${oid}`])
+    return { kind: 'array', element }
+  })
+}
+
+function enumOfOid(catalogue: Catalogue, oid: number): SqlType | null {
+  const object = catalogue.objectByOid(oid)
+  return object?.kind === 'enum' ? { kind: 'enum', oid, name: object.name, labels: object.labels } : null
+}

@@ -1,0 +1,50 @@
+/** The report that a connection sends for a statement that failed in SQL or in the cluster. */
+
+import type { StatementError } from '../../api/sql.ts'
+import { type ErrorCode, errorMeaning } from '../../protocol/errors.ts'
+import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report.ts'
+
+/** Errors that invite a retry on the same connection have 40001, which is what applications retry. */
+const STATES: { readonly [Code in ErrorCode]?: string } = {
+  TOO_LARGE: '54000',
+  UNAUTHENTICATED: '28000',
+  FORBIDDEN: '42501',
+  NO_LEADER: '57P03',
+  NO_QUORUM: '57P03',
+  NOT_READY: '57P03',
+  UPGRADING: '57P03',
+  SHUTTING_DOWN: '57P01',
+  OVERLOADED: '53000',
+  DISK_FULL: '53100',
+  NODE_DISK_FULL: '53100',
+  ACCOUNT_CHANGED: '40001',
+  BEHIND: '40001',
+  CONTENDED: '40001',
+  CORRUPT: 'XX001',
+}
+const ENDS_CONNECTION: ReadonlySet<ErrorCode> = new Set(['UNAUTHENTICATED', 'SHUTTING_DOWN'])
+
+/** `text` is the SQL that a position refers to. */
+export function reportOf(error: StatementError, text = ''): ErrorReport {
+  if (error.kind === 'sql') return reportOfFailure(error.failure, text)
+  const { code, detail } = error
+  return {
+    severity: ENDS_CONNECTION.has(code) ? 'FATAL' : 'ERROR',
+    code: STATES[code] ?? 'XX000',
+    message:
+      code === 'UNAUTHENTICATED'
+        ? 'the account was dropped, disabled or given a new password'
+        : errorMeaning(code),
+    detail: detail || undefined,
+  }
+}
+
+/** P20: after an ERROR, a client assumes that its transaction was rolled back. Closing the connection claims nothing. */
+export function unresolvedReport({ message }: ErrorReport, isApplied: boolean): ErrorReport {
+  const outcome = isApplied ? 'was committed, but its result was lost' : 'may or may not have been committed'
+  return { severity: 'FATAL', code: '08007', message: `the transaction ${outcome}`, detail: message }
+}
+
+export function warning(code: string, message: string): ErrorReport {
+  return { severity: 'WARNING', code, message }
+}

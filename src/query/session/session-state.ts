@@ -1,0 +1,238 @@
+/**
+ * SessionState: the settings and other state of a PostgreSQL connection, or of one HTTP request. Settings follow the
+ * transaction: a rollback undoes SET, and a commit undoes SET LOCAL.
+ */
+
+import type { Consistency, Principal } from '../../api/execute.ts'
+import { isAtLeast } from '../../engine/accounts/account.ts'
+import { limits } from '../../protocol/limits.ts'
+import { type Dialect, requestEnvironment, type SqlEnvironment } from '../../sql/environment.ts'
+import type { ErrorReport } from '../../sql/errors/error-report.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ListedSetting, SqlSession } from '../../sql/expression/gateway-state.ts'
+import { quoteName } from '../../sql/functions/quotes.ts'
+import type { Integer } from '../../sql/types/value.ts'
+import { actorOf } from '../actor.ts'
+import { DEFAULT_PATH, isCustomSetting, readSetting, SETTINGS, type SettingSpec } from './setting-table.ts'
+import { quantityText, readNameList } from './setting-values.ts'
+
+/** The settings that differ from their defaults, by name in lower case. */
+type SettingValues = ReadonlyMap<string, string>
+
+/** What a session has only if it belongs to a connection. */
+export interface SessionConnection {
+  readonly processId: number
+  readonly signal: SqlSession['signal']
+  /** Null stands for all statements. Returns false if there is no such statement. */
+  readonly deallocate: (name: string | null) => boolean
+}
+
+const NO_VALUES: SettingValues = new Map()
+const NO_CONNECTION: SessionConnection = {
+  processId: 0,
+  signal: () => {
+    throw new SqlFailure('NOT_SUPPORTED', ['Signalling a connection from an HTTP request', ''])
+  },
+  deallocate: (name) => name === null,
+}
+/** Each entry counts as this many characters, in addition to its name and value. */
+const ENTRY_LENGTH = 64
+
+export class SessionState implements SqlSession {
+  readonly connection: SessionConnection
+  readonly sequenceValues = new Map<number, Integer>()
+  /** The log time for NOW() in a transaction that runs in several steps; otherwise null. */
+  transactionMs: number | null = null
+  readonly #principal: Principal
+  /** The maps are never changed, so that they can share their contents and be compared by identity. */
+  #values = NO_VALUES
+  #afterCommit = NO_VALUES
+  #afterRollback = NO_VALUES
+  #afterReset = NO_VALUES
+  /** The last result of environment(), and what it was made from. */
+  #cached: { namespace: string; values: SettingValues; environment: SqlEnvironment } | null = null
+
+  constructor(principal: Principal, connection = NO_CONNECTION) {
+    this.#principal = principal
+    this.connection = connection
+  }
+
+  get processId(): number {
+    return this.connection.processId
+  }
+
+  /** Changes whenever a setting does. */
+  get version(): object {
+    return this.#values
+  }
+
+  get timeZone(): string {
+    return this.#values.get('timezone') ?? 'UTC'
+  }
+
+  /** 0 if there is none. */
+  get statementTimeoutMs(): number {
+    return Number(this.#values.get('statement_timeout') ?? 0)
+  }
+
+  get isReadOnly(): boolean {
+    return this.#transactionMode('transaction_read_only') === 'on'
+  }
+
+  /** Whether all statements of the transaction must see one snapshot. */
+  get needsOneSnapshot(): boolean {
+    return needsOneSnapshot(this.#transactionMode('transaction_isolation'))
+  }
+
+  /** Whether an UPDATE or DELETE that exceeds the size limit of one write runs in batches. */
+  get allowsBatches(): boolean {
+    return this.#values.get('wide_statements') === 'batches'
+  }
+
+  /** Undefined unless the session has chosen one. */
+  get consistency(): Consistency | undefined {
+    return this.#values.get('read_consistency') as Consistency | undefined
+  }
+
+  /** Whether client_min_messages lets a notice through. */
+  wants(severity: ErrorReport['severity']): boolean {
+    const level = this.#values.get('client_min_messages')
+    return level !== 'error' && (level !== 'warning' || severity !== 'NOTICE')
+  }
+
+  /** The environment of a request, with the search path and the time zone of this session. */
+  environment(
+    dialect: Dialect,
+    database: string | undefined,
+    namespace: string,
+    clusterVersion: number,
+  ): SqlEnvironment {
+    const values = this.#values
+    const cached = this.#cached
+    if (
+      cached?.values === values &&
+      cached.namespace === namespace &&
+      cached.environment.clusterVersion === clusterVersion
+    )
+      return cached.environment
+    let environment = requestEnvironment({ dialect, database }, namespace, clusterVersion)
+    if (dialect === 'postgres') {
+      const path =
+        values.get('search_path') ?? (namespace === 'default' ? DEFAULT_PATH : quoteName(namespace))
+      const user = actorOf(this.#principal)?.user ?? ''
+      const searchPath = (readNameList(path) ?? []).map((name) => (name === '$user' ? user : name))
+      environment = { ...environment, searchPath, timeZone: this.timeZone }
+    }
+    this.#cached = { namespace, values, environment }
+    return environment
+  }
+
+  setting(name: string): string | null {
+    const key = name.toLowerCase()
+    const spec = SETTINGS.get(key)
+    if (spec === undefined) return this.#values.get(key) ?? null
+    const value = this.#valueOf(key, spec)
+    return spec.unit === undefined ? value : quantityText(Number(value), spec.unit)
+  }
+
+  listSettings(): ListedSetting[] {
+    return [...SETTINGS].map(([key, spec]) => ({
+      name: spec.name,
+      shown: this.setting(key) ?? '',
+      value: this.#valueOf(key, spec),
+      resetValue: this.#afterReset.get(key) ?? this.#defaultOf(key, spec),
+      unit: spec.unit ?? null,
+      type: spec.type,
+      description: spec.description,
+      isReadOnly: spec.read === undefined,
+    }))
+  }
+
+  set(name: string, value: string | null, isLocal: boolean): void {
+    const key = name.toLowerCase()
+    const spec = SETTINGS.get(key)
+    if (spec === undefined && !isCustomSetting(key)) throw new SqlFailure('UNKNOWN_SETTING', [name])
+    if (spec !== undefined && spec.read === undefined) throw new SqlFailure('FIXED_SETTING', [spec.name])
+    checkLength(value?.length ?? 0)
+    let canonical: string | undefined
+    if (value === null) canonical = this.#afterReset.get(key) ?? (spec === undefined ? '' : undefined)
+    else canonical = spec === undefined ? value : readSetting(spec, value, this.#valueOf(key, spec))
+    const values = withValue(this.#values, key, canonical)
+    if (!isLocal && !isTransactionMode(key)) this.#afterCommit = withValue(this.#afterCommit, key, canonical)
+    // As in PostgreSQL, a custom setting exists from its first use on, and is empty when it has no value.
+    else if (spec === undefined && !this.#afterCommit.has(key))
+      this.#afterCommit = withValue(this.#afterCommit, key, '')
+    this.#values = values
+  }
+
+  signal(processId: number, action: 'cancel' | 'terminate'): boolean {
+    return this.connection.signal(processId, action)
+  }
+
+  /** Makes the current values those that RESET returns to. */
+  keepAsDefaults(): void {
+    this.endTransaction(true)
+    this.#afterReset = this.#values
+  }
+
+  resetAll(): void {
+    const custom = [...this.#afterCommit.keys()].filter((key) => !SETTINGS.has(key))
+    this.#afterCommit = new Map([...custom.map((key) => [key, ''] as const), ...this.#afterReset])
+    this.#values = new Map([
+      ...this.#afterCommit,
+      ...[...this.#values].filter(([key]) => isTransactionMode(key)),
+    ])
+  }
+
+  endTransaction(isCommitted: boolean): void {
+    this.#values = isCommitted ? this.#afterCommit : this.#afterRollback
+    this.#afterCommit = this.#values
+    this.#afterRollback = this.#values
+    this.transactionMs = null
+  }
+
+  /** A transaction keeps the defaults that it started with. */
+  #transactionMode(key: string): string | undefined {
+    if (this.#values.size === 0 && this.#afterRollback.size === 0) return undefined
+    return this.#values.get(key) ?? this.#afterRollback.get(`default_${key}`)
+  }
+
+  #valueOf(key: string, spec: SettingSpec): string {
+    return (
+      (isTransactionMode(key) ? this.#transactionMode(key) : this.#values.get(key)) ??
+      this.#defaultOf(key, spec)
+    )
+  }
+
+  #defaultOf(key: string, { initial }: SettingSpec): string {
+    if (key === 'session_authorization') return actorOf(this.#principal)?.user ?? ''
+    if (key === 'is_superuser')
+      return isAtLeast(actorOf(this.#principal)?.role ?? 'user', 'dba') ? 'on' : 'off'
+    const namespace = this.#cached?.namespace ?? 'default'
+    return key === 'search_path' && namespace !== 'default' ? quoteName(namespace) : initial
+  }
+}
+
+function needsOneSnapshot(isolation: string | undefined): boolean {
+  return isolation === 'repeatable read' || isolation === 'serializable'
+}
+
+function isTransactionMode(key: string): boolean {
+  return key.startsWith('transaction_') && SETTINGS.has(key)
+}
+
+function withValue(values: SettingValues, key: string, value: string | undefined): SettingValues {
+  if (values.get(key) === value) return values
+  const changed = new Map(values)
+  if (value === undefined) changed.delete(key)
+  else changed.set(key, value)
+  let length = 0
+  for (const [name, text] of changed) length += ENTRY_LENGTH + name.length + text.length
+  checkLength(length)
+  return changed
+}
+
+function checkLength(length: number): void {
+  if (length > limits.sqlSettingsLength)
+    throw new SqlFailure('SETTINGS_TOO_LARGE', [`${limits.sqlSettingsLength}`])
+}

@@ -1,0 +1,213 @@
+/**
+ * The session settings of the `postgres` dialect. A setting is accepted if it has PostgreSQL's effect, or if it cannot
+ * change a result here. A value that would need an effect that we lack is refused.
+ */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { type ListedSetting, SERVER_VERSION } from '../../sql/expression/gateway-state.ts'
+import { canonicalTimeZone } from '../../sql/types/postgres/time-zone.ts'
+import { readNameList, readQuantity, type UNITS } from './setting-values.ts'
+
+export interface SettingSpec {
+  /** As SHOW and ParameterStatus spell it. */
+  readonly name: string
+  readonly description: string
+  readonly type: ListedSetting['type']
+  readonly initial: string
+  readonly unit?: keyof typeof UNITS
+  /** Returns the canonical form of a value, or null if it is invalid. A setting without this cannot be changed. */
+  readonly read?: (value: string) => string | null
+  /** The valid values, for the hint. */
+  readonly choices?: readonly string[]
+  /** The only values that we can honor. */
+  readonly supported?: readonly string[]
+  /** The client is told of every change. */
+  readonly isReported?: boolean
+}
+
+type Kind = Omit<SettingSpec, 'name' | 'description'>
+
+export const DEFAULT_PATH = '"$user", public'
+const INT_MAX = 0x7fff_ffff
+const BOOLEANS: ReadonlyMap<string, string> = new Map([
+  ...['on', 't', 'tr', 'tru', 'true', 'y', 'ye', 'yes', '1'].map((word) => [word, 'on'] as const),
+  ...['of', 'off', 'f', 'fa', 'fal', 'fals', 'false', 'n', 'no', '0'].map((word) => [word, 'off'] as const),
+])
+const ISOLATION = ['read committed', 'read uncommitted', 'repeatable read', 'serializable']
+const MESSAGE_LEVELS = 'notice debug5 debug4 debug3 debug2 debug1 debug log info warning error'.split(' ')
+const PLANNER_SWITCHES = 'bitmapscan hashagg hashjoin indexonlyscan indexscan mergejoin nestloop seqscan sort'
+
+function fixed(initial: string, type: Kind['type'] = 'string'): Kind {
+  return { type, initial }
+}
+
+function text(initial: string, read: Kind['read'] = (value) => value): Kind {
+  return { type: 'string', initial, read }
+}
+
+function flag(initial: 'on' | 'off'): Kind {
+  return { type: 'bool', initial, read: (value) => BOOLEANS.get(value.toLowerCase()) ?? null }
+}
+
+/** The first choice is the default. */
+function oneOf(...choices: readonly string[]): Kind {
+  const read = (value: string): string | null => {
+    const word = value.toLowerCase()
+    return choices.find((choice) => choice === word || choice === BOOLEANS.get(word)) ?? null
+  }
+  return { type: 'enum', initial: choices[0] ?? '', choices, read }
+}
+
+function integer(initial: number, min: number, max: number, unit?: Kind['unit']): Kind {
+  const read = (value: string): string | null => {
+    const number = readQuantity(value, unit)
+    return number !== null && number >= min && number <= max ? `${number}` : null
+  }
+  return { type: 'integer', initial: `${initial}`, read, ...(unit && { unit }) }
+}
+
+function only(kind: Kind, ...others: readonly string[]): Kind {
+  return { ...kind, supported: [kind.initial, ...others] }
+}
+
+function reported(kind: Kind): Kind {
+  return { ...kind, isReported: true }
+}
+
+function readEncoding(value: string): string {
+  const name = value.toUpperCase().replace(/[^A-Z0-9]/g, '')
+  return name === 'UNICODE' ? 'UTF8' : name === 'SQLASCII' ? 'SQL_ASCII' : name
+}
+
+function readDateStyle(value: string): string | null {
+  let style = 'ISO'
+  let order = 'MDY'
+  for (const word of value.split(',').map((part) => part.trim().toUpperCase())) {
+    if (['ISO', 'SQL', 'POSTGRES', 'GERMAN'].includes(word)) style = word
+    else if (word === 'YMD' || word === 'DMY') order = word
+    else if (word.startsWith('EURO')) order = 'DMY'
+    else if (!['MDY', 'US', 'DEFAULT'].includes(word) && !word.startsWith('NONEURO')) return null
+  }
+  return `${style}, ${order}`
+}
+
+/** PostgreSQL keeps 63 printable ASCII characters of it. */
+function readApplicationName(value: string): string {
+  return Buffer.from(value.slice(0, 63))
+    .toString('latin1', 0, 63)
+    .replace(/[^\x20-\x7e]/g, '?')
+}
+
+const timeout = integer(0, 0, INT_MAX, 'ms')
+const locale = only(text('C'), 'POSIX', 'C.UTF-8', 'C.utf8')
+const NO_EFFECT = 'Accepted without effect.'
+
+const ROWS: readonly (readonly [name: string, kind: Kind, description: string])[] = [
+  ['application_name', reported(text('', readApplicationName)), 'The name of the client application.'],
+  ['array_nulls', only(flag('on')), 'Whether NULL in the text of an array is a null element.'],
+  ['backslash_quote', oneOf('safe_encoding', 'on'), "Whether \\' is allowed in an escape string."],
+  ['block_size', fixed('8192', 'integer'), "The size of PostgreSQL's disk blocks."],
+  ['bytea_output', only(oneOf('hex', 'escape')), 'The output format of bytea.'],
+  ['check_function_bodies', flag('on'), NO_EFFECT],
+  ['client_encoding', reported(only(text('UTF8', readEncoding), 'SQL_ASCII')), "The client's character set."],
+  ['client_min_messages', oneOf(...MESSAGE_LEVELS), 'The lowest level of the messages that the client gets.'],
+  ['DateStyle', reported(only(text('ISO, MDY', readDateStyle))), 'The format of dates and times.'],
+  ['default_table_access_method', only(text('heap')), NO_EFFECT],
+  ['default_tablespace', only(text(''), 'pg_default'), NO_EFFECT],
+  ['default_transaction_deferrable', flag('off'), NO_EFFECT],
+  ['default_transaction_isolation', oneOf(...ISOLATION), 'The isolation level of new transactions.'],
+  ['default_transaction_read_only', reported(flag('off')), 'Whether new transactions are read-only.'],
+  ['default_with_oids', only(flag('off')), NO_EFFECT],
+  ...PLANNER_SWITCHES.split(' ').map((name) => [`enable_${name}`, flag('on'), NO_EFFECT] as const),
+  ['escape_string_warning', flag('on'), NO_EFFECT],
+  ['extra_float_digits', only(integer(1, -15, 3), '2', '3'), 'Above 0, floats are printed exactly.'],
+  ['idle_in_transaction_session_timeout', timeout, 'No effect, because no transaction waits for its client.'],
+  ['idle_session_timeout', only(timeout), 'The longest that a connection may be idle.'],
+  ['in_hot_standby', reported(fixed('off', 'bool')), 'Every node accepts writes.'],
+  ['integer_datetimes', reported(fixed('on', 'bool')), 'Times are stored as integers.'],
+  [
+    'IntervalStyle',
+    reported(only(oneOf('postgres', 'postgres_verbose', 'sql_standard', 'iso_8601'))),
+    'The format of intervals.',
+  ],
+  ['is_superuser', reported(fixed('off', 'bool')), 'Whether the user has the role dba or system.'],
+  ['jit', flag('off'), NO_EFFECT],
+  ['lc_collate', fixed('C'), 'Strings are sorted by their bytes.'],
+  ['lc_ctype', fixed('C'), 'The locale for classifying characters.'],
+  ['lc_messages', only(text('C'), 'POSIX', 'en_US.UTF-8'), 'The language of messages.'],
+  ['lc_monetary', locale, 'The locale for formatting amounts of money.'],
+  ['lc_numeric', locale, 'The locale for formatting numbers.'],
+  ['lc_time', locale, 'The locale for formatting dates and times.'],
+  ['lock_timeout', timeout, 'No effect, because no statement waits for a lock.'],
+  ['maintenance_work_mem', integer(65_536, 1024, INT_MAX, 'kB'), NO_EFFECT],
+  ['max_identifier_length', fixed('63', 'integer'), 'The longest name, in bytes.'],
+  ['max_index_keys', fixed('32', 'integer'), "The most columns in one of PostgreSQL's indexes."],
+  ['max_parallel_workers_per_gather', integer(0, 0, 1024), NO_EFFECT],
+  ['max_prepared_transactions', fixed('0', 'integer'), 'Two-phase commit is not supported.'],
+  ['password_encryption', only(oneOf('scram-sha-256', 'md5')), 'How passwords are stored.'],
+  ['plan_cache_mode', oneOf('auto', 'force_generic_plan', 'force_custom_plan'), NO_EFFECT],
+  ['read_consistency', oneOf('linearizable', 'leader', 'stale'), 'How recent the data of a read must be.'],
+  ['role', only(text('none')), 'The current role.'],
+  ['row_security', flag('on'), NO_EFFECT],
+  [
+    'search_path',
+    text(DEFAULT_PATH, (value) => (readNameList(value) === null ? null : value)),
+    'The schemas in which unqualified names are looked up.',
+  ],
+  ['server_encoding', reported(fixed('UTF8')), "The server's character set."],
+  ['server_version', reported(fixed(SERVER_VERSION)), 'The version of PostgreSQL whose dialect this is.'],
+  ['server_version_num', fixed(SERVER_VERSION.replace('.', '00'), 'integer'), 'The same as a number.'],
+  ['session_authorization', reported(only(text(''))), 'The user who logged in.'],
+  ['session_replication_role', only(oneOf('origin', 'replica', 'local')), NO_EFFECT],
+  [
+    'standard_conforming_strings',
+    reported(only(flag('on'))),
+    'A backslash in a string is an ordinary character.',
+  ],
+  ['statement_timeout', timeout, 'The longest that a statement may run; 0 means no limit.'],
+  ['synchronize_seqscans', flag('on'), NO_EFFECT],
+  [
+    'synchronous_commit',
+    oneOf('on', 'off', 'local', 'remote_write', 'remote_apply'),
+    'No effect, because every commit waits for a majority of the nodes.',
+  ],
+  [
+    'TimeZone',
+    reported(text('UTC', canonicalTimeZone)),
+    'The time zone in which times are read and printed.',
+  ],
+  ['transaction_deferrable', flag('off'), NO_EFFECT],
+  ['transaction_isolation', oneOf(...ISOLATION), 'The isolation level of the current transaction.'],
+  ['transaction_read_only', flag('off'), 'Whether the current transaction is read-only.'],
+  ['wide_statements', oneOf('refuse', 'batches'), 'What happens to an UPDATE or DELETE that is too large.'],
+  ['work_mem', integer(65_536, 64, INT_MAX, 'kB'), NO_EFFECT],
+  ['xmloption', oneOf('content', 'document'), NO_EFFECT],
+]
+
+/** By name in lower case, in that order. */
+export const SETTINGS: ReadonlyMap<string, SettingSpec> = new Map(
+  ROWS.map(([name, kind, description]) => [name.toLowerCase(), { name, description, ...kind }]),
+)
+
+/** Applications may define settings of their own, whose names have a dot. */
+export function isCustomSetting(name: string): boolean {
+  return (
+    name.includes('.') && name.split('.').every((part) => /^[a-z_\x80-\uffff][\w$\x80-\uffff]*$/i.test(part))
+  )
+}
+
+/** Returns the canonical form of a new value. `current` is always accepted. Throws SqlFailure. */
+export function readSetting(
+  { name, read, choices, supported }: SettingSpec,
+  value: string,
+  current: string,
+): string {
+  if (read === undefined) throw new SqlFailure('FIXED_SETTING', [name])
+  const canonical = read(value)
+  if (canonical === null) {
+    const hint = choices === undefined ? '' : `Available values: ${choices.join(', ')}.`
+    throw new SqlFailure('INVALID_SETTING', [name, value, hint])
+  }
+  if (supported === undefined || canonical === current || supported.includes(canonical)) return canonical
+  throw new SqlFailure('NOT_SUPPORTED', [`${name} = '${value}'`, `leave it at '${current}'`])
+}

@@ -1,0 +1,40 @@
+/** The text forms of setting values: quantities with units, and lists of names. */
+
+import { LONGEST_SHORT_TEXT } from '../../sql/types/value.ts'
+
+/** For each base unit, the units that a value may have, from the largest to the smallest. */
+export const UNITS = {
+  ms: { d: 86_400_000, h: 3_600_000, min: 60_000, s: 1000, ms: 1, us: 0.001 },
+  kB: { TB: 1 << 30, GB: 1 << 20, MB: 1 << 10, kB: 1, B: 1 / 1024 },
+} as const
+
+type BaseUnit = keyof typeof UNITS
+
+/** Reads a value such as `1.5s` as a whole number of `base`. Returns null if it is invalid. */
+export function readQuantity(text: string, base: BaseUnit | undefined): number | null {
+  if (text.length > LONGEST_SHORT_TEXT) return null
+  const [, digits, unit = ''] =
+    /^([+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?) *([A-Za-z]*)$/.exec(text.trim()) ?? []
+  const factor =
+    unit === '' ? 1 : Object.entries(base ? UNITS[base] : {}).find(([name]) => name === unit)?.[1]
+  return digits === undefined || factor === undefined ? null : Math.round(Number(digits) * Number(factor)) + 0
+}
+
+/** Prints a value in the largest unit that divides it. */
+export function quantityText(value: number, base: BaseUnit): string {
+  const [unit, factor] = Object.entries(UNITS[base]).find(([, size]) => value % size === 0) ?? [base, 1]
+  return value === 0 ? '0' : `${value / factor}${unit}`
+}
+
+/** Reads names that are separated by commas and may be in double quotes. Returns null if the list is invalid. */
+export function readNameList(text: string): string[] | null {
+  if (text.trim() === '') return []
+  const item = /\s*(?:"((?:[^"]|"")*)"|([^\s,"][^\s,]*))\s*(,|$)/y
+  const names: string[] = []
+  for (let found = item.exec(text); found !== null; found = item.exec(text)) {
+    const [, quoted, plain = '', separator] = found
+    names.push(quoted?.replaceAll('""', '"') ?? plain.replace(/[A-Z]+/g, (part) => part.toLowerCase()))
+    if (separator === '') return names
+  }
+  return null
+}

@@ -1,0 +1,75 @@
+/** The session statements of the `postgres` dialect: SET, RESET, SHOW, DISCARD and DEALLOCATE. */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { quoteName } from '../../sql/functions/quotes.ts'
+import type { SessionAction, SettingChange } from '../../sql/parser/session-syntax.ts'
+import { readPostgresInterval } from '../../sql/types/postgres/interval-input.ts'
+import { offsetZoneName } from '../../sql/types/postgres/time-zone.ts'
+import type { StatementCall, StatementOutcome } from '../host.ts'
+import { messageResult, type SchemaRunner, tableOf } from '../schema/runner.ts'
+import { answerOf } from '../system/small-answer.ts'
+import type { SessionState } from './session-state.ts'
+import { SETTINGS } from './setting-table.ts'
+
+export const runSessionStatement: SchemaRunner<'session'> = (_host, call, { tag, action }, done) =>
+  done(perform(call, action) ?? messageResult(tag))
+
+/** Returns null if the statement has no rows. */
+function perform(call: StatementCall, action: SessionAction): StatementOutcome | null {
+  const { session } = call
+  switch (action.kind) {
+    case 'show':
+      return show(call, action.name)
+    case 'show all': {
+      const rows = session.listSettings().map(({ name, shown, description }) => [name, shown, description])
+      return answerOf(call, { name: 'text', setting: 'text', description: 'text' }, rows)
+    }
+    case 'set':
+      changeSettings(session, action.changes)
+      break
+    case 'set offset':
+      session.set('timezone', zoneOfInterval(action.interval, action.unit), action.isLocal)
+      break
+    case 'reset all':
+      session.resetAll()
+      break
+    case 'discard all':
+      session.resetAll()
+      session.sequenceValues.clear()
+      session.connection.deallocate(null)
+      break
+    case 'discard sequences':
+      session.sequenceValues.clear()
+      break
+    case 'deallocate':
+      if (!session.connection.deallocate(action.name))
+        throw new SqlFailure('PREPARED_NOT_FOUND', [action.name ?? ''])
+      break
+    case 'nothing':
+      for (const name of action.tables) tableOf(call, name)
+  }
+  return null
+}
+
+function show(call: StatementCall, name: string): StatementOutcome {
+  const value = call.session.setting(name)
+  if (value === null) throw new SqlFailure('UNKNOWN_SETTING', [name])
+  return answerOf(call, { [SETTINGS.get(name.toLowerCase())?.name ?? name]: 'text' }, [[value]])
+}
+
+export function changeSettings(session: SessionState, changes: readonly SettingChange[]): void {
+  for (const { name, values, isLocal } of changes) session.set(name, values && joined(name, values), isLocal)
+}
+
+function joined(name: string, values: readonly string[]): string {
+  const key = name.toLowerCase()
+  if (key === 'search_path') return values.map(quoteName).join(', ')
+  if (values.length > 1 && key !== 'datestyle') throw new SqlFailure('SETTING_TAKES_ONE', [name])
+  return values.join(', ')
+}
+
+function zoneOfInterval(text: string, unit: string): string {
+  const { months, days, micros } = readPostgresInterval(text, unit)
+  if (months === 0 && days === 0) return offsetZoneName(Math.trunc(Number(micros) / 1e6))
+  throw new SqlFailure('INVALID_SETTING', ['TimeZone', text, 'the interval cannot have months or days'])
+}

@@ -1,0 +1,166 @@
+/** Grammar of the session statements of the `postgres` dialect: BEGIN, SET, RESET, SHOW, DISCARD and the like. */
+
+import { TEXT } from './lexer.ts'
+import { parseDotted, parseOptions, parseValue } from './options.ts'
+import type { QualifiedName } from './query-syntax.ts'
+import type { SessionAction, SessionSyntax, SettingChange } from './session-syntax.ts'
+import { isListShown } from './sessions.ts'
+import type { StatementSyntax } from './syntax.ts'
+import type { TokenReader } from './token-reader.ts'
+
+type Parsed = readonly [tag: string, action: SessionAction]
+
+const NOTHING: SessionAction = { kind: 'nothing', tables: [] }
+const UNITS = ['year', 'month', 'day', 'hour', 'minute', 'second']
+const VACUUM_WORDS = ['full', 'freeze', 'verbose', 'analyze', 'analyse']
+
+/** Settings that have a syntax of their own. */
+const PHRASES: Readonly<Record<string, string>> = {
+  'time zone': 'timezone',
+  'transaction isolation level': 'transaction_isolation',
+  'session authorization': 'session_authorization',
+}
+
+/** Returns null, and consumes nothing, if the next statement is not one of these. */
+export function parseSessionStatement(reader: TokenReader): StatementSyntax | null {
+  const { at, word } = reader
+  if (word === 'begin' || word === 'start') {
+    reader.advance()
+    if (word === 'start') reader.expect('transaction')
+    else if (!reader.take('transaction')) reader.take('work')
+    return { kind: 'begin', modes: parseModes(reader, '', true), at }
+  }
+  const parsed = parseAction(reader)
+  return parsed && ({ kind: 'session', tag: parsed[0], action: parsed[1], at } satisfies SessionSyntax)
+}
+
+function parseAction(reader: TokenReader): Parsed | null {
+  switch (reader.word) {
+    case 'set':
+      return ['constraints', 'namespace'].includes(reader.peek()) ? null : ['SET', parseSet(reader)]
+    case 'reset':
+      return reader.peek() === 'consumer' ? null : ['RESET', parseReset(reader)]
+    case 'show':
+      return isListShown(reader.peek()) ? null : ['SHOW', parseShow(reader)]
+    case 'discard':
+      return parseDiscard(reader)
+    case 'deallocate':
+      reader.advance()
+      reader.take('prepare')
+      if (reader.take('all')) return ['DEALLOCATE ALL', { kind: 'deallocate', name: null }]
+      return ['DEALLOCATE', { kind: 'deallocate', name: reader.name().text }]
+    case 'vacuum':
+    case 'analyze':
+    case 'analyse':
+      return parseMaintenance(reader)
+    // Connection pools send these two to reset a session, which can have no cursors and no channels.
+    case 'close':
+      return reader.takeAll('close all') ? ['CLOSE CURSOR ALL', NOTHING] : null
+    case 'unlisten':
+      return reader.takeAll('unlisten *') ? ['UNLISTEN', NOTHING] : null
+    default:
+      return null
+  }
+}
+
+/** The modes of a transaction, as changes to the settings whose names start with `prefix`. */
+function parseModes(reader: TokenReader, prefix: string, isLocal: boolean): SettingChange[] {
+  const changes: SettingChange[] = []
+  const add = (name: string, value: string): void => {
+    changes.push({ name: `${prefix}transaction_${name}`, values: [value], isLocal })
+  }
+  while (!reader.isEnd()) {
+    if (reader.takeAll('isolation level')) {
+      if (reader.take('read')) add('isolation', `read ${reader.expectOne(['committed', 'uncommitted'])}`)
+      else if (reader.take('repeatable')) add('isolation', `repeatable ${reader.expectOne(['read'])}`)
+      else add('isolation', reader.expectOne(['serializable']))
+    } else if (reader.take('read')) add('read_only', `${reader.expectOne(['only', 'write']) === 'only'}`)
+    else if (reader.takeAll('not deferrable')) add('deferrable', 'off')
+    else if (reader.take('deferrable')) add('deferrable', 'on')
+    else reader.expect('isolation')
+    reader.take(',')
+  }
+  return changes
+}
+
+function parseSet(reader: TokenReader): SessionAction {
+  reader.advance()
+  const isScope = !['=', 'to', '.', 'authorization', 'characteristics'].includes(reader.peek())
+  const isLocal = isScope && !reader.take('session') && reader.take('local')
+  const change = (name: string, values: readonly string[] | null): SessionAction => ({
+    kind: 'set',
+    changes: [{ name, values, isLocal }],
+  })
+  if (reader.takeAll('session characteristics as transaction'))
+    return { kind: 'set', changes: parseModes(reader, 'default_', isLocal) }
+  if (reader.takeAll('transaction snapshot')) reader.unsupported('SET TRANSACTION SNAPSHOT')
+  if (reader.take('transaction')) return { kind: 'set', changes: parseModes(reader, '', true) }
+  if (reader.takeAll('time zone')) {
+    if (reader.take('interval')) return parseOffset(reader, isLocal)
+    return change('timezone', reader.take('local') ? null : parseValues(reader))
+  }
+  if (reader.takeAll('session authorization')) return change('session_authorization', parseValues(reader))
+  if (reader.takeAll('xml option')) return change('xmloption', parseValues(reader))
+  const name = parseDotted(reader)
+  if (reader.take('=') || reader.take('to') || name === 'role') return change(name, parseValues(reader))
+  if (name === 'names') return change('client_encoding', reader.isEnd() ? null : parseValues(reader))
+  if (name === 'schema' && reader.kind === TEXT) return change('search_path', [reader.quoted()])
+  return reader.fail('write SET name = value')
+}
+
+function parseOffset(reader: TokenReader, isLocal: boolean): SessionAction {
+  const interval = reader.quoted()
+  let unit = UNITS.includes(reader.word) ? reader.expectOne(UNITS) : 'second'
+  if (reader.take('to')) unit = reader.expectOne(UNITS)
+  return { kind: 'set offset', interval, unit, isLocal }
+}
+
+function parseValues(reader: TokenReader): string[] | null {
+  if (reader.take('default')) return null
+  const values: string[] = []
+  do {
+    reader.take('+')
+    values.push(parseValue(reader))
+  } while (reader.take(','))
+  return values
+}
+
+function parseName(reader: TokenReader): string {
+  const phrase = Object.keys(PHRASES).find((words) => reader.takeAll(words))
+  return phrase === undefined ? parseDotted(reader) : (PHRASES[phrase] as string)
+}
+
+function parseReset(reader: TokenReader): SessionAction {
+  reader.advance()
+  if (reader.take('all')) return { kind: 'reset all' }
+  return { kind: 'set', changes: [{ name: parseName(reader), values: null, isLocal: false }] }
+}
+
+function parseShow(reader: TokenReader): SessionAction {
+  reader.advance()
+  return reader.take('all') ? { kind: 'show all' } : { kind: 'show', name: parseName(reader) }
+}
+
+function parseDiscard(reader: TokenReader): Parsed {
+  reader.advance()
+  const what = reader.expectOne(['all', 'plans', 'sequences', 'temp', 'temporary'])
+  const tag = `DISCARD ${what === 'temporary' ? 'TEMP' : what.toUpperCase()}`
+  return [tag, what === 'all' || what === 'sequences' ? { kind: `discard ${what}` } : NOTHING]
+}
+
+/** P26: VACUUM and ANALYZE are accepted without effect. */
+function parseMaintenance(reader: TokenReader): Parsed {
+  const tag = reader.word === 'vacuum' ? 'VACUUM' : 'ANALYZE'
+  reader.advance()
+  if (reader.is('(')) {
+    // The options are separated from their values by spaces, which parseOptions() accepts.
+    parseOptions(reader)
+  }
+  while (VACUUM_WORDS.includes(reader.word)) reader.advance()
+  const tables: QualifiedName[] = []
+  while (!reader.isEnd() && (tables.length === 0 || reader.take(','))) {
+    tables.push(reader.qualified())
+    if (reader.is('(')) reader.names()
+  }
+  return [tag, { kind: 'nothing', tables }]
+}
