@@ -6,9 +6,9 @@ import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { characterCount, checkLength, sliceOf } from './characters.ts'
 import { type CompileCall, define, type FunctionSignature, type SqlFunction, signature } from './function.ts'
-import { type RegexMatch, regexOf, type Spend } from './regex.ts'
+import { type RegexMatch, regexOf } from './regex.ts'
 import { similarToRegex } from './regex-syntax.ts'
-import { defineSet, type SetFunction, type SetRows } from './set-function.ts'
+import { defineSet, type SetCall, type SetFunction, type SetRows, type Spend } from './set-function.ts'
 
 /** Compiles a strict function that is charged for its matching. */
 function matching(evaluate: (spend: Spend, ...args: never[]) => Value): CompileCall {
@@ -197,24 +197,16 @@ export const postgresRegexFunctions: readonly SqlFunction[] = [
 
 type SetArguments = readonly [text: string, pattern: string, flags?: string]
 
-/** The caller of a set-returning function pauses between rows, so only the limit on each search applies. */
-function lazyMatches([text, pattern]: SetArguments, flags: string): Iterable<RegexMatch> {
-  const free: Spend = () => {}
-  return regexOf(pattern, flags, free).matches(text, 0, free, true)
-}
-
-function* allMatches(args: SetArguments): SetRows {
-  const [text, , flags = ''] = args
-  for (const match of lazyMatches(args, flags.replaceAll('g', ''))) {
+function* allMatches([text, pattern, flags = '']: SetArguments, _call: SetCall, spend: Spend): SetRows {
+  for (const match of regexOf(pattern, flags.replaceAll('g', ''), spend).matches(text, 0, spend, true)) {
     yield [captured(text, match)]
     if (!flags.includes('g')) return
   }
 }
 
-function* splitToTable(args: SetArguments): SetRows {
-  const [text, , flags = ''] = args
-  for (const field of fieldsBetween(text, lazyMatches(args, withoutGlobal(flags, 'regexp_split_to_table'))))
-    yield [field]
+function* splitToTable([text, pattern, flags = '']: SetArguments, _call: SetCall, spend: Spend): SetRows {
+  const regex = regexOf(pattern, withoutGlobal(flags, 'regexp_split_to_table'), spend)
+  for (const field of fieldsBetween(text, regex.matches(text, 0, spend, true))) yield [field]
 }
 
 export const regexSetFunctions: readonly SetFunction[] = [

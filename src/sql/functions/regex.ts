@@ -8,18 +8,16 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { detachedText, isSurrogatePair } from './characters.ts'
 import { invalidRegex, type TranslatedRegex, translateRegex } from './regex-syntax.ts'
+import type { Spend } from './set-function.ts'
 
 /** Steps (costs.ts) for each instruction and character, for starting a search, and for compiling an instruction. */
-const READ_STEPS = 8
-const SEARCH_STEPS = 1000
-const COMPILE_STEPS = 4000
+const READ_STEPS = 12
+const SEARCH_STEPS = 1500
+const COMPILE_STEPS = 6000
 /** The limits on cached expressions, on their instructions together, and on the automaton that each builds lazily. */
 const CACHED_EXPRESSIONS = 64
 const CACHED_INSTRUCTIONS = 50_000
 const AUTOMATON_BYTES = 256 * 1024
-
-/** Is charged the steps of a call. */
-export type Spend = (steps: number) => void
 
 /** The start and end of the match and of each group, in code units. A group that took no part has -1 for both. */
 export type RegexMatch = readonly (readonly [start: number, end: number])[]
@@ -58,29 +56,22 @@ class RegexBudget {
   }
 }
 
-/** A search can read far beyond its match, so that finding all matches takes quadratic time. This text charges for it. */
-class MeteredText extends String {
-  readonly #text: string
-  readonly #budget: RegexBudget
-  readonly #steps: number
-
-  constructor(text: string, budget: RegexBudget, steps: number) {
-    super(text)
-    this.#text = text
-    this.#budget = budget
-    this.#steps = steps
-  }
-
-  override charCodeAt(at: number): number {
-    this.#budget.charge(this.#steps)
-    return this.#text.charCodeAt(at)
-  }
-
-  override indexOf(part: string, from = 0): number {
-    const found = this.#text.indexOf(part, from)
-    this.#budget.charge((found === -1 ? this.#text.length : found) - from)
-    return found
-  }
+/**
+ * A search can read far beyond its match, so finding all matches can take quadratic time. RE2 reads its input through
+ * these two methods, which charge `steps` for each character.
+ */
+function meteredText(text: string, budget: RegexBudget, steps: number): string {
+  return Object.assign(Object(text), {
+    charCodeAt(at: number): number {
+      budget.charge(steps)
+      return text.charCodeAt(at)
+    },
+    indexOf(part: string, from = 0): number {
+      const found = text.indexOf(part, from)
+      budget.charge((found === -1 ? text.length : found) - from)
+      return found
+    },
+  })
 }
 
 export class Regex {
@@ -111,18 +102,20 @@ export class Regex {
   /** The matches from code unit `from` on. With `isLazy`, the caller may pause between them, so each has the limit. */
   *matches(text: string, from: number, spend: Spend, isLazy = false): Generator<RegexMatch> {
     const budget = new RegexBudget()
-    const metered = (part: string): string => new MeteredText(part, budget, this.#steps) as unknown as string
+    const metered = (part: string): string => meteredText(part, budget, this.#steps)
     const matcher = (this.#shortest ?? this.#longest).matcher(metered(text))
     try {
-      for (let at = from; at <= text.length; ) {
+      for (let at = from, next = -1; at <= text.length; ) {
         budget.charge(SEARCH_STEPS + this.#steps)
-        if (!matcher.find(at)) return
+        // A search that continues where RE2 stopped keeps what it knows about lookbehinds.
+        if (!matcher.find(at === next ? null : at)) return
         const match =
           this.#shortest === null ? this.#groupsOf(matcher, 0) : this.#shortened(matcher, text, metered)
         if (isLazy) budget.settle(spend)
         yield match
         const [start, end] = match[0] as RegexMatch[number]
         at = end > start ? end : end + (isSurrogatePair(text, end) ? 2 : 1)
+        next = end === matcher.end() ? at : -1
       }
     } finally {
       budget.settle(spend)

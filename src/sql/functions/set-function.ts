@@ -10,6 +10,9 @@ import { type FunctionSignature, signature } from './function.ts'
 
 export type SetRows = Iterable<readonly Value[]>
 
+/** Is charged for steps (costs.ts). */
+export type Spend = (steps: number) => void
+
 export interface SetFunction {
   /** The name and its aliases. */
   readonly names: readonly string[]
@@ -22,7 +25,8 @@ export interface SetFunction {
   readonly columns: readonly string[]
   /** Whether a NULL argument means no rows. */
   readonly isStrict: boolean
-  readonly rows: (args: readonly Value[], call: SetCall) => SetRows
+  /** A function whose work is more than linear in its arguments must report it to `spend`. */
+  readonly rows: (args: readonly Value[], call: SetCall, spend: Spend) => SetRows
 }
 
 export interface SetColumn {
@@ -49,7 +53,7 @@ export interface SetCall {
 export function defineSet(
   called: string,
   signatures: string | readonly FunctionSignature[],
-  rows: (args: never, call: SetCall) => SetRows,
+  rows: (args: never, call: SetCall, spend: Spend) => SetRows,
   { columns = [''], isStrict = true }: Partial<Pick<SetFunction, 'columns' | 'isStrict'>> = {},
 ): SetFunction {
   const all =

@@ -11,6 +11,23 @@ export const MINUTE = 60 * SECOND
 export const HOUR = 60 * MINUTE
 export const DAY = 24 * HOUR
 
+/**
+ * The infinities are the extremes of the stored integers, as in PostgreSQL's binary format, so they sort correctly.
+ * Only `postgres` creates them.
+ */
+export const TIMESTAMP_INFINITY = 2n ** 63n - 1n
+export const TIMESTAMP_MINUS_INFINITY = -(2n ** 63n)
+export const DATE_INFINITY = 0x7fff_ffff
+export const DATE_MINUS_INFINITY = -0x8000_0000
+
+export function isFiniteTimestamp(value: Integer): boolean {
+  return typeof value === 'number' || (value !== TIMESTAMP_INFINITY && value !== TIMESTAMP_MINUS_INFINITY)
+}
+
+export function isFiniteDate(days: number): boolean {
+  return days !== DATE_INFINITY && days !== DATE_MINUS_INFINITY
+}
+
 const DATE = /^\s*(\d{4,6})([-/.])(\d{1,2})\2(\d{1,2})/
 /** A date without separators. */
 const SHORT_DATE = /^\s*(\d{4})(\d{2})(\d{2})(?=[Tt\s]|$)/
@@ -118,7 +135,12 @@ export function checkTimestamp(value: Integer): Integer {
   return value
 }
 
+function infinityText(value: Integer): string {
+  return value > 0 ? 'infinity' : '-infinity'
+}
+
 export function dateText(days: number): string {
+  if (!isFiniteDate(days)) return infinityText(days)
   const { year, month, day } = dateOf(days)
   const shown = year > 0 ? year : 1 - year
   const era = year > 0 ? '' : ' BC'
@@ -139,6 +161,7 @@ export function fractionText(micros: number): string {
 
 /** `zone` is appended to the time: '+00' for a DATETIME. */
 export function timestampText(value: Integer, zone: string): string {
+  if (!isFiniteTimestamp(value)) return infinityText(value)
   const { days, micros } = splitMicros(value)
   const date = dateText(days)
   return date.endsWith(' BC')

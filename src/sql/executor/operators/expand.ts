@@ -3,7 +3,7 @@
 import { columnNumber } from '../../binder/column-numbers.ts'
 import type { Evaluate } from '../../expression/expression.ts'
 import { detachedText } from '../../functions/characters.ts'
-import type { SetCall } from '../../functions/set-function.ts'
+import type { SetCall, Spend } from '../../functions/set-function.ts'
 import { type ExpandNode, expressionsOf } from '../../planner/plan.ts'
 import { extentOf, type Value } from '../../types/value.ts'
 import { BatchBuilder } from './batch.ts'
@@ -16,6 +16,8 @@ const NO_ROWS: readonly (readonly Value[])[] = []
 const OPERATOR = 'A set-returning function'
 /** What one column of a row weighs in a time slice. */
 const COLUMN_BYTES = 64
+/** The steps that weigh as much as one byte. */
+const BYTE_STEPS = 15
 
 export function compileExpand(node: ExpandNode, needed: Needed, compile: CompileNode): CompiledNode {
   const { calls, ordinality } = node
@@ -86,7 +88,8 @@ class RunningCalls {
     operator.take(bytes, OPERATOR)
     this.#argumentBytes = bytes
     this.#calls = calls
-    this.#iterators = calls.map((call, i) => rowsOf(call, args[i] as readonly Value[]))
+    const spend = (steps: number): void => operator.execution.slice.weigh?.(steps / BYTE_STEPS)
+    this.#iterators = calls.map((call, i) => rowsOf(call, args[i] as readonly Value[], spend))
     this.#operator = operator
   }
 
@@ -110,9 +113,9 @@ class RunningCalls {
   }
 }
 
-function rowsOf(call: SetCall, args: readonly Value[]): RowIterator {
+function rowsOf(call: SetCall, args: readonly Value[], spend: Spend): RowIterator {
   const { isStrict, rows } = call.callee
-  return (isStrict && args.includes(null) ? NO_ROWS : rows(args, call))[Symbol.iterator]()
+  return (isStrict && args.includes(null) ? NO_ROWS : rows(args, call, spend))[Symbol.iterator]()
 }
 
 /** A part of a string would keep the whole argument in memory, where no operator counts it. */

@@ -6,7 +6,7 @@ import { keywords } from '../../parser/keywords.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
 import type { Value } from '../../types/value.ts'
-import type { AggregateFunction } from '../aggregate.ts'
+import type { AggregateFunction, Collector } from '../aggregate.ts'
 import { characterCount, checkLength } from '../characters.ts'
 import { JoinedText, plainText } from '../collectors.ts'
 import { contextFunctions } from '../context-functions.ts'
@@ -107,14 +107,23 @@ function likeEscape(pattern: string, escapeChar: string): string {
 }
 
 /** Joins bytes as text in which each character is one byte. */
-class JoinedBytes extends JoinedText {
-  override add(value: Value, separator: Value): void {
-    super.add((value as Buffer).toString('latin1'), (separator as Buffer | null)?.toString('latin1') ?? null)
+class JoinedBytes implements Collector {
+  readonly #text = new JoinedText(plainText)
+
+  add(value: Value, separator: Value): void {
+    this.#text.add(
+      (value as Buffer).toString('latin1'),
+      (separator as Buffer | null)?.toString('latin1') ?? null,
+    )
   }
 
-  override result(): Value {
-    const text = super.result()
+  result(): Value {
+    const text = this.#text.result()
     return text === null ? null : Buffer.from(text as string, 'latin1')
+  }
+
+  get heldBytes(): number {
+    return this.#text.heldBytes
   }
 }
 
@@ -127,7 +136,7 @@ const stringAggregate: AggregateFunction = {
   collectors:
     ({ type }) =>
     () =>
-      type.kind === 'bytes' ? new JoinedBytes(plainText) : new JoinedText(plainText),
+      type.kind === 'bytes' ? new JoinedBytes() : new JoinedText(plainText),
 }
 
 const concatAll = printing((texts) => concat(texts, ''))

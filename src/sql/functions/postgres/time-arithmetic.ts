@@ -7,15 +7,13 @@ import {
   checkedDate,
   checkedInterval,
   instantOf,
-  isFiniteDate,
-  isFiniteTimestamp,
   localTime,
   midnightOf,
   timeOutOfRange,
   timestampAt,
 } from '../../types/postgres/time-values.ts'
 import { sessionZone, type TimeZone, UTC } from '../../types/postgres/time-zone.ts'
-import { DAY, splitMicros } from '../../types/times.ts'
+import { DAY, isFiniteDate, isFiniteTimestamp, splitMicros } from '../../types/times.ts'
 import type { Integer, Interval, Value } from '../../types/value.ts'
 import { type CompileCall, define, nonStrict, type SqlFunction, strict } from '../function.ts'
 import { age, justify, justifyDays, justifyHours, scaleInterval } from '../times.ts'

@@ -11,7 +11,6 @@ import {
 } from '../../types/postgres/interval-input.ts'
 import {
   instantOf,
-  isFiniteTimestamp,
   localTime,
   midnightOf,
   secondsOf,
@@ -20,7 +19,7 @@ import {
 } from '../../types/postgres/time-values.ts'
 import { sessionZone, type TimeZone, UTC, zoneNamed } from '../../types/postgres/time-zone.ts'
 import type { SqlType, TypeKind } from '../../types/sql-type.ts'
-import { DAY, SECOND, splitMicros } from '../../types/times.ts'
+import { DAY, isFiniteTimestamp, SECOND, splitMicros } from '../../types/times.ts'
 import { type Integer, type Interval, shortened, type Value } from '../../types/value.ts'
 import { lowerCase } from '../case-mapping.ts'
 import { type CompileCall, define, type SqlFunction, strict } from '../function.ts'

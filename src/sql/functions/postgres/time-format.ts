@@ -2,15 +2,9 @@
 
 import { dateOf } from '../../../lib/calendar.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import {
-  instantOf,
-  isFiniteTimestamp,
-  localTime,
-  secondsOf,
-  timestampAt,
-} from '../../types/postgres/time-values.ts'
+import { instantOf, localTime, secondsOf, timestampAt } from '../../types/postgres/time-values.ts'
 import { offsetText, sessionZone, type TimeZone } from '../../types/postgres/time-zone.ts'
-import { HOUR, MINUTE, SECOND, splitMicros, twoDigits } from '../../types/times.ts'
+import { HOUR, isFiniteTimestamp, MINUTE, SECOND, splitMicros, twoDigits } from '../../types/times.ts'
 import type { Decimal, Integer, Interval } from '../../types/value.ts'
 import { type CompileCall, define, type SqlFunction, strict } from '../function.ts'
 import { ordinal, patterns, type TemplatePiece } from '../to-char.ts'

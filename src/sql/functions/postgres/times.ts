@@ -11,8 +11,6 @@ import {
   checkedInterval,
   dateOfTimestamp,
   instantOf,
-  isFiniteDate,
-  isFiniteTimestamp,
   localTime,
   midnightOf,
   timeOutOfRange,
@@ -27,7 +25,7 @@ import {
   zoneNamed,
 } from '../../types/postgres/time-zone.ts'
 import type { PlainKind } from '../../types/sql-type.ts'
-import { DAY, HOUR, MINUTE, SECOND, splitMicros } from '../../types/times.ts'
+import { DAY, HOUR, isFiniteDate, isFiniteTimestamp, MINUTE, SECOND, splitMicros } from '../../types/times.ts'
 import type { Integer, Interval } from '../../types/value.ts'
 import {
   type CompileCall,

@@ -1,4 +1,4 @@
-/** to_number, which reads a number by a template as PostgreSQL does in the locale C, and the rules for such templates. */
+/** to_number, which reads a number by a template as in the locale C, and the rules for number templates. */
 
 import { SqlFailure } from '../../errors/failure.ts'
 import type { Decimal } from '../../types/value.ts'

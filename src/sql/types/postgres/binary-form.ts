@@ -1,14 +1,14 @@
 /** PostgreSQL's binary form of values, which clients may choose for each parameter and result column. */
 
 import { SqlFailure } from '../../errors/failure.ts'
-import { checkDays } from '../calendar.ts'
 import { decimalText } from '../decimal.ts'
 import { integerOf } from '../integer.ts'
 import type { ArrayType, RowType, SqlType } from '../sql-type.ts'
-import { checkTimestamp, DAY } from '../times.ts'
+import { DAY, isFiniteDate, isFiniteTimestamp } from '../times.ts'
 import type { Decimal, Integer, Interval, Value } from '../value.ts'
 import { asPostgresType, oidOfType, postgresTypeText } from './builtin-types.ts'
 import { postgresText, readPostgresText } from './text-form.ts'
+import { checkedDate, timestampAt } from './time-values.ts'
 
 /** PostgreSQL counts from 2000-01-01. */
 const EPOCH_DAYS = 10_957
@@ -63,10 +63,10 @@ export function postgresBinary(value: Value, type: SqlType): Buffer {
     case 'bytes':
       return value as Buffer
     case 'date':
-      return int32((value as number) - EPOCH_DAYS)
+      return int32((value as number) - (isFiniteDate(value as number) ? EPOCH_DAYS : 0))
     case 'timestamp':
     case 'datetime':
-      return int64(BigInt(value as Integer) - EPOCH_MICROS)
+      return int64(BigInt(value as Integer) - (isFiniteTimestamp(value as Integer) ? EPOCH_MICROS : 0n))
     case 'interval': {
       const { micros, days, months } = value as Interval
       return Buffer.concat([int64(micros), int32(days), int32(months)])
@@ -174,14 +174,14 @@ export function readPostgresBinary(bytes: Buffer, given: SqlType): Value {
     case 'bytes':
       return Buffer.from(bytes)
     case 'date':
-      return checkDays(sized(4).readInt32BE() + EPOCH_DAYS)
+      return dateOfBinary(sized(4).readInt32BE())
     case 'time': {
       const micros = Number(sized(8).readBigInt64BE())
       return micros >= 0 && micros <= DAY ? micros : invalid(type)
     }
     case 'timestamp':
     case 'datetime':
-      return checkTimestamp(integerOf(sized(8).readBigInt64BE() + EPOCH_MICROS))
+      return timestampOfBinary(sized(8).readBigInt64BE())
     case 'interval':
       return {
         months: sized(16).readInt32BE(12),
@@ -258,4 +258,12 @@ function readArray(bytes: Buffer, type: ArrayType): Value[] {
     at += Math.max(length, 0)
   }
   return at === bytes.length ? items : invalid(type)
+}
+
+function dateOfBinary(days: number): number {
+  return isFiniteDate(days) ? checkedDate(days + EPOCH_DAYS) : days
+}
+
+function timestampOfBinary(micros: bigint): Integer {
+  return isFiniteTimestamp(micros) ? timestampAt(EPOCH_DAYS, micros) : micros
 }

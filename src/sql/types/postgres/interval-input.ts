@@ -2,9 +2,9 @@
 
 import { SqlFailure } from '../../errors/failure.ts'
 import { roundHalfEven } from '../double.ts'
-import { DAY, HOUR, MINUTE, SECOND } from '../times.ts'
+import { DAY, HOUR, MINUTE, SECOND, TIMESTAMP_INFINITY, TIMESTAMP_MINUS_INFINITY } from '../times.ts'
 import { type Interval, LONGEST_SHORT_TEXT, shortened } from '../value.ts'
-import { checkedInterval, TIMESTAMP_INFINITY, TIMESTAMP_MINUS_INFINITY } from './time-values.ts'
+import { checkedInterval } from './time-values.ts'
 
 /** PostgreSQL compares only this many characters of a unit's name. */
 const SIGNIFICANT = 10

@@ -5,19 +5,11 @@ import { SqlFailure } from '../../errors/failure.ts'
 import { isDate } from '../calendar.ts'
 import { roundHalfEven } from '../double.ts'
 import type { SqlType } from '../sql-type.ts'
-import { DAY, HOUR, MINUTE, SECOND } from '../times.ts'
+import { DATE_INFINITY, DATE_MINUS_INFINITY, DAY, HOUR, MINUTE, SECOND } from '../times.ts'
 import { LONGEST_SHORT_TEXT, shortened, type Value } from '../value.ts'
 import { postgresTypeText } from './builtin-types.ts'
 import { readPostgresInterval } from './interval-input.ts'
-import {
-  checkedDate,
-  DATE_INFINITY,
-  DATE_MINUS_INFINITY,
-  instantOf,
-  midnightOf,
-  timestampAt,
-  withTimePrecision,
-} from './time-values.ts'
+import { checkedDate, instantOf, midnightOf, timestampAt, withTimePrecision } from './time-values.ts'
 import { findFixedZone, sessionZone, type TimeZone, type ZoneFinder, zoneNamed } from './time-zone.ts'
 
 export const MONTH_NAMES =

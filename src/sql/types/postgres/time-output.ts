@@ -2,20 +2,26 @@
 
 import { intervalText } from '../interval.ts'
 import type { TypeKind } from '../sql-type.ts'
-import { dateText, joinMicros, SECOND, splitMicros, timestampText, timeText } from '../times.ts'
+import {
+  dateText,
+  isFiniteTimestamp,
+  joinMicros,
+  SECOND,
+  splitMicros,
+  timestampText,
+  timeText,
+} from '../times.ts'
 import type { Integer, Interval, Value } from '../value.ts'
-import { isFiniteDate, isFiniteTimestamp, secondsOf } from './time-values.ts'
+import { secondsOf } from './time-values.ts'
 import { offsetText, sessionZone } from './time-zone.ts'
 
 export function temporalText(value: Value, kind: TypeKind, timeZone: string): string {
   if (kind === 'interval') return intervalText(value as Interval)
   if (kind === 'time') return timeText(value as number)
   const time = value as Integer
-  const isBounded = kind === 'date' ? isFiniteDate(time as number) : isFiniteTimestamp(time)
-  if (!isBounded) return time > 0 ? 'infinity' : '-infinity'
   if (kind === 'date') return dateText(time as number)
   if (kind === 'timestamp') return timestampText(time, '')
-  if (timeZone === 'UTC') return timestampText(time, '+00')
+  if (timeZone === 'UTC' || !isFiniteTimestamp(time)) return timestampText(time, '+00')
   const offset = sessionZone(timeZone).offsetAt(secondsOf(time))
   const { days, micros } = splitMicros(time)
   return timestampText(joinMicros(days, micros + offset * SECOND), offsetText(offset))

@@ -1,19 +1,24 @@
-/** Date and time values in the `postgres` dialect: infinity, ranges, rounding, and casts between the types. */
+/** Date and time values in the `postgres` dialect: ranges, rounding, and casts between the types. */
 
 import { daysOf } from '../../../lib/calendar.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { FIRST_DAY, LAST_DAY } from '../calendar.ts'
 import { integerOf } from '../integer.ts'
 import type { SqlType, TypeKind } from '../sql-type.ts'
-import { DAY, joinMicros, SECOND, splitMicros } from '../times.ts'
+import {
+  DATE_INFINITY,
+  DATE_MINUS_INFINITY,
+  DAY,
+  isFiniteDate,
+  isFiniteTimestamp,
+  joinMicros,
+  SECOND,
+  splitMicros,
+  TIMESTAMP_INFINITY,
+  TIMESTAMP_MINUS_INFINITY,
+} from '../times.ts'
 import type { Integer, Interval, Value } from '../value.ts'
 import { offsetOfLocal, type TimeZone } from './time-zone.ts'
-
-/** The infinities are the extremes of the stored integers, as in PostgreSQL's binary format, so they sort correctly. */
-export const TIMESTAMP_INFINITY = 2n ** 63n - 1n
-export const TIMESTAMP_MINUS_INFINITY = -(2n ** 63n)
-export const DATE_INFINITY = 0x7fff_ffff
-export const DATE_MINUS_INFINITY = -0x8000_0000
 
 export const TEMPORAL_KINDS: ReadonlySet<TypeKind> = new Set([
   'date',
@@ -22,14 +27,6 @@ export const TEMPORAL_KINDS: ReadonlySet<TypeKind> = new Set([
   'datetime',
   'interval',
 ])
-
-export function isFiniteTimestamp(value: Integer): boolean {
-  return typeof value === 'number' || (value !== TIMESTAMP_INFINITY && value !== TIMESTAMP_MINUS_INFINITY)
-}
-
-export function isFiniteDate(days: number): boolean {
-  return days !== DATE_INFINITY && days !== DATE_MINUS_INFINITY
-}
 
 export function timeOutOfRange(what: string): SqlFailure {
   return new SqlFailure('TIME_OUT_OF_RANGE', [`${what} out of range`])
