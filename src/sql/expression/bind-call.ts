@@ -145,6 +145,13 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
   )
   // PostgreSQL finds distinct values by sorting them, and applications rely on that order.
   const isSorted = isDistinct && syntax.order.length === 0 && dialectOf(bound, scope.inputs) === 'postgres'
+  const isPairs = isDistinct && !cast.slice(1).every(isRowIndependent)
+  if (isPairs && scope.inputs.environment.dialect === 'postgres')
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      [`DISTINCT over two arguments of ${name}`, 'use SELECT DISTINCT in a subquery'],
+      at,
+    )
   const { isOrderedSet } = found.callee
   if (isOrderedSet && !isWithinGroup && syntax.order.length > 0) {
     const hint = `use ${name}(…) WITHIN GROUP (ORDER BY …)`

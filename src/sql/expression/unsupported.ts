@@ -22,7 +22,6 @@ const calls: ReadonlyMap<string, string> = new Map([
   ...['json', 'jsonb']
     .flatMap((kind) => [`${kind}_populate_record`, `${kind}_populate_recordset`])
     .map((name) => [name, 'use JSON_TO_RECORD or JSON_TO_RECORDSET with a column definition list'] as const),
-  ['jsonb_path_match', 'compare the result of JSONB_PATH_QUERY_FIRST'],
   ['vector_search', "use ORDER BY COSINE_DISTANCE(column, '[…]') LIMIT n to find the nearest rows"],
 ])
 

@@ -55,6 +55,7 @@ function parseColumns(reader: TokenReader): readonly Name[] {
 
 function parseTarget(reader: TokenReader): Name {
   const name = reader.name('a column name')
+  if (reader.dialect === 'postgres' && reader.is('[')) reader.unsupported('a subscript in this column list')
   if (reader.word === '.' || reader.word === '[') {
     reader.fail('write the target column without a table name or subscript')
   }

@@ -7,6 +7,7 @@ import { retainValue } from '../../executor/retained-values.ts'
 import { compareValues } from '../../types/compare.ts'
 import { checkElements, multidimensional, otherLowerBound } from '../../types/postgres/array-text.ts'
 import { asPostgresType } from '../../types/postgres/builtin-types.ts'
+import { withoutModifiers } from '../../types/postgres/cast-rules.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
 import type { ArrayType, SqlType } from '../../types/sql-type.ts'
 import { ELEMENT_EXTENT, extentOf, type Value } from '../../types/value.ts'
@@ -57,7 +58,8 @@ function ofArray(evaluate: (items: ValueList, rest: ValueList, lower: number) =>
 }
 
 function position(items: ValueList, [sought = null, start]: ValueList, lower: number): Value {
-  if (start === null && items.length > 0) throw new SqlFailure('NULL_NOT_ALLOWED', ['initial position'])
+  if (items.length === 0 || (sought === null && !items.includes(null))) return null
+  if (start === null) throw new SqlFailure('NULL_NOT_ALLOWED', ['initial position'])
   const from = start === undefined ? 0 : (start as number) - lower
   const at = items.findIndex((item, i) => i >= from && isSame(item, sought))
   return at === -1 ? null : at + lower
@@ -234,9 +236,16 @@ export function arrayOf(given: SqlType): ArrayType {
   return { kind: 'array', element }
 }
 
+/** Only CHAR(n) keeps its modifier, which stands for its padding. */
+function aggregatedType(type: SqlType): ArrayType {
+  return arrayOf(
+    type.kind === 'text' && type.variant === 'bpchar' ? type : withoutModifiers(asPostgresType(type)),
+  )
+}
+
 const arrayAggregate: AggregateFunction = {
   names: ['array_agg'],
-  signatures: [signature('any -> anyarray', ([type]) => arrayOf(must(type, 'argument')))],
+  signatures: [signature('any -> anyarray', ([type]) => aggregatedType(must(type, 'argument')))],
   takesNulls: true,
   dependsOnOrder: true,
   isOrderedSet: false,

@@ -8,13 +8,16 @@ import { checkElements, otherLowerBound } from '../../types/postgres/array-text.
 import type { ArrayType } from '../../types/sql-type.ts'
 import type { Value } from '../../types/value.ts'
 import { type CompileCall, define, nonStrict, type SqlFunction, specialForm, strict } from '../function.ts'
+import { CASTS } from '../function-numbers.ts'
 import { CONTAINER } from './container-numbers.ts'
 
 export type ValueList = readonly Value[]
 
-/** The subscript of the first element. */
-export function lowerBoundOf({ type }: Expression): number {
-  return (type as ArrayType).variant === undefined ? 1 : 0
+/** The subscript of the first element. A cast keeps that of a vector, as in (indkey::int2[])[0]. */
+export function lowerBoundOf(array: Expression): number {
+  if (array.type.kind !== 'array') return 1
+  if (array.type.variant !== undefined) return 0
+  return array.kind === 'call' && CASTS.has(array.function) ? lowerBoundOf(must(array.args[0], 'operand')) : 1
 }
 
 /** Compiles a strict function whose first argument is an array, and which needs its lower bound. */

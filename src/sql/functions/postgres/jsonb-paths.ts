@@ -5,7 +5,7 @@ import { isJson } from '../../types/json.ts'
 import { type JsonTree, parseTree, sortedMembers, treeText, unquote } from '../../types/json-tree.ts'
 import { type Jsonb, nestedJsonb } from '../../types/jsonb.ts'
 import { shortened } from '../../types/value.ts'
-import { define, type SqlFunction, strict } from '../function.ts'
+import { define, type SqlFunction, signature, strict } from '../function.ts'
 import { defineSet, type SetFunction } from '../set-function.ts'
 
 type Accessor = (item: JsonTree) => readonly JsonTree[]
@@ -63,7 +63,21 @@ function jsonbOfTree(tree: JsonTree | undefined): Jsonb | null {
 
 const searching = { steps: { call: 5_000, character: 60 } }
 
+function refused(number: number, names: string, parameters: string, what: string): SqlFunction {
+  const refuse = (): never => {
+    throw new SqlFailure('NOT_SUPPORTED', [what, ''])
+  }
+  return define(number, names, [signature(parameters, refuse)], refuse)
+}
+
 export const pathFunctions: readonly SqlFunction[] = [
+  refused(1373, '@@,jsonb_path_match', 'jsonb text -> boolean', 'a JSON path predicate'),
+  refused(
+    1374,
+    'jsonb_path_exists,jsonb_path_query_first,jsonb_path_query_array',
+    'jsonb text jsonb [boolean] -> jsonb',
+    'a JSON path with variables',
+  ),
   define(
     1370,
     'jsonb_path_exists,@?',

@@ -1,5 +1,6 @@
 /** PostgreSQL's cast table: which types convert to which, and in what context. */
 
+import { SqlFailure } from '../../errors/failure.ts'
 import type { CastContext } from '../cast.ts'
 import type { SqlType, TypeKind } from '../sql-type.ts'
 import { asPostgresType, builtinOf } from './builtin-types.ts'
@@ -123,6 +124,8 @@ export function postgresCommonType(
     const type = asPostgresType(given)
     found ??= type
     if (categoryOf(type) !== categoryOf(found)) return null
+    if (type.kind === 'record' && !hasSameFields(type, found))
+      throw new SqlFailure('NOT_SUPPORTED', ['mixing records whose fields differ in type', 'cast the fields'])
     if (!isPreferred(found) && canCast(found, type, 'implicit') && !canCast(type, found, 'implicit'))
       found = type
   }
