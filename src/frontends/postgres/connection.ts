@@ -181,8 +181,9 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.lastCommand = isWrite === null ? 'query' : 'execute'
     this.#isWrite = isWrite ?? !gate.isReadOnlySql(text)
     this.#startedAtMs = this.lastActiveMs
-    this.#inFlightBytes = bytes
-    gate.inFlight.add(bytes)
+    // A read sends the cluster nothing of its size, and may run for long.
+    this.#inFlightBytes = this.#isWrite ? bytes : 0
+    gate.inFlight.add(this.#inFlightBytes)
     if (!gate.pause.isActive) return start()
     gate.whenSqlAllowed(this.#isWrite, this.#session, () => {
       if (this.#stage === 'open') start()

@@ -157,3 +157,10 @@ export class MessageWriter {
     return at
   }
 }
+
+/** A lone ErrorResponse message. */
+export function errorResponse(report: ErrorReport): Buffer {
+  const out = new MessageWriter()
+  out.report(report)
+  return out.view()
+}

@@ -24,7 +24,7 @@ export interface AcceptorOptions {
   /** Application protocol (RFC 7301), e.g. 'http/1.1'; '' = none. */
   readonly protocol: string
   /** The message sent over TLS to a client whose certificate is missing or invalid; '' sends none. */
-  readonly refusal: string
+  readonly refusal: string | Buffer
   /** Called with the reason when a connection is refused. */
   readonly onRefused: (remote: string, reason: string) => void
 }
@@ -147,7 +147,7 @@ export class TlsAcceptor {
 }
 
 /** A client that does not close its end is disconnected. */
-function refuseAndClose(secured: TLSSocket, text: string): void {
+function refuseAndClose(secured: TLSSocket, text: string | Buffer): void {
   if (text === '') return void secured.destroy()
   secured.on('error', () => secured.destroy())
   secured.setTimeout(REFUSED_MS, () => secured.destroy())

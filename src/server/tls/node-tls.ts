@@ -4,6 +4,7 @@
  */
 import type { Socket } from 'node:net'
 import { rawProblem } from '../../frontends/http/problem.ts'
+import { errorResponse } from '../../frontends/postgres/message-writer.ts'
 import type { TlsPort, TlsPorts } from '../../frontends/security/tls-port.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Logger } from '../../lib/logger.ts'
@@ -38,7 +39,11 @@ export class NodeTls {
       logger.warn('Refused a TLS client', { event: 'tls_client_refused', client: remote, reason }),
     )
     const onRefused = (remote: string, reason: string): void => clients.refused(remote, reason)
-    const port = (mode: NodeConfig['tlsHttp'], protocol: string, refusal: string): TlsPort | null => {
+    const port = (
+      mode: NodeConfig['tlsHttp'],
+      protocol: string,
+      refusal: string | Buffer,
+    ): TlsPort | null => {
       if (mode === 'off') return null
       const acceptor = this.#use(
         new TlsAcceptor({
@@ -58,7 +63,11 @@ export class NodeTls {
     this.ports = {
       redis: port(config.tlsRedis, '', `-DENIED ${CERTIFICATE_REQUIRED}\r\n`),
       http: port(config.tlsHttp, 'http/1.1', httpRefusal),
-      postgres: port(config.tlsPostgres, '', ''),
+      postgres: port(
+        config.tlsPostgres,
+        '',
+        errorResponse({ severity: 'FATAL', code: '28000', message: CERTIFICATE_REQUIRED }),
+      ),
     }
     this.peers = config.tlsPeer === 'off' ? null : this.#peerTls(config.tlsPeer === 'both')
     this.#logValidity()

@@ -1,10 +1,11 @@
 /** Short fuzz tests. `npm run fuzz` runs the long version. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { openFixture } from '../frontends/frontend-fixture.ts'
+import { fixtureFor, openFixture } from '../frontends/frontend-fixture.ts'
 import { corpus } from './corpus.ts'
 import { ListenerFuzz } from './listener-fuzz.ts'
 import { ParserFuzz } from './parser-fuzz.ts'
+import { PostgresFuzz } from './postgres-fuzz.ts'
 
 const PARSER_CASES = 4_000
 const LISTENER_CASES = 150
@@ -23,4 +24,11 @@ test('a door outlives hostile connections and keeps nothing of them', async () =
   for (let i = 0; i < LISTENER_CASES; i++) await fuzz.step()
   await fuzz.finish()
   await fixture.close()
+})
+
+test('P24: the PostgreSQL port answers any sequence of messages and keeps nothing of them', async (t) => {
+  const fuzz = new PostgresFuzz(await fixtureFor(t, { postgresPort: 0 }), 3)
+  for (let i = 0; i < LISTENER_CASES; i++) await fuzz.step()
+  await fuzz.finish()
+  assert.ok(fuzz.errors.size >= 10, `only ${[...fuzz.errors]} were seen`)
 })

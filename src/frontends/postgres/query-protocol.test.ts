@@ -1,0 +1,181 @@
+/** Tests of the query protocols, message by message, over sockets and a real engine. */
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { setImmediate as nextIteration } from 'node:timers/promises'
+import { must } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
+import { eventually } from '../../testing/frontends/frontend-fixture.ts'
+import { exchangeDifferences } from '../../testing/postgres/exchanges.ts'
+import {
+  bind,
+  cancelRequest,
+  exchange,
+  execute,
+  FLUSH,
+  parse,
+  query,
+  run,
+  SYNC,
+  transcript,
+} from '../../testing/postgres/messages.ts'
+import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
+import { fieldsOf, int16, int32, type WireClient, wireMessage } from '../../testing/postgres/wire-client.ts'
+
+const INSERT = 'INSERT INTO t VALUES ($1)'
+const COUNT = query('SELECT count(*) AS n FROM t')
+const EMPTY = 'T(n:20) D(0) C(SELECT 1) Z'
+const SLEEP = query('SELECT pg_sleep(30) AS s')
+
+async function withTable(t: TestContext) {
+  const fixture = await postgresFixtureFor(t)
+  const client = await fixture.root()
+  await client.query('CREATE TABLE t (id int PRIMARY KEY)')
+  return { ...fixture, client, redisClient: fixture.client, frontend: fixture.frontends.frontend }
+}
+
+/** Sends the messages, and returns the transcript of the next `count` replies. */
+async function replies(client: WireClient, count: number, ...messages: readonly Buffer[]): Promise<string> {
+  client.socket.write(Buffer.concat(messages))
+  const found = []
+  while (found.length < count) found.push(must(await client.next(), 'reply'))
+  return transcript(found)
+}
+
+test("P24: the replies are PostgreSQL's", async (t) => {
+  const fixture = await postgresFixtureFor(t)
+  assert.deepEqual(await exchangeDifferences(await fixture.root()), [])
+})
+
+test('the replies are the same however the input is cut', async (t) => {
+  const client = await (await postgresFixtureFor(t)).root()
+  const send = async (bytes: Buffer): Promise<void> => {
+    // A Flush is recognized as needless only if its Sync arrives with it.
+    const size = bytes.includes(FLUSH) ? bytes.length : 3
+    for (let at = 0; at < bytes.length; at += size) {
+      client.socket.write(bytes.subarray(at, at + size))
+      await nextIteration()
+    }
+  }
+  assert.deepEqual(await exchangeDifferences(client, send), [])
+})
+
+test('a Flush delivers the rows of a cursor without a Sync', async (t) => {
+  const { client } = await withTable(t)
+  const open = [parse('', 'SELECT generate_series(1, 3)'), bind('')]
+  assert.equal(await replies(client, 5, ...open, execute('', 2), FLUSH), '1 2 D(1) D(2) s')
+  assert.equal(await replies(client, 2, execute('', 2), FLUSH), 'D(3) C(SELECT 1)')
+  assert.equal(await exchange(client, SYNC), 'Z')
+})
+
+test('P24: the writes before a Sync take effect together or not at all', async (t) => {
+  const { client, root, frontend } = await withTable(t)
+  // The error of a later message takes the place of the first write's result, since that write never runs.
+  assert.equal(await exchange(client, run(INSERT, '1'), run(INSERT, 'x'), SYNC), '1 2 E(22P02) Z')
+  assert.match(await exchange(client, run(INSERT, '1'), run(INSERT, '1'), SYNC), /E\(23505\) Z$/)
+  assert.equal(await exchange(client, run(INSERT, '1'), COUNT), '1 2 E(0A000) Z')
+  assert.equal(await replies(client, 3, run(INSERT, '1'), FLUSH), '1 2 E(0A000)')
+  assert.equal(await exchange(client, SYNC), 'Z')
+  client.socket.end(run(INSERT, '1'))
+  await eventually(() => frontend.stats.postgres.connections === 0)
+  assert.equal(await exchange(await root(), COUNT), EMPTY)
+})
+
+test('a Flush after COMMIT delivers the results of the transaction', async (t) => {
+  const { client } = await withTable(t)
+  const sent = [run('BEGIN'), run(INSERT, '1'), run('COMMIT'), FLUSH]
+  assert.equal(await replies(client, 9, ...sent), '1 2 C(BEGIN) 1 2 C(INSERT 0 1) 1 2 C(COMMIT)')
+})
+
+test('P25: an error has its severity, SQLSTATE and position', async (t) => {
+  const { client } = await withTable(t)
+  client.socket.write(query("SELECT 'é', missing FROM t"))
+  const { S, V, C, P } = fieldsOf(must((await client.untilReady())[0], 'error').body)
+  assert.deepEqual({ S, V, C, P }, { S: 'ERROR', V: 'ERROR', C: '42703', P: '13' })
+})
+
+test('FunctionCall is refused, and broken framing ends the connection', async (t) => {
+  const { client, root } = await withTable(t)
+  assert.equal(
+    await exchange(client, wireMessage('F', int32(957), int16(0), int16(0), int16(0))),
+    'E(0A000) Z',
+  )
+  assert.equal(await exchange(client, wireMessage('?')), 'E(08P01)')
+  assert.equal(await exchange(await root(), Buffer.from('Q'), int32(3)), 'E(08P01)')
+  assert.equal(await exchange(await root(), Buffer.from('Q'), int32(limits.requestBytes + 1)), 'E(54000)')
+  assert.equal(await exchange(await root(), wireMessage('X'), COUNT), '')
+})
+
+test('R20: portals and waiting statements are bounded, and their memory is released', async (t) => {
+  const { client, frontend } = await withTable(t)
+  const portals = Array.from({ length: limits.postgresPortals + 1 }, (_, at) =>
+    bind('', [], { portal: `p${at}` }),
+  )
+  assert.match(await exchange(client, parse('', 'SELECT 1'), ...portals, SYNC), /2 E\(54000\) Z$/)
+  const writes = Array.from({ length: limits.sqlStatements + 1 }, () => [bind('', ['1']), execute()])
+  assert.equal(await exchange(client, parse('', INSERT), ...writes.flat(), SYNC), '1 2 E(54000) Z')
+  const large = (portal: string): Buffer => bind('', [Buffer.alloc(14 << 20, 'x')], { portal })
+  assert.equal(await replies(client, 2, parse('', 'SELECT $1::text'), large('a'), FLUSH), '1 2')
+  assert.ok(frontend.gate.lines.bytes > 14 << 20)
+  assert.equal(await exchange(client, ...['b', 'c', 'd', 'e'].map(large), SYNC), '2 2 2 E(54000) Z')
+  assert.equal(frontend.gate.lines.bytes, 0)
+})
+
+test('R20: a query stops while its client does not read, and can be canceled there', async (t) => {
+  const { client, raw, frontend } = await withTable(t)
+  client.socket.write(query("SELECT n, repeat('x', 1000) FROM generate_series(1, 1000000) n"))
+  await eventually(() => frontend.gate.replies.bytes > 0 || frontend.stats.bytesOut > 1e8)
+  const [connection] = frontend.clients.all.values()
+  assert.ok(must(connection, 'connection').replyBytes < 256 * 1024)
+  assert.equal(frontend.gate.inFlight.commands, 0)
+  await exchange(raw(), cancelRequest(client.key))
+  assert.equal(transcript((await client.untilReady()).slice(-2)), 'E(57014) Z')
+  assert.equal(await exchange(client, COUNT), EMPTY)
+})
+
+test('P24: a CancelRequest needs the secret, and has no effect on later statements', async (t) => {
+  const { client, raw, frontend } = await withTable(t)
+  await exchange(raw(), cancelRequest(client.key))
+  client.socket.write(SLEEP)
+  await eventually(() => frontend.gate.inFlight.commands === 1)
+  assert.equal(await exchange(raw(), cancelRequest(Buffer.concat([client.key.subarray(0, 4), int32(0)]))), '')
+  assert.equal(frontend.gate.inFlight.commands, 1)
+  await exchange(raw(), cancelRequest(client.key))
+  assert.match(await exchange(client), /E\(57014\) Z$/)
+})
+
+test('CLIENT LIST, KILL and PAUSE, the slow log and the metrics cover the port', async (t) => {
+  const fixture = await withTable(t)
+  const { client, frontend } = fixture
+  const redis = await fixture.redisClient()
+  await redis.replies('CONFIG SET slowlog-log-slower-than 0', 'CLIENT PAUSE 60000 WRITE')
+  assert.equal(await exchange(client, COUNT), EMPTY)
+  client.socket.write(query('INSERT INTO t VALUES (4711)'))
+  await eventually(() => frontend.gate.pause.waitingCount === 1)
+  assert.match(
+    await redis.replies('CLIENT LIST', 'CLIENT UNPAUSE'),
+    /cmd=query user=default .*speaks=postgres/,
+  )
+  assert.equal(await exchange(client), 'C(INSERT 0 1) Z')
+  assert.match(await redis.replies('SLOWLOG GET'), /INSERT INTO t VALUES \(\?\)/)
+  await client.query('SELEC')
+  const { text } = await fixture.http('/metrics')
+  assert.match(text, /^kvorum_postgres_connections 1$/m)
+  assert.match(text, /^kvorum_postgres_errors_total\{sqlstate="42601"\} 1$/m)
+  await redis.replies(`CLIENT KILL ADDR 127.0.0.1:${client.socket.localPort}`)
+  assert.equal(await client.next(), null)
+})
+
+test('R17: at shutdown a running statement is answered, and then every session ends with 57P01', async (t) => {
+  const { client, root, frontends, executor } = await withTable(t)
+  const idle = await root()
+  executor.isHolding = true
+  client.socket.write(query('INSERT INTO t VALUES (1)'))
+  await eventually(() => executor.held > 0)
+  const closed = new Promise<void>((resolve) => frontends.close(resolve))
+  assert.equal(await exchange(idle), 'E(57P01)')
+  executor.isHolding = false
+  executor.release()
+  assert.equal(await exchange(client), 'C(INSERT 0 1) Z')
+  assert.equal(await exchange(client), 'E(57P01)')
+  await closed
+})

@@ -1,0 +1,208 @@
+/** Exchanges of protocol messages, with the replies that PostgreSQL gives. They run in order on one connection. */
+import { bind, close, describe, execute, FLUSH, parse, query, run, SYNC, transcript } from './messages.ts'
+import { int16, int32, type WireClient, type WireMessage, wireMessage } from './wire-client.ts'
+
+export type ProtocolExchange = readonly [title: string, sent: readonly Buffer[], replies: string]
+
+const ROWS = 'SELECT id FROM t WHERE id <= 3 ORDER BY id'
+const INSERT = 'INSERT INTO t VALUES ($1, $2)'
+const BAD_UTF8 = Buffer.of(0xc3, 0x28)
+const END = query("SELECT 'end' AS mark")
+
+export const exchanges: readonly ProtocolExchange[] = [
+  ['a schema change', [query('CREATE TABLE t (id int PRIMARY KEY, v text)')], 'C(CREATE TABLE) Z'],
+  ['a write', [query("INSERT INTO t VALUES (1, 'a'), (2, 'é'), (3, NULL)")], 'C(INSERT 0 3) Z'],
+  [
+    'several statements in a Query',
+    [query('SELECT v FROM t WHERE id = 2; SELECT v FROM t WHERE id = 3; SELECT id FROM t WHERE id = 9')],
+    'T(v:25) D(é) C(SELECT 1) T(v:25) D(null) C(SELECT 1) T(id:23) C(SELECT 0) Z',
+  ],
+  ['an empty Query', [query(''), query(' ; -- nothing')], 'I Z I Z'],
+  [
+    'an error ends a Query',
+    [query('SELECT 1 AS a; SELECT * FROM missing; SELECT 2')],
+    'T(a:23) D(1) C(SELECT 1) E(42P01) Z',
+  ],
+  ['invalid UTF-8 in a Query', [wireMessage('Q', Buffer.from("SELECT '"), BAD_UTF8, "'")], 'E(22021) Z'],
+  ['a changed setting', [query("SET application_name = 'x'")], 'C(SET) S(application_name,x) Z'],
+  ['a notice', [query('COMMIT')], 'N(25P01) C(COMMIT) Z'],
+  [
+    'a described statement and portal',
+    [
+      parse('s', 'SELECT id, v FROM t WHERE id = $1'),
+      describe('S', 's'),
+      bind('s', ['1']),
+      describe('P'),
+      execute(),
+      SYNC,
+    ],
+    '1 t(23) T(id:23,v:25) 2 T(id:23,v:25) D(1,a) C(SELECT 1) Z',
+  ],
+  [
+    'a format for each parameter and column',
+    [bind('s', [int32(1)], { formats: [1], results: [1, 0] }), describe('P'), execute(), SYNC],
+    '2 T(id:23b,v:25) D(x00000001,a) C(SELECT 1) Z',
+  ],
+  ['a NULL parameter', [bind('s', [null]), execute(), SYNC], '2 C(SELECT 0) Z'],
+  [
+    'given parameter types',
+    [parse('', 'SELECT $1 AS a, $2 AS b', [20, 0]), describe('S'), SYNC],
+    '1 t(20,25) T(a:20,b:25) Z',
+  ],
+  ['a statement without rows', [parse('w', INSERT), describe('S', 'w'), SYNC], '1 t(23,25) n Z'],
+  [
+    'an empty statement',
+    [parse('', ''), describe('S'), bind(''), describe('P'), execute(), SYNC],
+    '1 t n 2 n I Z',
+  ],
+  ['two statements in a Parse', [parse('', 'SELECT 1; SELECT 2'), SYNC], 'E(42601) Z'],
+  ['a name in use', [parse('s', 'SELECT 1'), SYNC], 'E(42P05) Z'],
+  [
+    'unknown names',
+    [bind('x'), SYNC, execute('x'), SYNC, describe('P'), SYNC],
+    'E(26000) Z E(34000) Z E(34000) Z',
+  ],
+  ['closing unknown names', [close('S', 'x'), close('P', 'x'), SYNC], '3 3 Z'],
+  [
+    'a Query drops the unnamed statement',
+    [parse('', ROWS), SYNC, query(''), bind(''), SYNC],
+    '1 Z I Z E(26000) Z',
+  ],
+  [
+    'wrong parameters',
+    [[], ['x'], ['99999999999'], [BAD_UTF8]].flatMap((values) => [bind('s', values), execute(), SYNC]),
+    'E(08P01) Z E(22P02) Z E(22003) Z E(22021) Z',
+  ],
+  [
+    'wrong formats',
+    [{ formats: [2] }, { formats: [0, 0] }, { results: [0, 0, 0] }].flatMap((options) => [
+      bind('s', ['1'], options),
+      SYNC,
+    ]),
+    'E(22023) Z E(08P01) Z E(08P01) Z',
+  ],
+  [
+    'malformed messages',
+    [
+      wireMessage('B', '', 's'),
+      wireMessage('E', Buffer.from('x')),
+      wireMessage('D', 'Xs'),
+      wireMessage('C', 'Ss', int16(0)),
+    ].flatMap((message) => [message, SYNC]),
+    'E(08P01) Z E(08P01) Z E(08P01) Z E(08P01) Z',
+  ],
+  [
+    'an error skips to the Sync',
+    [run('SELEC'), query('SELECT 1'), run(ROWS), FLUSH, SYNC, SYNC],
+    'E(42601) Z Z',
+  ],
+  ['stray COPY messages', [wireMessage('d', 'x'), wireMessage('c'), wireMessage('f', 'no'), SYNC], 'Z'],
+  [
+    'a row limit',
+    [parse('r', ROWS), bind('r'), execute('', 2), execute('', 2), execute('', 2), SYNC],
+    '1 2 D(1) D(2) s D(3) C(SELECT 1) C(SELECT 0) Z',
+  ],
+  [
+    'a limit equal to the rows',
+    [bind('r'), execute('', 3), execute(), SYNC],
+    '2 D(1) D(2) D(3) s C(SELECT 0) Z',
+  ],
+  [
+    'interleaved portals',
+    [
+      ...['p', 'q'].map((portal) => bind('r', [], { portal })),
+      ...['p', 'q', 'p'].map((portal) => execute(portal, 1)),
+      ...[close('P', 'p'), bind('s', ['1']), execute(), execute('q'), execute('p'), SYNC],
+    ],
+    '2 2 D(1) s D(1) s D(2) s 3 2 D(1,a) C(SELECT 1) D(2) D(3) C(SELECT 2) E(34000) Z',
+  ],
+  [
+    'a replaced portal',
+    [bind('r'), execute('', 1), bind('s', ['1']), execute(), SYNC],
+    '2 D(1) s 2 D(1,a) C(SELECT 1) Z',
+  ],
+  [
+    'a portal name in use',
+    [bind('r', [], { portal: 'p' }), bind('r', [], { portal: 'p' }), SYNC],
+    '2 E(42P03) Z',
+  ],
+  ['a Sync ends the portals', [bind('r'), execute('', 1), SYNC, execute(), SYNC], '2 D(1) s Z E(34000) Z'],
+  [
+    'writes and reads before one Sync',
+    [
+      bind('w', ['4', 'd']),
+      describe('P'),
+      execute(),
+      run(INSERT, '5', 'e'),
+      bind('s', ['5']),
+      describe('P'),
+      execute(),
+      close('P'),
+      SYNC,
+    ],
+    '2 n C(INSERT 0 1) 1 2 C(INSERT 0 1) 2 T(id:23,v:25) D(5,e) C(SELECT 1) 3 Z',
+  ],
+  [
+    'a failed write skips what follows it',
+    [
+      bind('w', ['1', 'x']),
+      execute(),
+      parse('later', ROWS),
+      bind('w', ['6', 'f']),
+      execute(),
+      SYNC,
+      bind('later'),
+      SYNC,
+    ],
+    '2 E(23505) Z E(26000) Z',
+  ],
+  [
+    'pipelining past a Sync',
+    [
+      ['6', 'f'],
+      ['6', 'g'],
+      ['7', 'h'],
+    ].flatMap((values) => [bind('w', values), execute(), SYNC]),
+    '2 C(INSERT 0 1) Z 2 E(23505) Z 2 C(INSERT 0 1) Z',
+  ],
+  ['a Flush just before the Sync', [bind('w', ['8', 'i']), execute('', 1), FLUSH, SYNC], '2 C(INSERT 0 1) Z'],
+  [
+    'RETURNING with a row limit',
+    [parse('', "UPDATE t SET v = 'z' WHERE id > 6 RETURNING v"), bind(''), execute('', 1), SYNC],
+    '1 2 D(z) s Z',
+  ],
+  [
+    'an explicit transaction before one Sync',
+    [run('BEGIN'), run('DELETE FROM t WHERE id = 8'), run('COMMIT'), SYNC],
+    '1 2 C(BEGIN) 1 2 C(DELETE 1) 1 2 C(COMMIT) Z',
+  ],
+  [
+    'what the writes left',
+    [query('SELECT v FROM t WHERE id > 3 ORDER BY id')],
+    'T(v:25) D(d) D(e) D(f) D(z) C(SELECT 4) Z',
+  ],
+  [
+    'a changed result type',
+    [parse('all', 'SELECT * FROM t'), SYNC, query('ALTER TABLE t ADD COLUMN n int'), bind('all'), SYNC],
+    '1 Z C(ALTER TABLE) Z E(0A000) Z',
+  ],
+  ['a closed statement', [close('S', 's'), bind('s', ['1']), SYNC], '3 E(26000) Z'],
+]
+
+/** Runs all exchanges, and describes those that get other replies. `send` writes the bytes of one. */
+export async function exchangeDifferences(
+  client: WireClient,
+  send: (bytes: Buffer) => unknown = (bytes) => client.socket.write(bytes),
+): Promise<string[]> {
+  const differences: string[] = []
+  for (const [title, sent, expected] of exchanges) {
+    await send(Buffer.concat([...sent, END]))
+    const replies: WireMessage[] = []
+    let part = await client.untilReady()
+    for (; part.length > 0 && !transcript(part).startsWith('T(mark:'); part = await client.untilReady())
+      replies.push(...part)
+    const found = transcript(replies)
+    if (found !== expected) differences.push(`${title}: ${found}, expected ${expected}`)
+  }
+  return differences
+}
