@@ -57,7 +57,7 @@ export interface Accounts {
     done: (account: Account | null, error: ErrorCode | null) => void,
   ): void
   /**
-   * The salt for a SCRAM login, or null if the account needs no password. A name without a password gets a made-up salt,
+   * The salt for a SCRAM login, or null if the account needs no password. A name without one gets a made-up salt,
    * which is the same on every node.
    */
   challenge(

@@ -167,7 +167,6 @@ export class QueryProtocol implements ResultHost {
     input.finish()
     if (this.#batch !== null)
       throw new SqlFailure('NOT_SUPPORTED', ['a Query between a write and its Sync', ''])
-    this.#sql.deallocate('')
     const results = new QueryResults(this, text)
     this.#start(results, text, null, input.size, () => this.#sql.query(text, results))
   }
@@ -269,7 +268,6 @@ export class QueryProtocol implements ResultHost {
       return this.#replies.message(ServerMessage.commandComplete, withRowCount(portal.tag, 0))
     if (portal.state === 'deferred' || this.#batch !== null)
       throw new SqlFailure('NOT_SUPPORTED', ['fetching more rows of a portal after a write', ''])
-    if (portal.error !== null) return this.answered(portal.error)
     portal.fetch(limit)
     this.isBusy = true
     this.#results = portal

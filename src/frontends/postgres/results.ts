@@ -97,8 +97,6 @@ export class Portal extends ResultWriter {
   isInBatch = false
   /** The command tag once it is done. */
   tag = ''
-  /** An error that ended the run while it was suspended. The next Execute reports it. */
-  error: ErrorReport | null = null
   #limit = 0
   #fetched = 0
   #wasSuspended = false
@@ -126,7 +124,7 @@ export class Portal extends ResultWriter {
   }
 
   close(): void {
-    const isPaused = this.state === 'suspended' && this.error === null
+    const isPaused = this.state === 'suspended'
     this.state = 'closed'
     if (isPaused) this.run?.skip()
   }
@@ -152,7 +150,6 @@ export class Portal extends ResultWriter {
 
   end(error: ErrorReport | null, workMs: number): void {
     this.host.worked(this.binding.statement.text, workMs)
-    if (this.state === 'suspended') this.error = error
     if (this.state !== 'running') return
     this.state = 'done'
     this.host.answered(error)

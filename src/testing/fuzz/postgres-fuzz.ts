@@ -1,7 +1,7 @@
 /**
- * PostgreSQL port fuzzer: sends random sequences of valid and mutated messages over real sockets. A client whose framing
- * is intact must get well-formed replies and a ReadyForQuery for its last Sync. No input may cause an internal error,
- * disturb another client, or leave anything behind.
+ * PostgreSQL port fuzzer: sends random sequences of valid and mutated messages over real sockets. A client whose
+ * framing is intact must get an answer to its last query. No input may cause an internal error, disturb another
+ * client, or leave anything behind.
  */
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
