@@ -47,6 +47,15 @@ const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported' |
   'create user': "CREATE USER ann WITH PASSWORD 'p'",
   'alter user': 'ALTER USER ann RESTORE',
   'drop user': 'DROP USER ann',
+  'create view': 'CREATE VIEW v AS select 1',
+  'alter view': 'ALTER VIEW v RENAME TO w',
+  'drop view': 'DROP VIEW v',
+  'create database': 'CREATE DATABASE d',
+  'drop database': 'DROP DATABASE d',
+  'alter schema': 'ALTER SCHEMA s RENAME TO t',
+  comment: 'COMMENT ON table t IS null',
+  owner: 'ALTER table t OWNER TO ann',
+  'create extension': 'CREATE EXTENSION "uuid-ossp"',
 }
 
 test('every kind of statement has a synopsis', () => {
@@ -54,7 +63,7 @@ test('every kind of statement has a synopsis', () => {
     .filter(({ language }) => language === 'text')
     .flatMap(({ text }) => text.split('\n').filter((line) => /^\S/.test(line)))
   for (const [kind, example] of Object.entries(EXAMPLES)) {
-    assert.equal(parse(example)[0]?.statement.kind, kind)
+    assert.equal(parse(example, 'postgres')[0]?.statement.kind, kind)
     const keywords = example.match(/\b[A-Z]+\b/g) ?? []
     // Only a brace or one optional word may come before the first keyword.
     const pattern = new RegExp(`^(?:\\{ |\\[\\w+\\] )?${keywords.join('\\b.*\\b')}\\b`)

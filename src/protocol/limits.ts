@@ -191,6 +191,12 @@ export const limits = {
   sqlTables: 10_000,
   /** Databases, views, sequences and enum types in a cluster. */
   sqlObjects: 20_000,
+  /** Characters in the query of a view. */
+  sqlViewLength: 100_000,
+  /** Views in a chain in which each reads the next. */
+  sqlViewNesting: 32,
+  /** Size of a comment on a table or another object. */
+  sqlCommentBytes: 16 * KiB,
   /** Total size of all schema definitions, including earlier versions. The role `user` can use half of this limit. */
   sqlSchemaBytes: 32 * MiB,
   /** Size of the options of one namespace. */

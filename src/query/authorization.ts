@@ -23,7 +23,13 @@ import { findRelation } from '../sql/schema/find-table.ts'
 import { foldName } from '../sql/schema/name-match.ts'
 import type { ViewDefinition } from '../sql/schema/objects.ts'
 import { requestedKind } from '../sql/schema/options.ts'
-import { lookUpIndex, lookUpRelation, type NameResolution, searchedName } from '../sql/schema/resolver.ts'
+import {
+  lookUpIndex,
+  lookUpPrimaryKey,
+  lookUpRelation,
+  type NameResolution,
+  searchedName,
+} from '../sql/schema/resolver.ts'
 import { foldViews } from '../sql/schema/views.ts'
 import type { Actor } from './actor.ts'
 import { WIDE_STATEMENTS } from './schema/session-settings.ts'
@@ -58,6 +64,15 @@ const STATEMENTS: { readonly [K in Kind]: readonly [role: AccountRole, what: str
   'create namespace': ['dba', 'namespace operations'],
   'alter namespace': ['dba', 'namespace operations'],
   'drop namespace': ['dba', 'namespace operations'],
+  'alter schema': ['dba', 'namespace operations'],
+  'create database': ['dba', 'CREATE DATABASE'],
+  'drop database': ['dba', 'DROP DATABASE'],
+  'create view': ['service', 'create views'],
+  'alter view': ['service', 'alter views'],
+  'drop view': ['dba', 'DROP VIEW'],
+  comment: ['service', 'set comments'],
+  owner: ['service', 'change owners'],
+  'create extension': ['user', ''],
   'create storage': ['dba', 'storage operations'],
   'alter storage': ['dba', 'storage operations'],
   'drop storage': ['dba', 'storage operations'],
@@ -134,6 +149,7 @@ export function authorizeStatement(
     const found = lookUpIndex(resolution, statement.index)
     if (found !== null) authorizeTableUse(role, found.table, 'alter', statement.index.at)
   }
+  if (statement.kind === 'comment') authorizeComment(role, statement, resolution)
   for (const { name, use } of usesOf(statement, resolution.environment.dialect)) {
     const found = lookUpRelation(resolution, name)
     if (found === null) {
@@ -143,6 +159,19 @@ export function authorizeStatement(
     } else if (isTable(found)) authorizeTableUse(role, found, use, name.at)
     else authorizeObjectUse(role, resolution.catalogue, found, use, name.at)
   }
+}
+
+/** Comments on tables, views and their parts are authorized as changes of those (ownUses). */
+function authorizeComment(
+  role: AccountRole,
+  { target, at }: Extract<StatementSyntax, { readonly kind: 'comment' }>,
+  resolution: NameResolution,
+): void {
+  if (target.kind === 'schema' || target.kind === 'database')
+    throw new SqlFailure('ADMIN_ONLY', ['namespace operations'], at)
+  if (target.kind !== 'index') return
+  const table = lookUpIndex(resolution, target.name)?.table ?? lookUpPrimaryKey(resolution, target.name)
+  if (table !== null) authorizeTableUse(role, table, 'alter', at)
 }
 
 /** R20: ordinary users may fill only half of the schema limits, which leaves room for operators. */
@@ -257,6 +286,12 @@ function ownUses(statement: StatementSyntax): TableUse[] {
     case 'alter table': {
       return [{ name: statement.table, use: statement.changes.every(isExtension) ? 'extend' : 'alter' }]
     }
+    case 'create view':
+      return statement.isReplace ? [{ name: statement.view, use: 'alter' }] : []
+    case 'alter view':
+      return [{ name: statement.view, use: 'alter' }]
+    case 'comment':
+      return 'namespace' in statement.target.name ? [{ name: statement.target.name, use: 'alter' }] : []
     case 'create index':
       return [{ name: statement.table, use: 'alter' }]
     default:

@@ -6,8 +6,8 @@ import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import type { QueryHost, StepOutcome } from './host.ts'
 
-const DDL = /^(create|alter|drop|truncate|flush|kill)\b/
-const SCHEMA_CHANGE = /^((create|alter|drop) (namespace|table|index)|truncate)$/
+const DDL = /^(create|alter|drop|truncate|comment|flush|kill)\b/
+const SCHEMA_CHANGE = /^((create|alter|drop) (database|schema|view|namespace|table|index)|truncate|comment)$/
 
 /** Whether the statement changes something without a write plan: the schema, users, storages or jobs. */
 export function isDdl({ statement }: ParsedStatement): boolean {

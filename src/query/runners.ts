@@ -12,12 +12,15 @@ import { explainRunner } from './reads/explain.ts'
 import { SqlReads } from './reads/reads.ts'
 import { selectPlans, selectRunner } from './reads/select.ts'
 import { alterTable, createIndex, dropIndex } from './schema/alter-table.ts'
-import { alterNamespace, createNamespace, dropNamespace } from './schema/namespaces.ts'
+import { comment, createExtension, owner } from './schema/comments.ts'
+import { createDatabase, dropDatabase } from './schema/databases.ts'
+import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from './schema/namespaces.ts'
 import { bindRunners, type SchemaRunner, type StatementKind } from './schema/runner.ts'
 import { set } from './schema/session-settings.ts'
 import { describe, show } from './schema/show.ts'
 import { subscribe } from './schema/subscribe.ts'
 import { createTable, dropTable, truncate } from './schema/tables.ts'
+import { alterView, createView, dropView } from './schema/views.ts'
 import { runSessionStatement } from './session/statements.ts'
 import { SqlWrites } from './writes/writes.ts'
 
@@ -25,6 +28,15 @@ const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   'create namespace': createNamespace,
   'alter namespace': alterNamespace,
   'drop namespace': dropNamespace,
+  'alter schema': renameNamespace,
+  'create database': createDatabase,
+  'drop database': dropDatabase,
+  'create view': createView,
+  'alter view': alterView,
+  'drop view': dropView,
+  comment,
+  owner,
+  'create extension': createExtension,
   'create table': createTable,
   'drop table': dropTable,
   'alter table': alterTable,

@@ -1,7 +1,7 @@
 /**
  * sqllogictest command (`npm run sqllogictest -- DIRECTORY [--only WORD] [--causes N] [--failures]`): runs the files in
  * a directory (.test or .slt, optionally gzipped) as 'postgresql' through the HTTP API of a fresh node. It prints how
- * many of the records that need no view passed and why the others failed, and exits with status 1 if too few passed.
+ * many of the records passed and why the others failed, and exits with status 1 if too few passed.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -81,6 +81,6 @@ if (values.failures === true) {
   }
 }
 const missed = missedTargets(files)
-const met = `The targets are met: ${TARGETS.total}% of all records without views, and ${TARGETS.file}% in each file.`
+const met = `The targets are met: ${TARGETS.total}% of all records, and ${TARGETS.file}% in each file.`
 console.log(missed.join('\n') || met)
 if (missed.length > 0) process.exitCode = 1

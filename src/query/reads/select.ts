@@ -99,7 +99,7 @@ function readSource(
 ): void {
   const end = (outcome: SqlReadOutcome): void => done(run.end(outcome))
   const { tableQuery, views } = run.plan
-  if (views?.length) readViews(host, reads, run, end)
+  if (views.length > 0) readViews(host, reads, run, end)
   else if (tableQuery === null) readTables(host, reads, run, end)
   else readOneTable(host, reads, run, tableQuery, end)
 }
@@ -114,7 +114,7 @@ function readViews(
   reads.confirm(run.call.options, (error) => {
     const { catalogue } = host.group.state.tables
     if (error !== null) end({ kind: 'error', error })
-    else if (run.plan.views?.some((view) => catalogue.objectByOid(view.oid) !== view)) end({ kind: 'again' })
+    else if (run.plan.views.some((view) => catalogue.objectByOid(view.oid) !== view)) end({ kind: 'again' })
     else readTables(host, reads, run, end)
   })
 }

@@ -1,67 +1,189 @@
-/** CREATE, ALTER and DROP NAMESPACE. */
+/** CREATE, ALTER and DROP NAMESPACE, which `postgres` calls schemas. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
-import type { NamespaceDefinition } from '../../sql/schema/definition.ts'
+import { schemaNamed } from '../../sql/schema/comments.ts'
+import { type Catalogue, isTable, type NamespaceDefinition } from '../../sql/schema/definition.ts'
+import { withDependents } from '../../sql/schema/dependencies.ts'
+import { namedIn, namesClash } from '../../sql/schema/name-match.ts'
 import { checkNamespaceName } from '../../sql/schema/names.ts'
+import {
+  DEFAULT_NAMESPACE,
+  hasDatabase,
+  namespaceName,
+  PUBLIC_SCHEMA,
+  schemaName,
+} from '../../sql/schema/namespace-names.ts'
+import type { SchemaObject } from '../../sql/schema/objects.ts'
 import { namespaceOptions } from '../../sql/schema/options.ts'
-import { systemNamespaces } from '../../sql/schema/system-tables.ts'
-import type { StatementCall } from '../host.ts'
-import { changeSchema, confirmSchema, messageResult, type SchemaRunner } from './runner.ts'
+import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { lookUpNamespace } from '../../sql/schema/resolver.ts'
+import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
+import type { QueryHost, StatementCall } from '../host.ts'
+import {
+  changeSchema,
+  confirmSchema,
+  messageResult,
+  nextVersion,
+  replaced,
+  type SchemaRunner,
+  type StatementCallback,
+} from './runner.ts'
 import { dropTables } from './tables.ts'
+import { waitForTable } from './validation.ts'
+
+type Properties = Omit<NamespaceDefinition, 'name' | 'revision' | 'createdMs'>
 
 export const createNamespace: SchemaRunner<'create namespace'> = (host, call, statement, done) => {
   const { name, ifNotExists } = statement
-  const known = call.catalogue.namespace(name.text)
+  const find = (catalogue: Catalogue): NamespaceDefinition | null =>
+    lookUpNamespace({ ...call, catalogue }, name.text)
+  const known = find(call.catalogue)
   const created = messageResult(`Namespace '${known?.name ?? name.text}' created successfully`)
-  if (known !== null && ifNotExists) {
-    return confirmSchema(host, call, (catalogue) => catalogue.namespace(name.text), created, done)
-  }
-  if (!systemNamespaces.has(name.text.toLowerCase()) && known !== null) {
-    throw new SqlFailure('NAMESPACE_EXISTS', [known.name], name.at)
-  }
-  checkNamespaceName(name)
-  const after = { name: name.text, revision: 1, createdMs: 0, ...namespaceOptions({}, statement.options) }
-  changeSchema(host, call, { namespaces: [{ name: name.text, before: 0, after }] }, done, () => done(created))
+  if (known !== null && ifNotExists) return confirmSchema(host, call, find, created, done)
+  checkNewName(call, name)
+  const change = creation(call, name.text, namespaceOptions({}, statement.options))
+  changeSchema(host, call, { namespaces: [change] }, done, () => done(created))
 }
 
 export const alterNamespace: SchemaRunner<'alter namespace'> = (host, call, { name, options }, done) => {
-  const known = alterableNamespace(call, name)
-  const after = { ...known, revision: known.revision + 1, ...namespaceOptions(known.options, options) }
-  const change = { name: known.name, before: known.revision, after }
+  const known = schemaNamed(call, name)
+  const change = replacement(known, { ...known, ...namespaceOptions(known.options, options) })
   const altered = messageResult(`Namespace '${known.name}' altered successfully`)
   changeSchema(host, call, { namespaces: [change] }, done, () => done(altered))
 }
 
-/** CASCADE also drops its tables. */
-export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statement, done) => {
-  const { name, ifExists, isCascade } = statement
+/** Every member records its namespace, so all of them are replaced. */
+export const renameNamespace: SchemaRunner<'alter schema'> = (host, call, { name, to }, done) => {
   const { catalogue } = call
-  if (ifExists && catalogue.namespace(name.text) === null) {
-    const missing = messageResult(`Namespace '${name.text}' does not exist`)
-    return confirmSchema(host, call, (newest) => newest.namespace(name.text), missing, done)
+  const known = schemaNamed(call, name)
+  checkNewName(call, to)
+  const members = catalogue.membersOf(known.name)
+  const busy = members.filter(isTable).find(isBeingChanged)
+  if (busy !== undefined) return waitForTable(host, call, busy, done)
+  // `default` stays, and keeps its OID.
+  const { oid, isDropped: _, ...properties } = known
+  const made = creation(
+    call,
+    to.text,
+    known.name === DEFAULT_NAMESPACE || oid === undefined ? properties : known,
+  )
+  const namespace = made.name
+  const tables = members.filter(isTable).map((table) => replaced(table, { ...nextVersion(table), namespace }))
+  const objects = members.flatMap((member) =>
+    isTable(member) ? [] : { oid: member.oid, after: { ...member, namespace } },
+  )
+  const change = {
+    namespaces: [removal(known), made],
+    ...withDependents(catalogue, { tables, objects }, false),
   }
-  const known = alterableNamespace(call, name)
-  if (known.name === 'default') {
+  changeSchema(host, call, change, done, () =>
+    done(messageResult(`Namespace '${known.name}' renamed to '${namespace}'`)),
+  )
+}
+
+/** CASCADE also drops what is in them, and what depends on that. */
+export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statement, done) => {
+  const { name, others = [], ifExists, isCascade } = statement
+  const existing = (catalogue: Catalogue): readonly Name[] =>
+    [name, ...others].filter(({ text }) => lookUpNamespace({ ...call, catalogue }, text) !== null)
+  const names = ifExists ? existing(call.catalogue) : [name, ...others]
+  if (names.length === 0) {
+    const missing = messageResult(`Namespace '${name.text}' does not exist`)
+    return confirmSchema(host, call, (newest) => existing(newest).length, missing, done)
+  }
+  const namespaces = [...new Set(names.map((each) => droppable(call, each, isCascade)))]
+  const dropped = messageResult(
+    `Namespace '${namespaces.map((each) => each.name).join("', '")}' dropped successfully`,
+  )
+  dropNamespaces(host, call, namespaces, [], done, () => done(dropped))
+}
+
+/** Drops namespaces with all that is in them, and `others` too, in one command. */
+export function dropNamespaces(
+  host: QueryHost,
+  call: StatementCall,
+  dropped: readonly NamespaceDefinition[],
+  others: readonly SchemaObject[],
+  done: StatementCallback,
+  then: () => void,
+): void {
+  const { catalogue } = call
+  const namespaces = dropped.map(removal)
+  const members = dropped.flatMap(({ name }) => catalogue.membersOf(name))
+  if (catalogue.objects.length === 0)
+    return dropTables(host, call, members.filter(isTable), namespaces, done, then)
+  const tables = members.filter(isTable).map((table) => replaced(table, null))
+  const objects = [...members, ...others].flatMap((each) =>
+    isTable(each) ? [] : { oid: each.oid, after: null },
+  )
+  changeSchema(
+    host,
+    call,
+    { namespaces, ...withDependents(catalogue, { tables, objects }, true) },
+    done,
+    then,
+  )
+}
+
+function droppable(call: StatementCall, name: Name, isCascade: boolean): NamespaceDefinition {
+  const { catalogue, environment } = call
+  const known = schemaNamed(call, name)
+  const shown = environment.dialect === 'postgres' ? schemaName(catalogue, known.name) : known.name
+  if (shown === DEFAULT_NAMESPACE && known.name === DEFAULT_NAMESPACE) {
     throw new SqlFailure(
       'INVALID_NAME',
       ["Namespace 'default' cannot be dropped. Use DROP TABLE to remove its tables."],
       name.at,
     )
   }
-  const tables = catalogue.tablesOf(known.name)
-  if (tables.length > 0 && !isCascade) {
-    throw new SqlFailure('NAMESPACE_NOT_EMPTY', [known.name, `${tables.length}`], name.at)
-  }
-  const change = { name: known.name, before: known.revision, after: null }
-  const dropped = messageResult(`Namespace '${known.name}' dropped successfully`)
-  dropTables(host, call, tables, [change], done, () => done(dropped))
+  const { length } = catalogue.membersOf(known.name)
+  if (length > 0 && !isCascade) throw new SqlFailure('NAMESPACE_NOT_EMPTY', [shown, `${length}`], name.at)
+  return known
 }
 
-/** Throws SqlFailure if the namespace is missing or reserved. */
-function alterableNamespace({ catalogue }: StatementCall, { text, at }: Name): NamespaceDefinition {
-  const known = catalogue.namespace(text)
-  if (known === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [text], at)
-  if (!systemNamespaces.has(known.name)) return known
-  throw new SqlFailure('INVALID_NAME', [`Namespace '${known.name}' is reserved and cannot be changed`], at)
+function checkNewName(call: StatementCall, name: Name): void {
+  const { catalogue, environment } = call
+  const { text, at } = name
+  const { dialect, database } = environment
+  if (dialect === 'classic') {
+    const known = catalogue.namespaces.find((other) => namesClash(other, { name: text }))
+    if (known !== undefined) throw new SqlFailure('NAMESPACE_EXISTS', [known.name], at)
+    return checkNamespaceName(name)
+  }
+  if (text.startsWith('pg_'))
+    throw new SqlFailure(
+      'RESERVED_SCHEMA_NAME',
+      [text, 'The prefix "pg_" is reserved for system schemas.'],
+      at,
+    )
+  if (lookUpNamespace(call, text) !== null) throw new SqlFailure('NAMESPACE_EXISTS', [text], at)
+  if (!hasDatabase(catalogue, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database], at)
+}
+
+/** If `public` was dropped from the default database, creating it makes `default` stand for it again. */
+function creation(
+  { catalogue, environment }: StatementCall,
+  schema: string,
+  properties: Properties,
+): NamespaceReplacement {
+  const { dialect, database } = environment
+  const name = dialect === 'classic' ? schema : namespaceName(database, schema)
+  const standIn =
+    dialect === 'postgres' && name === PUBLIC_SCHEMA ? catalogue.namespace(DEFAULT_NAMESPACE) : null
+  if (standIn !== null) return replacement(standIn, { ...standIn, isDropped: false })
+  return { name, before: 0, after: { ...properties, ...namedIn(dialect), name, revision: 1, createdMs: 0 } }
+}
+
+/** `classic` relies on `default`, so it is only marked. */
+function removal(known: NamespaceDefinition): NamespaceReplacement {
+  const { comment: _, ...rest } = known
+  return replacement(known, known.name === DEFAULT_NAMESPACE ? { ...rest, isDropped: true } : null)
+}
+
+function replacement(
+  { name, revision }: NamespaceDefinition,
+  after: NamespaceDefinition | null,
+): NamespaceReplacement {
+  return { name, before: revision, after: after && { ...after, revision: revision + 1 } }
 }

@@ -5,8 +5,11 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
 import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { columnTypeText, defaultText } from '../../sql/schema/describe.ts'
-import { findTable } from '../../sql/schema/find-table.ts'
+import { findRelation, findTable } from '../../sql/schema/find-table.ts'
+import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
+import { lookUpNamespace } from '../../sql/schema/resolver.ts'
+import { typeText } from '../../sql/types/print.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { failed, type QueryHost, refusedWith, type StatementCall, type StatementOutcome } from '../host.ts'
 import { systemRows } from '../system/rows.ts'
@@ -54,9 +57,11 @@ const LISTS: ReadonlyMap<string, string> = new Map([
 
 export const describe: SchemaRunner<'describe'> = (host, call, { table: name, isHistory }, done) =>
   answerAfterBarrier(host, call, done, () => {
+    const { catalogue } = host.group.state.tables
+    const found = findRelation({ ...call, catalogue }, name)
+    if (found.kind === 'view') return answerOf(call, DESCRIBED, viewColumns(found))
     const table = currentTable(host, call, name)
-    const versions =
-      isHistory && table.kind !== 'system' ? host.group.state.tables.catalogue.versionsOf(table.id) : [table]
+    const versions = isHistory && table.kind !== 'system' ? catalogue.versionsOf(table.id) : [table]
     return answerOf(call, DESCRIBED, versions.flatMap(describedColumns))
   })
 
@@ -68,7 +73,7 @@ export const show: SchemaRunner<'show'> = (host, call, { what, table: name, name
     const { catalogue } = host.group.state.tables
     const table = must(catalogue.table('system', list), 'system table')
     const position = table.columns.findIndex((column) => column.name === 'namespace_id')
-    const wanted = namespace === '' ? null : catalogue.namespace(namespace)
+    const wanted = namespace === '' ? null : lookUpNamespace({ ...call, catalogue }, namespace)
     if (namespace !== '' && wanted === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [namespace], at)
     const columns = table.columns.map(({ name: title, type, isNullable }) =>
       resultColumn(title, type, !isNullable),
@@ -105,8 +110,22 @@ function describedColumns(table: TableDefinition): Value[][] {
     column.isNullable,
     table.primaryKey.includes(column.id),
     defaultText(column, table),
-    null,
+    column.comment ?? null,
     table.version,
+  ])
+}
+
+function viewColumns({ columns }: ViewDefinition): Value[][] {
+  return columns.map(({ name, type, comment = null }, at) => [
+    name,
+    at + 1,
+    at + 1,
+    typeText(type),
+    true,
+    false,
+    null,
+    comment,
+    1,
   ])
 }
 
@@ -146,6 +165,10 @@ export function answerAfterBarrier(
   })
 }
 
-function currentTable(host: QueryHost, { namespace }: StatementCall, name: QualifiedName): TableDefinition {
-  return findTable(host.group.state.tables.catalogue, namespace, name)
+function currentTable(
+  host: QueryHost,
+  { namespace, environment }: StatementCall,
+  name: QualifiedName,
+): TableDefinition {
+  return findTable(host.group.state.tables.catalogue, namespace, name, [], environment)
 }

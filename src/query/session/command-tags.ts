@@ -17,6 +17,7 @@ const TAGS: ReadonlyMap<string, string> = new Map([
 
 export function commandOf({ statement, text }: ParsedStatement): string {
   if (statement.kind === 'session') return statement.tag
+  if (statement.kind === 'owner') return `ALTER ${statement.target.kind.toUpperCase()}`
   if (statement.kind === 'begin' && /^start/i.test(text)) return 'START TRANSACTION'
   const { kind } = statement.kind === 'execute as' ? statement.statement : statement
   return TAGS.get(kind) ?? kind.toUpperCase()

@@ -47,5 +47,6 @@ export const objectErrors = {
     text: 'column name "{0}" conflicts with a system column name',
   },
   UNKNOWN_OBJECT: { number: 965, state: '42704', text: '{0} "{1}" does not exist' },
+  UNKNOWN_QUALIFIED_FUNCTION: { number: 967, state: '42883', text: 'function {0} does not exist' },
   VIEW_PARAMETER: { number: 966, state: '42P02', text: 'a view cannot have parameters' },
 } as const satisfies SqlErrorSpecs

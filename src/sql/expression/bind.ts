@@ -8,6 +8,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
+import { POSTGRES_SYSTEM_COLUMNS } from '../schema/names.ts'
 import { readInterval } from '../types/interval.ts'
 import { namedType } from '../types/named-type.ts'
 import { readPostgresInterval } from '../types/postgres/interval-input.ts'
@@ -213,6 +214,8 @@ class ExpressionBinder implements Binder {
     const { table, name, isQuoted, at } = syntax
     const found = this.column(syntax) ?? (table === '' ? bindRowName(this.scope, name, at) : null)
     if (found !== null) return found
+    if (this.scope.inputs.environment.dialect === 'postgres' && POSTGRES_SYSTEM_COLUMNS.has(name))
+      throw new SqlFailure('NOT_SUPPORTED', [`the system column ${name}`, 'use the primary key or _seq'], at)
     const shown = table === '' ? name : `${table}.${name}`
     const near = nearestWord(name, this.scope.columnNames())
     const hints = near === null ? [] : [`did you mean ${near}?`]

@@ -1,6 +1,7 @@
 /** Grammar of namespace statements. CREATE SCHEMA creates a namespace with PostgreSQL compatibility. */
 
 import { parseOptions } from './options.ts'
+import type { Name } from './query-syntax.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
@@ -9,9 +10,14 @@ import type { TokenReader } from './token-reader.ts'
 export function parseCreateNamespace(reader: TokenReader, at: number): StatementSyntax {
   const isSchema = reader.expectOne(['namespace', 'schema']) === 'schema'
   const ifNotExists = reader.takeAll('if not exists')
-  if (isSchema && reader.word === 'authorization') reader.unsupported('AUTHORIZATION')
+  if (isSchema && reader.take('authorization') && reader.dialect === 'classic')
+    reader.unsupported('AUTHORIZATION', '', reader.at - 1)
   const name = reader.namespace()
   const options = isSchema ? [{ name: 'compatibility', value: 'postgresql', at }] : []
+  // P26: objects have no owners.
+  if (reader.dialect === 'postgres' && reader.take('authorization')) reader.anyName('a role name')
+  if (reader.dialect === 'postgres' && (reader.is('create') || reader.is('grant')))
+    reader.unsupported('CREATE SCHEMA with its contents', 'send each statement separately')
   if (reader.take('with') || reader.take('options')) options.push(...parseOptions(reader))
   return { kind: 'create namespace', name, ifNotExists, options, at }
 }
@@ -39,10 +45,19 @@ export function parseDropNamespace(reader: TokenReader, at: number): StatementSy
   reader.expectOne(['namespace', 'schema'])
   const ifExists = reader.takeAll('if exists')
   const name = reader.namespace()
+  const others: Name[] = []
+  while (reader.dialect === 'postgres' && reader.take(',')) others.push(reader.namespace())
   if (reader.word === ',')
     reader.unsupported(
       'dropping several namespaces at once',
       'use one DROP NAMESPACE statement for each namespace',
     )
-  return { kind: 'drop namespace', name, ifExists, isCascade: parseCascade(reader), at }
+  return {
+    kind: 'drop namespace',
+    name,
+    ...(others.length > 0 && { others }),
+    ifExists,
+    isCascade: parseCascade(reader),
+    at,
+  }
 }

@@ -1,5 +1,6 @@
 /** Grammar of operands: literals, names, calls, CASE and parenthesized expressions. */
 
+import { SqlFailure } from '../errors/failure.ts'
 import { isFunctionCall, isSpecialCall, parseCall, parseSpecialCall } from './calls.ts'
 import { STANDARD_FUNCTIONS, typeWords } from './keywords.ts'
 import { BYTES, INTEGER, PARAMETER, QUOTED_NAME, TEXT, WORD } from './lexer.ts'
@@ -143,6 +144,13 @@ function parseNamed(reader: TokenReader): ExpressionSyntax {
     qualifier = qualifier.table === '' ? { table } : { namespace: qualifier.table, table }
     if (reader.take('*')) return { kind: 'star', ...qualifier, at }
     name = reader.anyName('a column name').text
+    if (reader.is('(') && reader.dialect === 'postgres') {
+      // The functions of uuid-ossp are built in, but are written with the schema that the extension was created in.
+      if (!name.startsWith('uuid_'))
+        throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [`${table}.${name}`], at)
+      reader.moveTo(reader.at - 1)
+      return parseCall(reader)
+    }
     if (reader.is('('))
       reader.unsupported(`the function ${table}.${name}`, 'call the function without a namespace', at)
   }

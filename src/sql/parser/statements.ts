@@ -4,6 +4,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { parseAlterUser, parseCreateUser, parseDropUser } from './accounts.ts'
 import { parseAlterTable } from './alter-table.ts'
+import { parseDatabaseStatement } from './databases.ts'
 import { parseDelete, parseInsert, parseUpdate } from './dml.ts'
 import { parseExpression } from './expressions.ts'
 import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from './namespaces.ts'
@@ -22,6 +23,7 @@ import {
 } from './tables.ts'
 import type { Grammar, TokenReader } from './token-reader.ts'
 import { parseUnsupported } from './unsupported.ts'
+import { parseViewStatement } from './views.ts'
 import { depthOfSyntax } from './walk.ts'
 
 type Read = (reader: TokenReader) => StatementSyntax
@@ -76,7 +78,12 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
   const isKnown = isActing || EXPLAINED.has(reader.word)
   reader.links = 0
   const session = reader.dialect === 'postgres' ? parseSessionStatement(reader) : null
-  const statement = session ?? (isKnown ? null : parseUnsupported(reader)) ?? parseKnown(reader)
+  const statement =
+    session ??
+    (isKnown
+      ? null
+      : (parseDatabaseStatement(reader) ?? parseViewStatement(reader) ?? parseUnsupported(reader))) ??
+    parseKnown(reader)
   if (!reader.isEnd()) reader.fail()
   // In (a + b + …) + c + …, the second chain makes the first one deeper after its nesting has been checked.
   if (reader.links > limits.sqlNesting && depthOfSyntax(statement) > TREE_DEPTH)

@@ -3,6 +3,7 @@
  * query-syntax.ts for `at`, names and literals.
  */
 
+import type { NameStatementSyntax } from './name-syntax.ts'
 import type {
   ExpressionSyntax,
   Literal,
@@ -153,6 +154,7 @@ export type StatementSyntax = Positioned &
     | { readonly kind: 'commit' | 'rollback' }
     | SessionSyntax
     | CreateTableSyntax
+    | NameStatementSyntax
     | {
         readonly kind: 'drop table'
         readonly tableKind: CreateTableSyntax['tableKind']
@@ -187,6 +189,8 @@ export type StatementSyntax = Positioned &
     | {
         readonly kind: 'drop namespace'
         readonly name: Name
+        /** Those after the first, which `postgres` allows. */
+        readonly others?: readonly Name[]
         readonly ifExists: boolean
         readonly isCascade: boolean
       }

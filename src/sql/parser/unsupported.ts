@@ -7,7 +7,7 @@ type Hints = Readonly<Record<string, string>>
 
 const ACCOUNTS =
   'set roles with CREATE USER or ALTER USER … SET ROLE, and grant access to keys with ACL SETUSER'
-const VIEWS = "run the view's SELECT directly"
+const VIEWS = 'use CREATE VIEW, or fill a table with INSERT … SELECT'
 const CODE = 'implement the logic in your application'
 const TOPICS = 'use Redis pub/sub channels'
 const PLANS = 'plans are cached automatically; send the statement with parameters ($1, $2 …)'
@@ -25,8 +25,7 @@ const OBJECTS: Hints = {
   owned: ACCOUNTS,
   policy: ACCOUNTS,
   'default privileges': ACCOUNTS,
-  view: VIEWS,
-  'recursive view': VIEWS,
+  'recursive view': 'use CREATE VIEW … AS WITH RECURSIVE …',
   'materialized view': VIEWS,
   function: CODE,
   procedure: CODE,

@@ -35,7 +35,7 @@ export interface QueryPlan {
   readonly subqueries: ReadonlyMap<number, SubqueryPlan>
   /** Every table that the statement names, with its row count at the time of planning. */
   readonly tables: ReadonlyMap<TableDefinition, number>
-  readonly views?: readonly ViewDefinition[]
+  readonly views: readonly ViewDefinition[]
   /** Null unless the query reads one stored table and needs none of the operators that write plans lack. */
   readonly tableQuery: TableQuery | null
   /** Evaluated once per execution. The slot of an outer column starts as NULL. */

@@ -33,7 +33,8 @@ export function planSelect(syntax: QuerySyntax, context: PlanContext): QueryPlan
     tables: new Map(
       [...statement.tables].map((table) => [table, table.kind === 'system' ? 0 : context.rowsOf(table.id)]),
     ),
-    tableQuery: hasSubqueries ? null : tableQueryOf(prepared, root),
+    views: [...statement.views],
+    tableQuery: hasSubqueries || statement.views.size > 0 ? null : tableQueryOf(prepared, root),
     taken: planning.taken,
     isVolatile: query.isVolatile,
     labels: statement.labels,

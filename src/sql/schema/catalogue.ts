@@ -197,6 +197,10 @@ export class Schema implements Catalogue, SavedObjects {
     return this.#find(namespace, dialect)?.members.get(name, dialect) ?? null
   }
 
+  isTaken(namespace: string, named: Named): boolean {
+    return (this.#find(namespace, 'classic')?.members.clashWith(named) ?? null) !== null
+  }
+
   tablesOf(namespace: string): readonly TableDefinition[] {
     return this.membersOf(namespace).filter(isTable)
   }

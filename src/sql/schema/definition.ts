@@ -205,6 +205,8 @@ export interface Catalogue {
   /** Sorted by name. */
   membersOf(namespace: string): readonly NamespaceMember[]
   member(namespace: string, name: string, dialect?: Dialect): NamespaceMember | null
+  /** Whether a member has this name, or one that could be taken for it. */
+  isTaken(namespace: string, named: Named): boolean
   /** Null for the default database, which has no definition. */
   database(name: string): DatabaseDefinition | null
   /** The table that has this OID, or whose row type, index or constraint has it. */

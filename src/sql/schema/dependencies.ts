@@ -3,9 +3,11 @@
  * change's epoch ensures that no dependency appears before it is applied (schema-change.ts).
  */
 
+import { ByteWriter } from '../../lib/byte-writer.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf } from '../expression/conditions.ts'
 import type { SqlType } from '../types/sql-type.ts'
+import { writeType } from '../types/type-codec.ts'
 import { withoutIndex } from './alter-table.ts'
 import {
   type Catalogue,
@@ -93,7 +95,10 @@ class Cascade {
       const next = kept.get(column.id)
       const dependency = { oid, column: column.id }
       if (next === undefined) this.dropped.push(dependency)
-      else if (next !== column && declaredType(next) !== declaredType(column)) {
+      else if (
+        next !== column &&
+        (next.maxLength !== column.maxLength || declaredType(next.type) !== declaredType(column.type))
+      ) {
         const view = viewsUsing(this.#catalogue, oid).find((each) => uses(each, dependency))
         if (view !== undefined) throw new SqlFailure('USED_BY_VIEW', [view.name, column.name])
       }
@@ -208,11 +213,13 @@ function keepsNames(before: SchemaObject, after: SchemaObject): boolean {
   return before.labels.every(({ label, value }) => labels.get(label) === value)
 }
 
-/** An enum is the same type whatever its name and labels are. */
-function declaredType({ type, maxLength }: ColumnDefinition): string {
-  return JSON.stringify([type, maxLength], (key, value) =>
-    key === 'labels' || key === 'name' ? undefined : value,
-  )
+/** A text that is equal for equal types. An enum is the same type whatever its name and labels are. */
+export function declaredType(type: SqlType): string {
+  if (type.kind === 'enum') return `${type.oid}`
+  if (type.kind === 'array') return `${declaredType(type.element)}[]`
+  const writer = new ByteWriter()
+  writeType(writer, type)
+  return `:${writer.finish().toString('hex')}`
 }
 
 /** The OID of the enum that a type is, or is an array of; otherwise 0. */

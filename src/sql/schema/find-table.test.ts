@@ -2,19 +2,20 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Catalogue, TableDefinition } from './definition.ts'
+import { Schema } from './catalogue.ts'
+import type { Catalogue, NamespaceDefinition } from './definition.ts'
 import { findTable } from './find-table.ts'
 
 /** Builds a catalogue from the table names of each namespace. */
 function catalogueOf(tables: Readonly<Record<string, readonly string[]>>): Catalogue {
-  const tablesOf = (namespace: string): readonly TableDefinition[] =>
-    (tables[namespace] ?? []).map((name) => ({ name }) as TableDefinition)
-  return {
-    namespaces: Object.keys(tables).map((name) => ({ name })),
-    tablesOf,
-    table: (namespace: string, name: string) => tablesOf(namespace).find((one) => one.name === name) ?? null,
-  } as unknown as Catalogue
+  const namespaces = Object.keys(tables).map((name) => ({ name }) as NamespaceDefinition)
+  const any = must(Schema.of(0, [], []).table('system', 'stats'), 'table')
+  const versions = Object.entries(tables).flatMap(([namespace, names]) =>
+    names.map((name) => [{ ...any, namespace, name }]),
+  )
+  return Schema.of(0, namespaces, versions)
 }
 
 function failureOf(catalogue: Catalogue, name: string, columns: readonly string[]): SqlFailure {

@@ -3,7 +3,14 @@
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../parser/query-syntax.ts'
-import type { Catalogue, NamedIndex, NamespaceDefinition, NamespaceMember } from './definition.ts'
+import {
+  type Catalogue,
+  type NamedIndex,
+  type NamespaceDefinition,
+  type NamespaceMember,
+  primaryKeyName,
+  type TableDefinition,
+} from './definition.ts'
 import {
   canonicalDatabase,
   DEFAULT_NAMESPACE,
@@ -101,6 +108,12 @@ export function lookUpIndex(resolution: NameResolution, name: QualifiedName): Na
     if (found !== null) return found
   }
   return null
+}
+
+/** The table whose primary key has this name. */
+export function lookUpPrimaryKey(resolution: NameResolution, name: QualifiedName): TableDefinition | null {
+  const tables = searchedFor(resolution, name).flatMap((each) => resolution.catalogue.tablesOf(each.name))
+  return tables.find((table) => table.primaryKey.length > 0 && primaryKeyName(table) === name.name) ?? null
 }
 
 /** Whether the name alone, without a schema, finds what `namespace` has under that name. */

@@ -113,21 +113,11 @@ describe('sqllogictest', () => {
     assert.equal(percentPassed(outcomes), 0)
   })
 
-  test('only records that create, drop or name a view are left out of the percentage', async () => {
-    const statements = [
-      'CREATE TEMP VIEW V1 AS SELECT 1',
-      'SELECT * FROM t, v1',
-      'SELECT v10',
-      'DROP VIEW v2',
-    ]
-    const text = statements.map((sql) => `statement ok\n${sql}\n`).join('\n')
+  test('a file that is below its target is reported, whatever its failed records are about', async () => {
+    const text = ['CREATE VIEW v AS SELECT 1', 'SELECT 1'].map((sql) => `statement ok\n${sql}\n`).join('\n')
     const outcomes = await runRecords(readRecords(text, false, 'postgresql', none), async (sql) =>
-      sql === 'SELECT v10' ? answer([]) : { kind: 'error', message: 'not supported' },
+      sql === 'SELECT 1' ? answer([]) : { kind: 'error', message: 'not supported' },
     )
-    assert.deepEqual(
-      outcomes.map(({ needsView }) => needsView),
-      [true, true, false, true],
-    )
-    assert.deepEqual(missedTargets([{ name: 'x', skipped: 0, outcomes }]), [])
+    assert.equal(missedTargets([{ name: 'x', skipped: 0, outcomes }])[0], 'x: 50% passed; the target is 96%')
   })
 })

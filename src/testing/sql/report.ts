@@ -9,7 +9,7 @@ export interface FileOutcomes {
   readonly outcomes: readonly RecordOutcome[]
 }
 
-/** The percentages of records without views that must pass. */
+/** The percentages of records that must pass. */
 export const TARGETS = { total: 99.5, file: 96 } as const
 
 function totalOf(files: readonly FileOutcomes[]): FileOutcomes {
@@ -20,27 +20,25 @@ function totalOf(files: readonly FileOutcomes[]): FileOutcomes {
 /** Formats the outcomes as a Markdown table. */
 export function markdownOf(files: readonly FileOutcomes[]): string {
   return [
-    '| File | Records without views | Failed | Passed | Records with views | Skipped by the file |',
-    '|---|---:|---:|---:|---:|---:|',
+    '| File | Records | Failed | Passed | Skipped by the file |',
+    '|---|---:|---:|---:|---:|',
     ...[...files, totalOf(files)].map(rowOfFile),
   ].join('\n')
 }
 
 export function rowOfFile({ name, skipped, outcomes }: FileOutcomes): string {
-  const counted = outcomes.filter(({ needsView }) => !needsView).length
   const passed = `${percentPassed(outcomes).toFixed(2)}%`
-  const cells = [name, counted, failuresOf(outcomes).length, passed, outcomes.length - counted, skipped]
+  const cells = [name, outcomes.length, failuresOf(outcomes).length, passed, skipped]
   return `| ${cells.join(' | ')} |`
 }
 
-/** The failed records that need no view. */
 export function failuresOf(outcomes: readonly RecordOutcome[]): RecordOutcome[] {
-  return outcomes.filter(({ needsView, problem }) => !needsView && problem !== '')
+  return outcomes.filter(({ problem }) => problem !== '')
 }
 
-/** Of the records that need no view. It is rounded down, so that 100 means all. */
+/** It is rounded down, so that 100 means all. */
 export function percentPassed(outcomes: readonly RecordOutcome[]): number {
-  const counted = outcomes.filter(({ needsView }) => !needsView).length
+  const counted = outcomes.length
   return counted === 0 ? 100 : Math.floor(((counted - failuresOf(outcomes).length) * 10_000) / counted) / 100
 }
 

@@ -13,8 +13,6 @@ export type StatementRunner = (sql: string) => Promise<RecordAnswer>
 
 export interface RecordOutcome {
   readonly record: SqlRecord
-  /** It creates, drops or names a view. */
-  readonly needsView: boolean
   /** '' when the record passed. */
   readonly problem: string
 }
@@ -25,7 +23,6 @@ const QUERIES_MAX = 16
 const STATEMENTS_MAX = 50
 
 export async function runRecords(file: RecordFile, ask: StatementRunner): Promise<RecordOutcome[]> {
-  const views = new Set<string>()
   const outcomes: RecordOutcome[] = []
   const { records, hasRows } = file
   while (outcomes.length < records.length) {
@@ -38,25 +35,15 @@ export async function runRecords(file: RecordFile, ask: StatementRunner): Promis
             ),
           )
         : await runStatements(alike(records, at, STATEMENTS_MAX), ask)
-    for (const [index, problem] of problems.entries()) {
-      const record = must(records[at + index], 'record')
-      const view = viewOf(record.sql)
-      if (view !== undefined) views.add(view.toLowerCase())
-      const words = views.size === 0 ? [] : record.sql.toLowerCase().split(/\W+/)
-      outcomes.push({ record, needsView: words.some((word) => views.has(word)), problem })
-    }
+    for (const [index, problem] of problems.entries())
+      outcomes.push({ record: must(records[at + index], 'record'), problem })
   }
   return outcomes
 }
 
-/** The view that a statement creates or drops. */
-function viewOf(sql: string): string | undefined {
-  return /^\s*(?:create|drop)\s+(?:\w+\s+){0,2}view\s+(?:if\s+(?:not\s+)?exists\s+)?"?(\w+)/i.exec(sql)?.[1]
-}
-
 /** Whether it needs its own request, because one unsupported statement prevents a whole request from running. */
 function isAlone({ isError, sql }: SqlRecord): boolean {
-  return isError || viewOf(sql) !== undefined || /^\s*copy\b/i.test(sql)
+  return isError || /^\s*(copy|create\s+temp)/i.test(sql)
 }
 
 /** Returns up to `most` consecutive records, starting at `from`, that expect the same kind of result. */

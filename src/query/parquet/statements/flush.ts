@@ -1,4 +1,5 @@
 /** FLUSH TABLE, STORAGE FLUSH TABLE and their ALL forms, which start export jobs, and KILL JOB. */
+
 import { internalCommands } from '../../../engine/commands/command-table.ts'
 import { isUnfinished, jobId, jobNumber } from '../../../engine/tables/parquet/definitions.ts'
 import { encodeStep } from '../../../engine/tables/parquet/job-steps.ts'
@@ -6,6 +7,8 @@ import { readU64 } from '../../../lib/bytes.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
+import { findTable } from '../../../sql/schema/find-table.ts'
+import { lookUpNamespace } from '../../../sql/schema/resolver.ts'
 import type { StatementCall } from '../../host.ts'
 import { errorOfResult, messageResult, type SchemaRunner, submit } from '../../schema/runner.ts'
 import { flushCommand } from '../export-job.ts'
@@ -39,14 +42,12 @@ export const flush: SchemaRunner<'flush'> = (host, call, statement, done) => {
 function tablesOf(call: StatementCall, { table, namespace, at }: FlushSyntax): readonly TableDefinition[] {
   const { catalogue } = call
   if (table === null) {
-    if (namespace !== '' && catalogue.namespace(namespace) === null)
-      throw new SqlFailure('NAMESPACE_NOT_FOUND', [namespace], at)
-    const all = namespace === '' ? catalogue.tables : catalogue.tablesOf(namespace)
+    const named = namespace === '' ? null : lookUpNamespace(call, namespace)
+    if (namespace !== '' && named === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [namespace], at)
+    const all = named === null ? catalogue.tables : catalogue.tablesOf(named.name)
     return all.filter(({ kind }) => kind !== 'stream')
   }
-  const tableNamespace = table.namespace === '' ? call.namespace : table.namespace
-  const found = catalogue.table(tableNamespace, table.name)
-  if (found === null) throw new SqlFailure('TABLE_NOT_FOUND', [tableNamespace, table.name], at)
+  const found = findTable(catalogue, call.namespace, { ...table, at }, [], call.environment)
   if (found.kind === 'system') throw new SqlFailure('CANNOT_FLUSH', [`${found.namespace}.${found.name}`], at)
   if (found.kind === 'stream') {
     throw new SqlFailure('NO_FILES', [`${found.namespace}.${found.name}`, found.kind.toUpperCase()], at)

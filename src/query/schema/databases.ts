@@ -1,0 +1,74 @@
+/** CREATE and DROP DATABASE (P3). A database is a name and the namespaces that record it. */
+
+import { DEFAULT_DATABASE } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { foldName } from '../../sql/schema/name-match.ts'
+import {
+  canonicalDatabase,
+  databaseOf,
+  hasDatabase,
+  namespaceName,
+  PG_CATALOG,
+  PUBLIC_SCHEMA,
+} from '../../sql/schema/namespace-names.ts'
+import type { DatabaseDefinition } from '../../sql/schema/objects.ts'
+import { namespaceOptions } from '../../sql/schema/options.ts'
+import { dropNamespaces } from './namespaces.ts'
+import { changeSchema, confirmSchema, messageResult, type SchemaRunner } from './runner.ts'
+
+const COMPATIBLE = namespaceOptions({ compatibility: 'postgresql' }, [])
+
+export const createDatabase: SchemaRunner<'create database'> = (
+  host,
+  call,
+  { name: { text: name, at } },
+  done,
+) => {
+  const { catalogue } = call
+  if (hasDatabase(catalogue, name)) throw new SqlFailure('DATABASE_EXISTS', [name], at)
+  // A system namespace is named as if it were in this database.
+  if (foldName(name) === PG_CATALOG)
+    throw new SqlFailure('INVALID_NAME', [`The name '${name}' is reserved`], at)
+  const database: DatabaseDefinition = {
+    kind: 'database',
+    oid: catalogue.nextOid,
+    namespace: '',
+    name,
+    dialect: 'postgres',
+  }
+  const after = {
+    name: namespaceName(name, PUBLIC_SCHEMA),
+    dialect: 'postgres',
+    revision: 1,
+    createdMs: 0,
+    ...COMPATIBLE,
+  } as const
+  const change = {
+    namespaces: [{ name: after.name, before: 0, after }],
+    objects: [{ oid: database.oid, after: database }],
+  }
+  changeSchema(host, call, change, done, () => done(messageResult(`Database '${name}' created successfully`)))
+}
+
+/** Connections of other sessions stay open, and find no schemas from then on. */
+export const dropDatabase: SchemaRunner<'drop database'> = (
+  host,
+  call,
+  { name: { text: name, at }, ifExists },
+  done,
+) => {
+  const { catalogue, environment } = call
+  if (canonicalDatabase(name) === canonicalDatabase(environment.database))
+    throw new SqlFailure('DATABASE_IN_USE', ['the currently open database'], at)
+  if (canonicalDatabase(name) === DEFAULT_DATABASE)
+    throw new SqlFailure('DATABASE_IN_USE', ['the default database'], at)
+  const database = catalogue.database(name)
+  if (database === null) {
+    if (!ifExists) throw new SqlFailure('UNKNOWN_DATABASE', [name], at)
+    const missing = messageResult(`Database '${name}' does not exist (skipped)`)
+    return confirmSchema(host, call, (newest) => newest.database(name), missing, done)
+  }
+  const namespaces = catalogue.namespaces.filter((namespace) => databaseOf(namespace.name) === name)
+  const dropped = messageResult(`Database '${name}' dropped successfully`)
+  dropNamespaces(host, call, namespaces, [database], done, () => done(dropped))
+}

@@ -1,0 +1,123 @@
+/** CREATE, ALTER and DROP VIEW (P10). */
+
+import { defineView } from '../../sql/binder/define-view.ts'
+import { POSTGRES_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ViewChange } from '../../sql/parser/name-syntax.ts'
+import type { Name, QualifiedName } from '../../sql/parser/query-syntax.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import { withDependents } from '../../sql/schema/dependencies.ts'
+import { findRelation } from '../../sql/schema/find-table.ts'
+import { matchName } from '../../sql/schema/name-match.ts'
+import { checkQuotedName } from '../../sql/schema/names.ts'
+import { databaseOf } from '../../sql/schema/namespace-names.ts'
+import type { ViewDefinition } from '../../sql/schema/objects.ts'
+import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
+import { sourceColumns } from '../../sql/schema/views.ts'
+import { refusedWith, type StatementCall } from '../host.ts'
+import { changeSchema, confirmSchema, messageResult, type SchemaRunner } from './runner.ts'
+
+export const createView: SchemaRunner<'create view'> = (host, call, statement, done) => {
+  const { catalogue, environment } = call
+  const { dialect } = environment
+  if (environment.clusterVersion < POSTGRES_LEVEL) return done(refusedWith('UPGRADING'))
+  const { name, at } = statement.view
+  const { name: namespace } = creationNamespace(call, statement.view)
+  const known = statement.isReplace ? catalogue.member(namespace, name, dialect) : null
+  if (known !== null && known.kind !== 'view')
+    throw new SqlFailure('WRONG_OBJECT_KIND', [known.name, 'a view', ''], at)
+  const query = defineView(statement, call, known)
+  if (known === null) checkNewName(call, namespace, { text: name, at })
+  const after: ViewDefinition = {
+    kind: 'view',
+    oid: catalogue.nextOid,
+    namespace,
+    name,
+    dialect,
+    ...known,
+    ...query,
+  }
+  const answer = messageResult(
+    `View ${namespace}.${after.name} ${known === null ? 'created' : 'replaced'} successfully`,
+  )
+  changeSchema(host, call, { objects: [{ oid: after.oid, after }] }, done, () => done(answer))
+}
+
+export const alterView: SchemaRunner<'alter view'> = (host, call, { view: name, ifExists, change }, done) => {
+  const find = (catalogue: Catalogue): unknown => lookUpRelation({ ...call, catalogue }, name)
+  if (ifExists && find(call.catalogue) === null)
+    return confirmSchema(host, call, find, messageResult(`View ${name.name} does not exist (skipped)`), done)
+  const view = viewNamed(call, name)
+  const answer = messageResult(`View ${view.namespace}.${view.name} altered successfully`)
+  const objects = [{ oid: view.oid, after: altered(call, view, change) }]
+  changeSchema(host, call, { objects }, done, () => done(answer))
+}
+
+export const dropView: SchemaRunner<'drop view'> = (
+  host,
+  call,
+  { views: names, ifExists, isCascade },
+  done,
+) => {
+  const existing = (catalogue: Catalogue): readonly QualifiedName[] =>
+    names.filter((name) => lookUpRelation({ ...call, catalogue }, name) !== null)
+  const views = [
+    ...new Set((ifExists ? existing(call.catalogue) : names).map((name) => viewNamed(call, name))),
+  ]
+  if (views.length === 0) {
+    const skipped = messageResult(`View ${names.map(({ name }) => name).join(', ')} does not exist (skipped)`)
+    return confirmSchema(host, call, (catalogue) => existing(catalogue).length, skipped, done)
+  }
+  const change = withDependents(
+    call.catalogue,
+    { objects: views.map(({ oid }) => ({ oid, after: null })) },
+    isCascade,
+  )
+  const answer = messageResult(
+    `View ${views.map(({ namespace, name }) => `${namespace}.${name}`).join(', ')} dropped successfully`,
+  )
+  changeSchema(host, call, change, done, () => done(answer))
+}
+
+function altered(call: StatementCall, view: ViewDefinition, change: ViewChange): ViewDefinition {
+  const { dialect } = call.environment
+  const { to } = change
+  if (change.kind === 'rename column') {
+    const columns = sourceColumns(view)
+    const column = matchName(columns, change.column.text, dialect)
+    if (column === null) throw new SqlFailure('COLUMN_NOT_FOUND', [change.column.text], change.column.at)
+    if (matchName(columns, to.text, dialect) !== null) throw new SqlFailure('COLUMN_EXISTS', [to.text], to.at)
+    return {
+      ...view,
+      columns: view.columns.map((each, at) => (at + 1 === column.id ? { ...each, name: to.text } : each)),
+    }
+  }
+  if (change.kind === 'rename') {
+    checkNewName(call, view.namespace, to)
+    return { ...view, name: to.text, dialect }
+  }
+  const { name: namespace } = creationNamespace(call, { namespace: to.text, name: view.name, at: to.at })
+  if (databaseOf(namespace) !== databaseOf(view.namespace))
+    throw new SqlFailure('OTHER_DATABASE', [namespace], to.at)
+  if (namespace !== view.namespace) checkNewName(call, namespace, { text: view.name, at: to.at })
+  return { ...view, namespace }
+}
+
+function viewNamed(call: StatementCall, name: QualifiedName): ViewDefinition {
+  const found = findRelation(call, name)
+  if (found.kind === 'view') return found
+  throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a view', ''], name.at)
+}
+
+function checkNewName(
+  { catalogue, environment: { dialect } }: StatementCall,
+  namespace: string,
+  name: Name,
+): void {
+  checkQuotedName(name, dialect)
+  if (
+    catalogue.isTaken(namespace, { name: name.text, dialect }) ||
+    catalogue.indexNamed(namespace, name.text, dialect) !== null
+  )
+    throw new SqlFailure('NAME_TAKEN', [name.text], name.at)
+}

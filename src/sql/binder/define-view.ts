@@ -1,0 +1,175 @@
+/** CREATE VIEW: binds the query once, to learn its columns and what it depends on (P10). */
+
+import { limits } from '../../protocol/limits.ts'
+import type { SqlEnvironment } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { inputsOf } from '../expression/inputs.ts'
+import type { CreateViewSyntax } from '../parser/name-syntax.ts'
+import { parseViewQuery } from '../parser/parse.ts'
+import { type Catalogue, SEQ_COLUMN } from '../schema/definition.ts'
+import { declaredType, enumOf, viewsUsing } from '../schema/dependencies.ts'
+import { localName } from '../schema/name-match.ts'
+import type { Dependency, ViewColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
+import { foldViews, inputOf, sourceColumns } from '../schema/views.ts'
+import { bindStatement } from './bind-query.ts'
+import { indexOf, relationOf } from './column-numbers.ts'
+import type { BindingObserver } from './statement.ts'
+
+export type ViewQuery = Pick<
+  ViewDefinition,
+  'text' | 'queryDialect' | 'searchPath' | 'columns' | 'sources' | 'dependsOn'
+>
+
+interface ViewContext {
+  readonly catalogue: Catalogue
+  readonly environment: SqlEnvironment
+  readonly namespace: string
+}
+
+/** `replaced` is the view that CREATE OR REPLACE has found. Throws SqlFailure. */
+export function defineView(
+  statement: CreateViewSyntax,
+  context: ViewContext,
+  replaced: ViewDefinition | null,
+): ViewQuery {
+  const { text, textAt } = statement
+  const { dialect, searchPath } = context.environment
+  if (text.length > limits.sqlViewLength)
+    throw new SqlFailure(
+      'SCHEMA_LIMIT',
+      ['characters in a view', `${limits.sqlViewLength}`, 'sqlViewLength'],
+      textAt,
+    )
+  const { columns, sources, dependsOn } = bindText(statement, context)
+  const named = withNames(columns, statement, context.environment)
+  checkNesting(context.catalogue, sources, replaced, statement.view.at)
+  return {
+    text,
+    queryDialect: dialect,
+    searchPath,
+    columns: replaced === null ? named : inPlaceOf(replaced.columns, named),
+    sources,
+    dependsOn,
+  }
+}
+
+/** The text is parsed by itself, as it will be for every use, because sources are identified by token numbers. */
+function bindText(
+  { text, textAt }: CreateViewSyntax,
+  { catalogue, environment, namespace }: ViewContext,
+): Pick<ViewQuery, 'columns' | 'sources' | 'dependsOn'> {
+  const sources = new Map<number, ViewSource>()
+  const tables = new Map<number, number>()
+  const dependencies = new Map<string, Dependency>()
+  const depend = (oid: number, column: number): void => {
+    if (oid !== 0) dependencies.set(`${oid} ${column}`, { oid, column })
+  }
+  const observer: BindingObserver = {
+    source: ({ at }, input, relation) => {
+      const oid = input.kind === 'system' ? 0 : (input.oid ?? 0)
+      sources.set(at, {
+        at,
+        oid,
+        namespace: input.namespace,
+        name: input.name,
+        columns: sourceColumns(input),
+      })
+      if (input.kind !== 'view') tables.set(relation, oid)
+      depend(oid, 0)
+    },
+    expression: (expression) => {
+      depend(enumOf(expression.type), 0)
+      if (expression.kind === 'column' && indexOf(expression.column) < SEQ_COLUMN)
+        depend(tables.get(relationOf(expression.column)) ?? 0, indexOf(expression.column))
+      const oid =
+        expression.kind === 'constant' && expression.type.kind === 'oid' ? Number(expression.value) : 0
+      if (catalogue.objectByOid(oid)?.kind === 'sequence') depend(oid, 0)
+    },
+  }
+  try {
+    const { query, literals } = parseViewQuery(text, environment.dialect)
+    const inputs = inputsOf(literals, [], undefined, environment, catalogue)
+    const bound = bindStatement(query, {
+      catalogue,
+      namespace,
+      inputs,
+      rowsOf: () => 0,
+      isInView: true,
+      observer,
+    })
+    return {
+      columns: bound.query.columns.map(({ name, type }) => ({ name, type })),
+      sources: [...sources.values()].sort((a, b) => a.at - b.at),
+      dependsOn: [...dependencies.values()],
+    }
+  } catch (error) {
+    if (!(error instanceof SqlFailure) || error.at < 0) throw error
+    throw new SqlFailure(error.code, error.values, textAt + error.at)
+  }
+}
+
+function withNames(
+  columns: readonly ViewColumn[],
+  { columns: names, at }: CreateViewSyntax,
+  { dialect }: SqlEnvironment,
+): readonly ViewColumn[] {
+  if (names.length > columns.length) throw new SqlFailure('VIEW_COLUMN_COUNT', [], at)
+  if (columns.length > limits.sqlColumns)
+    throw new SqlFailure('SCHEMA_LIMIT', ['columns in a view', `${limits.sqlColumns}`, 'sqlColumns'], at)
+  const taken = new Set<string>()
+  return columns.map(({ name: own, type }, position) => {
+    const name = names[position]?.text ?? own
+    if (taken.has(localName(name, dialect))) throw new SqlFailure('DUPLICATE_COLUMN', [name])
+    if (type.kind === 'record' || type.kind === 'void')
+      throw new SqlFailure('INVALID_VIEW', [`column "${name}" has pseudo-type ${type.kind}`])
+    taken.add(localName(name, dialect))
+    return { name, type }
+  })
+}
+
+/** Other views rely on the columns of a view, so a replacement can only append to them. */
+function inPlaceOf(old: readonly ViewColumn[], columns: readonly ViewColumn[]): readonly ViewColumn[] {
+  if (columns.length < old.length) throw new SqlFailure('INVALID_VIEW', ['cannot drop columns from view'])
+  return columns.map((column, position) => {
+    const { name, type } = old[position] ?? column
+    if (name !== column.name)
+      throw new SqlFailure('INVALID_VIEW', [
+        `cannot change name of view column "${name}" to "${column.name}"`,
+      ])
+    if (declaredType(type) !== declaredType(column.type))
+      throw new SqlFailure('INVALID_VIEW', [`cannot change data type of view column "${name}"`])
+    return { ...old[position], ...column }
+  })
+}
+
+const depthOf = foldViews(
+  () => 0,
+  (depths) => 1 + Math.max(0, ...depths),
+)
+
+/** No chain of views may be longer than the limit, or lead back to its start. */
+function checkNesting(
+  catalogue: Catalogue,
+  sources: readonly ViewSource[],
+  replaced: ViewDefinition | null,
+  at: number,
+): void {
+  const inner = sources
+    .flatMap((source) => inputOf(catalogue, source) ?? [])
+    .filter((input) => input.kind === 'view')
+  let nesting = Math.max(0, ...inner.map((view) => depthOf(catalogue, view)))
+  // Each round holds the views that are one step further from the new one.
+  let outer = new Set(replaced === null ? [] : [replaced])
+  do {
+    if (inner.some((view) => outer.has(view)))
+      throw new SqlFailure('RECURSIVE_VIEW', [replaced?.name ?? ''], at)
+    outer = new Set([...outer].flatMap(({ oid }) => viewsUsing(catalogue, oid)))
+    nesting++
+  } while (outer.size > 0)
+  if (nesting > limits.sqlViewNesting)
+    throw new SqlFailure(
+      'SCHEMA_LIMIT',
+      ['levels of nested views', `${limits.sqlViewNesting}`, 'sqlViewNesting'],
+      at,
+    )
+}

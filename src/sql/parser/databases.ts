@@ -1,0 +1,138 @@
+/** Grammar of the statements about databases, extensions, comments and owners, which the `postgres` dialect adds. */
+
+import type { NameStatementSyntax, ObjectName } from './name-syntax.ts'
+import { parseOptions, parseValue } from './options.ts'
+import type { TokenReader } from './token-reader.ts'
+
+/** The values of each option of CREATE DATABASE that describe what every database is. */
+const C_LOCALE = /^(c|posix|c\.utf-?8|default)$/i
+const DATABASE_OPTIONS: ReadonlyMap<string, RegExp> = new Map([
+  ['owner', /^/],
+  ['template', /^(template[01]|default)$/],
+  ['encoding', /^(utf-?8|unicode|default)$/i],
+  ['locale', C_LOCALE],
+  ['lc_collate', C_LOCALE],
+  ['lc_ctype', C_LOCALE],
+  ['locale_provider', /^libc$/i],
+  ['strategy', /^(wal_log|file_copy)$/i],
+  ['tablespace', /^(pg_)?default$/],
+  ['connection limit', /^-1$/],
+  ['allow_connections', /^true$/],
+  ['is_template', /^false$/],
+])
+/** Its functions are built in. */
+const UUID_EXTENSION = 'uuid-ossp'
+const OWNED = ['table', 'view', 'schema', 'database']
+
+/** Returns null if another statement follows. */
+export function parseDatabaseStatement(reader: TokenReader): NameStatementSyntax | null {
+  const { at } = reader
+  if (reader.dialect !== 'postgres') return null
+  if (reader.takeAll('create database')) return parseCreateDatabase(reader, at)
+  if (reader.takeAll('create extension')) return parseCreateExtension(reader, at)
+  if (reader.takeAll('comment on')) {
+    const target = parseObjectName(reader)
+    reader.expect('is')
+    return { kind: 'comment', target, text: reader.take('null') ? '' : reader.quoted(), at }
+  }
+  if (reader.takeAll('drop database')) {
+    const ifExists = reader.takeAll('if exists')
+    const name = reader.name('a database name')
+    if (reader.take('with') || reader.is('(')) parseOptions(reader)
+    return { kind: 'drop database', name, ifExists, at }
+  }
+  if (reader.is('alter') && reader.peek() === 'schema' && reader.peek(3) === 'rename') {
+    reader.moveTo(at + 2)
+    const name = reader.namespace()
+    reader.advance()
+    reader.expect('to')
+    return { kind: 'alter schema', name, to: reader.namespace(), at }
+  }
+  return reader.is('alter') && OWNED.includes(reader.peek()) ? parseOwner(reader, at) : null
+}
+
+function parseCreateDatabase(reader: TokenReader, at: number): NameStatementSyntax {
+  const name = reader.name('a database name')
+  reader.take('with')
+  while (!reader.isEnd()) {
+    const position = reader.at
+    const option = reader.takeAll('connection limit') ? 'connection limit' : reader.anyName('an option').text
+    reader.take('=')
+    const value = parseValue(reader)
+    if (DATABASE_OPTIONS.get(option)?.test(value) === true) continue
+    const hint = 'a new database is empty, and has the encoding UTF8 and the collation C'
+    reader.unsupported(`CREATE DATABASE with ${option.toUpperCase()} ${value}`, hint, position)
+  }
+  return { kind: 'create database', name, at }
+}
+
+function parseCreateExtension(reader: TokenReader, at: number): NameStatementSyntax {
+  reader.takeAll('if not exists')
+  const name = reader.name('an extension name')
+  if (name.text !== UUID_EXTENSION) reader.unsupported(`the extension ${name.text}`, '', name.at)
+  reader.take('with')
+  while (!reader.isEnd())
+    if (reader.expectOne(['schema', 'version', 'cascade']) !== 'cascade') parseValue(reader)
+  return { kind: 'create extension', at }
+}
+
+/** ALTER kind name OWNER TO role. Returns null, and consumes nothing, for any other action. */
+function parseOwner(reader: TokenReader, at: number): NameStatementSyntax | null {
+  const kind = reader.peek() as 'table' | 'view' | 'schema' | 'database'
+  reader.moveTo(at + 2)
+  const ifExists = reader.takeAll('if exists')
+  reader.take('only')
+  const target: ObjectName =
+    kind === 'table' || kind === 'view'
+      ? { kind, name: reader.qualified() }
+      : { kind, name: reader.namespace() }
+  if (reader.takeAll('owner to') && reader.peek() !== ',') {
+    reader.anyName('a role name')
+    return { kind: 'owner', target, ifExists, at }
+  }
+  if (kind === 'database') reader.unsupported(`ALTER DATABASE … ${reader.word.toUpperCase()}`)
+  reader.moveTo(at)
+  return null
+}
+
+function parseObjectName(reader: TokenReader): ObjectName {
+  const { word: kind, at } = reader
+  reader.advance()
+  switch (kind) {
+    case 'table':
+    case 'view':
+    case 'index':
+    case 'sequence':
+    case 'type':
+      return { kind, name: reader.qualified('a name') }
+    case 'schema':
+    case 'database':
+    case 'extension':
+      return { kind, name: reader.namespace() }
+    case 'column':
+      return parseColumnName(reader)
+    case 'constraint': {
+      const part = reader.name('a constraint name')
+      reader.expect('on')
+      return { kind, name: reader.qualified(), part }
+    }
+    default:
+      return reader.unsupported(`COMMENT ON ${kind.toUpperCase()}`, '', at)
+  }
+}
+
+/** [[database.]schema.]table.column */
+function parseColumnName(reader: TokenReader): ObjectName {
+  const { at } = reader
+  const parts = [reader.namespace()]
+  while (parts.length < 4 && reader.take('.')) parts.push(reader.anyName())
+  const [part, table, schema, database] = parts.reverse()
+  if (part === undefined || table === undefined) return reader.fail('column name must be qualified')
+  const name = {
+    ...(database && { database: database.text }),
+    namespace: schema?.text ?? '',
+    name: table.text,
+    at,
+  }
+  return { kind: 'column', name, part }
+}

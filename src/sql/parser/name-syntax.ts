@@ -1,0 +1,49 @@
+/** Syntax tree of the statements about views, databases, comments and owners. */
+
+import type { Name, Positioned, QualifiedName, QuerySyntax } from './query-syntax.ts'
+
+/** The object of COMMENT ON or OWNER TO. For a column or constraint, `name` is that of its table. */
+export type ObjectName =
+  | { readonly kind: 'table' | 'view' | 'index' | 'sequence' | 'type'; readonly name: QualifiedName }
+  | { readonly kind: 'column' | 'constraint'; readonly name: QualifiedName; readonly part: Name }
+  | { readonly kind: 'schema' | 'database' | 'extension'; readonly name: Name }
+
+export interface CreateViewSyntax extends Positioned {
+  readonly kind: 'create view'
+  readonly view: QualifiedName
+  readonly isReplace: boolean
+  readonly columns: readonly Name[]
+  readonly query: QuerySyntax
+  /** The text of `query`, and the number of its first token. */
+  readonly text: string
+  readonly textAt: number
+}
+
+export type ViewChange =
+  | { readonly kind: 'rename' | 'set schema'; readonly to: Name }
+  | { readonly kind: 'rename column'; readonly column: Name; readonly to: Name }
+
+export type NameStatementSyntax = Positioned &
+  (
+    | CreateViewSyntax
+    | {
+        readonly kind: 'alter view'
+        readonly view: QualifiedName
+        readonly ifExists: boolean
+        readonly change: ViewChange
+      }
+    | {
+        readonly kind: 'drop view'
+        readonly views: readonly QualifiedName[]
+        readonly ifExists: boolean
+        readonly isCascade: boolean
+      }
+    | { readonly kind: 'create database'; readonly name: Name }
+    | { readonly kind: 'drop database'; readonly name: Name; readonly ifExists: boolean }
+    | { readonly kind: 'alter schema'; readonly name: Name; readonly to: Name }
+    /** An empty text removes the comment. */
+    | { readonly kind: 'comment'; readonly target: ObjectName; readonly text: string }
+    /** P26: these two have no effect. */
+    | { readonly kind: 'owner'; readonly target: ObjectName; readonly ifExists: boolean }
+    | { readonly kind: 'create extension' }
+  )

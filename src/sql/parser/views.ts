@@ -1,0 +1,54 @@
+/** Grammar of CREATE, ALTER and DROP VIEW. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import type { NameStatementSyntax, ViewChange } from './name-syntax.ts'
+import { parseCascade } from './tables.ts'
+import type { TokenReader } from './token-reader.ts'
+
+/** Returns null if another statement follows. */
+export function parseViewStatement(reader: TokenReader): NameStatementSyntax | null {
+  const { at } = reader
+  const isReplace = reader.takeAll('create or replace view')
+  if (isReplace || reader.takeAll('create view')) return parseCreateView(reader, isReplace, at)
+  if (reader.takeAll('alter view')) {
+    const ifExists = reader.takeAll('if exists')
+    return {
+      kind: 'alter view',
+      ifExists,
+      view: reader.qualified('a view name'),
+      change: parseChange(reader),
+      at,
+    }
+  }
+  if (!reader.takeAll('drop view')) return null
+  const ifExists = reader.takeAll('if exists')
+  const views = [reader.qualified('a view name')]
+  while (reader.take(',')) views.push(reader.qualified('a view name'))
+  return { kind: 'drop view', views, ifExists, isCascade: parseCascade(reader), at }
+}
+
+function parseCreateView(reader: TokenReader, isReplace: boolean, at: number): NameStatementSyntax {
+  const view = reader.qualified('a view name')
+  const columns = reader.is('(') ? reader.names() : []
+  if (reader.is('with'))
+    reader.unsupported('an option of a view', 'a view is always read with the privileges of its reader')
+  reader.expect('as')
+  const textAt = reader.at
+  const query = reader.grammar.query(reader)
+  if (reader.is('with')) reader.unsupported('WITH CHECK OPTION', 'views are read-only')
+  if (reader.parameters > 0) throw new SqlFailure('VIEW_PARAMETER', [], textAt)
+  // The literals are part of the text, so statements that differ in them must not share this tree.
+  reader.literalTokens.fill(-1)
+  const text = reader.between(textAt, reader.at - 1)
+  return { kind: 'create view', view, isReplace, columns, query, text, textAt, at }
+}
+
+function parseChange(reader: TokenReader): ViewChange {
+  if (reader.takeAll('rename to')) return { kind: 'rename', to: reader.name() }
+  if (reader.takeAll('set schema')) return { kind: 'set schema', to: reader.namespace() }
+  if (!reader.take('rename')) reader.unsupported(`ALTER VIEW … ${reader.word.toUpperCase()}`)
+  reader.take('column')
+  const column = reader.name('a column name')
+  reader.expect('to')
+  return { kind: 'rename column', column, to: reader.name('a column name') }
+}
