@@ -7,7 +7,7 @@ import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import { withTextTimes } from '../functions/postgres/json-builders.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { isComparable } from '../types/postgres/cast-rules.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import { hasKind, type SqlType } from '../types/sql-type.ts'
 import { castTo, coerce, isSameType, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import type { StatementInputs } from './inputs.ts'
@@ -29,14 +29,9 @@ export function comparable(expression: Expression, inputs: StatementInputs): Exp
   const { type } = expression
   if (inputs.environment.dialect === 'postgres' && !isComparable(type))
     throw new SqlFailure('NOT_COMPARABLE', [postgresTypeText(type)])
-  if (hasJsonb(type)) return { kind: 'call', type, function: CONTAINER.withKeys, args: [expression] }
+  if (hasKind(type, 'jsonb')) return { kind: 'call', type, function: CONTAINER.withKeys, args: [expression] }
   if (type.kind !== 'json' || !isCorrectedClassic(inputs)) return expression
   return { kind: 'call', type: JSONB_TYPE, function: CONTAINER.jsonByValue, args: [expression] }
-}
-
-function hasJsonb(type: SqlType): boolean {
-  if (type.kind === 'record') return type.fields.some((field) => hasJsonb(field.type))
-  return type.kind === 'array' ? hasJsonb(type.element) : type.kind === 'jsonb'
 }
 
 /** Undoes comparable() for a result, where `original` is the type that went in. */

@@ -11,7 +11,7 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
-import { LONG_KINDS, type TypeKind } from '../types/sql-type.ts'
+import { hasKind, LONG_KINDS, type TypeKind } from '../types/sql-type.ts'
 import { isLookup } from './comparison.ts'
 import { isIntegerType } from './function.ts'
 import { CASTS, FUNCTION } from './function-numbers.ts'
@@ -178,13 +178,16 @@ export function callSurcharge(expression: Expression): number {
 const JSON_PARSERS: ReadonlySet<number> = new Set([
   1212, 1215, 1308, 1328, 1343, 1344, 1345, 1370, 1371, 1372,
 ])
-const COMPARISONS: ReadonlySet<number> = new Set([7, 9, 10, 17, 20, 21, 22, 23, 24, 25, 26, 27, 1206])
+const COMPARISONS: ReadonlySet<number> = new Set([
+  7, 9, 10, 17, 20, 21, 22, 23, 24, 25, 26, 27, 1206, 1220, 1221, 1222, 1232, 1233, 1234, 1235,
+])
 const PARSED_JSON: LengthSurcharge = { cost: 300, bytes: 50 }
 
 function parsesJson({ function: number, type, args }: CallExpression, at: number): boolean {
-  const from = args[at]?.type.kind
-  if (from === 'jsonb') return JSON_PARSERS.has(number) || COMPARISONS.has(number)
-  return JSON_PARSERS.has(number) || (type.kind === 'jsonb' && (from === 'json' || CASTS.has(number)))
+  const from = must(args[at], 'argument').type
+  if (JSON_PARSERS.has(number)) return true
+  if (hasKind(from, 'jsonb')) return COMPARISONS.has(number)
+  return hasKind(type, 'jsonb') && (hasKind(from, 'json') || CASTS.has(number))
 }
 
 /** For each character, byte or number of a value. */

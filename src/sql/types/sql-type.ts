@@ -92,3 +92,9 @@ export const LONG_KINDS: ReadonlySet<TypeKind> = new Set([
   'array',
   'record',
 ])
+
+/** Whether the type is of this kind, or has elements or fields that are. */
+export function hasKind(type: SqlType, kind: TypeKind): boolean {
+  if (type.kind === 'record') return type.fields.some((field) => hasKind(field.type, kind))
+  return type.kind === 'array' ? hasKind(type.element, kind) : type.kind === kind
+}

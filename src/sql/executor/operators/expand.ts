@@ -5,6 +5,7 @@ import type { Evaluate } from '../../expression/expression.ts'
 import { detachedText } from '../../functions/characters.ts'
 import type { SetCall, Spend } from '../../functions/set-function.ts'
 import { type ExpandNode, expressionsOf } from '../../planner/plan.ts'
+import { Jsonb } from '../../types/jsonb.ts'
 import { extentOf, type Value } from '../../types/value.ts'
 import { BatchBuilder } from './batch.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
@@ -120,5 +121,6 @@ function rowsOf(call: SetCall, args: readonly Value[], spend: Spend): RowIterato
 
 /** A part of a string would keep the whole argument in memory, where no operator counts it. */
 function detached(value: Value): Value {
+  if (value instanceof Jsonb) return new Jsonb(detachedText(value.text))
   return typeof value === 'string' ? detachedText(value) : value
 }

@@ -30,35 +30,35 @@ export function withLowerBound(
   }
 }
 
-/** Arrays that are longer than this are hashed once, and then serve all rows. */
-const SHORT_LIST = 8
-const keySets = new WeakMap<ValueList, ReadonlySet<HashKey>>()
-
 export function keysOf(items: ValueList): ReadonlySet<HashKey> {
-  const known = items.length > SHORT_LIST ? keySets.get(items) : undefined
-  if (known !== undefined) return known
-  const keys = new Set(items.map((item) => hashKeyOf(item)))
-  if (items.length > SHORT_LIST) keySets.set(items, keys)
+  return new Set(items.map((item) => hashKeyOf(item)))
+}
+
+const sharedKeys = new WeakMap<ValueList, ReadonlySet<HashKey>>()
+
+function sharedKeysOf(items: ValueList): ReadonlySet<HashKey> {
+  const keys = sharedKeys.get(items) ?? keysOf(items)
+  sharedKeys.set(items, keys)
   return keys
 }
 
 /** Steps for each unit of the extent of an array that is hashed. */
 export const HASHING = { character: 8 }
 
-/** x = ANY (array). An array that all rows share is charged once for each execution, and not for each row. */
+/**
+ * x = ANY (array). An array among the values of the plan is hashed once for all rows. Like a long IN list, it is not
+ * charged, because the cost must not depend on what a replica has cached.
+ */
 const inArray: CompileCall = (call, args) => {
   const [operand, charged] = args as [Evaluate, Evaluate]
   const list = must(call.args[1], 'array')
   const index = list.kind === 'value' && list.isOuter !== true ? list.index : -1
-  const paid = new WeakSet<ValueList>()
   return (row, frame) => {
-    const isPaid = index !== -1 && paid.has(frame.values)
-    const items = (isPaid ? frame.values[index] : charged(row, frame)) as ValueList | null
-    if (index !== -1 && !isPaid) paid.add(frame.values)
+    const items = (index === -1 ? charged(row, frame) : frame.values[index]) as ValueList | null
     const value = operand(row, frame)
     if (items === null) return null
     if (value === null) return items.length === 0 ? false : null
-    const keys = keysOf(items)
+    const keys = index === -1 ? keysOf(items) : sharedKeysOf(items)
     return keys.has(hashKeyOf(value)) || (keys.has(null) ? null : false)
   }
 }
