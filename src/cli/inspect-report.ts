@@ -47,6 +47,8 @@ function factsOf(facts: NodeReport): readonly (readonly [string, string])[] {
     rows.push(['store', `revision ${revision}, entry ${index}; ${files} SSTables, ${bytesText(bytes)}`])
     rows.push(['keys', listed(store.databases, ({ database, keys }) => `${keys} in database ${database}`)])
     rows.push(['rows', listed(store.tables, ({ name, rows: count }) => `${count} in ${name}`)])
+    if (store.objects.length > 0)
+      rows.push(['schema', listed(store.objects, ({ kind, name }) => `${kind} ${name}`)])
   }
   const { firstIndex, lastIndex, lastTerm, hardState, segments, isWhole, isTorn, install } = log
   const entries = lastIndex < firstIndex ? 'no entries' : `entries ${firstIndex} to ${lastIndex}`

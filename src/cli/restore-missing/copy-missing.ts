@@ -95,7 +95,8 @@ function tablesOf(node: OfflineNode, name: string | undefined): readonly TableDe
   if (name === undefined) return catalogue.tables
   const [first = '', ...rest] = name.split('.')
   const table = rest.length === 0 ? catalogue.table('default', first) : catalogue.table(first, rest.join('.'))
-  if (table !== null) return [table]
+  const found = table ?? catalogue.tables.find((one) => `${one.namespace}.${one.name}` === name)
+  if (found !== undefined) return [found]
   const known = catalogue.tables.slice(0, 10).map((one) => `${one.namespace}.${one.name}`)
   const remedy =
     known.length === 0 ? 'the backup contains no tables' : `use one of its tables: ${known.join(', ')}`

@@ -1,11 +1,13 @@
 /** Table matching: maps the backup's tables to the running cluster's. Names can be reused, creation times cannot. */
 
+import { foldName, type Named } from '../../sql/schema/name-match.ts'
+
 export interface RestoreTableName {
   readonly namespace: string
   readonly name: string
 }
 
-export interface KnownTable extends RestoreTableName {
+export interface KnownTable extends RestoreTableName, Named {
   /** Formatted like `created_at` in system.tables. */
   readonly createdAt: string
 }
@@ -18,14 +20,13 @@ export function currentTables(
   backup: readonly KnownTable[],
   running: readonly KnownTable[],
 ): ReadonlyMap<string, CurrentTable> {
-  const runningByName = new Map(running.map((table) => [nameOf(table), table]))
-  const backupByName = new Map(backup.map((table) => [nameOf(table), table]))
+  const [inRunning, inBackup] = [byName(running), byName(backup)]
   const identities = new Set(backup.map(identityOf))
   // Tables created in the same millisecond, on either side, are ambiguous and are left out.
-  const renamed = uniqueByIdentity(running.filter((table) => !isSame(table, backupByName.get(nameOf(table)))))
-  const wanted = uniqueByIdentity(backup.filter((table) => !isSame(table, runningByName.get(nameOf(table)))))
+  const renamed = uniqueByIdentity(running.filter((table) => !isSame(table, inBackup(table))))
+  const wanted = uniqueByIdentity(backup.filter((table) => !isSame(table, inRunning(table))))
   const currentOf = (table: KnownTable): CurrentTable => {
-    const named = runningByName.get(nameOf(table))
+    const named = inRunning(table)
     if (isSame(table, named)) return named ?? null
     const other = wanted.has(identityOf(table)) ? renamed.get(identityOf(table)) : undefined
     if (other !== undefined) return other
@@ -35,9 +36,22 @@ export function currentTables(
   return new Map(backup.map((table) => [nameOf(table), currentOf(table)]))
 }
 
-/** Names are case-insensitive. */
-export function nameOf({ namespace, name }: RestoreTableName): string {
-  return `${namespace}.${name}`.toLowerCase()
+/** In lower case, unless `postgres` gave the name. */
+export function nameOf(table: RestoreTableName & Named): string {
+  return table.dialect === 'postgres' ? exactName(table) : foldName(exactName(table))
+}
+
+function exactName({ namespace, name }: RestoreTableName): string {
+  return `${namespace}.${name}`
+}
+
+/** P2: an exact match wins. Otherwise case is ignored, unless one of the names was given in `postgres`. */
+function byName(tables: readonly KnownTable[]): (wanted: KnownTable) => KnownTable | undefined {
+  const exact = new Map(tables.map((table) => [exactName(table), table]))
+  const classic = tables.filter(({ dialect }) => dialect !== 'postgres')
+  const folded = new Map(classic.map((table) => [nameOf(table), table]))
+  return (wanted) =>
+    exact.get(exactName(wanted)) ?? (wanted.dialect === 'postgres' ? undefined : folded.get(nameOf(wanted)))
 }
 
 /** The namespace is part of the identity, because a table never moves to another one. */

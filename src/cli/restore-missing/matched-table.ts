@@ -3,7 +3,8 @@
  * or recreated since.
  */
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
-import { columnTypeText } from '../../sql/schema/describe.ts'
+import { columnTypeText, GENERATED_PREFIX } from '../../sql/schema/describe.ts'
+import { matchName } from '../../sql/schema/name-match.ts'
 import type { RestoreTableName } from './current-tables.ts'
 import type { SqlLink } from './sql-link.ts'
 
@@ -15,6 +16,7 @@ export interface MatchedColumn {
 }
 
 export interface MatchedTable {
+  /** Generated columns are left out, because the cluster computes them. */
   readonly columns: readonly MatchedColumn[]
   /** Columns of the backup that no longer exist. Rows are restored without them. */
   readonly without: readonly string[]
@@ -31,21 +33,25 @@ export async function matchTable(
   isSame: boolean,
 ): Promise<MatchedTable> {
   const rows = await sql.rows(
-    `SELECT CAST(column_id AS TEXT), column_name, data_type, CAST(primary_key AS TEXT) FROM system.columns
-      WHERE LOWER(namespace_id) = LOWER($1) AND LOWER(table_name) = LOWER($2)`,
+    `SELECT CAST(column_id AS TEXT), column_name, data_type, CAST(primary_key AS TEXT), default_value FROM system.columns
+      WHERE namespace_id = $1 AND table_name = $2`,
     [present.namespace, present.name],
   )
   // Names may have been reused. Column IDs never are, but they only apply within the same table.
   const living = liveColumns(table)
   const found = living.map((column) => {
-    const isIt = ([id, name]: readonly (string | null)[]): boolean =>
-      isSame ? id === String(column.id) : name?.toLowerCase() === column.name.toLowerCase()
-    return { column, row: rows.find(isIt) }
+    if (isSame) return { column, row: rows.find(([id]) => id === String(column.id)) }
+    const named = rows.map((row) => ({ name: row[1] ?? '', dialect: column.dialect ?? 'classic', row }))
+    return { column, row: matchName(named, column.name, column.dialect ?? 'classic')?.row }
   })
   const isKey = ({ id }: ColumnDefinition): boolean => table.primaryKey.includes(id)
   const keys = rows.filter(([, , , inKey]) => inKey === 'true')
   return {
-    columns: found.flatMap(({ column, row }) => (row === undefined ? [] : [{ column, name: row[1] ?? '' }])),
+    columns: found.flatMap(({ column, row }) =>
+      row === undefined || (row[4]?.startsWith(GENERATED_PREFIX) && !isKey(column))
+        ? []
+        : [{ column, name: row[1] ?? '' }],
+    ),
     without: found.flatMap(({ column, row }) => (row === undefined ? [column.name] : [])),
     hasSameKey:
       keys.length === table.primaryKey.length &&

@@ -64,7 +64,7 @@ afterEach(async () => {
 /** Presents the backup as if it were read from a data directory. */
 function nodeOf({ executor }: SqlNode): OfflineNode {
   const { tables, wallTime } = executor.engine
-  const node: Omit<OfflineNode, 'lost' | 'keyspace' | 'command' | 'keys' | 'close'> = {
+  const node: Omit<OfflineNode, 'positionOf' | 'lost' | 'keyspace' | 'command' | 'keys' | 'close'> = {
     catalogue: tables.catalogue,
     storages: tables.parquet.storages,
     rowsOf: ({ id }) => tables.rowsOf(id),

@@ -1,13 +1,15 @@
 /**
- * Restore of missing SQL data: rows whose primary key is absent, and dropped tables, namespaces and storages. An
+ * Restore of missing SQL data: rows whose primary key is absent, and dropped tables, storages and other objects. An
  * existing table keeps its definition and name; its rows are restored with the columns that both versions have.
  */
 
 import { createHash, randomBytes } from 'node:crypto'
 import type { ByteString } from '../../lib/bytes.ts'
+import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { printName } from '../../sql/expression/print.ts'
 import type { StoredRow } from '../../sql/rows/row-codec.ts'
-import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isOwned, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type DdlScript, dialectOf, SchemaDdl } from '../../sql/schema/object-ddl.ts'
 import { printValue } from '../../sql/types/print.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import type { RestoreCounts } from './counts.ts'
@@ -18,8 +20,9 @@ import {
   nameOf,
   type RestoreTableName,
 } from './current-tables.ts'
-import { namespaceText, storageText, tableName, tableTexts } from './ddl.ts'
+import { storageText, tableName } from './ddl.ts'
 import { type MatchedColumn, type MatchedTable, matchTable } from './matched-table.ts'
+import { MissingObjects } from './missing-objects.ts'
 import { MissingRows, type RowTexts } from './missing-rows.ts'
 import { linkAs, type MissingUsers } from './missing-users.ts'
 import type { OfflineNode } from './offline-node.ts'
@@ -54,9 +57,13 @@ interface RowOwnerLink {
 
 export class MissingTables {
   readonly #task: TableTask
+  readonly #ddl: SchemaDdl
+  readonly #objects: MissingObjects
 
   constructor(task: TableTask) {
     this.#task = task
+    this.#ddl = new SchemaDdl(task.node.catalogue)
+    this.#objects = new MissingObjects(task, this.#ddl, (what, ddl) => this.#create(what, ddl))
   }
 
   /** `isNamed`: only these tables were requested, so unrelated namespaces and storages are skipped. */
@@ -73,15 +80,13 @@ export class MissingTables {
     const storageNames = gone.map(({ options }) => options.storage)
     for (const storage of storages) {
       if (!wanted(storageNames, storage.name) || storagesThere.has(storage.name)) continue
-      await this.#create(`storage ${storage.name}`, [storageText(storage)])
+      await this.#create(`storage ${storage.name}`, {
+        statements: [storageText(storage)],
+        dialect: 'classic',
+        database: DEFAULT_DATABASE,
+      })
     }
-    const namespacesThere = setOf(await sql.rows('SELECT schema_name FROM information_schema.schemata'))
-    const namespaceNames = gone.map(({ namespace }) => namespace)
-    for (const namespace of catalogue.namespaces) {
-      const isGone = !namespacesThere.has(namespace.name.toLowerCase())
-      if (isGone && wanted(namespaceNames, namespace.name))
-        await this.#create(`namespace ${namespace.name}`, [namespaceText(namespace)])
-    }
+    await this.#objects.beforeTables(gone, isNamed)
     const unfinished = new StagingTables(sql, running)
     for (const table of tables) {
       const found = presentOf(table)
@@ -91,24 +96,23 @@ export class MissingTables {
       else if (found === null) await this.#recreate(table, unfinished)
       else await this.#fill(table, found, found.createdAt === node.createdAt(table), isNamed)
     }
+    if (!isNamed) await this.#objects.views()
     this.#task.users.noteSkipped()
   }
 
   /** Returns false and counts a failure if the cluster refuses. Only the first statement must succeed. */
-  async #create(what: string, [first = '', ...others]: readonly string[], rows = 0): Promise<boolean> {
+  async #create(what: string, ddl: DdlScript, rows = 0): Promise<boolean> {
     const { sql, made, notes, counts, isDryRun } = this.#task
-    if (!isDryRun) {
-      const outcome = await sql.run(first)
-      if (outcome.kind === 'refused') {
+    for (const [at, text] of isDryRun ? [] : ddl.statements.entries()) {
+      const outcome = await sql.run(text, [], '', dialectOf(ddl))
+      // An earlier unanswered attempt may have created it.
+      if (outcome.kind === 'done' || (outcome.isRepeated && /already exists/i.test(outcome.reason))) continue
+      if (at === 0) {
         counts.failToCreate(outcome.reason, what, rows)
         return false
       }
-      for (const text of others) {
-        const other = await sql.run(text)
-        // An earlier unanswered attempt may have created it.
-        if (other.kind === 'done' || (other.isRepeated && /already exists/i.test(other.reason))) continue
-        notes.push(`Recreated ${what} without one of its indexes: ${other.reason}`)
-      }
+      const part = text.startsWith('CREATE') ? 'one of its indexes' : `the effect of ${text}`
+      notes.push(`Recreated ${what} without ${part}: ${outcome.reason}`)
     }
     made.push(what)
     return true
@@ -120,14 +124,15 @@ export class MissingTables {
     // Without a key, a rerun could not tell which rows were written, so the table is built under a temporary name.
     const isWhole = table.primaryKey.length > 0 || rows === 0 || isDryRun
     const first = isWhole ? table : await unfinished.begin(table)
-    const texts = tableTexts({ ...table, name: first.name })
-    if (!(await this.#create(`table ${nameOf(table)}`, texts, rows))) return
+    const ddl = this.#ddl.table({ ...table, name: first.name })
+    if (!(await this.#create(`table ${nameOf(table)}`, ddl, rows))) return
+    if (ddl.warning !== '') notes.push(`Table ${nameOf(table)} is not recreated exactly: ${ddl.warning}`)
     if (isDryRun) {
       counts.brought += rows
       return
     }
     await this.#fill(table, first, false, true)
-    const refusal = isWhole ? null : await unfinished.finish(first, table)
+    const refusal = isWhole ? null : await unfinished.finish(this.#ddl.rename(first, table))
     if (refusal !== null)
       notes.push(
         `The rows of ${nameOf(table)} were restored into ${nameOf(first)}, which could not be renamed: ${refusal}`,
@@ -145,6 +150,7 @@ export class MissingTables {
     isNamed: boolean,
   ): Promise<void> {
     const { sql, notes } = this.#task
+    await this.#objects.advanceCounters(table)
     const owners = await this.#ownersOf(table)
     const wanted = await this.#withoutChanged(table, present, owners, isNamed)
     if (wanted.length === 0) return
@@ -225,14 +231,12 @@ async function hasRows(sql: SqlLink, table: RestoreTableName): Promise<boolean> 
 }
 
 /** The reason why the backup's rows cannot be compared with the existing ones, or null. */
-function refusalOf(
-  { primaryKey }: TableDefinition,
-  { hasSameKey, hasSameTypes }: MatchedTable,
-): string | null {
+function refusalOf(table: TableDefinition, { hasSameKey, hasSameTypes }: MatchedTable): string | null {
   if (!hasSameKey) return 'the primary key of the table has changed'
-  return primaryKey.length > 0 || hasSameTypes
-    ? null
-    : 'the table has no primary key, and its column types have changed'
+  if (table.primaryKey.length > 0) return null
+  if (liveColumns(table).some(({ name }) => name === '_seq'))
+    return 'the table has no primary key, and its column _seq hides the order of its rows'
+  return hasSameTypes ? null : 'the table has no primary key, and its column types have changed'
 }
 
 async function runningTables(sql: SqlLink): Promise<readonly KnownTable[]> {
@@ -278,10 +282,11 @@ class StagingTables {
   }
 
   /** Renames the staging table. Returns null, or the reason why that failed. */
-  async finish(unfinished: RestoreTableName, { name }: RestoreTableName): Promise<string | null> {
-    const outcome = await this.#sql.run(`ALTER TABLE ${tableName(unfinished)} RENAME TO ${printName(name)}`)
+  async finish(rename: DdlScript): Promise<string | null> {
+    const outcome = await this.#sql.run(rename.statements.join(';'), [], '', dialectOf(rename))
     // An earlier unanswered attempt may have renamed it.
-    const isDone = outcome.kind === 'done' || (outcome.isRepeated && /not found/i.test(outcome.reason))
+    const isDone =
+      outcome.kind === 'done' || (outcome.isRepeated && /not found|does not exist/i.test(outcome.reason))
     return isDone ? null : outcome.reason
   }
 }

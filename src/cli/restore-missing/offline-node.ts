@@ -28,6 +28,8 @@ import { RealRandom } from '../../server/seams/real-random.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import type { SequencePosition } from '../../sql/schema/object-ddl.ts'
+import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { Jobs } from '../../storage/jobs.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
@@ -141,6 +143,10 @@ export class OfflineNode {
 
   rowsOf(table: TableDefinition): number {
     return this.#node.engine.tables.rowsOf(table.id)
+  }
+
+  positionOf(sequence: SequenceDefinition): SequencePosition {
+    return { value: sequence.start, isCalled: false }
   }
 
   /** The creation time of a table or account, formatted like `created_at` in system.tables. */

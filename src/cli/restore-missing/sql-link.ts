@@ -1,4 +1,5 @@
 /** The SQL client of `restore --missing`. */
+import type { DialectChoice } from '../../sql/environment.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import type { SqlApiResponse, SqlApiResult } from '../sql/response.ts'
 import type { HttpLink } from './http-link.ts'
@@ -24,8 +25,13 @@ export class SqlLink {
     sql: string,
     params: readonly (string | null)[] = [],
     idempotencyKey = '',
+    choice: DialectChoice = {},
   ): Promise<SqlLinkResult> {
-    const { value, isRepeated } = await this.#http.post('/v1/api/sql', { sql, params }, idempotencyKey)
+    const { value, isRepeated } = await this.#http.post(
+      '/v1/api/sql',
+      { sql, params, ...choice },
+      idempotencyKey,
+    )
     const { results, error } = value.body as SqlApiResponse
     if (error == null) return { kind: 'done', results }
     return { kind: 'refused', code: error.code, reason: error.message, isRepeated }

@@ -22,14 +22,17 @@ const TEXTS: SqlType = { kind: 'array', element: { kind: 'text' } }
 export function cellText(cell: Json, type: Json): string | null {
   if (cell === null) return null
   if (typeof cell === 'string') return cell
-  if (isJsonObject(type) && 'Array' in type) {
-    const items = (cell as readonly Json[]).map((item) => cellText(item, type.Array as Json))
-    return postgresText(items, TEXTS, 'UTC')
-  }
+  if (isJsonObject(type) && 'Array' in type)
+    return listText((cell as readonly Json[]).map((item) => cellText(item, type.Array as Json)))
   const time = typeof type === 'string' ? TIMES[type] : undefined
   if (time !== undefined) return printValue(integerOf(exactInteger(cell)), time)
   if (type === 'Bytes' && Array.isArray(cell)) return `\\x${Buffer.from(cell as number[]).toString('hex')}`
   return writeJson(cell)
+}
+
+/** The text form of an array, given those of its elements. */
+export function listText(items: readonly (string | null)[]): string {
+  return postgresText(items, TEXTS, 'UTC')
 }
 
 export function isNumeric({ data_type: type, sql_type = '' }: SqlApiColumn): boolean {

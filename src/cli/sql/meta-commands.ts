@@ -7,6 +7,7 @@ import { DIALECTS } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { QUOTED_NAME, SqlTokens, WORD } from '../../sql/parser/lexer.ts'
 import { type CliError, exitCodes, print, usageError } from '../exit.ts'
+import { databaseNameIn } from './database-name.ts'
 import { FORMATS } from './formats.ts'
 import { unsupportedKalamFeatures } from './kalam-unsupported.ts'
 import { LiveQueryFollower, resolveLiveQuery, showJson, showRows } from './live-query.ts'
@@ -79,6 +80,19 @@ const commands: readonly MetaCommand[] = [
         host.session.dialect = dialect
         await host.refresh()
       }
+      return exitCodes.ok
+    },
+  },
+  {
+    names: ['database'],
+    argument: 'name',
+    help: 'set the database of the dialect postgres',
+    run: async (host, argument) => {
+      const name = databaseNameIn(argument)
+      if (name === null) throw usageFailure('\\database requires a name')
+      host.session.database = name
+      host.session.namespace = 'default'
+      await host.refresh()
       return exitCodes.ok
     },
   },

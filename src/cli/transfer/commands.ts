@@ -2,6 +2,7 @@
 
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
+import { DIALECTS } from '../../sql/environment.ts'
 import { targetOf, wholeNumber, withExamples } from '../subcommand.ts'
 import {
   CONFLICT_RULES,
@@ -50,6 +51,9 @@ function addImportCommand(program: Command): void {
       '--columns <columns>',
       'Import only these columns. With --no-header, name the columns of the file.',
       names,
+    )
+    .addOption(
+      new Option('--dialect <dialect>', 'Dialect of a SQL file. Default: classic.').choices(DIALECTS),
     )
     .option('--key-column <name>', 'Column that contains the keys. Default: key.')
     .option('--value-column <name>', 'Column that contains the values. Default: value.')

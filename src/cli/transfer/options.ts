@@ -1,4 +1,5 @@
 /** The options of import and export: format detection and validation of flag combinations. */
+import type { Dialect } from '../../sql/environment.ts'
 import { usageError } from '../exit.ts'
 
 export const FORMATS = ['csv', 'jsonl', 'rdb', 'sql', 'parquet'] as const
@@ -34,6 +35,7 @@ export interface ImportOptions extends SharedOptions {
   readonly headerLine?: number
   readonly null?: string
   readonly encoding?: string
+  readonly dialect?: Dialect
   readonly decimal?: 'point' | 'comma'
   readonly dateOrder?: (typeof DATE_ORDERS)[number]
   readonly follow?: boolean
@@ -107,6 +109,7 @@ const FLAG_SCOPES: readonly (readonly [readonly Flag[], RegExp, string])[] = [
   [['delimiter', 'headerLine'], /csv/, 'CSV'],
   [['null'], /csv rows/, 'CSV with --table'],
   [['encoding'], /csv|jsonl|sql/, 'text files'],
+  [['dialect'], /sql/, 'SQL files'],
   [['onConflict'], /^(?!sql)/, 'formats other than SQL; in a SQL file, use ON CONFLICT'],
   [['resumeAt', 'format'], /^(?!redis)/, 'files'],
   [

@@ -82,7 +82,7 @@ class LiveReader<Row> {
   #first: Row[] | null = null
 
   constructor(query: Query, options: LiveOptions) {
-    this.#query = partsOf(query)
+    this.#query = partsOf(query, options.dialect)
     this.#options = options
   }
 

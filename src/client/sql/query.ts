@@ -49,7 +49,7 @@ export function onlyReads(text: string): boolean {
 }
 
 export async function query<Row>(link: Link, given: Query, options: QueryOptions): Promise<Rows<Row>> {
-  const { text, params } = partsOf(given)
+  const { text, params } = partsOf(given, options.dialect)
   const kind = onlyReads(text) ? 'read' : IN_STEPS.test(text) ? 'risky' : 'once'
   const lists = arrayLists(given)
   if (lists.length > 0 && options.dialect !== 'postgres') await checkArrayLists(link, lists, params, options)
@@ -94,7 +94,7 @@ export async function batch(
   options: QueryOptions,
 ): Promise<Rows<unknown>[]> {
   if (!Array.isArray(given)) throw new TypeError('batch() takes an array of statements')
-  const items = Array.from(given, itemOf)
+  const items = Array.from(given, (item, index) => itemOf(item, index, options))
   if (items.length === 0) return []
   const statements = items.map(({ text, params }) => `{${membersOf(text, params)}}`)
   const kind = items.every(({ text }) => onlyReads(text)) ? 'read' : 'once'
@@ -102,8 +102,8 @@ export async function batch(
   return results.map((result) => rowsOf([result], options.bigint))
 }
 
-function itemOf(item: Query, index: number): ReturnType<typeof partsOf> {
-  if (typeof item === 'string' || typeof item?.text === 'string') return partsOf(item)
+function itemOf(item: Query, index: number, { dialect }: QueryOptions): ReturnType<typeof partsOf> {
+  if (typeof item === 'string' || typeof item?.text === 'string') return partsOf(item, dialect)
   throw new TypeError(
     `Item ${index} of the batch is not a statement. Use the sql tag that kvorum exports: db.sql runs its statement at once`,
   )

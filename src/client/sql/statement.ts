@@ -114,9 +114,12 @@ sql.list = (values: readonly unknown[]): Statement =>
 export type Query = string | { readonly text: string; readonly params?: readonly unknown[] }
 
 /** Returns the query's text, and its parameters as a JSON array. */
-export function partsOf(query: Query): { readonly text: string; readonly params: string } {
+export function partsOf(query: Query, dialect?: string): { readonly text: string; readonly params: string } {
   const { text, params = [] } = typeof query === 'string' ? { text: query } : query
-  return { text, params: `[${Array.from(params, paramJson).join(',')}]` }
+  return {
+    text,
+    params: `[${Array.from(params, dialect === 'postgres' ? postgresJson : paramJson).join(',')}]`,
+  }
 }
 
 /** For each array or object that is the only item of an `IN (…)`, returns the text with a number in its place. */
@@ -143,6 +146,12 @@ function paramJson(value: unknown): string {
   if (value instanceof Date) return `"${timestampText(value)}"`
   const bytes = bytesIn(value)
   return bytes === undefined ? itemJson(value) : `"\\\\x${toHex(bytes)}"`
+}
+
+/** An array may be a SQL array there, whose elements have the text form of parameters where JSON has none. */
+function postgresJson(value: unknown): string {
+  if (!Array.isArray(value)) return paramJson(value)
+  return `[${Array.from(value, (item = null) => paramJson(item)).join(',')}]`
 }
 
 /** An array can be the list of `= ANY(…)`, so its items are checked like parameters. Undefined is null there. */

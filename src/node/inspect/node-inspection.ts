@@ -44,6 +44,8 @@ export interface StoreReport {
   readonly members: readonly Member[]
   readonly databases: readonly { readonly database: number; readonly keys: number }[]
   readonly tables: readonly { readonly name: string; readonly rows: number }[]
+  /** The SQL databases, views, sequences and enums. */
+  readonly objects: readonly { readonly kind: string; readonly name: string }[]
 }
 
 export interface NodeReport {
@@ -183,6 +185,10 @@ function storeReport(manifest: Manifest, path: string, findings: InspectionFindi
       tables: tables.catalogue.tables.map(({ id, namespace, name }) => ({
         name: `${namespace}.${name}`,
         rows: tables.rowsOf(id),
+      })),
+      objects: tables.catalogue.objects.map(({ kind, namespace, name }) => ({
+        kind,
+        name: namespace === '' ? name : `${namespace}.${name}`,
       })),
     }
   } catch (error) {

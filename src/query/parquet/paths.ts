@@ -32,17 +32,20 @@ export function encodePart(name: string): string {
 }
 
 /**
- * The directory of a table, with {userId} as a placeholder if it has owners. Table names are case-insensitive, so they
- * are lowercased.
+ * The directory of a table, with {userId} as a placeholder if it has owners. Names are lowercased, except those of
+ * tables from `postgres`, where case matters. freeDirectory() separates tables whose paths are still equal.
  */
 export function tableDirectory(
   storage: StorageDefinition,
-  table: Pick<TableDefinition, 'namespace' | 'name' | 'kind'>,
+  table: Pick<TableDefinition, 'namespace' | 'name' | 'kind' | 'dialect'>,
 ): string {
   const template = isOwned(table) ? storage.userTemplate : storage.sharedTemplate.replaceAll(OWNER, '_')
   const filled = template
     .replaceAll('{namespace}', encodePart(table.namespace.toLowerCase()))
-    .replaceAll('{tableName}', encodePart(table.name.toLowerCase()))
+    .replaceAll(
+      '{tableName}',
+      encodePart(table.dialect === 'postgres' ? table.name : table.name.toLowerCase()),
+    )
   return storage.folder === '' ? filled : `${storage.folder}/${filled}`
 }
 

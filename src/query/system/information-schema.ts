@@ -6,6 +6,7 @@ import {
   type Catalogue,
   type IndexDefinition,
   liveColumns,
+  primaryKeyName,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { defaultText, standardTypeName } from '../../sql/schema/describe.ts'
@@ -29,6 +30,7 @@ const PRECISIONS: Readonly<Partial<Record<TypeKind, number>>> = {
   int: 32,
   bigint: 64,
   float: 24,
+  real: 24,
   double: 53,
 }
 const TIMES: readonly TypeKind[] = ['timestamp', 'datetime', 'time']
@@ -74,7 +76,10 @@ function* columns(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Ge
     let position = 0
     for (const column of liveColumns(table)) {
       const { type, name, isNullable } = column
-      const isDecimal = type.kind === 'decimal'
+      const modifiers =
+        type.kind === 'decimal' ? [type.precision, type.scale] : 'modifiers' in type ? type.modifiers : []
+      const [first = null, second = null] = modifiers ?? []
+      const isDecimal = type.kind === 'decimal' || type.kind === 'numeric'
       yield {
         ...namesOf(table),
         column_name: name,
@@ -82,19 +87,22 @@ function* columns(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Ge
         column_default: defaultText(column, table),
         is_nullable: isNullable ? 'YES' : 'NO',
         data_type: standardTypeName(type),
-        character_maximum_length: column.maxLength === 0 ? null : column.maxLength,
-        numeric_precision: isDecimal ? type.precision : (PRECISIONS[type.kind] ?? null),
-        numeric_scale: isDecimal ? type.scale : type.kind.endsWith('int') ? 0 : null,
-        datetime_precision: TIMES.includes(type.kind) ? TIME_DIGITS : null,
+        character_maximum_length: column.maxLength || (type.kind === 'text' ? first : null),
+        numeric_precision: isDecimal ? first : (PRECISIONS[type.kind] ?? null),
+        numeric_scale: isDecimal ? second : type.kind.endsWith('int') ? 0 : null,
+        datetime_precision: TIMES.includes(type.kind) ? (first ?? TIME_DIGITS) : null,
       }
     }
   }
 }
 
-/** The primary key, named as in PostgreSQL, and all unique indexes. */
+/** The primary key, named as in PostgreSQL, and the unique indexes that could be constraints. */
 function keysOf(table: TableDefinition): readonly Pick<IndexDefinition, 'name' | 'columns'>[] {
-  const unique = table.indexes.filter(({ isUnique, state }) => isUnique && state === 'ready')
-  const primary = { name: `${table.name}_pkey`, columns: table.primaryKey }
+  const unique = table.indexes.filter(
+    ({ isUnique, state, keys, predicate }) =>
+      isUnique && state === 'ready' && (keys ?? predicate) === undefined,
+  )
+  const primary = { name: primaryKeyName(table), columns: table.primaryKey }
   return table.primaryKey.length === 0 ? unique : [primary, ...unique]
 }
 

@@ -2,10 +2,11 @@
 
 import { type Catalogue, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { columnTypeText, defaultText, optionsText } from '../../sql/schema/describe.ts'
+import { nextValueAt, SchemaDdl } from '../../sql/schema/object-ddl.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, timestampOf } from './system-row.ts'
 
-export const schemaTables = { namespaces, tables, schemas, columns } as const
+export const schemaTables = { namespaces, tables, schemas, columns, definitions } as const
 
 function* namespaces(host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
   for (const { name, createdMs, options } of catalogue.namespaces) {
@@ -42,6 +43,8 @@ function tableRow(host: QueryHost, table: TableDefinition): SystemRow {
     table_type: kind,
     created_at: timestampOf(host, table.createdMs),
     schema_version: version,
+    table_comment: table.comment ?? null,
+    comment: table.comment ?? null,
     updated_at: timestampOf(host, table.updatedMs),
     access_level: kind === 'shared' ? options.accessLevel : null,
     storage_id: options.storage,
@@ -65,6 +68,7 @@ function columnRows(table: TableDefinition): SystemRow[] {
       version,
       column_id: column.id,
       column_name: column.name,
+      ...(column.comment !== undefined && { comment: column.comment }),
       data_type: columnTypeText(column),
       default_value: defaultText(column, table),
       ordinal: index + 1,
@@ -73,4 +77,32 @@ function columnRows(table: TableDefinition): SystemRow[] {
       primary_key_pos: inKey >= 0 ? inKey + 1 : null,
     }
   })
+}
+
+/** The SQL that recreates each object. `set_counter` is the statement that restores the counter of a sequence. */
+function* definitions(_host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
+  const ddl = new SchemaDdl(catalogue)
+  let ordinal = 0
+  for (const object of ddl.objects()) {
+    const sequence = catalogue.objectByOid(object.oid)
+    const position = sequence?.kind === 'sequence' ? { value: sequence.start, isCalled: false } : null
+    yield {
+      ordinal: ++ordinal,
+      oid: object.oid,
+      object_type: object.kind,
+      namespace_id: object.namespace,
+      object_name: object.name,
+      dialect: object.dialect,
+      database_name: object.database,
+      statements: JSON.stringify(object.statements),
+      depends_on: JSON.stringify(object.dependsOn),
+      is_classic: object.isClassic,
+      warning: object.warning || null,
+      ...(sequence?.kind === 'sequence' &&
+        position !== null && {
+          next_value: `${nextValueAt(sequence, position)}`,
+          set_counter: ddl.setPosition(sequence, position),
+        }),
+    }
+  }
 }

@@ -144,6 +144,8 @@ function coerceInPostgres(
     const args = items.map((item) => coerceInPostgres(item as Expression, type.element, how, at, inputs))
     return { ...expression, type, function: CONTAINER.array, args }
   }
+  // HTTP returns bytes as an array of numbers, which only the classic cast reads.
+  if (from === STRUCTURED && type.kind === 'bytes') return castTo(expression, type, at)
   if (from === STRUCTURED && type.kind === 'array') {
     const keepsJson: Expression = {
       kind: 'constant',

@@ -156,7 +156,7 @@ function printLike(operator: string, [text, pattern, mark]: readonly string[]): 
   return `(${text} ${operator} ${pattern}${mark === undefined ? '' : ` ESCAPE ${mark}`})`
 }
 
-function printCall(call: CallExpression, print: Print): string {
+export function printCall(call: CallExpression, print: Print): string {
   const args = writtenArguments(call).map(print)
   const form = forms.get(call.function)
   if (form !== undefined) return form(args, call)

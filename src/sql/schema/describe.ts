@@ -1,12 +1,13 @@
 /** Formatting of definitions for DESCRIBE, EXPLAIN and the system tables. */
 
 import { printExpression, printName } from '../expression/print.ts'
+import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import type { CheckDefinition, ColumnDefinition, StoredExpression, TableDefinition } from './definition.ts'
 
 /** Prints a stored expression as SQL that would recreate it. */
-function storedText({ expression, values }: StoredExpression, table: TableDefinition): string {
+export function storedText({ expression, values }: StoredExpression, table: TableDefinition): string {
   return printExpression(
     expression,
     values,
@@ -16,10 +17,19 @@ function storedText({ expression, values }: StoredExpression, table: TableDefini
 
 /** The type as it is written in CREATE TABLE. */
 export function columnTypeText({ type, maxLength }: Pick<ColumnDefinition, 'type' | 'maxLength'>): string {
-  return maxLength === 0 ? typeText(type) : `VARCHAR(${maxLength})`
+  if (maxLength > 0) return `VARCHAR(${maxLength})`
+  const item = type.kind === 'array' ? type.element : type
+  const isDeclared = 'variant' in item || 'modifiers' in item
+  return isDeclared ? postgresTypeText(type).toUpperCase() : typeText(type)
 }
 
+/** How the default of a generated column starts. */
+export const GENERATED_PREFIX = 'GENERATED ALWAYS AS ('
+
 export function defaultText(column: ColumnDefinition, table: TableDefinition): string | null {
+  if (column.generated !== undefined)
+    return `${GENERATED_PREFIX}${storedText(column.generated, table)}) STORED`
+  if (column.identity !== undefined) return `GENERATED ${column.identity.toUpperCase()} AS IDENTITY`
   return column.default === null ? null : storedText(column.default, table)
 }
 
@@ -55,6 +65,8 @@ const STANDARD_NAMES: Readonly<Partial<Record<TypeKind, string>>> = {
   double: 'double precision',
   decimal: 'numeric',
   json: 'jsonb',
+  array: 'ARRAY',
+  enum: 'USER-DEFINED',
   bytes: 'bytea',
   timestamp: 'timestamp without time zone',
   datetime: 'timestamp with time zone',

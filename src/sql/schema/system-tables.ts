@@ -24,6 +24,8 @@ const COLUMNS = {
       use_user_storage BOOLEAN?, columns JSON, options JSON`,
     columns: `namespace_id, table_name, version INT, column_id INT, column_name, comment?, data_type,
       default_value?, ordinal INT, nullable BOOLEAN, primary_key BOOLEAN, primary_key_pos INT?`,
+    definitions: `ordinal INT, oid BIGINT, object_type, namespace_id, object_name, dialect, database_name,
+      statements JSON, depends_on JSON, is_classic BOOLEAN, warning?, next_value?, set_counter?`,
     storages: `storage_id, storage_name, description?, storage_type, base_directory, credentials?, config_json JSON?,
       shared_tables_template, user_tables_template, created_at TIMESTAMP, updated_at TIMESTAMP`,
     jobs: `job_id, job_type, status, leader_status?, parameters JSON?, result?, message?, trace?, exception_trace?,

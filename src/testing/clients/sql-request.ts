@@ -1,5 +1,6 @@
 /** Test client for POST /v1/api/sql, with the parts of KalamDB's response envelope that tests read. */
 
+import type { DialectChoice } from '../../sql/environment.ts'
 import type { HttpEndpoint } from '../processes/line-stream.ts'
 import { until } from '../processes/wait.ts'
 import { httpRequest } from './http-client.ts'
@@ -16,7 +17,7 @@ export interface SqlReply {
   readonly error: { readonly code: string; readonly message: string; readonly sqlstate?: string } | null
 }
 
-export interface SqlRequestOptions {
+export interface SqlRequestOptions extends DialectChoice {
   /** Makes the request take effect only once. */
   readonly idempotencyKey?: string
   /** Requests a stale read of the node's local state. */
@@ -29,12 +30,12 @@ export interface SqlRequestOptions {
 export async function askSql(
   { options: { host, httpPort } }: HttpEndpoint,
   sql: string,
-  { idempotencyKey, isStale = false, login }: SqlRequestOptions = {},
+  { idempotencyKey, isStale = false, login, ...choice }: SqlRequestOptions = {},
 ): Promise<SqlReply> {
   const { status, text } = await httpRequest(httpPort, `/v1/api/sql${isStale ? '?consistency=stale' : ''}`, {
     host,
     method: 'POST',
-    body: { sql },
+    body: { sql, ...choice },
     headers: {
       ...(idempotencyKey === undefined ? {} : { 'idempotency-key': idempotencyKey }),
       ...(login === undefined ? {} : { authorization: `Basic ${Buffer.from(login).toString('base64')}` }),

@@ -1,9 +1,11 @@
 /** Cell conversion: validates a cell against its column's type with the cluster's own cast code. Nothing is guessed. */
 import { isUtf8 } from 'node:buffer'
+import { type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { castValue } from '../../../sql/types/cast.ts'
 import { typeText } from '../../../sql/types/print.ts'
 import type { SqlType, TypeKind } from '../../../sql/types/sql-type.ts'
+import { listText } from '../../sql/cells.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
 import { jsonText } from '../files/json-lines.ts'
 import { type FileCell, isJsonCell } from '../files/rows.ts'
@@ -13,8 +15,15 @@ import type { TransferColumn } from './table.ts'
 
 export const TEXT_TYPE: SqlType = { kind: 'text' }
 export const INTEGER_KINDS: ReadonlySet<TypeKind> = new Set(['smallint', 'int', 'bigint'])
-export const NUMBER_KINDS: ReadonlySet<TypeKind> = new Set([...INTEGER_KINDS, 'float', 'double', 'decimal'])
-export const JSON_KINDS: ReadonlySet<TypeKind> = new Set(['json', 'file'])
+export const NUMBER_KINDS: ReadonlySet<TypeKind> = new Set([
+  ...INTEGER_KINDS,
+  'float',
+  'double',
+  'decimal',
+  'real',
+  'numeric',
+])
+export const JSON_KINDS: ReadonlySet<TypeKind> = new Set(['json', 'file', 'jsonb'])
 const DATE_KINDS: ReadonlySet<TypeKind> = new Set(['date', 'timestamp', 'datetime'])
 
 const WITH_POINT = /^[+-]?\d{1,3}(?:[,'\s]\d{3})+(?:\.\d*)?$/
@@ -68,10 +77,17 @@ function givenText(
   { name, type }: Pick<TransferColumn, 'name' | 'type'>,
 ): string {
   if (typeof cell === 'string') return cell
+  if (isJsonCell(cell) && type.kind === 'array' && cell.json.startsWith('['))
+    return listText((readJson(cell.json) as readonly Json[]).map(elementText))
   if (isJsonCell(cell)) return JSON_KINDS.has(type.kind) ? cell.json : jsonText(cell.json)
   if (type.kind === 'bytes') return `\\x${cell.toString('hex')}`
   if (isUtf8(cell)) return cell.toString()
   throw new BadInput(`column ${name}: ${quoteValue(cell)} is not valid UTF-8`, 'use a column of type BYTES')
+}
+
+/** A string is the text form of the element, whatever its type. */
+function elementText(item: Json): SqlText {
+  return item === null || typeof item === 'string' ? item : writeJson(item)
 }
 
 /** Rewrites a value in the form that SQL parses. Throws BadInput if it is ambiguous. */
@@ -114,6 +130,9 @@ const EXAMPLES: Readonly<Partial<Record<TypeKind, string>>> = {
   datetime: '2024-01-31 13:45:00+01',
   bytes: '\\x00ff',
   json: 'JSON, with strings in double quotes',
+  jsonb: 'JSON, with strings in double quotes',
+  inet: '192.0.2.1 or 2001:db8::/32',
+  array: '{1,2} or {a,"b c"}',
   embedding: '[0.5, 1]',
   uuid: '32 hexadecimal digits',
 }

@@ -8,7 +8,7 @@ import { amount } from '../summary.ts'
 import type { TransferTask } from '../task.ts'
 import { runSql, type SqlRefusal } from './sql-requests.ts'
 import { StatementDryRun, valueRows } from './statement-dry-run.ts'
-import { type FileStatement, statementsIn, withLine } from './statement-file.ts'
+import { type FileStatement, requestContext, statementsIn, withLine } from './statement-file.ts'
 
 const SHARED_STATEMENTS = 200
 const SHARED_ROWS = 1_000
@@ -20,7 +20,7 @@ export async function importStatements(
   input: ImportInput,
   options: ImportOptions,
 ): Promise<void> {
-  const statements = statementsIn(linesOf(textOf(input.chunks(), options.encoding)))
+  const statements = statementsIn(linesOf(textOf(input.chunks(), options.encoding)), options.dialect)
   const sink = new StatementSink(task)
   try {
     await loader.load(statements, sink, task.stop)
@@ -50,10 +50,15 @@ class StatementSink implements ImportSink<FileStatement> {
   fitting(statements: readonly FileStatement[]): number {
     if (this.#task.isDryRun) return 1
     let [rows, length] = [0, 0]
-    const end = statements.findIndex(({ parsed, params, text }) => {
+    const end = statements.findIndex(({ parsed, params, text, context }) => {
       rows += (parsed.length === 1 && valueRows(parsed[0])?.length) || limits.sqlChangedRows
       length += text.length
-      return rows > SHARED_ROWS || length > SHARED_LENGTH || params.length > 0
+      return (
+        rows > SHARED_ROWS ||
+        length > SHARED_LENGTH ||
+        params.length > 0 ||
+        context !== statements[0]?.context
+      )
     })
     return end < 0 ? statements.length : Math.max(1, end)
   }
@@ -74,13 +79,13 @@ class StatementSink implements ImportSink<FileStatement> {
 
   async #run(statements: readonly FileStatement[]): Promise<SqlRefusal | null> {
     const { link, tally } = this.#task
-    const { text, params, namespace, parsed, position } = statements[0] as FileStatement
+    const { text, params, context, parsed, position } = statements[0] as FileStatement
     if (parsed[0]?.statement.kind === 'set') {
       tally.warn('SET has no effect on later statements', `line ${position}`)
     }
     const sql =
       statements.length === 1 ? text : `BEGIN; ${statements.map((one) => one.text).join('\n')}\n;COMMIT`
     const retryMode = valueRows(parsed[0]) === null ? 'once, slowly' : 'once'
-    return (await runSql(link, { sql, params, namespace_id: namespace }, retryMode)).refusal
+    return (await runSql(link, { sql, params, ...requestContext(context) }, retryMode)).refusal
   }
 }

@@ -6,7 +6,7 @@ import { type FileRow, isJsonCell, normalizeName } from '../files/rows.ts'
 import type { TransferStats } from '../task.ts'
 import { type CellLocale, readCell } from './cell-reader.ts'
 import type { SqlText } from './sql-requests.ts'
-import type { TransferColumn, TransferTable } from './table.ts'
+import { isGenerated, type TransferColumn, type TransferTable } from './table.ts'
 
 /** A suffix for JSON Lines member names: the string is the value's text form, whatever the column type. */
 export const AS_TEXT = ':text'
@@ -61,7 +61,13 @@ export class RowMapper {
   layoutOf(names: readonly string[]): Layout {
     if (this.#layout?.names === names) return this.#layout
     const { columns } = this.#table
-    const columnIndexes = names.map((name) => this.#columnIndexOf(name, names))
+    const columnIndexes = names.map((name) => {
+      const index = this.#columnIndexOf(name, names)
+      const column = columns[index]
+      if (column === undefined || !isGenerated(column)) return index
+      this.#tally.warn('Ignored the values of generated columns, which the cluster computes', column.name)
+      return -1
+    })
     const given = columnIndexes.filter((index) => index >= 0)
     const twice = columns[given.find((index, at) => given.indexOf(index) < at) ?? -1]
     if (twice !== undefined)
@@ -73,7 +79,8 @@ export class RowMapper {
         'add it to the file, because it is NOT NULL and has no default',
       )
     if (given.length === 0) throw new BadInput("the record has none of the table's columns")
-    this.#layout = { names, columnIndexes, given, deletedAt: names.indexOf(DELETED) }
+    const deletedAt = columns.some(({ name }) => name === DELETED) ? -1 : names.indexOf(DELETED)
+    this.#layout = { names, columnIndexes, given, deletedAt }
     return this.#layout
   }
 
@@ -106,6 +113,8 @@ export class RowMapper {
 
   #columnIndexOf(name: string, names: readonly string[]): number {
     const { columns, namespace, name: table } = this.#table
+    const exact = columns.findIndex((column) => [column.name, column.name + AS_TEXT].includes(name))
+    if (exact >= 0 && (this.#only === undefined || this.#only.includes(name))) return exact
     const known = columns.map((column) => column.name.toLowerCase())
     const wanted = columnName(name, this.#only)
     const index = known.indexOf(wanted ?? '')

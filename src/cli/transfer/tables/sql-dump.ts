@@ -1,17 +1,24 @@
-/** The SQL dump: namespaces, table definitions, indexes, and INSERTs that each fit in one request. */
+/**
+ * The SQL dump: namespaces, table definitions, indexes, and INSERTs that each fit in one request. Objects that need
+ * cluster version 12 are written as `system.definitions` has them. A dump without any can be imported by older versions.
+ */
+import { DEFAULT_DATABASE } from '../../../sql/environment.ts'
 import { printName, printText } from '../../../sql/expression/print.ts'
 import { SqlTokens, SYMBOL } from '../../../sql/parser/lexer.ts'
 import { columnTypeText } from '../../../sql/schema/describe.ts'
+import { type ObjectDdl, withDependencies } from '../../../sql/schema/object-ddl.ts'
 import { usageError } from '../../exit.ts'
 import type { ClusterLink } from '../cluster-link.ts'
 import type { ExportContent } from '../files/output.ts'
 import type { ExportOptions } from '../options.ts'
 import type { TransferTask } from '../task.ts'
 import { INTEGER_KINDS } from './cell-reader.ts'
+import { type DumpedObject, readDefinitions } from './definitions.ts'
 import { resultOf, runSql, SqlState, type SqlText, textsOf } from './sql-requests.ts'
 import {
   allTables,
   describeTable,
+  isGenerated,
   namesText,
   type TransferColumn,
   type TransferTable,
@@ -40,21 +47,86 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   for (const name of table === undefined ? await allTables(link) : [tableNamed(table)]) {
     tables.push(await describeTable(link, name))
   }
+  const objects = wantedObjects(await readDefinitions(link), table === undefined ? null : tables)
+  const newer = objects.filter(({ isClassic }) => !isClassic)
+  const find = (kind: string, namespace: string, name: string | null | undefined): DumpedObject | undefined =>
+    newer.find((one) => one.kind === kind && one.namespace === namespace && one.name === name)
+  const script = new DialectScript()
   for (const [name, options] of await textsOf(
     link,
     'SELECT name, options FROM system.namespaces ORDER BY name',
   )) {
-    const isWanted = table === undefined || tables[0]?.namespace === name
+    const isNeeded = tables[0]?.namespace === name || newer.some(({ namespace }) => namespace === name)
+    const isWanted = (table === undefined || isNeeded) && find('namespace', '', name) === undefined
     if (isWanted && name !== 'default') {
       yield `CREATE NAMESPACE IF NOT EXISTS ${printName(name ?? '')}${withText(options, printText)};\n`
     } else if (isWanted && options !== null) {
       yield `ALTER NAMESPACE "default" SET OPTIONS${withText(options, printText).replace(' WITH', '')};\n`
     }
   }
+  for (const object of newer) if (object.kind !== 'table' && object.kind !== 'view') yield script.text(object)
   for (const one of tables) {
-    const generated = await alwaysGenerated(link, one)
-    yield `\n${await definitionOf(task, one, generated)}`
-    yield* insertsOf(one, tableRows(task, one), generated.length > 0)
+    const object = find('table', one.namespace, one.name)
+    const generated = object === undefined ? await alwaysGenerated(link, one) : []
+    const options = await tableOptions(task, one)
+    if (object?.warning) task.tally.warn(`A table is not exported exactly: ${object.warning}`, tableText(one))
+    if (object !== undefined) yield `\n${script.text(object)}${script.switchTo(CLASSIC)}`
+    else yield `\n${script.switchTo(CLASSIC)}${await definitionOf(link, one, generated, options)}`
+    const stored = { ...one, columns: one.columns.filter((column) => !isGenerated(column)) }
+    yield* insertsOf(one, tableRows(task, stored), generated.length > 0 || object !== undefined)
+  }
+  for (const object of newer) if (object.kind === 'view') yield `\n${script.text(object)}`
+  yield* countersOf(link, newer, script)
+}
+
+/** All objects, or those that `tables` need. */
+function wantedObjects(
+  all: readonly DumpedObject[],
+  tables: readonly TransferTable[] | null,
+): readonly DumpedObject[] {
+  if (tables === null) return all
+  const isWanted = ({ kind, namespace, name }: DumpedObject): boolean =>
+    kind === 'table' && tables.some((table) => table.namespace === namespace && table.name === name)
+  return withDependencies(all, all.filter(isWanted))
+}
+
+/** The counters are read after the rows, so that none is behind a value that was exported. */
+async function* countersOf(
+  link: ClusterLink,
+  objects: readonly DumpedObject[],
+  script: DialectScript,
+): ExportContent {
+  const sequences = new Set(objects.flatMap(({ kind, oid }) => (kind === 'sequence' ? oid : [])))
+  if (sequences.size === 0) return
+  yield '\n'
+  for (const object of await readDefinitions(link)) {
+    if (sequences.has(object.oid) && object.setCounter !== null)
+      yield script.text({ ...object, statements: [object.setCounter] })
+  }
+}
+
+type ScriptContext = Pick<ObjectDdl, 'dialect' | 'database'>
+
+/** Rows are written in `classic`, which reaches the tables of every database. */
+const CLASSIC: ScriptContext = { dialect: 'classic', database: DEFAULT_DATABASE }
+
+/** Writes `\dialect` and `\database` where the statements need another one. `kvorum sql` reads them too. */
+class DialectScript {
+  #dialect = CLASSIC.dialect
+  #database = CLASSIC.database
+
+  switchTo({ dialect, database }: ScriptContext): string {
+    let text = dialect === this.#dialect ? '' : `\\dialect ${dialect}\n`
+    this.#dialect = dialect
+    if (dialect === 'classic' || database === this.#database) return text
+    text += `\\database ${JSON.stringify(database)}\n`
+    this.#database = database
+    return text
+  }
+
+  text(object: ObjectDdl): string {
+    const { statements } = object
+    return statements.length === 0 ? '' : `${this.switchTo(object)}${statements.join(';\n')};\n`
   }
 }
 
@@ -65,12 +137,8 @@ function withText(options: SqlText | undefined, nameOf: (name: string) => string
   return ` WITH (${all.map(([name, value]) => `${nameOf(name)} = ${printText(`${value}`)}`).join(', ')})`
 }
 
-/** Indexes are created before the rows, because a backfill could exceed the request timeout. */
-async function definitionOf(
-  { link, tally }: TransferTask,
-  table: TransferTable,
-  generated: readonly TransferColumn[],
-): Promise<string> {
+/** Returns the options of the table as JSON, and warns of what a dump cannot hold. */
+async function tableOptions({ link, tally }: TransferTask, table: TransferTable): Promise<SqlText> {
   const name = tableText(table)
   const query =
     'SELECT table_type, storage_id, options FROM system.tables WHERE namespace_id = $1 AND table_name = $2'
@@ -79,6 +147,17 @@ async function definitionOf(
     tally.warn("Only the current user's rows are exported from tables with per-user rows", name)
   if (storage !== 'local')
     tally.warn('Storages are not exported, so create them before importing these tables', name)
+  return options ?? null
+}
+
+/** Indexes are created before the rows, because a backfill could exceed the request timeout. */
+async function definitionOf(
+  link: ClusterLink,
+  table: TransferTable,
+  generated: readonly TransferColumn[],
+  options: SqlText,
+): Promise<string> {
+  const name = tableText(table)
   const { rows = [] } = await resultOf(link, { sql: `SHOW INDEXES FROM ${name}` })
   const indexes = rows
     .filter(([, , , state]) => state === 'ready' || state === 'filling')

@@ -1,9 +1,10 @@
 /** The SQL requests of import and export, and the parts of the responses that they read. */
-import { type Json, readJson } from '../../../lib/exact-json.ts'
+import { isJsonObject, type Json, readJson } from '../../../lib/exact-json.ts'
+import type { DialectChoice } from '../../../sql/environment.ts'
 import { namedType } from '../../../sql/types/named-type.ts'
-import type { SqlType } from '../../../sql/types/sql-type.ts'
+import type { PlainKind, SqlType } from '../../../sql/types/sql-type.ts'
 import { CliError, exitCodes } from '../../exit.ts'
-import type { SqlApiResponse, SqlApiResult } from '../../sql/response.ts'
+import type { SqlApiColumn, SqlApiResponse, SqlApiResult } from '../../sql/response.ts'
 import type { ClusterLink, RetryMode } from '../cluster-link.ts'
 
 /** A value in the text form that SQL prints and parses. */
@@ -25,13 +26,13 @@ export interface TransferSqlResult {
   readonly bytes: number
 }
 
-export interface TransferSqlRequest {
+export interface TransferSqlRequest extends DialectChoice {
   readonly sql: string
   readonly params?: readonly SqlText[]
   readonly namespace_id?: string
 }
 
-export const SqlState = { duplicate: '23505', alwaysGenerated: '428C9' } as const
+export const SqlState = { duplicate: '23505', alwaysGenerated: '428C9', undefinedTable: '42P01' } as const
 
 export async function runSql(
   link: ClusterLink,
@@ -62,8 +63,17 @@ export async function textsOf(
   return ((await resultOf(link, { sql, params })).rows ?? []) as readonly (readonly SqlText[])[]
 }
 
-/** Parses the column type in a response. */
-export function typeIn(reported: Json): SqlType {
+/** The kinds that a response encodes as another. */
+const NAMED_KINDS: readonly PlainKind[] = ['real', 'numeric', 'jsonb', 'inet', 'oid']
+
+/** Parses the column type in a response. An enum counts as text, so only the cluster validates its values. */
+export function typeIn({ data_type: reported, sql_type = '' }: Omit<SqlApiColumn, 'name'>): SqlType {
+  if (isJsonObject(reported) && 'Array' in reported)
+    return { kind: 'array', element: typeIn({ data_type: reported.Array as Json, sql_type }) }
+  const [, name, modifiers] = /^(\w+)(?:\((.*)\))?(?:\[\])?$/.exec(sql_type) ?? []
+  const kind = NAMED_KINDS.find((one) => one === name)
+  if (kind !== undefined)
+    return modifiers === undefined ? { kind } : { kind, modifiers: modifiers.split(',').map(Number) }
   if (typeof reported === 'string')
     return namedType({ name: reported.toLowerCase(), parameters: [], isArray: false, at: -1 })
   const { Decimal, Embedding } = reported as {

@@ -11,7 +11,7 @@ import { BadInput } from '../bad-input.ts'
 import type { ClusterLink } from '../cluster-link.ts'
 import { readCell } from './cell-reader.ts'
 import { runSql, type SqlRefusal } from './sql-requests.ts'
-import type { FileStatement } from './statement-file.ts'
+import { type FileStatement, requestContext } from './statement-file.ts'
 import { findTable, plainColumn, type TransferColumn } from './table.ts'
 
 /** Statements that cannot remove an obstacle to an INSERT. */
@@ -45,9 +45,14 @@ export class StatementDryRun {
     for (const parsed of whole.parsed) {
       const { statement } = parsed
       this.#isUnchanged &&= HARMLESS.has(statement.kind)
+      // The tables that `postgres` would create are not modeled, so their rows get only a syntax check.
+      if (whole.context.dialect === 'postgres' && statement.kind === 'create table') {
+        this.#isUnchanged = false
+        continue
+      }
       if (statement.kind === 'alter table') this.#created.clear()
       try {
-        if (statement.kind === 'create table') await this.#create(statement, whole.namespace)
+        if (statement.kind === 'create table') await this.#create(statement, whole.context.namespace)
         const refusal = statement.kind === 'insert' ? await this.#insert(statement, parsed, whole) : null
         if (refusal !== null) return refusal
       } catch (error) {
@@ -78,11 +83,11 @@ export class StatementDryRun {
     parsed: ParsedStatement,
     whole: FileStatement,
   ): Promise<SqlRefusal | null> {
-    const columns = this.#created.get(keyOf(insert.table, whole.namespace))
+    const columns = this.#created.get(keyOf(insert.table, whole.context.namespace))
     if (columns !== undefined) checkValues(insert, parsed, columns)
     else if (this.#isUnchanged && whole.params.length === 0) {
       const sql = `BEGIN; ${parsed.text}\n;ROLLBACK`
-      const { refusal } = await runSql(this.#link, { sql, namespace_id: whole.namespace }, 'read')
+      const { refusal } = await runSql(this.#link, { sql, ...requestContext(whole.context) }, 'read')
       const linesBefore = sourcePositionOf(whole.text, insert.at).line - 1
       return refusal && { ...refusal, line: refusal.line + linesBefore }
     }

@@ -1,26 +1,33 @@
 /** The SQL file reader. Each statement is parsed before it is sent, so a syntax error is reported with its line. */
 import { limits } from '../../../protocol/limits.ts'
+import { DEFAULT_DATABASE, DIALECTS, type Dialect } from '../../../sql/environment.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { SqlTokens, TEXT } from '../../../sql/parser/lexer.ts'
 import { unquote } from '../../../sql/parser/literals.ts'
 import { parse } from '../../../sql/parser/parse.ts'
 import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
 import type { ParsedStatement } from '../../../sql/parser/syntax.ts'
+import { dialectOf } from '../../../sql/schema/object-ddl.ts'
+import { databaseNameIn } from '../../sql/database-name.ts'
 import { type SqlChunk, StatementReader } from '../../sql/statements.ts'
 import { BadInput, type RecordBatches } from '../bad-input.ts'
 import type { InputLine } from '../files/text.ts'
+import type { TransferSqlRequest } from './sql-requests.ts'
 
 /** In an oversized statement, string literals of at least this length become parameters. */
 const LIFTED_LENGTH = 100
 const SMALLER = 'use fewer rows per statement or transaction, and check for an unclosed quote'
 /** Comments, and pg_dump's commands for psql. */
 const SKIPPED_LINES = /^(?:\s*(?:--|\\(?:un)?restrict )[^\n]*(?:\n|$))+/
-/** pg_dump's PostgreSQL-only statements. It qualifies all table names, and generated IDs here use no sequence. */
+/** pg_dump's PostgreSQL-only statements. It qualifies all table names. */
 const SKIPPED_STATEMENTS = [
-  /^SELECT pg_catalog\.(?:set_config\('search_path', '',|setval\()/,
+  /^SELECT pg_catalog\.set_config\('search_path', '',/,
   /^SET (?:\w+_timeout = 0|client_encoding = 'UTF8'|standard_conforming_strings = on);$/,
   /^SET (?:check_function_bodies|xmloption|client_min_messages|row_security|default_table\w+) = /,
 ]
+/** The generated IDs of `classic` use no sequence. */
+const SETVAL = /^SELECT pg_catalog\.setval\(/
+const DIRECTIVE = /^\\(dialect|database)\b\s*(.*?)\s*$/
 const BY_CSV = 'export each table as CSV and run kvorum import FILE --table NAME --create'
 /** Recognized by their first line. Their dialects differ, and MySQL's string escapes would be misread. */
 const OTHER_DUMPS: readonly (readonly [RegExp, string, string])[] = [
@@ -28,19 +35,28 @@ const OTHER_DUMPS: readonly (readonly [RegExp, string, string])[] = [
   [/^(?:-- (?:MySQL|MariaDB) dump |\/\*M?!\d+)/, 'MySQL', 'a MySQL client'],
 ]
 
+/** What the earlier lines of a file have set, with USE, `\dialect` and `\database`. */
+export interface FileContext {
+  readonly namespace: string
+  readonly dialect: Dialect
+  readonly database: string
+}
+
 /** A statement, or a transaction with all of its statements. */
 export interface FileStatement {
   readonly position: number
   readonly text: string
   readonly params: readonly string[]
   readonly parsed: readonly ParsedStatement[]
-  /** The namespace set by the last USE. */
-  readonly namespace: string
+  readonly context: FileContext
 }
 
-export async function* statementsIn(lines: RecordBatches<InputLine>): RecordBatches<FileStatement> {
+export async function* statementsIn(
+  lines: RecordBatches<InputLine>,
+  dialect: Dialect = 'classic',
+): RecordBatches<FileStatement> {
   const reader = new StatementReader()
-  let namespace = 'default'
+  let context: FileContext = { namespace: 'default', dialect, database: DEFAULT_DATABASE }
   let open = { position: 1, length: 0 }
   const statements: (FileStatement | BadInput)[] = []
   const take = (chunk: SqlChunk): void => {
@@ -56,9 +72,10 @@ export async function* statementsIn(lines: RecordBatches<InputLine>): RecordBatc
       )
     }
     if (text === '' || SKIPPED_STATEMENTS.some((pattern) => pattern.test(text))) return
-    const statement = read(text, position, namespace)
+    if (context.dialect === 'classic' && SETVAL.test(text)) return
+    const statement = read(text, position, context)
     const first = statement instanceof BadInput ? undefined : statement.parsed[0]?.statement
-    if (first?.kind === 'use namespace') namespace = first.name.text
+    if (first?.kind === 'use namespace') context = { ...context, namespace: first.name.text }
     statements.push(statement)
   }
   try {
@@ -67,7 +84,9 @@ export async function* statementsIn(lines: RecordBatches<InputLine>): RecordBatc
         if (position === 1) checkDialect(text)
         if (reader.isEmpty) open = { position, length: 0 }
         if (open.length > limits.sqlBytes) throw tooLong(open.position)
-        const pieces = reader.add(`${text}\n`)
+        const next = reader.isEmpty ? afterDirective(context, text, position) : null
+        context = next ?? context
+        const pieces = reader.add(next === null ? `${text}\n` : '\n')
         open = pieces.length > 0 ? { position, length: 0 } : { ...open, length: open.length + text.length }
         pieces.forEach(take)
       }
@@ -80,6 +99,26 @@ export async function* statementsIn(lines: RecordBatches<InputLine>): RecordBatc
     throw error
   }
   yield statements
+}
+
+/** Returns null if the line is no directive. */
+function afterDirective(context: FileContext, line: string, position: number): FileContext | null {
+  const [, name, argument = ''] = DIRECTIVE.exec(line) ?? []
+  if (name === undefined) return null
+  const dialect = name === 'dialect' ? DIALECTS.find((one) => one === argument) : undefined
+  if (dialect !== undefined) return { ...context, dialect }
+  const database = name === 'database' ? databaseNameIn(argument) : null
+  if (database !== null) return { ...context, database, namespace: 'default' }
+  throw new BadInput(
+    `invalid argument of \\${name}`,
+    '\\dialect classic, \\dialect postgres or \\database NAME',
+    position,
+  )
+}
+
+/** The fields of a request that runs a statement of the file. */
+export function requestContext(context: FileContext): Omit<TransferSqlRequest, 'sql'> {
+  return { namespace_id: context.namespace, ...dialectOf(context) }
 }
 
 function checkDialect(firstLine: string): void {
@@ -96,14 +135,14 @@ function tooLong(position: number): BadInput {
   return new BadInput(`the statement is longer than the limit of ${limits.sqlBytes} bytes`, SMALLER, position)
 }
 
-function read(given: string, position: number, namespace: string): FileStatement | BadInput {
+function read(given: string, position: number, context: FileContext): FileStatement | BadInput {
   let text = given
   const params: string[] = []
   try {
     if (Buffer.byteLength(text) > limits.sqlBytes && /^insert\b/i.test(text))
       text = extractLiterals(text, params)
     if (Buffer.byteLength(text) > limits.sqlBytes) return tooLong(position)
-    const parsed = parse(text)
+    const parsed = parse(text, context.dialect)
     for (const { statement } of parsed) {
       if (statement.kind === 'unsupported')
         return new BadInput(`${statement.what} is not supported`, statement.hint, position)
@@ -112,7 +151,7 @@ function read(given: string, position: number, namespace: string): FileStatement
     if (first === 'begin' && last !== 'commit' && last !== 'rollback') {
       return new BadInput('the transaction has no COMMIT', 'check whether the file is truncated', position)
     }
-    return { position, text, params, parsed, namespace }
+    return { position, text, params, parsed, context }
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
     const line = error.at < 0 ? 1 : sourcePositionOf(text, error.at).line

@@ -7,6 +7,7 @@ import { integerOf } from '../../../sql/types/integer.ts'
 import { printValue } from '../../../sql/types/print.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'
+import { listText } from '../../sql/cells.ts'
 import { amount } from '../summary.ts'
 import type { TransferTask } from '../task.ts'
 import { resultOf, runSql, type SqlText, textsOf, typeIn } from './sql-requests.ts'
@@ -36,6 +37,10 @@ export function tableRows(task: TransferTask, table: TransferTable): ExportRows 
 async function* pagesOf({ link, tally, listener }: TransferTask, table: TransferTable): ExportRows['pages'] {
   const { columns, primaryKey } = table
   const keys = primaryKey.length > 0 ? primaryKey.map(printName) : ['_seq']
+  if (primaryKey.length === 0 && columns.some(({ name }) => name === '_seq')) {
+    const problem = `Cannot read ${tableText(table)} in pages: it has no primary key, and its column _seq hides the row order`
+    throw new CliError(exitCodes.failed, problem, 'rename the column, or use --query')
+  }
   const size = primaryKey.length > 0 ? PAGES.keyed : PAGES.keyless
   const items = [...new Set([...columns.map(({ name }) => printName(name)), ...keys])]
   const from = `FROM ${tableText(table)}`
@@ -71,9 +76,9 @@ async function* pagesOf({ link, tally, listener }: TransferTask, table: Transfer
 export async function queryRows({ link, tally }: TransferTask, sql: string): Promise<ExportRows> {
   checkQuery(sql)
   const { schema = [], rows = [] } = await resultOf(link, { sql })
-  const columns = schema.map(({ name, data_type }, at) => {
+  const columns = schema.map(({ name, ...reported }, at) => {
     const isRepeated = schema.findIndex((other) => other.name === name) < at
-    return plainColumn(isRepeated ? `${name}_${at + 1}` : name, typeIn(data_type))
+    return plainColumn(isRepeated ? `${name}_${at + 1}` : name, typeIn(reported))
   })
   tally.written += rows.length
   async function* pages(): ExportRows['pages'] {
@@ -99,6 +104,8 @@ function checkQuery(sql: string): void {
 
 function textIn(cell: Json, type: SqlType): SqlText {
   if (cell === null || typeof cell === 'string') return cell
+  if (type.kind === 'array')
+    return listText((cell as readonly Json[]).map((item) => textIn(item, type.element)))
   if (type.kind === 'bytes') return printValue(Buffer.from(cell as readonly number[]), type)
   if (!TIME_KINDS.has(type.kind)) return writeJson(cell)
   return printValue(integerOf(exactInteger(cell)), type)

@@ -1,6 +1,8 @@
 /** Table introspection, using only queries that any user who may read the table can run. */
 import { suggestion } from '../../../lib/suggest.ts'
 import { printName } from '../../../sql/expression/print.ts'
+import { GENERATED_PREFIX } from '../../../sql/schema/describe.ts'
+import { DEFAULT_NAMESPACE, namespaceName, PUBLIC_SCHEMA } from '../../../sql/schema/namespace-names.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'
 import { quoteValue } from '../bad-input.ts'
@@ -27,14 +29,23 @@ export interface TransferTable extends TransferTableName {
   readonly primaryKey: readonly string[]
 }
 
-/** Names are case-insensitive. */
-const OF_TABLE = 'lower(table_schema) = lower($1) AND lower(table_name) = lower($2)'
+const OF_TABLE = 'table_schema = $1 AND table_name = $2'
+const PART = '\\w+|"(?:[^"]|"")+"'
+const TABLE_NAME = new RegExp(`^(?:(?:(${PART})\\.)?(${PART})\\.)?(${PART})$`)
 
+/** Parses [[database.]schema.]table, whose parts may be quoted. */
 export function tableNamed(text: string): TransferTableName {
-  const [, namespace = 'default', name] = /^(?:(\w+)\.)?(\w+)$/.exec(text.replaceAll('"', '')) ?? []
+  const [, database, schema = DEFAULT_NAMESPACE, name] = Array.from(TABLE_NAME.exec(text) ?? [], (part) =>
+    part?.startsWith('"') ? part.slice(1, -1).replaceAll('""', '"') : part,
+  )
   if (name === undefined)
     throw usageError(`${quoteValue(text)} is not a valid table name`, '--table shop.items')
-  return { namespace, name }
+  return { namespace: database === undefined ? schema : namespaceName(database, schema), name }
+}
+
+/** The cluster computes its values, and refuses any other. */
+export function isGenerated(column: TransferColumn): boolean {
+  return column.default?.startsWith(GENERATED_PREFIX) === true
 }
 
 export function tableText({ namespace, name }: TransferTableName): string {
@@ -51,34 +62,64 @@ export function plainColumn(name: string, type: SqlType): TransferColumn {
 
 /** Returns null if the table does not exist or is not visible to this user. */
 export async function findTable(link: ClusterLink, wanted: TransferTableName): Promise<TransferTable | null> {
+  const found = await exactName(link, wanted)
+  if (found === null) return null
+  const { namespace, name } = found
   const facts = await textsOf(
     link,
-    `SELECT column_name, is_nullable, column_default, CAST(character_maximum_length AS TEXT), table_schema, table_name
+    `SELECT column_name, is_nullable, column_default, CAST(character_maximum_length AS TEXT)
      FROM information_schema.columns WHERE ${OF_TABLE} ORDER BY ordinal_position`,
-    wanted.namespace,
-    wanted.name,
-  )
-  const [, , , , namespace, name] = facts[0] ?? []
-  if (namespace == null || name == null) return null
-  const names = facts.map(([column]) => column ?? '')
-  const { schema = [] } = await resultOf(link, {
-    sql: `SELECT ${namesText(names)} FROM ${tableText(wanted)} LIMIT 0`,
-  })
-  const keys = await textsOf(
-    link,
-    `SELECT column_name FROM information_schema.key_column_usage
-     WHERE ${OF_TABLE} AND constraint_name = table_name || '_pkey' ORDER BY ordinal_position`,
     namespace,
     name,
   )
+  const names = facts.map(([column]) => column ?? '')
+  const { schema = [] } = await resultOf(link, {
+    sql: `SELECT ${namesText(names)} FROM ${tableText(found)} LIMIT 0`,
+  })
+  const [[primary = null] = []] = await textsOf(
+    link,
+    `SELECT constraint_name FROM information_schema.table_constraints
+     WHERE ${OF_TABLE} AND constraint_type = 'PRIMARY KEY'`,
+    namespace,
+    name,
+  )
+  const keys = await textsOf(
+    link,
+    `SELECT column_name FROM information_schema.key_column_usage
+     WHERE ${OF_TABLE} AND constraint_name = $3 ORDER BY ordinal_position`,
+    namespace,
+    name,
+    primary ?? '',
+  )
   const columns = facts.map(([column, nullable, value = null, length], at) => ({
     name: column ?? '',
-    type: typeIn(schema[at]?.data_type ?? 'Text'),
+    type: typeIn(schema[at] ?? { data_type: 'Text' }),
     isNullable: nullable === 'YES',
     default: value,
     maxLength: Number(length ?? 0),
   }))
   return { namespace, name, columns, primaryKey: keys.map(([column]) => column ?? '') }
+}
+
+/** P2: an exact match wins, and otherwise case is ignored if that leaves one table. */
+async function exactName(link: ClusterLink, wanted: TransferTableName): Promise<TransferTableName | null> {
+  const rows = await textsOf(
+    link,
+    `SELECT table_schema, table_name FROM information_schema.tables
+     WHERE lower(table_schema) = lower($1) AND lower(table_name) = lower($2)`,
+    wanted.namespace,
+    wanted.name,
+  )
+  const all = rows.map(([namespace, name]) => ({ namespace: namespace ?? '', name: name ?? '' }))
+  const exact = all.find(({ namespace, name }) => namespace === wanted.namespace && name === wanted.name)
+  if (exact === undefined && all.length > 1)
+    throw usageError(`${tableText(wanted)} is ambiguous`, `use one of ${all.map(tableText).join(', ')}`)
+  if (all.length > 0 || wanted.namespace !== PUBLIC_SCHEMA) return exact ?? all[0] ?? null
+  const schemas = await textsOf(
+    link,
+    "SELECT schema_name FROM information_schema.schemata WHERE schema_name = 'public'",
+  )
+  return schemas.length > 0 ? null : exactName(link, { ...wanted, namespace: DEFAULT_NAMESPACE })
 }
 
 export async function describeTable(

@@ -11,11 +11,13 @@ import {
   SEQ_COLUMN,
   type TableDefinition,
 } from '../../../sql/schema/definition.ts'
+import { MAX_PRECISION } from '../../../sql/types/decimal.ts'
+import { postgresText } from '../../../sql/types/postgres/text-form.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { Decimal, Integer, Value } from '../../../sql/types/value.ts'
 
 /** A value as Parquet stores it, before encoding. */
-export type PhysicalValue = null | boolean | number | bigint | string | Uint8Array | readonly number[]
+export type PhysicalValue = null | boolean | number | bigint | string | Uint8Array | readonly PhysicalValue[]
 
 /** The key column of tables without a primary key. */
 const ROW_COLUMN = 65_533
@@ -44,13 +46,24 @@ export interface FileColumn {
 }
 
 export function columnsOf(table: TableDefinition): readonly FileColumn[] {
-  const own = liveColumns(table)
+  const own = withFreeNames(liveColumns(table))
   const columns = table.primaryKey.length === 0 ? [KEY_ROW, ...own] : own
   return [
     ...columns.map((column) => columnOf(column, keyAt(table, column.id))),
     system(SEQ_COLUMN, '_seq', { kind: 'bigint' }),
     system(DELETED_COLUMN, '_deleted', { kind: 'boolean' }),
   ]
+}
+
+/** A column from `postgres` may have the name of a system column. In files, it gets underscores at the end. */
+function withFreeNames(columns: readonly ColumnDefinition[]): readonly ColumnDefinition[] {
+  const taken = new Set(columns.map(({ name }) => name))
+  return columns.map((column) => {
+    if (!/^_(?:seq|deleted|row_id)$/i.test(column.name)) return column
+    let name = `${column.name}_`
+    while (taken.has(name)) name += '_'
+    return { ...column, name }
+  })
 }
 
 /** The root element, followed by the elements of all columns. */
@@ -105,13 +118,27 @@ function physicalTypeOf(type: SqlType): PhysicalType {
     case 'int':
       return { elements: [{ type: 'INT32' }], physical: same }
     case 'bigint':
+    case 'oid':
       return { elements: [{ type: 'INT64' }], physical: wide }
     case 'float':
+    case 'real':
       return { elements: [{ type: 'FLOAT' }], physical: (value) => Math.fround(value as number) }
     case 'double':
       return { elements: [{ type: 'DOUBLE' }], physical: same }
     case 'decimal':
       return decimalType(type)
+    case 'numeric': {
+      const [precision = 0, scale = -1] = type.modifiers ?? []
+      const fits = precision <= MAX_PRECISION && scale >= 0 && scale <= precision
+      return fits ? decimalType({ kind: 'decimal', precision, scale }) : printedType(type)
+    }
+    case 'array':
+      return listType(physicalTypeOf(type.element))
+    case 'jsonb':
+    case 'interval':
+    case 'inet':
+    case 'enum':
+      return printedType(type)
     case 'bytes':
       return { elements: [{ type: 'BYTE_ARRAY' }], physical: same }
     case 'timestamp':
@@ -148,6 +175,22 @@ function physicalTypeOf(type: SqlType): PhysicalType {
       }
     default:
       return TEXT
+  }
+}
+
+/** For a type that Parquet cannot hold exactly. */
+function printedType(type: SqlType): PhysicalType {
+  return { ...TEXT, physical: (value) => postgresText(value, type, 'UTC') }
+}
+
+function listType({ elements: [element], physical }: PhysicalType): PhysicalType {
+  return {
+    elements: [
+      { num_children: 1, converted_type: 'LIST' },
+      { name: 'list', repetition_type: 'REPEATED', num_children: 1 },
+      { name: 'element', repetition_type: 'OPTIONAL', ...element },
+    ],
+    physical: (value) => (value as readonly Value[]).map((item) => (item === null ? null : physical(item))),
   }
 }
 

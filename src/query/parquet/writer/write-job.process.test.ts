@@ -69,6 +69,18 @@ describe('a Parquet file', () => {
     }
   })
 
+  test('P4: holds arrays of every type as lists, which may be empty or contain NULL', () => {
+    const random = new SeededRandom(9)
+    for (const element of COLUMN_TYPES.filter(({ kind }) => !['embedding', 'array', 'file'].includes(kind))) {
+      const table = tableOf([{ type: { kind: 'int' } }, { name: '_seq', type: { kind: 'array', element } }])
+      const batch = new RowBatch()
+      const item = (): Value => (random.below(4) === 0 ? null : randomValue(random, element))
+      for (let seq = 1; seq <= 40; seq++)
+        addRow(batch, table, [seq, seq % 5 === 0 ? null : Array.from({ length: random.below(4) }, item)], seq)
+      assert.equal(write(table, batch).rows, 40, element.kind)
+    }
+  })
+
   test('beside many others is told of with so little that one command holds all', () => {
     const types = Array.from({ length: 800 }, (): SqlType => ({ kind: 'text' }))
     const table = tableOf([{ type: { kind: 'bigint' } }, ...types.map((type) => ({ type }))])
@@ -166,6 +178,20 @@ describe('a Parquet file', () => {
         '550e8400-e29b-41d4-a716-446655440000',
       ],
       ['vector', { kind: 'embedding', dimensions: 2 }, new Float32Array([0.5, 1]), 'FLOAT[]', '[0.5, 1.0]'],
+      ['a.real', { kind: 'real' }, 0.5, 'FLOAT', '0.5'],
+      ['cents', { kind: 'numeric', modifiers: [9, 2] }, { units: -50n, scale: 2 }, 'DECIMAL(9,2)', '-0.50'],
+      ['exact', { kind: 'numeric' }, { units: 1n, scale: 12 }, 'VARCHAR', '0.000000000001'],
+      ['span', { kind: 'interval' }, { months: 1, days: 2, micros: 0 }, 'VARCHAR', '1 mon 2 days'],
+      [
+        'mood',
+        { kind: 'enum', oid: 1, name: 'mood', labels: [{ label: 'ok', value: 7 }] },
+        7,
+        'VARCHAR',
+        'ok',
+      ],
+      ['tags', { kind: 'array', element: { kind: 'text' } }, [null, 'a', ''], 'VARCHAR[]', "[NULL, a, '']"],
+      ['none', { kind: 'array', element: { kind: 'bigint' } }, [], 'BIGINT[]', '[]'],
+      ['days', { kind: 'array', element: { kind: 'date' } }, [20_520], 'DATE[]', '[2026-03-08]'],
     ]
     const table = tableOf(columns.map(([name, type]) => ({ name, type })))
     const batch = new RowBatch()

@@ -1,0 +1,126 @@
+/**
+ * Restore of dropped databases, namespaces, enums, sequences and views, and of the counters of sequences. They are
+ * matched by name, and one that exists keeps its definition.
+ */
+
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { foldName } from '../../sql/schema/name-match.ts'
+import { databaseOf } from '../../sql/schema/namespace-names.ts'
+import { nextValueAt, type ObjectDdl, type SchemaDdl, withDependencies } from '../../sql/schema/object-ddl.ts'
+import type { SequenceDefinition } from '../../sql/schema/objects.ts'
+import type { TableTask } from './missing-tables.ts'
+
+const OBJECTS = `SELECT object_type, namespace_id, object_name, CAST(next_value AS TEXT) FROM system.definitions
+  WHERE object_type <> 'table'`
+
+/** Returns false if the cluster refused the object. */
+type CreateObject = (what: string, ddl: ObjectDdl) => Promise<boolean>
+
+export class MissingObjects {
+  readonly #task: TableTask
+  readonly #ddl: SchemaDdl
+  readonly #create: CreateObject
+  readonly #all: readonly ObjectDdl[]
+  readonly #tables: ReadonlyMap<number, ObjectDdl>
+  /** The objects of the running cluster by keyOf(), each with the next value if it is a sequence. */
+  readonly #running = new Map<string, string | null>()
+  readonly #advanced = new Set<number>()
+
+  constructor(task: TableTask, ddl: SchemaDdl, create: CreateObject) {
+    this.#task = task
+    this.#ddl = ddl
+    this.#create = create
+    this.#all = [...ddl.objects()]
+    this.#tables = new Map(
+      this.#all.flatMap((object) => (object.kind === 'table' ? [[object.oid, object]] : [])),
+    )
+  }
+
+  /** Creates what is missing apart from views. With `isNamed`, that is only what the tables in `gone` need. */
+  async beforeTables(gone: readonly TableDefinition[], isNamed: boolean): Promise<void> {
+    const { sql, node } = this.#task
+    const schemas = (await sql.rows('SELECT schema_name FROM information_schema.schemata')).map(
+      ([name]) => name ?? '',
+    )
+    if (node.catalogue.objects.length > 0) await this.#read()
+    const needed = new Set(
+      withDependencies(
+        this.#all,
+        gone.flatMap(({ oid = -1 }) => this.#tables.get(oid) ?? []),
+      ),
+    )
+    for (const object of this.#all) {
+      const { kind, name } = object
+      if (kind === 'namespace') {
+        const isWanted = !isNamed || needed.has(object) || gone.some(({ namespace }) => namespace === name)
+        const isThere = schemas.some(
+          (one) => one === name || (object.dialect === 'classic' && foldName(one) === foldName(name)),
+        )
+        if (isWanted && !isThere) await this.#create(`namespace ${name}`, object)
+      } else if (kind !== 'table' && kind !== 'view') {
+        // The sequence of a column belongs to its table, which may exist under another name.
+        const sequence = this.#sequence(object.oid)
+        if (!needed.has(object) && (isNamed || sequence?.owner !== undefined)) continue
+        const isCreated = await this.#createIfMissing(object)
+        if (sequence !== null && isCreated) await this.#advance(sequence)
+      }
+    }
+  }
+
+  /** P6: call it before the rows are written, so that a concurrent INSERT cannot draw the key of a restored row. */
+  async advanceCounters({ oid = -1 }: TableDefinition): Promise<void> {
+    for (const needed of this.#tables.get(oid)?.dependsOn ?? []) {
+      const sequence = this.#sequence(needed)
+      if (sequence !== null) await this.#advance(sequence)
+    }
+  }
+
+  async views(): Promise<void> {
+    for (const object of this.#all) if (object.kind === 'view') await this.#createIfMissing(object)
+  }
+
+  /** A cluster that is too old for these objects refuses the query, and then each of them with its own message. */
+  async #read(): Promise<void> {
+    const outcome = await this.#task.sql.run(OBJECTS)
+    const rows = outcome.kind === 'done' ? (outcome.results[0]?.rows ?? []) : []
+    for (const [kind, namespace, name, next] of rows as readonly (readonly string[])[])
+      this.#running.set(JSON.stringify([kind, namespace, name]), next ?? null)
+  }
+
+  async #createIfMissing(object: ObjectDdl): Promise<boolean> {
+    const { kind, namespace, name, statements } = object
+    if (statements.length === 0 || this.#running.has(keyOf(object))) return false
+    return this.#create(`${kind} ${namespace === '' ? name : `${namespace}.${name}`}`, object)
+  }
+
+  #sequence(oid: number): SequenceDefinition | null {
+    const object = this.#task.node.catalogue.objectByOid(oid)
+    return object?.kind === 'sequence' ? object : null
+  }
+
+  /** Moves a counter up to the backup's. One that has passed it stays where it is. */
+  async #advance(sequence: SequenceDefinition): Promise<void> {
+    const { node, sql, notes, isDryRun } = this.#task
+    if (isDryRun || this.#advanced.has(sequence.oid)) return
+    this.#advanced.add(sequence.oid)
+    const position = node.positionOf(sequence)
+    const isBehind = (): boolean => {
+      const next = this.#running.get(keyOf(sequence)) ?? null
+      return next === null || (nextValueAt(sequence, position) - BigInt(next)) * sequence.increment > 0n
+    }
+    // The counter may have moved on since it was read.
+    if (this.#running.has(keyOf(sequence)) && isBehind()) await this.#read()
+    if (!isBehind()) return
+    const context = { dialect: 'postgres', database: databaseOf(sequence.namespace) } as const
+    const outcome = await sql.run(this.#ddl.setPosition(sequence, position), [], '', context)
+    if (outcome.kind === 'done') return
+    notes.push(
+      `Could not advance the sequence ${sequence.namespace}.${sequence.name} to ${position.value}, so new rows may ` +
+        `get the keys of restored ones: ${outcome.reason}`,
+    )
+  }
+}
+
+function keyOf({ kind, namespace, name }: Pick<ObjectDdl, 'kind' | 'namespace' | 'name'>): string {
+  return JSON.stringify([kind, namespace, name])
+}
