@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ParameterValue } from '../../api/sql.ts'
+import { must } from '../../lib/assert.ts'
+import { postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import type { Value } from '../../sql/types/value.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { type RowList, SqlNode } from '../../testing/queries/sql-node.ts'
 
 /** The values of the last result, or the name of the error. */
@@ -60,6 +63,28 @@ test('a JSON array in an HTTP request is an array where one is expected', async 
   const given = ['[1, 2]', '["a,b", null, "NULL"]', '["x"]'].map((json) => ({ json }))
   assert.deepEqual(await answer(node, text, ...given), [true, ['a,b', null, 'NULL'], '"x"'])
   assert.equal(await answer(node, 'SELECT $1::int[]', { json: '{}' }), 'MALFORMED_LITERAL')
+})
+
+test("P7: parameters get PostgreSQL's types", async () => {
+  const connection = await new LocalSession().connection()
+  const types = {
+    '1 = ANY ($1)': 'integer[]',
+    '$1 = ANY (ARRAY[1])': 'integer',
+    '$1 = ANY ($2)': 'text, text[]',
+    "'a'::varchar <> ALL ($1)": 'text[]',
+    "'a' LIKE ANY ($1)": 'text[]',
+    'ARRAY[$1, 2], ARRAY[$2]::uuid[], (ARRAY[1])[$3]': 'integer, uuid, integer',
+    'ARRAY[1] @> $1, ARRAY[1] || $2, array_append(ARRAY[1], $3)': 'integer[], integer[], integer',
+    "'{}'::jsonb -> $1, '{}'::jsonb #>> $2, '{}'::jsonb @> $3, '{}'::jsonb ?| $4":
+      'text, text[], jsonb, text[]',
+    "jsonb_set($1, $2, $3), '{}'::jsonb - $4, '{}'::jsonb || $5": 'jsonb, text[], jsonb, text, jsonb',
+    '* FROM unnest($1::int[], $2::text[])': 'integer[], text[]',
+  }
+  for (const [items, expected] of Object.entries(types)) {
+    assert.equal(await new Promise((resolve) => connection.prepare('', `SELECT ${items}`, [], resolve)), null)
+    const { parameters } = must(connection.statement(''), 'statement')
+    assert.equal(parameters.map((type) => postgresTypeText(type)).join(', '), expected, items)
+  }
 })
 
 test('P4: values that multiply are refused before they are built', async () => {
