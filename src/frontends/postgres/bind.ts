@@ -9,7 +9,7 @@ import { ALL_TEXT, type FormatCodes, isBinary, RowFormat } from './row-format.ts
 
 const NULL_LENGTH = -1
 
-export interface StatementBinding extends BoundStatement {
+export interface PortalBinding extends BoundStatement {
   /** Null if the statement returns no rows. */
   readonly format: RowFormat | null
 }
@@ -20,7 +20,7 @@ export function readBinding(
   statement: PreparedStatement,
   name: string,
   timeZone: string,
-): StatementBinding {
+): PortalBinding {
   const { parameters, columns } = statement
   const codes = readFormatCodes(input)
   const count = input.uint16()

@@ -4,10 +4,12 @@
  * after it wait for the Sync (results.ts), because until then it is unknown what belongs to its transaction.
  */
 import type { PreparedStatement, SqlConnection, StatementRun } from '../../api/sql-connection.ts'
+import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
+import type { Value } from '../../sql/types/value.ts'
 import { readBinding } from './bind.ts'
 import { ClientMessage, type MessageReader, protocolViolation } from './message-reader.ts'
 import { type MessageWriter, ServerMessage } from './message-writer.ts'
@@ -31,7 +33,9 @@ const VALUE_BYTES = 64
 const SYNTAX_BYTES = 16
 
 /** The connection, as the protocol sees it. */
-export interface ProtocolHost extends Pick<ResultHost, 'out' | 'isFull' | 'wrote' | 'worked'> {
+export interface ProtocolHost extends Pick<ResultHost, 'out' | 'isFull' | 'worked'> {
+  /** Sends the output if enough has accumulated. */
+  wrote(): void
   /** Whether the node's budget for input has room for this many more bytes. */
   hasRoom(bytes: number): boolean
   /** Calls `start` when the gate lets the statement pass. `isWrite` is null if only the text can tell. */
@@ -66,10 +70,6 @@ export class QueryProtocol implements ResultHost {
     this.#host = host
     this.#sql = sql
     this.out = host.out
-  }
-
-  get timeZone(): string {
-    return this.#sql.timeZone
   }
 
   get isFull(): boolean {
@@ -119,7 +119,14 @@ export class QueryProtocol implements ResultHost {
       this.out.message(ServerMessage.parameterStatus, name, value)
   }
 
-  wrote(): void {
+  writeRow(format: RowFormat | null, row: readonly Value[]): number {
+    const bytes = must(format, 'row format').writeRow(this.out, row, this.#sql.timeZone)
+    this.#host.wrote()
+    return bytes
+  }
+
+  writeTag(tag: string): void {
+    this.out.message(ServerMessage.commandComplete, tag)
     this.#host.wrote()
   }
 
@@ -199,7 +206,7 @@ export class QueryProtocol implements ResultHost {
     const syntaxBytes = statement === this.#lastBound ? 0 : SYNTAX_BYTES * statement.text.length
     const bytes = PORTAL_BYTES + input.size + VALUE_BYTES * statement.parameters.length + syntaxBytes
     this.#reserve(bytes)
-    const portal = new Portal(this, readBinding(input, statement, name, this.timeZone), bytes)
+    const portal = new Portal(this, readBinding(input, statement, name, this.#sql.timeZone), bytes)
     this.#lastBound = statement
     this.#portalBytes += bytes
     if (portalName === '') this.#unnamed = portal

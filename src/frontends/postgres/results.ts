@@ -3,7 +3,7 @@ import type { DescribedColumn, RunOutput, StatementRun } from '../../api/sql-con
 import { must } from '../../lib/assert.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { StatementBinding } from './bind.ts'
+import type { PortalBinding } from './bind.ts'
 import { MessageWriter, ServerMessage } from './message-writer.ts'
 import { ALL_TEXT, RowFormat } from './row-format.ts'
 
@@ -13,82 +13,68 @@ const NAME_BYTES = 160
 /** The connection, as its results see it. */
 export interface ResultHost {
   readonly out: MessageWriter
-  readonly timeZone: string
   /** The client is not reading, so no more rows may be produced. */
   readonly isFull: boolean
-  /** Sends the output if enough has accumulated. */
-  wrote(): void
+  /** Returns the size of the message. */
+  writeRow(format: RowFormat | null, row: readonly Value[]): number
+  writeTag(tag: string): void
   /** The run has answered the message that started or continued it. */
   answered(error: ErrorReport | null): void
   /** The run has ended after this much execution time. */
   worked(text: string, workMs: number): void
 }
 
-export abstract class ResultWriter implements RunOutput {
+export interface ResultWriter extends RunOutput {
   /** Null until the call that starts the run has returned. */
-  run: StatementRun | null = null
-  protected readonly host: ResultHost
-  protected format: RowFormat | null = null
-
-  constructor(host: ResultHost) {
-    this.host = host
-  }
-
-  get isFull(): boolean {
-    return this.host.isFull
-  }
-
-  abstract begin(columns: readonly DescribedColumn[], index: number): void
-  abstract end(error: ErrorReport | null, workMs: number): void
-
-  row(row: readonly Value[]): number {
-    const { host } = this
-    const bytes = must(this.format, 'row format').writeRow(host.out, row, host.timeZone)
-    host.wrote()
-    return bytes
-  }
-
-  complete(tag: string, _index: number): void {
-    this.host.out.message(ServerMessage.commandComplete, tag)
-    this.host.wrote()
-  }
-
-  notice(report: ErrorReport): void {
-    this.host.out.report(report)
-    this.host.wrote()
-  }
+  run: StatementRun | null
 }
 
 /** The results of a Query message, each with its own RowDescription. */
-export class QueryResults extends ResultWriter {
+export class QueryResults implements ResultWriter {
+  run: StatementRun | null = null
   readonly #text: string
+  readonly #host: ResultHost
+  #format: RowFormat | null = null
   #isEmpty = true
 
   constructor(host: ResultHost, text: string) {
-    super(host)
+    this.#host = host
     this.#text = text
   }
 
-  begin(columns: readonly DescribedColumn[]): void {
-    this.format = new RowFormat(columns, ALL_TEXT)
-    this.format.writeDescription(this.host.out)
+  get isFull(): boolean {
+    return this.#host.isFull
   }
 
-  override complete(tag: string, index: number): void {
+  begin(columns: readonly DescribedColumn[]): void {
+    this.#format = new RowFormat(columns, ALL_TEXT)
+    this.#format.writeDescription(this.#host.out)
+  }
+
+  row(row: readonly Value[]): number {
+    return this.#host.writeRow(this.#format, row)
+  }
+
+  complete(tag: string): void {
     this.#isEmpty = false
-    super.complete(tag, index)
+    this.#host.writeTag(tag)
+  }
+
+  notice(report: ErrorReport): void {
+    this.#host.out.report(report)
   }
 
   end(error: ErrorReport | null, workMs: number): void {
-    if (error === null && this.#isEmpty) this.host.out.message(ServerMessage.emptyQuery)
-    this.host.worked(this.#text, workMs)
-    this.host.answered(error)
+    if (error === null && this.#isEmpty) this.#host.out.message(ServerMessage.emptyQuery)
+    this.#host.worked(this.#text, workMs)
+    this.#host.answered(error)
   }
 }
 
 /** A portal: a bound statement and the state of its run. Each Execute message fetches some or all of its rows. */
-export class Portal extends ResultWriter {
-  readonly binding: StatementBinding
+export class Portal implements ResultWriter {
+  run: StatementRun | null = null
+  readonly binding: PortalBinding
   /** The memory that it is charged for. */
   readonly bytes: number
   /** `deferred`: it is part of a batch. `suspended`: it has reached the row limit of its last Execute. */
@@ -97,18 +83,20 @@ export class Portal extends ResultWriter {
   isInBatch = false
   /** The command tag once it is done. */
   tag = ''
+  readonly #host: ResultHost
+  #format: RowFormat | null = null
   #limit = 0
   #fetched = 0
   #wasSuspended = false
 
-  constructor(host: ResultHost, binding: StatementBinding, bytes: number) {
-    super(host)
+  constructor(host: ResultHost, binding: PortalBinding, bytes: number) {
+    this.#host = host
     this.binding = binding
     this.bytes = bytes
   }
 
-  override get isFull(): boolean {
-    return this.state === 'suspended' || (this.state === 'running' && this.host.isFull)
+  get isFull(): boolean {
+    return this.state === 'suspended' || (this.state === 'running' && this.#host.isFull)
   }
 
   get isSuspended(): boolean {
@@ -130,29 +118,33 @@ export class Portal extends ResultWriter {
   }
 
   begin(columns: readonly DescribedColumn[]): void {
-    this.format = this.binding.format?.forColumns(columns) ?? null
+    this.#format = this.binding.format?.forColumns(columns) ?? null
   }
 
-  override row(row: readonly Value[]): number {
-    const bytes = super.row(row)
+  row(row: readonly Value[]): number {
+    const bytes = this.#host.writeRow(this.#format, row)
     if (++this.#fetched !== this.#limit) return bytes
     this.state = 'suspended'
-    this.host.out.message(ServerMessage.portalSuspended)
-    this.host.answered(null)
+    this.#host.out.message(ServerMessage.portalSuspended)
+    this.#host.answered(null)
     return bytes
   }
 
-  override complete(tag: string, index: number): void {
+  complete(tag: string): void {
     if (this.state !== 'running') return
     this.tag = tag
-    super.complete(this.#wasSuspended ? withRowCount(tag, this.#fetched) : tag, index)
+    this.#host.writeTag(this.#wasSuspended ? withRowCount(tag, this.#fetched) : tag)
+  }
+
+  notice(report: ErrorReport): void {
+    this.#host.out.report(report)
   }
 
   end(error: ErrorReport | null, workMs: number): void {
-    this.host.worked(this.binding.statement.text, workMs)
+    this.#host.worked(this.binding.statement.text, workMs)
     if (this.state !== 'running') return
     this.state = 'done'
-    this.host.answered(error)
+    this.#host.answered(error)
   }
 }
 
@@ -174,23 +166,34 @@ interface DeferredExecute {
  * are handled as they arrive, but their replies wait here, and are sent in order among the results. After an error the
  * client must see the remaining messages as skipped, so their replies are dropped.
  */
-export class DeferredBatch extends ResultWriter {
+export class DeferredBatch implements ResultWriter {
+  run: StatementRun | null = null
   readonly replies = new MessageWriter()
   /** The statements that were prepared since the batch began. */
   readonly #parsed: string[] = []
   /** The memory of its portals and names. */
   bytes = 0
   readonly #executes: DeferredExecute[] = []
+  readonly #host: ResultHost
+  #format: RowFormat | null = null
   /** The index of the first statement that has not completed. */
   #next = 0
   #repliesSent = 0
   #rowsLeft = Number.POSITIVE_INFINITY
 
+  constructor(host: ResultHost) {
+    this.#host = host
+  }
+
+  get isFull(): boolean {
+    return this.#host.isFull
+  }
+
   get size(): number {
     return this.#executes.length
   }
 
-  get statements(): StatementBinding[] {
+  get statements(): PortalBinding[] {
     return this.#executes.map(({ portal }) => portal.binding)
   }
 
@@ -219,36 +222,40 @@ export class DeferredBatch extends ResultWriter {
   begin(columns: readonly DescribedColumn[], index: number): void {
     const { portal, limit } = must(this.#executes[index], 'deferred statement')
     this.#sendRepliesBefore(index)
-    this.format = portal.binding.format?.forColumns(columns) ?? null
+    this.#format = portal.binding.format?.forColumns(columns) ?? null
     if (limit > 0) this.#rowsLeft = limit
   }
 
   /** Rows beyond a limit are dropped, because the portal ends with the transaction. */
-  override row(row: readonly Value[]): number {
-    return this.#rowsLeft-- > 0 ? super.row(row) : 0
+  row(row: readonly Value[]): number {
+    return this.#rowsLeft-- > 0 ? this.#host.writeRow(this.#format, row) : 0
   }
 
-  override complete(tag: string, index: number): void {
+  complete(tag: string, index: number): void {
     const { portal } = must(this.#executes[index], 'deferred statement')
     this.#sendRepliesBefore(index)
     if (this.#rowsLeft > 0) {
-      super.complete(tag, index)
+      this.#host.writeTag(tag)
       portal.tag = tag
       portal.state = 'done'
-    } else this.host.out.message(ServerMessage.portalSuspended)
+    } else this.#host.out.message(ServerMessage.portalSuspended)
     this.#rowsLeft = Number.POSITIVE_INFINITY
     this.#next = index + 1
   }
 
+  notice(report: ErrorReport): void {
+    this.#host.out.report(report)
+  }
+
   end(error: ErrorReport | null, workMs: number): void {
     this.#sendRepliesBefore(this.#next)
-    this.host.worked(this.#executes[0]?.portal.binding.statement.text ?? '', workMs)
-    this.host.answered(error)
+    this.#host.worked(this.#executes[0]?.portal.binding.statement.text ?? '', workMs)
+    this.#host.answered(error)
   }
 
   #sendRepliesBefore(index: number): void {
     const end = this.#executes[index]?.repliesBefore ?? this.replies.length
-    if (end > this.#repliesSent) this.host.out.raw(this.replies.view(this.#repliesSent, end))
+    if (end > this.#repliesSent) this.#host.out.raw(this.replies.view(this.#repliesSent, end))
     this.#repliesSent = end
   }
 }
