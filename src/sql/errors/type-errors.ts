@@ -34,5 +34,6 @@ export const typeErrors = {
   NO_COMPARISON: { number: 809, state: '42883', text: 'could not identify {0} operator for type {1}' },
   RESULT_OUT_OF_RANGE: { number: 810, state: '22003', text: '{0} is out of range' },
   INVALID_BUCKETS: { number: 811, state: '2201G', text: '{0}' },
+  NULL_THRESHOLD: { number: 813, state: '22004', text: 'thresholds array must not contain NULLs' },
   CANNOT_CONVERT: { number: 812, state: '42846', text: '{0} could not convert type {1} to {2}' },
 } as const satisfies SqlErrorSpecs

@@ -13,12 +13,21 @@ import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
 import { bindSetCall } from './bind-set-call.ts'
-import { callOf, castArguments, dialectOf, isRowIndependent, refuseCall, resultOf } from './call.ts'
+import {
+  callOf,
+  castArguments,
+  coerceForComparison,
+  dialectOf,
+  isRowIndependent,
+  refuseCall,
+  resultOf,
+} from './call.ts'
 import { bindAsPath, withOneJsonType } from './classic-json.ts'
 import { coerce } from './coerce.ts'
 import type { CallExpression, Expression } from './expression.ts'
 import type { StatementInputs } from './inputs.ts'
 import { comparable, withText } from './json-operands.ts'
+import { nullIfType } from './postgres-comparison.ts'
 import type { Binder, CallSyntax } from './scope.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
 import { bindArgument } from './whole-row.ts'
@@ -53,6 +62,11 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
     i === 1 && /^jsonb?_set$/.test(name) ? bindAsPath(binder, arg) : bindArgument(binder, name, arg),
   )
   const bound = withOneJsonType(binder, name, given)
+  if (name === 'nullif' && dialect === 'postgres' && bound.length === 2) {
+    const operands = coerceForComparison(bound, '=', at, inputs)
+    const type = nullIfType(must(bound[0], 'argument').type, must(operands[0], 'operand').type)
+    return { kind: 'call', type, function: must(callees[0], 'NULLIF').number, args: operands, at }
+  }
   const call =
     callOf(functionsNamed(name, dialectOf(bound, inputs)), bound, at, inputs) ??
     castByName(name, bound, at, inputs) ??

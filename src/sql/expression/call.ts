@@ -73,7 +73,8 @@ export function callOperator(
     const declared = dialect === 'postgres' ? withoutModifiers(asPostgresType(known.type)) : known.type
     const type = declared.kind === 'text' ? TEXT : declared
     const assumed = args.map(() => type)
-    const found = resolve(callees, assumed, inputs)
+    const hasExact = callees.some(({ signatures }) => signatures.some((one) => isExactly(one, assumed)))
+    const found = hasExact ? resolve(callees, assumed, inputs) : null
     if (found !== null && isExactly(found.signature, assumed)) {
       const typed = args.map((arg) => (arg.type.kind === 'unknown' ? literalAs(arg, type, inputs) : arg))
       return callOf([found.callee], typed, at, inputs) ?? refuseOperator(name, args, at, inputs)

@@ -30,8 +30,8 @@ export function comparedOperands(
 function operandType(types: readonly SqlType[]): SqlType | null {
   const common = postgresCommonType(types, isSameType)
   if (common === null || !isComparable(common) || !types.every((type) => canCast(type, common, 'implicit'))) {
-    // "char" has a category of its own, but is cast to text implicitly.
-    return types.every(({ kind }) => kind === 'text' || kind === 'unknown') ? TEXT : null
+    // "char" and time are cast implicitly to a type of another category.
+    return [TEXT, INTERVAL].find((target) => types.every((type) => canCast(type, target, 'implicit'))) ?? null
   }
   const type = withoutModifiers(common.kind === 'embedding' ? common : asPostgresType(common))
   const known = types
@@ -51,6 +51,7 @@ function operandType(types: readonly SqlType[]): SqlType | null {
   return isUniform && type.variant !== 'varchar' ? type : TEXT
 }
 
+const INTERVAL: SqlType = { kind: 'interval' }
 const INTEGERS = ['smallint', 'int', 'bigint']
 
 function isComparedAsIs(from: SqlType, to: SqlType, { environment }: StatementInputs): boolean {
@@ -72,4 +73,11 @@ function fitsDecimal(arg: Expression, { precision, scale }: DecimalType, inputs:
     return whole !== undefined && whole.length <= precision - scale && fraction.length <= scale
   }
   return assume(inputs, arg.index, fits) === true
+}
+
+/** NULLIF returns its first argument, as the operator = has received it. */
+export function nullIfType(given: SqlType, compared: SqlType): SqlType {
+  if (given.kind === 'real') return given
+  if (compared.kind === 'text' && compared.variant === 'varchar') return TEXT
+  return compared.kind === 'embedding' ? compared : asPostgresType(compared)
 }

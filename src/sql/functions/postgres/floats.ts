@@ -6,7 +6,6 @@ import { checkRange } from '../../types/integer.ts'
 import type { Integer } from '../../types/value.ts'
 import {
   cosine,
-  cotangent,
   cubeRoot,
   exponential,
   hyperbolicCosine,
@@ -169,7 +168,7 @@ export const floatFunctions: readonly SqlFunction[] = [
   unary(1053, 'sin', sine, Number.isFinite),
   unary(1054, 'cos', cosine, Number.isFinite),
   unary(1055, 'tan', tangent, Number.isFinite),
-  unary(1056, 'cot', cotangent, Number.isFinite),
+  unary(1056, 'cot', (x) => 1 / tangent(x), Number.isFinite),
   unary(1057, 'asin', inverseSine, isUnit),
   unary(1058, 'acos', inverseCosine, isUnit),
   unary(1059, 'sinh', hyperbolicSine),

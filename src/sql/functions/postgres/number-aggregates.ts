@@ -83,6 +83,28 @@ function meanOf({ type: { kind } }: Call): () => Collector {
   return () => new ExactCollector(({ sum, count }) => numericQuotient(sum, wholeNumeric(count)))
 }
 
+/** An infinite input makes the variance NaN, whereas an overflow is an error. */
+class CheckedVariance extends Variance {
+  #isFinite = true
+
+  override add(value: Value): void {
+    this.#isFinite &&= Number.isFinite(value)
+    super.add(value)
+  }
+
+  override merge(other: this): void {
+    this.#isFinite &&= other.#isFinite
+    super.merge(other)
+  }
+
+  override result(): Value {
+    const result = super.result()
+    if (result === null || !this.#isFinite) return result === null ? null : Number.NaN
+    if (!Number.isFinite(result)) throw new SqlFailure('FLOAT_OUT_OF_RANGE', ['overflow'])
+    return result
+  }
+}
+
 const NUMBERS = 'whole -> numeric, numeric -> numeric, double -> double'
 
 /** `lost` is the number of degrees of freedom that the estimate loses: 1 for a sample. */
@@ -106,7 +128,7 @@ function variance(called: string, lost: 0 | 1, isDeviation: boolean): AggregateF
     NUMBERS,
     ({ type }) =>
       () =>
-        type.kind === 'double' ? new Variance(ofDoubles) : new ExactCollector(exactly, true),
+        type.kind === 'double' ? new CheckedVariance(ofDoubles) : new ExactCollector(exactly, true),
   )
 }
 

@@ -1,6 +1,8 @@
 /** Functions of the `postgres` dialect: numbers, addresses, enums and casts. */
 
 import { must } from '../../../lib/assert.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import { compareValues } from '../../types/compare.ts'
 import { checkRange, type IntegerKind, remainderOfIntegers, subtractIntegers } from '../../types/integer.ts'
 import type { EnumType } from '../../types/sql-type.ts'
 import type { Integer, Value } from '../../types/value.ts'
@@ -34,6 +36,18 @@ function between(all: readonly number[], bounds: readonly Value[]): Value {
   return all.filter((value) => value >= (first ?? value) && value <= (last ?? value))
 }
 
+/** The number of thresholds that `value` has reached. They must be sorted. */
+function bucketAmong(value: Value, thresholds: readonly Value[]): number {
+  if (thresholds.includes(null)) throw new SqlFailure('NULL_THRESHOLD')
+  let [low, high] = [0, thresholds.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (compareValues(value, thresholds[middle] as Value) < 0) high = middle
+    else low = middle + 1
+  }
+  return low
+}
+
 /** A stored expression would miss the labels that are added later. */
 const ofLabels = { isFrozen: false, steps: { call: 20_000 } }
 
@@ -58,6 +72,9 @@ const others: readonly SqlFunction[] = [
     'any* -> int',
     nonStrict((values) => values.filter((value) => value !== null).length),
   ),
+  define(1118, 'width_bucket', 'anycompatible anycompatiblearray -> int', strict(bucketAmong), {
+    steps: { call: 5_000, character: 40 },
+  }),
   define(
     1115,
     'enum_first',

@@ -40,8 +40,12 @@ function contextOf(from: SqlType, to: SqlType): CastContext | null {
   if (from.kind === 'unknown') return 'implicit'
   if (from.kind === 'array' && to.kind === 'array') return contextOf(from.element, to.element)
   if (from.kind === 'enum' && to.kind === 'enum') return from.oid === to.oid ? 'implicit' : null
-  if (from.kind === 'text' && to.kind === 'text')
-    return to.variant === 'char' && from.variant !== 'char' ? 'assignment' : 'implicit'
+  if (from.kind === 'text' && to.kind === 'text') {
+    if (to.variant === undefined || to.variant === from.variant) return 'implicit'
+    return to.variant === 'char' || from.variant === 'char' || from.variant === 'name'
+      ? 'assignment'
+      : 'implicit'
+  }
   if (from.kind === 'record')
     return to.kind === 'text' ? 'assignment' : hasSameFields(from, to) ? 'implicit' : null
   if (from.kind === to.kind) return 'implicit'
