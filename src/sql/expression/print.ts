@@ -11,6 +11,7 @@ import { printValue, typeText } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type { CallExpression, Expression } from './expression.ts'
+import { containerTexts } from './print-containers.ts'
 import { writtenArguments } from './session-zone.ts'
 
 /** The text to print in place of a value that is not known, such as $1. */
@@ -133,6 +134,7 @@ const forms: ReadonlyMap<number, (args: readonly string[], call: CallExpression)
   [FUNCTION.array, (items: readonly string[]) => `ARRAY[${items.join(', ')}]`],
   ...[...CASTS].map((number) => [number, printCast] as const),
   [FUNCTION.castWhole, printCast],
+  ...containerTexts,
   [
     FUNCTION.tryCast,
     ([operand]: readonly string[], { type }: CallExpression) => `TRY_CAST(${operand} AS ${typeText(type)})`,
