@@ -14,6 +14,7 @@ import { bindOperands } from './classic-json.ts'
 import { BOOLEAN, condition, resolveUnknown, STRUCTURED, UNKNOWN } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { assume } from './inputs.ts'
+import { compareLocal } from './local-comparison.ts'
 import type { Binder } from './scope.ts'
 
 type RowSyntax = Extract<ExpressionSyntax, { readonly kind: 'array' | 'row' }>
@@ -62,7 +63,12 @@ export function bindComparison(
     return binder.subquery({ kind: 'row', operand: left, comparison: number, query: right.query, at })
   }
   const [a, b] = bindOperands(binder, '=', left, right) as [Expression, Expression]
-  return compare(binder, number, a, b, at)
+  return comparisonOf(binder, number, a, b, at)
+}
+
+/** Like compare(), but the result may be any equivalent condition. */
+export function comparisonOf(...args: Parameters<typeof compare>): Expression {
+  return compareLocal(...args) ?? compare(...args)
 }
 
 /** Two lists are compared item by item, unless the number of their items depends on a table. */

@@ -22,6 +22,7 @@ import {
   bindQuantified,
   compare,
   comparisonNumbers,
+  comparisonOf,
   negated,
   negativeForm,
 } from './bind-comparison.ts'
@@ -269,8 +270,8 @@ class ExpressionBinder implements Binder {
       ? [FUNCTION.less, FUNCTION.greater]
       : [FUNCTION.greaterOrEqual, FUNCTION.lessOrEqual]
     return condition(isNegated ? FUNCTION.or : FUNCTION.and, [
-      compare(this, from, value, this.bind(low), at),
-      compare(this, to, again, this.bind(high), at),
+      comparisonOf(this, from, value, this.bind(low), at),
+      comparisonOf(this, to, again, this.bind(high), at),
     ])
   }
 

@@ -28,7 +28,7 @@ export function planTarget(
   if (where === null) return targetOf(table, null)
   const bound = bindCondition(where, scope)
   const named: Expression[] = [...hoisted]
-  const planned = targetOf(table, hoist(bound, named), where.at)
+  const planned = targetOf(table, hoist(bound, named, !isFrozen(bound)), where.at)
   if (planned.access.keys === null) {
     // Q7: a search condition uses the time of the search, wherever it is evaluated.
     return targetOf(table, hoist(bound, hoisted, true), where.at)

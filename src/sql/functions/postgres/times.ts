@@ -36,6 +36,7 @@ import {
   strict,
 } from '../function.ts'
 import type { FunctionSet } from './function-set.ts'
+import { localBounds } from './local-bounds.ts'
 import { ageOf, timeArithmetic } from './time-arithmetic.ts'
 import { timeFields } from './time-fields.ts'
 import { timeFormats } from './time-format.ts'
@@ -234,6 +235,6 @@ const hides = [
 
 export const timeSet: FunctionSet = {
   title: 'Times',
-  functions: [...timeArithmetic, ...timeFields, ...functions, ...timeFormats],
+  functions: [...timeArithmetic, ...timeFields, ...functions, ...timeFormats, ...localBounds],
   hides,
 }

@@ -92,8 +92,27 @@ const CALENDAR_CYCLE = 146_097 * DAY_SECONDS
 /** The limit on the cached periods of all zones together. One zone has at most 85 000. */
 const CACHED_PERIODS = 200_000
 
-/** A period's offset, or its offsets before and from the time at which it changes. */
-type ZonePeriod = number | { readonly before: number; readonly change: number; readonly after: number }
+/** The offsets before and from the time of a change. */
+interface OffsetChange {
+  readonly before: number
+  readonly change: number
+  readonly after: number
+}
+
+/** A period without a change is just its offset. */
+type ZonePeriod = number | OffsetChange
+
+/** The times must be at most one period apart. Without a change, both offsets are equal. */
+export function changeBetween(offsetAt: TimeZone['offsetAt'], from: number, to: number): OffsetChange {
+  let [low, high] = [from, to]
+  const [before, after] = [offsetAt(low), offsetAt(high)]
+  while (before !== after && high - low > 1) {
+    const middle = Math.floor((low + high) / 2)
+    if (offsetAt(middle) === before) low = middle
+    else high = middle
+  }
+  return { before, change: high, after }
+}
 
 const periods = new Map<number, ZonePeriod>()
 const namedZones = new Map<string, TimeZone>()
@@ -139,15 +158,8 @@ class NamedZone implements TimeZone {
   }
 
   #periodFrom(start: number): ZonePeriod {
-    let [low, high] = [start, start + PERIOD]
-    const [before, after] = [this.#lookUp(low), this.#lookUp(high)]
-    if (before === after) return before
-    while (high - low > 1) {
-      const middle = Math.floor((low + high) / 2)
-      if (this.#lookUp(middle) === before) low = middle
-      else high = middle
-    }
-    return { before, change: high, after }
+    const found = changeBetween((utc) => this.#lookUp(utc), start, start + PERIOD)
+    return found.before === found.after ? found.before : found
   }
 
   #lookUp(utc: number): number {
