@@ -13,6 +13,8 @@ import type { ErrorCode } from '../protocol/errors.ts'
 import type { SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
+import { hasDatabase, schemaName } from '../sql/schema/namespace-names.ts'
+import { lookUpNamespace } from '../sql/schema/resolver.ts'
 import { auditNoteOf } from './accounts/audit-notes.ts'
 import { type Actor, actorOf, isUnchanged } from './actor.ts'
 import { authorizeStatement, checkOwned, redactFailure } from './authorization.ts'
@@ -275,7 +277,7 @@ export class RequestRun {
       const { text } = statement.name
       if (this.#request.dialect === 'postgres')
         changeSettings(session, [{ name: 'search_path', values: [text], isLocal: false }])
-      else this.#namespace = this.#host.group.state.tables.catalogue.namespace(text)?.name ?? text
+      else this.#namespace = this.#namespaceNamed(text) ?? text
     }
     if (this.#ownsSession) session.endTransaction(true)
     this.#at += step.length
@@ -360,11 +362,23 @@ export class RequestRun {
 
   #use(name: string, onOutcome: OnOutcome): void {
     this.#attempt((_actor, done) => {
-      const namespace = this.#host.group.state.tables.catalogue.namespace(name)
+      const namespace = this.#namespaceNamed(name)
       if (namespace === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [name])
-      const message = `Namespace switched to '${namespace.name}'`
+      const message = `Namespace switched to '${namespace}'`
       done({ kind: 'results', results: [{ kind: 'done', message, count: 0 }] })
     }, onOutcome)
+  }
+
+  /** The name as it is stored, or in `postgres` as the database knows the schema. Null if there is none. */
+  #namespaceNamed(name: string): string | null {
+    const resolution = {
+      catalogue: this.#host.group.state.tables.catalogue,
+      environment: this.#environment(),
+    }
+    const found = lookUpNamespace(resolution, name)?.name ?? null
+    return found === null || resolution.environment.dialect === 'classic'
+      ? found
+      : schemaName(resolution.catalogue, found)
   }
 
   /** Resolves impersonation and authorizes the statement. Throws SqlFailure if it is denied. */
@@ -373,6 +387,8 @@ export class RequestRun {
     const effective = effectiveStatement(given, caller, this.#impersonated, this.#request.address ?? '')
     const { statement } = effective.parsed
     const resolution = { catalogue, namespace, environment: this.#environment(namespace) }
+    const { database } = resolution.environment
+    if (!hasDatabase(catalogue, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database])
     if (effective.note !== null) checkOwned(statement, resolution)
     authorizeStatement(effective.actor, statement, resolution, isEarly)
     return effective

@@ -1,6 +1,8 @@
 /** Restore of the rows of one table whose primary keys are absent from the running cluster. */
 import { randomUUID } from 'node:crypto'
 import { printName } from '../../sql/expression/print.ts'
+import { dialectOf } from '../../sql/schema/object-ddl.ts'
+import { type RowsTarget, targetFor } from '../sql/infinity.ts'
 import type { RestoreTableName } from './current-tables.ts'
 import { tableName } from './ddl.ts'
 import type { MatchedColumn } from './matched-table.ts'
@@ -22,6 +24,7 @@ export type RowTexts = readonly (string | null)[]
 export class MissingRows {
   readonly #task: TableTask
   readonly #table: string
+  readonly #targetFor: (rows: readonly RowTexts[]) => RowsTarget
   readonly #columns: readonly string[]
   /** The indexes of the primary key columns. */
   readonly #keys: readonly number[]
@@ -37,6 +40,8 @@ export class MissingRows {
   ) {
     this.#task = task
     this.#table = tableName(table)
+    const types = columns.map(({ column }) => column.type)
+    this.#targetFor = (rows) => targetFor(table, types, rows)
     this.#columns = columns.map(({ name }) => printName(name))
     this.#keys = columns.flatMap(({ column: { id } }, column) => (primaryKey.includes(id) ? [column] : []))
   }
@@ -83,8 +88,11 @@ export class MissingRows {
       return `${this.#columns[column]} IN (${placeholders.join(', ')})`
     })
     const names = this.#keys.map((column) => `CAST(${this.#columns[column]} AS TEXT)`)
-    const text = `SELECT ${names.join(', ')} FROM ${this.#table} WHERE ${conditions.join(' AND ')}`
-    const there = new Set((await this.#task.sql.rows(text, params)).map((key) => JSON.stringify(key)))
+    const target = this.#targetFor(rows)
+    const text = `SELECT ${names.join(', ')} FROM ${target.table} WHERE ${conditions.join(' AND ')}`
+    const there = new Set(
+      (await this.#task.sql.rows(text, params, dialectOf(target))).map((key) => JSON.stringify(key)),
+    )
     return rows.filter((row) => !there.has(JSON.stringify(this.#keys.map((column) => row[column]))))
   }
 
@@ -101,12 +109,14 @@ export class MissingRows {
       const placeholders = this.#columns.map((__, i) => `$${row * width + i + 1}`)
       return `(${placeholders.join(', ')})`
     })
-    const head = `INSERT INTO ${this.#table} (${this.#columns.join(', ')}) OVERRIDING SYSTEM VALUE VALUES `
+    const target = this.#targetFor(rows)
+    const head = `INSERT INTO ${target.table} (${this.#columns.join(', ')}) OVERRIDING SYSTEM VALUE VALUES `
     // The idempotency key keeps a retry from duplicating rows that have no primary key.
     const outcome = await sql.run(
       `${head}${tuples.join(', ')} ON CONFLICT DO NOTHING`,
       rows.flat(),
       randomUUID(),
+      dialectOf(target),
     )
     if (outcome.kind === 'done') {
       const inserted = outcome.results.find(({ message }) => message?.startsWith('Inserted'))?.row_count ?? 0

@@ -38,8 +38,12 @@ export class SqlLink {
   }
 
   /** Runs a query whose columns are all text, and returns its rows. */
-  async rows(sql: string, params: readonly string[] = []): Promise<readonly (readonly (string | null)[])[]> {
-    const outcome = await this.run(sql, params)
+  async rows(
+    sql: string,
+    params: readonly string[] = [],
+    choice: DialectChoice = {},
+  ): Promise<readonly (readonly (string | null)[])[]> {
+    const outcome = await this.run(sql, params, '', choice)
     if (outcome.kind === 'refused')
       throw new CliError(exitCodes.failed, `The cluster rejected a query: ${outcome.reason}`)
     return (outcome.results[0]?.rows ?? []) as readonly (readonly (string | null)[])[]

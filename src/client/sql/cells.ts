@@ -37,13 +37,23 @@ export function exactInteger(cell: Json): bigint {
   return BigInt(Number.isSafeInteger(cell) ? (cell as number) : writeJson(cell))
 }
 
-function dateOfMicros(cell: Json): Date {
+/** `infinity` and `-infinity` are the greatest and the least integer of a type's width. Null for any other value. */
+export function infinityIn(value: bigint, bits: 32 | 64): 'infinity' | '-infinity' | null {
+  const limit = 1n << BigInt(bits - 1)
+  return value === limit - 1n ? 'infinity' : value === -limit ? '-infinity' : null
+}
+
+/** As in node-postgres, an infinite timestamp is an infinite number. */
+function dateOfMicros(cell: Json): Date | number {
   const micros = exactInteger(cell)
+  if (infinityIn(micros, 64) !== null) return Number(micros) * Number.POSITIVE_INFINITY
   return new Date(Number((micros < 0n ? micros - 999n : micros) / 1_000n))
 }
 
 /** A SQL date can lie past the last Date, so it is formatted in an earlier cycle. */
 function dateText(days: number): string {
+  const infinity = infinityIn(BigInt(days), 32)
+  if (infinity !== null) return infinity
   const cycles = Math.floor(days / CYCLE_DAYS)
   const text = new Date((days - cycles * CYCLE_DAYS) * DAY_MS).toISOString()
   const year = Number(text.slice(0, 4)) + 400 * cycles

@@ -5,6 +5,7 @@ import {
   type ColumnJson,
   columnsOf,
   exactInteger,
+  infinityIn,
   parseRows,
   rowOf,
 } from '../../client/sql/cells.ts'
@@ -94,6 +95,8 @@ function arrayText(element: Column, cells: readonly unknown[]): string {
 }
 
 function timestampText(micros: bigint): string {
+  const infinity = infinityIn(micros, 64)
+  if (infinity !== null) return infinity
   const time = ((micros % DAY_MICROS) + DAY_MICROS) % DAY_MICROS
   const date = calendarText('Date', Number((micros - time) / DAY_MICROS))
   return `${date} ${calendarText('Time', Number(time))}Z`

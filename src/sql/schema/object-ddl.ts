@@ -212,11 +212,22 @@ export class SchemaDdl {
     return this.#member(sequence, [create, ...commentOn(target, comment)])
   }
 
+  /** The text of a view qualifies its tables, but not its enums and sequences. USE sets a path of one schema. */
+  #inSearchPath({ dependsOn, searchPath }: ViewDefinition, create: string): string {
+    const schemas = dependsOn.flatMap(({ oid }) => {
+      const object = this.#catalogue.objectByOid(oid)
+      return object === null || object.kind === 'view' ? [] : [schemaName(this.#catalogue, object.namespace)]
+    })
+    const schema = searchPath.find((name) => schemas.includes(name)) ?? PUBLIC_SCHEMA
+    return schema === PUBLIC_SCHEMA ? create : `USE ${printName(schema)}; ${create}\n; USE ${PUBLIC_SCHEMA}`
+  }
+
   #view(view: ViewDefinition): ObjectDdl {
     const { queryDialect: dialect, columns, comment } = view
     const name = new DdlPrinter(this.#catalogue, dialect).qualified(view)
+    const create = `CREATE VIEW ${name} (${columns.map((column) => printName(column.name)).join(', ')}) AS ${viewText(this.#catalogue, view)}`
     const statements = [
-      `CREATE VIEW ${name} (${columns.map((column) => printName(column.name)).join(', ')}) AS ${viewText(this.#catalogue, view)}`,
+      this.#inSearchPath(view, create),
       ...commentOn(`VIEW ${name}`, comment),
       ...columns.flatMap((column) => commentOn(`COLUMN ${name}.${printName(column.name)}`, column.comment)),
     ]

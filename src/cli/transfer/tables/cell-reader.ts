@@ -3,9 +3,13 @@ import { isUtf8 } from 'node:buffer'
 import { type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { castValue } from '../../../sql/types/cast.ts'
+import { isPostgresOnly } from '../../../sql/types/postgres/cast-rules.ts'
+import { readPostgresText } from '../../../sql/types/postgres/text-form.ts'
 import { typeText } from '../../../sql/types/print.ts'
 import type { SqlType, TypeKind } from '../../../sql/types/sql-type.ts'
+import type { Value } from '../../../sql/types/value.ts'
 import { listText } from '../../sql/cells.ts'
+import { isInfinite } from '../../sql/infinity.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
 import { jsonText } from '../files/json-lines.ts'
 import { type FileCell, isJsonCell } from '../files/rows.ts'
@@ -59,7 +63,7 @@ export function readCell(
     // A JSON number does not depend on the locale.
     const isLocalized = typeof cell === 'string' || (isJsonCell(cell) && cell.json.startsWith('"'))
     const text = normalizeLiteral(given, type, isLocalized ? locale : {})
-    castValue(text, TEXT_TYPE, type)
+    valueOfText(text, type)
     return text
   } catch (error) {
     if (error instanceof BadInput) throw new BadInput(`column ${name}: ${error.message}`, error.remedy)
@@ -70,6 +74,13 @@ export function readCell(
       remedyFor(given.trim(), type),
     )
   }
+}
+
+/** Throws SqlFailure if `text` is no value of the type. */
+export function valueOfText(text: SqlText, type: SqlType): Value {
+  if (text === null) return null
+  const isPostgres = isPostgresOnly(type) || isInfinite(text, type)
+  return isPostgres ? readPostgresText(text, type, 'UTC') : castValue(text, TEXT_TYPE, type)
 }
 
 function givenText(

@@ -2,7 +2,9 @@
 
 import { limits } from '../../../protocol/limits.ts'
 import { printName, printText } from '../../../sql/expression/print.ts'
+import { dialectOf } from '../../../sql/schema/object-ddl.ts'
 import { usageError } from '../../exit.ts'
+import { targetFor } from '../../sql/infinity.ts'
 import { BadInput, mapRecords, quoteValue, withInputPosition } from '../bad-input.ts'
 import { NULL_MARK, openCsv } from '../files/csv.ts'
 import type { ImportInput } from '../files/input.ts'
@@ -14,8 +16,14 @@ import type { ConflictRule, ImportOptions, TransferKind } from '../options.ts'
 import { type TransferTask, unlessStopped } from '../task.ts'
 import { RowMapper, type TableRow } from './row-reader.ts'
 import { createTable, inferTable } from './schema-inference.ts'
-import { runSql, SqlState, type SqlText, type TransferSqlResult } from './sql-requests.ts'
-import { describeTable, findTable, namesText, type TransferTable, tableNamed, tableText } from './table.ts'
+import {
+  runSql,
+  SqlState,
+  type SqlText,
+  type TransferSqlRequest,
+  type TransferSqlResult,
+} from './sql-requests.ts'
+import { describeTable, findTable, namesText, type TransferTable, tableNamed } from './table.ts'
 
 /** Statements are bounded, because a node does nothing else while it applies one. */
 const STATEMENT_ROWS = 1_000
@@ -156,27 +164,35 @@ class InsertSink implements ImportSink<TableRow> {
 
   #write(rows: readonly TableRow[]): Promise<TransferSqlResult> {
     const params: SqlText[] = []
-    const sql = this.#insert(rows, (value) => `$${params.push(value)}`)
-    return runSql(this.#task.link, { sql, params }, 'once')
+    const request = this.#insert(rows, (value) => `$${params.push(value)}`)
+    return runSql(this.#task.link, { ...request, params }, 'once')
   }
 
   /** Returns null if the rows cannot be tried. Uses literals, since only single statements take parameters. */
   async #try(rows: readonly TableRow[]): Promise<TransferSqlResult | null> {
     if (!this.#tableExists) return null
-    const sql = `BEGIN; ${this.#insert(rows, (value) => (value === null ? 'NULL' : printText(value)))}; ROLLBACK`
-    return Buffer.byteLength(sql) > limits.sqlBytes ? null : runSql(this.#task.link, { sql }, 'read')
+    const request = this.#insert(rows, (value) => (value === null ? 'NULL' : printText(value)))
+    const sql = `BEGIN; ${request.sql}; ROLLBACK`
+    return Buffer.byteLength(sql) > limits.sqlBytes
+      ? null
+      : runSql(this.#task.link, { ...request, sql }, 'read')
   }
 
-  #insert(rows: readonly TableRow[], textOf: (value: SqlText) => string): string {
+  #insert(rows: readonly TableRow[], textOf: (value: SqlText) => string): TransferSqlRequest {
     const table = this.#table
+    const target = targetFor(
+      table,
+      table.columns.map(({ type }) => type),
+      rows.map(({ values }) => values),
+    )
     const indexes = [...new Set([...new Set(rows.map(({ given }) => given))].flat())]
     const names = indexes.map((index) => table.columns[index]?.name ?? '')
     const tuples = rows.map(({ values }) => {
       const texts = indexes.map((index) => (values[index] === undefined ? 'DEFAULT' : textOf(values[index])))
       return `(${texts.join(',')})`
     })
-    const head = `INSERT INTO ${tableText(table)} (${namesText(names)}) OVERRIDING SYSTEM VALUE`
-    return `${head} VALUES ${tuples.join(',')}${this.#conflictText(names)}`
+    const head = `INSERT INTO ${target.table} (${namesText(names)}) OVERRIDING SYSTEM VALUE`
+    return { sql: `${head} VALUES ${tuples.join(',')}${this.#conflictText(names)}`, ...dialectOf(target) }
   }
 
   #conflictText(names: readonly string[]): string {

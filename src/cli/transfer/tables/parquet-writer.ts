@@ -3,10 +3,9 @@ import type { DecodedArray } from 'hyparquet'
 import { ByteWriter, ParquetWriter } from 'hyparquet-writer'
 import { columnsOf, type FileColumn, schemaOf } from '../../../query/parquet/writer/columns.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
-import { castValue } from '../../../sql/types/cast.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { ExportContent } from '../files/output.ts'
-import { TEXT_TYPE } from './cell-reader.ts'
+import { valueOfText } from './cell-reader.ts'
 import { TABLE_METADATA_KEY } from './parquet-types.ts'
 import type { ExportRows } from './table-rows.ts'
 
@@ -34,7 +33,7 @@ export async function* rowsAsParquet({ columns, primaryKey, pages }: ExportRows)
   for await (const rows of pages) {
     if (rows.length === 0) continue
     const columnData = fileColumns.map(({ name, physical }, at) => {
-      const data = rows.map((row) => physical(castValue(row[at] ?? null, TEXT_TYPE, types[at] as SqlType)))
+      const data = rows.map((row) => physical(valueOfText(row[at] ?? null, types[at] as SqlType)))
       return { name, data: data as DecodedArray }
     })
     parquet.write({ columnData, rowGroupSize: rows.length })

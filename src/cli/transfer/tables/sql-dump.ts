@@ -8,6 +8,7 @@ import { SqlTokens, SYMBOL } from '../../../sql/parser/lexer.ts'
 import { columnTypeText } from '../../../sql/schema/describe.ts'
 import { type ObjectDdl, withDependencies } from '../../../sql/schema/object-ddl.ts'
 import { usageError } from '../../exit.ts'
+import { targetFor } from '../../sql/infinity.ts'
 import type { ClusterLink } from '../cluster-link.ts'
 import type { ExportContent } from '../files/output.ts'
 import type { ExportOptions } from '../options.ts'
@@ -35,13 +36,14 @@ const INSERT_LENGTH = 256 * 1024
 
 export async function* tablesAsSql(task: TransferTask, { table, query }: ExportOptions): ExportContent {
   const { link } = task
+  const script = new DialectScript()
   if (query !== undefined) {
     if (table === undefined)
       throw usageError(
         'Exporting a query as SQL requires a table name for the INSERT statements',
         'use --table together with --query',
       )
-    return yield* insertsOf(tableNamed(table), await queryRows(task, query), false)
+    return yield* insertsOf(tableNamed(table), await queryRows(task, query), false, script)
   }
   const tables: TransferTable[] = []
   for (const name of table === undefined ? await allTables(link) : [tableNamed(table)]) {
@@ -51,7 +53,6 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   const newer = objects.filter(({ isClassic }) => !isClassic)
   const find = (kind: string, namespace: string, name: string | null | undefined): DumpedObject | undefined =>
     newer.find((one) => one.kind === kind && one.namespace === namespace && one.name === name)
-  const script = new DialectScript()
   for (const [name, options] of await textsOf(
     link,
     'SELECT name, options FROM system.namespaces ORDER BY name',
@@ -70,10 +71,10 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
     const generated = object === undefined ? await alwaysGenerated(link, one) : []
     const options = await tableOptions(task, one)
     if (object?.warning) task.tally.warn(`A table is not exported exactly: ${object.warning}`, tableText(one))
-    if (object !== undefined) yield `\n${script.text(object)}${script.switchTo(CLASSIC)}`
+    if (object !== undefined) yield `\n${script.text(object)}`
     else yield `\n${script.switchTo(CLASSIC)}${await definitionOf(link, one, generated, options)}`
     const stored = { ...one, columns: one.columns.filter((column) => !isGenerated(column)) }
-    yield* insertsOf(one, tableRows(task, stored), generated.length > 0 || object !== undefined)
+    yield* insertsOf(one, tableRows(task, stored), generated.length > 0 || object !== undefined, script)
   }
   for (const object of newer) if (object.kind === 'view') yield `\n${script.text(object)}`
   yield* countersOf(link, newer, script)
@@ -107,7 +108,6 @@ async function* countersOf(
 
 type ScriptContext = Pick<ObjectDdl, 'dialect' | 'database'>
 
-/** Rows are written in `classic`, which reaches the tables of every database. */
 const CLASSIC: ScriptContext = { dialect: 'classic', database: DEFAULT_DATABASE }
 
 /** Writes `\dialect` and `\database` where the statements need another one. `kvorum sql` reads them too. */
@@ -223,14 +223,23 @@ async function* insertsOf(
   table: TransferTableName,
   { columns, pages }: ExportRows,
   isOverriding: boolean,
+  script: DialectScript,
 ): ExportContent {
   const names = namesText(columns.map(({ name }) => name))
-  const head = `INSERT INTO ${tableText(table)} (${names})${isOverriding ? ' OVERRIDING SYSTEM VALUE' : ''} VALUES`
+  const head = `(${names})${isOverriding ? ' OVERRIDING SYSTEM VALUE' : ''} VALUES`
   const maxRows = Math.min(INSERT_ROWS, Math.floor(INSERT_VALUES / columns.length))
   const areBare = columns.map(({ type: { kind } }) => INTEGER_KINDS.has(kind) || kind === 'boolean')
   let tuples: string[] = []
   let length = 0
-  const statement = (): string => `${head}\n${tuples.join(',\n')};\n`
+  let batch: (readonly SqlText[])[] = []
+  const statement = (): string => {
+    const target = targetFor(
+      table,
+      columns.map(({ type }) => type),
+      batch,
+    )
+    return `${script.switchTo(target)}INSERT INTO ${target.table} ${head}\n${tuples.join(',\n')};\n`
+  }
   for await (const rows of pages) {
     for (const row of rows) {
       const literals = row.map((text, at) => (text === null ? 'NULL' : areBare[at] ? text : printText(text)))
@@ -238,9 +247,11 @@ async function* insertsOf(
       if (tuples.length === maxRows || (tuples.length > 0 && length + tuple.length > INSERT_LENGTH)) {
         yield statement()
         tuples = []
+        batch = []
         length = 0
       }
       tuples.push(tuple)
+      batch.push(row)
       length += tuple.length
     }
   }

@@ -3,11 +3,13 @@ import { exactInteger } from '../../../client/sql/cells.ts'
 import { type Json, writeJson } from '../../../lib/exact-json.ts'
 import { printName } from '../../../sql/expression/print.ts'
 import { parse } from '../../../sql/parser/parse.ts'
+import { dialectOf } from '../../../sql/schema/object-ddl.ts'
 import { integerOf } from '../../../sql/types/integer.ts'
 import { printValue } from '../../../sql/types/print.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'
 import { listText } from '../../sql/cells.ts'
+import { targetFor } from '../../sql/infinity.ts'
 import { amount } from '../summary.ts'
 import type { TransferTask } from '../task.ts'
 import { resultOf, runSql, type SqlText, textsOf, typeIn } from './sql-requests.ts'
@@ -43,16 +45,21 @@ async function* pagesOf({ link, tally, listener }: TransferTask, table: Transfer
   }
   const size = primaryKey.length > 0 ? PAGES.keyed : PAGES.keyless
   const items = [...new Set([...columns.map(({ name }) => printName(name)), ...keys])]
-  const from = `FROM ${tableText(table)}`
-  const select = `SELECT ${items.map((item, at) => `CAST(${item} AS TEXT) AS "${at}"`).join(', ')} ${from}`
-  const total = Number((await textsOf(link, `SELECT COUNT(*) ${from}`))[0]?.[0])
+  const keyTypes = primaryKey.map((key) => columns.find(({ name }) => name === key)?.type)
+  const select = `SELECT ${items.map((item, at) => `CAST(${item} AS TEXT) AS "${at}"`).join(', ')}`
+  const total = Number((await textsOf(link, `SELECT COUNT(*) FROM ${tableText(table)}`))[0]?.[0])
   let last: readonly SqlText[] = []
   let seen = 0
   for (let limit = FIRST_PAGE_ROWS; ; ) {
     const conditions = last.map((_, at) => `${keys[at]} ${at === last.length - 1 ? '>' : '='} $${at + 1}`)
     const where = last.length === 0 ? '' : `WHERE ${conditions.join(' AND ')}`
-    const sql = `${select} ${where} ORDER BY ${keys.join(', ')} LIMIT ${limit}`
-    const { results, refusal, bytes } = await runSql(link, { sql, params: last }, 'read')
+    const target = targetFor(table, keyTypes, [last])
+    const sql = `${select} FROM ${target.table} ${where} ORDER BY ${keys.join(', ')} LIMIT ${limit}`
+    const { results, refusal, bytes } = await runSql(
+      link,
+      { sql, params: last, ...dialectOf(target) },
+      'read',
+    )
     if (refusal !== null) {
       if (limit === 1)
         throw new CliError(exitCodes.failed, `Cannot read ${tableText(table)}: ${refusal.message}`)
@@ -63,7 +70,7 @@ async function* pagesOf({ link, tally, listener }: TransferTask, table: Transfer
     tally.written += rows.length
     seen += rows.length
     listener.progress(`Exporting ${table.name}`, seen, total, (count) => amount(count, 'row'))
-    yield items.length > columns.length ? rows.map((row) => row.slice(0, -1)) : rows
+    yield items.length > columns.length ? rows.map((row) => row.slice(0, columns.length)) : rows
     if (rows.length < limit && last.length <= 1) return
     if (rows.length < limit) last = last.slice(0, -1)
     else {
