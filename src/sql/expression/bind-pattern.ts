@@ -26,7 +26,10 @@ export function bindLike(
     const regex = callOperator('similar_to_escape', pattern, at, inputs)
     return callOperator(isNegated ? '!~' : '~', [text, regex], at, inputs)
   }
-  const isRewritten = pattern.length > 1 && inputs.environment.dialect === 'postgres'
+  const isPostgres = inputs.environment.dialect === 'postgres'
+  if (isPostgres && text.type.kind === 'bytes')
+    throw new SqlFailure('NOT_SUPPORTED', ['LIKE on bytea', 'use position() or substring()'], at)
+  const isRewritten = isPostgres && pattern.length > 1
   const args = isRewritten ? [callOperator('like_escape', pattern, at, inputs)] : pattern
   const found = callNumber(FUNCTION[operator], [text, ...args], at, inputs)
   return isNegated ? negativeForm(found, binder) : found

@@ -71,6 +71,8 @@ export function checkNumberTemplate(template: string): void {
   const signs: readonly string[] = plain.toUpperCase().match(/MI|PL|SG|PR|S/g) ?? []
   if (signs.length > 1 && (signs.includes('S') || signs.includes('PR')))
     throw new SqlFailure('INVALID_NUMBER_FORMAT', ['"S" and "PR" cannot be used together with another sign'])
+  if (/c/i.test(plain))
+    throw new SqlFailure('NOT_SUPPORTED', ['C in a number template', 'put it in double quotes'])
   // PostgreSQL drops what follows such a point, depending on the value.
   if (/[.D][^09]/i.test(plain))
     throw new SqlFailure('NOT_SUPPORTED', ['a point without digits inside a template', ''])

@@ -11,7 +11,7 @@ import type { SqlType } from '../sql-type.ts'
 import type { Decimal, Integer, Value } from '../value.ts'
 import { arrayText, readArray, recordText } from './array-text.ts'
 import { asPostgresType } from './builtin-types.ts'
-import { readBytea, readPostgresUuid } from './bytes-input.ts'
+import { checkNoNul, readBytea, readPostgresUuid } from './bytes-input.ts'
 import {
   padded,
   readAddress,
@@ -81,7 +81,7 @@ export function readPostgresText(
   const type = asPostgresType(given)
   switch (type.kind) {
     case 'text':
-      return readString(text, type.variant)
+      return readString(checkNoNul(text), type.variant)
     case 'smallint':
     case 'int':
     case 'bigint':

@@ -103,6 +103,7 @@ class TimeFields {
   }
 
   days(): number {
+    if (!isDate(1, this.#month ?? 1, 1) || !isDate(1, 1, this.#day ?? 1)) this.#overflow()
     if (this.#year === undefined) this.#fail()
     let year = this.#year
     if (this.#isShortYear && this.#era !== 'bc') year += year < 70 ? 2000 : 1900
