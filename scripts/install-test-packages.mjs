@@ -8,17 +8,18 @@
  * cannot be installed, the script reports that, and the affected tests are skipped with a reason.
  *
  * `install-test-packages.mjs kubernetes` instead installs the Kubernetes servers (650 MB) for npm run test:deploy.
- * `programs` installs Celery, RQ and Sidekiq (450 MB) for npm run test:programs.
+ * `programs` installs Celery, RQ, Sidekiq, psycopg and JDBC with Java (1 GB) for npm run test:programs.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT, run, say } from './prepare.mjs'
 
+const POSTGRES = { package: 'postgresql-15', file: '/usr/lib/postgresql/15/bin/initdb' }
 const WANTED = [
   { package: 'redis-tools', file: '/usr/bin/redis-cli' },
   { package: 'redis-server', file: '/usr/bin/redis-server' },
-  { package: 'postgresql-15', file: '/usr/lib/postgresql/15/bin/initdb' },
+  POSTGRES,
   { package: 'iproute2', file: '/usr/sbin/ip', alternative: '/sbin/ip' },
   { package: 'chromium', file: '/usr/bin/chromium' },
   { package: 'prometheus', file: '/usr/bin/prometheus' },
@@ -50,12 +51,18 @@ const PYTHON_QUEUES = {
   folder: join(ROOT, '.tmp', 'queues'),
   program: 'celery',
 }
-const RUBY_QUEUE = { package: 'ruby-sidekiq', file: '/usr/bin/sidekiq' }
+const PSYCOPG = { package: 'psycopg=3.3.3', folder: join(ROOT, '.tmp', 'psycopg'), program: 'python' }
+const PROGRAMS_FROM_DEBIAN = [
+  { package: 'ruby-sidekiq', file: '/usr/bin/sidekiq' },
+  { package: 'libpostgresql-jdbc-java=42.5.5-*', file: '/usr/share/java/postgresql.jar' },
+  { package: 'default-jdk-headless', file: '/usr/bin/javac' },
+  POSTGRES,
+]
 
 /** For each argument: the Debian packages, the conda-forge packages, and the directories that list npm packages. */
 const SETS = {
   kubernetes: { debian: [], conda: [KUBERNETES], npm: [] },
-  programs: { debian: [RUBY_QUEUE], conda: [PYTHON_QUEUES], npm: ['programs'] },
+  programs: { debian: PROGRAMS_FROM_DEBIAN, conda: [PYTHON_QUEUES, PSYCOPG], npm: ['programs'] },
 }
 const { debian, conda, npm } = SETS[process.argv[2]] ?? {
   debian: WANTED,

@@ -3,7 +3,8 @@
  * libraries, each in its documented use cases, on a three-node cluster. With --redis it runs them on redis-server,
  * where they must also pass. It installs what is missing. `-- failover [--jobs N] [--kills N]` runs BullMQ while
  * leaders are killed, and `-- large [--jobs N]` runs the queue libraries' operations on a whole queue. The exit status
- * is 1 on a failure and 2 if something is not installed.
+ * is 1 on a failure and 2 if something is not installed. `-- postgres [DRIVER…]` runs PostgreSQL's drivers on Kvorum
+ * and on PostgreSQL, which is also done if nothing is named.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -18,11 +19,13 @@ import {
   runApplication,
 } from './programs/applications.ts'
 import { runFailover } from './programs/failover.ts'
+import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from './programs/postgres/drivers.ts'
 import { findRedisServer, startRedisServer } from './redis-server.ts'
 
 const INSTALLER = fileURLToPath(new URL('../../scripts/install-test-packages.mjs', import.meta.url))
 const LARGE = 'large'
 const FAILOVER = 'failover'
+const POSTGRES = 'postgres'
 
 const { values, positionals } = parseArgs({
   options: {
@@ -33,7 +36,20 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 })
 const see = (text: string): boolean => process.stdout.write(text)
-process.exitCode = await main()
+if (positionals[0] === POSTGRES) process.exitCode = await runDrivers(positionals.slice(1))
+else
+  process.exitCode = (await main()) || (positionals.length === 0 && !values.redis ? await runDrivers([]) : 0)
+
+async function runDrivers(names: readonly string[]): Promise<number> {
+  const drivers = DRIVERS.filter(({ name }) => names.length === 0 || names.includes(name))
+  if (!areInstalled(drivers)) return 2
+  const shown = drivers.map(({ name }) => name).join(', ')
+  await runDriversOnPostgres(drivers)
+  console.log(`Passed on PostgreSQL: ${shown}`)
+  await runDriversOnKvorum(drivers)
+  console.log(`Passed on Kvorum: ${shown}`)
+  return 0
+}
 
 async function main(): Promise<number> {
   const names = positionals.filter((name) => name !== LARGE && name !== FAILOVER)

@@ -7,10 +7,10 @@ import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
-const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
-const FOLDER = `${ROOT}src/testing/programs/`
+export const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
+export const PROGRAMS = `${ROOT}src/testing/programs/`
 /** Where scripts/install-test-packages.mjs installs the packages. */
-const PACKAGES = `${ROOT}.tmp/programs/node_modules/`
+export const PACKAGES = `${ROOT}.tmp/programs/node_modules/`
 const PYTHON = `${ROOT}.tmp/queues/bin/python`
 const LIMIT_MS = 1_200_000
 
@@ -26,17 +26,22 @@ export const APPLICATIONS: readonly Application[] = [
   ...['bullmq', 'bull', 'bee-queue', 'rate-limiter-flexible', 'redis-semaphore', 'redis-om'].map(
     nodeApplication,
   ),
-  { name: 'celery', needs: PYTHON, command: PYTHON, args: [`${FOLDER}celery_uses.py`] },
-  { name: 'rq', needs: PYTHON, command: PYTHON, args: [`${FOLDER}rq_uses.py`] },
-  { name: 'sidekiq', needs: '/usr/bin/sidekiq', command: 'ruby', args: [`${FOLDER}sidekiq_uses.rb`] },
+  { name: 'celery', needs: PYTHON, command: PYTHON, args: [`${PROGRAMS}celery_uses.py`] },
+  { name: 'rq', needs: PYTHON, command: PYTHON, args: [`${PROGRAMS}rq_uses.py`] },
+  { name: 'sidekiq', needs: '/usr/bin/sidekiq', command: 'ruby', args: [`${PROGRAMS}sidekiq_uses.rb`] },
 ]
 
 /** The operations of the queue libraries on a whole queue. The environment variable JOBS gives its size. */
 export const LARGE_APPLICATIONS: readonly Application[] = [
   { ...nodeApplication('bullmq'), name: 'bullmq-large', ...nodeScript('bullmq-large.mjs') },
   { ...nodeApplication('bull'), name: 'bull-large', ...nodeScript('bull-large.mjs') },
-  { name: 'python-large', needs: PYTHON, command: PYTHON, args: [`${FOLDER}python_large.py`] },
-  { name: 'sidekiq-large', needs: '/usr/bin/sidekiq', command: 'ruby', args: [`${FOLDER}sidekiq_large.rb`] },
+  { name: 'python-large', needs: PYTHON, command: PYTHON, args: [`${PROGRAMS}python_large.py`] },
+  {
+    name: 'sidekiq-large',
+    needs: '/usr/bin/sidekiq',
+    command: 'ruby',
+    args: [`${PROGRAMS}sidekiq_large.rb`],
+  },
 ]
 
 export interface ApplicationRun {
@@ -57,18 +62,22 @@ export function findApplication(name: string): Application {
   return found
 }
 
-/** Runs an application to completion against this port of 127.0.0.1, streaming its output to `onOutput`. */
+/**
+ * Runs an application to completion, and streams its output to `onOutput`. `server` is a Redis port of 127.0.0.1, or
+ * the environment variables that name another server.
+ */
 export function runApplication(
   { command, args }: Pick<Application, 'command' | 'args'>,
-  port: number,
+  server: number | Readonly<Record<string, string>>,
   onOutput: (text: string) => void = () => {},
 ): Promise<ApplicationRun> {
   const { NODE_TEST_CONTEXT: _, ...env } = process.env
+  const named = typeof server === 'number' ? { REDIS_URL: `redis://127.0.0.1:${server}` } : server
   const child = spawn(command, args, {
-    cwd: FOLDER,
+    cwd: PROGRAMS,
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: LIMIT_MS,
-    env: { ...env, REDIS_URL: `redis://127.0.0.1:${port}`, PYTHONDONTWRITEBYTECODE: '1' },
+    env: { ...env, ...named, PYTHONDONTWRITEBYTECODE: '1' },
   })
   return new Promise((resolve) => {
     let output = ''
@@ -85,7 +94,7 @@ export function runApplication(
 
 /** The command that runs a Node.js script from this directory. */
 export function nodeScript(file: string, ...args: readonly string[]): Pick<Application, 'command' | 'args'> {
-  return { command: process.execPath, args: ['--test-reporter=spec', `${FOLDER}${file}`, ...args] }
+  return { command: process.execPath, args: ['--test-reporter=spec', `${PROGRAMS}${file}`, ...args] }
 }
 
 function nodeApplication(name: string): Application {

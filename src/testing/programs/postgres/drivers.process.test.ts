@@ -1,0 +1,13 @@
+/** Test of psql and the JavaScript drivers, unmodified. `npm run test:programs` also runs psycopg and JDBC. */
+import { test } from 'node:test'
+import { skipWithoutApplication } from '../applications.ts'
+import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from './drivers.ts'
+
+const drivers = DRIVERS.filter(({ command }) => command === process.execPath)
+const skip = drivers.map(skipWithoutApplication).find(Boolean) ?? false
+
+test('P24, P25: drivers work through any node, and while the leader is killed', { skip }, () =>
+  runDriversOnKvorum(drivers),
+)
+
+test('the same programs pass on PostgreSQL', { skip }, () => runDriversOnPostgres(drivers))

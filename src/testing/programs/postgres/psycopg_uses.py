@@ -1,0 +1,70 @@
+"""psycopg 3 in autocommit mode. drivers.ts describes the steps."""
+import enum
+import json
+import os
+import threading
+from pathlib import Path
+
+import psycopg
+from psycopg.types.enum import EnumInfo, register_enum
+from psycopg.types.json import Json, Jsonb, set_json_dumps
+
+
+def lines_of(name):
+    return (Path(__file__).parent / name).read_text().rstrip("\n").split("\n")
+
+
+def error_of(run):
+    try:
+        run()
+    except psycopg.Error as error:
+        return error
+    raise AssertionError("the statement succeeded")
+
+
+conn = psycopg.connect(os.environ["DATABASE_URL"], autocommit=True)
+for statement in lines_of("schema.sql"):
+    conn.execute(statement)
+info = EnumInfo("mood", *conn.execute("SELECT oid, typarray FROM pg_type WHERE oid = to_regtype('mood')").fetchone(),
+                labels=["sad", "happy"])
+register_enum(info, conn, enum.Enum("Mood", info.labels))
+set_json_dumps(lambda value: json.dumps(value, separators=(",", ":")))
+
+for at, line in enumerate(lines_of("values.tsv")):
+    kind, text = line.split("\t")
+    conn.execute(f"CREATE TABLE t{at} (id integer PRIMARY KEY, v {kind})")
+    conn.execute(f"INSERT INTO t{at} VALUES (1, %s), (4, %s)", [text, None])
+    select = f"SELECT v FROM t{at} WHERE id = %s"
+    (value,) = conn.execute(select, [1]).fetchone()
+    assert conn.execute(select, [1], binary=True).fetchone() == (value,), kind
+    value = {"json": Json, "jsonb": Jsonb}.get(kind, lambda plain: plain)(value)
+    conn.execute(f"INSERT INTO t{at} VALUES (2, %t), (3, %b)", [value, value])
+    found = conn.execute(f"SELECT format('%s', v) FROM t{at} ORDER BY id").fetchall()
+    assert found == [(text,), (text,), (text,), ("",)], (kind, found)
+
+for line in lines_of("errors.tsv"):
+    state, statement = line.split("\t")
+    assert error_of(lambda: conn.execute(statement)).sqlstate == state, statement
+error = error_of(lambda: conn.execute("INSERT INTO people (email) VALUES (%s)", ["ann@example.com"]))
+assert (error.diag.table_name, error.diag.constraint_name) == ("people", "people_email_key")
+
+# executemany() is a pipeline with one Sync, and so one transaction.
+insert = "INSERT INTO people (email) VALUES (%s)"
+conn.cursor().executemany(insert, [[f"p{n}"] for n in range(20)])
+assert error_of(lambda: conn.cursor().executemany(insert, [["new"], ["p1"]])).sqlstate == "23505"
+assert conn.execute("SELECT count(*) FROM people").fetchone() == (21,)
+
+conn.execute("SET TimeZone = 'Europe/Berlin'")
+for binary in [False, True]:
+    (noon,) = conn.execute("SELECT '2026-07-01 12:00'::timestamptz", binary=binary).fetchone()
+    assert noon.isoformat() == "2026-07-01T12:00:00+02:00", noon
+
+threading.Timer(0.3, conn.cancel).start()
+assert error_of(lambda: conn.execute("SELECT pg_sleep(60)")).sqlstate == "57014"
+
+print("writing", flush=True)
+count = 0
+while not conn.execute("SELECT 1 FROM stop").fetchall():
+    count += 1
+    assert conn.execute("INSERT INTO counted (n) VALUES (%s) RETURNING id", [count]).fetchone() == (count,)
+assert conn.execute("SELECT count(*) FROM counted WHERE id = n").fetchone() == (count,)
