@@ -12,7 +12,8 @@ export interface StoredSystemTable {
   readonly range: StorageKeyRange
   /** Rows that precede the stored ones. */
   readonly first: (host: QueryHost) => readonly SystemRow[]
-  readonly rowOf: (host: QueryHost, row: Row) => SystemRow
+  /** Null skips the row. */
+  readonly rowOf: (host: QueryHost, row: Row) => SystemRow | null
 }
 
 export const storedTables: { readonly [N in SystemTableName<'system'>]?: StoredSystemTable } = {

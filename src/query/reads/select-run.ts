@@ -14,6 +14,7 @@ import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { QueryPlan, TableQuery } from '../../sql/planner/plan.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import { isUnchanged } from '../actor.ts'
+import { withObjectNames } from '../catalogs/rows.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 import type { QueryMemory, QueryMemoryPool } from './query-memory.ts'
 import type { QueryExecution } from './query-task.ts'
@@ -146,11 +147,12 @@ export class SelectRun {
     const sink = this.call.rows(columns)
     if (sink.isOver === true) throw new SqlFailure('QUERY_TOO_LARGE', ['The result', `${limits.queryBytes}`])
     const isStreaming = sink.isStreaming === true
+    const named = withObjectNames(sink, columns, this.call)
     const add: RowSink['add'] = (row) => {
       // A row that has been sent cannot be withheld at the end of the statement.
       if (isStreaming && !isUnchanged(this.call.actor, this.call.options.principal))
         throw new SqlFailure('PRIVILEGES_CHANGED')
-      const bytes = sink.add(row)
+      const bytes = named.add(row)
       this.#slice?.weigh?.(bytes)
       return isStreaming ? 0 : bytes
     }

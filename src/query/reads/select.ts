@@ -133,17 +133,16 @@ function readTables(
     const sources = new Map(tables.map((table) => [table, sourceOf(table)]))
     return run.over((table) => must(sources.get(table), 'source of a table'))
   }
-  if (stored.length > 0 || tables.some(storedSystemTable)) {
+  if (stored.length > 0 || tables.some((table) => storedSystemTable(table, call.actor))) {
     const begin: Parameters<SqlReads['pinnedTables']>[2] = (stateOf, ready) =>
       over((table) => {
         const pinned = { state: stateOf(table), ready }
-        if (table.kind === 'system') return systemSource(table, host, call.actor, pinned)
+        if (table.kind === 'system') return systemSource(table, host, call, pinned)
         return storedSource(table, call.actor.owner, host.group.state.tables.rowsOf(table.id), pinned)
       })
     return reads.pinnedTables(call, stored, begin, end)
   }
-  const begin = (): void =>
-    reads.run(call, () => over((table) => systemSource(table, host, call.actor, null)), end)
+  const begin = (): void => reads.run(call, () => over((table) => systemSource(table, host, call, null)), end)
   if (tables.length === 0) begin()
   else reads.confirm(call.options, (error) => (error === null ? begin() : end({ kind: 'error', error })))
 }

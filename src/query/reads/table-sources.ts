@@ -6,11 +6,15 @@ import { DeletedRow } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import type { PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { type StoredSystemTable, storedTables } from '../accounts/stored-tables.ts'
 import type { Actor } from '../actor.ts'
-import type { QueryHost } from '../host.ts'
+import { SYSTEM_SCHEMAS } from '../catalogs/objects.ts'
+import { rolesTable } from '../catalogs/roles.ts'
+import { catalogTuple, catalogTuples } from '../catalogs/rows.ts'
+import type { QueryHost, StatementCall } from '../host.ts'
 import { systemTuples, tupleOf } from '../system/rows.ts'
 import { RangeScan } from './range-scan.ts'
 import { scanByAccess, scanDeleted } from './table-scan.ts'
@@ -57,31 +61,36 @@ export function fetchedSource(table: TableDefinition, rows: readonly Row[], rowC
 }
 
 /** The system tables that are read from the store need a pinned state. */
-export function storedSystemTable({ kind, namespace, name }: TableDefinition): StoredSystemTable | undefined {
-  return kind === 'system' && namespace === 'system'
-    ? storedTables[name as keyof typeof storedTables]
-    : undefined
+export function storedSystemTable(table: TableDefinition, actor: Actor): StoredSystemTable | undefined {
+  const { kind, namespace, name } = table
+  if (kind !== 'system') return undefined
+  if (namespace === PG_CATALOG) return name === 'pg_roles' ? rolesTable(actor) : undefined
+  return namespace === 'system' ? storedTables[name as keyof typeof storedTables] : undefined
 }
 
 /** Tables about the schema show it as of this call. Those about the node show it as of each scan. */
 export function systemSource(
   table: TableDefinition,
   host: QueryHost,
-  actor: Actor,
+  { actor, environment, session }: StatementCall,
   pinned: PinnedRows | null,
 ): RowSource {
-  const stored = storedSystemTable(table)
+  const stored = storedSystemTable(table, actor)
+  const isCatalog = SYSTEM_SCHEMAS.includes(table.namespace)
   if (stored === undefined || pinned === null) {
     const { catalogue } = host.group.state.tables
-    return {
-      rowCount: 0,
-      read: (_request, visit) => new InMemoryRows(systemTuples(table, host, actor, catalogue), visit),
-    }
+    const tuples = (): Iterable<Tuple> =>
+      isCatalog
+        ? catalogTuples(table, { catalogue, environment, actor, session })
+        : systemTuples(table, host, actor, catalogue)
+    return { rowCount: 0, read: (_request, visit) => new InMemoryRows(tuples(), visit) }
   }
-  const first = stored.first(host).map((row) => tupleOf(table, row))
+  const toTuple = isCatalog ? catalogTuple : tupleOf
+  const first = stored.first(host).map((row) => toTuple(table, row))
   const read = (visit: (row: Tuple) => void): RowReader => {
     const visitStored: VisitBorrowedRow = (row) => {
-      visit(tupleOf(table, stored.rowOf(host, row)))
+      const found = stored.rowOf(host, row)
+      if (found !== null) visit(toTuple(table, found))
       return true
     }
     const before = new InMemoryRows(first, visit)

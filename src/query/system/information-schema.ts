@@ -10,7 +10,6 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { defaultText, standardTypeName } from '../../sql/schema/describe.ts'
-import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import type { TypeKind } from '../../sql/types/sql-type.ts'
 import { mayRead } from '../authorization.ts'
 import type { QueryHost } from '../host.ts'
@@ -42,7 +41,7 @@ function* readable(
   role: AccountRole,
 ): Generator<readonly [namespace: string, tables: readonly TableDefinition[]]> {
   const names = catalogue.namespaces.map(({ name }) => name)
-  for (const name of [...names, ...systemNamespaces.keys()]) {
+  for (const name of [...names, 'system', 'information_schema']) {
     yield [name, catalogue.tablesOf(name).filter((table) => mayRead(role, table))]
   }
 }

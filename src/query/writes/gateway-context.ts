@@ -2,10 +2,13 @@
 
 import type { Slice } from '../../lib/slice.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { CatalogLookup } from '../../sql/expression/catalog-lookup.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { QueryMeter } from '../../sql/expression/query-meter.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
 import type { Integer } from '../../sql/types/value.ts'
+import { SchemaLookup } from '../catalogs/lookup.ts'
+import { CatalogObjects } from '../catalogs/objects.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import type { NodeIds } from './node-ids.ts'
 
@@ -35,6 +38,10 @@ export class GatewayContext implements StatementContext {
 
   get version(): string {
     return this.#host.status().version
+  }
+
+  get catalogs(): CatalogLookup | undefined {
+    return this.gateway && new SchemaLookup(new CatalogObjects(this.gateway))
   }
 
   snowflakeId(): Integer {

@@ -6,6 +6,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { leastBytes, type ResultRows } from '../../sql/write-plan/results-reply.ts'
 import type { WriteTemplate } from '../../sql/write-plan/write-plan.ts'
+import { withObjectNames } from '../catalogs/rows.ts'
 import { failed, type StatementCall, type StatementOutcome, type TransactionOutcome } from '../host.ts'
 import type { QueryExecution } from '../reads/query-task.ts'
 import type { SqlReadOutcome, SqlReads } from '../reads/reads.ts'
@@ -73,12 +74,13 @@ export function deliverResult(
   done: (outcome: StatementOutcome) => void,
 ): void {
   const returned = { columns, sink: call.rows(columns), count: rows.length }
+  const sink = withObjectNames(returned.sink, columns, call)
   const left = rows.values()
   const step = (slice: Slice): 'again' | 'done' => {
     while (slice.shouldContinue()) {
       const { value } = left.next()
       if (value === undefined) return 'done'
-      const bytes = returned.sink.add(value)
+      const bytes = sink.add(value)
       slice.weigh?.(bytes)
     }
     return 'again'

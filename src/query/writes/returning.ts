@@ -13,6 +13,7 @@ import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
+import { withObjectNames } from '../catalogs/rows.ts'
 import type { StatementCall } from '../host.ts'
 import type { QueryExecution } from '../reads/query-task.ts'
 
@@ -23,6 +24,7 @@ export class Returning implements QueryExecution {
     readonly sink: RowSink
     readonly count: number
   }
+  readonly #sink: Pick<RowSink, 'add'>
   readonly #table: TableDefinition
   readonly #keyspace: TableKeyspace
   readonly #evaluates: readonly Evaluate[]
@@ -40,6 +42,7 @@ export class Returning implements QueryExecution {
   ) {
     const columns = returning.map(({ shown }) => shown)
     this.result = { columns, sink: call.rows(columns), count: rows.length }
+    this.#sink = withObjectNames(this.result.sink, columns, call)
     this.#table = table
     this.#keyspace = TableKeyspace.visibleTo(call.actor.owner, table)
     this.#evaluates = returning.map(({ expression }) => compileOutput(expression))
@@ -58,7 +61,7 @@ export class Returning implements QueryExecution {
       this.#evaluates.forEach((evaluate, i) => {
         this.#cells[i] = evaluate(this.#row, this.#frame)
       })
-      const bytes = this.result.sink.add(this.#cells)
+      const bytes = this.#sink.add(this.#cells)
       slice.weigh?.(bytes)
     }
     return 'again'

@@ -6,7 +6,7 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import { type CastContext, isCastable } from '../types/cast.ts'
 import { MAX_PRECISION } from '../types/decimal.ts'
-import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
+import { asPostgresType, postgresTypeText, regVariant } from '../types/postgres/builtin-types.ts'
 import {
   canCast,
   isPostgresOnly,
@@ -161,6 +161,8 @@ function coerceInPostgres(
       inputs,
     )
   }
+  const named = castOfName(expression, type, how, at, inputs)
+  if (named !== null) return named
   if (from instanceof OpenType) from.determine(withoutModifiers(asPostgresType(type)))
   if (!canCast(from, type, how)) {
     const names = [from, type].map((each) => postgresTypeText(withoutModifiers(each)))
@@ -178,6 +180,26 @@ function coerceInPostgres(
     return castInZone(cast, timeZone)
   const isRelabeled = isBinaryCoercible(from, type) || (isText(from, type) && isBinaryCoercible(TEXT, type))
   return isRelabeled ? relabeled(expression, type, at) : cast
+}
+
+/** A cast between a reg type and text looks the object up on the gateway node (P5). Null for other casts. */
+function castOfName(
+  expression: Expression,
+  type: SqlType,
+  how: CastContext,
+  at: number,
+  inputs?: StatementInputs,
+): Expression | null {
+  const from = expression.type
+  const toReg = regVariant(type) !== null
+  if (toReg === (regVariant(from) !== null) || !canCast(from, type, how)) return null
+  const other = toReg ? from : type
+  const { kind } = other.kind === 'array' ? other.element : other
+  if (kind !== 'text' && kind !== 'unknown') return null
+  const texts: SqlType = (toReg ? type : from).kind === 'array' ? { kind: 'array', element: TEXT } : TEXT
+  return toReg
+    ? castTo(coerceInPostgres(expression, texts, 'explicit', at, inputs), type, at, FUNCTION.nameToOid)
+    : coerceInPostgres(castTo(expression, texts, at, FUNCTION.oidToName), type, how, at, inputs)
 }
 
 /** Gives an explicit or assignment cast the session's zone. It is frozen unless the zone is a named one (P5). */

@@ -7,6 +7,7 @@ import type { Slice } from '../../lib/slice.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Tuple, Value } from '../types/value.ts'
+import type { CatalogLookup } from './catalog-lookup.ts'
 import type { GatewayState } from './gateway-state.ts'
 
 export type Expression =
@@ -55,6 +56,8 @@ export interface StatementContext {
   readonly isReplicated?: boolean
   /** Absent at apply and in live queries. */
   readonly gateway?: GatewayState | undefined
+  /** Present only on the gateway node. */
+  readonly catalogs?: CatalogLookup | undefined
   /** Returns the next id for SNOWFLAKE_ID(). */
   snowflakeId(): Integer
   /**

@@ -44,6 +44,8 @@ export const FUNCTION = {
   zonedCast: 1002,
   zonedAssignmentCast: 1003,
   postgresTryCast: 1004,
+  nameToOid: 1950,
+  oidToName: 1951,
 } as const
 
 /** The casts of both dialects that fail on invalid input. The first argument is the operand. */

@@ -6,7 +6,15 @@
 import { must } from '../../lib/assert.ts'
 import { SharedMap } from '../../lib/shared-map.ts'
 import { namedType } from '../types/named-type.ts'
+import { builtinTypes } from '../types/postgres/builtin-types.ts'
+import {
+  CATALOG_OIDS,
+  type CatalogName,
+  INFORMATION_SCHEMA_COLUMNS,
+  PG_CATALOG_COLUMNS,
+} from './catalog-columns.ts'
 import type { ColumnDefinition, NamespaceDefinition, TableDefinition } from './definition.ts'
+import { PG_CATALOG, POSTGRES_INFORMATION_SCHEMA } from './namespace-names.ts'
 
 /** KalamDB has used two names for this table. */
 const LIVE = `live_id, connection_id, subscription_id, namespace_id?, table_name?, user_id, query, options JSON?,
@@ -78,26 +86,48 @@ interface SystemNamespace {
   readonly tables: SharedMap<string, TableDefinition>
 }
 
-export const systemNamespaces: ReadonlyMap<string, SystemNamespace> = new Map(
-  Object.entries(COLUMNS).map(([name, tables]) => {
-    const made = new SharedMap<string, TableDefinition>()
-    for (const [table, columns] of Object.entries(tables)) made.set(table, systemTable(name, table, columns))
-    return [
-      name,
-      { definition: { name, revision: 1, createdMs: 0, options: {}, isPlain: true }, tables: made },
-    ]
-  }),
-)
+/** PostgreSQL's OID for pg_catalog, and the one that information_schema has in its version 15. */
+const [PG_CATALOG_OID, INFORMATION_SCHEMA_OID] = [11, 13_207]
+
+export const systemNamespaces: ReadonlyMap<string, SystemNamespace> = new Map([
+  ...Object.entries(COLUMNS).map(([name, tables]) => systemNamespace(name, tables, systemColumn)),
+  systemNamespace(PG_CATALOG, PG_CATALOG_COLUMNS, (text) => catalogColumn(text, 'oid'), PG_CATALOG_OID),
+  systemNamespace(
+    POSTGRES_INFORMATION_SCHEMA,
+    INFORMATION_SCHEMA_COLUMNS,
+    (text) => catalogColumn(text, 'varchar'),
+    INFORMATION_SCHEMA_OID,
+  ),
+])
+
+type DeclaredColumn = Pick<ColumnDefinition, 'name' | 'type' | 'isNullable'>
+
+/** Only PostgreSQL's catalogs have OIDs. */
+function systemNamespace(
+  name: string,
+  declared: Readonly<Record<string, string>>,
+  columnOf: (text: string) => DeclaredColumn,
+  oid?: number,
+): [string, SystemNamespace] {
+  const tables = new SharedMap<string, TableDefinition>()
+  for (const [table, columns] of Object.entries(declared)) {
+    const made = systemTable(name, table, columns.split(/,\s*/).map(columnOf))
+    tables.set(table, oid === undefined ? made : { ...made, oid: CATALOG_OIDS[table as CatalogName] })
+  }
+  const definition = { name, revision: 1, createdMs: 0, options: {}, isPlain: true }
+  return [name, { definition: oid === undefined ? definition : { ...definition, oid }, tables }]
+}
 
 /** The columns have the ids 1, 2, 3 … */
-function systemTable(namespace: string, name: string, columns: string): TableDefinition {
+function systemTable(namespace: string, name: string, columns: readonly DeclaredColumn[]): TableDefinition {
+  const rest = { earlier: [], default: null, addedIn: 1, initial: null, maxLength: 0, droppedIn: 0 }
   return {
     id: 0,
     namespace,
     name,
     kind: 'system',
     version: 1,
-    columns: columns.split(/,\s*/).map(systemColumn),
+    columns: columns.map((column, at) => ({ id: at + 1, ...column, ...rest, isAlwaysGenerated: false })),
     primaryKey: [],
     indexes: [],
     checks: [],
@@ -117,19 +147,19 @@ function systemTable(namespace: string, name: string, columns: string): TableDef
   }
 }
 
-function systemColumn(text: string, index: number): ColumnDefinition {
-  const [, name, type = 'TEXT', mark] = must(/^(\w+)(?: (\w+))?(\?)?$/.exec(text), 'form of a column')
-  return {
-    id: index + 1,
-    name: must(name, 'name of a column'),
-    type: namedType({ name: type.toLowerCase(), parameters: [], isArray: false, at: -1 }),
-    earlier: [],
-    isNullable: mark !== undefined,
-    default: null,
-    addedIn: 1,
-    initial: null,
-    maxLength: 0,
-    isAlwaysGenerated: false,
-    droppedIn: 0,
-  }
+function systemColumn(text: string): DeclaredColumn {
+  const [, name = '', written = 'TEXT', mark] = must(/^(\w+)(?: (\w+))?(\?)?$/.exec(text), 'form of a column')
+  const type = namedType({ name: written.toLowerCase(), parameters: [], isArray: false, at: -1 })
+  return { name, type, isNullable: mark !== undefined }
+}
+
+function catalogColumn(text: string, defaultType: string): DeclaredColumn {
+  const [name = '', written = defaultType] = text.split(' ')
+  if (written === 'yes_or_no')
+    return { name, type: { kind: 'text', variant: 'varchar', modifiers: [3] }, isNullable: true }
+  const { type } = must(
+    builtinTypes.find((each) => each.name === written.replace(/^_/, '')),
+    'type of a column',
+  )
+  return { name, type: written.startsWith('_') ? { kind: 'array', element: type } : type, isNullable: true }
 }

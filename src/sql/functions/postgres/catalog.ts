@@ -1,5 +1,156 @@
-/** Functions of the `postgres` dialect: catalog. */
+/** PostgreSQL's catalog functions, and the casts between names and reg types. They run on the gateway node (P5). */
 
+import { SqlFailure } from '../../errors/failure.ts'
+import { type CatalogLookup, objectNames } from '../../expression/catalog-lookup.ts'
+import type { CallExpression, StatementContext } from '../../expression/expression.ts'
+import { regVariant } from '../../types/postgres/builtin-types.ts'
+import type { TypeVariant } from '../../types/sql-type.ts'
+import type { Value } from '../../types/value.ts'
+import { define, type SqlFunction, strict } from '../function.ts'
+import { FUNCTION } from '../function-numbers.ts'
 import type { FunctionSet } from './function-set.ts'
 
-export const catalogSet: FunctionSet = { title: 'Catalogs', functions: [], hides: [] }
+const UTF8 = 6
+/** A lookup follows the search path, and a definition can be as long as a statement. */
+const STEPS = { call: 20_000, character: 60 }
+
+function lookupOf({ catalogs }: StatementContext): CatalogLookup {
+  if (catalogs !== undefined) return catalogs
+  throw new SqlFailure('NOT_SUPPORTED', ['a catalog function here', ''])
+}
+
+/** The result is NULL if the first argument is. */
+function catalogFunction<Args extends readonly (Value | undefined)[]>(
+  number: number,
+  name: string,
+  signatures: string,
+  evaluate: (lookup: CatalogLookup, args: Args, call: CallExpression) => Value,
+  isSpecialForm = false,
+): SqlFunction {
+  return define(
+    number,
+    name,
+    signatures,
+    (call, args) => (row, frame) => {
+      const values = args.map((arg) => arg(row, frame))
+      const isNull = values[0] === null || (name !== 'format_type' && values.includes(null))
+      const result = isNull
+        ? null
+        : evaluate(lookupOf(frame.context), values as readonly Value[] as Args, call)
+      if (typeof result === 'string') frame.context.spend?.(STEPS.character * result.length)
+      return result
+    },
+    { isFrozen: false, stability: 'statement', steps: STEPS, isSpecialForm },
+  )
+}
+
+function oidsNamed(lookup: CatalogLookup, variant: TypeVariant, value: Value): Value {
+  if (Array.isArray(value)) return value.map((item) => oidsNamed(lookup, variant, item))
+  return value === null ? null : lookup.oidNamed(variant, value as string)
+}
+
+/** Errors about a missing relation, schema, type or role. */
+const MISSING = ['42P01', '3F000', '42704']
+
+function toReg(number: number, variant: TypeVariant): SqlFunction {
+  return catalogFunction<[string]>(number, `to_${variant}`, `text -> ${variant}`, (lookup, [text]) => {
+    try {
+      return lookup.oidNamed(variant, text)
+    } catch (error) {
+      if (error instanceof SqlFailure && MISSING.includes(error.form.state)) return null
+      throw error
+    }
+  })
+}
+
+export const catalogSet: FunctionSet = {
+  title: 'Catalogs',
+  hides: [],
+  functions: [
+    catalogFunction<[Value]>(
+      FUNCTION.nameToOid,
+      'cast',
+      'any -> oid',
+      (lookup, [value], { type }) => oidsNamed(lookup, regVariant(type) as TypeVariant, value),
+      true,
+    ),
+    catalogFunction<[Value]>(
+      FUNCTION.oidToName,
+      'cast',
+      'any -> text',
+      (lookup, [value], { args: [arg] }) =>
+        objectNames(lookup, regVariant((arg as CallExpression).type) as TypeVariant, value),
+      true,
+    ),
+    toReg(1952, 'regclass'),
+    toReg(1953, 'regtype'),
+    toReg(1954, 'regnamespace'),
+    catalogFunction<[number, number | null]>(
+      1955,
+      'format_type',
+      'oid int -> text',
+      (lookup, [oid, modifier]) => lookup.typeText(oid, modifier) ?? (oid === 0 ? '-' : '???'),
+    ),
+    catalogFunction<[number]>(1956, 'pg_table_is_visible', 'oid -> boolean', (lookup, [oid]) =>
+      lookup.isVisible('regclass', oid),
+    ),
+    catalogFunction<[number]>(1957, 'pg_type_is_visible', 'oid -> boolean', (lookup, [oid]) =>
+      lookup.isVisible('regtype', oid),
+    ),
+    catalogFunction<[number]>(
+      1958,
+      'pg_get_userbyid',
+      'oid -> name',
+      (lookup, [oid]) => lookup.nameOf('regrole', oid) ?? `unknown (OID=${oid})`,
+    ),
+    catalogFunction<[number, string?]>(
+      1959,
+      'obj_description',
+      'oid [name] -> text',
+      (lookup, [oid, catalog]) => lookup.description(oid, catalog ?? null, 0),
+    ),
+    catalogFunction<[number, number]>(1960, 'col_description', 'oid int -> text', (lookup, [oid, column]) =>
+      lookup.description(oid, 'pg_class', column),
+    ),
+    catalogFunction<[string, number, boolean?]>(
+      1961,
+      'pg_get_expr',
+      'text oid [boolean] -> text',
+      (lookup, [tree, , isPretty = false]) => lookup.expressionText(tree, isPretty),
+    ),
+    catalogFunction<[number, number?, boolean?]>(
+      1962,
+      'pg_get_indexdef',
+      'oid -> text, oid int boolean -> text',
+      (lookup, [oid, key = 0, isPretty = false]) => lookup.indexText(oid, key, isPretty),
+    ),
+    catalogFunction<[number, boolean?]>(
+      1963,
+      'pg_get_constraintdef',
+      'oid [boolean] -> text',
+      (lookup, [oid, isPretty = false]) => lookup.constraintText(oid, isPretty),
+    ),
+    catalogFunction<[number | string]>(
+      1964,
+      'pg_get_viewdef',
+      'oid [boolean] -> text, text [boolean] -> text',
+      (lookup, [view]) =>
+        lookup.viewText(typeof view === 'string' ? lookup.oidNamed('regclass', view) : view),
+    ),
+    // psql asks for these about every table. There are no publications and no extended statistics.
+    catalogFunction<[number]>(1965, 'pg_relation_is_publishable', 'regclass -> boolean', (lookup, [oid]) =>
+      lookup.nameOf('regclass', oid) === null ? null : false,
+    ),
+    catalogFunction(1966, 'pg_get_statisticsobjdef_columns', 'oid -> text', () => null),
+    define(
+      1967,
+      'pg_encoding_to_char',
+      'int -> name',
+      strict((encoding: number) => {
+        if (encoding === UTF8) return 'UTF8'
+        throw new SqlFailure('NOT_SUPPORTED', ['an encoding other than UTF8', ''])
+      }),
+      { isFrozen: false },
+    ),
+  ],
+}

@@ -47,8 +47,13 @@ export function postgresBinary(value: Value, type: SqlType): Buffer {
     case 'smallint':
       return int16(value as number)
     case 'int':
-    case 'oid':
       return int32(value as number)
+    case 'oid':
+      if (typeof value === 'number') return int32(value)
+      throw new SqlFailure('NOT_SUPPORTED', [
+        `the binary format of ${postgresTypeText(type)}`,
+        'cast it to oid',
+      ])
     case 'bigint':
     case 'time':
       return int64(value as Integer)

@@ -167,3 +167,9 @@ export function postgresTypeText(given: SqlType): string {
   if (modifiers.length === 0) return sqlName
   return sqlName.replace(/(?= with)|$/, `(${modifiers.join(',')})`)
 }
+
+/** The variant of a reg type such as regclass, or of an array of one; otherwise null. */
+export function regVariant(type: SqlType): TypeVariant | null {
+  if (type.kind === 'array') return regVariant(type.element)
+  return type.kind === 'oid' ? (type.variant ?? null) : null
+}

@@ -1,0 +1,176 @@
+/** The rows of information_schema in the `postgres` dialect. They cover one database, with PostgreSQL's names. */
+
+import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
+import { isTable } from '../../sql/schema/definition.ts'
+import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
+import { builtinOf, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
+import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
+import type { SqlType, TypeKind } from '../../sql/types/sql-type.ts'
+import type { SystemRow } from '../system/system-row.ts'
+import { SchemaLookup } from './lookup.ts'
+import { type CatalogConstraint, type CatalogObjects, columnsOf } from './objects.ts'
+import { type CatalogRows, columnsIn, hasDefault } from './pg-catalog.ts'
+
+export const informationSchemaRows: Readonly<Record<keyof typeof INFORMATION_SCHEMA_COLUMNS, CatalogRows>> = {
+  columns,
+  constraint_column_usage: (objects) => constraintColumns(objects, ['p', 'u', 'c']),
+  key_column_usage: (objects) => constraintColumns(objects, ['p', 'u']),
+  referential_constraints: () => [],
+  schemata,
+  sequences,
+  table_constraints: constraints,
+  tables,
+  views,
+}
+
+/** The precision of the binary types, in bits. */
+const BITS: Readonly<Partial<Record<TypeKind, number>>> = {
+  smallint: 16,
+  int: 32,
+  bigint: 64,
+  real: 24,
+  double: 53,
+}
+const TIME_DIGITS: Readonly<Partial<Record<TypeKind, number>>> = {
+  date: 0,
+  time: 6,
+  timestamp: 6,
+  datetime: 6,
+  interval: 6,
+}
+const CONSTRAINT_TYPES = { p: 'PRIMARY KEY', u: 'UNIQUE', c: 'CHECK' } as const
+
+/** The three columns that name an object, such as table_catalog, table_schema and table_name. */
+function named(objects: CatalogObjects, prefix: string, namespace: string, name: string): SystemRow {
+  return {
+    [`${prefix}_catalog`]: objects.reader.environment.database,
+    [`${prefix}_schema`]: objects.schemaName(namespace),
+    [`${prefix}_name`]: name,
+  }
+}
+
+function yesOrNo(isTrue: boolean): string {
+  return isTrue ? 'YES' : 'NO'
+}
+
+function* schemata(objects: CatalogObjects): Generator<SystemRow> {
+  const catalog_name = objects.reader.environment.database
+  for (const name of objects.namespaces())
+    yield { catalog_name, schema_name: objects.schemaName(name), schema_owner: 'root' }
+}
+
+function* tables(objects: CatalogObjects): Generator<SystemRow> {
+  for (const { kind, namespace, name } of objects.relations()) {
+    if (kind !== 'r' && kind !== 'v') continue
+    const facts = {
+      table_type: kind === 'r' ? 'BASE TABLE' : 'VIEW',
+      is_insertable_into: yesOrNo(kind === 'r'),
+    }
+    yield { ...named(objects, 'table', namespace, name), ...facts, is_typed: 'NO' }
+  }
+}
+
+function* views(objects: CatalogObjects): Generator<SystemRow> {
+  const lookup = new SchemaLookup(objects)
+  const fixed = { check_option: 'NONE', is_updatable: 'NO', is_insertable_into: 'NO' }
+  for (const { oid, kind, namespace, name } of objects.relations())
+    if (kind === 'v')
+      yield { ...named(objects, 'table', namespace, name), view_definition: lookup.viewText(oid), ...fixed }
+}
+
+function typeFacts(objects: CatalogObjects, type: SqlType): SystemRow {
+  const { kind } = type
+  const [first = null, second = null] = 'modifiers' in type ? (type.modifiers ?? []) : []
+  const element = kind === 'array' ? type.element : type
+  const namespace = element.kind === 'enum' ? objects.owner(element.oid)?.namespace : PG_CATALOG
+  const name = element.kind === 'enum' ? element.name : builtinOf(element)?.name
+  const digits = TIME_DIGITS[kind]
+  return {
+    data_type:
+      kind === 'array'
+        ? 'ARRAY'
+        : kind === 'enum'
+          ? 'USER-DEFINED'
+          : postgresTypeText(withoutModifiers(type)),
+    character_maximum_length: kind === 'text' ? first : null,
+    numeric_precision: kind === 'numeric' ? first : (BITS[kind] ?? null),
+    numeric_precision_radix: kind === 'numeric' ? 10 : kind in BITS ? 2 : null,
+    numeric_scale: kind === 'numeric' ? second : kind.endsWith('int') ? 0 : null,
+    datetime_precision: digits === undefined ? null : (first ?? digits),
+    ...named(objects, 'udt', namespace ?? PG_CATALOG, `${kind === 'array' ? '_' : ''}${name}`),
+  }
+}
+
+function* columns(objects: CatalogObjects): Generator<SystemRow> {
+  const lookup = new SchemaLookup(objects)
+  for (const relation of objects.relations()) {
+    const { kind, namespace, name, member } = relation
+    for (const column of kind === 'r' || kind === 'v' ? columnsOf(relation) : []) {
+      const { generated, identity } = column
+      const stored = hasDefault(column) ? (generated ?? column.default) : null
+      const text = stored ? lookup.storedText(stored, member, false) : null
+      yield {
+        ...named(objects, 'table', namespace, name),
+        ...typeFacts(objects, column.type),
+        column_name: column.name,
+        ordinal_position: column.id,
+        column_default: generated === undefined ? text : null,
+        is_nullable: yesOrNo(column.isNullable !== false),
+        dtd_identifier: `${column.id}`,
+        is_self_referencing: 'NO',
+        is_identity: yesOrNo(identity !== undefined),
+        identity_generation: identity?.toUpperCase() ?? null,
+        is_generated: generated === undefined ? 'NEVER' : 'ALWAYS',
+        generation_expression: generated === undefined ? null : text,
+        is_updatable: yesOrNo(kind === 'r'),
+      }
+    }
+  }
+}
+
+function* sequences(objects: CatalogObjects): Generator<SystemRow> {
+  for (const member of objects.members()) {
+    if (member.kind !== 'sequence') continue
+    const { namespace, name, type, owner, start, min, max, increment, isCyclic } = member
+    const table = objects.owner(owner?.oid ?? 0)
+    // The sequence of an identity column is part of that column.
+    if (
+      table !== null &&
+      isTable(table) &&
+      table.columns.some(({ id, identity }) => id === owner?.column && identity)
+    )
+      continue
+    const bounds = { start_value: `${start}`, minimum_value: `${min}`, maximum_value: `${max}` }
+    const steps = { increment: `${increment}`, cycle_option: yesOrNo(isCyclic) }
+    yield { ...named(objects, 'sequence', namespace, name), ...typeFacts(objects, type), ...bounds, ...steps }
+  }
+}
+
+function constraintNames(objects: CatalogObjects, { name, table }: CatalogConstraint): SystemRow {
+  return {
+    ...named(objects, 'constraint', table.namespace, name),
+    ...named(objects, 'table', table.namespace, table.name),
+  }
+}
+
+function* constraints(objects: CatalogObjects): Generator<SystemRow> {
+  const fixed = { is_deferrable: 'NO', initially_deferred: 'NO', enforced: 'YES' }
+  for (const constraint of objects.constraints())
+    yield {
+      ...constraintNames(objects, constraint),
+      constraint_type: CONSTRAINT_TYPES[constraint.kind],
+      ...fixed,
+    }
+}
+
+function* constraintColumns(objects: CatalogObjects, kinds: readonly string[]): Generator<SystemRow> {
+  for (const constraint of objects.constraints()) {
+    if (!kinds.includes(constraint.kind)) continue
+    const ids =
+      constraint.kind === 'c' ? columnsIn(constraint.check.condition.expression) : constraint.index.columns
+    for (const [at, id] of ids.entries()) {
+      const column_name = constraint.table.columns.find((column) => column.id === id)?.name ?? null
+      yield { ...constraintNames(objects, constraint), column_name, ordinal_position: at + 1 }
+    }
+  }
+}

@@ -1,0 +1,230 @@
+/** The implementation of CatalogLookup: names, comments and definitions as PostgreSQL's catalog functions print them. */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { CatalogLookup } from '../../sql/expression/catalog-lookup.ts'
+import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
+import { parseObjectName, parseTypeName } from '../../sql/parser/name-text.ts'
+import { isTable, type NamespaceMember, type StoredExpression } from '../../sql/schema/definition.ts'
+import { TABLE_OIDS } from '../../sql/schema/oids.ts'
+import {
+  isVisible,
+  lookUpIndex,
+  lookUpNamespace,
+  lookUpRelation,
+  pathNamespaces,
+} from '../../sql/schema/resolver.ts'
+import { viewText } from '../../sql/schema/views.ts'
+import { namedType } from '../../sql/types/named-type.ts'
+import {
+  modifierOf,
+  oidOfType,
+  postgresTypeText,
+  typeOfOid,
+  withModifier,
+} from '../../sql/types/postgres/builtin-types.ts'
+import type { TypeVariant } from '../../sql/types/sql-type.ts'
+import { descriptionsOf } from './descriptions.ts'
+import { expressionText } from './expression-text.ts'
+import {
+  type CatalogIndex,
+  type CatalogObjects,
+  columnsOf,
+  constraintsOf,
+  indexesOf,
+  ROOT_OID,
+} from './objects.ts'
+import { procedureName, procedureOid } from './type-rows.ts'
+
+type Placed = Pick<NamespaceMember, 'namespace' | 'name'>
+
+/** A value of the type pg_node_tree, which is opaque to clients. It refers to an expression of the schema. */
+export function nodeTree(kind: 'default' | 'check' | 'keys' | 'predicate', oid: number, column = 0): string {
+  return `{${kind} ${oid} ${column}}`
+}
+
+export class SchemaLookup implements CatalogLookup {
+  readonly #objects: CatalogObjects
+
+  constructor(objects: CatalogObjects) {
+    this.#objects = objects
+  }
+
+  oidNamed(variant: TypeVariant, text: string): number {
+    if (/^(\d{1,10}|-)$/.test(text) && !(Number(text) > 0xffff_ffff)) return Number(text) || 0
+    const objects = this.#objects
+    const { reader } = objects
+    if (variant === 'regtype') return this.#typeNamed(text)
+    const name = parseObjectName(text)
+    if (variant === 'regclass') {
+      const oid =
+        lookUpRelation(reader, name)?.oid ??
+        lookUpIndex(reader, name)?.index.oid ??
+        this.#primaryKeyNamed(name)
+      if (oid !== undefined && objects.relation(oid) !== undefined) return oid
+      const written = name.namespace === '' ? name.name : `${name.namespace}.${name.name}`
+      throw new SqlFailure('TABLE_NOT_FOUND', [name.namespace, name.name, '', written])
+    }
+    if (variant === 'regnamespace') {
+      const found = lookUpNamespace(reader, name.name)
+      if (found !== null && [...objects.namespaces()].includes(found.name))
+        return objects.namespaceOid(found.name)
+      throw new SqlFailure('SCHEMA_NOT_FOUND', [name.name])
+    }
+    const oid = variant === 'regproc' ? procedureOid(name.name) : name.name === 'root' ? ROOT_OID : undefined
+    if (oid !== undefined) return oid
+    throw new SqlFailure('NOT_SUPPORTED', [`the ${variant} of ${quoteIdentifier(name.name)}`, ''])
+  }
+
+  #typeNamed(text: string): number {
+    try {
+      return oidOfType(namedType(parseTypeName(text), this.#objects.reader))
+    } catch (error) {
+      // Its position is in the name, not in the statement.
+      throw error instanceof SqlFailure ? new SqlFailure(error.code, error.values) : error
+    }
+  }
+
+  #primaryKeyNamed({ namespace, name }: Placed): number | undefined {
+    const { reader } = this.#objects
+    const searched = namespace === '' ? pathNamespaces(reader) : [lookUpNamespace(reader, namespace)]
+    const tables = searched.flatMap((each) => (each === null ? [] : reader.catalogue.tablesOf(each.name)))
+    const table = name.endsWith('_pkey') ? tables.find((each) => `${each.name}_pkey` === name) : undefined
+    const named = table ?? tables.find(({ primaryKeyName }) => primaryKeyName === name)
+    return named && indexesOf(named).find((index) => index.name === name)?.oid
+  }
+
+  nameOf(variant: TypeVariant, oid: number): string | null {
+    const objects = this.#objects
+    switch (variant) {
+      case 'regclass': {
+        const relation = objects.relation(oid)
+        return relation === undefined ? null : this.#qualified(relation)
+      }
+      case 'regtype':
+        return this.typeText(oid, null)
+      case 'regnamespace': {
+        const found = [...objects.namespaces()].find((namespace) => objects.namespaceOid(namespace) === oid)
+        return found === undefined ? null : quoteIdentifier(objects.schemaName(found))
+      }
+      case 'regproc':
+        return procedureName(oid) ?? null
+      default:
+        return oid === ROOT_OID ? 'root' : null
+    }
+  }
+
+  #qualified(object: Placed, isAlways = false): string {
+    const name = quoteIdentifier(object.name)
+    if (!isAlways && isVisible(this.#objects.reader, object)) return name
+    return `${quoteIdentifier(this.#objects.schemaName(object.namespace))}.${name}`
+  }
+
+  typeText(oid: number, modifier: number | null): string | null {
+    const builtin = typeOfOid(oid)
+    if (builtin !== null) {
+      const text = postgresTypeText(withModifier(builtin, modifier ?? -1))
+      // Without a length, `character` would be read as character(1).
+      return modifier === -1 ? text.replace(/^character(?! varying)/, 'bpchar') : text
+    }
+    const owner = this.#typeOwner(oid)
+    if (owner === null) return null
+    return `${this.#qualified(owner)}${owner.kind === 'enum' && oid !== owner.oid ? '[]' : ''}`
+  }
+
+  #typeOwner(oid: number): NamespaceMember | null {
+    const owner = this.#objects.owner(oid)
+    const isRowType = owner !== null && isTable(owner) && oid === (owner.oid ?? 0) + TABLE_OIDS.rowType
+    return isRowType || owner?.kind === 'enum' ? owner : null
+  }
+
+  isVisible(variant: 'regclass' | 'regtype', oid: number): boolean | null {
+    if (variant === 'regtype' && typeOfOid(oid) !== null) return true
+    const found = variant === 'regclass' ? this.#objects.relation(oid) : this.#typeOwner(oid)
+    return found === undefined || found === null ? null : isVisible(this.#objects.reader, found)
+  }
+
+  description(oid: number, catalog: string | null, column: number): string | null {
+    const objects = this.#objects
+    const owner = objects.owner(oid)
+    const schema =
+      owner === null
+        ? [...objects.namespaces()].find((name) => objects.namespaceOid(name) === oid)
+        : undefined
+    const described =
+      owner ?? (schema === undefined ? null : objects.reader.catalogue.namespace(schema, 'postgres'))
+    const found = (described === null ? [] : descriptionsOf(described)).find(
+      (each) => each.oid === oid && each.column === column && (catalog ?? each.catalog) === each.catalog,
+    )
+    return found?.text ?? null
+  }
+
+  expressionText(tree: string, isPretty: boolean): string | null {
+    const [, kind, oid, column] = /^\{(\w+) (\d{1,10}) (\d{1,5})\}$/.exec(tree) ?? []
+    const table = this.#objects.owner(Number(oid ?? 0))
+    if (table === null || !isTable(table)) return null
+    const index = table.indexes.find((each) => each.oid === Number(oid))
+    const defaulted = table.columns.find(({ id }) => id === Number(column))
+    const stored = {
+      default: [defaulted?.generated ?? defaulted?.default],
+      check: [table.checks.find((each) => each.oid === Number(oid))?.condition],
+      keys: index?.keys?.map(({ expression }) => expression),
+      predicate: [index?.predicate],
+    }[kind as 'check']
+    const texts = Array.from(stored ?? []).flatMap((each) =>
+      each ? [this.storedText(each, table, isPretty)] : [],
+    )
+    return texts.length === 0 ? null : texts.join(', ')
+  }
+
+  storedText(stored: StoredExpression, member: NamespaceMember, isPretty: boolean): string {
+    const columns = new Map(columnsOf({ member }).map((column) => [column.id, column]))
+    return expressionText(stored, {
+      column: (id) => {
+        const { name = '', type = { kind: 'text' } } = columns.get(id) ?? {}
+        return { text: quoteIdentifier(name), type }
+      },
+      type: (type) => this.typeText(oidOfType(type), modifierOf(type)) ?? postgresTypeText(type),
+      relation: (oid) => this.nameOf('regclass', oid) ?? `${oid}`,
+      timeZone: this.#objects.reader.environment.timeZone,
+      isPretty,
+    })
+  }
+
+  #keyTexts(index: CatalogIndex, isPretty: boolean): string[] {
+    return columnsOf({ member: index.table, index }).map(({ name }, at) => {
+      const expression = index.keys?.[at]?.expression
+      if (expression === undefined) return quoteIdentifier(name)
+      const text = this.storedText(expression, index.table, isPretty)
+      return /^\w+\(.*\)$/s.test(text) ? text : `(${text})`
+    })
+  }
+
+  indexText(oid: number, key: number, isPretty: boolean): string | null {
+    const index = this.#objects.relation(oid)?.index
+    if (index === undefined) return null
+    const texts = this.#keyTexts(index, isPretty)
+    if (key !== 0) return texts[key - 1] ?? ''
+    const keys = texts.map((text, at) => {
+      const { isDescending = false, isNullsFirst = false } = index.keys?.[at] ?? {}
+      const nulls = isNullsFirst === isDescending ? '' : ` NULLS ${isNullsFirst ? 'FIRST' : 'LAST'}`
+      return `${text}${isDescending ? ' DESC' : ''}${nulls}`
+    })
+    const { name, table, isUnique, predicate } = index
+    const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${quoteIdentifier(name)} ON ${this.#qualified(table, !isPretty)}`
+    const where = predicate === undefined ? '' : ` WHERE ${this.storedText(predicate, table, isPretty)}`
+    return `${head} USING btree (${keys.join(', ')})${where}`
+  }
+
+  constraintText(oid: number, isPretty: boolean): string | null {
+    const owner = this.#objects.owner(oid)
+    const found = owner === null ? undefined : constraintsOf(owner).find((each) => each.oid === oid)
+    if (found === undefined) return null
+    if (found.kind === 'c') return `CHECK (${this.storedText(found.check.condition, found.table, isPretty)})`
+    return `${found.kind === 'p' ? 'PRIMARY KEY' : 'UNIQUE'} (${this.#keyTexts(found.index, isPretty).join(', ')})`
+  }
+
+  viewText(oid: number): string | null {
+    const view = this.#objects.owner(oid)
+    return view?.kind === 'view' ? ` ${viewText(this.#objects.reader.catalogue, view)};` : null
+  }
+}

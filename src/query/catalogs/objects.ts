@@ -1,0 +1,210 @@
+/** CatalogObjects: the relations, types and constraints of one database that a user may see, in PostgreSQL's terms. */
+
+import { isAtLeast } from '../../engine/accounts/account.ts'
+import { FIRST_VIEW_OID } from '../../sql/schema/catalog-columns.ts'
+import {
+  type CheckDefinition,
+  type ColumnDefinition,
+  type IndexDefinition,
+  isTable,
+  liveColumns,
+  type NamespaceMember,
+  primaryKeyName,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
+import {
+  canonicalDatabase,
+  databaseOf,
+  PG_CATALOG,
+  POSTGRES_INFORMATION_SCHEMA,
+  schemaName,
+} from '../../sql/schema/namespace-names.ts'
+import { FIRST_OID, INDEX_OIDS, TABLE_OIDS } from '../../sql/schema/oids.ts'
+import { schemasOf } from '../../sql/schema/resolver.ts'
+import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import { mayRead, mayReadView } from '../authorization.ts'
+import type { StatementCall } from '../host.ts'
+
+export type CatalogReader = Pick<StatementCall, 'catalogue' | 'environment' | 'actor' | 'session'>
+
+/** Root owns every object. */
+export const ROOT_OID = 10
+export const SYSTEM_SCHEMAS = [PG_CATALOG, POSTGRES_INFORMATION_SCHEMA]
+
+export interface CatalogColumn extends Partial<ColumnDefinition> {
+  readonly id: number
+  readonly name: string
+  readonly type: SqlType
+}
+
+export interface CatalogIndex extends IndexDefinition {
+  readonly oid: number
+  readonly table: TableDefinition
+  readonly isPrimary: boolean
+}
+
+/** What has a row in pg_class. */
+export interface CatalogRelation {
+  readonly oid: number
+  readonly namespace: string
+  readonly name: string
+  /** The letter of pg_class.relkind: table, view, sequence or index. */
+  readonly kind: 'r' | 'v' | 'S' | 'i'
+  readonly comment?: string | undefined
+  /** For an index, its table. */
+  readonly member: NamespaceMember
+  readonly index?: CatalogIndex
+}
+
+export type CatalogConstraint = {
+  readonly oid: number
+  readonly name: string
+  readonly table: TableDefinition
+  readonly comment?: string | undefined
+} & (
+  | { readonly kind: 'p' | 'u'; readonly index: CatalogIndex }
+  | { readonly kind: 'c'; readonly check: CheckDefinition }
+)
+
+export class CatalogObjects {
+  readonly reader: CatalogReader
+
+  constructor(reader: CatalogReader) {
+    this.reader = reader
+  }
+
+  /** The role `user` sees `public`, and the schemas that have something for it. */
+  *namespaces(): Generator<string> {
+    const { catalogue, actor } = this.reader
+    yield* SYSTEM_SCHEMAS
+    for (const { name } of schemasOf(this.reader)) {
+      const isShown = actor.role !== 'user' || this.schemaName(name) === 'public'
+      if (isShown || catalogue.membersOf(name).some((member) => this.maySee(member))) yield name
+    }
+  }
+
+  schemaName(namespace: string): string {
+    return schemaName(this.reader.catalogue, namespace)
+  }
+
+  namespaceOid(namespace: string): number {
+    return this.reader.catalogue.namespace(namespace, 'postgres')?.oid ?? 0
+  }
+
+  maySee(member: NamespaceMember): boolean {
+    const { catalogue, environment, actor } = this.reader
+    if (member.kind === 'system') return SYSTEM_SCHEMAS.includes(member.namespace)
+    if (databaseOf(member.namespace) !== canonicalDatabase(environment.database)) return false
+    if (isTable(member)) return mayRead(actor.role, member)
+    if (member.kind === 'view') return mayReadView(actor.role, catalogue, member)
+    return member.kind === 'enum' || isAtLeast(actor.role, 'service')
+  }
+
+  *members(): Generator<NamespaceMember> {
+    for (const namespace of this.namespaces())
+      for (const member of this.reader.catalogue.membersOf(namespace)) if (this.maySee(member)) yield member
+  }
+
+  /** The table, view, sequence or enum that has this OID, or of which a part has it. */
+  owner(oid: number): NamespaceMember | null {
+    const { catalogue } = this.reader
+    const found =
+      oid < FIRST_OID
+        ? SYSTEM_SCHEMAS.flatMap((namespace) => catalogue.tablesOf(namespace)).find(
+            (table) => table.oid === oid,
+          )
+        : (catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid))
+    return found !== undefined && found !== null && found.kind !== 'database' && this.maySee(found)
+      ? found
+      : null
+  }
+
+  *relations(): Generator<CatalogRelation> {
+    for (const member of this.members()) yield* relationsOf(member)
+  }
+
+  relation(oid: number): CatalogRelation | undefined {
+    const owner = this.owner(oid)
+    return owner === null ? undefined : relationsOf(owner).find((relation) => relation.oid === oid)
+  }
+
+  *constraints(): Generator<CatalogConstraint> {
+    for (const member of this.members()) yield* constraintsOf(member)
+  }
+}
+
+export function indexesOf(member: NamespaceMember): CatalogIndex[] {
+  if (!isTable(member)) return []
+  const table = member
+  const declared = table.indexes
+    .filter(({ state }) => state !== 'dropped')
+    .map((index) => ({ ...index, oid: index.oid ?? 0, table, isPrimary: false }))
+  if (table.primaryKey.length === 0) return declared
+  const { primaryKeyIndexComment: comment, primaryKey: columns } = table
+  const oid = (table.oid ?? 0) + TABLE_OIDS.primaryKeyIndex
+  const primary = { id: 0, oid, name: primaryKeyName(table), columns, table, isPrimary: true, isUnique: true }
+  return [
+    { ...primary, state: 'ready', problem: '', ...(comment === undefined ? {} : { comment }) },
+    ...declared,
+  ]
+}
+
+export function relationsOf(member: NamespaceMember): CatalogRelation[] {
+  if (member.kind === 'enum') return []
+  const { oid = 0, namespace, name, comment } = member
+  const isView = member.kind === 'view' || (member.kind === 'system' && oid >= FIRST_VIEW_OID)
+  const kind = isView ? 'v' : member.kind === 'sequence' ? 'S' : 'r'
+  const indexes = indexesOf(member).map(
+    (index): CatalogRelation => ({ ...index, namespace, kind: 'i', member, index }),
+  )
+  return [{ oid, namespace, name, kind, comment, member }, ...indexes]
+}
+
+export function constraintsOf(member: NamespaceMember): CatalogConstraint[] {
+  if (!isTable(member)) return []
+  const table = member
+  const keys = indexesOf(table).flatMap((index): CatalogConstraint[] => {
+    const { name, isPrimary, isConstraint } = index
+    const oid = isPrimary
+      ? (table.oid ?? 0) + TABLE_OIDS.primaryKeyConstraint
+      : index.oid + INDEX_OIDS.constraint
+    const comment = isPrimary ? table.primaryKeyComment : index.constraintComment
+    return isPrimary || isConstraint === true
+      ? [{ oid, name, table, comment, kind: isPrimary ? 'p' : 'u', index }]
+      : []
+  })
+  const checks = table.checks.map(
+    (check): CatalogConstraint => ({ ...check, oid: check.oid ?? 0, table, kind: 'c', check }),
+  )
+  return [...keys, ...checks]
+}
+
+const SEQUENCE_COLUMNS: readonly CatalogColumn[] = [
+  { id: 1, name: 'last_value', type: { kind: 'bigint' }, isNullable: false },
+  { id: 2, name: 'log_cnt', type: { kind: 'bigint' }, isNullable: false },
+  { id: 3, name: 'is_called', type: { kind: 'boolean' }, isNullable: false },
+]
+
+export function columnsOf({
+  member,
+  index,
+}: Pick<CatalogRelation, 'member' | 'index'>): readonly CatalogColumn[] {
+  if (member.kind === 'view') return member.columns.map((column, at) => ({ ...column, id: at + 1 }))
+  if (!isTable(member)) return SEQUENCE_COLUMNS
+  if (index === undefined)
+    return liveColumns(member).map((column) => ({ ...column, type: declaredType(column) }))
+  return index.columns.map((id, at) => {
+    const column = member.columns.find((each) => each.id === id)
+    const computed = index.keys?.[at]?.expression?.expression.type ?? { kind: 'text' }
+    return {
+      id: at + 1,
+      name: column?.name ?? 'expr',
+      type: column === undefined ? computed : declaredType(column),
+    }
+  })
+}
+
+function declaredType({ type, maxLength }: ColumnDefinition): SqlType {
+  return maxLength > 0 ? { kind: 'text', variant: 'varchar', modifiers: [maxLength] } : asPostgresType(type)
+}

@@ -1,0 +1,294 @@
+/** The rows of the tables in pg_catalog (P25). A column that a row omits is false, 0 or NULL, according to its type. */
+
+import { DEFAULT_DATABASE } from '../../sql/environment.ts'
+import type { Expression } from '../../sql/expression/expression.ts'
+import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
+import { isTable } from '../../sql/schema/definition.ts'
+import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
+import { DEFAULT_DATABASE_OID, TABLE_OIDS } from '../../sql/schema/oids.ts'
+import { integerOf } from '../../sql/types/integer.ts'
+import { modifierOf, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
+import type { SystemRow } from '../system/system-row.ts'
+import { descriptionsOf } from './descriptions.ts'
+import { nodeTree, SchemaLookup } from './lookup.ts'
+import { type CatalogColumn, type CatalogObjects, columnsOf, indexesOf, ROOT_OID } from './objects.ts'
+import { COLLATIONS, collationOf, enumRows, typeLength, typeRows } from './type-rows.ts'
+
+export type CatalogRows = (objects: CatalogObjects) => Iterable<SystemRow>
+
+const [HEAP, BTREE] = [2, 403]
+const DEFAULT_TABLESPACE = 1_663
+const UTF8 = 6
+
+/** The catalogs of the features that we refuse. */
+const none: CatalogRows = () => []
+
+export const pgCatalogRows: Readonly<
+  Record<Exclude<keyof typeof PG_CATALOG_COLUMNS, 'pg_roles'>, CatalogRows>
+> = {
+  pg_am: () => [
+    { oid: HEAP, amname: 'heap', amtype: 't' },
+    { oid: BTREE, amname: 'btree', amtype: 'i' },
+  ],
+  pg_attrdef: defaults,
+  pg_attribute: attributes,
+  pg_auth_members: none,
+  pg_class: classes,
+  pg_collation: collations,
+  pg_constraint: constraints,
+  pg_database: databases,
+  pg_depend: dependencies,
+  pg_description: descriptions,
+  pg_enum: enumRows,
+  pg_index: indexes,
+  pg_indexes: indexView,
+  pg_inherits: none,
+  pg_matviews: none,
+  pg_namespace: namespaces,
+  pg_partitioned_table: none,
+  pg_policy: none,
+  pg_publication: none,
+  pg_publication_namespace: none,
+  pg_publication_rel: none,
+  pg_range: none,
+  pg_rewrite: none,
+  pg_sequence: sequences,
+  pg_settings: settings,
+  pg_statistic_ext: none,
+  pg_tables: tableView,
+  pg_tablespace: () => [{ oid: DEFAULT_TABLESPACE, spcname: 'pg_default', spcowner: ROOT_OID }],
+  pg_trigger: none,
+  pg_type: typeRows,
+  pg_views: viewView,
+}
+
+function* namespaces(objects: CatalogObjects): Generator<SystemRow> {
+  for (const name of objects.namespaces())
+    yield { oid: objects.namespaceOid(name), nspname: objects.schemaName(name), nspowner: ROOT_OID }
+}
+
+function* databases({ reader }: CatalogObjects): Generator<SystemRow> {
+  const created = reader.catalogue.objects.filter(({ kind }) => kind === 'database')
+  const locale = { encoding: UTF8, datlocprovider: 'c', datcollate: 'C', datctype: 'C' }
+  const rest = { datdba: ROOT_OID, datallowconn: true, datconnlimit: -1, dattablespace: DEFAULT_TABLESPACE }
+  for (const { oid, name } of [{ oid: DEFAULT_DATABASE_OID, name: DEFAULT_DATABASE }, ...created])
+    yield { oid, datname: name, ...locale, ...rest }
+}
+
+function* classes(objects: CatalogObjects): Generator<SystemRow> {
+  for (const relation of objects.relations()) {
+    const { oid, name, namespace, kind, member } = relation
+    const table = kind === 'r' && isTable(member) && member.kind !== 'system' ? member : null
+    yield {
+      oid,
+      relname: name,
+      relnamespace: objects.namespaceOid(namespace),
+      reltype: table === null ? 0 : oid + TABLE_OIDS.rowType,
+      relowner: ROOT_OID,
+      relam: kind === 'r' ? HEAP : kind === 'i' ? BTREE : 0,
+      reltuples: -1,
+      relhasindex: table !== null && indexesOf(table).length > 0,
+      relpersistence: 'p',
+      relkind: kind,
+      relnatts: table?.columns.length ?? columnsOf(relation).length,
+      relchecks: table?.checks.length ?? 0,
+      relispopulated: true,
+      relreplident: table === null ? 'n' : 'd',
+    }
+  }
+}
+
+/** The default of an identity column is not shown. */
+export function hasDefault(column: CatalogColumn): boolean {
+  return column.identity === undefined && Boolean(column.generated ?? column.default)
+}
+
+function* attributes(objects: CatalogObjects): Generator<SystemRow> {
+  for (const relation of objects.relations()) {
+    for (const column of columnsOf(relation)) {
+      const { id, name, type, isNullable, identity, generated } = column
+      yield {
+        attrelid: relation.oid,
+        attname: name,
+        atttypid: oidOfType(type),
+        attstattarget: -1,
+        attlen: typeLength(type),
+        attnum: id,
+        attndims: type.kind === 'array' ? 1 : 0,
+        attcacheoff: -1,
+        atttypmod: modifierOf(type),
+        attstorage: typeLength(type) < 0 ? 'x' : 'p',
+        attnotnull: isNullable === false,
+        atthasdef: hasDefault(column),
+        attidentity: identity === undefined ? '' : identity === 'always' ? 'a' : 'd',
+        attgenerated: generated === undefined ? '' : 's',
+        attislocal: true,
+        attcollation: collationOf(type),
+      }
+    }
+  }
+}
+
+function* defaults(objects: CatalogObjects): Generator<SystemRow> {
+  for (const member of objects.members()) {
+    const { oid: adrelid = 0 } = member
+    for (const { id } of isTable(member) ? columnsOf({ member }).filter(hasDefault) : [])
+      yield { adrelid, adnum: id, adbin: nodeTree('default', adrelid, id) }
+  }
+}
+
+function* indexes(objects: CatalogObjects): Generator<SystemRow> {
+  for (const relation of objects.relations()) {
+    const { oid, index } = relation
+    if (index === undefined) continue
+    const { columns, keys, state } = index
+    yield {
+      indexrelid: oid,
+      indrelid: index.table.oid ?? 0,
+      indnatts: columns.length,
+      indnkeyatts: columns.length,
+      indisunique: index.isUnique,
+      indisprimary: index.isPrimary,
+      indimmediate: true,
+      indisvalid: state === 'ready',
+      indisready: true,
+      indislive: true,
+      indkey: columns,
+      indcollation: columnsOf(relation).map(({ type }) => collationOf(type)),
+      indclass: columns.map(() => 0),
+      indoption: columns.map(
+        (_, at) => (keys?.[at]?.isDescending ? 1 : 0) | (keys?.[at]?.isNullsFirst ? 2 : 0),
+      ),
+      indexprs: columns.includes(0) ? nodeTree('keys', oid) : null,
+      indpred: index.predicate === undefined ? null : nodeTree('predicate', oid),
+    }
+  }
+}
+
+/** The ids of the columns that an expression reads, in the order of their first use. */
+export function columnsIn(expression: Expression): number[] {
+  if (expression.kind === 'column') return [expression.column]
+  return expression.kind === 'call' ? [...new Set(expression.args.flatMap(columnsIn))] : []
+}
+
+function* constraints(objects: CatalogObjects): Generator<SystemRow> {
+  for (const constraint of objects.constraints()) {
+    const { oid, name, kind, table } = constraint
+    const own =
+      constraint.kind === 'c'
+        ? { conkey: columnsIn(constraint.check.condition.expression), conbin: nodeTree('check', oid) }
+        : { conkey: constraint.index.columns, conindid: constraint.index.oid, connoinherit: true }
+    yield {
+      oid,
+      conname: name,
+      connamespace: objects.namespaceOid(table.namespace),
+      contype: kind,
+      convalidated: (constraint.kind === 'c' ? constraint.check : constraint.index).state === 'ready',
+      conrelid: table.oid ?? 0,
+      confupdtype: ' ',
+      confdeltype: ' ',
+      confmatchtype: ' ',
+      conislocal: true,
+      ...own,
+    }
+  }
+}
+
+function* sequences(objects: CatalogObjects): Generator<SystemRow> {
+  for (const member of objects.members()) {
+    if (member.kind !== 'sequence') continue
+    yield {
+      seqrelid: member.oid,
+      seqtypid: oidOfType(member.type),
+      seqstart: integerOf(member.start),
+      seqincrement: integerOf(member.increment),
+      seqmax: integerOf(member.max),
+      seqmin: integerOf(member.min),
+      seqcache: integerOf(member.cache),
+      seqcycle: member.isCyclic,
+    }
+  }
+}
+
+/** Only the dependencies of sequences on the columns that own them. */
+function* dependencies(objects: CatalogObjects): Generator<SystemRow> {
+  const classes = { classid: CATALOG_OIDS.pg_class, refclassid: CATALOG_OIDS.pg_class }
+  for (const member of objects.members()) {
+    if (member.kind !== 'sequence' || member.owner === undefined) continue
+    const { oid, column } = member.owner
+    const owning = objects.reader.catalogue.tableByOid(oid)?.columns.find(({ id }) => id === column)
+    const deptype = owning?.identity === undefined ? 'a' : 'i'
+    yield { ...classes, objid: member.oid, refobjid: oid, refobjsubid: column, deptype }
+  }
+}
+
+function* descriptions(objects: CatalogObjects): Generator<SystemRow> {
+  const schemas = [...objects.namespaces()].flatMap(
+    (name) => objects.reader.catalogue.namespace(name, 'postgres') ?? [],
+  )
+  for (const list of [schemas, objects.members()])
+    for (const object of list)
+      for (const { catalog, oid, column, text } of descriptionsOf(object))
+        yield { objoid: oid, classoid: CATALOG_OIDS[catalog], objsubid: column, description: text }
+}
+
+function* collations(objects: CatalogObjects): Generator<SystemRow> {
+  const common = { collnamespace: objects.namespaceOid(PG_CATALOG), collowner: ROOT_OID, collencoding: -1 }
+  for (const [collname, oid] of Object.entries(COLLATIONS))
+    yield {
+      ...common,
+      oid,
+      collname,
+      collprovider: collname === 'default' ? 'd' : 'c',
+      collisdeterministic: true,
+    }
+}
+
+function* settings({ reader }: CatalogObjects): Generator<SystemRow> {
+  for (const {
+    name,
+    value,
+    resetValue,
+    unit,
+    type,
+    description,
+    isReadOnly,
+  } of reader.session.listSettings()) {
+    const context = isReadOnly ? 'internal' : 'user'
+    yield {
+      name,
+      setting: value,
+      unit,
+      short_desc: description,
+      context,
+      vartype: type,
+      reset_val: resetValue,
+    }
+  }
+}
+
+function* tableView(objects: CatalogObjects): Generator<SystemRow> {
+  for (const { kind, namespace, name, member } of objects.relations()) {
+    if (kind !== 'r') continue
+    const hasindexes = indexesOf(member).length > 0
+    yield { schemaname: objects.schemaName(namespace), tablename: name, tableowner: 'root', hasindexes }
+  }
+}
+
+function* viewView(objects: CatalogObjects): Generator<SystemRow> {
+  const lookup = new SchemaLookup(objects)
+  for (const { oid, kind, namespace, name } of objects.relations()) {
+    if (kind !== 'v') continue
+    const definition = lookup.viewText(oid)
+    yield { schemaname: objects.schemaName(namespace), viewname: name, viewowner: 'root', definition }
+  }
+}
+
+function* indexView(objects: CatalogObjects): Generator<SystemRow> {
+  const lookup = new SchemaLookup(objects)
+  for (const { oid, kind, namespace, name, member } of objects.relations()) {
+    if (kind !== 'i') continue
+    const indexdef = lookup.indexText(oid, 0, false)
+    yield { schemaname: objects.schemaName(namespace), tablename: member.name, indexname: name, indexdef }
+  }
+}

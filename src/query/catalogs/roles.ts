@@ -1,0 +1,48 @@
+/** The rows of pg_roles. An account that is not an administrator sees only itself and root, who owns every object. */
+
+import {
+  ACCOUNTS_RANGE,
+  type AccountRole,
+  decodeAccount,
+  isAtLeast,
+  nameAt,
+} from '../../engine/accounts/account.ts'
+import type { StoredSystemTable } from '../accounts/stored-tables.ts'
+import type { Actor } from '../actor.ts'
+import type { SystemRow } from '../system/system-row.ts'
+import { ROOT_OID } from './objects.ts'
+
+/** Accounts have no OIDs, so one is derived from the name. It is in the upper half, which objects do not reach. */
+function oidOf(name: string): number {
+  return (
+    ([...Buffer.from(name)].reduce((hash, byte) => Math.imul(hash ^ byte, 0x0100_0193), 0x811c_9dc5) |
+      0x8000_0000) >>>
+    0
+  )
+}
+
+function roleRow(oid: number, rolname: string, role: AccountRole, rolcanlogin: boolean): SystemRow {
+  const isAdmin = isAtLeast(role, 'dba')
+  const privileges = { rolsuper: isAdmin, rolcreaterole: isAdmin, rolcreatedb: isAdmin }
+  return {
+    oid,
+    rolname,
+    ...privileges,
+    rolinherit: true,
+    rolcanlogin,
+    rolconnlimit: -1,
+    rolpassword: '********',
+  }
+}
+
+export function rolesTable(reader: Actor): StoredSystemTable {
+  return {
+    range: ACCOUNTS_RANGE,
+    first: () => [roleRow(ROOT_OID, 'root', 'system', true)],
+    rowOf: (_host, { key, value }) => {
+      const { name, role, isOn, droppedMs } = decodeAccount(nameAt(key), value)
+      const isShown = droppedMs === 0 && (isAtLeast(reader.role, 'dba') || name === reader.user)
+      return isShown ? roleRow(oidOf(name), name, role, isOn) : null
+    },
+  }
+}

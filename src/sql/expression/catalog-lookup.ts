@@ -1,0 +1,30 @@
+/** CatalogLookup: what the catalog functions ask about the schema. It knows only the objects that the caller may see. */
+
+import type { TypeVariant } from '../types/sql-type.ts'
+import type { Value } from '../types/value.ts'
+
+/** The methods that take an OID return null if there is no such object. */
+export interface CatalogLookup {
+  /** The input function of a reg type. Throws SqlFailure if there is no such object. */
+  oidNamed(variant: TypeVariant, text: string): number
+  /** The output function of a reg type. It qualifies a name that the search path would not find. */
+  nameOf(variant: TypeVariant, oid: number): string | null
+  /** `modifier` is null if it is unknown, and -1 if there is none. */
+  typeText(oid: number, modifier: number | null): string | null
+  isVisible(variant: 'regclass' | 'regtype', oid: number): boolean | null
+  /** `catalog` is the name of the table that lists the object, or null for any. */
+  description(oid: number, catalog: string | null, column: number): string | null
+  /** `tree` is a value of the type pg_node_tree. */
+  expressionText(tree: string, isPretty: boolean): string | null
+  /** The whole definition, or only a key if `key` is not 0. */
+  indexText(oid: number, key: number, isPretty: boolean): string | null
+  constraintText(oid: number, isPretty: boolean): string | null
+  viewText(oid: number): string | null
+}
+
+/** Prints a value of a reg type, or the elements of an array of them. */
+export function objectNames(lookup: CatalogLookup, variant: TypeVariant, value: Value): Value {
+  if (Array.isArray(value)) return value.map((item) => objectNames(lookup, variant, item))
+  if (typeof value !== 'number') return value
+  return lookup.nameOf(variant, value) ?? (value === 0 ? '-' : `${value}`)
+}
