@@ -304,9 +304,11 @@ class ExpressionBinder implements Binder {
     const nothing: Expression = { kind: 'constant', type: { kind: 'unknown' }, value: null }
     const results = this.#all(branches.map(({ then }) => then))
     results.push(otherwise === null ? nothing : this.bind(otherwise))
+    // In PostgreSQL, ELSE has the first say in the common type.
+    if (this.#isPostgres) results.unshift(results.pop() as Expression)
     const thens = unifyTypes(results, 'CASE', at, this.scope.inputs)
     const type = (thens[0] as Expression).type
-    const last = thens.pop() as Expression
+    const last = (this.#isPostgres ? thens.shift() : thens.pop()) as Expression
     if (operand === null) {
       const whens = branches.map(({ when }) => this.condition(when, 'CASE'))
       const args = thens.flatMap((then, i) => [whens[i] as Expression, then])
