@@ -153,6 +153,7 @@ export class LivePlans {
     const { tableQuery: query, taken } = plan
     if ([...plan.tables.keys()].some(({ kind }) => kind === 'system'))
       throw new LiveFailure('UNSUPPORTED', 'Live queries on system tables are not supported')
+    if (plan.views.length > 0) throw new LiveFailure('UNSUPPORTED', 'Live queries on views are not supported')
     if (query === null || query.grouping !== null || plan.isVolatile)
       throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
     if (query.isDeleted)

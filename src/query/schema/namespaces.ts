@@ -87,16 +87,19 @@ export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statem
   const { name, others = [], ifExists, isCascade } = statement
   const existing = (catalogue: Catalogue): readonly Name[] =>
     [name, ...others].filter(({ text }) => lookUpNamespace({ ...call, catalogue }, text) !== null)
+  const count = (catalogue: Catalogue): number => existing(catalogue).length
   const names = ifExists ? existing(call.catalogue) : [name, ...others]
   if (names.length === 0) {
     const missing = messageResult(`Namespace '${name.text}' does not exist`)
-    return confirmSchema(host, call, (newest) => existing(newest).length, missing, done)
+    return confirmSchema(host, call, count, missing, done)
   }
   const namespaces = [...new Set(names.map((each) => droppable(call, each, isCascade)))]
   const dropped = messageResult(
     `Namespace '${namespaces.map((each) => each.name).join("', '")}' dropped successfully`,
   )
-  dropNamespaces(host, call, namespaces, [], done, () => done(dropped))
+  const drop = (): void => dropNamespaces(host, call, namespaces, [], done, () => done(dropped))
+  if (names.length > others.length) return drop()
+  confirmSchema(host, call, count, dropped, (outcome) => (outcome === dropped ? drop() : done(outcome)))
 }
 
 /** Drops namespaces with all that is in them, and `others` too, in one command. */

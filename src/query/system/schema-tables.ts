@@ -3,6 +3,8 @@
 import { type Catalogue, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { columnTypeText, defaultText, optionsText } from '../../sql/schema/describe.ts'
 import { nextValueAt, SchemaDdl } from '../../sql/schema/object-ddl.ts'
+import type { ViewDefinition } from '../../sql/schema/objects.ts'
+import { viewText } from '../../sql/schema/views.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, timestampOf } from './system-row.ts'
 
@@ -22,6 +24,27 @@ function* namespaces(host: QueryHost, catalogue: Catalogue): Generator<SystemRow
 
 function* tables(host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
   for (const table of catalogue.tables) yield { ...tableRow(host, table), is_latest: true }
+  for (const view of catalogue.objects) if (view.kind === 'view') yield viewRow(host, catalogue, view)
+}
+
+/** A view has no history, so it shows the time of its namespace. */
+function viewRow(host: QueryHost, catalogue: Catalogue, view: ViewDefinition): SystemRow {
+  const { namespace, name, comment = null } = view
+  const time = timestampOf(host, catalogue.namespace(namespace)?.createdMs ?? 0)
+  return {
+    table_id: `${namespace}:${name}`,
+    table_name: name,
+    namespace_id: namespace,
+    table_type: 'view',
+    created_at: time,
+    updated_at: time,
+    schema_version: 1,
+    version: 1,
+    is_latest: true,
+    options: JSON.stringify({ DIALECT: view.queryDialect, QUERY: viewText(catalogue, view) }),
+    table_comment: comment,
+    comment,
+  }
 }
 
 /** One row for each version. */

@@ -29,9 +29,12 @@ export function selectPart(
   given: EvalFrame,
 ): StatementPart {
   const { host, reads } = deps
-  const { tableQuery: query, tables, taken } = prepared.plan
+  const { tableQuery: query, tables, taken, views } = prepared.plan
   if (query === null && [...tables.keys()].some(({ kind }) => kind !== 'system')) {
-    const { name, at } = firstFeature(call.parsed.statement) ?? { name: 'this query', at: -1 }
+    const { name, at } = firstFeature(call.parsed.statement) ?? {
+      name: views.length > 0 ? 'a view' : 'this query',
+      at: -1,
+    }
     const hint =
       'run the query outside BEGIN … COMMIT or the batch; one statement reads all its tables from one snapshot'
     throw new SqlFailure('NOT_SUPPORTED', [`${name} in a transaction`, hint], at)

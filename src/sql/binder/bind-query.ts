@@ -23,7 +23,8 @@ export function bindStatement(syntax: QuerySyntax, context: PlanContext): BoundS
   const meter = withPlanningLimit(context.inputs, () => statement.isSimple)
   const inputs = { ...context.inputs, meter, namespace: context.namespace }
   const statement: StatementBinding = new StatementBinding({ ...context, inputs }, bindQuery)
-  const environment = { statement, outer: null, commonTable: () => null, omitsSystemColumns: false }
+  const { omitsSystemColumns = false } = syntax
+  const environment = { statement, outer: null, commonTable: () => null, omitsSystemColumns }
   const { query, items } = bindQuery(syntax, environment)
   const isKalam = (table: TableDefinition): boolean =>
     table.kind !== 'system' && !isPostgresCompatible(table, context)

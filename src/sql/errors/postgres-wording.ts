@@ -4,7 +4,7 @@ import type { SqlErrorSpec } from './error-spec.ts'
 import type { SqlErrorName } from './failure.ts'
 
 export const POSTGRES_WORDING: { readonly [Name in SqlErrorName]?: Partial<Omit<SqlErrorSpec, 'number'>> } = {
-  TABLE_NOT_FOUND: { text: 'relation "{1}" does not exist' },
+  TABLE_NOT_FOUND: { text: 'relation "{3}" does not exist' },
   TABLE_EXISTS: { text: 'relation "{1}" already exists' },
   INDEX_EXISTS: { text: 'relation "{1}" already exists' },
   INDEX_NOT_FOUND: { text: 'index "{1}" does not exist' },

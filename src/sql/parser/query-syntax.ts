@@ -305,5 +305,7 @@ export interface QuerySyntax extends Positioned {
   readonly limit: ExpressionSyntax | null
   /** FETCH FIRST … WITH TIES. If it is set, `order` is not empty and `limit` is not null. */
   readonly withTies: boolean
+  /** `*` leaves out _seq and _deleted. The planner of INSERT … SELECT sets it. */
+  readonly omitsSystemColumns?: boolean
   readonly offset: ExpressionSyntax | null
 }

@@ -59,7 +59,7 @@ export interface ChangedSchema {
 /** What the saved state holds besides namespaces and tables, from cluster version 12 on. */
 export interface SavedObjects {
   readonly nextOid: number
-  /** The epoch of the last change of an object. */
+  /** The epoch of the last change of an object that other changes may depend on. */
   readonly objectEpoch: number
   readonly objects: readonly SchemaObject[]
 }
@@ -250,7 +250,7 @@ export class Schema implements Catalogue, SavedObjects {
     if (!this.#isAsPlanned(change, context)) return 'again'
     const { namespaces, tables, objects = [] } = change
     const next = new Schema(this.epoch + 1, this)
-    if (objects.length > 0) next.#objectEpoch = next.epoch
+    if (!objects.every(({ after }) => this.#isIndependent(after))) next.#objectEpoch = next.epoch
     const take = this.#nextOid === 0 ? null : oidsFrom(firstFreeOid(change, this.#nextOid))
     for (const { name, before, after } of namespaces) {
       const old = next.#namespaces.clashWith(after ?? { name, dialect: 'postgres' })
@@ -295,6 +295,12 @@ export class Schema implements Catalogue, SavedObjects {
       ({ id, before, isEmpty }) =>
         id === 0 || (this.tableById(id)?.version === before && !(isEmpty && rowsOf(id) > 0)),
     )
+  }
+
+  /** Whether it is a new object that refers to nothing that exists, so that no other change needs to know of it. */
+  #isIndependent(object: SchemaObject | null): boolean {
+    if (object === null || object.kind === 'view' || this.objectByOid(object.oid) !== null) return false
+    return object.kind !== 'sequence' || this.tableByOid(object.owner?.oid ?? 0) === null
   }
 
   #putNamespace(definition: NamespaceDefinition, old: NamespaceEntry | null): void {
