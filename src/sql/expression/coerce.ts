@@ -88,7 +88,11 @@ function withoutDeclaration(type: SqlType): SqlType {
 
 function isRelabeling(from: SqlType, to: SqlType): boolean {
   if (from.kind === 'array' && to.kind === 'array')
-    return from.element.kind === to.element.kind && isBinaryCoercible(from.element, to.element)
+    return (
+      from.variant === to.variant &&
+      from.element.kind === to.element.kind &&
+      isBinaryCoercible(from.element, to.element)
+    )
   if ('modifiers' in to) return false
   if (from.kind === 'text' && to.kind === 'text')
     return to.variant === 'varchar' || to.variant === from.variant

@@ -1,5 +1,6 @@
 /** Functions of the `postgres` dialect: operators and functions that read json and jsonb. */
 
+import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import { endOfString } from '../../types/json.ts'
 import { type JsonTree, parseTree, sortedMembers, unquote } from '../../types/json-tree.ts'
@@ -167,12 +168,28 @@ const jsonbReaders: readonly SqlFunction[] = [
   define(CONTAINER.jsonbSubscript, 'subscript', [], atPath(partOf('jsonb')), { ...specialForm, ...scanning }),
 ]
 
+/** A hidden function of KalamDB under those of its names that PostgreSQL does not have. */
+function underOwnNames(hidden: number, number: number): SqlFunction {
+  const found = must(
+    jsonFunctions.find((one) => one.number === hidden),
+    'function',
+  )
+  return {
+    ...found,
+    ...scanning,
+    number,
+    names: found.names.filter((name) => !name.includes('extract_path')),
+  }
+}
+
 export const jsonSet: FunctionSet = {
   title: 'JSON',
   functions: [
     ...readers('json', 1300),
     ...readers('jsonb', 1320),
     ...jsonbReaders,
+    underOwnNames(304, 1346),
+    underOwnNames(305, 1347),
     ...jsonbChanges,
     ...pathFunctions,
     ...jsonBuilderFunctions,
@@ -180,7 +197,7 @@ export const jsonSet: FunctionSet = {
   // KalamDB's own functions stay, such as JSON_GET_INT.
   hides: jsonFunctions
     .map(({ number }) => number)
-    .filter((number) => number !== 302 && (number < 304 || number > 310)),
+    .filter((number) => number !== 302 && (number < 306 || number > 310)),
   aggregates: jsonAggregates,
   setFunctions: [...jsonSetFunctions('json'), ...jsonSetFunctions('jsonb'), pathQuery],
 }
