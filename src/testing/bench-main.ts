@@ -11,16 +11,17 @@
  *   npm run bench -- --client           the package's client, including failover (client-bench.ts)
  *   npm run bench -- --embedded         the start of an embedded server (embedded-bench.ts)
  *   npm run bench -- --sql              SQL, compared with PostgreSQL (sql-bench.ts)
+ *   npm run bench -- --pgbench          the PostgreSQL port, compared with PostgreSQL (pgbench-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
  *   npm run bench -- --tpch             22 queries derived from TPC-H, compared with PostgreSQL (tpch/tpch-bench.ts)
  *   npm run bench -- --live             live queries (live-bench.ts)
  *   npm run bench -- --backup           writes during backups (backup-bench.ts)
  *   npm run bench -- --restore          a restore of ten million keys (restore-bench.ts)
  *
- * All take --quick (a short, rough run) and --json FILE. --turns may be repeated. It, --caches, --http, --sql, --scans
- * and the default take --rounds N. --growth takes --folder DIR, where the data is kept, and --minutes N, after which
- * the next run resumes. --collections takes --members N,N… and --types list,set,hash,zset. --tpch takes --rounds N,
- * --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next run.
+ * All take --quick (a short, rough run) and --json FILE. --turns may be repeated. It, --caches, --http, --sql, --scans,
+ * --pgbench and the default take --rounds N. --growth takes --folder DIR, where the data is kept, and --minutes N,
+ * after which the next run resumes. --collections takes --members N,N… and --types list,set,hash,zset. --tpch takes
+ * --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next run.
  */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -36,6 +37,7 @@ import { growthBench } from './bench/growth-bench.ts'
 import { httpBench } from './bench/http-bench.ts'
 import { interleavedBench } from './bench/interleaved-bench.ts'
 import { liveBench } from './bench/live-bench.ts'
+import { pgbenchBench } from './bench/pgbench-bench.ts'
 import { restoreBench } from './bench/restore-bench.ts'
 import { scanBench, sqlBench } from './bench/sql-bench.ts'
 import { tpchBench } from './bench/tpch/tpch-bench.ts'
@@ -60,6 +62,7 @@ const { values } = parseArgs({
     client: { type: 'boolean', default: false },
     embedded: { type: 'boolean', default: false },
     sql: { type: 'boolean', default: false },
+    pgbench: { type: 'boolean', default: false },
     scans: { type: 'boolean', default: false },
     tpch: { type: 'boolean', default: false },
     scale: { type: 'string' },
@@ -98,6 +101,7 @@ function bench(): Promise<readonly object[]> {
   if (values.embedded) return embeddedBench(quick ? 1 : rounds, print)
   const sqlOptions = { rounds, statements: 12_800 * share, rows: MILLION * share }
   if (sql) return sqlBench(sqlOptions, print)
+  if (values.pgbench) return pgbenchBench({ rounds, seconds: quick ? 1 : 3 }, print)
   if (values.scans) return scanBench(sqlOptions, print)
   if (values.tpch) {
     const scales = (values.scale ?? (quick ? '0.01' : '0.1')).split(',').map(Number)

@@ -2,8 +2,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import { postgresTypeText } from '../../types/postgres/builtin-types.ts'
-import { withoutModifiers } from '../../types/postgres/cast-rules.ts'
+import { oidOfType } from '../../types/postgres/builtin-types.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
 import { frozenZoneNamed, zoneNamed } from '../../types/postgres/time-zone.ts'
 import { type CompileCall, define, type SqlFunction } from '../function.ts'
@@ -38,8 +37,8 @@ const tryCast: CompileCall = (call, [first, zone]) => {
 }
 
 const typeOf: CompileCall = (call) => {
-  const name = postgresTypeText(withoutModifiers(must(call.args[0], 'operand').type))
-  return () => name
+  const oid = oidOfType(must(call.args[0], 'operand').type)
+  return () => oid
 }
 
 const CAST = 'any [text] -> first'
@@ -52,5 +51,5 @@ export const postgresCastFunctions: readonly SqlFunction[] = [
   define(FUNCTION.zonedCast, 'cast', CAST, cast(true), { ...traits, isFrozen: false }),
   define(FUNCTION.zonedAssignmentCast, 'cast', CAST, cast(false), { ...traits, isFrozen: false }),
   define(FUNCTION.postgresTryCast, 'try_cast', CAST, tryCast, { ...traits, isFrozen: false }),
-  define(1005, 'pg_typeof,typeof', 'any -> text', typeOf),
+  define(1005, 'pg_typeof', 'any -> regtype', typeOf),
 ]

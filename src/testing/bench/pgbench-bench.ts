@@ -1,0 +1,137 @@
+/**
+ * Benchmark of the PostgreSQL port (`npm run bench -- --pgbench`): pgbench with prepared statements on PostgreSQL, on
+ * one Kvorum node and on the leader of three, interleaved. All have their default settings, and sync every write.
+ */
+
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { freePorts } from '../free-ports.ts'
+import { WireClient } from '../postgres/wire-client.ts'
+import { withCluster } from '../processes/cluster.ts'
+import { cpuUs } from '../processes/statistics.ts'
+import { withTemporaryFolder } from '../processes/temporary-folder.ts'
+import { interleave } from './interleave.ts'
+import { type Print, printTable, withCommas } from './markdown-table.ts'
+import { startPostgres } from './postgres.ts'
+
+interface PgbenchTarget {
+  readonly name: string
+  readonly port: number
+  readonly user: string
+  cpuUs(): number
+}
+
+export interface PgbenchOptions {
+  readonly rounds: number
+  readonly seconds: number
+}
+
+/** pgbench's scale 1. */
+const ACCOUNTS = 100_000
+const ROWS_PER_INSERT = 2_500
+const HOST = '127.0.0.1'
+
+const SCHEMA = [
+  'CREATE TABLE pgbench_branches (bid integer PRIMARY KEY, bbalance integer, filler char(88))',
+  'CREATE TABLE pgbench_accounts (aid integer PRIMARY KEY, bid integer, abalance integer, filler char(84))',
+  'CREATE TABLE events (id bigserial PRIMARY KEY, aid integer, delta integer, at timestamptz DEFAULT now())',
+  'INSERT INTO pgbench_branches VALUES (1, 0)',
+]
+const VARIABLES = `\\set aid random(1, ${ACCOUNTS})\n\\set delta random(1, 5000)\n`
+/** Null is pgbench's own script, -S. */
+const SCRIPTS = {
+  SELECT: null,
+  INSERT: 'INSERT INTO events (aid, delta) VALUES (:aid, :delta);',
+  UPDATE: 'UPDATE pgbench_accounts SET abalance = abalance + :delta WHERE aid = :aid;',
+}
+
+export async function pgbenchBench(options: PgbenchOptions, print: Print): Promise<object[]> {
+  const postgres = await startPostgres([])
+  assert.ok(postgres !== null, 'PostgreSQL is not installed')
+  try {
+    const peer = { name: 'PostgreSQL', port: postgres.port, user: 'postgres', cpuUs: postgres.cpuUs }
+    return await withKvorum(1, (one) =>
+      withKvorum(3, async (three) => {
+        for (const target of [peer, one, three]) await load(target)
+        postgres.sql('VACUUM ANALYZE; CHECKPOINT')
+        return withTemporaryFolder('pgbench', (folder) => compare([peer, one, three], folder, options, print))
+      }),
+    )
+  } finally {
+    postgres.stop()
+  }
+}
+
+async function withKvorum<T>(size: number, use: (target: PgbenchTarget) => Promise<T>): Promise<T> {
+  const first = await freePorts(size)
+  const nodeFlags = Array.from({ length: size }, (_, at) => ({ 'postgres-port': first + at }))
+  return withCluster({ size, nodeFlags }, async (cluster) => {
+    const port = first + cluster.nodes.indexOf(await cluster.leader())
+    const name = size === 1 ? 'One node' : 'Three nodes'
+    return use({ name, port, user: 'root', cpuUs: () => cpuUs(cluster.nodes.map(({ pid }) => pid)) })
+  })
+}
+
+async function load({ port, user }: PgbenchTarget): Promise<void> {
+  const client = await WireClient.open({ host: HOST, port }, { user, database: 'postgres' })
+  const inserts = Array.from({ length: ACCOUNTS / ROWS_PER_INSERT }, (_, at) => {
+    const series = `generate_series(${at * ROWS_PER_INSERT + 1}, ${(at + 1) * ROWS_PER_INSERT})`
+    return `INSERT INTO pgbench_accounts SELECT n, 1, 0, '' FROM ${series} AS n`
+  })
+  for (const statement of [...SCHEMA, ...inserts]) {
+    const answer = await client.query(statement)
+    assert.ok('tag' in answer, `${statement}: ${JSON.stringify(answer)}`)
+  }
+  client.close()
+}
+
+async function compare(
+  targets: readonly PgbenchTarget[],
+  folder: string,
+  { rounds, seconds }: PgbenchOptions,
+  print: Print,
+): Promise<object[]> {
+  const results: object[] = []
+  const rows: string[][] = []
+  for (const [statement, script] of Object.entries(SCRIPTS)) {
+    const file = join(folder, statement)
+    if (script !== null) writeFileSync(file, `${VARIABLES}${script}\n`)
+    for (const connections of [1, 64]) {
+      const args = ['-c', `${connections}`, '-T', `${seconds}`, ...(script === null ? ['-S'] : ['-f', file])]
+      const measured = await interleave(rounds, targets, (target) => measure(target, args))
+      const base = measured[0]?.[1].perSecond ?? 1
+      for (const [{ name }, stats] of measured) {
+        print(`${name}, ${statement}, ${connections}: ${stats.perSecond}/s, ${stats.serverCpuUs} µs CPU`)
+        results.push({ target: name, statement, connections, ...stats })
+      }
+      const cells = measured.map(([, { perSecond }], at) =>
+        at === 0 ? withCommas(perSecond) : `${withCommas(perSecond)} (${(perSecond / base).toFixed(2)})`,
+      )
+      rows.push([statement, `${connections}`, ...cells])
+    }
+  }
+  printTable(['Statement', 'Connections', ...targets.map(({ name }) => name)], rows, print)
+  return results
+}
+
+async function measure(
+  target: PgbenchTarget,
+  args: readonly string[],
+): Promise<{ perSecond: number; serverCpuUs: number }> {
+  const before = target.cpuUs()
+  const to = ['-h', HOST, '-p', `${target.port}`, '-U', target.user]
+  const { stdout } = await promisify(execFile)('pgbench', [
+    ...to,
+    '-n',
+    '-M',
+    'prepared',
+    ...args,
+    'postgres',
+  ])
+  const count = Number(/actually processed: (\d+)/.exec(stdout)?.[1])
+  const perSecond = Math.round(Number(/tps = ([\d.]+)/.exec(stdout)?.[1]))
+  return { perSecond, serverCpuUs: Math.round((target.cpuUs() - before) / count) }
+}
