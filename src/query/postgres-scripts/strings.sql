@@ -56,6 +56,9 @@ SELECT length('é😀') AS a, char_length('') AS b, octet_length('é😀') AS c,
 SELECT substring('Thomas' FROM 2 FOR 3) AS a, substring('Thomas' FROM -1 FOR 3) AS b, substring('Thomas' FOR 2) AS c, substr('Thomas', 4) AS d, position('om' IN 'Thomas') AS e, strpos('a', '') AS f, overlay('Txxxxas' PLACING 'hom' FROM 2 FOR 4) AS g;
 --> a text | b text | c text | d text | e integer | f integer | g text
 --> hom | T | Th | mas | 3 | 1 | Thomas
+SELECT "position"('Thomas', 'om');
+--> position integer
+--> 3
 SELECT substr('a', 1, -1);
 --> error 22011
 SELECT trim(BOTH 'xy' FROM 'yxTomxx') AS a, ltrim('  a') AS b, rtrim('azz', 'z') AS c, lpad('hi', 5, 'xy') AS d, rpad('hello', 2) AS e, left('abc', -1) AS f, right('abc', 2) AS g;

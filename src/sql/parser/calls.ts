@@ -89,7 +89,9 @@ export function parseCall(reader: TokenReader): ExpressionSyntax {
   const name = reader.anyName().text
   reader.expect('(')
   const given = name === 'make_interval' ? parseIntervalFields(reader) : parseArguments(reader)
-  const { args, isDistinct } = given
+  const { isDistinct } = given
+  // PostgreSQL's function "position" takes the operands of POSITION(part IN text) in the other order.
+  const args = name === 'position' && reader.dialect === 'postgres' ? given.args.toReversed() : given.args
   reader.expect(')')
   const isWithin = !isDistinct && given.order.length === 0 && reader.takeAll('within group')
   const order = isWithin ? parseWithin(reader) : given.order
