@@ -25,6 +25,7 @@ import {
   hasChanged,
   isChange,
   isDdl,
+  isSchemaChange,
   mayChange,
   outcomeOfThrown,
   writeOf,
@@ -57,6 +58,8 @@ import { StepRecord } from './step-record.ts'
 
 /** A statement that has to be planned this often is racing with a loop of schema changes. */
 const PLANS_MAX = 32
+/** Of concurrent changes of views, sequences or types, only one succeeds in each round. */
+const SCHEMA_PLANS_MAX = 1_000
 /** Read-only statements. Their results are withheld if the account's privileges have changed meanwhile. */
 const READS: ReadonlySet<string> = new Set(['select', 'show', 'describe', 'explain'])
 
@@ -335,7 +338,8 @@ export class RequestRun {
     }
     const plan = (): void => {
       if (this.#record !== null) this.#record.isChecked = false
-      if (++plans > PLANS_MAX) return end(failed(new SqlFailure('SCHEMA_CHANGES')))
+      if (++plans > PLANS_MAX && (plans > SCHEMA_PLANS_MAX || !this.#current.some(isSchemaChange)))
+        return end(failed(new SqlFailure('SCHEMA_CHANGES')))
       const actor = actorOf(this.#options.principal)
       this.#actor = actor
       if (actor === null) return end(refusedWith('UNAUTHENTICATED'))
@@ -403,13 +407,14 @@ export class RequestRun {
       throw new SqlFailure('READ_ONLY', [commandOf(parsed)])
     const { catalogue } = this.#host.group.state.tables
     const { address = '', isRootOpen = false, isSecure = false } = this.#request
-    const about = { actor: actor.user, namespace: this.#namespace, address }
+    const environment = this.#environment()
+    const about = { actor: actor.user, address, catalogue, environment, namespace: this.#namespace }
     const note = acting === null ? auditNoteOf(parsed.statement, about) : encodeNote(acting)
     return {
       parsed,
       parameters: values,
       catalogue,
-      environment: this.#environment(),
+      environment,
       namespace: this.#namespace,
       actor,
       session,

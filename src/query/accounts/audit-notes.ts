@@ -4,8 +4,11 @@
  */
 
 import { encodeNote } from '../../engine/accounts/audit.ts'
+import { printName } from '../../sql/expression/print.ts'
 import type { Name, QualifiedName } from '../../sql/parser/query-syntax.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+import { schemaName } from '../../sql/schema/namespace-names.ts'
+import { lookUp, lookUpIndex, type NameResolution, searchedName } from '../../sql/schema/resolver.ts'
 
 const DETAILS_LENGTH = 1_000
 const HIDDEN = '[REDACTED]'
@@ -41,20 +44,15 @@ const TARGETS: { readonly [K in Kind]?: TargetsOf<K> } = {
   'drop user': ({ name }) => [name],
 }
 
-/** Returns null if the statement is not audited. `namespace` resolves unqualified names. */
+/** Returns null if the statement is not audited. */
 export function auditNoteOf(
   statement: StatementSyntax,
-  {
-    actor,
-    namespace,
-    address,
-  }: { readonly actor: string; readonly namespace: string; readonly address: string },
+  about: NameResolution & { readonly actor: string; readonly address: string },
 ): Buffer | null {
   const targets = TARGETS[statement.kind] as TargetsOf<Kind> | undefined
   if (targets === undefined) return null
-  const names = targets(statement).map((target) => {
-    return 'name' in target ? `${target.namespace || namespace}.${target.name}` : target.text
-  })
+  const { actor, address } = about
+  const names = targets(statement).map((target) => targetName(statement, target, about))
   return encodeNote({
     action: statement.kind.toUpperCase().replace(' ', '_'),
     actor,
@@ -63,6 +61,23 @@ export function auditNoteOf(
     details: detailsOf(statement).slice(0, DETAILS_LENGTH),
     address,
   })
+}
+
+/** In `postgres`, the name has its database, and quotes wherever it could be taken for another. */
+function targetName(
+  statement: StatementSyntax,
+  target: Name | QualifiedName,
+  resolution: NameResolution,
+): string {
+  const { dialect, database } = resolution.environment
+  if (dialect === 'classic')
+    return 'name' in target ? `${searchedName(resolution, target)}.${target.name}` : target.text
+  const isSchema = / (namespace|schema)$/.test(statement.kind)
+  if (!('name' in target)) return isSchema ? [database, target.text].map(printName).join('.') : target.text
+  const isNew = statement.kind.startsWith('create') && statement.kind !== 'create index'
+  const found = isNew ? null : (lookUp(resolution, target) ?? lookUpIndex(resolution, target)?.table)
+  const schema = found ? schemaName(resolution.catalogue, found.namespace) : searchedName(resolution, target)
+  return [database, schema, target.name].map(printName).join('.')
 }
 
 function detailsOf(statement: StatementSyntax): string {

@@ -4,14 +4,16 @@ import type { AccountRole } from '../../engine/accounts/account.ts'
 import { CATALOG } from '../../sql/functions/context-functions.ts'
 import {
   type Catalogue,
+  type ColumnDefinition,
   type IndexDefinition,
   liveColumns,
   primaryKeyName,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { defaultText, standardTypeName } from '../../sql/schema/describe.ts'
+import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import type { TypeKind } from '../../sql/types/sql-type.ts'
-import { mayRead } from '../authorization.ts'
+import { mayRead, mayReadView } from '../authorization.ts'
 import type { QueryHost } from '../host.ts'
 import type { SystemRow } from './system-row.ts'
 
@@ -50,7 +52,12 @@ function* allTables(catalogue: Catalogue, role: AccountRole): Generator<TableDef
   for (const [, found] of readable(catalogue, role)) yield* found
 }
 
-function namesOf({ namespace, name }: TableDefinition): SystemRow {
+function* allViews(catalogue: Catalogue, role: AccountRole): Generator<ViewDefinition> {
+  for (const view of catalogue.objects)
+    if (view.kind === 'view' && mayReadView(role, catalogue, view)) yield view
+}
+
+function namesOf({ namespace, name }: TableDefinition | ViewDefinition): SystemRow {
   return { table_catalog: CATALOG, table_schema: namespace, table_name: name }
 }
 
@@ -68,30 +75,35 @@ function* tables(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Gen
       table.kind === 'system' ? ['SYSTEM VIEW', 'NO'] : ['BASE TABLE', 'YES']
     yield { ...namesOf(table), table_type, is_insertable_into }
   }
+  for (const view of allViews(catalogue, role))
+    yield { ...namesOf(view), table_type: 'VIEW', is_insertable_into: 'NO' }
 }
 
 function* columns(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
   for (const table of allTables(catalogue, role)) {
-    let position = 0
-    for (const column of liveColumns(table)) {
-      const { type, name, isNullable } = column
-      const modifiers =
-        type.kind === 'decimal' ? [type.precision, type.scale] : 'modifiers' in type ? type.modifiers : []
-      const [first = null, second = null] = modifiers ?? []
-      const isDecimal = type.kind === 'decimal' || type.kind === 'numeric'
-      yield {
-        ...namesOf(table),
-        column_name: name,
-        ordinal_position: ++position,
-        column_default: defaultText(column, table),
-        is_nullable: isNullable ? 'YES' : 'NO',
-        data_type: standardTypeName(type),
-        character_maximum_length: column.maxLength || (type.kind === 'text' ? first : null),
-        numeric_precision: isDecimal ? first : (PRECISIONS[type.kind] ?? null),
-        numeric_scale: isDecimal ? second : type.kind.endsWith('int') ? 0 : null,
-        datetime_precision: TIMES.includes(type.kind) ? (first ?? TIME_DIGITS) : null,
-      }
-    }
+    for (const [at, column] of liveColumns(table).entries())
+      yield { ...namesOf(table), ...columnRow(column, at), column_default: defaultText(column, table) }
+  }
+  for (const view of allViews(catalogue, role)) {
+    for (const [at, column] of view.columns.entries())
+      yield { ...namesOf(view), ...columnRow({ ...column, isNullable: true, maxLength: 0 }, at) }
+  }
+}
+
+function columnRow(
+  { name, type, isNullable, maxLength }: Pick<ColumnDefinition, 'name' | 'type' | 'isNullable' | 'maxLength'>,
+  at: number,
+): SystemRow {
+  const isDecimal = type.kind === 'decimal'
+  return {
+    column_name: name,
+    ordinal_position: at + 1,
+    is_nullable: isNullable ? 'YES' : 'NO',
+    data_type: standardTypeName(type),
+    character_maximum_length: maxLength === 0 ? null : maxLength,
+    numeric_precision: isDecimal ? type.precision : (PRECISIONS[type.kind] ?? null),
+    numeric_scale: isDecimal ? type.scale : type.kind.endsWith('int') ? 0 : null,
+    datetime_precision: TIMES.includes(type.kind) ? TIME_DIGITS : null,
   }
 }
 

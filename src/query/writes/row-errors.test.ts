@@ -59,8 +59,8 @@ test('an error of one row among several names the row and its place', async () =
 test('a statement that is never executed is refused before those in front of it are', async () => {
   const node = await items()
   const insert = "INSERT INTO items VALUES (9, 'x', 1)"
-  const view = await failure(node, `${insert}; CREATE VIEW v AS SELECT 1`)
-  assert.deepEqual(view, ['CREATE VIEW is not supported', 'CREATE', 2])
+  const view = await failure(node, `${insert}; CREATE MATERIALIZED VIEW v AS SELECT 1`)
+  assert.deepEqual(view, ['CREATE MATERIALIZED VIEW is not supported', 'CREATE', 2])
   const savepoint = await failure(node, `BEGIN; ${insert}; SAVEPOINT s; COMMIT`)
   assert.deepEqual(savepoint, ['SAVEPOINT is not supported', 'SAVEPOINT', 3])
   assert.deepEqual(await node.rows('SELECT id FROM items'), [[1]])
