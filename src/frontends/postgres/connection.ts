@@ -7,6 +7,7 @@ import type { Backend, BackendKey, BackendSignal } from '../../api/backends.ts'
 import type { Principal, Session } from '../../api/execute.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
+import type { Task } from '../../lib/scheduler.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { hostOf } from '../../transport/address.ts'
@@ -190,6 +191,23 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     })
   }
 
+  runInSteps(step: () => boolean): void {
+    const task: Task = {
+      step: (slice) => {
+        try {
+          while (this.#stage === 'open' && step()) {
+            this.#charge()
+            if (!slice.hasTime()) return 'again'
+          }
+        } catch (error) {
+          this.report(fatalReport(this.#frontend, error))
+        }
+        return 'done'
+      },
+    }
+    this.#frontend.executor.scheduler.wake(task, 'low')
+  }
+
   idle(): void {
     if (this.#startedAtMs >= 0) {
       const { commands, clock } = this.#frontend
@@ -291,13 +309,17 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     // Input that arrives while a statement runs is bounded by backpressure.
     if (!protocol.isBusy && input.pendingBytes > FREE_BYTES && !this.hasRoom(0))
       throw new SqlFailure('NO_INPUT_MEMORY')
-    this.#frontend.gate.lines.hold(this, this.#chargeFor(0))
+    this.#charge()
   }
 
   #mayHandle(type: number): boolean {
     // A Sync that only confirms finished statements adds no load, and its client has a right to their results.
     if (type === ClientMessage.sync && this.pendingCommands === 0) return !this.#output.isFull
     return !this.#output.isFull && !this.#backpressure.isCongested
+  }
+
+  #charge(): void {
+    this.#frontend.gate.lines.hold(this, this.#chargeFor(0))
   }
 
   #chargeFor(added: number): number {
@@ -320,7 +342,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     )
   }
 
-  /** P20: the error must not suggest that a write in progress has failed. */
+  /** R16: the error must not suggest that a write in progress has failed. */
   #terminate(reason: string): void {
     if (this.#stage !== 'open') return
     const code = this.#sql?.hasUnresolvedWrite === true ? 'TERMINATED_DURING_WRITE' : 'CONNECTION_TERMINATED'

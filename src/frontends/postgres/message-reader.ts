@@ -138,6 +138,14 @@ export class MessageReader {
     return length === 0 ? '' : this.#bytes.toString('utf8', at, at + Math.min(length, NAME_BYTES))
   }
 
+  /** A reader of the rest of the current message that stays valid when more input arrives. */
+  copyOfRest(): MessageReader {
+    const copy = new MessageReader()
+    copy.#bytes = Buffer.from(this.bytes())
+    copy.#stop = copy.#bytes.length
+    return copy
+  }
+
   /** Checks that the whole message has been read. */
   finish(): void {
     if (this.#at !== this.#stop) throw protocolViolation('invalid message format')

@@ -120,6 +120,22 @@ test('R20: portals and waiting statements are bounded, and their memory is relea
   assert.equal(frontend.gate.lines.bytes, 0)
 })
 
+test('R20: parameters count by their decoded size, and others are served while they are decoded', async (t) => {
+  const { client, root, frontend } = await withTable(t)
+  const other = await root()
+  const array = `{${'a,'.repeat(20_000)}a}`
+  const sql = `SELECT ${Array.from({ length: 200 }, (_, at) => `$${at + 1}::text[]`)}`
+  let isAnswered = false
+  const answer = exchange(client, parse('', sql), bind('', new Array(200).fill(array)), SYNC)
+  void answer.then(() => {
+    isAnswered = true
+  })
+  await eventually(() => frontend.gate.lines.bytes > 200 * array.length + (1 << 20) || isAnswered)
+  assert.equal(await exchange(other, query('SELECT 1 AS a')), 'T(a:23) D(1) C(SELECT 1) Z')
+  assert.equal(isAnswered, false)
+  assert.equal(await answer, '1 E(54000) Z')
+})
+
 test('R20: a query stops while its client does not read, and can be canceled there', async (t) => {
   const { client, raw, frontend } = await withTable(t)
   client.socket.write(query("SELECT n, repeat('x', 1000) FROM generate_series(1, 1000000) n"))

@@ -10,7 +10,7 @@ import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { readBinding } from './bind.ts'
+import { BindReader } from './bind.ts'
 import { ClientMessage, type MessageReader, protocolViolation } from './message-reader.ts'
 import { type MessageWriter, ServerMessage } from './message-writer.ts'
 import {
@@ -27,10 +27,11 @@ import { ALL_TEXT, RowFormat } from './row-format.ts'
 const STATEMENT = 0x53
 const PORTAL = 0x50
 const STATUS_BYTES = { idle: 0x49, failed: 0x45 } as const
-/** Estimates of memory: a portal, each of its values, and each character of a statement that only it may keep alive. */
+/** Estimates of memory: a portal, and each character of a statement that only it may keep alive. */
 const PORTAL_BYTES = 256
-const VALUE_BYTES = 64
 const SYNTAX_BYTES = 16
+/** The parameters of a larger Bind are decoded in time slices, since arrays and JSON can take seconds. */
+const INLINE_BIND_BYTES = 16 * 1024
 
 /** The connection, as the protocol sees it. */
 export interface ProtocolHost extends Pick<ResultHost, 'out' | 'isFull' | 'worked'> {
@@ -40,6 +41,8 @@ export interface ProtocolHost extends Pick<ResultHost, 'out' | 'isFull' | 'worke
   hasRoom(bytes: number): boolean
   /** Calls `start` when the gate lets the statement pass. `isWrite` is null if only the text can tell. */
   admit(text: string, isWrite: boolean | null, bytes: number, start: () => void): void
+  /** Calls `step` in time slices until it returns false or the connection ends. */
+  runInSteps(step: () => boolean): void
   /** The work that made the protocol busy has ended. */
   idle(): void
   /** Writes an error. A fatal one ends the connection. */
@@ -95,8 +98,7 @@ export class QueryProtocol implements ResultHost {
     try {
       this.#dispatch(input)
     } catch (error) {
-      if (!(error instanceof SqlFailure)) throw error
-      this.answered(reportOfFailure(error))
+      this.#refuse(error)
     }
   }
 
@@ -142,6 +144,11 @@ export class QueryProtocol implements ResultHost {
     if (this.#endsWithReady) this.#endTransaction()
     this.isBusy = false
     this.#host.idle()
+  }
+
+  #refuse(error: unknown): void {
+    if (!(error instanceof SqlFailure)) throw error
+    this.answered(reportOfFailure(error))
   }
 
   #dispatch(input: MessageReader): void {
@@ -204,15 +211,42 @@ export class QueryProtocol implements ResultHost {
     else if (this.#portals.size >= limits.postgresPortals)
       throw new SqlFailure('PORTALS_TOO_LARGE', [`${limits.postgresPortals} portals`])
     const syntaxBytes = statement === this.#lastBound ? 0 : SYNTAX_BYTES * statement.text.length
-    const bytes = PORTAL_BYTES + input.size + VALUE_BYTES * statement.parameters.length + syntaxBytes
+    const bytes = PORTAL_BYTES + input.size + syntaxBytes
     this.#reserve(bytes)
-    const portal = new Portal(this, readBinding(input, statement, name, this.#sql.timeZone), bytes)
-    this.#lastBound = statement
     this.#portalBytes += bytes
-    if (portalName === '') this.#unnamed = portal
-    else this.#portals.set(portalName, portal)
+    this.#lastBound = statement
     this.isBusy = true
-    this.#sql.validate(statement, this.#bound)
+    const isLarge = input.size > INLINE_BIND_BYTES
+    const reader = new BindReader(isLarge ? input.copyOfRest() : input, statement, name, this.#sql.timeZone)
+    if (isLarge) return this.#host.runInSteps(() => this.#bindStep(reader, portalName, bytes))
+    while (this.#readParameter(reader));
+    this.#openPortal(reader, portalName, bytes)
+  }
+
+  /** Returns false when the message has been handled. */
+  #bindStep(reader: BindReader, portalName: string, bytes: number): boolean {
+    try {
+      if (this.#readParameter(reader)) return true
+      this.#openPortal(reader, portalName, bytes)
+    } catch (error) {
+      this.#refuse(error)
+    }
+    return false
+  }
+
+  #readParameter(reader: BindReader): boolean {
+    const before = reader.valueBytes
+    if (!reader.readParameter()) return false
+    this.#portalBytes += reader.valueBytes - before
+    this.#reserve(0)
+    return true
+  }
+
+  #openPortal(reader: BindReader, name: string, bytes: number): void {
+    const portal = new Portal(this, reader.finish(), bytes + reader.valueBytes)
+    if (name === '') this.#unnamed = portal
+    else this.#portals.set(name, portal)
+    this.#sql.validate(portal.binding.statement, this.#bound)
   }
 
   readonly #bound = (error: ErrorReport | null): void => {

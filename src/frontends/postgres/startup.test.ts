@@ -161,7 +161,7 @@ test('each login sees its own rows, signals only its own sessions, and ends with
   assert.deepEqual([await exchange(ann), await exchange(bob)], ['E(57P01)', 'E(57P01)'])
 })
 
-test('P20: a session that is ended during a write does not claim that the write failed', async (t) => {
+test('R16: a session that is ended during a write does not claim that the write failed', async (t) => {
   const { root, executor } = await postgresFixtureFor(t)
   const client = await root()
   await client.query('CREATE TABLE t (id int PRIMARY KEY)')
