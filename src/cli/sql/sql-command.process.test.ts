@@ -71,6 +71,18 @@ describe('SQL on the command line', () => {
     )
   })
 
+  test('P1: the dialect is classic unless a flag, a variable or \\dialect selects postgres', async () => {
+    const path = join(home, 'dialects.sql')
+    writeFileSync(path, 'A;\n\\dialect postgres\nB;\n\\database "a b"\nC;\n\\dialect classic\nD;\n')
+    await run(['-f', path])
+    await run(['--dialect', 'postgres', '--database', 'shop', 'E'])
+    await run(['F'], { env: { KVORUM_SQL_DIALECT: 'postgres' } })
+    assert.deepEqual(
+      sql.seen.map(({ request }) => request.dialect && `${request.dialect} ${request.database}`),
+      [undefined, 'postgres kvorum', 'postgres a b', undefined, 'postgres shop', 'postgres kvorum'],
+    )
+  })
+
   test('programs get CSV, or the answer as it came', async () => {
     assert.equal((await run(['--csv', 'x'])).stdout, 'id,name\n1,"a""\u001b"\n2,\n')
     const { results } = JSON.parse((await run(['--json', 'x'])).stdout) as { results: [{ rows: unknown }] }

@@ -225,3 +225,17 @@ describe('parameters of several statements', () => {
     assert.equal((await post({ sql, params: Array(65).fill(0) })).status, 200)
   })
 })
+
+test('P1: a batch has a dialect and a database, and its idempotency key covers both', async () => {
+  const statements = [{ sql: 'UPDATE t SET n = n WHERE id = 1' }]
+  const key = { 'idempotency-key': 'dialect' }
+  assert.equal((await post({ statements })).results[0]?.row_count, 0)
+  assert.equal((await post({ statements, dialect: 'postgres' }, key)).results[0]?.row_count, 1)
+  assert.equal((await post({ statements, dialect: 'postgres' }, key)).isReplay, true)
+  assert.match((await post({ statements }, key)).error.message, /idempotency key/i)
+  assert.equal(
+    (await post({ sql: 'SELECT 1', dialect: 'postgres', database: 'none' })).error.sqlstate,
+    '3D000',
+  )
+  assert.match((await post({ statements, dialect: 'mysql' })).error.message, /one of classic, postgres/)
+})
