@@ -13,7 +13,7 @@ const PAGE = 'docs/reference/sql-statements.md'
 const markdown = readFileSync(join(projectRoot(), PAGE), 'utf8')
 
 /** One statement of each kind, with its keywords in capitals. A new kind does not compile until it is listed here. */
-const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported' | 'session'>, string>> = {
+const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported'>, string>> = {
   select: 'SELECT 1',
   insert: 'INSERT INTO t values (1)',
   update: 'UPDATE t SET a = 1',
@@ -35,6 +35,7 @@ const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported' |
   describe: 'DESCRIBE t',
   show: 'SHOW TABLES',
   set: 'SET a TO 1',
+  session: 'DISCARD ALL',
   explain: 'EXPLAIN select 1',
   flush: 'FLUSH TABLE t',
   'check storage': 'STORAGE CHECK s',
@@ -63,7 +64,7 @@ test('every kind of statement has a synopsis', () => {
     .filter(({ language }) => language === 'text')
     .flatMap(({ text }) => text.split('\n').filter((line) => /^\S/.test(line)))
   for (const [kind, example] of Object.entries(EXAMPLES)) {
-    assert.equal(parse(example, 'postgres')[0]?.statement.kind, kind)
+    assert.equal(parse(example, kind === 'set' ? 'classic' : 'postgres')[0]?.statement.kind, kind)
     const keywords = example.match(/\b[A-Z]+\b/g) ?? []
     // Only a brace or one optional word may come before the first keyword.
     const pattern = new RegExp(`^(?:\\{ |\\[\\w+\\] )?${keywords.join('\\b.*\\b')}\\b`)

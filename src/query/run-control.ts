@@ -11,14 +11,22 @@ import { SqlFailure } from '../sql/errors/failure.ts'
 export class RunControl {
   /** From the time when a write is sent until it is known to have failed, or its result is complete. */
   isWriting = false
+  /** The statement was planned again after a read barrier, so its schema is recent enough. */
+  hasRecentSchema = false
   /** How long pg_sleep() has asked the query to pause. The query's task resets it. */
   sleepMs = 0
   /** The receiver of the rows that the current statement streams, if it does. */
   output: Pick<RunOutput, 'isFull' | 'isSuspended'> | null = null
   /** Resumes the task that is paused, if there is one. */
   wake: (() => void) | null = null
+  readonly #client: Pick<RunControl, 'cancel'>
   #failure: SqlFailure | null = null
   #timeout: { readonly clock: Clock; readonly ms: number; timer: Timer | null } | null = null
+
+  /** `client` is told of a timeout in place of cancel(), so that it can answer at once. */
+  constructor(client: Pick<RunControl, 'cancel'> | null = null) {
+    this.#client = client ?? this
+  }
 
   /** Why the statement must stop; null if it may continue. */
   get failure(): SqlFailure | null {
@@ -55,6 +63,7 @@ export class RunControl {
     this.#timeout?.timer?.cancel()
     this.#timeout = null
     this.isWriting = false
+    this.hasRecentSchema = false
     this.sleepMs = 0
     if (this.#failure?.code === 'QUERY_TIMEOUT') this.#failure = null
   }
@@ -75,7 +84,9 @@ export class RunControl {
   #startTimer(): void {
     const timeout = this.#timeout
     if (timeout?.timer !== null) return
-    timeout.timer = timeout.clock.setTimer(timeout.ms, () => this.cancel(new SqlFailure('QUERY_TIMEOUT')))
+    timeout.timer = timeout.clock.setTimer(timeout.ms, () =>
+      this.#client.cancel(new SqlFailure('QUERY_TIMEOUT')),
+    )
   }
 
   /** A slice that also ends when the query must pause. */

@@ -119,7 +119,7 @@ export class StepRecord {
         done(this.replay(Buffer.isBuffer(message) ? message : reply)),
       )
     if (job === '') succeed()
-    else awaitJob(this.#host, this.#options, job, done, succeed)
+    else awaitJob(this.#host, { options: this.#options }, job, done, succeed)
   }
 
   /** The outcome of the earlier request that stored `reply`. */

@@ -71,10 +71,12 @@ function execute(context: CommandContext, [first, ...others]: readonly Buffer[])
 function rowsAt({ rows }: CommandContext, args: readonly Buffer[]): readonly Row[] {
   const keys = args.map(toByteString)
   if (keys.length > 1) rows.need(keys)
-  return keys.flatMap((key) => {
+  const found: Row[] = []
+  for (const key of keys) {
     const value = rows.get(key)
-    return value === null ? [] : [{ key, value }]
-  })
+    if (value !== null) found.push({ key, value })
+  }
+  return found
 }
 
 function rowsIn({ rows }: CommandContext, bounds: readonly Buffer[], limit: number): readonly Row[] | null {

@@ -3,7 +3,6 @@
  * pending change and then only watches its job. The outcome is the same whether or not the gateway lives to report it.
  */
 
-import type { ExecuteOptions } from '../../api/execute.ts'
 import { ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { isUnfinished, jobNumber, type TableJob } from '../../engine/tables/parquet/definitions.ts'
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
@@ -18,6 +17,7 @@ import {
   unvalidatedOf,
 } from '../../sql/schema/pending-change.ts'
 import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
+import type { QueryCaller } from '../reads/query-task.ts'
 import { changeSchema, replaced, type StatementCallback, stillValidating, unknownOutcome } from './runner.ts'
 
 const BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
@@ -45,21 +45,23 @@ export function replaceTable(
     return addConstraintAtLevel9(host, call, table, after, done, then)
   }
   changeSchema(host, call, { tables: [replaced(table, { ...table, pending: after })] }, done, (id) =>
-    awaitJob(host, call.options, id, done, () => then(after.version)),
+    awaitJob(host, call, id, done, () => then(after.version)),
   )
 }
+
+type WaitingCaller = Pick<QueryCaller, 'options' | 'control'>
 
 /** Waits for the job of a pending change, until the deadline at most. `then` runs if it has committed. */
 export function awaitJob(
   host: QueryHost,
-  options: ExecuteOptions,
+  caller: WaitingCaller,
   id: string,
   fail: (outcome: FailedOutcome) => void,
   then: () => void,
 ): void {
   const currentJob = (): TableJob | null => host.group.state.tables.parquet.job(jobNumber(id))
   const isOver = (): boolean => currentJob()?.state !== 'running'
-  poll(host, { options }, isOver, () => {
+  poll(host, caller, isOver, () => {
     const job = currentJob()
     if (job === null) return fail(unknownOutcome(`job ${id} has ended and is no longer in system.jobs`))
     if (job.state === 'completed') return then()
@@ -170,15 +172,16 @@ function without(table: TableDefinition, constraint: Constraint): TableDefinitio
   return { ...table, checks: table.checks.filter((check) => check !== constraint) }
 }
 
-/** Calls `then` once `isOver` holds or the statement's deadline has passed. */
+/** Calls `then` once `isOver` holds, or the statement is canceled or past its deadline. */
 function poll(
   { clock }: QueryHost,
-  call: Pick<StatementCall, 'options'>,
+  { options, control }: WaitingCaller,
   isOver: () => boolean,
   then: () => void,
 ): void {
   const check = (retries: number): void => {
-    if (isOver() || clock.monotonicMs() >= call.options.deadlineMs) then()
+    const isGivenUp = control?.failure != null || clock.monotonicMs() >= options.deadlineMs
+    if (isOver() || isGivenUp) then()
     else clock.setTimer(backoffMs(BACKOFF, retries), () => check(retries + 1))
   }
   check(0)

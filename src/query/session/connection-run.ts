@@ -49,7 +49,7 @@ export class ConnectionRun implements StatementRun {
   readonly #statements: readonly ConnectionStatement[]
   readonly #kind: RunKind
   readonly #output: RunOutput
-  readonly #control = new RunControl()
+  readonly #control = new RunControl(this)
   readonly #steps = new StepLoop(() => this.#advance())
   /** The results that the client has yet to take, the first one last. */
   #results: ResultBuffer[] = []
@@ -123,9 +123,8 @@ export class ConnectionRun implements StatementRun {
   }
 
   /** A portal that waits for its next Execute is not in progress, and cannot be canceled. */
-  cancel(): void {
+  cancel(failure = new SqlFailure('CANCELED')): void {
     if (this.#output.isSuspended === true) return
-    const failure = new SqlFailure('CANCELED')
     if (this.#isChange) return this.#control.cancel(failure)
     this.#abandon(failure)
     this.#steps.next()
@@ -135,7 +134,7 @@ export class ConnectionRun implements StatementRun {
   drop(): void {
     this.#isEnded = true
     this.#state.runs.delete(this)
-    this.#control.cancel(new SqlFailure('CANCELED'))
+    if (this.#running > 0) this.#control.cancel(new SqlFailure('CANCELED'))
   }
 
   /** Fails a read at once, whatever it is waiting for. */

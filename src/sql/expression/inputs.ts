@@ -83,10 +83,8 @@ export function inputsOf(
   catalogue: Catalogue | null = null,
 ): StatementInputs {
   const { dialect } = environment
-  const all = [
-    ...literals.map((literal) => literalInput(literal, dialect)),
-    ...parameters.map((parameter) => parameterInput(parameter, dialect)),
-  ]
+  const all = literals.map((literal) => literalInput(literal, dialect))
+  for (const parameter of parameters) all.push(parameterInput(parameter, dialect))
   return {
     environment,
     catalogue,

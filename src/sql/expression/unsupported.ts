@@ -22,6 +22,16 @@ const calls: ReadonlyMap<string, string> = new Map([
   ...['json', 'jsonb']
     .flatMap((kind) => [`${kind}_populate_record`, `${kind}_populate_recordset`])
     .map((name) => [name, 'use JSON_TO_RECORD or JSON_TO_RECORDSET with a column definition list'] as const),
+  ...[
+    'pg_advisory_lock',
+    'pg_advisory_xact_lock',
+    'pg_try_advisory_lock',
+    'pg_try_advisory_xact_lock',
+    'pg_advisory_unlock',
+  ]
+    .flatMap((name) => [name, `${name}_shared`])
+    .map((name) => [name, 'use a lock of the TypeScript client, or a row in a table'] as const),
+  ['pg_notify', 'use Redis pub/sub channels, or a live query'],
   ['vector_search', "use ORDER BY COSINE_DISTANCE(column, '[…]') LIMIT n to find the nearest rows"],
 ])
 

@@ -83,8 +83,12 @@ export function evaluateAll(evaluates: readonly Evaluate[], frame: EvalFrame): V
 export function keysOf({ table, keys }: TargetAccess, frame: EvalFrame): WriteInputs['keys'] {
   let combined: Value[][] = [[]]
   const types = keyTypesOf(table)
-  for (const values of pointValues(keys ?? [], types, frame, evaluateOnce))
-    combined = combined.flatMap((before) => values.map((value) => [...before, value]))
+  for (const values of pointValues(keys ?? [], types, frame, evaluateOnce)) {
+    // Every point write runs this code, and flatMap() is several times slower than a loop.
+    const longer: Value[][] = []
+    for (const before of combined) for (const value of values) longer.push([...before, value])
+    combined = longer
+  }
   const encoded = combined.map((values) => {
     chargeKey(frame, values)
     return encodeKey(types, values)

@@ -1,6 +1,6 @@
 /** A PostgreSQL session on an in-process node, with the answers that a client would see. */
 
-import { type Principal, ROOT } from '../../api/execute.ts'
+import { type Principal, ROOT, type Session } from '../../api/execute.ts'
 import type {
   DescribedColumn,
   RunOutput,
@@ -65,6 +65,11 @@ export class RecordedOutput implements RunOutput {
   }
 }
 
+export function connectionOptions(session: Session, principal: Principal): SqlConnectionOptions {
+  const client = { address: '', isRootOpen: false, isSecure: false, processId: 1, signal: () => false }
+  return { session, principal, database: DEFAULT_DATABASE, settings: new Map(), ...client }
+}
+
 export class LocalSession {
   readonly node: SqlNode
   readonly #options: Partial<SqlConnectionOptions>
@@ -77,17 +82,9 @@ export class LocalSession {
 
   /** Connects at the first call. Rejects with an error that has the fields of the report. */
   connection(): Promise<SqlConnection> {
-    const principal: Principal = this.#options.principal ?? ROOT
-    const options: SqlConnectionOptions = {
-      session: this.node.options({ principal }).session,
-      principal,
-      database: DEFAULT_DATABASE,
-      settings: new Map(),
-      address: '',
-      isRootOpen: false,
-      isSecure: false,
-      processId: 1,
-      signal: () => false,
+    const principal = this.#options.principal ?? ROOT
+    const options = {
+      ...connectionOptions(this.node.options({ principal }).session, principal),
       ...this.#options,
     }
     this.#connection ??= new Promise((resolve, reject) =>

@@ -1,0 +1,91 @@
+CREATE TABLE t (id int PRIMARY KEY, n int);
+
+-- P24: the statements of one query are one transaction.
+INSERT INTO t VALUES (1, 1); INSERT INTO t VALUES (1, 2);
+--> error 23505
+INSERT INTO t VALUES (1, 1); SELECT 1 / (n - 1) FROM t;
+--> error 22012
+SELECT * FROM t;
+--> id integer | n integer
+INSERT INTO t VALUES (1, 1); UPDATE t SET n = n + 1; SELECT * FROM t;
+--> id integer | n integer
+--> 1 | 2
+SELECT count(*) FROM t a, t b; SET app.n = 7; INSERT INTO t VALUES (2, current_setting('app.n')::int) RETURNING *;
+--> id integer | n integer
+--> 2 | 7
+BEGIN; DELETE FROM t; ROLLBACK; SELECT * FROM t;
+--> id integer | n integer
+--> 1 | 2
+--> 2 | 7
+INSERT INTO t VALUES (3, 3); ROLLBACK;
+INSERT INTO t VALUES (4, 4); COMMIT; INSERT INTO t VALUES (4, 5);
+--> error 23505
+SELECT * FROM t;
+--> id integer | n integer
+--> 1 | 2
+--> 2 | 7
+--> 4 | 4
+BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY; SELECT * FROM t; SELECT count(*) FROM t; COMMIT;
+START TRANSACTION; CREATE TABLE u (at timestamptz PRIMARY KEY); END;
+SELECT set_config('app.began', now()::text, true), pg_sleep(0.002); INSERT INTO u VALUES (now()) RETURNING at::text = current_setting('app.began') AS same;
+--> same boolean
+--> t
+
+-- An error between BEGIN and COMMIT leaves a failed transaction.
+BEGIN; INSERT INTO t VALUES (5, 5); INSERT INTO t VALUES (5, 5); COMMIT;
+--> error 23505
+INSERT INTO t VALUES (6, 6);
+--> error 25P02
+COMMIT;
+SELECT id FROM t WHERE id > 4;
+--> id integer
+
+-- Read-only transactions.
+BEGIN READ ONLY; DELETE FROM t; COMMIT;
+--> error 25006
+ROLLBACK;
+SET default_transaction_read_only = on;
+UPDATE t SET n = 0;
+--> error 25006
+DROP TABLE t;
+--> error 25006
+SET TRANSACTION READ WRITE; UPDATE t SET n = 0 WHERE id = 1;
+--> UPDATE 1
+RESET default_transaction_read_only;
+
+VACUUM ANALYZE t;
+ANALYZE t (n), u;
+VACUUM missing;
+--> error 42P01
+
+-- What one command cannot do.
+INSERT INTO t VALUES (7, 7); CREATE TABLE v (id int);
+--> refused
+INSERT INTO t VALUES (7, 7); COMMIT; DROP TABLE u; DROP TABLE t;
+--> refused
+INSERT INTO t VALUES (7, 7); SELECT * FROM t a, t b;
+--> refused
+BEGIN; SAVEPOINT a; COMMIT;
+--> refused
+SELECT * FROM t FOR UPDATE;
+--> refused
+SELECT * FROM t FOR NO KEY UPDATE OF t SKIP LOCKED;
+--> refused
+COPY t FROM STDIN;
+--> refused
+LISTEN news;
+--> refused
+DECLARE c CURSOR WITH HOLD FOR SELECT 1;
+--> refused
+DO $$ BEGIN NULL; END $$;
+--> refused
+GRANT SELECT ON t TO PUBLIC;
+--> refused
+PREPARE p AS SELECT 1;
+--> refused
+SELECT pg_advisory_lock(1);
+--> refused
+SELECT pg_notify('news', '');
+--> refused
+SELECT id FROM t WHERE id > 4;
+--> id integer
