@@ -32,6 +32,9 @@ const calls: ReadonlyMap<string, string> = new Map([
     .flatMap((name) => [name, `${name}_shared`])
     .map((name) => [name, 'use a lock of the TypeScript client, or a row in a table'] as const),
   ['pg_notify', 'use Redis pub/sub channels, or a live query'],
+  ...'bit_count convert is_normalized normalize parse_ident timeofday to_ascii unistr'
+    .split(' ')
+    .map((name) => [name, ''] as const),
   ['vector_search', "use ORDER BY COSINE_DISTANCE(column, '[…]') LIMIT n to find the nearest rows"],
 ])
 

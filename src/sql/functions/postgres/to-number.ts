@@ -68,7 +68,7 @@ export function checkNumberTemplate(template: string): void {
     throw new SqlFailure('INVALID_ARGUMENT', [`a template has at most ${LONGEST_TEMPLATE} characters`])
   const plain = template.replace(/"[^"]*"?/g, '"')
   if (/[.D].*[.D]/is.test(plain)) throw new SqlFailure('INVALID_NUMBER_FORMAT', ['multiple decimal points'])
-  const signs: readonly string[] = plain.toUpperCase().match(/MI|PL|SG|PR|S/g) ?? []
+  const signs = Array.from(plain.matchAll(/MI|PL|SG|PR|S/gi), ([sign]) => sign.toUpperCase())
   if (signs.length > 1 && (signs.includes('S') || signs.includes('PR')))
     throw new SqlFailure('INVALID_NUMBER_FORMAT', ['"S" and "PR" cannot be used together with another sign'])
   if (/c/i.test(plain))
