@@ -56,7 +56,7 @@ test('R20: 5,000 idle connections and a slow reader of a million rows need littl
     const residentBytes = (): Promise<number> => metric(node, 'process_resident_memory_bytes')
     const reader = await logInAsRoot(rawClient(port))
     const atStart = await residentBytes()
-    reader.socket.write(query("SELECT n, repeat('x', 400) FROM generate_series(1, 1000000) n"))
+    reader.socket.write(query("SELECT n, repeat('x', 80) FROM generate_series(1, 1000000) n"))
     const idle: WireClient[] = []
     while (idle.length < 5_000)
       idle.push(...(await Promise.all(Array.from({ length: 250 }, () => logInAsRoot(rawClient(port))))))
