@@ -108,6 +108,18 @@ test('views cannot form a cycle, nest without bound, or expand to a huge plan', 
   await assert.rejects(double(1), { code: 'PLAN_TOO_COMPLEX' })
 })
 
+test('classic drops a view that only its own views use, unless RESTRICT is written', async () => {
+  const node = await withItems()
+  await node.rows('CREATE VIEW a AS SELECT id FROM item; CREATE VIEW b AS TABLE a; CREATE VIEW c AS TABLE b')
+  await new LocalSession(node).query('CREATE VIEW d AS TABLE c')
+  for (const text of ['DROP VIEW a RESTRICT', 'DROP VIEW c'])
+    await assert.rejects(node.rows(text), { code: 'HAS_DEPENDENTS' })
+  assert.match(await node.message('DROP VIEW a'), /These views no longer work: default\.b$/)
+  await assert.rejects(node.rows('TABLE c'), { code: 'TABLE_NOT_FOUND' })
+  assert.deepEqual(await node.rows('SELECT count(warning) FROM system.definitions'), [[3]])
+  assert.deepEqual(await node.rows('CREATE OR REPLACE VIEW b AS SELECT 7 AS id; TABLE c'), [[7]])
+})
+
 test('concurrent changes of objects all succeed', async () => {
   const node = new SqlNode()
   await Promise.all(Array.from({ length: 50 }, (_, n) => node.rows(`CREATE VIEW v${n} AS SELECT 1 AS n`)))

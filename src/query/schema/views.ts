@@ -6,7 +6,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ViewChange } from '../../sql/parser/name-syntax.ts'
 import type { Name, QualifiedName } from '../../sql/parser/query-syntax.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
-import { withDependents } from '../../sql/schema/dependencies.ts'
+import { viewsUsing, withDependents } from '../../sql/schema/dependencies.ts'
 import { findRelation } from '../../sql/schema/find-table.ts'
 import { matchName } from '../../sql/schema/name-match.ts'
 import { checkQuotedName } from '../../sql/schema/names.ts'
@@ -16,6 +16,9 @@ import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import { sourceColumns } from '../../sql/schema/views.ts'
 import { refusedWith, type StatementCall } from '../host.ts'
 import { changeSchema, confirmSchema, messageResult, type SchemaRunner } from './runner.ts'
+
+/** The most views that a message names. */
+const LISTED = 20
 
 export const createView: SchemaRunner<'create view'> = (host, call, statement, done) => {
   const { catalogue, environment } = call
@@ -56,7 +59,7 @@ export const alterView: SchemaRunner<'alter view'> = (host, call, { view: name, 
 export const dropView: SchemaRunner<'drop view'> = (
   host,
   call,
-  { views: names, ifExists, isCascade },
+  { views: names, ifExists, isCascade, isRestrict },
   done,
 ) => {
   const existing = (catalogue: Catalogue): readonly QualifiedName[] =>
@@ -68,15 +71,27 @@ export const dropView: SchemaRunner<'drop view'> = (
     const skipped = messageResult(`View ${names.map(({ name }) => name).join(', ')} does not exist (skipped)`)
     return confirmSchema(host, call, (catalogue) => existing(catalogue).length, skipped, done)
   }
-  const change = withDependents(
-    call.catalogue,
-    { objects: views.map(({ oid }) => ({ oid, after: null })) },
-    isCascade,
+  const objects = views.map(({ oid }) => ({ oid, after: null }))
+  const dropped = new Set(views)
+  const users = [...new Set(views.flatMap(({ oid }) => viewsUsing(call.catalogue, oid)))].filter(
+    (user) => !dropped.has(user),
   )
-  const answer = messageResult(
-    `View ${views.map(({ namespace, name }) => `${namespace}.${name}`).join(', ')} dropped successfully`,
+  // As in SQLite and MySQL, `classic` lets views be dropped in any order. Those that are left fail when they are read.
+  const isLenient =
+    call.environment.dialect === 'classic' &&
+    !isCascade &&
+    !isRestrict &&
+    users.every(({ queryDialect }) => queryDialect === 'classic')
+  const change = isLenient ? { objects } : withDependents(call.catalogue, { objects }, isCascade)
+  const warning = isLenient && users.length > 0 ? `. These views no longer work: ${listed(users)}` : ''
+  changeSchema(host, call, change, done, () =>
+    done(messageResult(`View ${listed(views)} dropped successfully${warning}`)),
   )
-  changeSchema(host, call, change, done, () => done(answer))
+}
+
+function listed(views: readonly ViewDefinition[]): string {
+  const names = views.slice(0, LISTED).map(({ namespace, name }) => `${namespace}.${name}`)
+  return names.join(', ') + (views.length > LISTED ? ', …' : '')
 }
 
 function altered(call: StatementCall, view: ViewDefinition, change: ViewChange): ViewDefinition {

@@ -48,5 +48,11 @@ export const objectErrors = {
   },
   UNKNOWN_OBJECT: { number: 965, state: '42704', text: '{0} "{1}" does not exist' },
   UNKNOWN_QUALIFIED_FUNCTION: { number: 967, state: '42883', text: 'function {0} does not exist' },
+  READ_ONLY_VIEW: {
+    number: 968,
+    state: '0A000',
+    text: 'cannot write to view "{0}": views are read-only',
+    hint: 'write to its table instead',
+  },
   VIEW_PARAMETER: { number: 966, state: '42P02', text: 'a view cannot have parameters' },
 } as const satisfies SqlErrorSpecs

@@ -37,6 +37,8 @@ export type NameStatementSyntax = Positioned &
         readonly views: readonly QualifiedName[]
         readonly ifExists: boolean
         readonly isCascade: boolean
+        /** RESTRICT was written, rather than implied. */
+        readonly isRestrict: boolean
       }
     | { readonly kind: 'create database'; readonly name: Name }
     | { readonly kind: 'drop database'; readonly name: Name; readonly ifExists: boolean }

@@ -24,7 +24,8 @@ export function parseViewStatement(reader: TokenReader): NameStatementSyntax | n
   const ifExists = reader.takeAll('if exists')
   const views = [reader.qualified('a view name')]
   while (reader.take(',')) views.push(reader.qualified('a view name'))
-  return { kind: 'drop view', views, ifExists, isCascade: parseCascade(reader), at }
+  const isRestrict = reader.is('restrict')
+  return { kind: 'drop view', views, ifExists, isRestrict, isCascade: parseCascade(reader), at }
 }
 
 function parseCreateView(reader: TokenReader, isReplace: boolean, at: number): NameStatementSyntax {

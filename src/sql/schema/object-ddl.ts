@@ -16,7 +16,7 @@ import type {
   ViewDefinition,
 } from './objects.ts'
 import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
-import { viewText } from './views.ts'
+import { isIntact, viewText } from './views.ts'
 
 export interface ObjectDdl {
   readonly kind: SchemaObject['kind'] | 'namespace' | 'table'
@@ -223,6 +223,11 @@ export class SchemaDdl {
   }
 
   #view(view: ViewDefinition): ObjectDdl {
+    if (!isIntact(this.#catalogue, view))
+      return {
+        ...this.#member(view, [], []),
+        warning: 'it is left out, because a view that it reads was dropped',
+      }
     const { queryDialect: dialect, columns, comment } = view
     const name = new DdlPrinter(this.#catalogue, dialect).qualified(view)
     const create = `CREATE VIEW ${name} (${columns.map((column) => printName(column.name)).join(', ')}) AS ${viewText(this.#catalogue, view)}`

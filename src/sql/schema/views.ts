@@ -12,7 +12,7 @@ import type { SourceColumn, ViewDefinition, ViewSource } from './objects.ts'
 
 export type ViewInput = TableDefinition | ViewDefinition
 
-/** The table or view that a source refers to; null if it is gone, which the dependencies of the view prevent. */
+/** The table or view that a source refers to; null if it is a view that `classic` has dropped without CASCADE. */
 export function inputOf(catalogue: Catalogue, { oid, namespace, name }: ViewSource): ViewInput | null {
   if (oid === 0) return catalogue.table(namespace, name)
   const object = catalogue.objectByOid(oid)
@@ -37,7 +37,7 @@ export function sourceColumns(input: ViewInput): readonly SourceColumn[] {
  */
 export function foldViews<T>(
   ofTable: (table: TableDefinition) => T,
-  combine: (inputs: readonly T[]) => T,
+  combine: (inputs: readonly T[], view: ViewDefinition) => T,
 ): (catalogue: Catalogue, view: ViewDefinition) => T {
   const caches = new WeakMap<Catalogue, Map<ViewDefinition, T>>()
   const fold = (catalogue: Catalogue, view: ViewDefinition): T => {
@@ -45,12 +45,21 @@ export function foldViews<T>(
     caches.set(catalogue, cache)
     if (cache.has(view)) return cache.get(view) as T
     const inputs = view.sources.flatMap((source) => inputOf(catalogue, source) ?? [])
-    const result = combine(inputs.map((input) => (isTable(input) ? ofTable(input) : fold(catalogue, input))))
+    const result = combine(
+      inputs.map((input) => (isTable(input) ? ofTable(input) : fold(catalogue, input))),
+      view,
+    )
     cache.set(view, result)
     return result
   }
   return fold
 }
+
+/** Whether the view can be read: no view that it uses, directly or not, has been dropped. */
+export const isIntact = foldViews(
+  () => true,
+  (inputs, { sources }) => inputs.length === sources.length && !inputs.includes(false),
+)
 
 /** The view's query with the current, qualified name of each table. Creating a view from it gives the same view. */
 export function viewText(catalogue: Catalogue, view: ViewDefinition): string {

@@ -26,8 +26,7 @@ export function writableTable(
   columns: readonly Name[] = [],
 ): TableDefinition {
   const table = findRelation({ catalogue, namespace, environment: inputs.environment }, name, columns)
-  if (table.kind === 'view')
-    throw new SqlFailure('NOT_SUPPORTED', ['writing to a view', 'write to its table instead'], name.at)
+  if (table.kind === 'view') throw new SqlFailure('READ_ONLY_VIEW', [table.name], name.at)
   if (!isTable(table)) throw new SqlFailure('WRONG_OBJECT_KIND', [table.name, 'a table', ''], name.at)
   if (table.kind !== 'system') return table
   throw new SqlFailure('SYSTEM_TABLE', [command, `${table.namespace}.${table.name}`], name.at)

@@ -89,7 +89,7 @@ describe('sqllogictest', () => {
       ['', '', '', 'expected 3 values hashing to 1e6b86cfa4b0f9c8cdd60ffc4eb8b1a1, got 1 | 2 | 3', ''],
     )
     const files = [{ name: 'x', skipped: 3, outcomes }]
-    assert.match(markdownOf(files), /\| x \| 5 \| 1 \| 80\.00% \| 0 \| 3 \|/)
+    assert.match(markdownOf(files), /\| x \| 5 \| 1 \| 80\.00% \| 3 \|/)
     assert.match(causesOf(files, 9), /^1 different result\n {4}x:29: SELECT a/)
     assert.deepEqual(missedTargets(files), [
       'x: 80% passed; the target is 96%',
