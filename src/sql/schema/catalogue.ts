@@ -91,11 +91,11 @@ export class Schema implements Catalogue, SavedObjects {
   #nextOid: number
   #bytes: number
   #namespaceCount: number
-  #objectCount: number
   readonly #namespaces: NameMap<NamespaceEntry>
   readonly #databases: SharedMap<string, DatabaseDefinition>
   /** Keyed by table id. */
   readonly #versions: SharedMap<number, Versions>
+  readonly #objectsByOid: SharedMap<number, SchemaObject>
   /** Has an entry for every OID that a table or object occupies. */
   readonly #byOid: SharedMap<number, TableDefinition | SchemaObject>
   /** The members of namespaces that this schema shares with no earlier one. */
@@ -111,10 +111,10 @@ export class Schema implements Catalogue, SavedObjects {
     this.#nextOid = from?.nextOid ?? 0
     this.#bytes = from?.bytes ?? 0
     this.#namespaceCount = from === null ? 0 : from.#namespaceCount
-    this.#objectCount = from === null ? 0 : from.#objectCount
     this.#namespaces = new NameMap(from === null ? null : from.#namespaces)
     this.#databases = new SharedMap(from === null ? null : from.#databases)
     this.#versions = new SharedMap(from === null ? null : from.#versions)
+    this.#objectsByOid = new SharedMap(from === null ? null : from.#objectsByOid)
     this.#byOid = new SharedMap(from === null ? null : from.#byOid)
   }
 
@@ -171,9 +171,7 @@ export class Schema implements Catalogue, SavedObjects {
   }
 
   get objects(): readonly SchemaObject[] {
-    this.#objects ??= [...new Set(this.#byOid.values())]
-      .filter((each): each is SchemaObject => !isTable(each))
-      .sort((a, b) => a.oid - b.oid)
+    this.#objects ??= [...this.#objectsByOid.values()].sort((a, b) => a.oid - b.oid)
     return this.#objects
   }
 
@@ -329,13 +327,13 @@ export class Schema implements Catalogue, SavedObjects {
   }
 
   #addObject(object: SchemaObject): boolean {
-    this.#objectCount++
+    this.#objectsByOid.set(object.oid, object)
     this.#bytes += encodeObject(object).length
     return this.#register(object, oidsOfObject(object))
   }
 
   #removeObject(object: SchemaObject): void {
-    this.#objectCount--
+    this.#objectsByOid.delete(object.oid)
     this.#bytes -= encodeObject(object).length
     this.#forget(object, oidsOfObject(object))
   }
@@ -375,7 +373,7 @@ export class Schema implements Catalogue, SavedObjects {
       sqlNamespaces: schema.#namespaceCount,
       sqlTables: schema.tableCount,
       sqlSchemaBytes: schema.bytes,
-      sqlObjects: schema.#objectCount,
+      sqlObjects: schema.#objectsByOid.size,
     })
     const [now, then] = [sizes(this), sizes(before)]
     return SCHEMA_LIMITS.find((name) => now[name] > limits[name] && now[name] > then[name]) ?? null
