@@ -1,6 +1,9 @@
 /** The answers in postgres-scripts/ are those of a real PostgreSQL server. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { SeededRandom } from '../lib/random.ts'
+import { LocalSession } from '../testing/postgres/local-session.ts'
+import { RandomCalls } from '../testing/postgres/random-calls.ts'
 import { startReferenceServer } from '../testing/postgres/reference-server.ts'
 import { scriptDifferences, scriptNames } from '../testing/postgres/scripts.ts'
 
@@ -14,4 +17,15 @@ test('PostgreSQL gives the recorded answers', async (t) => {
       [],
       name,
     )
+
+  await t.test('P1: and the same answers as ours to random calls of every function, operator and cast', () =>
+    server.withDatabase(async (client) => {
+      await client.query("SET statement_timeout = '1s'")
+      const calls = new RandomCalls(new SeededRandom(1), client, new LocalSession())
+      for (let left = 1_500; left > 0; left--) {
+        const { difference } = await calls.next()
+        assert.notEqual(difference?.kind, 'result', difference?.text)
+      }
+    }),
+  )
 })

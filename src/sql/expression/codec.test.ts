@@ -10,39 +10,48 @@ import {
   fixedStatementContext,
   outcomeOf,
 } from '../../testing/sql/expressions.ts'
-import { GOLDEN_CALLS, goldenCalls, goldenLine, runGoldenCall } from '../../testing/sql/golden-calls.ts'
+import {
+  functionsCalled,
+  GOLDEN_CALLS,
+  GOLDEN_POSTGRES_CALLS,
+  goldenCalls,
+  goldenLine,
+  runGoldenCall,
+} from '../../testing/sql/golden-calls.ts'
 import { randomExpressions, randomRow } from '../../testing/sql/random-expressions.ts'
+import { CLASSIC, POSTGRES } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { allFunctions } from '../functions/function-table.ts'
+import { allFunctions, postgresFunctions } from '../functions/function-table.ts'
 import { compile } from './compile.ts'
 import type { EvalFrame, Expression } from './expression.ts'
 import { evaluateHoisted, hoist } from './hoist.ts'
 import type { StatementInputs } from './inputs.ts'
 import { emptyScope, type NameScope } from './scope.ts'
 
-const golden = goldenCalls()
+for (const [environment, path, functions] of [
+  [CLASSIC, GOLDEN_CALLS, allFunctions],
+  [POSTGRES, GOLDEN_POSTGRES_CALLS, postgresFunctions],
+] as const) {
+  const golden = goldenCalls(path)
 
-test('Q2: programs of the log mean what they meant when they were written', () => {
-  const open = golden.filter(({ encoded }) => encoded === '').map(({ text }) => goldenLine(text))
-  assert.deepEqual(open, [], `Lines of ${GOLDEN_CALLS} are to be completed so:\n${open.join('\n')}`)
-  for (const call of golden) assert.equal(runGoldenCall(call), call.outcome, call.text)
-})
+  test(`Q2: ${environment.dialect} programs of the log mean what they meant when they were written`, () => {
+    const open = golden
+      .filter(({ encoded }) => encoded === '')
+      .map(({ text }) => goldenLine(text, environment))
+    assert.deepEqual(open, [], `Lines of ${path} are to be completed so:\n${open.join('\n')}`)
+    for (const call of golden) assert.equal(runGoldenCall(call), call.outcome, call.text)
+  })
 
-test('Q2: every function that may stand in a program has a golden call', () => {
-  const seen = new Set<number>()
-  const look = (expression: Expression): void => {
-    if (expression.kind !== 'call') return
-    seen.add(expression.function)
-    expression.args.forEach(look)
-  }
-  for (const { encoded } of golden) look(decodeExpression(Buffer.from(encoded, 'hex')))
-  const missing = allFunctions.filter(({ number, isFrozen }) => isFrozen && !seen.has(number))
-  assert.deepEqual(
-    missing.map(({ name, number }) => `${number} ${name}`),
-    [],
-    `Write an expression with each of them into ${GOLDEN_CALLS}, and run this again`,
-  )
-})
+  test(`Q2: every ${environment.dialect} function that may stand in a program has a golden call`, () => {
+    const seen = new Set(golden.flatMap(({ encoded }) => functionsCalled(encoded)))
+    const missing = functions.filter(({ number, isFrozen }) => isFrozen && !seen.has(number))
+    assert.deepEqual(
+      missing.map(({ name, number }) => `${number} ${name}`),
+      [],
+      `Write an expression with each of them into ${path}, and run this again`,
+    )
+  })
+}
 
 test('Q19: expressions of all functions give the same after their bytes were read', () => {
   const random = new SeededRandom(4)

@@ -8,9 +8,11 @@ import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { boundExpression, fixedStatementContext } from '../../testing/sql/expressions.ts'
 import { measureCall, type WorstCall, WorstCalls } from '../../testing/sql/worst-calls.ts'
+import { CLASSIC, POSTGRES, type SqlEnvironment } from '../environment.ts'
 import { compile } from '../expression/compile.ts'
 import { callSteps, characterSteps } from './costs.ts'
-import { allFunctions } from './function-table.ts'
+import type { SqlFunction } from './function.ts'
+import { allFunctions, postgresFunctions } from './function-table.ts'
 
 function spent(text: string): number {
   const { expression, inputs } = boundExpression(text)
@@ -92,10 +94,15 @@ function keepsTooMuch(calls: readonly WorstCall[], longest: number) {
   return fits ? [] : [call]
 }
 
-test('Q8: no function of the table takes much more time or memory than it is charged for', () => {
-  const worst = new WorstCalls(new SeededRandom(1))
-  const faults = allFunctions.flatMap((callee) => {
-    const calls = [...worst.of(callee)]
+function faultsOf(
+  functions: readonly SqlFunction[],
+  environment: SqlEnvironment,
+  mostCalls = Number.POSITIVE_INFINITY,
+) {
+  const worst = new WorstCalls(new SeededRandom(1), environment)
+  return functions.flatMap((callee) => {
+    const all = [...worst.of(callee)]
+    const calls = all.filter((_call, at) => at % Math.max(1, Math.ceil(all.length / mostCalls)) === 0)
     if (calls.length === 0) return [`no call of ${callee.name} could be built`]
     const longest = Math.min(
       limits.sqlTextLength,
@@ -106,5 +113,17 @@ test('Q8: no function of the table takes much more time or memory than it is cha
       ...keepsTooMuch(calls, longest).map(({ name }) => `memory: ${name}`),
     ]
   })
-  assert.deepEqual(faults, [])
+}
+
+test('Q8: no function of the table takes much more time or memory than it is charged for', () => {
+  assert.deepEqual(faultsOf(allFunctions, CLASSIC), [])
+})
+
+test('Q8: nor does a function of the postgres dialect that replicas evaluate', () => {
+  // All calls of a function take too long for each run. COST_CALLS says how many are measured.
+  // The signatures of its other special forms do not say which constants they need.
+  const callable = postgresFunctions.filter(
+    ({ isFrozen, name, names }) => isFrozen && (names.length > 0 || name === 'cast'),
+  )
+  assert.deepEqual(faultsOf(callable, POSTGRES, Number(process.env.COST_CALLS ?? 8)), [])
 })

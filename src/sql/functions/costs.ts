@@ -148,6 +148,10 @@ const PRINTING: ReadonlySet<number> = new Set([
   311,
   312,
   313,
+  1381,
+  1382,
+  1386,
+  1387,
 ])
 const PRINTED_INTEGER = 200
 const PRINTED_VALUE = 2_000

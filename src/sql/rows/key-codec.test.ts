@@ -3,8 +3,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { SeededRandom } from '../../lib/random.ts'
-import { COLUMN_TYPES, pick, randomValue } from '../../testing/sql/random-values.ts'
+import { COLUMN_TYPES, POSTGRES_COLUMN_TYPES, pick, randomValue } from '../../testing/sql/random-values.ts'
+import { hashKeyOfRow } from '../executor/hash-key.ts'
 import { compareValues } from '../types/compare.ts'
+import { readPostgresText } from '../types/postgres/text-form.ts'
 import { printValue, typeText } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
@@ -34,7 +36,7 @@ function compareBytes(a: string, b: string): number {
 }
 
 describe('Q3: encoded keys', () => {
-  for (const type of [...COLUMN_TYPES, { kind: 'interval' } as const]) {
+  for (const type of [...COLUMN_TYPES, ...POSTGRES_COLUMN_TYPES, { kind: 'interval' } as const]) {
     test(`order as values of ${typeText(type)} do`, () => {
       const random = new SeededRandom(7)
       for (let i = 0; i < 2000; i++) {
@@ -50,6 +52,26 @@ describe('Q3: encoded keys', () => {
       }
     })
   }
+
+  test('P4: equal values have one hash, and their key is read as an equal value', () => {
+    const random = new SeededRandom(5)
+    const decodable = POSTGRES_COLUMN_TYPES.filter(({ kind }) => kind !== 'jsonb')
+    for (let i = 0; i < 5000; i++) {
+      const type = pick(random, [...decodable, { kind: 'interval' } as const])
+      const [a, b] = [randomValue(random, type), randomValue(random, type)]
+      assert.equal(hashKeyOfRow([a, 1]) === hashKeyOfRow([b, 1]), compareValues(a, b) === 0)
+      assert.equal(compareRows(decodeKey([type, type], encodeKey([type, type], [a, b])), [a, b]), 0)
+    }
+  })
+
+  test('P4: the bytes of the keys of a numeric, an inet and an array never change', () => {
+    const hex = (text: string, type: SqlType) =>
+      Buffer.from(encodeKey([type], [readPostgresText(text, type, 'UTC')]), 'latin1').toString('hex')
+    assert.equal(hex('12.50', { kind: 'numeric' }), '038000000231323500')
+    assert.equal(hex('-0.01', { kind: 'numeric' }), '0180000000ceff')
+    assert.equal(hex('10.1.2.3/8', { kind: 'inet' }), '040a000000080a010203')
+    assert.equal(hex('{1,NULL}', { kind: 'array', element: { kind: 'int' } }), '0180000000000000010200')
+  })
 
   test('of several columns order by the first that differs, and are read again', () => {
     const random = new SeededRandom(11)

@@ -47,8 +47,16 @@ export function realText(value: number): string {
   // Subnormal numbers have fewer than six digits.
   let digits = Math.abs(value) < 1.2e-38 ? 1 : 6
   while (digits < 9 && Math.fround(Number(value.toPrecision(digits))) !== value) digits++
-  const short = Number(value.toPrecision(digits))
+  const even = Number(significantText(value, digits))
+  const short = Math.fround(even) === value ? even : Number(value.toPrecision(digits))
   return Math.abs(short) >= 1e6 ? withExponent(short) : doubleText(short)
+}
+
+/** Like toExponential(), but an exact half is rounded to even, as in C. */
+export function significantText(value: number, digits: number): string {
+  const longer = value.toExponential(digits)
+  const isHalf = /[02468]\.?5e/.test(longer) && value.toExponential(100).replace(/0+e/, 'e') === longer
+  return isHalf ? longer.replace(/\.?5e/, 'e') : value.toExponential(digits - 1)
 }
 
 function withExponent(value: number): string {

@@ -138,8 +138,8 @@ function fixedExponential(exponent: bigint, bits: bigint): bigint {
   return sum
 }
 
-function ofFixed(value: bigint, bits: bigint, scale: number): Decimal {
-  return checkNumeric({ units: divideRounded(value * powerOfTen(scale), 1n << bits), scale })
+function roundedFixed(value: bigint, bits: bigint, scale: number): Decimal {
+  return { units: divideRounded(value * powerOfTen(scale), 1n << bits), scale }
 }
 
 const NEAR_ONE = [
@@ -160,7 +160,7 @@ function logarithmExponent(value: Decimal): number {
 export function numericLogarithm(value: Decimal): Decimal {
   const scale = scaleFor(logarithmExponent(value), value)
   const bits = bitsFor(scale)
-  return ofFixed(fixedLogarithm(value, bits), bits, scale)
+  return checkNumeric(roundedFixed(fixedLogarithm(value, bits), bits, scale))
 }
 
 export function numericLogarithmTo(base: Decimal, value: Decimal): Decimal {
@@ -188,7 +188,7 @@ const DIGITS_PER_UNIT = Math.LOG10E
 function exponential(exponentAt: (bits: bigint) => bigint, estimate: number, scale: number): Decimal {
   if (estimate < -scale - 2) return { units: 0n, scale }
   const bits = bitsFor(digitsOfResult(estimate, scale))
-  return ofFixed(fixedExponential(exponentAt(bits), bits), bits, scale)
+  return checkNumeric(roundedFixed(fixedExponential(exponentAt(bits), bits), bits, scale))
 }
 
 export function numericExponential(value: Decimal): Decimal {
@@ -222,7 +222,12 @@ export function numericPower(base: Decimal, exponent: Decimal): Decimal {
   const extra = bitsFor(exponentOf(exponent))
   const exponentAt = (bits: bigint): bigint =>
     ((fixedLogarithm(size, bits + extra) * exponent.units) / powerOfTen(exponent.scale)) >> extra
-  const estimate = Math.trunc((Number(exponentAt(32n)) / 2 ** 32) * DIGITS_PER_UNIT)
+  // PostgreSQL estimates with eight digits, which decides the scale when the result is a power of ten.
+  const rough = 8 - logarithmExponent(size)
+  const logarithm = roundedFixed(fixedLogarithm(size, bitsFor(rough)), bitsFor(rough), rough)
+  const estimate = Math.trunc(
+    decimalToDouble(rescale(exactProduct(logarithm, exponent), rough)) * DIGITS_PER_UNIT,
+  )
   const power = exponential(
     exponentAt,
     estimate,

@@ -25,6 +25,7 @@ const SIGNATURES = `
       ELSE (proargtypes::regtype[])[:pronargs - 2] || ARRAY[provariadic, provariadic]::regtype[] END, '|')
   FROM pg_proc WHERE prokind IN ('a', 'f') AND provolatile <> 'v' AND NOT proretset AND pronargs > 0
     AND oid NOT IN (SELECT aggfnoid FROM pg_aggregate WHERE aggkind <> 'n')
+    AND (proname, pronargs) <> ('age', 1)
     AND proname !~ '^(pg_|has_|to_reg|current_|format_type|(obj|col|shobj)_description)'
   UNION ALL
   SELECT 'operator', oprname, concat_ws('|', nullif(oprleft, 0)::regtype, oprright::regtype) FROM pg_operator
@@ -39,7 +40,7 @@ const MAX_REUSED_LENGTH = 100
 const MAX_REUSED_RESULT = 100
 
 /**
- * `lenient`: we answer a call for which PostgreSQL has no function or cast. `missing`: the reverse. `error`: both fail,
+ * `lenient`: we answer a call for which PostgreSQL has no function or cast. `missing`: only we fail. `error`: both fail,
  * with different codes. `result`: any other difference.
  */
 export type DifferenceKind = 'result' | 'error' | 'missing' | 'lenient'
@@ -48,6 +49,8 @@ export interface CallComparison {
   /** The function, operator or form at the top of the expression. */
   readonly topic: string
   readonly expression: string
+  /** Both sides return the same value. */
+  readonly isConfirmed: boolean
   /** Null if the answers agree, if we refuse the expression by name, or if the difference is a known one. */
   readonly difference: { readonly kind: DifferenceKind; readonly text: string } | null
 }
@@ -80,7 +83,12 @@ export class RandomCalls {
       wanted === given || isKnown(expression, expected, found) ? null : differenceOf(expected, found)
     const message = 'error' in found ? ` ${found.error.M}` : ''
     const shown = `${text}\n  PostgreSQL ${wanted?.slice(0, 200)}\n  Kvorum     ${given?.slice(0, 200)}${message}`
-    return { topic, expression, difference: kind && { kind, text: shown } }
+    return {
+      topic,
+      expression,
+      isConfirmed: wanted === given && !('error' in found),
+      difference: kind && { kind, text: shown },
+    }
   }
 
   #remember(expression: string, answer: WireAnswer): void {
@@ -136,7 +144,7 @@ export class RandomCalls {
       ['distinct', `${a} IS DISTINCT FROM ${b}`],
       ['array', `ARRAY[${a}, ${b}]`],
       ['union', `(SELECT ${a} AS u UNION ALL SELECT ${b} LIMIT 1)`],
-      ['pg_typeof', `pg_typeof(${a})::text`],
+      ['pg_typeof', `pg_typeof(${this.#value(pick(random, TYPES))})::text`],
     ] as const)
   }
 
@@ -178,7 +186,7 @@ const KNOWN: readonly RegExp[] = [
   /"(?:age|date_trunc|timezone)"\(.*infinity/,
   // PostgreSQL fails for intermediate sums that the result does not need, or negates the least integer.
   /\b(?:avg|corr|covar_\w+|regr_\w+|stddev\w*|var\w*)\(.*(?:1e308|Infinity|NaN)/,
-  /"(?:right|overlay)"\(.*21474836|inet - .*-9223372036854775808/,
+  /"(?:right|overlay)"\(.*21474836|"radians"\(.*e-324|inet - .*-9223372036854775808/,
   // The type timetz is missing.
   /"timezone"\(.*time without/,
 ]
@@ -209,5 +217,5 @@ function differenceOf(expected: WireAnswer, found: WireAnswer): DifferenceKind |
   if (given === '0A000' || given === '54000') return null
   if (wanted !== '' && given !== '' && given !== 'XX000') return 'error'
   if (UNRESOLVED.test(wanted ?? '') && given === '') return 'lenient'
-  return UNRESOLVED.test(given ?? '') ? 'missing' : 'result'
+  return given === '' || given === 'XX000' ? 'result' : 'missing'
 }

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
+import { CLASSIC, type SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { bind } from '../../sql/expression/bind.ts'
 import { readExpression, writeExpression } from '../../sql/expression/codec.ts'
@@ -42,9 +43,10 @@ export function boundExpression(
   text: string,
   parameters: readonly ParameterInput[] = [],
   scopeOf: (inputs: StatementInputs) => NameScope = emptyScope,
+  environment: SqlEnvironment = CLASSIC,
 ): BoundTestExpression {
-  const parsed = must(parse(`SELECT ${text}`)[0], 'statement')
-  const inputs = inputsOf(parsed.literals, parameters)
+  const parsed = must(parse(`SELECT ${text}`, environment.dialect)[0], 'statement')
+  const inputs = inputsOf(parsed.literals, parameters, undefined, environment)
   return { expression: resolveUnknown(bind(expressionOf(parsed.statement), scopeOf(inputs))), inputs }
 }
 

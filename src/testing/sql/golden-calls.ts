@@ -3,8 +3,9 @@
 import { readFileSync } from 'node:fs'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
+import { CLASSIC } from '../../sql/environment.ts'
 import { NO_ROW } from '../../sql/expression/compile.ts'
-import type { EvalFrame } from '../../sql/expression/expression.ts'
+import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { readValue, writeValue } from '../../sql/types/value-codec.ts'
 import {
@@ -17,6 +18,8 @@ import {
 
 /** Each line has the expression as SQL (for readers), its encoding, the encoding of its values, and its result. */
 export const GOLDEN_CALLS = 'src/testing/sql/golden-calls.txt'
+/** The same for the `postgres` dialect. `npm run postgres:golden` adds lines on which PostgreSQL agrees. */
+export const GOLDEN_POSTGRES_CALLS = 'src/testing/sql/golden-postgres-calls.txt'
 
 export interface GoldenCall {
   readonly text: string
@@ -26,8 +29,8 @@ export interface GoldenCall {
   readonly outcome: string
 }
 
-export function goldenCalls(): readonly GoldenCall[] {
-  return readFileSync(new URL(`../../../${GOLDEN_CALLS}`, import.meta.url), 'utf8')
+export function goldenCalls(path = GOLDEN_CALLS): readonly GoldenCall[] {
+  return readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8')
     .split('\n')
     .filter((line) => line !== '')
     .map((line) => {
@@ -37,8 +40,8 @@ export function goldenCalls(): readonly GoldenCall[] {
 }
 
 /** Builds the line for a SQL expression. */
-export function goldenLine(text: string): string {
-  const { expression, inputs } = boundExpression(text)
+export function goldenLine(text: string, environment = CLASSIC): string {
+  const { expression, inputs } = boundExpression(text, [], undefined, environment)
   const values = new ByteWriter()
   values.u32(inputs.values.length)
   for (const value of inputs.values) writeValue(values, value)
@@ -53,4 +56,11 @@ export function runGoldenCall({ encoded, values }: GoldenCall): string {
   for (let left = reader.u32(); left > 0; left--) given.push(readValue(reader))
   const frame: EvalFrame = { values: given, context: fixedStatementContext() }
   return outcomeOf(decodeExpression(Buffer.from(encoded, 'hex')), NO_ROW, frame)
+}
+
+/** The numbers of the functions in an encoded expression, the outermost first. */
+export function functionsCalled(encoded: string): number[] {
+  const look = (expression: Expression): number[] =>
+    expression.kind === 'call' ? [expression.function, ...expression.args.flatMap(look)] : []
+  return look(decodeExpression(Buffer.from(encoded, 'hex')))
 }

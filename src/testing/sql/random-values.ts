@@ -2,7 +2,9 @@
 
 import type { Random } from '../../lib/random.ts'
 import { castValue } from '../../sql/types/cast.ts'
+import { inetOf } from '../../sql/types/inet.ts'
 import { integerOf } from '../../sql/types/integer.ts'
+import { readJsonb } from '../../sql/types/jsonb.ts'
 import type { PlainKind, SqlType } from '../../sql/types/sql-type.ts'
 import type { Integer, Value } from '../../sql/types/value.ts'
 
@@ -16,6 +18,12 @@ export const COLUMN_TYPES: readonly SqlType[] = [
   { kind: 'decimal', precision: 38, scale: 6 },
   { kind: 'decimal', precision: 6, scale: 2 },
   { kind: 'embedding', dimensions: 3 },
+]
+
+/** The column types that the `postgres` dialect adds. */
+export const POSTGRES_COLUMN_TYPES: readonly SqlType[] = [
+  ...(['real', 'numeric', 'inet', 'oid', 'jsonb'] as const).map((kind) => ({ kind })),
+  ...(['int', 'text', 'numeric'] as const).map((kind): SqlType => ({ kind: 'array', element: { kind } })),
 ]
 
 const TEXTS = [
@@ -83,6 +91,40 @@ export function randomValue(random: Random, type: SqlType): Value {
         days: near(random, [0, 30]),
         micros: near(random, [0, 86_400_000_000]),
       }
+    default:
+      return randomPostgresValue(random, type)
+  }
+}
+
+function randomPostgresValue(random: Random, type: SqlType): Value {
+  switch (type.kind) {
+    case 'real':
+      return Math.fround(randomValue(random, { kind: 'float' }) as number)
+    case 'numeric': {
+      const units =
+        BigInt(near(random, [0, 10, -100, 12_345])) * 10n ** BigInt(pick(random, [0, 0, 1, 2, 60]))
+      return { units, scale: pick(random, [0, 1, 2, 3, 100]) }
+    }
+    case 'inet': {
+      const width = pick(random, [32, 128])
+      return inetOf({
+        width,
+        address: BigInt(random.below(16)) << BigInt(width - 4),
+        prefix: random.below(6),
+      })
+    }
+    case 'oid':
+      return near(random, [2, 2 ** 32 - 3])
+    case 'jsonb':
+      return readJsonb(
+        randomValue(random, { kind: 'int' }) === 0 ? '[]' : `{"${random.below(3)}": [${random.below(3)}.0]}`,
+      )
+    case 'record':
+      return type.fields.map((field) => randomValue(random, field.type))
+    case 'array':
+      return Array.from({ length: random.below(3) }, () =>
+        random.below(5) === 0 ? null : randomValue(random, type.element),
+      )
     default:
       return randomText(random)
   }

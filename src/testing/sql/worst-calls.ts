@@ -3,6 +3,7 @@
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 import type { Random } from '../../lib/random.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
+import { CLASSIC, type SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { ComputedRow } from '../../sql/executor/pipeline/operator.ts'
 import { callOf } from '../../sql/expression/call.ts'
@@ -11,12 +12,15 @@ import type { Expression, StatementContext } from '../../sql/expression/expressi
 import { inputsOf } from '../../sql/expression/inputs.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
 import type { FunctionSignature, ParameterType, SqlFunction } from '../../sql/functions/function.ts'
-import { parameterAt } from '../../sql/functions/function.ts'
+import { declaredType, parameterAt } from '../../sql/functions/function.ts'
 import { FUNCTION } from '../../sql/functions/function-numbers.ts'
 import { isCastable } from '../../sql/types/cast.ts'
+import { readJsonb } from '../../sql/types/jsonb.ts'
+import { readNumeric } from '../../sql/types/numeric.ts'
+import { canCast } from '../../sql/types/postgres/cast-rules.ts'
 import { typeText } from '../../sql/types/print.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
-import type { Value } from '../../sql/types/value.ts'
+import { ELEMENT_EXTENT, type Value } from '../../sql/types/value.ts'
 import { fixedStatementContext } from './expressions.ts'
 import { randomValue } from './random-values.ts'
 
@@ -44,7 +48,14 @@ const ANY_TYPES = [
   { kind: 'decimal', precision: 38, scale: 6 },
   { kind: 'embedding', dimensions: DIMENSIONS },
 ] as readonly SqlType[]
+const POSTGRES_TYPES = 'text numeric jsonb text[] bigint double timestamp'.split(' ').map(declaredType)
 const CASTS: readonly number[] = [FUNCTION.cast, FUNCTION.tryCast, FUNCTION.castWhole]
+const POSTGRES_CASTS: readonly number[] = [FUNCTION.explicitCast, FUNCTION.assignmentCast]
+const POSTGRES_TARGETS = [
+  ...POSTGRES_TYPES,
+  ...'json real inet interval int[] numeric[]'.split(' ').map(declaredType),
+]
+const LONG_NUMERICS = [`0.${'7'.repeat(990)}`, '7'.repeat(490), `1.${'0'.repeat(490)}7`].map(readNumeric)
 
 /** Long values as a beginning, a repeated part and an end. `#` stands for a counter. */
 type Shape = readonly [first: string, repeated: string, last: string]
@@ -102,18 +113,22 @@ type Make = (length: number) => Value
 
 export class WorstCalls {
   readonly #random: Random
+  readonly #environment: SqlEnvironment
   readonly #texts = new Map<string, string>()
 
-  constructor(random: Random) {
+  constructor(random: Random, environment = CLASSIC) {
+    this.#environment = environment
     this.#random = random
   }
 
   /** Every long value in every position of every signature. The other arguments are drawn at random. */
   *of(callee: SqlFunction): Generator<WorstCall> {
     for (const signature of callee.signatures) {
-      const isGeneric = signature.parameters.some((one) => one === 'any' || one === 'same')
-      for (const any of isGeneric ? ANY_TYPES : ANY_TYPES.slice(0, 1)) {
-        for (const expression of expressionsOf(callee, signature, any)) yield* this.#calls(callee, expression)
+      const isGeneric = signature.parameters.some((one) => one.startsWith('any') || one === 'same')
+      const types = this.#environment === CLASSIC ? ANY_TYPES : POSTGRES_TYPES
+      for (const any of isGeneric ? types : types.slice(0, 1)) {
+        for (const expression of expressionsOf(callee, signature, any, this.#environment))
+          yield* this.#calls(callee, expression)
       }
     }
   }
@@ -140,7 +155,8 @@ export class WorstCalls {
     }
   }
 
-  #long({ kind }: SqlType): readonly Make[] {
+  #long(type: SqlType): readonly Make[] {
+    const { kind } = type
     const shaped =
       (shape: Shape): Make =>
       (length) => {
@@ -151,6 +167,14 @@ export class WorstCalls {
       }
     if (kind === 'bytes') return [(length) => Buffer.alloc(length, 'fe00', 'hex')]
     if (kind === 'json') return JSON_SHAPES.map(shaped)
+    if (kind === 'jsonb')
+      return JSON_SHAPES.map((shape) => (length) => readJsonb(shaped(shape)(length) as string))
+    if (kind === 'numeric') return LONG_NUMERICS.map((value) => () => value)
+    if (type.kind === 'array') {
+      const item = (at: number): Value =>
+        type.element.kind === 'text' ? `${at}` : randomValue(this.#random, type.element)
+      return [(length) => Array.from({ length: length / ELEMENT_EXTENT }, (_none, at) => item(at))]
+    }
     return kind === 'text' ? [...TEXT_SHAPES.map(shaped), ...PARSED_TEXTS.map((text) => () => text)] : []
   }
 
@@ -174,6 +198,7 @@ function expressionsOf(
   callee: SqlFunction,
   signature: FunctionSignature,
   any: SqlType,
+  environment: SqlEnvironment,
 ): readonly Expression[] {
   const argsOf = (length: number): Expression[] =>
     Array.from({ length }, (_none, column) => ({
@@ -190,13 +215,24 @@ function expressionsOf(
       .filter(isPossible)
       .map((type) => ({ kind: 'call', type, function: callee.number, args: argsOf(1) }))
   }
+  if (POSTGRES_CASTS.includes(callee.number)) {
+    const targets = POSTGRES_TARGETS.filter((type) => canCast(any, type, 'explicit'))
+    return targets.map((type) => ({ kind: 'call', type, function: callee.number, args: argsOf(1) }))
+  }
   const { length } = signature.parameters
   // CASE has an odd number of arguments, and its simple form an even one.
   const odd = callee.number === FUNCTION.case ? 1 : 0
   const counts = signature.isVariadic ? [length + (length % 2) - odd, VARIADIC_ARGUMENTS + odd] : [length]
   return counts.flatMap((count) => {
     try {
-      return callOf([{ ...callee, signatures: [signature] }], argsOf(count), 0, inputsOf([], [])) ?? []
+      return (
+        callOf(
+          [{ ...callee, signatures: [signature] }],
+          argsOf(count),
+          0,
+          inputsOf([], [], undefined, environment),
+        ) ?? []
+      )
     } catch (error) {
       if (error instanceof SqlFailure) return []
       throw error
@@ -205,10 +241,12 @@ function expressionsOf(
 }
 
 function typeOf(parameter: ParameterType, any: SqlType): SqlType {
-  if (parameter === 'any' || parameter === 'same') return any
+  if (parameter === 'anyarray' || parameter === 'anycompatiblearray') return { kind: 'array', element: any }
+  if (parameter.startsWith('any') || parameter === 'same') return any
+  if (parameter === 'record') return { kind: 'record', fields: [] }
   if (parameter === 'shown') return { kind: 'text' }
   if (parameter === 'whole') return { kind: 'int' }
-  return ANY_TYPES.find(({ kind }) => kind === parameter) ?? ({ kind: parameter } as SqlType)
+  return ANY_TYPES.find(({ kind }) => kind === parameter) ?? declaredType(parameter)
 }
 
 function columnTypes(expression: Expression): SqlType[] {

@@ -67,7 +67,7 @@ function refused(number: number, names: string, parameters: string, what: string
   const refuse = (): never => {
     throw new SqlFailure('NOT_SUPPORTED', [what, ''])
   }
-  return define(number, names, [signature(parameters, refuse)], refuse)
+  return define(number, names, [signature(parameters, refuse)], refuse, { isFrozen: false })
 }
 
 export const pathFunctions: readonly SqlFunction[] = [

@@ -6,6 +6,7 @@ import { compareValues } from '../../types/compare.ts'
 import { checkRange, type IntegerKind, remainderOfIntegers, subtractIntegers } from '../../types/integer.ts'
 import type { EnumType } from '../../types/sql-type.ts'
 import type { Integer, Value } from '../../types/value.ts'
+import { arithmeticFunctions } from '../arithmetic.ts'
 import { type CompileCall, define, nonStrict, type SqlFunction, strict } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
 import { addressFunctions } from './addresses.ts'
@@ -51,8 +52,24 @@ function bucketAmong(value: Value, thresholds: readonly Value[]): number {
 /** A stored expression would miss the labels that are added later. */
 const ofLabels = { isFrozen: false, steps: { call: 20_000 } }
 
+/** The classic shift, whose count is declared as an integer here. */
+function shift(number: number, symbol: string): SqlFunction {
+  const { compile } = must(
+    arithmeticFunctions.find(({ name }) => name === symbol),
+    'shift',
+  )
+  return define(number, symbol, 'whole int -> first', compile, { steps: { call: 300 } })
+}
+
 const others: readonly SqlFunction[] = [
-  define(1110, '%,mod', 'whole whole -> widest', strict(remainderOfIntegers)),
+  define(
+    1110,
+    '%,mod',
+    'smallint smallint -> smallint, int int -> int, bigint bigint -> bigint',
+    strict(remainderOfIntegers),
+  ),
+  shift(1119, '<<'),
+  shift(1120, '>>'),
   define(1111, '@', 'whole -> first', absolute),
   define(
     1112,
@@ -92,6 +109,12 @@ const others: readonly SqlFunction[] = [
   define(1117, 'enum_range', 'anyenum [anyenum] -> anyarray', ofEnum(between), ofLabels),
 ]
 
+/** The classic pg_typeof, shifts, rounding, integer and trigonometric functions, whose types or errors differ. */
+const REPLACED = [
+  18, 43, 44, 201, 203, 205, 206, 207, 208, 210, 211, 212, 213, 214, 215, 216, 222, 225, 233, 234, 235, 236,
+  237, 238, 241, 242,
+]
+
 export const numberSet: FunctionSet = {
   title: 'Numbers',
   functions: [
@@ -101,33 +124,6 @@ export const numberSet: FunctionSet = {
     ...addressFunctions,
     ...others,
   ],
-  hides: [
-    18,
-    FUNCTION.remainder,
-    FUNCTION.power,
-    201,
-    203,
-    205,
-    206,
-    207,
-    208,
-    210,
-    211,
-    212,
-    213,
-    214,
-    215,
-    216,
-    222,
-    225,
-    233,
-    234,
-    235,
-    236,
-    237,
-    238,
-    241,
-    242,
-  ],
+  hides: [...REPLACED, FUNCTION.remainder, FUNCTION.power],
   aggregates: numberAggregates,
 }

@@ -166,11 +166,6 @@ function withoutTimetz(parameters: string): FunctionSignature[] {
   ]
 }
 
-/** Either time could be cast to an interval. */
-const sumOfTimes = signature('time time -> time', () => {
-  throw new SqlFailure('AMBIGUOUS_CALL', ['operator time without time zone + time without time zone'])
-})
-
 const SLOW = { steps: { call: 2500, character: 30 } } as const
 const STABLE = { ...SLOW, stability: 'statement' } as const
 const FIELDS = 'int int int int int double'
@@ -193,7 +188,7 @@ const functions: readonly SqlFunction[] = [
   ...defineZoned([1552, 1652], 'localtimestamp', withPrecision('timestamp'), currentTime, STABLE),
   ...defineZoned([1553, 1653], 'localtime', withPrecision('time'), currentTime, STABLE),
   ...defineZoned([1554, 1654], 'current_date,today', '-> date', currentTime, STABLE),
-  define(1555, 'current_time', withoutTimetz('[int]'), now, STABLE),
+  define(1555, 'current_time', withoutTimetz('[int]'), now, { isFrozen: false }),
   ...defineZoned([1556, 1656], 'age', 'datetime -> interval, timestamp -> interval', ageToday, STABLE),
   define(1557, 'make_date', 'int int int -> date', strict(makeDate), SLOW),
   define(1558, 'make_time', 'int int double -> time', strict(makeTime), SLOW),
@@ -223,8 +218,7 @@ const functions: readonly SqlFunction[] = [
   define(1570, 'date', 'timestamp -> date', strict(dateOfTimestamp), SLOW),
   define(1571, 'date', 'text -> date', dateOfText, { steps: { call: 5000, character: 60 } }),
   define(1572, 'date', 'date -> date', sameDate),
-  define(1573, 'timezone', withoutTimetz('text time'), now),
-  define(1574, '+', [sumOfTimes], now),
+  define(1573, 'timezone', withoutTimetz('text time'), now, { isFrozen: false }),
 ]
 
 /** Of the classic functions for times, only `time - time` and to_timestamp_millis remain. */

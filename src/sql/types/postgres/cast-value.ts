@@ -3,6 +3,7 @@
 import { SqlFailure } from '../../errors/failure.ts'
 import { castValue } from '../cast.ts'
 import { decimalText, decimalToDouble } from '../decimal.ts'
+import { significantText } from '../double.ts'
 import { inetText } from '../inet.ts'
 import { readJsonb } from '../jsonb.ts'
 import { fitNumeric, notFinite, readNumeric } from '../numeric.ts'
@@ -118,17 +119,10 @@ function toNumeric(value: Value, from: SqlType): Decimal {
     return { units: BigInt(value as Integer), scale: 0 }
   if (!Number.isFinite(value)) throw notFinite()
   return readNumeric(
-    significant(value as number, from.kind === 'real' ? 6 : 15)
+    significantText(value as number, from.kind === 'real' ? 6 : 15)
       .replace(/\.?0*e/, 'e')
       .replace(/^e/, '0e'),
   )
-}
-
-/** Like toExponential(), but an exact half is rounded to even, as in C. */
-function significant(value: number, digits: number): string {
-  const [, kept, exponent] =
-    new RegExp(`^(-?\\d\\.\\d{${digits - 2}}[02468])50*(e.*)$`).exec(value.toExponential(100)) ?? []
-  return kept === undefined ? value.toExponential(digits - 1) : `${kept}${exponent}`
 }
 
 function toDouble(value: Decimal): number {
