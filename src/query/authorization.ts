@@ -10,7 +10,7 @@ import { CLASSIC, type Dialect, type SqlEnvironment } from '../sql/environment.t
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { QualifiedName } from '../sql/parser/query-syntax.ts'
 import type { CreateTableSyntax, StatementSyntax, TableChange } from '../sql/parser/syntax.ts'
-import { tablesInFrom } from '../sql/parser/walk.ts'
+import { callsFunction, tablesInFrom } from '../sql/parser/walk.ts'
 import {
   type AccessLevel,
   type Catalogue,
@@ -58,6 +58,14 @@ const STATEMENTS: { readonly [K in Kind]: readonly [role: AccountRole, what: str
   'alter table': ['user', ''],
   'create index': ['user', ''],
   'drop index': ['user', ''],
+  'alter index': ['service', 'rename indexes'],
+  'create sequence': ['service', 'create sequences'],
+  'alter sequence': ['service', 'alter sequences'],
+  'drop sequence': ['dba', 'DROP SEQUENCE'],
+  'create type': ['service', 'create types'],
+  // It changes every table that uses the type, whatever its access level.
+  'alter type': ['dba', 'ALTER TYPE'],
+  'drop type': ['dba', 'DROP TYPE'],
   flush: ['service', 'flush tables'],
   'drop table': ['dba', 'DROP TABLE'],
   truncate: ['dba', 'TRUNCATE'],
@@ -145,9 +153,17 @@ export function authorizeStatement(
     if (newTableKind(statement, actor, namespace) === 'shared')
       throw new SqlFailure('NOT_PERMITTED', ['create shared tables'], statement.at)
   }
-  if (statement.kind === 'drop index') {
-    const found = lookUpIndex(resolution, statement.index)
-    if (found !== null) authorizeTableUse(role, found.table, 'alter', statement.index.at)
+  if (!isAtLeast(role, WRITER) && drawsValues(statement))
+    throw new SqlFailure('NOT_PERMITTED', ['use sequences directly'], statement.at)
+  const indexes =
+    statement.kind === 'drop index'
+      ? statement.indexes
+      : statement.kind === 'alter index'
+        ? [statement.name]
+        : []
+  for (const name of indexes) {
+    const found = lookUpIndex(resolution, name)
+    if (found !== null) authorizeTableUse(role, found.table, 'alter', name.at)
   }
   if (statement.kind === 'comment') authorizeComment(role, statement, resolution)
   for (const { name, use } of usesOf(statement, resolution.environment.dialect)) {
@@ -172,6 +188,18 @@ function authorizeComment(
   if (target.kind !== 'index') return
   const table = lookUpIndex(resolution, target.name)?.table ?? lookUpPrimaryKey(resolution, target.name)
   if (table !== null) authorizeTableUse(role, table, 'alter', at)
+}
+
+const drawingCache = new WeakMap<StatementSyntax, boolean>()
+
+/** P6: ordinary users draw values only through the defaults of tables that they may write. */
+function drawsValues(statement: StatementSyntax): boolean {
+  let draws = drawingCache.get(statement)
+  if (draws === undefined) {
+    draws = callsFunction(statement, ['nextval', 'setval'])
+    drawingCache.set(statement, draws)
+  }
+  return draws
 }
 
 /** R20: ordinary users may fill only half of the schema limits, which leaves room for operators. */
@@ -305,8 +333,8 @@ function ownUses(statement: StatementSyntax): TableUse[] {
  */
 function isExtension(change: TableChange): boolean {
   if (change.kind !== 'add column') return false
-  const { isNullable, isPrimaryKey, isUnique, isGenerated, checks, default: value } = change.column
+  const { isNullable, isPrimaryKey, isUnique, isGenerated, computed, checks, default: value } = change.column
   const isFree = isNullable !== false && !isPrimaryKey && !isUnique && !isGenerated && checks.length === 0
   const constant = value?.kind === 'unary' ? value.operand : value
-  return isFree && (constant === null || constant.kind === 'literal')
+  return isFree && computed === null && (constant === null || constant.kind === 'literal')
 }

@@ -11,11 +11,14 @@ import { alterStorage, createStorage, dropStorage } from './parquet/statements/s
 import { explainRunner } from './reads/explain.ts'
 import { SqlReads } from './reads/reads.ts'
 import { selectPlans, selectRunner } from './reads/select.ts'
-import { alterTable, createIndex, dropIndex } from './schema/alter-table.ts'
+import { alterIndex, alterTable, createIndex, dropIndex } from './schema/alter-table.ts'
 import { comment, createExtension, owner } from './schema/comments.ts'
 import { createDatabase, dropDatabase } from './schema/databases.ts'
+import { alterType, createType } from './schema/enums.ts'
 import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from './schema/namespaces.ts'
+import { dropObjects } from './schema/objects.ts'
 import { bindRunners, type SchemaRunner, type StatementKind } from './schema/runner.ts'
+import { alterSequence, createSequence } from './schema/sequences.ts'
 import { set } from './schema/session-settings.ts'
 import { describe, show } from './schema/show.ts'
 import { subscribe } from './schema/subscribe.ts'
@@ -43,6 +46,13 @@ const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   truncate,
   'create index': createIndex,
   'drop index': dropIndex,
+  'alter index': alterIndex,
+  'create sequence': createSequence,
+  'alter sequence': alterSequence,
+  'drop sequence': dropObjects,
+  'create type': createType,
+  'alter type': alterType,
+  'drop type': dropObjects,
   describe,
   show,
   set,

@@ -282,6 +282,7 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
   },
   10: { 'internal|remember': 16 },
   11: { 'internal|joinlock': 59 },
+  12: { 'internal|draw': 60 },
 }
 
 const rowOf = (name: string) => must(commandTable.get(name), name)

@@ -17,6 +17,7 @@ import {
 import { decodeObject, encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SchemaChange, SchemaRefusal } from '../../sql/schema/schema-change.ts'
 import { ExportState } from './parquet/export-state.ts'
+import { SequenceCounters } from './sequence-counters.ts'
 
 /** The start of 2024. Numbers derived from the time stay below 2^53 until 2093. */
 const EPOCH_MS = 1_704_067_200_000
@@ -63,6 +64,7 @@ export interface TablesFormat {
 /** The read-only part of Tables, for code outside the engine. */
 export interface TablesView
   extends Pick<Tables, 'catalogue' | 'lastSeq' | 'rowsOf' | 'changesOf' | 'seqAt' | 'timeOf' | 'expiredSeq'> {
+  readonly sequences: Pick<SequenceCounters, 'counterOf'>
   readonly parquet: Pick<
     ExportState,
     | 'epoch'
@@ -87,6 +89,7 @@ export interface TablesView
 export class Tables {
   /** Storages, jobs and the export directories of tables. */
   readonly parquet = new ExportState()
+  readonly sequences = new SequenceCounters()
   #schema = Schema.of(0, [DEFAULT_NAMESPACE], [])
   #committedSchema = this.#schema
   /** The ids of the tables that were created and dropped since commit(). */
@@ -232,6 +235,7 @@ export class Tables {
     this.#committedSeq = this.#lastSeq
     this.#committedId = this.#lastId
     this.#committedSeqOrigin = this.#seqOrigin
+    this.sequences.commit()
     if (this.#committedSchema !== this.#schema) this.#adopt()
     this.parquet.commit()
   }
@@ -248,6 +252,7 @@ export class Tables {
     this.#schema = this.#committedSchema
     this.#created = []
     this.#dropped = []
+    this.sequences.rollBack()
     this.parquet.rollBack()
   }
 
@@ -267,6 +272,7 @@ export class Tables {
       for (const table of versions) writer.bytes(encodeTable(table))
     }
     if (hasObjects) saveObjects(writer, this.#schema)
+    if (hasObjects) this.sequences.save(writer)
     this.parquet.save(writer)
     if (!hasSeqOrigin) return
     const { ms, seq } = this.#seqOrigin
@@ -300,6 +306,7 @@ export class Tables {
     this.hasTime = reader === null || this.#schema.namespace(DEFAULT_NAMESPACE.name)?.createdMs !== 0
     this.#committedSchema = this.#schema
     this.#undo = []
+    this.sequences.load(hasObjects ? reader : null)
     this.parquet.load(reader)
     const seqOrigin =
       hasSeqOrigin && reader !== null ? { ms: reader.u64(), seq: reader.u64() } : NO_SEQ_ORIGIN
@@ -308,6 +315,7 @@ export class Tables {
   }
 
   #adopt(): void {
+    if (this.#schema.objectEpoch !== this.#committedSchema.objectEpoch) this.sequences.keepOnly(this.#schema)
     this.#committedSchema = this.#schema
     for (const id of this.#dropped) this.#counters.delete(id)
     for (const id of this.#created) this.#counters.set(id, { rows: 0, changes: 0 })

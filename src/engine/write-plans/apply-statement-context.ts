@@ -8,6 +8,7 @@ import type { Integer } from '../../sql/types/value.ts'
 import type { WritePlanHeader } from '../../sql/write-plan/codec.ts'
 import type { CommandContext } from '../context.ts'
 import type { WriteBudget } from './budget.ts'
+import { WritePlanSequences } from './draw.ts'
 
 export class ApplyStatementContext implements StatementContext {
   readonly #context: CommandContext
@@ -15,6 +16,7 @@ export class ApplyStatementContext implements StatementContext {
   readonly meter: CostMeter
   readonly nowMicros: number
   readonly user: string
+  readonly sequences: WritePlanSequences
   /** Evaluated during planning, so write plans never read it. */
   readonly version = ''
   readonly isReplicated = true
@@ -25,6 +27,7 @@ export class ApplyStatementContext implements StatementContext {
     this.meter = context.meter
     this.nowMicros = (nowMs === 0 ? context.wallTime.toWall(context.stampMs) : nowMs) * 1000
     this.user = user
+    this.sequences = new WritePlanSequences(context.tables)
   }
 
   snowflakeId(): Integer {

@@ -1,8 +1,10 @@
 /** Internal commands that change table rows. Frontends never build them: query/ turns statements into write plans. */
 
+import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { internalCommand } from '../commands/command.ts'
 import { SQL_LEVEL } from '../level.ts'
 import { backfillRows } from './backfill.ts'
+import { drawValues } from './draw.ts'
 import { reserveIds } from './reserve-ids.ts'
 import { runWritePlans } from './run.ts'
 import { removeTombstones } from './tombstone-gc.ts'
@@ -34,6 +36,14 @@ const reserve = internalCommand(33, 'internal|reserveids', {
   execute: reserveIds,
 })
 
+const draw = internalCommand(60, 'internal|draw', {
+  syntax: 'draws:string',
+  does: 'write',
+  level: POSTGRES_LEVEL,
+  summary: 'Advances or sets sequences for a query.',
+  execute: drawValues,
+})
+
 const backfillIndexes = internalCommand(34, 'internal|fillindexes', {
   syntax: 'table:string [key:string]...',
   does: 'write',
@@ -53,6 +63,7 @@ const tombstoneGc = internalCommand(35, 'internal|forgetrows', {
 
 export const writePlanCommands = {
   reserveIds: reserve,
+  draw,
   changeRows,
   deleteRows,
   backfillIndexes,

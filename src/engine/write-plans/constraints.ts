@@ -9,11 +9,19 @@ import { checkTextLength } from '../../sql/schema/columns.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import { COST } from './budget.ts'
 import type { CheckShape, TableShape } from './table-shape.ts'
+import { rowViolation } from './violations.ts'
 
 /** Throws SqlFailure when the row must not be stored. */
-export function checkRow(row: Tuple, shape: TableShape, context: StatementContext): void {
+export function checkRow(
+  row: Tuple,
+  { shape, isPostgres }: { readonly shape: TableShape; readonly isPostgres: boolean },
+  context: StatementContext,
+): void {
   for (const { id, name } of shape.required) {
-    if (row.at(id) === null) throw new SqlFailure('NULL_VALUE', [name])
+    if (row.at(id) !== null) continue
+    throw isPostgres
+      ? rowViolation('NOT_NULL_VIOLATION', shape, name, row)
+      : new SqlFailure('NULL_VALUE', [name])
   }
   for (const column of shape.bounded) {
     const value = row.at(column.id)
@@ -23,8 +31,9 @@ export function checkRow(row: Tuple, shape: TableShape, context: StatementContex
   }
   context.meter?.charge(COST.column * shape.checks.length)
   for (const check of shape.checks) {
-    if (!passesCheck(row, check, context))
-      throw new SqlFailure('CHECK_VIOLATION', [shape.table.name, check.name])
+    if (passesCheck(row, check, context)) continue
+    if (isPostgres) throw rowViolation('ROW_FAILS_CHECK', shape, check.name, row)
+    throw new SqlFailure('CHECK_VIOLATION', [shape.table.name, check.name])
   }
 }
 

@@ -2,33 +2,61 @@
 
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
-import { encodeIndexColumns } from '../../sql/rows/key-codec.ts'
+import { immutableContext } from '../../sql/expression/row-context.ts'
+import { encodeDirected } from '../../sql/rows/directed-key.ts'
+import { checkKeySize } from '../../sql/rows/key-codec.ts'
 import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
 import type { Rows } from '../state/rows.ts'
 import { COST } from './budget.ts'
-import type { IndexShape } from './table-shape.ts'
+import type { BoundExpression, IndexShape } from './table-shape.ts'
 
 /** `holder` is the row's key if the entry must be unique; otherwise null. */
 export interface IndexEntry {
   readonly index: IndexShape
   readonly key: ByteString
   readonly holder: ByteString | null
+  /** The row's key, unless it can be decoded from the end of `key`. */
+  readonly value: ByteString
 }
 
-/** Throws SqlFailure when the row is too long for the index. */
+/** Null if a partial index leaves the row out. Throws SqlFailure when the row is too long for the index. */
 export function indexEntryOf(
   keyspace: TableKeyspace,
   index: IndexShape,
   row: Tuple,
   key: ByteString,
   meter: Meter,
-): IndexEntry {
-  const { id, columns, isUnique } = index.definition
-  const values = keyValuesOf(index.pending?.view(row) ?? row, columns, meter)
-  const prefix = keyspace.index(id) + encodeIndexColumns(index.types, values)
-  if (isUnique && !values.includes(null)) return { index, key: prefix, holder: key }
-  return { index, key: prefix + key, holder: null }
+): IndexEntry | null {
+  const { id, isUnique, keys } = index.definition
+  const viewed = index.pending?.view(row) ?? row
+  if (index.predicate !== null && !isSelected(index.predicate, viewed, meter)) return null
+  const values = indexValuesOf(index, viewed, meter)
+  const prefix = keyspace.index(id) + checkKeySize(encodeDirected(index.types, keys, values))
+  if (isUnique && !values.includes(null)) return { index, key: prefix, holder: key, value: key }
+  return { index, key: prefix + key, holder: null, value: keys === undefined ? '' : key }
+}
+
+function isSelected({ evaluate, values }: BoundExpression, row: Tuple, meter: Meter): boolean {
+  const held = meter.heldBytes
+  meter.charge(COST.key)
+  const result = evaluate(row, { values, context: immutableContext(meter) })
+  meter.release(meter.heldBytes - held)
+  return result === true
+}
+
+export function indexValuesOf(
+  { definition: { columns }, expressions }: IndexShape,
+  row: Tuple,
+  meter: Meter,
+): Value[] {
+  if (expressions === null) return keyValuesOf(row, columns, meter)
+  const context = immutableContext(meter)
+  const at = (position: number): Value => {
+    const key = expressions[position]
+    return key ? key.evaluate(row, { values: key.values, context }) : row.at(columns[position] as number)
+  }
+  return keyValuesOf({ at }, [...columns.keys()], meter)
 }
 
 /** Reads the columns of a key, and charges for encoding them. */

@@ -33,7 +33,7 @@ export function insertRows(
   const held = meter.heldBytes
   const made = makeRows(tables, rows, plan, inputs, found, frame)
   const madeBytes = meter.heldBytes - held
-  mapRows(made, (row) => checkRow(row, rows.shape, frame.context))
+  mapRows(made, (row) => checkRow(row, rows, frame.context))
   const effect =
     plan.conflict === null ? insertAll(rows, made) : new Upsert(rows, plan.conflict, frame).run(made)
   // Only the encoded rows outlive the statement.
@@ -142,11 +142,11 @@ class Upsert {
       return meter.release(meter.heldBytes - held)
     this.#taken.add(key)
     const after = NewRow.updated(shape, existing, assignments, both, this.#frame)
-    if (isSame(existing, after, assignments, meter)) {
+    if (!this.#rows.isPostgres && isSame(existing, after, assignments, meter)) {
       this.#returned.push({ key, bytes })
       return meter.release(meter.heldBytes - held)
     }
-    checkRow(after, shape, this.#frame.context)
+    checkRow(after, this.#rows, this.#frame.context)
     this.#put({ key, bytes }, after)
   }
 

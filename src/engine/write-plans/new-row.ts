@@ -36,7 +36,7 @@ export class NewRow implements Tuple {
     }
     const row = new NewRow(shape, values)
     if (given < shape.columns.length) row.#fill(assignments, frame.context)
-    return row
+    return row.#withGenerated(frame.context)
   }
 
   /** A copy of `before` with the assigned columns replaced. Their expressions read `source`. */
@@ -53,12 +53,18 @@ export class NewRow implements Tuple {
     for (const { column, value } of assignments) {
       values[column] = value === null ? row.#defaultOf(column, frame.context) : value(source, frame)
     }
-    return row
+    return row.#withGenerated(frame.context)
   }
 
   /** The row has no `_seq` until the whole statement is validated. */
   at(column: number): Value {
     return column === DELETED_COLUMN ? false : (this.#values[column] ?? null)
+  }
+
+  #withGenerated(context: StatementContext): this {
+    for (const { column, evaluate, values } of this.#shape.generated)
+      this.#values[column] = evaluate(this, { values, context })
+    return this
   }
 
   #fill(assignments: readonly CompiledAssignment[], context: StatementContext): void {

@@ -4,6 +4,7 @@
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import type { Integer } from '../../sql/types/value.ts'
 import type { ResultRows } from '../../sql/write-plan/results-reply.ts'
 
 /** A stored row. For a deleted row, its last version. */
@@ -12,11 +13,14 @@ export interface ReturnedRow {
   readonly bytes: Buffer
 }
 
-export type Returned =
-  /** The stored rows of each statement, when the gateway computes the results. */
+export type Returned = {
+  /** For currval(): the last value that the plan drew from each sequence. */
+  readonly drawn?: ReadonlyMap<number, Integer>
+} /** The stored rows of each statement, when the gateway computes the results. */ & (
   | { readonly kind: 'stored'; readonly rows: readonly (readonly ReturnedRow[])[] }
   /** The result of each result query. */
   | { readonly kind: 'computed'; readonly results: readonly ResultRows[] }
+)
 
 export class ReturnedRows {
   #lastNumber = 0

@@ -28,7 +28,7 @@ import { WritePlanTables } from './targets.ts'
 export function runWritePlans(context: CommandContext, args: readonly Buffer[]): Buffer {
   const head = decodeHeader(args[0] as Buffer)
   const budget = new WriteBudget()
-  const tables = new WritePlanTables(context, head.owner, budget)
+  const tables = new WritePlanTables(context, head, budget)
   const statementContext = new ApplyStatementContext(context, head, budget)
   const done: StatementChanges[] = []
   const returned: (readonly ReturnedRow[])[] = []
@@ -55,10 +55,11 @@ export function runWritePlans(context: CommandContext, args: readonly Buffer[]):
   }
   if (done.some(({ count }) => count > 0)) context.touch()
   if (head.rowsFor !== 0 && context.isOwn) {
+    const { drawn } = statementContext.sequences
     const rows: Returned =
       head.results === undefined
-        ? { kind: 'stored', rows: returned }
-        : { kind: 'computed', results: results.all }
+        ? { kind: 'stored', rows: returned, drawn }
+        : { kind: 'computed', results: results.all, drawn }
     context.returned.keep(head.rowsFor, rows)
   }
   const reply =
@@ -106,11 +107,11 @@ function updateRows(
     const held = meter.heldBytes
     row.set(table, rows.keyspace.row(before.key), before.bytes)
     const after = NewRow.updated(rows.shape, row, assignments, row, frame)
-    if (isSame(row, after, assignments, meter)) {
+    if (!rows.isPostgres && isSame(row, after, assignments, meter)) {
       meter.release(meter.heldBytes - held)
       continue
     }
-    checkRow(after, rows.shape, frame.context)
+    checkRow(after, rows, frame.context)
     changes.push({ before, after })
     positions.push(position)
   }

@@ -12,7 +12,7 @@ import { encodeChange, encodeTombstone, readTombstone } from '../../sql/rows/cha
 import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { bornOf, encodeRow, StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import { stripTablePrefix, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import { isOwned } from '../../sql/schema/definition.ts'
+import { isOwned, primaryKeyName } from '../../sql/schema/definition.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
@@ -20,11 +20,19 @@ import { removalMs, retentionMs, scheduleSweep } from '../owners/retention-queue
 import { countChanges } from '../tables/parquet/owner-records.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import { removeExpired } from './expired.ts'
-import { type IndexEntry, indexEntryOf, isHeld, isShared, keyValuesOf } from './index-entries.ts'
+import {
+  type IndexEntry,
+  indexEntryOf,
+  indexValuesOf,
+  isHeld,
+  isShared,
+  keyValuesOf,
+} from './index-entries.ts'
 import { chargedColumns } from './new-row.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 import { FIRST_ROWS, sampleOf } from './sample.ts'
 import type { IndexShape, TableShape } from './table-shape.ts'
+import { keyNames, uniqueViolation } from './violations.ts'
 
 /** A change of one row: an insert has no `before`, and a delete has no `after`. */
 export interface RowChange {
@@ -60,6 +68,8 @@ export class TableRows {
   readonly #context: CommandContext
   readonly shape: TableShape
   readonly keyspace: TableKeyspace
+  /** The flag of the write plan's header. */
+  readonly isPostgres: boolean
   readonly #id: number
   readonly meter: CostMeter
   readonly #before: StoredRow
@@ -69,7 +79,14 @@ export class TableRows {
   /** Q15: rows up to this `_seq` have expired. */
   readonly #expiredSeq: number
 
-  constructor(context: CommandContext, shape: TableShape, keyspace: TableKeyspace, budget: WriteBudget) {
+  constructor(
+    context: CommandContext,
+    shape: TableShape,
+    keyspace: TableKeyspace,
+    budget: WriteBudget,
+    isPostgres = false,
+  ) {
+    this.isPostgres = isPostgres
     this.#context = context
     this.meter = context.meter
     this.#before = new StoredRow(context.meter)
@@ -135,7 +152,8 @@ export class TableRows {
     const unique = this.shape.indexes.filter(({ definition }) => definition.isUnique)
     const entries = inserted.flatMap((row) =>
       unique
-        .map((index) => this.#held(this.#indexEntryOf(index, row, '?')))
+        .flatMap((index) => this.#indexEntryOf(index, row, '?') ?? [])
+        .map((entry) => this.#held(entry))
         .filter(({ holder }) => holder !== null),
     )
     const keys = this.shape.hasKey ? mapRows(inserted, (row) => this.keyOf(row)) : []
@@ -153,8 +171,8 @@ export class TableRows {
 
   /** The key of the row that conflicts with `row` in a unique index; null if there is none. */
   holderOf(index: IndexShape, row: Tuple): ByteString | null {
-    const { key, holder } = this.#indexEntryOf(index, row, '?')
-    const bytes = holder === null ? null : this.#context.rows.get(key)
+    const entry = this.#indexEntryOf(index, row, '?')
+    const bytes = entry === null || entry.holder === null ? null : this.#context.rows.get(entry.key)
     const found = bytes === null ? null : toByteString(bytes)
     return found === null || (this.#expiredSeq > 0 && this.get(found) === null) ? null : found
   }
@@ -215,13 +233,14 @@ export class TableRows {
   ): void {
     const { rows } = this.#context
     const entries = found.map(({ key, row }) => this.#indexEntryOf(index, row, key))
-    rows.need(entries.filter(({ holder }) => holder !== null).map(({ key }) => key))
+    rows.need(entries.flatMap((entry) => (entry === null || entry.holder === null ? [] : [entry.key])))
     entries.forEach((entry, i) => {
+      if (entry === null) return
       const holder = entry.holder === null ? null : rows.get(entry.key)
       if (holder !== null && toByteString(holder) !== entry.holder) {
         throw this.#takenIn(index, (found[i] as (typeof found)[number]).row)
       }
-      rows.putIndex(entry.key, fromByteString(entry.holder ?? ''))
+      rows.putIndex(entry.key, fromByteString(entry.value))
     })
   }
 
@@ -253,7 +272,7 @@ export class TableRows {
     return before?.key ?? encodeKey(keyTypes, [seq || tables.takeIds(stampMs, 1)])
   }
 
-  #indexEntryOf(index: IndexShape, row: Tuple, key: ByteString): IndexEntry {
+  #indexEntryOf(index: IndexShape, row: Tuple, key: ByteString): IndexEntry | null {
     return indexEntryOf(this.keyspace, index, row, key, this.meter)
   }
 
@@ -288,9 +307,7 @@ export class TableRows {
       })
       const [first] = taken
       if (first === undefined) continue
-      throw this.#taken('DUPLICATE_KEY', this.shape.table.primaryKey, first.after as Tuple).inRow(
-        steps.indexOf(first),
-      )
+      throw this.#taken(first.after as Tuple).inRow(steps.indexOf(first))
     }
   }
 
@@ -321,7 +338,7 @@ export class TableRows {
     for (const entry of entered) {
       this.#budget.takeBytes(entry.key.length)
       if (entry.holder !== null && rows.get(entry.key) !== null) throw this.#takenIn(entry.index, after)
-      rows.putIndex(entry.key, fromByteString(entry.holder ?? ''))
+      rows.putIndex(entry.key, fromByteString(entry.value))
     }
     const stays = before?.key === key
     const seq = given || tables.takeSeq(stampMs)
@@ -350,9 +367,8 @@ export class TableRows {
   /** A key that is deleted and inserted again keeps its creation `_seq`, since subscribers may still know its row. */
   #bornOf(key: ByteString, row: Tuple, seq: number): number {
     const { rows } = this.#context
-    const { table, hasKey } = this.shape
-    if (!hasKey) return seq
-    if (this.get(key) !== null) throw this.#taken('DUPLICATE_KEY', table.primaryKey, row)
+    if (!this.shape.hasKey) return seq
+    if (this.get(key) !== null) throw this.#taken(row)
     const bytes = rows.get(this.keyspace.deleted(key))
     if (bytes === null) return seq
     const deleted = readTombstone(bytes)
@@ -380,12 +396,31 @@ export class TableRows {
     return [columns.map(({ name }) => name).join(', '), values.join(', ')]
   }
 
-  #takenIn({ definition, pending }: IndexShape, row: Tuple): SqlFailure {
-    const values = this.valuesIn(definition.columns, pending?.view(row) ?? row, pending?.columns)
-    return new SqlFailure('DUPLICATE_VALUE', values)
+  #takenIn(index: IndexShape, row: Tuple): SqlFailure {
+    const { definition, types, expressions, pending } = index
+    const viewed = pending?.view(row) ?? row
+    if (!this.isPostgres && expressions === null)
+      return new SqlFailure('DUPLICATE_VALUE', this.valuesIn(definition.columns, viewed, pending?.columns))
+    const names = keyNames(definition, pending?.columns ?? this.shape.columns)
+    return uniqueViolation(
+      this.shape.table,
+      definition.name,
+      names,
+      types,
+      indexValuesOf(index, viewed, this.meter),
+    )
   }
 
-  #taken(code: 'DUPLICATE_KEY', ids: readonly number[], row: Tuple): SqlFailure {
-    return new SqlFailure(code, this.valuesIn(ids, row))
+  #taken(row: Tuple): SqlFailure {
+    const { table, columns, keyTypes } = this.shape
+    if (!this.isPostgres) return new SqlFailure('DUPLICATE_KEY', this.valuesIn(table.primaryKey, row))
+    const values = table.primaryKey.map((id) => row.at(id))
+    return uniqueViolation(
+      table,
+      primaryKeyName(table),
+      keyNames({ columns: table.primaryKey }, columns),
+      keyTypes,
+      values,
+    )
   }
 }

@@ -1,6 +1,5 @@
 /** Table shape: what writes need from a table's definition, compiled once per schema version. */
 
-import { must } from '../../lib/assert.ts'
 import type { Evaluate } from '../../sql/expression/expression.ts'
 import { keyTypesOf } from '../../sql/rows/layout.ts'
 import {
@@ -10,6 +9,7 @@ import {
   type StoredExpression,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
+import { indexTypes } from '../../sql/schema/index-keys.ts'
 import { isUnvalidated, pendingView } from '../../sql/schema/pending-change.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
@@ -28,6 +28,9 @@ export interface CheckShape extends BoundExpression {
 export interface IndexShape {
   readonly definition: IndexDefinition
   readonly types: readonly SqlType[]
+  /** For each key its expression, or null for a column. The list is null if there are only columns. */
+  readonly expressions: readonly (BoundExpression | null)[] | null
+  readonly predicate: BoundExpression | null
   /** Set if it belongs to a pending change: the columns of that definition, and a row as it reads them. */
   readonly pending?: { readonly columns: readonly ColumnDefinition[]; readonly view: (row: Tuple) => Tuple }
 }
@@ -47,6 +50,7 @@ export interface TableShape {
   readonly keyTypes: readonly SqlType[]
   /** By column id; null: NULL. */
   readonly defaults: readonly (BoundExpression | null)[]
+  readonly generated: readonly (BoundExpression & { readonly column: number })[]
   readonly checks: readonly CheckShape[]
   /** The indexes that writes maintain. */
   readonly indexes: readonly IndexShape[]
@@ -84,14 +88,6 @@ function withPending(shape: TableShape, pending: TableDefinition): TableShape {
 function makeShape(table: TableDefinition): TableShape {
   const columns = liveColumns(table)
   const size = Math.max(0, ...table.columns.map(({ id }) => id)) + 1
-  const typesOf = (ids: readonly number[]): SqlType[] =>
-    ids.map(
-      (id) =>
-        must(
-          columns.find((column) => column.id === id),
-          'column of a key',
-        ).type,
-    )
   const defaults: (BoundExpression | null)[] = new Array(size).fill(null)
   for (const column of columns) if (column.default !== null) defaults[column.id] = boundOf(column.default)
   return {
@@ -103,12 +99,27 @@ function makeShape(table: TableDefinition): TableShape {
     hasKey: table.primaryKey.length > 0,
     keyTypes: keyTypesOf(table),
     defaults,
+    generated: columns.flatMap(({ id, generated }) =>
+      generated ? [{ column: id, ...boundOf(generated) }] : [],
+    ),
     checks: table.checks
       .filter(({ state }) => state !== 'failed')
-      .map(({ name, condition }) => ({ name, ...boundOf(condition) })),
-    indexes: table.indexes
-      .filter(isMaintained)
-      .map((definition) => ({ definition, types: typesOf(definition.columns) })),
+      .map(({ name, condition }) => ({ name, ...boundOf(condition) }))
+      // PostgreSQL tests checks in the order of their names.
+      .sort((a, b) => (table.dialect === 'postgres' ? Number(a.name > b.name) - Number(a.name < b.name) : 0)),
+    indexes: table.indexes.filter(isMaintained).map((definition) => indexShapeOf(table, definition)),
+  }
+}
+
+function indexShapeOf(table: TableDefinition, definition: IndexDefinition): IndexShape {
+  const { columns, keys = [], predicate } = definition
+  return {
+    definition,
+    types: indexTypes(table, definition),
+    expressions: columns.includes(0)
+      ? keys.map(({ expression }) => (expression ? boundOf(expression) : null))
+      : null,
+    predicate: predicate ? boundOf(predicate) : null,
   }
 }
 

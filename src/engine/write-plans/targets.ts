@@ -13,6 +13,7 @@ import { readChange } from '../../sql/rows/changes.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
+import type { WritePlanHeader } from '../../sql/write-plan/codec.ts'
 import { PLAN_AGAIN, SEARCH_AGAIN } from '../../sql/write-plan/outcome.ts'
 import type { ReadBasis, SearchSnapshot, WriteInputs } from '../../sql/write-plan/write-plan.ts'
 import { accountKey, accountOf, isActiveIncarnation } from '../accounts/account.ts'
@@ -29,13 +30,15 @@ import { floorOf } from './tombstone-gc.ts'
 export class WritePlanTables {
   readonly #context: CommandContext
   readonly #owner: string
+  readonly #isPostgres: boolean
   readonly #budget: WriteBudget
   readonly #rows = new Map<number, TableRows>()
   /** The change counters when the write plan opened each table, which exclude its own changes. */
   readonly #changes = new Map<number, number>()
 
   /** Q12: in tables with owners, the plan reaches only the rows of `owner`. */
-  constructor(context: CommandContext, owner: string, budget: WriteBudget) {
+  constructor(context: CommandContext, { owner, isPostgres = false }: WritePlanHeader, budget: WriteBudget) {
+    this.#isPostgres = isPostgres
     this.#context = context
     this.#owner = owner
     this.#budget = budget
@@ -55,6 +58,7 @@ export class WritePlanTables {
       shapeOf(table),
       TableKeyspace.visibleTo(this.#owner, table),
       this.#budget,
+      this.#isPostgres,
     )
     this.#rows.set(id, rows)
     this.#changes.set(id, tables.changesOf(id))

@@ -3,7 +3,8 @@
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup } from '../../sql/expression/catalog-lookup.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
-import { parseObjectName, parseTypeName } from '../../sql/parser/name-text.ts'
+import { parseTypeName } from '../../sql/parser/name-text.ts'
+import { parseObjectName } from '../../sql/parser/object-name.ts'
 import { isTable, type NamespaceMember, type StoredExpression } from '../../sql/schema/definition.ts'
 import { TABLE_OIDS } from '../../sql/schema/oids.ts'
 import {

@@ -44,6 +44,7 @@ interface IndexRead {
 
 /** Returns a function that extracts the primary key from an index entry. */
 function indexedKey({ table, keyspace, index }: IndexRead): (row: Row) => ByteString {
+  if (index.keys !== undefined) return ({ value }) => toByteString(value)
   const types = index.columns.map((column) => columnOf(table, column).type)
   const start = keyspace.index(index.id).length
   // In a unique index, an entry without NULL columns stores the primary key as its value.

@@ -16,6 +16,7 @@ import { compile } from '../../sql/expression/compile.ts'
 import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
 import { likePrefix } from '../../sql/functions/like.ts'
 import { chooseAccessPath } from '../../sql/planner/access-path.ts'
+import { testOfValues } from '../../sql/planner/index-matching.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
@@ -178,6 +179,7 @@ export class SqlReads {
           order: [],
           take: Number.POSITIVE_INFINITY,
           hasBeginning,
+          holds: testOfValues(frame.values),
         }
         const access = chooseAccessPath(table, request)
         const keyspace = TableKeyspace.visibleTo(call.actor.owner, table)

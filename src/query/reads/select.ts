@@ -13,6 +13,7 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
 import { PlanCache } from '../plan-cache.ts'
+import { runDrawingQuery } from '../sequences/drawing-query.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
 import { pointRead, pointReadArgs } from './point-read.ts'
 import type { QueryExecution } from './query-task.ts'
@@ -73,7 +74,10 @@ export function runSelect(
   frame: EvalFrame,
   done: (outcome: StatementOutcome) => void,
 ): void {
-  executeSelect(host, reads, new SelectRun(call, prepared, frame, reads.memory), done)
+  const run: RunStatement = (own, end) =>
+    executeSelect(host, reads, new SelectRun(own, prepared, frame, reads.memory), end)
+  if (prepared.plan.usesSequences) runDrawingQuery({ host, reads, call, context: frame.context, run }, done)
+  else run(call, done)
 }
 
 export function executeSelect(

@@ -1,11 +1,24 @@
-/** ALTER TABLE, CREATE INDEX and DROP INDEX. */
+/** ALTER TABLE, and CREATE, ALTER and DROP INDEX. */
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import { isPrimaryKeyName, renameIndex } from '../../sql/schema/alter-constraints.ts'
 import { alteredTable, withoutIndex } from '../../sql/schema/alter-table.ts'
 import { withIndex } from '../../sql/schema/constraints.ts'
+import { isRelationName } from '../../sql/schema/default-names.ts'
+import type { Catalogue, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import {
+  lookUpIndex,
+  lookUpNamespace,
+  lookUpRelation,
+  pathNamespaces,
+  searchedName,
+} from '../../sql/schema/resolver.ts'
 import { checkUserQuota } from '../../sql/schema/user-quota.ts'
+import type { StatementCall } from '../host.ts'
+import { confirmUnchanged } from './objects.ts'
 import {
   changeSchema,
   checkStorage,
@@ -17,23 +30,36 @@ import {
   type SchemaRunner,
   tableOf,
 } from './runner.ts'
+import { alterSequence } from './sequences.ts'
 import { replaceTable, waitForTable } from './validation.ts'
 
 export const alterTable: SchemaRunner<'alter table'> = (host, call, statement, done) => {
   const { table: name, changes, ifExists, at } = statement
-  const wanted = name.namespace === '' ? call.namespace : name.namespace
-  if (ifExists && call.catalogue.table(wanted, name.name) === null) {
-    const missing = messageResult(`Table ${wanted}.${name.name} does not exist (skipped)`)
-    return confirmSchema(host, call, (newest) => newest.table(wanted, name.name), missing, done)
+  const found = lookUpRelation(call, name)
+  if (ifExists && found === null) {
+    const missing = messageResult(`Table ${searchedName(call, name)}.${name.name} does not exist (skipped)`)
+    return confirmSchema(
+      host,
+      call,
+      (catalogue) => lookUpRelation({ ...call, catalogue }, name),
+      missing,
+      done,
+    )
   }
+  const [first] = changes
+  if (found !== null && changes.every(({ kind }) => kind === 'no effect'))
+    return confirmUnchanged(host, call, `${found.name} unchanged`, done)
+  if (found?.kind === 'sequence' && first?.kind === 'rename table' && call.environment.dialect === 'postgres')
+    return alterSequence(
+      host,
+      call,
+      { ...statement, kind: 'alter sequence', name, change: { kind: 'rename', to: first.to } },
+      done,
+    )
   const table = tableOf(call, name)
   if (isBeingChanged(table)) return waitForTable(host, call, table, done)
-  const hasRows = host.group.state.tables.rowsOf(table.id) > 0
-  const {
-    table: after,
-    said,
-    isChanged,
-  } = alteredTable(table, nextVersion(table), changes, ddlContext(host, call, hasRows))
+  const ddl = ddlContext(host, call, host.group.state.tables.rowsOf(table.id) > 0)
+  const { table: after, said, isChanged } = alteredTable(table, nextVersion(table), changes, ddl)
   const label = `Table ${table.namespace}.${table.name}`
   if (!isChanged) {
     const unchanged = messageResult(
@@ -43,15 +69,17 @@ export const alterTable: SchemaRunner<'alter table'> = (host, call, statement, d
   }
   checkStorage(host, after, at)
   if (!isAtLeast(call.actor.role, 'service')) checkUserQuota(table, after, at)
-  replaceTable(host, call, { table, after, hasRows }, done, (version) =>
+  const isCascade = changes.some((change) => change.kind === 'drop column' && change.isCascade)
+  replaceTable(host, call, { ...ddl, table, after, isCascade }, done, (version) =>
     done(messageResult(`${label} altered successfully: ${said} (version ${version})`)),
   )
 }
 
 export const createIndex: SchemaRunner<'create index'> = (host, call, statement, done) => {
-  const { name, table: wanted, columns, isUnique, ifNotExists, at } = statement
+  const { name, table: wanted, ifNotExists } = statement
+  const { catalogue, environment } = call
   const table = tableOf(call, wanted)
-  const known = name === '' ? null : call.catalogue.indexNamed(table.namespace, name)
+  const known = name === '' ? null : catalogue.indexNamed(table.namespace, name, environment.dialect)
   // The name is taken only if the statement that is building that index succeeds.
   const busy = known?.index.state === 'filling' ? known.table : table
   const isSkipped = ifNotExists && known?.index.state === 'ready'
@@ -60,36 +88,74 @@ export const createIndex: SchemaRunner<'create index'> = (host, call, statement,
     const exists = messageResult(`Index ${name} already exists (IF NOT EXISTS)`)
     return confirmSchema(host, call, (newest) => newest.tableById(known.table.id), exists, done)
   }
-  const names = columns.map(({ expression }) => {
-    if (expression.kind === 'column') return { text: expression.name, at: expression.at }
-    const hint = 'store the value in a column and index that column'
-    throw new SqlFailure('NOT_SUPPORTED', ['an index on an expression', hint], expression.at)
-  })
-  const hasRows = host.group.state.tables.rowsOf(table.id) > 0
-  const after = withIndex(
-    nextVersion(table),
-    { name, columns: names, isUnique, at },
-    ddlContext(host, call, hasRows),
-    'idx',
-  )
+  if (ifNotExists && environment.dialect === 'postgres' && isRelationName(catalogue, table.namespace, name))
+    return confirmUnchanged(host, call, `Relation ${name} already exists (skipped)`, done)
+  const ddl = ddlContext(host, call, host.group.state.tables.rowsOf(table.id) > 0)
+  const after = withIndex(nextVersion(table), statement, ddl, 'idx')
   const made = after.indexes.at(-1)?.name ?? name
-  replaceTable(host, call, { table, after, hasRows }, done, () =>
+  replaceTable(host, call, { ...ddl, table, after }, done, () =>
     done(messageResult(`Index ${made} on ${table.namespace}.${table.name} created successfully`)),
   )
 }
 
-export const dropIndex: SchemaRunner<'drop index'> = (host, call, { index: name, ifExists }, done) => {
-  const namespace = name.namespace === '' ? call.namespace : name.namespace
-  const found = call.catalogue.indexNamed(namespace, name.name)
-  if (found === null && ifExists) {
-    const missing = messageResult(`Index ${namespace}.${name.name} does not exist (skipped)`)
-    return confirmSchema(host, call, (newest) => newest.indexNamed(namespace, name.name), missing, done)
-  }
-  if (found === null) throw new SqlFailure('INDEX_NOT_FOUND', [namespace, name.name], name.at)
+/** In `postgres`, the primary key is an index too. Its `index` is null. */
+function findIndex(
+  call: StatementCall,
+  name: QualifiedName,
+): { readonly table: TableDefinition; readonly index: IndexDefinition | null } | null {
+  const found = lookUpIndex(call, name)
+  if (found !== null || call.environment.dialect === 'classic') return found
+  const other = lookUpRelation(call, name)
+  if (other !== null) throw new SqlFailure('WRONG_OBJECT_KIND', [other.name, 'an index', ''], name.at)
+  const namespaces =
+    name.namespace === '' ? pathNamespaces(call) : [lookUpNamespace(call, name.namespace) ?? []].flat()
+  const tables = namespaces.flatMap((namespace) => call.catalogue.tablesOf(namespace.name))
+  const table = tables.find((each) => isPrimaryKeyName(each, name.name))
+  return table === undefined ? null : { table, index: null }
+}
+
+export const alterIndex: SchemaRunner<'alter index'> = (host, call, { name, ifExists, to }, done) => {
+  const found = findIndex(call, name)
+  if (found === null && ifExists)
+    return confirmUnchanged(host, call, `Index ${name.name} does not exist (skipped)`, done)
+  if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
   const { table, index } = found
-  if (table.pending !== undefined) return waitForTable(host, call, table, done)
-  const after = withoutIndex(nextVersion(table), index)
+  if (isBeingChanged(table)) return waitForTable(host, call, table, done)
+  const after = renameIndex(nextVersion(table), index, to, ddlContext(host, call, true))
   changeSchema(host, call, { tables: [replaced(table, after)] }, done, () =>
-    done(messageResult(`Index ${namespace}.${index.name} dropped successfully`)),
+    done(messageResult(`Index ${name.name} renamed`)),
+  )
+}
+
+export const dropIndex: SchemaRunner<'drop index'> = (host, call, { indexes, ifExists }, done) => {
+  const changed = new Map<TableDefinition, TableDefinition>()
+  const messages: string[] = []
+  for (const name of indexes) {
+    const namespace = searchedName(call, name)
+    const found = findIndex(call, name)
+    if (found === null && !ifExists) throw new SqlFailure('INDEX_NOT_FOUND', [namespace, name.name], name.at)
+    if (found === null) {
+      messages.push(`Index ${namespace}.${name.name} does not exist (skipped)`)
+      continue
+    }
+    const { table, index } = found
+    if (index === null || (index.isConstraint === true && call.environment.dialect === 'postgres'))
+      throw new SqlFailure(
+        'OBJECT_REQUIRED',
+        [`index ${name.name}`, `constraint ${name.name} on table ${table.name}`],
+        name.at,
+      )
+    if (table.pending !== undefined) return waitForTable(host, call, table, done)
+    changed.set(table, withoutIndex(changed.get(table) ?? nextVersion(table), index))
+    messages.push(`Index ${namespace}.${index.name} dropped successfully`)
+  }
+  const answer = messageResult(messages.join('; '))
+  const tables = [...changed].map(([table, after]) => replaced(table, after))
+  const drop = (): void => changeSchema(host, call, { tables }, done, () => done(answer))
+  if (indexes.every((name) => lookUpIndex(call, name) !== null)) return drop()
+  const existing = (catalogue: Catalogue): number =>
+    indexes.filter((name) => lookUpIndex({ ...call, catalogue }, name)).length
+  confirmSchema(host, call, existing, answer, (outcome) =>
+    outcome === answer && tables.length > 0 ? drop() : done(outcome),
   )
 }

@@ -23,6 +23,7 @@ import {
   type SchemaLimit,
   type TableReplacement,
 } from '../../sql/schema/schema-change.ts'
+import { DdlSideEffects } from '../../sql/schema/side-effects.ts'
 import {
   type FailedOutcome,
   failed,
@@ -178,7 +179,16 @@ export function ddlContext(host: QueryHost, call: StatementCall, hasRows: boolea
   const { parsed, parameters, catalogue, environment } = call
   const context = new GatewayContext(host, call)
   const inputs = inputsOf(parsed.literals, parameters, undefined, environment, catalogue)
-  return { catalogue, inputs, context, hasRows }
+  const { sequences } = host.group.state.tables
+  const effects = new DdlSideEffects(catalogue, hasRows)
+  return {
+    catalogue,
+    inputs,
+    context,
+    hasRows,
+    effects,
+    counterOf: (sequence) => sequences.counterOf(sequence),
+  }
 }
 
 /** The deadline has passed while rows are validated. `where` tells the user where the outcome will appear. */

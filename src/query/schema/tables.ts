@@ -5,13 +5,18 @@ import { ACCOUNTS_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
 import { emptied, isSameTable, newTable } from '../../sql/schema/create-table.ts'
+import { isRelationName } from '../../sql/schema/default-names.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import { withDependents } from '../../sql/schema/dependencies.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { creationNamespace, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
-import { systemNamespaces } from '../../sql/schema/system-tables.ts'
+import { ownedSequences } from '../../sql/schema/sequence-names.ts'
+import { restarted } from '../../sql/schema/sequences.ts'
 import { checkUserTable } from '../../sql/schema/user-quota.ts'
 import { newTableKind } from '../authorization.ts'
 import { failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
+import { confirmUnchanged } from './objects.ts'
 import {
   changeSchema,
   checkStorage,
@@ -29,18 +34,24 @@ import { waitForTable } from './validation.ts'
 export const createTable: SchemaRunner<'create table'> = (host, call, statement, done) => {
   const { table, at } = statement
   const { catalogue } = call
-  const namespaceName = namespaceOf(call, table)
-  const namespace = catalogue.namespace(namespaceName)
-  if (namespace === null) throw new SqlFailure('CREATE_NAMESPACE_FIRST', [namespaceName], at)
-  if (systemNamespaces.has(namespace.name)) {
-    throw new SqlFailure('MANAGED_TABLE', [`${namespace.name}.${table.name}`], table.at)
+  const namespace = creationNamespace(call, table, at)
+  const namespaceName = namespace.name
+  const isPostgres = call.environment.dialect === 'postgres'
+  const known = isPostgres ? null : catalogue.table(namespaceName, table.name)
+  if (
+    isPostgres
+      ? isRelationName(catalogue, namespaceName, table.name)
+      : known === null && catalogue.member(namespaceName, table.name) !== null
+  ) {
+    if (!statement.ifNotExists) throw new SqlFailure('NAME_TAKEN', [table.name], table.at)
+    return confirmUnchanged(host, call, `Relation ${table.name} already exists (skipped)`, done)
   }
-  const known = catalogue.table(namespaceName, table.name)
   const kind = newTableKind(statement, call.actor, namespaceName)
   // R7: members of the previous cluster version do not support these kinds of tables.
   if (kind !== 'shared' && host.group.state.engineLevel < ACCOUNTS_LEVEL)
     return done(refusedWith('UPGRADING'))
-  const after = newTable(statement, kind, namespace, ddlContext(host, call, false), known?.id ?? 0)
+  const ddl = ddlContext(host, call, false)
+  const after = newTable(statement, kind, namespace, ddl, known?.id ?? 0)
   checkStorage(host, after, at)
   if (known !== null) {
     // The same statement may be sent to every node of a cluster.
@@ -55,7 +66,7 @@ export const createTable: SchemaRunner<'create table'> = (host, call, statement,
     `${kind[0]?.toUpperCase()}${kind.slice(1)} table ${after.namespace}.${after.name} created successfully`,
   )
   const change = { id: 0, before: 0, after, isEmptied: false, isEmpty: false }
-  changeSchema(host, call, { tables: [change] }, done, () => done(created))
+  changeSchema(host, call, { tables: [change], objects: ddl.effects.objects }, done, () => done(created))
 }
 
 export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, done) => {
@@ -63,7 +74,7 @@ export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, don
   const found = new Set<TableDefinition>()
   const missing: QualifiedName[] = []
   for (const name of tables) {
-    const isMissing = ifExists && call.catalogue.table(namespaceOf(call, name), name.name) === null
+    const isMissing = ifExists && lookUpRelation(call, name) === null
     if (isMissing) missing.push(name)
     else found.add(tableOf(call, name))
   }
@@ -73,10 +84,19 @@ export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, don
     throw new SqlFailure('OTHER_TABLE_KIND', [`${namespace}.${name}`, ...kinds], statement.at)
   }
   const skipped = missing.map(
-    (name) => `Table ${namespaceOf(call, name)}.${name.name} does not exist (skipped)`,
+    (name) => `Table ${searchedName(call, name)}.${name.name} does not exist (skipped)`,
   )
+  const change = withDependents(
+    call.catalogue,
+    { tables: [...found].map((table) => replaced(table, null)) },
+    statement.isCascade,
+  )
+  const propose = (then: () => void): void =>
+    change.objects.length > 0
+      ? changeSchema(host, call, change, done, then)
+      : dropTables(host, call, [...found], [], done, then)
   const drop = (): void =>
-    dropTables(host, call, [...found], [], done, () => {
+    propose(() => {
       const dropped = [...found].map(({ id, namespace, name }) => {
         const job = host.group.state.tables.parquet.cleanupOf(id)
         return `Table ${namespace}.${name} dropped successfully${job === '' ? '' : `. Cleanup job: ${job}`}`
@@ -85,7 +105,7 @@ export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, don
     })
   if (missing.length === 0) return drop()
   const anyExists = (catalogue: Catalogue): boolean =>
-    missing.some((name) => catalogue.table(namespaceOf(call, name), name.name) !== null)
+    missing.some((name) => lookUpRelation({ ...call, catalogue }, name) !== null)
   const answer = messageResult(skipped.join('; '))
   confirmSchema(host, call, anyExists, answer, (outcome) => {
     if (outcome === answer && found.size > 0) drop()
@@ -123,9 +143,9 @@ export const truncate: SchemaRunner<'truncate'> = (host, call, statement, done) 
   })
   const names = [...tables].map(({ namespace, name }) => `${namespace}.${name}`)
   const answer = messageResult(`Table ${names.join(', ')} truncated successfully`)
-  changeSchema(host, call, { tables: changes }, done, () => done(answer))
-}
-
-function namespaceOf(call: StatementCall, { namespace }: QualifiedName): string {
-  return namespace === '' ? call.namespace : namespace
+  const sequences = statement.restartsIdentity
+    ? [...tables].flatMap((table) => ownedSequences(call.catalogue, table))
+    : []
+  const objects = sequences.map((sequence) => ({ oid: sequence.oid, after: restarted(sequence) }))
+  changeSchema(host, call, { tables: changes, objects }, done, () => done(answer))
 }

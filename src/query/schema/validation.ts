@@ -8,14 +8,16 @@ import { isUnfinished, jobNumber, type TableJob } from '../../engine/tables/parq
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { withNotNull, withoutIndex } from '../../sql/schema/alter-table.ts'
-import { isSameTable } from '../../sql/schema/create-table.ts'
+import { emptied, isSameTable } from '../../sql/schema/create-table.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { withDependents } from '../../sql/schema/dependencies.ts'
 import {
   type Constraint,
   isBeingChanged,
   isUnvalidated,
   unvalidatedOf,
 } from '../../sql/schema/pending-change.ts'
+import type { DdlSideEffects } from '../../sql/schema/side-effects.ts'
 import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
 import type { QueryCaller } from '../reads/query-task.ts'
 import { changeSchema, replaced, type StatementCallback, stillValidating, unknownOutcome } from './runner.ts'
@@ -27,29 +29,55 @@ interface TableChange {
   readonly after: TableDefinition
   /** Whether the table had rows when the change was planned. */
   readonly hasRows: boolean
+  readonly effects: DdlSideEffects
+  readonly isCascade?: boolean
 }
 
 /** Replaces the definition. `then` gets the new version once the whole change is in force. */
 export function replaceTable(
   host: QueryHost,
   call: StatementCall,
-  { table, after, hasRows }: TableChange,
+  { table, after, hasRows, effects, isCascade = false }: TableChange,
   done: StatementCallback,
   then: (version: number) => void,
 ): void {
-  if (unvalidatedOf(after).length === 0) {
-    const change = { ...replaced(table, after), isEmpty: !hasRows }
-    return changeSchema(host, call, { tables: [change] }, done, () => then(after.version))
+  const { isRewritten, objects } = effects
+  const own = {
+    ...replaced(table, isRewritten ? emptied(after) : after),
+    isEmptied: isRewritten,
+    isEmpty: !hasRows,
+  }
+  const change = withDependents(call.catalogue, { tables: [own], objects }, isCascade)
+  if (unvalidatedOf(after).length === 0)
+    return changeSchema(host, call, change, done, () => then(after.version))
+  // Only the table's own definition can be pending.
+  if (change.objects.length > 0 || change.tables.length > 1) {
+    const what = 'changing a sequence or view in an ALTER TABLE that also validates rows'
+    throw new SqlFailure('NOT_SUPPORTED', [what, 'split the statement'])
   }
   if (host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL) {
     return addConstraintAtLevel9(host, call, table, after, done, then)
   }
+  const fail = (outcome: FailedOutcome): void =>
+    done(call.environment.dialect === 'postgres' ? asNullFailure(outcome, after) : outcome)
   changeSchema(host, call, { tables: [replaced(table, { ...table, pending: after })] }, done, (id) =>
-    awaitJob(host, call, id, done, () => then(after.version)),
+    awaitJob(host, call, id, fail, () => then(after.version)),
   )
 }
 
 type WaitingCaller = Pick<QueryCaller, 'options' | 'control'>
+
+/** NOT NULL is validated as a check (alter-table.ts), but PostgreSQL has another error for it. */
+function asNullFailure(outcome: FailedOutcome, table: TableDefinition): FailedOutcome {
+  const { error } = outcome
+  if (error.kind !== 'sql' || error.failure.code !== 'ROW_BREAKS_CHECK') return outcome
+  const column = table.columns.find(({ name }) =>
+    error.failure.message.endsWith(`violates '${name} NOT NULL'`),
+  )
+  return column === undefined
+    ? outcome
+    : failed(new SqlFailure('COLUMN_HAS_NULLS', [column.name, table.name]))
+}
 
 /** Waits for the job of a pending change, until the deadline at most. `then` runs if it has committed. */
 export function awaitJob(

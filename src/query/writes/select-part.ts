@@ -16,7 +16,7 @@ import type { Tuple } from '../../sql/types/value.ts'
 import { targetOf } from '../../sql/write-plan/plan-target.ts'
 import { keysOf } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../host.ts'
-import { executeSelect } from '../reads/select.ts'
+import { runSelect } from '../reads/select.ts'
 import { SelectRun } from '../reads/select-run.ts'
 import { GatewayContext } from './gateway-context.ts'
 import { TargetKeySearch } from './key-search.ts'
@@ -42,10 +42,10 @@ export function selectPart(
   call.resultType?.check(prepared.plan.columns)
   const values = evaluateHoisted(taken, given)
   const frame = { values, context: query !== null ? given.context : contextWithIds(deps, call) }
-  const run = new SelectRun(call, prepared, frame, reads.memory)
   if (query === null) {
-    return { step: null, answer: (_applied, done) => executeSelect(host, reads, run, done) }
+    return { step: null, answer: (_applied, done) => runSelect(host, reads, call, prepared, frame, done) }
   }
+  const run = new SelectRun(call, prepared, frame, reads.memory)
   if (query.isDeleted) throw new SqlFailure('NOT_IN_TRANSACTION', ['SELECT of deleted rows'])
   const { table, where } = query
   const { access, target } = targetOf(table, where)

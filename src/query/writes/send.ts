@@ -10,6 +10,7 @@ import { decodeOnceReply } from '../../protocol/once.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Catalogue, isOwned } from '../../sql/schema/definition.ts'
+import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import { encodeHeader, encodeWritePlan, type ResultsSection } from '../../sql/write-plan/codec.ts'
 import { readOutcome } from '../../sql/write-plan/outcome.ts'
 import { decodeResultsReply } from '../../sql/write-plan/results-reply.ts'
@@ -63,7 +64,7 @@ function reachesOwned(template: WriteTemplate, catalogue: Catalogue): boolean {
 
 export function sendWritePlans(
   { group }: QueryHost,
-  { actor, catalogue, options, record, control }: StatementCall,
+  { actor, catalogue, options, record, control, environment, session }: StatementCall,
   { plans, wantsRows, results, nowMs, isKept }: WritePlanBatch,
   done: (outcome: WritePlansOutcome) => void,
 ): void {
@@ -71,10 +72,11 @@ export function sendWritePlans(
   if (actorOf(options.principal)?.revision !== actor.revision) return done({ kind: 'plan' })
   const { failure } = control
   if (failure !== null) return done({ kind: 'error', error: { kind: 'sql', failure }, statement: 0 })
-  const rowsFor = wantsRows ? group.returnedRows.nextNumber() : 0
+  const isPostgres = environment.dialect === 'postgres'
+  const rowsFor = wantsRows || isPostgres ? group.returnedRows.nextNumber() : 0
   const isOwners = plans.some(({ template }) => reachesOwned(template, catalogue))
   const owner = isOwners ? actor.owner : ''
-  const args = [encodeHeader({ isKept, rowsFor, nowMs, user: actor.user, owner, results })]
+  const args = [encodeHeader({ isKept, isPostgres, rowsFor, nowMs, user: actor.user, owner, results })]
   for (const [statement, plan] of plans.entries()) {
     try {
       args.push(...encodeWritePlan(plan))
@@ -101,8 +103,11 @@ export function sendWritePlans(
       if (error !== null) {
         return done({ kind: 'error', error: clusterError(error), statement: 0 })
       }
-      const returned = wantsRows ? group.returnedRows.take(rowsFor) : null
+      const returned = rowsFor !== 0 ? group.returnedRows.take(rowsFor) : null
       const end = (outcome: WritePlansOutcome): void => {
+        // If the drawn values are lost, currval() must fail rather than return an older one.
+        if (outcome.kind === 'done' && isPostgres && returned === null) session.sequenceValues.clear()
+        for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
         control.isWriting = outcome.kind === 'done' && wantsRows
         done(outcome)
       }

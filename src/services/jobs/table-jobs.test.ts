@@ -5,13 +5,12 @@ import { internalCommands } from '../../engine/commands/command-table.ts'
 import { costLimitReply } from '../../engine/state/abort.ts'
 import { must } from '../../lib/assert.ts'
 import { LeaderJobRunner } from '../../replica/leader/job-runner.ts'
-import { inputsOf } from '../../sql/expression/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { alteredTable } from '../../sql/schema/alter-table.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
-import { SqlEngine, statementContext } from '../../testing/engine/sql-engine.ts'
+import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { checkTable } from '../../testing/engine/table-invariants.ts'
 import { runLeaderJobs } from '../../testing/leader-jobs.ts'
 import { leaderJobs } from './leader-jobs.ts'
@@ -186,12 +185,7 @@ test('an index over the rows of many users fills, holds for each of them, and go
 function beginChange({ sql }: Leader, table: TableDefinition, text: string): void {
   const { statement, literals } = must(parse(text)[0], 'statement')
   assert.ok(statement.kind === 'alter table')
-  const making = {
-    catalogue: sql.engine.tables.catalogue,
-    inputs: inputsOf(literals, []),
-    context: statementContext,
-    hasRows: true,
-  }
+  const making = sql.ddlContext(literals, true)
   const next = { ...table, version: table.version + 1 }
   const after = { ...table, pending: alteredTable(table, next, statement.changes, making).table }
   const tables = [{ id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }]

@@ -23,6 +23,7 @@ import { leavesOf, queriesOf, type Source } from './bound-query.ts'
 import { columnAt, columnNumber, MARKER_INDEX, relationOf } from './column-numbers.ts'
 import { bindFunction } from './function-source.ts'
 import { outputColumns } from './select-list.ts'
+import { sequenceQuery } from './sequence-source.ts'
 import {
   joinNames,
   type NamedColumn,
@@ -103,8 +104,15 @@ class FromBinder {
         : inputOf(catalogue, former)
     if (table === null) throw new SqlFailure('TABLE_NOT_FOUND', [namespace, name, '', name], syntax.at)
     if (table.kind === 'view') return this.#view(table, syntax, former?.columns)
+    if (table.kind === 'sequence' && inputs.environment.dialect === 'postgres') {
+      const alias = syntax.alias || name
+      return this.#query(
+        { ...syntax, kind: 'query', query: sequenceQuery(table, syntax.at), isLateral: false, alias },
+        NO_NAMES,
+      )
+    }
     if (!isTable(table))
-      throw new SqlFailure('NOT_SUPPORTED', ['a sequence in FROM', 'read pg_sequences instead'], syntax.at)
+      throw new SqlFailure('NOT_SUPPORTED', ['a sequence in FROM', 'use the postgres dialect'], syntax.at)
     const relation = statement.newRelation()
     statement.tables.add(table)
     context.observer?.source(syntax.table, table, relation)

@@ -40,7 +40,11 @@ export function tableColumn(
 ): VisibleColumn {
   const isUnique = table.indexes.some(
     (index) =>
-      index.isUnique && index.state === 'ready' && index.columns.length === 1 && index.columns[0] === id,
+      index.isUnique &&
+      index.state === 'ready' &&
+      index.predicate === undefined &&
+      index.columns.length === 1 &&
+      index.columns[0] === id,
   )
   return { column: id, name, type, isKey: table.primaryKey.includes(id), isRequired: !isNullable, isUnique }
 }

@@ -43,7 +43,7 @@ export const tableErrors = {
   TOO_MANY_DRAWS: {
     number: 1007,
     state: '54000',
-    text: 'a query may use sequences at most {0} times',
+    text: 'a query may use at most {0} sequences, and call their functions at most {1} times',
     hint: 'reserve a larger range with setval()',
     isStatementLevel: true,
   },
@@ -54,16 +54,7 @@ export const tableErrors = {
     hint: 'try again',
   },
   NO_SUCH_RELATION: { number: 1009, state: '42P01', text: 'relation "{0}" does not exist' },
-  RELATION_NAME_TAKEN: { number: 1010, state: '42P07', text: 'relation "{0}" already exists' },
-  NOT_OF_KIND: { number: 1011, state: '42809', text: '"{0}" is not {1}' },
-  NAME_TAKEN: { number: 1012, state: '42710', text: '{0} "{1}" already exists' },
-  OBJECT_IN_USE: {
-    number: 1013,
-    state: '2BP01',
-    text: 'cannot drop {0} because other objects depend on it',
-    hint: 'Use DROP ... CASCADE to drop the dependent objects too.',
-    fields: { detail: '{1} depends on {0}' },
-  },
+  OBJECT_EXISTS: { number: 1012, state: '42710', text: '{0} "{1}" already exists' },
   OBJECT_REQUIRED: {
     number: 1014,
     state: '2BP01',
@@ -100,12 +91,6 @@ export const tableErrors = {
     number: 1023,
     state: '55000',
     text: 'sequence must be in same schema as table it is linked to',
-  },
-  COLUMN_TYPE_DIFFERS: {
-    number: 1024,
-    state: '42804',
-    text: 'column "{0}" is of type {1} but expression is of type {2}',
-    hint: 'You will need to rewrite or cast the expression.',
   },
   NOT_DEFAULT: {
     number: 1025,

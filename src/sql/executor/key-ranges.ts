@@ -6,15 +6,11 @@ import type { EvalFrame, Expression } from '../expression/expression.ts'
 import { likePrefix } from '../functions/like.ts'
 import type { AccessPath } from '../planner/access-path.ts'
 import type { RangeBound } from '../planner/constraints.ts'
-import {
-  encodeIndexTextPrefix,
-  encodeKey,
-  encodeKeyPrefix,
-  encodeNullableColumns,
-  encodeTextPrefix,
-} from '../rows/key-codec.ts'
+import { directed, encodeDirected } from '../rows/directed-key.ts'
+import { encodeIndexTextPrefix, encodeKey, encodeKeyPrefix, encodeTextPrefix } from '../rows/key-codec.ts'
 import { columnOf } from '../rows/layout.ts'
-import type { TableDefinition } from '../schema/definition.ts'
+import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
+import { indexTypes } from '../schema/index-keys.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { extentOf, type Value } from '../types/value.ts'
 
@@ -25,7 +21,7 @@ export interface AccessRange {
   readonly to: ByteString | null
 }
 
-/** In an index key a marker byte precedes each column, so that NULLs sort last. */
+/** In an index key a marker byte precedes each column, so that NULLs sort before or after all values. */
 const PRESENT = '\x01'
 const NULLS = '\x02'
 
@@ -40,9 +36,12 @@ export function keyRanges(
   access: AccessPath,
   frame: EvalFrame,
 ): readonly AccessRange[] {
-  const columns = access.index?.columns ?? table.primaryKey
-  const types = columns.map((column) => columnOf(table, column).type)
-  const coder = access.index === null ? keyCoder(types) : indexCoder(types)
+  const { index } = access
+  const types =
+    index === null ? table.primaryKey.map((column) => columnOf(table, column).type) : indexTypes(table, index)
+  const coder = index === null ? keyCoder(types) : indexCoder(types, index)
+  const isDescending = index?.keys?.[access.points.length]?.isDescending === true
+  const ends = isDescending ? { low: access.high, high: access.low } : access
   const starts = combinations(pointValues(access.points, types, frame, constantOf))
   // Every point statement runs this code, and flatMap() is several times slower than a loop.
   const bounds: Value[] = []
@@ -51,7 +50,7 @@ export function keyRanges(
   const ranges: AccessRange[] = []
   for (const values of starts) {
     chargeKey(frame, [...values, ...bounds])
-    ranges.push(...rangeForPoints(values, access, coder, frame))
+    ranges.push(...rangeForPoints(values, ends, coder, frame))
   }
   if (ranges.length === 1) return ranges
   return ranges
@@ -153,11 +152,11 @@ function keyCoder(types: readonly SqlType[]): KeyEncoder {
   }
 }
 
-function indexCoder(types: readonly SqlType[]): KeyEncoder {
+function indexCoder(types: readonly SqlType[], { keys }: IndexDefinition): KeyEncoder {
   return {
-    encode: (values) => encodeNullableColumns(types.slice(0, values.length), values),
+    encode: (values) => encodeDirected(types, keys, values),
     textPrefix: (values, text) =>
-      encodeNullableColumns(types.slice(0, values.length), values) + encodeIndexTextPrefix(text),
+      encodeDirected(types, keys, values) + directed(encodeIndexTextPrefix(text), keys?.[values.length]),
     after: endOfPrefix,
     lowest: PRESENT,
     highest: NULLS,
@@ -166,7 +165,7 @@ function indexCoder(types: readonly SqlType[]): KeyEncoder {
 
 function rangeForPoints(
   points: readonly Value[],
-  { low, high }: AccessPath,
+  { low, high }: Pick<AccessPath, 'low' | 'high'>,
   coder: KeyEncoder,
   frame: EvalFrame,
 ): readonly AccessRange[] {

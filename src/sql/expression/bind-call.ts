@@ -12,6 +12,7 @@ import { isSetReturning } from '../functions/set-returning.ts'
 import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
+import { bindSequenceCall } from './bind-sequence-call.ts'
 import { bindSetCall } from './bind-set-call.ts'
 import {
   callOf,
@@ -53,6 +54,8 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
     if (isPresent) throw new SqlFailure('NOT_AN_AGGREGATE', [what, name], at)
   }
   if (name === 'grouping') return bindAggregate(binder, [groupingFunction], syntax)
+  const ofSequence = bindSequenceCall(binder, syntax)
+  if (ofSequence !== null) return ofSequence
   const { inputs, setCall } = binder.scope
   if (isSetReturning(name, dialect)) {
     if (setCall === undefined) throw new SqlFailure('NO_SET_HERE', [name, 'here'], at)

@@ -9,6 +9,7 @@ import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Tuple, Value } from '../types/value.ts'
 import type { CatalogLookup } from './catalog-lookup.ts'
 import type { GatewayState } from './gateway-state.ts'
+import type { SequenceAccess } from './sequence-access.ts'
 
 export type Expression =
   /** A value supplied for each execution: a literal, a parameter or a hoisted subexpression. */
@@ -65,6 +66,8 @@ export interface StatementContext {
    * with each call.
    */
   uniqueBytes(): Buffer
+  /** Present at apply, and at the gateway node while a query that uses sequences runs. */
+  sequences?: SequenceAccess | undefined
   /** Charges the steps (functions/costs.ts) that calls are about to take. It may throw to refuse them. */
   spend?(steps: number): void
   /** Is charged for work that is not counted in steps, and for the memory of long values. */

@@ -1,12 +1,22 @@
 /** Grammar of ALTER TABLE, in PostgreSQL's and KalamDB's syntax. */
 
-import { isConstraintNext, parseColumn, parseConstraint, parseDefault } from './columns.ts'
-import { parseOptions, parseValue } from './options.ts'
+import {
+  isConstraintNext,
+  parseColumn,
+  parseConstraint,
+  parseDefault,
+  parseIdentity,
+  parseWhenGenerated,
+} from './columns.ts'
+import { parseWritten } from './indexes.ts'
+import { parseOptions, parseTableSettings, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
+import { takeOwner } from './schema-objects.ts'
+import { parseSequenceOptions } from './sequence-options.ts'
 import type { StatementSyntax, TableChange } from './syntax.ts'
 import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
-import { parseType } from './types.ts'
+import { parseCollation, parseType } from './types.ts'
 
 /** Called after ALTER. */
 export function parseAlterTable(reader: TokenReader, at: number): StatementSyntax {
@@ -23,6 +33,7 @@ export function parseAlterTable(reader: TokenReader, at: number): StatementSynta
 
 function parseChange(reader: TokenReader): TableChange {
   const { at, word } = reader
+  if (reader.dialect === 'postgres' && takeWithoutEffect(reader)) return { kind: 'no effect', at }
   reader.advance()
   switch (word) {
     case 'add':
@@ -61,6 +72,12 @@ function parseChange(reader: TokenReader): TableChange {
   return reader.fail()
 }
 
+function takeWithoutEffect(reader: TokenReader): boolean {
+  if (!reader.take('reset')) return takeOwner(reader) || reader.takeAll('set without oids')
+  const [option] = parseTableSettings(reader)
+  return option === undefined || reader.unsupported(`RESET (${option.name})`, 'use SET (…)', option.at)
+}
+
 function parseNullable(reader: TokenReader): boolean | null {
   if (reader.takeAll('not null')) return false
   return reader.take('null') ? true : null
@@ -90,13 +107,18 @@ function parseDrop(reader: TokenReader, at: number): TableChange {
   reader.take('column')
   const ifExists = reader.takeAll('if exists')
   const column = reader.name('a column name')
-  parseCascade(reader)
-  return { kind: 'drop column', column, ifExists, at }
+  return { kind: 'drop column', column, ifExists, isCascade: parseCascade(reader), at }
 }
 
 function parseRename(reader: TokenReader, at: number): TableChange {
   if (reader.take('to')) return { kind: 'rename table', to: reader.name(), at }
-  if (reader.word === 'constraint') reader.unsupported('RENAME CONSTRAINT')
+  if (reader.word === 'constraint') {
+    if (reader.dialect === 'classic') reader.unsupported('RENAME CONSTRAINT')
+    reader.advance()
+    const name = reader.name('a constraint name')
+    reader.expect('to')
+    return { kind: 'rename constraint', name, to: reader.name('a constraint name'), at }
+  }
   reader.take('column')
   const column = reader.name('a column name')
   reader.expect('to')
@@ -108,11 +130,43 @@ function parseAlterColumn(reader: TokenReader, at: number): TableChange {
   const column = reader.name('a column name')
   if (reader.take('type') || reader.takeAll('set data type')) {
     const type = parseType(reader)
+    const change = { kind: 'column type', column, type, isNullable: null, at } as const
+    if (reader.dialect === 'postgres') {
+      if (reader.is('collate')) parseCollation(reader)
+      if (reader.take('using')) return { ...change, using: reader.expression() }
+    }
     if (reader.word === 'using') reader.unsupported('ALTER COLUMN … USING')
-    return { kind: 'column type', column, type, isNullable: null, at }
+    return change
   }
+  const change = reader.dialect === 'postgres' ? parsePostgresChange(reader, column, at) : null
+  if (change !== null) return change
   const isSet = reader.expectOne(['set', 'drop', 'type']) === 'set'
   return parseColumnChange(reader, column, isSet, at)
+}
+
+/** The actions on identity and generated columns, and storage options. Returns null for other actions. */
+function parsePostgresChange(reader: TokenReader, column: Name, at: number): TableChange | null {
+  if (reader.take('add')) {
+    const isAlways = parseWhenGenerated(reader)
+    reader.expect('as')
+    return { kind: 'add identity', column, isAlways, options: parseIdentity(reader), at }
+  }
+  for (const kind of ['drop identity', 'drop expression'] as const) {
+    if (reader.takeAll(kind)) return { kind, column, ifExists: reader.takeAll('if exists'), at }
+  }
+  if (['statistics', 'storage', 'compression'].some((word) => reader.takeAll(`set ${word}`))) {
+    parseValue(reader)
+    return { kind: 'no effect', at }
+  }
+  if (reader.peek() === '(' && (reader.take('set') || reader.take('reset'))) {
+    parseOptions(reader)
+    return { kind: 'no effect', at }
+  }
+  const first = reader.at
+  const before = parseSequenceOptions(reader, true)
+  const isAlways = reader.peek() === 'generated' && reader.take('set') ? parseWhenGenerated(reader) : null
+  const options = { ...before, ...parseSequenceOptions(reader, true) }
+  return reader.at === first ? null : { kind: 'alter identity', column, isAlways, options, at }
 }
 
 function parseColumnChange(reader: TokenReader, column: Name, isSet: boolean, at: number): TableChange {
@@ -124,12 +178,13 @@ function parseColumnChange(reader: TokenReader, column: Name, isSet: boolean, at
     }
   }
   reader.expect('default')
-  return { kind: 'default', column, value: isSet ? parseDefault(reader) : null, at }
+  const written = isSet ? parseWritten(reader, parseDefault) : null
+  return { kind: 'default', column, value: written?.expression ?? null, text: written?.text ?? '', at }
 }
 
 function parseSet(reader: TokenReader, at: number): TableChange {
   if (reader.take('tblproperties') || reader.word === '(')
-    return { kind: 'options', options: parseOptions(reader), at }
+    return { kind: 'options', options: parseTableSettings(reader), at }
   if (reader.takeAll('access level')) {
     return { kind: 'options', options: [{ name: 'access_level', value: parseValue(reader), at }], at }
   }

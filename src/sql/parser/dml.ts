@@ -2,6 +2,7 @@
 
 import { parseRestoredUser } from './accounts.ts'
 import { parseSources } from './from-clause.ts'
+import { parseIndexKeys } from './indexes.ts'
 import { parseSubscripts } from './operands.ts'
 import { parseItems } from './queries.ts'
 import type { Name, QuerySyntax, SelectItem } from './query-syntax.ts'
@@ -87,18 +88,36 @@ function parseConflict(reader: TokenReader): ConflictSyntax {
   const { at } = reader
   reader.expect('on')
   reader.expect('conflict')
-  let constraint = ''
-  let columns: readonly Name[] = []
-  if (reader.takeAll('on constraint')) constraint = reader.name('a constraint name').text
-  else if (reader.word === '(') {
-    columns = reader.names()
-    if (reader.is('where')) reader.unsupported('ON CONFLICT (…) WHERE')
-  }
+  const target = parseConflictTarget(reader)
   reader.expect('do')
-  if (reader.take('nothing')) return { columns, constraint, assignments: null, where: null, at }
+  if (reader.take('nothing')) return { ...target, assignments: null, where: null, at }
+  if (target === ANY_CONFLICT && reader.dialect === 'postgres')
+    reader.fail('ON CONFLICT DO UPDATE requires inference specification or constraint name')
   reader.expect('update')
   const assignments = parseAssignments(reader)
-  return { columns, constraint, assignments, where: reader.take('where') ? reader.expression() : null, at }
+  return { ...target, assignments, where: reader.take('where') ? reader.expression() : null, at }
+}
+
+type ConflictTarget = Pick<ConflictSyntax, 'columns' | 'expressions' | 'indexWhere' | 'constraint'>
+
+const ANY_CONFLICT: ConflictTarget = { columns: [], expressions: [], indexWhere: null, constraint: '' }
+
+function parseConflictTarget(reader: TokenReader): ConflictTarget {
+  if (reader.takeAll('on constraint'))
+    return { ...ANY_CONFLICT, constraint: reader.name('a constraint name').text }
+  if (!reader.is('(')) return ANY_CONFLICT
+  if (reader.dialect === 'classic') {
+    const columns = reader.names()
+    if (reader.is('where')) reader.unsupported('ON CONFLICT (…) WHERE')
+    return { ...ANY_CONFLICT, columns }
+  }
+  const keys = parseIndexKeys(reader).map(({ expression }) => expression)
+  return {
+    columns: keys.flatMap((key) => (key.kind === 'column' ? [{ text: key.name, at: key.at }] : [])),
+    expressions: keys.filter(({ kind }) => kind !== 'column'),
+    indexWhere: reader.take('where') ? reader.expression() : null,
+    constraint: '',
+  }
 }
 
 /** SET a = 1, (b, c) = (2, 3) */

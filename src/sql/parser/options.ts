@@ -20,6 +20,18 @@ export function parseOptions(reader: TokenReader): OptionSyntax[] {
   return found
 }
 
+const STORAGE_PARAMETER =
+  /^(fillfactor|parallel_workers|user_catalog_table|toast_tuple_target|(toast\.)?(log_)?(auto)?vacuum_\w+)$/
+
+/** The options of a table. P26: PostgreSQL's storage parameters are left out, since they have no effect. */
+export function parseTableSettings(reader: TokenReader): OptionSyntax[] {
+  const options = parseOptions(reader)
+  if (reader.dialect === 'classic') return options
+  return options.filter(
+    ({ name, value }) => !STORAGE_PARAMETER.test(name) && `${name}=${value}` !== 'oids=false',
+  )
+}
+
 /** Names of settings and options may contain dots. */
 export function parseDotted(reader: TokenReader): string {
   let name = reader.anyName('an option name').text

@@ -28,7 +28,7 @@ export function parse(text: string, dialect: Dialect = 'classic'): readonly Pars
   if (known !== undefined) return known.map((shape) => statementOf(shape, tokens, false))
   const found = read(dialect)
   const inputs = found.reduce((sum, shape) => sum + countInputs(shape), 0)
-  if (key !== null && inputs === tokens.literals) shapes.add(key, found)
+  if (key !== null && inputs === tokens.literals && !found.some(holdsText)) shapes.add(key, found)
   return found.map((shape) => statementOf(shape, tokens, true))
 }
 
@@ -52,6 +52,11 @@ export function parseViewQuery(
   const [parsed] = parse(text, dialect)
   assert(parsed?.statement.kind === 'select', 'The text of a view must be a query')
   return { query: parsed.statement.query, literals: parsed.literals }
+}
+
+/** These trees contain the text of expressions, and with it their literals. */
+function holdsText({ statement: { kind } }: ParsedShape): boolean {
+  return kind === 'create table' || kind === 'alter table' || kind === 'create index'
 }
 
 function countInputs({ literalTokens }: ParsedShape): number {

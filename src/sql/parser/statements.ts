@@ -7,20 +7,16 @@ import { parseAlterTable } from './alter-table.ts'
 import { parseDatabaseStatement } from './databases.ts'
 import { parseDelete, parseInsert, parseUpdate } from './dml.ts'
 import { parseExpression } from './expressions.ts'
+import { parseCreateIndex } from './indexes.ts'
 import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from './namespaces.ts'
 import { parseOptions } from './options.ts'
 import { parseSessionStatement } from './postgres-sessions.ts'
 import { parseOrder, parseQuery, parseQueryRest } from './queries.ts'
+import { parseObjectStatement } from './schema-objects.ts'
 import { parseActor, parseDescribe, parseSet, parseShow, parseTransaction, parseUse } from './sessions.ts'
 import { parseDropStorage, parseFlush, parseKill, parseStorage, parseStorageWork } from './storages.ts'
 import type { StatementSyntax } from './syntax.ts'
-import {
-  parseCreateIndex,
-  parseCreateTable,
-  parseDropIndex,
-  parseDropTable,
-  parseTruncate,
-} from './tables.ts'
+import { parseCreateTable, parseDropIndex, parseDropTable, parseTruncate } from './tables.ts'
 import type { Grammar, TokenReader } from './token-reader.ts'
 import { parseUnsupported } from './unsupported.ts'
 import { parseViewStatement } from './views.ts'
@@ -77,7 +73,8 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
   const isActing = reader.word === 'execute' && reader.peek() === 'as'
   const isKnown = isActing || EXPLAINED.has(reader.word)
   reader.links = 0
-  const session = reader.dialect === 'postgres' ? parseSessionStatement(reader) : null
+  const session =
+    reader.dialect === 'postgres' ? (parseSessionStatement(reader) ?? parseObjectStatement(reader)) : null
   const statement =
     session ??
     (isKnown

@@ -4,6 +4,7 @@
  */
 
 import type { NameStatementSyntax } from './name-syntax.ts'
+import type { ObjectStatementSyntax, SequenceOptions } from './object-syntax.ts'
 import type {
   ExpressionSyntax,
   Literal,
@@ -23,6 +24,14 @@ export interface Assignment {
   readonly value: ExpressionSyntax
 }
 
+/** An expression that a definition keeps, with its source text. */
+export interface WrittenExpression {
+  readonly expression: ExpressionSyntax
+  readonly text: string
+}
+
+export interface IndexKeySyntax extends OrderSyntax, WrittenExpression {}
+
 export interface InsertSyntax extends Positioned {
   readonly kind: 'insert'
   readonly table: QualifiedName
@@ -40,6 +49,9 @@ export interface InsertSyntax extends Positioned {
 export interface ConflictSyntax extends Positioned {
   /** Empty means any conflict, unless `constraint` is named. */
   readonly columns: readonly Name[]
+  /** The keys that are not plain columns, and the condition that lets partial indexes match. */
+  readonly expressions: readonly ExpressionSyntax[]
+  readonly indexWhere: ExpressionSyntax | null
   readonly constraint: string
   /** Null for DO NOTHING. */
   readonly assignments: readonly Assignment[] | null
@@ -77,8 +89,16 @@ export interface ColumnSyntax extends Positioned {
   /** Null if unspecified. */
   readonly isNullable: boolean | null
   readonly default: ExpressionSyntax | null
+  readonly defaultText: string
   readonly isPrimaryKey: boolean
   readonly isUnique: boolean
+  /** The names that CONSTRAINT gives to these two; otherwise ''. */
+  readonly primaryKeyName: string
+  readonly uniqueName: string
+  /** The options of GENERATED … AS IDENTITY; null for other columns. */
+  readonly identity: SequenceOptions | null
+  /** GENERATED ALWAYS AS (…) STORED. */
+  readonly computed: WrittenExpression | null
   /** AUTO_INCREMENT, SERIAL, GENERATED … AS IDENTITY. */
   readonly isGenerated: boolean
   /** GENERATED ALWAYS: the column accepts no explicit values. */
@@ -89,7 +109,11 @@ export interface ColumnSyntax extends Positioned {
 }
 
 export type ConstraintSyntax = Positioned & { readonly name: string } & (
-    | { readonly kind: 'primary key' | 'unique'; readonly columns: readonly Name[] }
+    | {
+        readonly kind: 'primary key' | 'unique'
+        readonly columns: readonly Name[]
+        readonly included?: readonly Name[]
+      }
     | { readonly kind: 'check'; readonly condition: ExpressionSyntax; readonly text: string }
     | { readonly kind: 'foreign key'; readonly columns: readonly Name[]; readonly references: QualifiedName }
   )
@@ -109,7 +133,12 @@ export interface CreateTableSyntax extends Positioned {
 export type TableChange = Positioned &
   (
     | { readonly kind: 'add column'; readonly column: ColumnSyntax; readonly ifNotExists: boolean }
-    | { readonly kind: 'drop column'; readonly column: Name; readonly ifExists: boolean }
+    | {
+        readonly kind: 'drop column'
+        readonly column: Name
+        readonly ifExists: boolean
+        readonly isCascade: boolean
+      }
     | { readonly kind: 'rename column'; readonly column: Name; readonly to: Name }
     | { readonly kind: 'rename table'; readonly to: Name }
     /** MODIFY COLUMN c type [NOT NULL | NULL] and ALTER COLUMN c TYPE type. */
@@ -118,12 +147,33 @@ export type TableChange = Positioned &
         readonly column: Name
         readonly type: TypeSyntax
         readonly isNullable: boolean | null
+        readonly using?: ExpressionSyntax
       }
     | { readonly kind: 'nullable'; readonly column: Name; readonly isNullable: boolean }
     /** A null value stands for DROP DEFAULT. */
-    | { readonly kind: 'default'; readonly column: Name; readonly value: ExpressionSyntax | null }
+    | {
+        readonly kind: 'default'
+        readonly column: Name
+        readonly value: ExpressionSyntax | null
+        readonly text: string
+      }
     | { readonly kind: 'add constraint'; readonly constraint: ConstraintSyntax }
     | { readonly kind: 'drop constraint'; readonly name: Name; readonly ifExists: boolean }
+    | { readonly kind: 'rename constraint'; readonly name: Name; readonly to: Name }
+    /** ADD GENERATED … AS IDENTITY; and SET GENERATED, SET of a sequence option or RESTART. */
+    | {
+        readonly kind: 'add identity' | 'alter identity'
+        readonly column: Name
+        readonly isAlways: boolean | null
+        readonly options: SequenceOptions
+      }
+    | {
+        readonly kind: 'drop identity' | 'drop expression'
+        readonly column: Name
+        readonly ifExists: boolean
+      }
+    /** P26: OWNER TO and storage options. */
+    | { readonly kind: 'no effect' }
     /** SET TBLPROPERTIES (…), SET ACCESS LEVEL …, SET (…). */
     | { readonly kind: 'options'; readonly options: readonly OptionSyntax[] }
   )
@@ -154,6 +204,7 @@ export type StatementSyntax = Positioned &
     | { readonly kind: 'commit' | 'rollback' }
     | SessionSyntax
     | CreateTableSyntax
+    | ObjectStatementSyntax
     | NameStatementSyntax
     | {
         readonly kind: 'drop table'
@@ -168,17 +219,24 @@ export type StatementSyntax = Positioned &
         readonly ifExists: boolean
         readonly changes: readonly TableChange[]
       }
-    | { readonly kind: 'truncate'; readonly tables: readonly QualifiedName[] }
+    | {
+        readonly kind: 'truncate'
+        readonly tables: readonly QualifiedName[]
+        readonly restartsIdentity: boolean
+      }
     | {
         readonly kind: 'create index'
         /** If '', the name is derived from the column names. */
         readonly name: string
         readonly table: QualifiedName
-        readonly columns: readonly OrderSyntax[]
+        readonly columns: readonly IndexKeySyntax[]
+        readonly included: readonly Name[]
+        readonly where: WrittenExpression | null
+        readonly method: 'btree' | 'hash'
         readonly isUnique: boolean
         readonly ifNotExists: boolean
       }
-    | { readonly kind: 'drop index'; readonly index: QualifiedName; readonly ifExists: boolean }
+    | { readonly kind: 'drop index'; readonly indexes: readonly QualifiedName[]; readonly ifExists: boolean }
     | {
         readonly kind: 'create namespace'
         readonly name: Name

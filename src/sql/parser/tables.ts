@@ -1,9 +1,8 @@
 /** Grammar of table and index statements. */
 
 import { isConstraintNext, parseColumn, parseConstraint } from './columns.ts'
-import { parseLegacyClause, parseOptions } from './options.ts'
-import { parseOrderItem } from './queries.ts'
-import type { OrderSyntax, QualifiedName } from './query-syntax.ts'
+import { parseLegacyClause, parseTableSettings } from './options.ts'
+import type { QualifiedName } from './query-syntax.ts'
 import type {
   ColumnSyntax,
   ConstraintSyntax,
@@ -45,7 +44,12 @@ function refuseAs(reader: TokenReader): never {
 function parseTableOptions(reader: TokenReader): OptionSyntax[] {
   const options: OptionSyntax[] = []
   while (!reader.isEnd()) {
-    if (reader.take('with')) options.push(...parseOptions(reader))
+    if (reader.take('with')) options.push(...parseTableSettings(reader))
+    else if (
+      reader.dialect === 'postgres' &&
+      (reader.takeAll('without oids') || reader.takeAll('using heap'))
+    )
+      continue
     else {
       const option = parseLegacyClause(reader)
       if (option === null) break
@@ -68,7 +72,7 @@ export function parseDropTable(reader: TokenReader, at: number): StatementSyntax
   return { kind: 'drop table', tableKind, tables, ifExists, isCascade: parseCascade(reader), at }
 }
 
-function parseTables(reader: TokenReader): QualifiedName[] {
+export function parseTables(reader: TokenReader): QualifiedName[] {
   const tables = [reader.qualified()]
   while (reader.take(',')) tables.push(reader.qualified())
   return tables
@@ -84,35 +88,12 @@ export function parseTruncate(reader: TokenReader): StatementSyntax {
   reader.take('table')
   reader.take('only')
   const tables = parseTables(reader)
-  if (reader.takeAll('restart identity'))
+  const restartsIdentity = reader.takeAll('restart identity')
+  if (restartsIdentity && reader.dialect === 'classic')
     reader.unsupported('RESTART IDENTITY', 'generated ids are never reused')
   reader.takeAll('continue identity')
   parseCascade(reader)
-  return { kind: 'truncate', tables, at }
-}
-
-/** Called after CREATE. */
-export function parseCreateIndex(reader: TokenReader, at: number): StatementSyntax {
-  const isUnique = reader.take('unique')
-  reader.expect('index')
-  reader.take('concurrently')
-  const ifNotExists = reader.takeAll('if not exists')
-  const name = reader.word === 'on' ? '' : reader.name('an index name').text
-  reader.expect('on')
-  reader.take('only')
-  const table = reader.qualified()
-  if (reader.take('using') && reader.word !== 'btree')
-    reader.unsupported(`index method ${reader.word.toUpperCase()}`)
-  reader.take('btree')
-  reader.expect('(')
-  const columns: OrderSyntax[] = []
-  do columns.push(parseOrderItem(reader, reader.expression()))
-  while (reader.take(','))
-  reader.expect(')')
-  for (const word of ['include', 'nulls', 'with', 'tablespace', 'where']) {
-    if (reader.word === word) reader.unsupported(`${word.toUpperCase()} in CREATE INDEX`)
-  }
-  return { kind: 'create index', name, table, columns, isUnique, ifNotExists, at }
+  return { kind: 'truncate', tables, restartsIdentity, at }
 }
 
 /** Called after DROP. */
@@ -120,9 +101,9 @@ export function parseDropIndex(reader: TokenReader, at: number): StatementSyntax
   reader.expect('index')
   reader.take('concurrently')
   const ifExists = reader.takeAll('if exists')
-  const index = reader.qualified('an index name')
+  const indexes = reader.dialect === 'postgres' ? parseTables(reader) : [reader.qualified('an index name')]
   if (reader.word === ',')
     reader.unsupported('dropping several indexes at once', 'use one DROP INDEX statement for each index')
   parseCascade(reader)
-  return { kind: 'drop index', index, ifExists, at }
+  return { kind: 'drop index', indexes, ifExists, at }
 }

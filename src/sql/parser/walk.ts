@@ -89,6 +89,15 @@ function isInScope(
   return false
 }
 
+export function callsFunction(statement: object, names: readonly string[]): boolean {
+  let isFound = false
+  walkSyntax(statement, null, (node) => {
+    isFound ||= node.kind === 'call' && 'name' in node && names.includes(node.name as string)
+    return null
+  })
+  return isFound
+}
+
 /** A query feature by the name that errors use, and its position. */
 export interface QueryFeature {
   readonly name: string

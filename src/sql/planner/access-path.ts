@@ -7,7 +7,9 @@ import type { SortDirection } from '../executor/row-order.ts'
 import { conjunctsOf, usesOuterValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
+import { isPlainIndex } from '../schema/index-keys.ts'
 import { type ColumnConstraints, constraintsOf, type RangeBound, type ValueKnowledge } from './constraints.ts'
+import { coversRows, keyColumns, type ValueTest, withKeyColumns } from './index-matching.ts'
 
 export interface SortKey extends SortDirection {
   readonly expression: Expression
@@ -41,6 +43,8 @@ export interface AccessRequest extends ValueKnowledge {
   readonly order: readonly SortKey[] | null
   /** The number of rows that will be consumed in that order, or Infinity for all. */
   readonly take: number
+  /** If absent, partial and expression indexes are not used. */
+  readonly holds?: ValueTest
 }
 
 /** Whether a table is still about the size that a plan was made for. If not, another plan may be better. */
@@ -60,6 +64,8 @@ const BETWEEN_SELECTIVITY = 0.1
 const BOUND_SELECTIVITY = 0.3
 /** A long list suggests a column with many distinct values. */
 const LIST_SELECTIVITY = 0.1
+/** A partial index is made for the few rows that matter. */
+const PARTIAL_SELECTIVITY = 0.1
 /** The cost of fetching a row through an index, relative to reading one in a table scan. */
 export const LOOKUP_COST = 6
 /** The cost of sorting one row, in the same unit. */
@@ -69,9 +75,22 @@ const OTHERS_FACTOR = 100
 
 export function chooseAccessPath(table: TableDefinition, request: AccessRequest): AccessPath {
   const conditions = request.where === null ? [] : conjunctsOf(request.where)
-  const indexes = [null, ...table.indexes.filter(({ state }) => state === 'ready')]
+  const { holds } = request
+  const isUsable = (index: IndexDefinition): boolean =>
+    index.state === 'ready' &&
+    (isPlainIndex(index) || (holds !== undefined && coversRows(index, conditions, holds)))
+  const indexes = [null, ...table.indexes.filter(isUsable)]
   const cheapest = (among: typeof indexes, constraints: ColumnConstraints): AccessPath => {
-    const paths = among.map((index) => accessBy(table, index, constraints, request))
+    const paths = among.map((index) => {
+      if (holds === undefined || index?.columns.includes(0) !== true)
+        return accessBy(table, index, constraints, request)
+      const rewritten = (expression: Expression): Expression => withKeyColumns(expression, index, holds)
+      const order = request.order?.map((key) => ({ ...key, expression: rewritten(key.expression) })) ?? null
+      return accessBy(table, index, constraintsOf(conditions.map(rewritten), request).stated, {
+        ...request,
+        order,
+      })
+    })
     // An equality with another row is usually a foreign key, whose few rows beat a walk of the table in order.
     const isJoined = paths.some(({ points }) => points.some(([first]) => first && usesOuterValue(first)))
     const cost = (path: AccessPath): number =>
@@ -104,9 +123,10 @@ function accessBy(
   constraints: ColumnConstraints,
   { tableRows, order }: AccessRequest,
 ): AccessPath {
-  const columns = index?.columns ?? table.primaryKey
+  const columns = index === null ? table.primaryKey : keyColumns(index)
   const points: (readonly Expression[])[] = []
-  let rows = tableRows
+  const isPartial = index?.predicate !== undefined
+  let rows = isPartial ? PARTIAL_SELECTIVITY * tableRows : tableRows
   for (const column of columns) {
     const found = constraints.get(column)?.points ?? null
     if (found === null || productOf(points) * found.length > POINTS_MAX) break
@@ -123,7 +143,7 @@ function accessBy(
   const isByOuterRow =
     [low, high].every((bound) => bound !== null && usesOuterValue(bound.value)) ||
     points.some((all) => all.length > 1 && all.some(usesOuterValue))
-  const isTentative = isLongList || (index !== null && isByOuterRow)
+  const isTentative = isLongList || (index !== null && isByOuterRow) || (isPartial && points.length === 0)
   // Only an index scan that keeps no order can switch to a table scan.
   const direction = order !== null ? directionOf(table, index, points, order) : isTentative ? null : 'up'
   return {
@@ -153,11 +173,12 @@ function directionOf(
   points: readonly (readonly Expression[])[],
   order: readonly SortKey[],
 ): 'up' | 'down' | null {
-  const columns = [...(index?.columns ?? []), ...table.primaryKey]
+  const own = index === null ? [] : keyColumns(index)
+  const columns = [...own, ...table.primaryKey]
   const fixed = new Set(columns.filter((_column, at) => points[at]?.length === 1))
   if (order.length === 0) {
     // An index is in primary key order only if all of its columns are fixed.
-    return index === null || index.columns.every((column) => fixed.has(column)) ? 'up' : null
+    return own.every((column) => fixed.has(column)) ? 'up' : null
   }
   let at = 0
   let isDown: boolean | null = null
@@ -168,14 +189,17 @@ function directionOf(
     while (at < columns.length && fixed.has(columns[at] as number)) at++
     // The primary key is unique, so later sort keys do not matter.
     if (at === columns.length && table.primaryKey.length > 0) break
+    const stored = index?.keys?.[at]
     if (columns[at++] !== column) return null
-    isDown ??= isDescending
-    if (isDown !== isDescending) return null
-    if (nullsFirst !== isDescending && isNullable(table, column)) return null
+    const isReversed = isDescending !== (stored?.isDescending ?? false)
+    isDown ??= isReversed
+    if (isDown !== isReversed) return null
+    if (nullsFirst !== (isReversed !== (stored?.isNullsFirst ?? false)) && isNullable(table, column))
+      return null
   }
   return isDown === true ? 'down' : 'up'
 }
 
 function isNullable(table: TableDefinition, column: number): boolean {
-  return table.columns.some(({ id, isNullable }) => id === column && isNullable)
+  return table.columns.find(({ id }) => id === column)?.isNullable ?? true
 }

@@ -370,14 +370,15 @@ export function rowsText(count: number): string {
 /** The conditions that determine the scanned ranges. */
 function accessTexts(table: TableDefinition, access: AccessPath, print: Print): string[] {
   const columns = access.index?.columns ?? table.primaryKey
+  const keyText = (at: number): string =>
+    access.index?.keys?.[at]?.expression?.source ?? nameOf(table, columns[at] as number)
   const texts = access.points.map((points, at) => {
-    const name = nameOf(table, columns[at] as number)
+    const name = keyText(at)
     const [first] = points
     if (first !== undefined && points.length === 1) return `${name} = ${print(first)}`
     return `${name} IN (${[...new Set(points)].map(print).join(', ')})`
   })
-  const name =
-    access.low === null && access.high === null ? '' : nameOf(table, columns[texts.length] as number)
+  const name = access.low === null && access.high === null ? '' : keyText(texts.length)
   const { low, high } = access
   if (low !== null) texts.push(`${name} ${signOf(low, '>')} ${print(low.value)}`)
   // A pattern that supplies both bounds is printed once.

@@ -7,6 +7,7 @@ import { columnsOf, conjunction, conjunctsOf, isOr, usesOuterValue } from '../ex
 import type { Expression } from '../expression/expression.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { TableDefinition } from '../schema/definition.ts'
+import { plainIndexes } from '../schema/index-keys.ts'
 import { chooseAccessPath } from './access-path.ts'
 import { type JoinConditions, relationsIn } from './conjuncts.ts'
 import { type JoinKey, type JoinNode, type LateralNode, marksMatches, type PlanNode } from './plan.ts'
@@ -258,6 +259,6 @@ function distinctKeys(keys: readonly JoinKey[], { sizes, equalColumns }: Plannin
 
 function uniqueKeysOf(table: TableDefinition | null): readonly (readonly number[])[] {
   if (table === null) return []
-  const indexes = table.indexes.filter(({ isUnique, state }) => isUnique && state === 'ready')
+  const indexes = plainIndexes(table).filter(({ isUnique }) => isUnique)
   return [table.primaryKey, ...indexes.map(({ columns }) => columns)]
 }

@@ -45,6 +45,7 @@ export interface QueryPlan {
   readonly labels: ReadonlyMap<number, RelationLabel>
   /** The limit sqlPlanningCost does not apply. */
   readonly isSimple: boolean
+  readonly usesSequences: boolean
 }
 
 /** The form of a query that write plans and live queries use. Its expressions refer to columns by id. */

@@ -39,6 +39,7 @@ export function planSelect(syntax: QuerySyntax, context: PlanContext): QueryPlan
     isVolatile: query.isVolatile,
     labels: statement.labels,
     isSimple: statement.isSimple,
+    usesSequences: context.inputs.bound.usesSequences === true,
   }
 }
 

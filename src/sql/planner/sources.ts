@@ -15,8 +15,10 @@ import { isVolatile } from '../expression/hoist.ts'
 import { assume } from '../expression/inputs.ts'
 import { chargeCopies, nodesOf } from '../expression/plan-size.ts'
 import { likePrefix } from '../functions/like.ts'
+import { plainIndexes } from '../schema/index-keys.ts'
 import { type AccessRequest, chooseAccessPath, LOOKUP_COST } from './access-path.ts'
 import { correlatedConditions, partition } from './conjuncts.ts'
+import { testOfInputs } from './index-matching.ts'
 import { hashJoin } from './join-methods.ts'
 import type { JoinKey, PlanNode, ScanNode } from './plan.ts'
 import {
@@ -126,8 +128,8 @@ export function planScan(
       given?.kind === 'value' && assume(inputs, given.index, (value) => likePrefix(value) !== '') === true
     )
   }
-  const isOwn = order?.every(
-    ({ expression }) => expression.kind === 'column' && relationOf(expression.column) === relation,
+  const isOwn = order?.every(({ expression }) =>
+    [...columnsOf(expression)].every((column) => relationOf(column) === relation),
   )
   const usable = isSystem
     ? { ...table, primaryKey: [], indexes: [] }
@@ -143,6 +145,7 @@ export function planScan(
         : (order?.map((key) => ({ ...key, expression: byId(key.expression) })) ?? null),
     take,
     hasBeginning,
+    holds: testOfInputs(inputs, planning.taken),
     extremeOf: (number, values) => extremeOf(number, values, planning),
   })
   const rows = Math.max(1, Math.min(path.rows, tableRows * (filter === null ? 1 : selectivityOf(filter))))
@@ -212,10 +215,7 @@ export function probedByOuter(
 
 /** Whether a key or index of the table starts with the column. */
 export function isIndexed({ relation, table }: TableSource, column: number): boolean {
-  const keys = [
-    table.primaryKey,
-    ...table.indexes.filter(({ state }) => state === 'ready').map(({ columns }) => columns),
-  ]
+  const keys = [table.primaryKey, ...plainIndexes(table).map(({ columns }) => columns)]
   return (
     table.kind !== 'system' &&
     keys.some(([first]) => first !== undefined && columnNumber(relation, first) === column)

@@ -46,7 +46,7 @@ export function encodeKey(types: readonly SqlType[], values: readonly Value[]): 
   const last = types.length - 1
   let key = ''
   for (let i = 0; i <= last; i++) key += encodePart(types[i] as SqlType, values[i] as Value, i === last)
-  return checkSize(key)
+  return checkKeySize(key)
 }
 
 /** The prefix of the keys whose leading columns are `values`. The key must have more columns. */
@@ -61,7 +61,7 @@ export function decodeKey(types: readonly SqlType[], key: ByteString): Value[] {
 
 /** Encodes the columns of an index entry. */
 export function encodeIndexColumns(types: readonly SqlType[], values: readonly Value[]): ByteString {
-  return checkSize(encodeNullableColumns(types, values))
+  return checkKeySize(encodeNullableColumns(types, values))
 }
 
 /** Encodes values without a size limit. The bytes preserve equality and order, with NULLs last. */
@@ -85,7 +85,7 @@ export function decodeIndexColumns(
   return { values, end: reader.at }
 }
 
-function checkSize(key: ByteString): ByteString {
+export function checkKeySize(key: ByteString): ByteString {
   if (key.length <= limits.sqlKeyBytes) return key
   throw new SqlFailure('KEY_TOO_LONG', [String(key.length), String(limits.sqlKeyBytes)])
 }

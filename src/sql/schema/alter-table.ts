@@ -1,6 +1,7 @@
 /** ALTER TABLE: computes the new table definition, and a summary of the changes. */
 
 import { limits } from '../../protocol/limits.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { coerce, TEXT } from '../expression/coerce.ts'
 import { columnsOf } from '../expression/conditions.ts'
@@ -10,20 +11,36 @@ import type { TableChange } from '../parser/syntax.ts'
 import { castValue } from '../types/cast.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import { textLength } from '../types/text-length.ts'
 import { isSameInKeys, isWidening } from '../types/widening.ts'
-import { checkTextLength, columnNamed, columnType, findColumn, keyColumn, newColumn } from './columns.ts'
-import { findNamed, type TableDdlContext, withCheck, withConstraint } from './constraints.ts'
+import { dropConstraint, renameConstraint, withoutPrimaryKey } from './alter-constraints.ts'
+import { isComputedFrom, withPostgresType } from './column-type.ts'
+import {
+  checkOrdered,
+  checkTextLength,
+  clashingColumn,
+  columnNamed,
+  declaredType,
+  findColumn,
+  newColumn,
+  renamed,
+  withColumn,
+  withoutField,
+} from './columns.ts'
+import { type TableDdlContext, withCheck, withConstraint } from './constraints.ts'
 import { columnConstraints, isSameTable } from './create-table.ts'
+import { isRelationName } from './default-names.ts'
 import {
   type ColumnDefinition,
   type IndexDefinition,
   liveColumns,
+  primaryKeyName,
   type StoredExpression,
   type TableDefinition,
 } from './definition.ts'
 import { columnTypeText } from './describe.ts'
-import { checkName, checkQuotedName } from './names.ts'
+import { changeIdentity, dropGeneration, withGeneration } from './generated-columns.ts'
+import { droppedIndex, indexedColumns } from './index-keys.ts'
+import { checkColumnName, checkName, checkQuotedName } from './names.ts'
 import { tableOptions } from './options.ts'
 import { storedDefault, valueForExistingRows } from './stored-expression.ts'
 
@@ -54,32 +71,37 @@ export function alteredTable(
   }
   let altered = next
   const said = new Map<TableChange, string>()
-  for (const change of inExecutionOrder(table, changes)) {
+  for (const change of inExecutionOrder(table, changes, dialectOf(ddl))) {
     const step = apply(altered, change, ddl)
     altered = step.table
     said.set(change, step.said)
   }
   if (ddl.hasRows) altered = withNotNullChecks(table, altered, ddl)
-  const isChanged = altered.name !== table.name || !isSameTable(table, altered)
+  const isChanged =
+    altered.name !== table.name || !isSameTable(table, altered) || ddl.effects.objects.length > 0
   return { table: isChanged ? altered : table, said: changes.map((it) => said.get(it)).join(', '), isChanged }
 }
 
 type Step = Pick<AlteredTable, 'table' | 'said'>
+
+function dialectOf({ inputs }: TableDdlContext): Dialect {
+  return inputs.environment.dialect
+}
 
 function apply(table: TableDefinition, change: TableChange, ddl: TableDdlContext): Step {
   switch (change.kind) {
     case 'add column':
       return addColumn(table, change, ddl)
     case 'drop column':
-      return dropColumn(table, change)
+      return dropColumn(table, change, ddl)
     case 'rename column':
-      return renameColumn(table, change)
+      return renameColumn(table, change, dialectOf(ddl))
     case 'rename table':
       return renameTable(table, change.to, ddl)
     case 'column type':
       return changeType(table, change, ddl)
     case 'nullable':
-      return changeNullable(table, change.column, change.isNullable)
+      return changeNullable(table, change.column, change.isNullable, dialectOf(ddl))
     case 'default':
       return changeDefault(table, change, ddl)
     case 'add constraint': {
@@ -90,7 +112,17 @@ function apply(table: TableDefinition, change: TableChange, ddl: TableDdlContext
       }
     }
     case 'drop constraint':
-      return dropConstraint(table, change)
+      return { table: dropConstraint(table, change, ddl), said: `DROP CONSTRAINT ${change.name.text}` }
+    case 'rename constraint':
+      return { table: renameConstraint(table, change, ddl), said: `RENAME CONSTRAINT ${change.name.text}` }
+    case 'add identity':
+    case 'alter identity':
+      return { table: changeIdentity(table, change, ddl), said: `ALTER COLUMN ${change.column.text}` }
+    case 'drop identity':
+    case 'drop expression':
+      return { table: dropGeneration(table, change, ddl), said: `ALTER COLUMN ${change.column.text}` }
+    case 'no effect':
+      return { table, said: 'an option without effect' }
     case 'options':
       return changeOptions(table, change)
   }
@@ -101,76 +133,127 @@ function addColumn(
   { column, ifNotExists, at }: Of<'add column'>,
   ddl: TableDdlContext,
 ): Step {
-  const known = findColumn(table.columns, column.name.text)
+  const known = clashingColumn(table.columns, column.name.text, dialectOf(ddl))
   if (known !== null && ifNotExists)
     return { table, said: `ADD COLUMN ${known.name} ${columnTypeText(known)}` }
   if (known !== null) throw new SqlFailure('COLUMN_EXISTS', [known.name], column.name.at)
-  if (column.isPrimaryKey) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], column.at)
+  if (column.isPrimaryKey && dialectOf(ddl) === 'classic')
+    throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], column.at)
   const made = newColumn(column, table.columns, table.version, ddl)
-  if (ddl.hasRows && !made.isNullable && made.default === null) {
+  if (
+    ddl.hasRows &&
+    !made.isNullable &&
+    made.default === null &&
+    !column.isGenerated &&
+    column.computed === null
+  ) {
     throw new SqlFailure('NOT_NULL_WITHOUT_DEFAULT', [made.name], at)
   }
   // As in PostgreSQL, a default that does not fit is refused even if no row needs it yet.
   const isEvaluated = made.default !== null && (ddl.hasRows || !isVolatile(made.default.expression))
-  const value = isEvaluated ? valueForExistingRows(made.default, ddl.context, at) : null
+  const value = isEvaluated ? valueForExistingRows(made.default, ddl, at) : null
   checkTextLength(value, made)
   const initial = ddl.hasRows ? value : null
-  let altered: TableDefinition = { ...table, columns: [...table.columns, { ...made, initial }] }
+  let altered = withGeneration({ ...table, columns: [...table.columns, { ...made, initial }] }, column, ddl)
   for (const constraint of columnConstraints(column)) altered = withConstraint(altered, constraint, ddl)
   return { table: altered, said: `ADD COLUMN ${made.name} ${columnTypeText(made)}` }
 }
 
-function dropColumn(table: TableDefinition, { column, ifExists }: Of<'drop column'>): Step {
-  refuseSystemColumn(column, 'drop')
-  const said = `DROP COLUMN ${column.text}`
-  if (ifExists && findColumn(table.columns, column.text) === null) return { table, said }
-  const { id, name } = columnNamed(table.columns, column)
-  if (table.primaryKey.includes(id)) {
-    throw new SqlFailure('COLUMN_IN_USE', ['drop', name, 'it is part of the primary key'], column.at)
+function dropColumn(table: TableDefinition, change: Of<'drop column'>, ddl: TableDdlContext): Step {
+  const { column: name, ifExists, isCascade } = change
+  const dialect = dialectOf(ddl)
+  const said = `DROP COLUMN ${name.text}`
+  refuseSystemColumn(table, name, 'drop', dialect)
+  if (ifExists && findColumn(table.columns, name.text, dialect) === null) return { table, said }
+  const column = columnNamed(table.columns, name, dialect)
+  const isKey = table.primaryKey.includes(column.id)
+  if (isKey && dialect === 'classic') {
+    throw new SqlFailure('COLUMN_IN_USE', ['drop', column.name, 'it is part of the primary key'], name.at)
   }
-  if (liveColumns(table).length === 1) {
-    throw new SqlFailure('COLUMN_IN_USE', ['drop', name, "it is the table's only column"], column.at)
+  if (liveColumns(table).length === 1 && dialect === 'classic') {
+    throw new SqlFailure('COLUMN_IN_USE', ['drop', column.name, "it is the table's only column"], name.at)
   }
-  const altered: TableDefinition = {
-    ...withColumn(table, id, { droppedIn: table.version, default: null, initial: null }),
-    indexes: table.indexes.map((index) => (index.columns.includes(id) ? dropped(index) : index)),
+  return {
+    table: withoutColumn(isKey ? withoutPrimaryKey(table, ddl, name.at) : table, column, isCascade),
+    said,
+  }
+}
+
+/** Its indexes and checks go with it, and with `isCascade` also the columns that are generated from it. */
+export function withoutColumn(
+  table: TableDefinition,
+  { id, name }: ColumnDefinition,
+  isCascade: boolean,
+): TableDefinition {
+  const gone = { droppedIn: table.version, default: null, initial: null }
+  const rest: TableDefinition = {
+    ...table,
+    columns: table.columns.map((column) =>
+      column.id === id ? { ...withoutField(column, 'generated'), ...gone } : column,
+    ),
+    indexes: table.indexes.map((index) => (indexedColumns(index).has(id) ? droppedIndex(index) : index)),
     checks: table.checks.filter(({ condition }) => !columnsOf(condition.expression).has(id)),
   }
-  return { table: altered, said }
+  const derived = rest.columns.filter(({ generated }) => generated && columnsOf(generated.expression).has(id))
+  const blocking = derived.find((column) => !isCascade || table.primaryKey.includes(column.id))
+  if (blocking === undefined) return derived.reduce((each, column) => withoutColumn(each, column, true), rest)
+  throw new SqlFailure('COLUMN_IN_USE', ['drop', name, `the generated column ${blocking.name} uses it`])
 }
 
-function renameColumn(table: TableDefinition, { column, to }: Of<'rename column'>): Step {
-  refuseSystemColumn(column, 'rename')
-  const { id, name } = columnNamed(table.columns, column)
-  checkQuotedName(to)
-  const other = findColumn(table.columns, to.text)
-  if (other !== null && other.id !== id) throw new SqlFailure('COLUMN_EXISTS', [other.name], to.at)
-  return { table: withColumn(table, id, { name: to.text }), said: `RENAME COLUMN ${name} TO ${to.text}` }
+function renameColumn(
+  table: TableDefinition,
+  { column: name, to }: Of<'rename column'>,
+  dialect: Dialect,
+): Step {
+  refuseSystemColumn(table, name, 'rename', dialect)
+  const column = columnNamed(table.columns, name, dialect)
+  checkColumnName(to, dialect)
+  const other = clashingColumn(table.columns, to.text, dialect)
+  if (other !== null && (other !== column || (dialect === 'postgres' && other.name === to.text)))
+    throw new SqlFailure('COLUMN_EXISTS', [other.name], to.at)
+  const columns = table.columns.map((each) => (each === column ? renamed(column, to.text, dialect) : each))
+  return { table: { ...table, columns }, said: `RENAME COLUMN ${column.name} TO ${to.text}` }
 }
 
-function renameTable(table: TableDefinition, to: Name, { catalogue }: TableDdlContext): Step {
+function renameTable(table: TableDefinition, to: Name, ddl: TableDdlContext): Step {
+  const { catalogue } = ddl
+  const dialect = dialectOf(ddl)
   const check = catalogue.namespace(table.namespace)?.isPlain === true ? checkQuotedName : checkName
-  check(to)
-  const other = catalogue.table(table.namespace, to.text)
-  if (other !== null && other.id !== table.id) {
+  check(to, dialect)
+  if (dialect === 'postgres' && isRelationName(catalogue, table.namespace, to.text, table))
+    throw new SqlFailure('NAME_TAKEN', [to.text], to.at)
+  const other = catalogue.member(table.namespace, to.text, dialect)
+  if (other !== null && other !== catalogue.tableById(table.id)) {
     throw new SqlFailure('TABLE_EXISTS', [other.namespace, other.name], to.at)
   }
-  return { table: { ...table, name: to.text }, said: `RENAME TO ${to.text}` }
+  const key = dialect === 'postgres' &&
+    table.primaryKey.length > 0 && { primaryKeyName: primaryKeyName(table) }
+  return { table: { ...renamed(table, to.text, dialect), ...key }, said: `RENAME TO ${to.text}` }
 }
 
 function changeType(table: TableDefinition, change: Of<'column type'>, ddl: TableDdlContext): Step {
-  refuseSystemColumn(change.column, 'alter')
-  const column = columnNamed(table.columns, change.column)
-  const type = columnType(change.column, change.type)
-  const maxLength = textLength(change.type)
-  const said = `MODIFY COLUMN ${column.name} ${columnTypeText({ type, maxLength })}`
-  const typed =
-    typeText(type) === typeText(column.type) ? table : withType(table, column, type, ddl, change.at)
-  const retyped =
-    maxLength === column.maxLength ? typed : withLength(typed, column, maxLength, ddl, change.at)
+  const dialect = dialectOf(ddl)
+  refuseSystemColumn(table, change.column, 'alter', dialect)
+  const column = columnNamed(table.columns, change.column, dialect)
+  const declared = declaredType(change.column, change.type, ddl.inputs)
+  const said = `MODIFY COLUMN ${column.name} ${columnTypeText(declared)}`
+  const isClassic =
+    dialect === 'classic' && column.dialect !== 'postgres' && !isComputedFrom(table, column.id)
+  const retyped = (isClassic ? withClassicType : withPostgresType)(table, column, declared, change, ddl)
   if (change.isNullable === null) return { table: retyped, said }
-  const { table: altered } = changeNullable(retyped, change.column, change.isNullable)
+  const { table: altered } = changeNullable(retyped, change.column, change.isNullable, dialect)
   return { table: altered, said: `${said}${change.isNullable ? ' NULL' : ' NOT NULL'}` }
+}
+
+function withClassicType(
+  table: TableDefinition,
+  column: ColumnDefinition,
+  { type, maxLength }: Pick<ColumnDefinition, 'type' | 'maxLength'>,
+  { at }: Of<'column type'>,
+  ddl: TableDdlContext,
+): TableDefinition {
+  const typed = typeText(type) === typeText(column.type) ? table : withType(table, column, type, ddl, at)
+  return maxLength === column.maxLength ? typed : withLength(typed, column, maxLength, ddl, at)
 }
 
 function withType(
@@ -190,7 +273,7 @@ function withType(
   // A key column is restricted even without rows, because tombstones keep their keys.
   if ((isKey || (isIndexed && hasRows)) && !isSameInKeys(from, type))
     refuse('the new type is encoded differently in keys and indexes')
-  if (isKey || isIndexed) keyColumn([{ ...column, type }], { text: name, at })
+  if (isKey || isIndexed) checkOrdered({ name, type }, at, 'classic')
   const isChecked = table.checks.some(({ condition }) => columnsOf(condition.expression).has(id))
   if (isChecked && !isSameInKeys(from, type)) refuse('a CHECK constraint uses the column')
   const altered = withColumn(table, id, {
@@ -223,15 +306,17 @@ function withLength(
   throw new SqlFailure('TYPE_CHANGE', [column.name, columnTypeText(column), to, SOME_LOST], at)
 }
 
-function retyped({ expression, values }: StoredExpression, type: SqlType, at: number): StoredExpression {
-  return { expression: coerce(expression, type, 'assignment', at), values }
+function retyped(stored: StoredExpression, type: SqlType, at: number): StoredExpression {
+  return { ...stored, expression: coerce(stored.expression, type, 'assignment', at) }
 }
 
-function changeNullable(table: TableDefinition, name: Name, isNullable: boolean): Step {
-  refuseSystemColumn(name, 'alter')
-  const column = columnNamed(table.columns, name)
+function changeNullable(table: TableDefinition, name: Name, isNullable: boolean, dialect: Dialect): Step {
+  refuseSystemColumn(table, name, 'alter', dialect)
+  const column = columnNamed(table.columns, name, dialect)
+  if (isNullable && column.identity !== undefined) refuseGenerated(table, column, name.at)
   const said = `ALTER COLUMN ${column.name} ${isNullable ? 'DROP' : 'SET'} NOT NULL`
   if (isNullable && table.primaryKey.includes(column.id)) {
+    if (dialect === 'postgres') throw new SqlFailure('COLUMN_IN_KEY', [column.name], name.at)
     throw new SqlFailure('COLUMN_IN_USE', ['alter', column.name, 'it is part of the primary key'], name.at)
   }
   return { table: withColumn(table, column.id, { isNullable }), said }
@@ -252,7 +337,7 @@ function withNotNullChecks(
     const condition: ExpressionSyntax = { kind: 'is', operand, what: 'null', isNegated: true, at }
     const checks = table.checks.filter((check) => check.name !== notNullName(name))
     const nullable = { ...withColumn(table, id, { isNullable: true }), checks }
-    table = withCheck(nullable, { name: notNullName(name), condition, at }, ddl)
+    table = withCheck(nullable, { name: notNullName(name), condition, text: '' }, ddl)
   }
   return table
 }
@@ -278,35 +363,28 @@ export function withNotNull(table: TableDefinition): TableDefinition {
 
 function changeDefault(
   table: TableDefinition,
-  { column: name, value }: Of<'default'>,
+  { column: name, value, text }: Of<'default'>,
   ddl: TableDdlContext,
 ): Step {
-  refuseSystemColumn(name, 'alter')
-  const column = columnNamed(table.columns, name)
-  const stored = value === null ? null : storedDefault(value, column.type, ddl)
+  refuseSystemColumn(table, name, 'alter', dialectOf(ddl))
+  const column = columnNamed(table.columns, name, dialectOf(ddl))
+  if (column.identity !== undefined || column.generated !== undefined) refuseGenerated(table, column, name.at)
+  const stored = value === null ? null : storedDefault({ expression: value, text }, column.type, ddl)
   const said = `ALTER COLUMN ${column.name} ${value === null ? 'DROP' : 'SET'} DEFAULT`
   return { table: withColumn(table, column.id, { default: stored }), said }
 }
 
-function dropConstraint(table: TableDefinition, { name, ifExists }: Of<'drop constraint'>): Step {
-  const said = `DROP CONSTRAINT ${name.text}`
-  const check = findNamed(table.checks, name.text)
-  if (check !== null)
-    return { table: { ...table, checks: table.checks.filter((each) => each !== check) }, said }
-  const index = findNamed(table.indexes, name.text)
-  if (index?.isUnique === true && index.state !== 'dropped')
-    return { table: withoutIndex(table, index), said }
-  if (ifExists) return { table, said }
-  throw new SqlFailure('CONSTRAINT_NOT_FOUND', [name.text], name.at)
+function refuseGenerated(table: TableDefinition, { name, identity }: ColumnDefinition, at: number): never {
+  const kind = identity === undefined ? 'a generated' : 'an identity'
+  throw new SqlFailure(
+    'CONFLICTING_CLAUSES',
+    [`column "${name}" of relation "${table.name}" is ${kind} column`],
+    at,
+  )
 }
 
 export function withoutIndex(table: TableDefinition, index: IndexDefinition): TableDefinition {
-  return { ...table, indexes: table.indexes.map((each) => (each === index ? dropped(each) : each)) }
-}
-
-/** The name is free at once. The entries are removed later, and then the definition. */
-function dropped(index: IndexDefinition): IndexDefinition {
-  return { ...index, name: '', state: 'dropped', problem: '' }
+  return { ...table, indexes: table.indexes.map((each) => (each === index ? droppedIndex(each) : each)) }
 }
 
 function changeOptions(table: TableDefinition, { options }: Of<'options'>): Step {
@@ -319,13 +397,13 @@ function changeOptions(table: TableDefinition, { options }: Of<'options'>): Step
   return { table: { ...table, options: changed }, said: said.join(', ') }
 }
 
-function withColumn(table: TableDefinition, id: number, changes: Partial<ColumnDefinition>): TableDefinition {
-  const columns = table.columns.map((column) => (column.id === id ? { ...column, ...changes } : column))
-  return { ...table, columns }
-}
-
-function refuseSystemColumn({ text, at }: Name, action: string): void {
-  if (!text.startsWith('_')) return
+function refuseSystemColumn(
+  table: TableDefinition,
+  { text, at }: Name,
+  action: string,
+  dialect: Dialect,
+): void {
+  if (!text.startsWith('_') || dialect === 'postgres' || findColumn(table.columns, text) !== null) return
   throw new SqlFailure('COLUMN_IN_USE', [action, text, 'system column cannot be modified'], at)
 }
 
@@ -338,13 +416,18 @@ const PASS = { drop: 0, type: 1, addColumn: 2, rest: 3 } as const
  * Two cases that PostgreSQL refuses keep their written order: a statement that renames something, and an action on a
  * column that an earlier action adds, as in ADD COLUMN c INT NOT NULL DEFAULT 0, ALTER COLUMN c DROP DEFAULT.
  */
-function inExecutionOrder(table: TableDefinition, actions: readonly TableChange[]): readonly TableChange[] {
+function inExecutionOrder(
+  table: TableDefinition,
+  actions: readonly TableChange[],
+  dialect: Dialect,
+): readonly TableChange[] {
   if (actions.some(({ kind }) => kind === 'rename column' || kind === 'rename table')) return actions
   const added = new Set<string>()
   const passes = actions.map((action) => {
     if (action.kind === 'add column') {
       const { text } = action.column.name
-      if (!action.ifNotExists || findColumn(table.columns, text) === null) added.add(text.toLowerCase())
+      if (!action.ifNotExists || findColumn(table.columns, text, dialect) === null)
+        added.add(text.toLowerCase())
       return { action, pass: PASS.addColumn }
     }
     const isOnAdded = 'column' in action && added.has(action.column.text.toLowerCase())
@@ -357,6 +440,8 @@ function passOf(action: TableChange): number {
   switch (action.kind) {
     case 'drop column':
     case 'drop constraint':
+    case 'drop identity':
+    case 'drop expression':
       return PASS.drop
     case 'nullable':
       return action.isNullable ? PASS.drop : PASS.rest

@@ -1,23 +1,36 @@
 /** Column definitions: lookup by name, and construction of a new column. */
 
 import { limits } from '../../protocol/limits.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { characterCount } from '../functions/characters.ts'
 import { plainCall } from '../parser/calls.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { ColumnSyntax } from '../parser/syntax.ts'
-import { namedType } from '../types/named-type.ts'
+import { namedType, type TypeScope } from '../types/named-type.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import { textLength } from '../types/text-length.ts'
 import type { Value } from '../types/value.ts'
-import type { ColumnDefinition } from './definition.ts'
-import { checkQuotedName } from './names.ts'
+import type { ColumnDefinition, TableDefinition } from './definition.ts'
+import { matchName, type Named, namedIn, namesClash } from './name-match.ts'
+import { checkColumnName } from './names.ts'
 import { type DdlContext, storedDefault } from './stored-expression.ts'
 
 /** Types whose values have no sort order. */
 const WITHOUT_ORDER: readonly TypeKind[] = ['json', 'file', 'embedding']
 /** Types that are too narrow for generated ids. */
 const TOO_SMALL: readonly TypeKind[] = ['smallint', 'int']
+
+/** The types of `postgres` that SERIAL and its relatives stand for. */
+const SERIAL_TYPES: ReadonlyMap<string, SqlType> = new Map([
+  ['smallserial', { kind: 'smallint' }],
+  ['serial2', { kind: 'smallint' }],
+  ['serial', { kind: 'int' }],
+  ['serial4', { kind: 'int' }],
+  ['bigserial', { kind: 'bigint' }],
+  ['serial8', { kind: 'bigint' }],
+])
+const PSEUDO_TYPES: readonly TypeKind[] = ['void', 'record', 'unknown']
 
 /** `others` are the table's existing columns, including dropped ones. */
 export function newColumn(
@@ -27,8 +40,10 @@ export function newColumn(
   ddl: DdlContext,
 ): ColumnDefinition {
   const { name, at } = syntax
-  checkQuotedName(name)
-  if (findColumn(others, name.text) !== null) throw new SqlFailure('DUPLICATE_COLUMN', [name.text], name.at)
+  const { dialect } = ddl.inputs.environment
+  checkColumnName(name, dialect)
+  if (clashingColumn(others, name.text, dialect) !== null)
+    throw new SqlFailure('DUPLICATE_COLUMN', [name.text], name.at)
   if (others.filter(({ droppedIn }) => droppedIn === 0).length >= limits.sqlColumns) {
     throw new SqlFailure('SCHEMA_LIMIT', ['columns in a table', `${limits.sqlColumns}`, 'sqlColumns'], at)
   }
@@ -39,20 +54,26 @@ export function newColumn(
   if (syntax.references !== null) {
     throw new SqlFailure('NOT_SUPPORTED', ['REFERENCES', 'enforce the reference in your application'], at)
   }
-  const requested = columnType(name, syntax.type)
-  // Generated numbers have 64 bits, as those of SERIAL do.
+  const isClassic = dialect === 'classic'
+  const serial = isClassic || syntax.type.isArray ? undefined : SERIAL_TYPES.get(syntax.type.name)
+  const declared =
+    serial === undefined ? declaredType(name, syntax.type, ddl.inputs) : { type: serial, maxLength: 0 }
+  // In `classic`, generated numbers have 64 bits. In `postgres`, withGeneration() adds their default.
+  const isSnowflake = isClassic && syntax.isGenerated
   const type: SqlType =
-    syntax.isGenerated && TOO_SMALL.includes(requested.kind) ? { kind: 'bigint' } : requested
-  const value = syntax.isGenerated ? plainCall('snowflake_id', [], at) : syntax.default
+    isSnowflake && TOO_SMALL.includes(declared.type.kind) ? { kind: 'bigint' } : declared.type
+  const value = isSnowflake ? plainCall('snowflake_id', [], at) : syntax.default
   return {
     id: Math.max(0, ...others.map(({ id }) => id)) + 1,
     name: name.text,
+    ...namedIn(dialect),
     type,
-    maxLength: textLength(syntax.type),
+    maxLength: declared.maxLength,
     earlier: [],
     isNullable: syntax.isNullable ?? true,
     isAlwaysGenerated: syntax.isAlwaysGenerated,
-    default: value === null ? null : storedDefault(value, type, ddl),
+    default:
+      value === null ? null : storedDefault({ expression: value, text: syntax.defaultText }, type, ddl),
     addedIn: version,
     initial: null,
     droppedIn: 0,
@@ -60,33 +81,94 @@ export function newColumn(
 }
 
 /** Ignores dropped columns. */
-export function findColumn(columns: readonly ColumnDefinition[], name: string): ColumnDefinition | null {
-  const requested = name.toLowerCase()
-  return columns.find((column) => column.droppedIn === 0 && column.name.toLowerCase() === requested) ?? null
+export function findColumn(
+  columns: readonly ColumnDefinition[],
+  name: string,
+  dialect: Dialect = 'classic',
+): ColumnDefinition | null {
+  return matchName(
+    columns.filter(({ droppedIn }) => droppedIn === 0),
+    name,
+    dialect,
+  )
 }
 
-export function columnNamed(columns: readonly ColumnDefinition[], { text, at }: Name): ColumnDefinition {
-  const column = findColumn(columns, text)
+/** The column that prevents giving another one this name. */
+export function clashingColumn(
+  columns: readonly ColumnDefinition[],
+  name: string,
+  dialect: Dialect,
+): ColumnDefinition | null {
+  return columns.find((column) => column.droppedIn === 0 && namesClash(column, { name, dialect })) ?? null
+}
+
+export function columnNamed(
+  columns: readonly ColumnDefinition[],
+  { text, at }: Name,
+  dialect: Dialect,
+): ColumnDefinition {
+  const column = findColumn(columns, text, dialect)
   if (column === null) throw new SqlFailure('COLUMN_NOT_FOUND', [text], at)
   return column
 }
 
 /** Finds a column for a key or index, and checks that its type is sortable. */
-export function keyColumn(columns: readonly ColumnDefinition[], name: Name): ColumnDefinition {
-  const column = columnNamed(columns, name)
-  if (!WITHOUT_ORDER.includes(column.type.kind)) return column
-  const why = 'values of this type cannot be ordered, so they cannot be part of a key or an index'
-  throw new SqlFailure('INVALID_COLUMN_TYPE', [name.text, column.type.kind.toUpperCase(), why], name.at)
+export function keyColumn(
+  columns: readonly ColumnDefinition[],
+  name: Name,
+  dialect: Dialect,
+): ColumnDefinition {
+  const column = columnNamed(columns, name, dialect)
+  checkOrdered({ name: name.text, type: column.type }, name.at, dialect)
+  return column
 }
 
-export function columnType(name: Name, syntax: ColumnSyntax['type']): SqlType {
-  const type = namedType(syntax)
-  if (type.kind !== 'interval') return type
-  throw new SqlFailure(
-    'INVALID_COLUMN_TYPE',
-    [name.text, 'INTERVAL', 'store durations in a BIGINT column'],
-    syntax.at,
-  )
+export function checkOrdered(
+  { name, type }: Pick<ColumnDefinition, 'name' | 'type'>,
+  at: number,
+  dialect: Dialect,
+): void {
+  const { kind } = type.kind === 'array' ? type.element : type
+  if (!WITHOUT_ORDER.includes(kind) && !PSEUDO_TYPES.includes(kind)) return
+  if (dialect === 'postgres') throw new SqlFailure('NO_OPERATOR_CLASS', [kind], at)
+  const why = 'values of this type cannot be ordered, so they cannot be part of a key or an index'
+  throw new SqlFailure('INVALID_COLUMN_TYPE', [name, kind.toUpperCase(), why], at)
+}
+
+/** In `postgres`, a length limit is part of the type. */
+export function declaredType(
+  name: Name,
+  syntax: ColumnSyntax['type'],
+  scope: TypeScope,
+): Pick<ColumnDefinition, 'type' | 'maxLength'> {
+  const type = namedType(syntax, scope)
+  const refuse = (why: string): never => {
+    throw new SqlFailure('INVALID_COLUMN_TYPE', [name.text, type.kind.toUpperCase(), why], syntax.at)
+  }
+  if (PSEUDO_TYPES.includes(type.kind)) refuse('it is a pseudo-type')
+  if (scope.environment.dialect === 'postgres') return { type, maxLength: 0 }
+  if (type.kind === 'interval') refuse('store durations in a BIGINT column')
+  return { type, maxLength: textLength(syntax) }
+}
+
+export function withColumn(
+  table: TableDefinition,
+  id: number,
+  changes: Partial<ColumnDefinition>,
+): TableDefinition {
+  const columns = table.columns.map((column) => (column.id === id ? { ...column, ...changes } : column))
+  return { ...table, columns }
+}
+
+/** A copy of a definition without one of its optional fields. */
+export function withoutField<T extends object>(definition: T, field: keyof T): T {
+  const { [field]: _removed, ...rest } = definition
+  return rest as T
+}
+
+/** The definition with a name that is given in `dialect`. */
+export function renamed<T extends Named>(definition: T, name: string, dialect: Dialect): T {
+  return { ...withoutField(definition, 'dialect'), name, ...namedIn(dialect) }
 }
 
 /** Throws SqlFailure if `value` exceeds the column's maximum length. */

@@ -1,30 +1,52 @@
 /** Indexes and constraints: adding them to a table definition, and generating their names. */
 
 import { limits } from '../../protocol/limits.ts'
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
+import type { SequenceCounter } from '../expression/sequence-access.ts'
 import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
-import type { ConstraintSyntax } from '../parser/syntax.ts'
-import { keyColumn } from './columns.ts'
-import type { Catalogue, CheckDefinition, IndexDefinition, TableDefinition } from './definition.ts'
+import type { ConstraintSyntax, IndexKeySyntax, WrittenExpression } from '../parser/syntax.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import { checkOrdered, columnNamed, keyColumn } from './columns.ts'
+import { defaultName, isIndexNameOf, isRelationName } from './default-names.ts'
+import {
+  type Catalogue,
+  type CheckDefinition,
+  type IndexDefinition,
+  type IndexKeyDefinition,
+  primaryKeyName,
+  type TableDefinition,
+} from './definition.ts'
+import { namedIn, namesClash } from './name-match.ts'
 import { checkName } from './names.ts'
-import { type DdlContext, storedCheck } from './stored-expression.ts'
+import type { SequenceDefinition } from './objects.ts'
+import type { DdlSideEffects } from './side-effects.ts'
+import { type DdlContext, storedCheck, storedComputation } from './stored-expression.ts'
 
 /** The context for changing a table definition. */
 export interface TableDdlContext extends DdlContext {
   readonly catalogue: Catalogue
   /** Existing rows must be validated before the change takes effect. */
   readonly hasRows: boolean
+  readonly effects: DdlSideEffects
+  readonly counterOf: (sequence: SequenceDefinition) => SequenceCounter
 }
 
 interface IndexSyntax {
-  /** If '', the name is derived from the column names. */
+  /** If '', the name is derived from the keys. */
   readonly name: string
-  readonly columns: readonly Name[]
+  readonly columns: readonly IndexKeySyntax[]
+  readonly included?: readonly Name[]
+  readonly where?: WrittenExpression | null
+  readonly method?: 'btree' | 'hash'
   readonly isUnique: boolean
   readonly at: number
 }
+
+/** PostgreSQL's limit. */
+const KEYS_MAX = 32
 
 /** Returns `table` with the constraint added. */
 export function withConstraint(
@@ -32,13 +54,19 @@ export function withConstraint(
   constraint: ConstraintSyntax,
   ddl: TableDdlContext,
 ): TableDefinition {
+  const { name, at } = constraint
+  const { dialect } = ddl.inputs.environment
   switch (constraint.kind) {
     case 'unique':
-      return withIndex(table, { ...constraint, isUnique: true }, ddl, 'key')
-    case 'check': {
-      const { name, at } = constraint
-      if (name !== '') checkName({ text: name, at })
-      if (findNamed(table.checks, name) !== null) throw new SqlFailure('CONSTRAINT_EXISTS', [name], at)
+      return withIndex(
+        table,
+        { ...constraint, columns: constraint.columns.map(plainKey), isUnique: true },
+        ddl,
+        'key',
+      )
+    case 'check':
+      if (name !== '') checkName({ text: name, at }, dialect)
+      if (isConstraintName(table, name, dialect)) throw new SqlFailure('CONSTRAINT_EXISTS', [name], at)
       if (table.checks.length >= limits.sqlChecks) {
         throw new SqlFailure(
           'SCHEMA_LIMIT',
@@ -47,61 +75,181 @@ export function withConstraint(
         )
       }
       return withCheck(table, constraint, ddl)
-    }
     case 'primary key': {
-      if (table.primaryKey.length > 0) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], constraint.at)
+      if (table.primaryKey.length > 0) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], at)
       const hint = 'create a new table with the primary key, then copy the rows with INSERT … SELECT'
-      throw new SqlFailure('NOT_SUPPORTED', ['ADD PRIMARY KEY', hint], constraint.at)
+      if (dialect === 'classic') throw new SqlFailure('NOT_SUPPORTED', ['ADD PRIMARY KEY', hint], at)
+      const keyed = withPrimaryKey(table, constraint, ddl)
+      ddl.effects.rewrite('ADD PRIMARY KEY', at)
+      return keyed
     }
-    case 'foreign key': {
-      const hint = 'enforce the reference in your application'
-      throw new SqlFailure('NOT_SUPPORTED', ['FOREIGN KEY', hint], constraint.at)
-    }
+    case 'foreign key':
+      throw new SqlFailure('NOT_SUPPORTED', ['FOREIGN KEY', 'enforce the reference in your application'], at)
+  }
+}
+
+function plainKey({ text, at }: Name): IndexKeySyntax {
+  const expression: ExpressionSyntax = { kind: 'column', table: '', name: text, isQuoted: false, at }
+  return { expression, text, isDescending: false, nullsFirst: null }
+}
+
+export function withPrimaryKey(
+  table: TableDefinition,
+  { name, columns, included = [], at }: ConstraintSyntax & { readonly kind: 'primary key' | 'unique' },
+  ddl: TableDdlContext,
+): TableDefinition {
+  const { dialect } = ddl.inputs.environment
+  const primaryKey = columns.map((column) => keyColumn(table.columns, column, dialect).id)
+  if (new Set(primaryKey).size < primaryKey.length) {
+    if (dialect === 'postgres') throw new SqlFailure('SAME_COLUMN', [columns.at(-1)?.text ?? ''], at)
+    throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once in the PRIMARY KEY'], at)
+  }
+  // The values of key columns are read back from the key, and that of jsonb cannot be decoded.
+  const isJsonb = (type: SqlType): boolean => (type.kind === 'array' ? type.element : type).kind === 'jsonb'
+  if (table.columns.some(({ id, type }) => primaryKey.includes(id) && isJsonb(type)))
+    throw new SqlFailure('NOT_SUPPORTED', ['jsonb in a primary key', 'use UNIQUE NOT NULL'], at)
+  if (included.length > 0) throw new SqlFailure('NOT_SUPPORTED', ['INCLUDE in a primary key', ''], at)
+  return {
+    ...table,
+    columns: table.columns.map((column) =>
+      primaryKey.includes(column.id) ? { ...column, isNullable: false } : column,
+    ),
+    primaryKey,
+    ...(dialect === 'postgres' && { primaryKeyName: indexName(table, { name, at }, [], 'pkey', ddl) }),
   }
 }
 
 export function withIndex(
   table: TableDefinition,
-  { name, columns, isUnique, at }: IndexSyntax,
-  { catalogue, hasRows }: TableDdlContext,
+  syntax: IndexSyntax,
+  ddl: TableDdlContext,
   ending: 'key' | 'idx',
 ): TableDefinition {
-  const ids = columns.map((column) => keyColumn(table.columns, column).id)
-  if (new Set(ids).size < ids.length)
-    throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once'], at)
+  const { columns: keys, included = [], isUnique, at } = syntax
+  const { dialect } = ddl.inputs.environment
+  const ids = keys.map(({ expression }) => {
+    if (expression.kind === 'column')
+      return keyColumn(table.columns, { text: expression.name, at: expression.at }, dialect).id
+    if (dialect === 'postgres') return 0
+    const hint = 'store the value in a column and index that column'
+    throw new SqlFailure('NOT_SUPPORTED', ['an index on an expression', hint], expression.at)
+  })
+  if (new Set(ids).size < ids.length) {
+    if (dialect === 'classic')
+      throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once'], at)
+    if (ending === 'key') throw new SqlFailure('SAME_COLUMN', [keys.at(-1)?.text ?? ''], at)
+  }
   if (table.indexes.length >= limits.sqlIndexes) {
     throw new SqlFailure('SCHEMA_LIMIT', ['indexes on a table', `${limits.sqlIndexes}`, 'sqlIndexes'], at)
   }
-  const isTaken = (candidate: string): boolean => isIndexName(catalogue, table, candidate)
-  if (name !== '') {
-    checkName({ text: name, at })
-    if (isTaken(name)) throw new SqlFailure('INDEX_EXISTS', [table.namespace, name], at)
-  }
+  const names = [...keys.map(({ expression }) => keyName(expression)), ...included.map(({ text }) => text)]
   const index: IndexDefinition = {
     id: Math.max(0, ...table.indexes.map(({ id }) => id)) + 1,
-    name: name === '' ? nameFor(table, columns, ending, isTaken) : name,
+    ...(dialect === 'postgres' && postgresFields(table, syntax, ddl, ending)),
+    name: indexName(table, syntax, numbered(names), ending, ddl),
     columns: ids,
     isUnique,
-    state: hasRows ? 'filling' : 'ready',
+    state: ddl.hasRows ? 'filling' : 'ready',
     problem: '',
   }
   return { ...table, indexes: [...table.indexes, index] }
 }
 
+/** `classic` ignores directions, and has none of the rest. */
+function postgresFields(
+  table: TableDefinition,
+  { columns, included = [], where = null, method, isUnique, at }: IndexSyntax,
+  ddl: TableDdlContext,
+  ending: string,
+): Partial<IndexDefinition> {
+  const refuse = (what: string): never => {
+    throw new SqlFailure('NOT_SUPPORTED', [what, ''], at)
+  }
+  if (columns.length + included.length > KEYS_MAX)
+    throw new SqlFailure('SCHEMA_LIMIT', ['columns in an index', `${KEYS_MAX}`, 'of PostgreSQL'], at)
+  const keys = columns.map((key): IndexKeyDefinition => {
+    const direction = { isDescending: key.isDescending, isNullsFirst: key.nullsFirst ?? key.isDescending }
+    if (key.expression.kind === 'column') return direction
+    const expression = storedComputation(key, table, ddl, 'index expression')
+    checkOrdered({ name: key.text, type: expression.expression.type }, key.expression.at, 'postgres')
+    return { ...direction, expression }
+  })
+  const isOrdinary = keys.every(
+    (key) => !key.isDescending && !key.isNullsFirst && key.expression === undefined,
+  )
+  if (method === 'hash' && (isUnique || keys.length + included.length > 1 || keys[0]?.isDescending))
+    refuse('a hash index that is unique, ordered or on several columns')
+  // Expiry must remove index entries, and may neither fail nor take long.
+  if (table.kind === 'stream' && (where !== null || keys.some(({ expression }) => expression)))
+    refuse('a partial or expression index on a STREAM table')
+  return {
+    dialect: 'postgres',
+    ...(ending === 'key' && { isConstraint: true }),
+    ...(!isOrdinary && { keys }),
+    ...(where && { predicate: storedComputation(where, table, ddl, 'index predicate') }),
+    ...(included.length > 0 && {
+      included: included.map((name) => columnNamed(table.columns, name, 'postgres').id),
+    }),
+    ...(method === 'hash' && { isHash: true }),
+  }
+}
+
+function keyName(key: ExpressionSyntax): string {
+  if (key.kind === 'cast')
+    return key.operand.kind === 'column' || key.operand.kind === 'call' ? keyName(key.operand) : key.type.name
+  return key.kind === 'column' || key.kind === 'call' ? key.name : 'expr'
+}
+
+/** expr, expr1, expr2 … */
+function numbered(names: readonly string[]): readonly string[] {
+  return names.map(
+    (name, at) => `${name}${names.slice(0, at).filter((other) => other === name).length || ''}`,
+  )
+}
+
+/** Checks the given name of a new index, or chooses one. */
+export function indexName(
+  table: TableDefinition,
+  { name, at }: { readonly name: string; readonly at: number },
+  columns: readonly string[],
+  ending: string,
+  { catalogue, inputs }: TableDdlContext,
+): string {
+  const { dialect } = inputs.environment
+  const isTaken = (candidate: string): boolean => {
+    if (dialect === 'postgres') return isRelationName(catalogue, table.namespace, candidate, table)
+    const other = catalogue.indexNamed(table.namespace, candidate)
+    return isIndexNameOf(table, candidate, dialect) || (other !== null && other.table.id !== table.id)
+  }
+  const isCheck = (candidate: string): boolean =>
+    dialect === 'postgres' && ending !== 'idx' && isConstraintName(table, candidate, dialect)
+  if (name === '')
+    return defaultName(table.name, columns, ending, dialect, (each) => isTaken(each) || isCheck(each))
+  checkName({ text: name, at }, dialect)
+  if (isTaken(name))
+    throw dialect === 'postgres'
+      ? new SqlFailure('NAME_TAKEN', [name], at)
+      : new SqlFailure('INDEX_EXISTS', [table.namespace, name], at)
+  if (isCheck(name)) throw new SqlFailure('CONSTRAINT_EXISTS', [name], at)
+  return name
+}
+
 interface CheckSyntax {
   readonly name: string
   readonly condition: ExpressionSyntax
-  readonly at: number
+  readonly text: string
 }
 
 export function withCheck(
   table: TableDefinition,
-  { name, condition, at }: CheckSyntax,
+  { name, condition, text }: CheckSyntax,
   ddl: TableDdlContext,
 ): TableDefinition {
-  const stored = storedCheck(condition, table, ddl)
+  const { dialect } = ddl.inputs.environment
+  const stored = storedCheck({ expression: condition, text }, table, ddl)
   const check: CheckDefinition = {
-    name: name === '' ? checkNameFor(table, stored.expression, at) : name,
+    name: name === '' ? checkNameFor(table, stored.expression, dialect) : name,
+    ...namedIn(dialect),
     condition: stored,
     state: ddl.hasRows ? 'checking' : 'ready',
     problem: '',
@@ -109,42 +257,16 @@ export function withCheck(
   return { ...table, checks: [...table.checks, check] }
 }
 
-function checkNameFor(table: TableDefinition, condition: Expression, at: number): string {
+function checkNameFor(table: TableDefinition, condition: Expression, dialect: Dialect): string {
   const ids = columnsOf(condition)
-  const columns = ids.size === 1 ? table.columns.filter(({ id }) => ids.has(id)) : []
-  const names = columns.map(({ name }) => ({ text: name, at }))
-  const taken = new Set(table.checks.map(({ name }) => name.toLowerCase()))
-  return nameFor(table, names, 'check', (candidate) => taken.has(candidate.toLowerCase()))
+  const names = ids.size === 1 ? table.columns.filter(({ id }) => ids.has(id)).map(({ name }) => name) : []
+  return defaultName(table.name, names, 'check', dialect, (name) => isConstraintName(table, name, dialect))
 }
 
-/** Names are case-insensitive. */
-export function findNamed<T extends { readonly name: string }>(items: readonly T[], name: string): T | null {
-  const candidate = name.toLowerCase()
-  return items.find((item) => item.name.toLowerCase() === candidate) ?? null
-}
-
-/** `table` may be newer than the catalogue's. */
-function isIndexName(
-  catalogue: Catalogue,
-  { id, namespace, indexes }: TableDefinition,
-  name: string,
-): boolean {
-  if (findNamed(indexes, name) !== null) return true
-  const known = catalogue.indexNamed(namespace, name)
-  return known !== null && known.table.id !== id
-}
-
-/** Generates a name as PostgreSQL does: table_column_key, then table_column_key1. */
-function nameFor(
-  table: TableDefinition,
-  columns: readonly Name[],
-  ending: string,
-  isTaken: (name: string) => boolean,
-): string {
-  const base = [table.name, ...columns.map(({ text }) => text)].join('_')
-  for (let number = 0; ; number++) {
-    const end = `_${ending}${number === 0 ? '' : number}`
-    const name = base.slice(0, limits.sqlNameLength - end.length) + end
-    if (!isTaken(name)) return name
-  }
+/** In `postgres`, the checks and keys of a table share one set of names. */
+export function isConstraintName(table: TableDefinition, name: string, dialect: Dialect): boolean {
+  if (table.checks.some((check) => namesClash(check, { name, dialect }))) return true
+  if (dialect === 'classic' || name === '') return false
+  const isKey = table.primaryKey.length > 0 && primaryKeyName(table) === name
+  return isKey || table.indexes.some((index) => index.isConstraint === true && index.name === name)
 }

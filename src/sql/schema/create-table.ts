@@ -1,12 +1,13 @@
 /** CREATE TABLE: builds the table definition. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { Name } from '../parser/query-syntax.ts'
-import type { CreateTableSyntax } from '../parser/syntax.ts'
-import { keyColumn, newColumn } from './columns.ts'
-import { type TableDdlContext, withConstraint } from './constraints.ts'
+import type { ColumnSyntax, ConstraintSyntax, CreateTableSyntax } from '../parser/syntax.ts'
+import { newColumn } from './columns.ts'
+import { type TableDdlContext, withConstraint, withPrimaryKey } from './constraints.ts'
 import type { ColumnDefinition, NamespaceDefinition, TableDefinition, TableKind } from './definition.ts'
 import { encodeTableShape } from './definition-codec.ts'
+import { withGeneration } from './generated-columns.ts'
+import { namedIn } from './name-match.ts'
 import { checkName, checkQuotedName } from './names.ts'
 import { newTableOptions } from './options.ts'
 
@@ -22,30 +23,28 @@ export function newTable(
   id: number,
 ): TableDefinition {
   const { table, columns, constraints, at } = statement
-  const check = namespace.isPlain ? checkQuotedName : checkName
-  check({ text: table.name, at: table.at })
-  const options = newTableOptions(statement, kind, namespace.isPlain)
-  const keys = primaryKeys(statement)
+  const { dialect } = ddl.inputs.environment
+  const isPlain = namespace.isPlain || dialect === 'postgres'
+  const check = isPlain ? checkQuotedName : checkName
+  check({ text: table.name, at: table.at }, dialect)
+  const options = newTableOptions(statement, kind, isPlain)
+  const all = [...columns.flatMap(columnConstraints), ...constraints]
+  const keys = all.filter(({ kind }) => kind === 'primary key')
   if (keys.length > 1) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], at)
-  if (keys.length === 0 && !namespace.isPlain && kind !== 'stream') {
+  if (keys.length === 0 && !isPlain && kind !== 'stream') {
     throw new SqlFailure('NO_PRIMARY_KEY', [namespace.name, kind === 'user' ? 'User' : 'Shared'], at)
   }
   const made: ColumnDefinition[] = []
   for (const column of columns) made.push(newColumn(column, made, 1, ddl))
-  const primaryKey = (keys[0] ?? []).map((name) => keyColumn(made, name).id)
-  if (new Set(primaryKey).size < primaryKey.length) {
-    throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once in the PRIMARY KEY'], at)
-  }
   let definition: TableDefinition = {
     id,
     namespace: namespace.name,
     name: table.name,
+    ...namedIn(dialect),
     kind,
     version: 1,
-    columns: made.map((column) =>
-      primaryKey.includes(column.id) ? { ...column, isNullable: false } : column,
-    ),
-    primaryKey,
+    columns: made,
+    primaryKey: [],
     indexes: [],
     checks: [],
     options,
@@ -54,14 +53,27 @@ export function newTable(
     createdMs: 0,
     updatedMs: 0,
   }
-  for (const column of columns) {
-    for (const constraint of columnConstraints(column))
-      definition = withConstraint(definition, constraint, ddl)
-  }
-  for (const constraint of constraints) {
-    if (constraint.kind !== 'primary key') definition = withConstraint(definition, constraint, ddl)
+  const [key] = keys
+  if (key?.kind === 'primary key') definition = withPrimaryKey(definition, key, ddl)
+  for (const column of columns) definition = withGeneration(definition, column, ddl)
+  // PostgreSQL builds one index for keys on the same columns.
+  const indexed = new Set([columnsText(key)])
+  for (const constraint of all) {
+    const isRepeated =
+      dialect === 'postgres' &&
+      constraint.kind === 'unique' &&
+      constraint.name === '' &&
+      indexed.has(columnsText(constraint))
+    if (constraint !== key && !isRepeated) definition = withConstraint(definition, constraint, ddl)
+    indexed.add(columnsText(constraint))
   }
   return definition
+}
+
+function columnsText(constraint: ConstraintSyntax | undefined): string {
+  return constraint === undefined || constraint.kind === 'check'
+    ? ''
+    : JSON.stringify(constraint.columns.map(({ text }) => text))
 }
 
 /** The definition after TRUNCATE: no entries of dropped indexes are left to remove. */
@@ -85,19 +97,11 @@ export function isSameTable(a: TableDefinition, b: TableDefinition): boolean {
   return shape(a).equals(shape(b))
 }
 
-/** The UNIQUE and CHECK constraints in a column definition. */
-export function columnConstraints({
-  name,
-  isUnique,
-  checks,
-  at,
-}: CreateTableSyntax['columns'][number]): CreateTableSyntax['constraints'] {
-  return isUnique ? [{ kind: 'unique', name: '', columns: [name], at }, ...checks] : checks
-}
-
-/** The columns of each PRIMARY KEY clause in the statement. */
-function primaryKeys({ columns, constraints }: CreateTableSyntax): readonly (readonly Name[])[] {
-  const ofColumns = columns.filter(({ isPrimaryKey }) => isPrimaryKey).map(({ name }) => [name])
-  const ofTable = constraints.flatMap((it) => (it.kind === 'primary key' ? [it.columns] : []))
-  return [...ofColumns, ...ofTable]
+/** The constraints in a column definition. */
+export function columnConstraints(column: ColumnSyntax): readonly ConstraintSyntax[] {
+  const { name, isPrimaryKey, primaryKeyName, isUnique, uniqueName, checks, at } = column
+  const constraints: ConstraintSyntax[] = []
+  if (isPrimaryKey) constraints.push({ kind: 'primary key', name: primaryKeyName, columns: [name], at })
+  if (isUnique) constraints.push({ kind: 'unique', name: uniqueName, columns: [name], at })
+  return [...constraints, ...checks]
 }

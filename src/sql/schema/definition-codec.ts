@@ -91,6 +91,8 @@ const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   constraintComment: [9, STRING, 'note'],
   keys: [10, listOf(INDEX_KEY)],
   predicate: [11, STORED],
+  included: [12, listOf(U32)],
+  isHash: [13, BOOLEAN],
 }
 const CHECK_FIELDS: TaggedFields<CheckDefinition> = NUMBERED
 

@@ -90,6 +90,9 @@ export interface IndexDefinition extends Numbered {
   readonly keys?: readonly IndexKeyDefinition[]
   /** The condition of a partial index. */
   readonly predicate?: StoredExpression
+  /** The column ids of INCLUDE, and USING hash. Only the catalogs show them. */
+  readonly included?: readonly number[]
+  readonly isHash?: boolean
 }
 
 export interface IndexKeyDefinition {

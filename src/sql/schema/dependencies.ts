@@ -5,10 +5,9 @@
 
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { columnsOf } from '../expression/conditions.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { writeType } from '../types/type-codec.ts'
-import { withoutIndex } from './alter-table.ts'
+import { withoutColumn, withoutIndex } from './alter-table.ts'
 import {
   type Catalogue,
   type ColumnDefinition,
@@ -20,6 +19,7 @@ import {
 } from './definition.ts'
 import type { Dependency, SchemaObject, ViewDefinition } from './objects.ts'
 import type { ObjectReplacement, SchemaChange, TableReplacement } from './schema-change.ts'
+import { enumOf } from './stored-expression.ts'
 
 type Replacements = Required<Pick<SchemaChange, 'tables' | 'objects'>>
 
@@ -157,7 +157,7 @@ class Cascade {
     const indexes = current.indexes.filter((index) => expressionsOf(index).some(needs))
     for (const { name } of indexes) blame(`index ${name}`, null)
     const after = lost.reduce(
-      (each, column) => withoutColumn(each, column),
+      (each, column) => withoutKeylessColumn(each, column),
       indexes.reduce(withoutIndex, stripped),
     )
     this.#tables.set(table.id, {
@@ -175,26 +175,9 @@ class Cascade {
   }
 }
 
-function withoutColumn(table: TableDefinition, { id, name }: ColumnDefinition): TableDefinition {
-  if (table.primaryKey.includes(id))
-    throw new SqlFailure('COLUMN_IN_USE', ['drop', name, 'it is part of the primary key'])
-  const usesIt = (stored: StoredExpression | undefined): boolean =>
-    stored !== undefined && columnsOf(stored.expression).has(id)
-  const indexes = table.indexes.filter(
-    (index) => index.columns.includes(id) || expressionsOf(index).some(usesIt),
-  )
-  const rest: TableDefinition = {
-    ...indexes.reduce(withoutIndex, table),
-    columns: table.columns.map(({ generated, ...column }, at) =>
-      column.id === id
-        ? { ...column, droppedIn: table.version, default: null, initial: null }
-        : (table.columns[at] as ColumnDefinition),
-    ),
-    checks: table.checks.filter(({ condition }) => !usesIt(condition)),
-  }
-  const derived = liveColumns(rest).find(({ generated }) => usesIt(generated))
-  if (derived === undefined) return rest
-  throw new SqlFailure('COLUMN_IN_USE', ['drop', name, `the generated column ${derived.name} uses it`])
+function withoutKeylessColumn(table: TableDefinition, column: ColumnDefinition): TableDefinition {
+  if (!table.primaryKey.includes(column.id)) return withoutColumn(table, column, true)
+  throw new SqlFailure('COLUMN_IN_USE', ['drop', column.name, 'it is part of the primary key'])
 }
 
 function dependenciesOf(object: SchemaObject): readonly Dependency[] {
@@ -220,11 +203,6 @@ export function declaredType(type: SqlType): string {
   const writer = new ByteWriter()
   writeType(writer, type)
   return `:${writer.finish().toString('hex')}`
-}
-
-/** The OID of the enum that a type is, or is an array of; otherwise 0. */
-export function enumOf(type: SqlType): number {
-  return type.kind === 'array' ? enumOf(type.element) : type.kind === 'enum' ? type.oid : 0
 }
 
 function oidsIn(stored: StoredExpression | null | undefined): readonly number[] {
@@ -276,7 +254,7 @@ const usersOf = reverseIndex(
   ({ objects }) => objects,
   (object) => new Set(dependenciesOf(object).map(({ oid }) => oid)),
 )
-const tablesUsing = reverseIndex(({ tables }) => tables, neededBy)
+export const tablesUsing = reverseIndex(({ tables }) => tables, neededBy)
 
 /** As PostgreSQL names an object in its messages. */
 function describe(catalogue: Catalogue, { oid, column }: Dependency): string {

@@ -62,6 +62,8 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     cache: [21, BIGINT],
     isCyclic: [22, BOOLEAN],
     owner: [23, DEPENDENCY],
+    first: [24, BIGINT],
+    restarts: [25, U32],
   }),
   enum: recordOf<Fields<'enum'>>({ ...COMMON, labels: [16, listOf(LABEL)] }),
 }

@@ -75,6 +75,9 @@ export interface SequenceDefinition extends ObjectBase {
   readonly max: bigint
   readonly cache: bigint
   readonly isCyclic: boolean
+  /** The next value after it was created or last restarted, and the number of restarts. */
+  readonly first: bigint
+  readonly restarts: number
   /** OWNED BY: the sequence is dropped with this column. */
   readonly owner?: Dependency
 }

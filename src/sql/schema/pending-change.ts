@@ -9,6 +9,7 @@ import type { SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
 import { withNotNull } from './alter-table.ts'
 import type { CheckDefinition, IndexDefinition, TableDefinition } from './definition.ts'
+import { droppedIndex } from './index-keys.ts'
 
 export type Constraint = IndexDefinition | CheckDefinition
 
@@ -37,7 +38,7 @@ export function committed(pending: TableDefinition): TableDefinition {
 export function rolledBack({ pending, ...table }: TableDefinition): TableDefinition {
   const abandoned = (pending?.indexes ?? [])
     .filter(isUnvalidated)
-    .map((index): IndexDefinition => ({ ...index, name: '', columns: [], state: 'dropped' }))
+    .map((index): IndexDefinition => ({ ...droppedIndex(index), columns: [] }))
   return { ...table, version: table.version + 1, indexes: [...table.indexes, ...abandoned] }
 }
 

@@ -1,17 +1,28 @@
-/** Stored expressions: defaults and CHECK conditions as definitions hold them, bound and with constants folded. */
+/** Stored expressions: defaults, checks and computed values as definitions hold them, with constants folded. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { bind, bindCondition } from '../expression/bind.ts'
-import { coerce } from '../expression/coerce.ts'
+import { sequenceConstant } from '../expression/bind-sequence-call.ts'
+import { castTo, coerce, resolveUnknown } from '../expression/coerce.ts'
 import { evaluateOnce } from '../expression/compile.ts'
 import type { Expression, StatementContext } from '../expression/expression.ts'
 import { evaluateHoisted, hoist, isFrozen, isVolatile, usesStatementContext } from '../expression/hoist.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
-import { type Binder, emptyScope, type SubquerySyntax, tableScope } from '../expression/scope.ts'
-import type { ExpressionSyntax } from '../parser/query-syntax.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import {
+  type Binder,
+  emptyScope,
+  type NameScope,
+  type SubquerySyntax,
+  tableScope,
+} from '../expression/scope.ts'
+import { inSessionZone, usesSessionZone } from '../expression/session-zone.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { SEQUENCE } from '../functions/postgres/sequence-numbers.ts'
+import type { WrittenExpression } from '../parser/syntax.ts'
+import { LONG_KINDS, type SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { SEQ_COLUMN, type StoredExpression, type TableDefinition } from './definition.ts'
+import type { SequenceDefinition } from './objects.ts'
 
 /** The context of a DDL statement. `context` is charged for constant folding, which cannot yield and is limited. */
 export interface DdlContext {
@@ -21,39 +32,88 @@ export interface DdlContext {
 
 /** Returns null for DEFAULT NULL, which is the same as no default. */
 export function storedDefault(
-  syntax: ExpressionSyntax,
+  written: WrittenExpression,
   type: SqlType,
   ddl: DdlContext,
 ): StoredExpression | null {
+  const { expression: syntax } = written
   const bound = bind(syntax, { ...emptyScope(ddl.inputs), subquery: refuseSubquery('DEFAULT') })
-  const stored = keep(coerce(bound, type, 'assignment', syntax.at), ddl, 'DEFAULT', syntax.at)
+  const stored = keep(coerce(bound, type, 'assignment', syntax.at, ddl.inputs), written, ddl, 'DEFAULT')
   return stored.expression.kind === 'value' && stored.values[0] === null ? null : stored
 }
 
+/** The default of a SERIAL or identity column. */
+export function sequenceDefault({ oid }: SequenceDefinition, type: SqlType): StoredExpression {
+  const next: Expression = {
+    kind: 'call',
+    type: { kind: 'bigint' },
+    function: SEQUENCE.next,
+    args: [sequenceConstant(oid)],
+  }
+  const expression = type.kind === 'bigint' ? next : castTo(next, type, -1, FUNCTION.assignmentCast)
+  return { expression, values: [], dependsOn: [{ oid, column: 0 }] }
+}
+
 export function storedCheck(
-  syntax: ExpressionSyntax,
+  written: WrittenExpression,
   table: TableDefinition,
   ddl: DdlContext,
 ): StoredExpression {
-  const scope = tableScope(table, '', ddl.inputs)
-  const own = {
+  const { expression: syntax } = written
+  const bound = bindCondition(syntax, rowScope(table, ddl, 'CHECK'), 'CHECK')
+  const stored = usesStatementContext(bound) ? null : keep(bound, written, ddl, 'CHECK')
+  if (stored !== null && !usesSessionZone(stored.expression)) return stored
+  const hint = 'a CHECK constraint must always give the same result for the same row'
+  throw new SqlFailure(
+    'NOT_SUPPORTED',
+    ['a function that depends on the time, the session or random numbers in CHECK', hint],
+    syntax.at,
+  )
+}
+
+/** An expression whose results are stored, in a column or an index, so nothing but the row may affect them. */
+export function storedComputation(
+  written: WrittenExpression,
+  table: TableDefinition,
+  ddl: DdlContext,
+  what: 'generation expression' | 'index expression' | 'index predicate',
+  type?: SqlType,
+): StoredExpression {
+  const { expression: syntax } = written
+  const scope = rowScope(table, ddl, what)
+  const bound = what === 'index predicate' ? bindCondition(syntax, scope, 'WHERE') : bind(syntax, scope)
+  const typed =
+    type === undefined ? resolveUnknown(bound) : coerce(bound, type, 'assignment', syntax.at, ddl.inputs)
+  const stored = usesStatementContext(typed) ? null : keep(typed, written, ddl, `the ${what}`)
+  if (stored !== null && !usesSessionZone(stored.expression) && !usesLabels(stored.expression)) return stored
+  throw new SqlFailure('INVALID_DEFINITION', [`functions in ${what} must be marked IMMUTABLE`], syntax.at)
+}
+
+/** Whether it converts between an enum and its labels. Labels can be renamed and added. */
+function usesLabels(expression: Expression): boolean {
+  if (expression.kind !== 'call') return false
+  const { type, args } = expression
+  const isFromEnum = args.some((arg) => enumOf(arg.type) !== 0)
+  const converts = enumOf(type) === 0 ? isFromEnum && LONG_KINDS.has(type.kind) : !isFromEnum
+  return converts || args.some(usesLabels)
+}
+
+/** The OID of the enum that a type is, or is an array of; otherwise 0. */
+export function enumOf(type: SqlType): number {
+  return type.kind === 'array' ? enumOf(type.element) : type.kind === 'enum' ? type.oid : 0
+}
+
+/** The table's own columns, without the system columns. */
+function rowScope(table: TableDefinition, { inputs }: DdlContext, clause: string): NameScope {
+  const scope = tableScope(table, '', inputs)
+  return {
     ...scope,
-    subquery: refuseSubquery('CHECK'),
-    column: (of: string, name: string): Expression | null => {
-      const found = scope.column(of, name)
+    subquery: refuseSubquery(clause),
+    column: (...name) => {
+      const found = scope.column(...name)
       return found?.kind === 'column' && found.column >= SEQ_COLUMN ? null : found
     },
   }
-  const bound = bindCondition(syntax, own, 'CHECK')
-  if (usesStatementContext(bound)) {
-    const hint = 'a CHECK constraint must always give the same result for the same row'
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      ['a function that depends on the time, the session or random numbers in CHECK', hint],
-      syntax.at,
-    )
-  }
-  return keep(bound, ddl, 'CHECK', syntax.at)
 }
 
 function refuseSubquery(clause: string): (binder: Binder, syntax: SubquerySyntax) => never {
@@ -65,25 +125,43 @@ function refuseSubquery(clause: string): (binder: Binder, syntax: SubquerySyntax
 /** The value that existing rows get from the default of a new column. */
 export function valueForExistingRows(
   { expression, values }: StoredExpression,
-  context: StatementContext,
+  { inputs, context }: DdlContext,
   at: number,
 ): Value {
-  if (!isVolatile(expression)) return evaluateOnce(expression, { values, context })
+  if (!isVolatile(expression))
+    return evaluateOnce(inSessionZone(expression, inputs.environment.timeZone), { values, context })
   const hint = 'add the column without a DEFAULT, UPDATE it, then ALTER COLUMN … SET DEFAULT'
   throw new SqlFailure('NOT_SUPPORTED', ['adding a column whose DEFAULT differs from row to row', hint], at)
 }
 
 function keep(
   expression: Expression,
+  { expression: { at }, text }: WrittenExpression,
   { inputs, context }: DdlContext,
   what: string,
-  at: number,
 ): StoredExpression {
   const taken: Expression[] = []
-  const kept = hoist(expression, taken)
+  // A session in another zone converts a default when it plans its write.
+  const kept = inSessionZone(hoist(expression, taken), 'UTC')
   if (!isFrozen(kept)) {
     const hint = 'its result may differ between nodes; supply the value in the statement instead'
     throw new SqlFailure('NOT_SUPPORTED', [`this function in ${what}`, hint], at)
   }
-  return { expression: kept, values: evaluateHoisted(taken, { values: inputs.values, context }) }
+  const stored = { expression: kept, values: evaluateHoisted(taken, { values: inputs.values, context }) }
+  const dependsOn = [...objectsIn(expression, new Set())].map((oid) => ({ oid, column: 0 }))
+  return {
+    ...stored,
+    ...(inputs.environment.dialect === 'postgres' && text !== '' && { source: text }),
+    ...(dependsOn.length > 0 && { dependsOn }),
+  }
+}
+
+/** Collects the OIDs of enums and sequences. */
+function objectsIn(expression: Expression, found: Set<number>): Set<number> {
+  if (enumOf(expression.type) !== 0) found.add(enumOf(expression.type))
+  if (expression.kind !== 'call') return found
+  const [first] = expression.args
+  if (expression.function === SEQUENCE.next && first?.kind === 'constant') found.add(first.value as number)
+  for (const arg of expression.args) objectsIn(arg, found)
+  return found
 }

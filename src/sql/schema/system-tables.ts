@@ -5,7 +5,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { SharedMap } from '../../lib/shared-map.ts'
-import { namedType } from '../types/named-type.ts'
+import { classicType } from '../types/classic-type.ts'
 import { builtinTypes } from '../types/postgres/builtin-types.ts'
 import {
   CATALOG_OIDS,
@@ -149,7 +149,7 @@ function systemTable(namespace: string, name: string, columns: readonly Declared
 
 function systemColumn(text: string): DeclaredColumn {
   const [, name = '', written = 'TEXT', mark] = must(/^(\w+)(?: (\w+))?(\?)?$/.exec(text), 'form of a column')
-  const type = namedType({ name: written.toLowerCase(), parameters: [], isArray: false, at: -1 })
+  const type = classicType({ name: written.toLowerCase(), parameters: [], isArray: false, at: -1 })
   return { name, type, isNullable: mark !== undefined }
 }
 

@@ -1,42 +1,14 @@
-/** Type name resolution: KalamDB's names, and their synonyms in PostgreSQL and MySQL. */
+/** Type name resolution, in either dialect. */
 
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { TypeSyntax } from '../parser/query-syntax.ts'
 import type { Catalogue } from '../schema/definition.ts'
-import { MAX_PRECISION } from './decimal.ts'
+import { lookUp } from '../schema/resolver.ts'
+import { classicType } from './classic-type.ts'
 import { builtinOf } from './postgres/builtin-types.ts'
-import { builtinNamed, checkParameter, missingType } from './postgres/type-names.ts'
-import type { PlainKind, SqlType } from './sql-type.ts'
-
-const DIMENSIONS_MAX = 8_192
-/** FLOAT(n) with more binary digits than this is a DOUBLE. */
-const FLOAT_DIGITS = 24
-const DECIMAL = { precision: MAX_PRECISION, scale: 10 } as const
-
-const names: Readonly<Partial<Record<PlainKind, string>>> = {
-  boolean: 'boolean,bool',
-  smallint: 'smallint,int2,tinyint',
-  int: 'int,integer,int4,mediumint',
-  // The generated ids of SERIAL columns do not fit an INT.
-  bigint: 'bigint,int8,serial,serial4,bigserial,serial8,smallserial,serial2',
-  float: 'float,real,float4',
-  double: 'double,double precision,float8',
-  text: 'text,varchar,char,string,character,character varying,bpchar,name',
-  json: 'json,jsonb',
-  bytes: 'bytes,blob,bytea,binary,varbinary',
-  timestamp: 'timestamp,timestamp without time zone',
-  datetime: 'datetime,timestamptz,timestamp with time zone',
-  date: 'date',
-  time: 'time,time without time zone',
-  uuid: 'uuid',
-  file: 'file',
-  interval: 'interval',
-}
-
-const kinds: ReadonlyMap<string, PlainKind> = new Map(
-  Object.entries(names).flatMap(([kind, list]) => list.split(',').map((name) => [name, kind as PlainKind])),
-)
+import { builtinNamed, missingType } from './postgres/type-names.ts'
+import type { SqlType } from './sql-type.ts'
 
 export interface TypeScope {
   readonly environment: SqlEnvironment
@@ -54,38 +26,19 @@ export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
 }
 
 /** The enum of that name, or null. */
-function userType(_syntax: TypeSyntax, _scope: TypeScope): SqlType | null {
-  return null
+function userType(
+  { namespace = '', name, at }: TypeSyntax,
+  { catalogue, environment }: TypeScope,
+): SqlType | null {
+  const found =
+    catalogue && lookUp({ catalogue, environment }, { namespace, name, at }, ({ kind }) => kind === 'enum')
+  return found?.kind === 'enum'
+    ? { kind: 'enum', oid: found.oid, name: found.name, labels: found.labels }
+    : null
 }
 
 /** The classic types that PostgreSQL has nothing like. */
 function ownType(syntax: TypeSyntax): SqlType {
   if (syntax.name !== 'embedding' && syntax.name !== 'file') throw missingType(syntax)
   return classicType({ ...syntax, isArray: false })
-}
-
-function classicType({ name, parameters, isArray, at }: TypeSyntax): SqlType {
-  if (isArray) {
-    throw new SqlFailure(
-      'NOT_SUPPORTED',
-      [`type ${name}[]`, 'use EMBEDDING(n) for an array of numbers, or JSON for any array'],
-      at,
-    )
-  }
-  if (name === 'decimal' || name === 'numeric' || name === 'dec') {
-    // As in PostgreSQL, a precision alone means whole numbers.
-    const { precision, scale } =
-      parameters[0] === undefined ? DECIMAL : { precision: parameters[0], scale: parameters[1] ?? 0 }
-    checkParameter('DECIMAL precision', precision, 1, MAX_PRECISION, at)
-    checkParameter('DECIMAL scale', scale, 0, precision, at)
-    return { kind: 'decimal', precision, scale }
-  }
-  if (name === 'embedding') {
-    const dimensions = parameters[0] ?? 0
-    checkParameter('EMBEDDING dimension', dimensions, 1, DIMENSIONS_MAX, at)
-    return { kind: 'embedding', dimensions }
-  }
-  const kind = kinds.get(name)
-  if (kind === undefined) throw new SqlFailure('TYPE_NOT_FOUND', [name], at)
-  return { kind: kind === 'float' && (parameters[0] ?? 0) > FLOAT_DIGITS ? 'double' : kind }
 }

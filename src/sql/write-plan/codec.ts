@@ -1,8 +1,8 @@
 /**
  * Write plan codec: encodes write plans as the arguments of a command.
  *
- *   0           the header: u8 format, u8 1 if the changes are committed, u32 handle by which the gateway node
- *               collects rows (0: no rows), u64 wall time of NOW() in ms (0: the entry's time), the acting user
+ *   0           the header: u8 format, u8 flags, u32 handle by which the gateway node collects rows (0: no rows),
+ *               u64 wall time of NOW() in ms (0: the entry's time), the acting user
  *               Format 2, for tables whose rows have owners: then the owner of the rows that it accesses
  *               Format 3, from cluster version 10 on: the owner or '', then the results section: the memo, and for
  *               each statement an optional result query
@@ -33,11 +33,16 @@ import type {
 const FORMAT = 1
 const OWNED_FORMAT = 2
 const RESULTS_FORMAT = 3
+/** Flags of the header. */
+const KEPT = 1
+const POSTGRES = 2
 const KINDS = ['insert', 'update', 'delete', 'select'] as const
 
 export interface WritePlanHeader {
   /** If false, all statements are executed and then rolled back. */
   readonly isKept: boolean
+  /** P1: an update writes its rows even if they stay the same, and violations are reported as PostgreSQL does. */
+  readonly isPostgres?: boolean
   /** The handle by which the gateway node collects the rows; 0 if it needs none. */
   readonly rowsFor: number
   /** 0 means the timestamp of the log entry. */
@@ -61,7 +66,7 @@ export function encodeHeader(header: WritePlanHeader): Buffer {
   const { owner, results } = header
   const format = results !== undefined ? RESULTS_FORMAT : owner === '' ? FORMAT : OWNED_FORMAT
   writer.u8(format)
-  writer.u8(header.isKept ? 1 : 0)
+  writer.u8((header.isKept ? KEPT : 0) | (header.isPostgres === true ? POSTGRES : 0))
   writer.u32(header.rowsFor)
   writer.u64(header.nowMs)
   writer.text(header.user)
@@ -82,8 +87,10 @@ export function decodeHeader(bytes: Buffer): WritePlanHeader {
   const reader = new ByteReader(bytes)
   const format = reader.u8()
   assert(format >= FORMAT && format <= RESULTS_FORMAT, () => `Unknown write plan format ${format}`)
+  const flags = reader.u8()
   return {
-    isKept: reader.u8() === 1,
+    isKept: (flags & KEPT) !== 0,
+    ...((flags & POSTGRES) !== 0 && { isPostgres: true }),
     rowsFor: reader.u32(),
     nowMs: reader.u64(),
     user: reader.text(),

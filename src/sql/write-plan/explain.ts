@@ -9,6 +9,7 @@ import { chooseAccessPath } from '../planner/access-path.ts'
 import { nameOf, rowsText, scanText, shortened } from '../planner/explain.ts'
 import { type IndexDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { checkText, columnTypeText, defaultText } from '../schema/describe.ts'
+import { indexedColumns } from '../schema/index-keys.ts'
 import type { PreparedWrite, TargetAccess } from './prepared-write.ts'
 import { ANY_CONSTRAINT, type ColumnAssignment, EXCLUDED_COLUMNS, type OnConflictRule } from './write-plan.ts'
 
@@ -166,10 +167,10 @@ function constraintsOf(plan: PreparedWrite): readonly string[] {
 function changedIndexes(plan: PreparedWrite): readonly IndexDefinition[] {
   const { indexes, primaryKey } = plan.table
   const touched = touchedColumns(plan)
-  return indexes.filter(({ state, columns }) => {
-    if (state !== 'ready' && state !== 'filling') return false
+  return indexes.filter((index) => {
+    if (index.state !== 'ready' && index.state !== 'filling') return false
     // Index entries contain the primary key.
-    return touched === null || [...columns, ...primaryKey].some((column) => touched.has(column))
+    return touched === null || [...indexedColumns(index), ...primaryKey].some((column) => touched.has(column))
   })
 }
 
@@ -177,8 +178,9 @@ function keyText(table: TableDefinition): string {
   return `PRIMARY KEY (${table.primaryKey.map((id) => nameOf(table, id)).join(', ')})`
 }
 
-function indexText(table: TableDefinition, { name, columns, isUnique }: IndexDefinition): string {
-  return `${printName(name)}${isUnique ? ' UNIQUE' : ''} (${columns.map((id) => nameOf(table, id)).join(', ')})`
+function indexText(table: TableDefinition, { name, columns, keys, isUnique }: IndexDefinition): string {
+  const texts = columns.map((id, at) => keys?.[at]?.expression?.source ?? nameOf(table, id))
+  return `${printName(name)}${isUnique ? ' UNIQUE' : ''} (${texts.join(', ')})`
 }
 
 function listLine(label: string, items: readonly string[]): readonly string[] {

@@ -6,45 +6,39 @@ import type { PlanContext } from '../binder/statement.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { mapRows } from '../errors/rows.ts'
 import { bind, bindCondition } from '../expression/bind.ts'
-import { coerce, TEXT, UNKNOWN } from '../expression/coerce.ts'
+import { coerce, isSameType, TEXT, UNKNOWN } from '../expression/coerce.ts'
 import { compile, compileOutput } from '../expression/compile.ts'
 import { isSameExpression } from '../expression/conditions.ts'
 import type { Evaluate, Expression } from '../expression/expression.ts'
 import { isFrozen, isVolatile, rewriteExpression } from '../expression/hoist.ts'
+import type { StatementInputs } from '../expression/inputs.ts'
 import { OpenType } from '../expression/open-type.ts'
 import { emptyScope, type NameScope, tableScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, QuerySyntax } from '../parser/query-syntax.ts'
 import type { ConflictSyntax, InsertSyntax } from '../parser/syntax.ts'
 import type { QueryPlan, TableQuery } from '../planner/plan.ts'
 import { planSelect } from '../planner/select.ts'
-import {
-  type ColumnDefinition,
-  type IndexDefinition,
-  liveColumns,
-  type TableDefinition,
-} from '../schema/definition.ts'
+import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { isCastable } from '../types/cast.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
+import { arbiterOf } from './arbiter.ts'
 import { hoistForReplicas, targetOf } from './plan-target.ts'
 import { namedColumns, planAssignments, refuseGenerated } from './plan-update-delete.ts'
 import type { ComputedRows, TargetAccess } from './prepared-write.ts'
 import { compileAll, type PlannedRow, type PreparedWrite } from './prepared-write.ts'
 import type { ReadBasis, WriteTarget } from './write-plan.ts'
-import {
-  ANY_CONSTRAINT,
-  type ColumnAssignment,
-  EXCLUDED_COLUMNS,
-  type OnConflictRule,
-  PRIMARY_KEY,
-} from './write-plan.ts'
+import { type ColumnAssignment, EXCLUDED_COLUMNS, type OnConflictRule } from './write-plan.ts'
 import { planReturning, writableTable } from './written-table.ts'
+import { type ZonedDefault, zonedDefaults } from './zoned-defaults.ts'
 
 export function planInsert(syntax: InsertSyntax, context: PlanContext): PreparedWrite {
   const table = writableTable('insert', syntax.table, context, syntax.columns)
-  const columns = columnsOf(table, syntax)
+  const { dialect } = context.inputs.environment
+  const columns =
+    syntax.columns.length === 0 ? liveColumns(table) : namedColumns(table, syntax.columns, dialect)
   const hoisted: Expression[] = []
-  const source = sourceOf(syntax, columns, context, hoisted)
+  const source = sourceOf(syntax, columns, zonedDefaults(table, context.inputs), context, hoisted)
   const conflict =
     syntax.conflict === null ? null : planConflict(syntax.conflict, table, syntax, context, hoisted)
   const { forms, target, basis } = source
@@ -69,28 +63,22 @@ export function planInsert(syntax: InsertSyntax, context: PlanContext): Prepared
   }
 }
 
-function columnsOf(table: TableDefinition, { columns }: InsertSyntax): readonly ColumnDefinition[] {
-  return columns.length === 0 ? liveColumns(table) : namedColumns(table, columns)
-}
-
 /** DEFAULT VALUES is one row without values. */
 function sourceOf(
   syntax: InsertSyntax,
   columns: readonly ColumnDefinition[],
+  defaults: readonly ZonedDefault[],
   context: PlanContext,
   hoisted: Expression[],
 ): InsertSource {
   const { source } = syntax
   const rows = source === 'default' ? [[]] : rowsOf(source)
-  if (rows === null) {
-    if (!syntax.isOverriding) for (const column of columns) refuseGenerated(column, syntax.at)
-    return planInsertSelect(source as QuerySyntax, columns, context, hoisted)
-  }
+  if (rows === null) return planInsertSelect(syntax, columns, defaults, context, hoisted)
   if (rows.length > limits.sqlChangedRows) {
     throw new SqlFailure('TOO_MANY_ROWS', [`${rows.length}`, `${limits.sqlChangedRows}`], syntax.at)
   }
   checkRowLengths(rows)
-  const forms = new Forms(columns, syntax, context)
+  const forms = new Forms(columns, defaults, syntax, context)
   mapRows(rows, (row) => forms.add(row))
   return { ...GIVEN_ROWS, forms: forms.forms, rows: forms.rows }
 }
@@ -112,14 +100,21 @@ const FORMS_COMPARED = 8
 /** Deduplicates the forms of rows: rows that differ only in their values share one. */
 class Forms {
   readonly #columns: readonly ColumnDefinition[]
+  readonly #defaults: readonly ZonedDefault[]
   readonly #syntax: InsertSyntax
   readonly #scope: NameScope
   /** Compiled casts, by column and source type. */
-  readonly #casts = new Map<string, Evaluate>()
+  readonly #casts = new Map<string, { readonly from: SqlType; readonly cast: Evaluate }>()
   readonly forms: (readonly ColumnAssignment[])[] = []
   readonly rows: PlannedRow[] = []
 
-  constructor(columns: readonly ColumnDefinition[], syntax: InsertSyntax, { inputs }: PlanContext) {
+  constructor(
+    columns: readonly ColumnDefinition[],
+    defaults: readonly ZonedDefault[],
+    syntax: InsertSyntax,
+    { inputs }: PlanContext,
+  ) {
+    this.#defaults = defaults
     this.#columns = columns
     this.#syntax = syntax
     this.#scope = emptyScope(inputs)
@@ -136,9 +131,13 @@ class Forms {
     row.forEach((syntax, i) => {
       if (syntax.kind === 'default') return
       const column = this.#columns[i] as ColumnDefinition
-      if (!this.#syntax.isOverriding) refuseGenerated(column, syntax.at)
+      refuseGenerated(column, syntax.at, this.#syntax.isOverriding)
       form.push({ column: column.id, value: this.#cell(syntax, column, values) })
     })
+    for (const { column, value } of this.#defaults) {
+      if (!form.some((given) => given.column === column))
+        form.push({ column, value: hoistedCell(value, values, at) })
+    }
     this.rows.push({ at: row[0]?.at ?? at, form: this.#numberOf(form), values })
   }
 
@@ -151,14 +150,8 @@ class Forms {
       values.push(given)
       return { kind: 'value', type, index: first }
     }
-    const hoisted: Expression[] = []
-    const value = coerce(bind(syntax, this.#scope), type, 'assignment', syntax.at)
-    const cell = hoistForReplicas(value, hoisted, syntax.at)
-    values.push(...hoisted.map((one) => withErrorPosition(compileOutput(one), syntax.at)))
-    if (first === 0) return cell
-    return rewriteExpression(cell, (part) =>
-      part.kind === 'value' ? { ...part, index: part.index + first } : null,
-    )
+    const value = coerce(bind(syntax, this.#scope), type, 'assignment', syntax.at, this.#scope.inputs)
+    return hoistedCell(value, values, syntax.at)
   }
 
   /** The fast path for a literal or parameter, whose cast is planned once per type. Returns null for other cells. */
@@ -170,12 +163,19 @@ class Forms {
     // Each decimal has its own precision and scale, and each open type must see its coercion.
     if (type.kind === 'decimal' || type instanceof OpenType) return null
     const name = `${column.id} ${type.kind}`
-    let cast = this.#casts.get(name)
-    if (cast === undefined) {
-      cast = compileOutput(coerce({ kind: 'value', type, index: 0 }, column.type, 'assignment', syntax.at))
-      this.#casts.set(name, cast)
+    let known = this.#casts.get(name)
+    if (known === undefined || !isSameType(known.from, type)) {
+      const cast = coerce(
+        { kind: 'value', type, index: 0 },
+        column.type,
+        'assignment',
+        syntax.at,
+        this.#scope.inputs,
+      )
+      known = { from: type, cast: compileOutput(cast) }
+      this.#casts.set(name, known)
     }
-    return givenValue(cast, index, syntax.at)
+    return givenValue(known.cast, index, syntax.at)
   }
 
   #numberOf(form: readonly ColumnAssignment[]): number {
@@ -185,6 +185,18 @@ class Forms {
     }
     return this.forms.push(form) - 1
   }
+}
+
+/** Appends the expression's hoisted parts to `values`. */
+function hoistedCell(value: Expression, values: Evaluate[], at: number): Expression {
+  const first = values.length
+  const hoisted: Expression[] = []
+  const cell = hoistForReplicas(value, hoisted, at)
+  values.push(...hoisted.map((one) => withErrorPosition(compileOutput(one), at)))
+  if (first === 0) return cell
+  return rewriteExpression(cell, (part) =>
+    part.kind === 'value' ? { ...part, index: part.index + first } : null,
+  )
 }
 
 /** Casts the statement's input `index` for a column. `at` is its source position. */
@@ -216,16 +228,14 @@ function isSameAssignment(a: ColumnAssignment, b: ColumnAssignment): boolean {
 }
 
 function planConflict(
-  { columns, constraint, assignments, where, at }: ConflictSyntax,
+  conflict: ConflictSyntax,
   table: TableDefinition,
   { alias }: InsertSyntax,
   { inputs }: PlanContext,
   hoisted: Expression[],
 ): OnConflictRule {
-  const names = namedColumns(table, columns).map(({ id }) => id)
-  const arbiter =
-    names.length === 0 && constraint === '' ? ANY_CONSTRAINT : arbiterOf(table, names, constraint)
-  if (arbiter === null) throw new SqlFailure('NO_CONSTRAINT', [], at)
+  const { assignments, where, at } = conflict
+  const arbiter = arbiterOf(table, conflict, tableScope(table, alias, inputs))
   if (assignments === null) return { arbiter, assignments: null, condition: null }
   if (table.kind === 'stream') throw new SqlFailure('STREAM_CHANGE', ['ON CONFLICT DO UPDATE'], at)
   const scope = conflictScope(tableScope(table, alias, inputs))
@@ -234,19 +244,6 @@ function planConflict(
     assignments: planAssignments(table, assignments, scope, hoisted, false),
     condition: where === null ? null : hoistForReplicas(bindCondition(where, scope), hoisted, where.at),
   }
-}
-
-/** The primary key or unique index that has exactly these columns, or this name. */
-function arbiterOf(table: TableDefinition, columns: readonly number[], constraint: string): number | null {
-  const matches = (own: readonly number[], name: string): boolean =>
-    constraint === ''
-      ? own.length === columns.length && own.every((id) => columns.includes(id))
-      : name.toLowerCase() === constraint.toLowerCase()
-  if (table.primaryKey.length > 0 && matches(table.primaryKey, `${table.name}_pkey`)) return PRIMARY_KEY
-  // Until its backfill ends, an index can miss a conflicting row.
-  const isArbiter = ({ isUnique, state, columns: own, name }: IndexDefinition): boolean =>
-    isUnique && state === 'ready' && matches(own, name)
-  return table.indexes.find(isArbiter)?.id ?? null
 }
 
 /** Adds `excluded`, the row proposed for insertion, to the scope of the existing row. */
@@ -286,24 +283,31 @@ const GIVEN_ROWS = {
  * expressions are appended to `taken`.
  */
 function planInsertSelect(
-  query: QuerySyntax,
-  columns: readonly ColumnDefinition[],
+  syntax: InsertSyntax,
+  named: readonly ColumnDefinition[],
+  allDefaults: readonly ZonedDefault[],
   context: PlanContext,
   taken: Expression[],
 ): InsertSource {
+  const query = syntax.source as QuerySyntax
+  const { inputs } = context
   const plan = planSelect(query, context)
   const width = plan.columns.length
+  const isShort = syntax.columns.length === 0 && inputs.environment.dialect === 'postgres'
+  const columns = isShort ? named.slice(0, width) : named
+  for (const column of columns) refuseGenerated(column, syntax.at, syntax.isOverriding)
+  const defaults = allDefaults.filter(({ column }) => !columns.some(({ id }) => id === column))
   if (width !== columns.length)
     throw new SqlFailure('VALUE_COUNT', [`${columns.length}`, `${width}`], query.at)
   const { tableQuery: copy, untyped } = plan
-  const computed = (): InsertSource => computedRows(query, plan, columns)
+  const computed = (): InsertSource => computedRows(query, plan, columns, defaults, inputs)
   const needsType = columns.some(
     ({ type }, i) => untyped[i] === true && !isCastable(TEXT, type, 'assignment'),
   )
-  if (copy === null || !isCopy(copy) || needsType) return computed()
+  if (copy === null || !isCopy(copy) || needsType || defaults.length > 0) return computed()
   const items = columns.map(({ id, type }, i) => ({
     column: id,
-    value: coerce(copy.items[i] as Expression, type, 'assignment', query.at),
+    value: coerce(copy.items[i] as Expression, type, 'assignment', query.at, inputs),
   }))
   if (!items.every(({ value }) => isFrozen(value))) return computed()
   taken.push(...plan.taken)
@@ -321,11 +325,18 @@ function computedRows(
   query: QuerySyntax,
   { columns: given, tables, untyped }: QueryPlan,
   columns: readonly ColumnDefinition[],
+  defaults: readonly ZonedDefault[],
+  inputs: StatementInputs,
 ): InsertSource {
-  const values = columns.map(({ type }, index): Expression => {
-    const from = untyped[index] === true ? UNKNOWN : (given[index]?.type ?? type)
-    return coerce({ kind: 'value', type: from, index }, type, 'assignment', query.at)
-  })
+  const cells = columns
+    .map(({ id, type }, index) => {
+      const from = untyped[index] === true ? UNKNOWN : (given[index]?.type ?? type)
+      return {
+        column: id,
+        value: coerce({ kind: 'value', type: from, index }, type, 'assignment', query.at, inputs),
+      }
+    })
+    .concat(defaults)
   // Apply can verify that one table is unchanged (Q10).
   const table = [...tables.keys()].find(({ kind }) => kind !== 'system') ?? null
   if (table !== null && tables.size > 1) {
@@ -334,9 +345,15 @@ function computedRows(
   }
   return {
     ...GIVEN_ROWS,
-    forms: [columns.map(({ id, type }, index) => ({ column: id, value: { kind: 'value', type, index } }))],
+    forms: [
+      cells.map(({ column, value: { type } }, index) => ({ column, value: { kind: 'value', type, index } })),
+    ],
     rows: [],
     basis: table === null ? null : { table: table.id, version: table.version },
-    computed: { select: { kind: 'select', query, at: query.at }, columns: values.map(compile), table },
+    computed: {
+      select: { kind: 'select', query, at: query.at },
+      columns: cells.map(({ value }) => compile(value)),
+      table,
+    },
   }
 }

@@ -4,13 +4,15 @@
  * The encoding is permanent.
  */
 
-import { assert, must } from '../../lib/assert.ts'
+import { must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
+import { SqlFailure } from '../errors/failure.ts'
 import type { PipelineGrouping, PipelinePlan } from '../executor/pipeline/pipeline.ts'
 import { readExpression, writeExpression } from '../expression/codec.ts'
+import { columnsOf } from '../expression/conditions.ts'
 import type { EvalFrame, Expression } from '../expression/expression.ts'
-import { evaluateHoisted, isFrozen, rewriteExpression } from '../expression/hoist.ts'
+import { evaluateHoisted, isFrozen, isVolatile, rewriteExpression } from '../expression/hoist.ts'
 import type { Aggregate, AggregateFunction } from '../functions/aggregate.ts'
 import { aggregateFunctions } from '../functions/aggregates.ts'
 import { aggregatesNamed } from '../functions/function-table.ts'
@@ -114,14 +116,18 @@ class QueryEncoder {
 
   readonly #expression = (expression: Expression): void => {
     const shipped = rewriteExpression(expression, this.#take)
-    assert(isFrozen(shipped), 'Q2: a function with arguments must be frozen')
+    if (!isFrozen(shipped)) {
+      const what = 'applying this function to columns in RETURNING or inside a transaction'
+      throw new SqlFailure('NOT_SUPPORTED', [what, 'use it in a SELECT of its own'])
+    }
     writeExpression(this.writer, shipped)
   }
 
   readonly #take = (part: Expression): Expression | null => {
     const { type } = part
     const add = (): Expression => ({ kind: 'value', type, index: this.taken.push(part) - 1 })
-    if (part.kind === 'call') return part.args.length === 0 && !isFrozen(part) ? add() : null
+    if (part.kind === 'call')
+      return !isFrozen(part) && !isVolatile(part) && columnsOf(part).size === 0 ? add() : null
     if (part.kind !== 'value') return null
     // A parameter is sent once, however often the query names it.
     const input = this.#inputs.get(part.index) ?? add()

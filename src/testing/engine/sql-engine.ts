@@ -15,13 +15,16 @@ import { compile } from '../../sql/expression/compile.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { inputsOf, type ParameterInput } from '../../sql/expression/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
+import type { Literal } from '../../sql/parser/query-syntax.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import type { TableDdlContext } from '../../sql/schema/constraints.ts'
 import { newTable } from '../../sql/schema/create-table.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { requestedKind } from '../../sql/schema/options.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
+import { DdlSideEffects } from '../../sql/schema/side-effects.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { encodeHeader, encodeWritePlan } from '../../sql/write-plan/codec.ts'
 import { readOutcome, type WriteOutcome } from '../../sql/write-plan/outcome.ts'
@@ -71,7 +74,7 @@ export class SqlEngine {
     const { statement, literals } = must(parse(text)[0], 'statement')
     if (statement.kind !== 'create table') throw new Error('not CREATE TABLE')
     const { catalogue } = this.engine.tables
-    const making = { catalogue, inputs: inputsOf(literals, []), context: statementContext, hasRows: false }
+    const making = this.ddlContext(literals, false)
     return this.replace(
       0,
       newTable(
@@ -82,6 +85,18 @@ export class SqlEngine {
         0,
       ),
     )
+  }
+
+  ddlContext(literals: readonly Literal[], hasRows: boolean): TableDdlContext {
+    const { catalogue, sequences } = this.engine.tables
+    return {
+      catalogue,
+      inputs: inputsOf(literals, []),
+      context: statementContext,
+      hasRows,
+      effects: new DdlSideEffects(catalogue, hasRows),
+      counterOf: (sequence) => sequences.counterOf(sequence),
+    }
   }
 
   /** Replaces the definition of table `id`, or creates a table if `id` is 0. */

@@ -11,6 +11,7 @@ import type { AccessPath } from '../../planner/access-path.ts'
 import type { PlanNode } from '../../planner/plan.ts'
 import type { SpanReader } from '../../rows/span-reader.ts'
 import type { TableDefinition } from '../../schema/definition.ts'
+import { plainIndexes } from '../../schema/index-keys.ts'
 import type { Value } from '../../types/value.ts'
 import type { Column } from './batch.ts'
 
@@ -110,9 +111,7 @@ export function narrowedAccess(
     if (!allowsLookups || keys.values.length > Math.min(MAX_LOOKUPS, access.rows / LOOKUP_ROWS)) continue
     const id = indexOf(column)
     const index =
-      table.primaryKey[0] === id
-        ? null
-        : table.indexes.find(({ state, columns }) => state === 'ready' && columns[0] === id)
+      table.primaryKey[0] === id ? null : plainIndexes(table).find(({ columns }) => columns[0] === id)
     if (index === undefined) continue
     const points = keys.values.map(
       (value) => ({ kind: 'constant', type: { kind: 'bigint' }, value }) as const,

@@ -1,0 +1,67 @@
+/**
+ * Constraint violations as PostgreSQL reports them (P25). They show only values of the row that the statement is
+ * writing, and unique values are unique for each owner, so they reveal nothing about other users' rows.
+ */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { printName } from '../../sql/expression/print.ts'
+import type { ColumnDefinition, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import { DEFAULT_NAMESPACE, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
+import { postgresText } from '../../sql/types/postgres/text-form.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import { extentOf, LONGEST_SHORT_TEXT, type Tuple, type Value } from '../../sql/types/value.ts'
+
+/** As in PostgreSQL, a longer value of a failing row is cut off. */
+const SHOWN_LENGTH = 64
+
+export function keyNames(
+  { columns: ids, keys }: Pick<IndexDefinition, 'columns' | 'keys'>,
+  columns: readonly ColumnDefinition[],
+): readonly string[] {
+  const nameOf = (id: number): string => printName(columns.find((column) => column.id === id)?.name ?? '')
+  return ids.map((id, at) => keys?.[at]?.expression?.source ?? nameOf(id))
+}
+
+export function uniqueViolation(
+  { namespace, name: table }: TableDefinition,
+  constraint: string,
+  names: readonly string[],
+  types: readonly SqlType[],
+  values: readonly Value[],
+): SqlFailure {
+  const shown = types.map((type, at) => valueText(values[at] as Value, type, LONGEST_SHORT_TEXT))
+  return new SqlFailure('UNIQUE_VIOLATION', [
+    schemaOf(namespace),
+    table,
+    constraint,
+    names.join(', '),
+    shown.join(', '),
+  ])
+}
+
+/** The name of the schema without its database. */
+function schemaOf(namespace: string): string {
+  return namespace === DEFAULT_NAMESPACE ? PUBLIC_SCHEMA : namespace.slice(namespace.indexOf('.') + 1)
+}
+
+/** `name` is that of the column or of the check. */
+export function rowViolation(
+  code: 'NOT_NULL_VIOLATION' | 'ROW_FAILS_CHECK',
+  { table, columns }: { readonly table: TableDefinition; readonly columns: readonly ColumnDefinition[] },
+  name: string,
+  row: Tuple,
+): SqlFailure {
+  let shown = ''
+  for (const [at, { id, type }] of columns.entries()) {
+    if (shown.length > LONGEST_SHORT_TEXT) break
+    shown += (at === 0 ? '' : ', ') + valueText(row.at(id), type, SHOWN_LENGTH)
+  }
+  return new SqlFailure(code, [schemaOf(table.namespace), table.name, name, shown])
+}
+
+function valueText(value: Value, type: SqlType, most: number): string {
+  if (value === null) return 'null'
+  if (typeof value !== 'string' && extentOf(value) > LONGEST_SHORT_TEXT) return '...'
+  const text = postgresText(value, type, 'UTC')
+  return text.length > most ? `${text.slice(0, most)}...` : text
+}

@@ -1,0 +1,57 @@
+/** CREATE and ALTER TYPE. */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Name } from '../../sql/parser/query-syntax.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import { tablesUsing, viewsUsing } from '../../sql/schema/dependencies.ts'
+import { changedLabels, enumTypeOf, newLabels, tableWithEnum, typeWithEnum } from '../../sql/schema/enums.ts'
+import type { EnumDefinition } from '../../sql/schema/objects.ts'
+import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { creationNamespace } from '../../sql/schema/resolver.ts'
+import { changeObjects, confirmUnchanged, enumNamed } from './objects.ts'
+import { nextVersion, replaced, type SchemaRunner } from './runner.ts'
+import { waitForTable } from './validation.ts'
+
+export const createType: SchemaRunner<'create type'> = (host, call, { name, labels }, done) => {
+  const namespace = creationNamespace(call, name).name
+  checkFree(call.catalogue, namespace, { text: name.name, at: name.at })
+  const oid = call.catalogue.nextOid
+  const after = {
+    kind: 'enum',
+    oid,
+    namespace,
+    name: name.name,
+    dialect: 'postgres',
+    labels: newLabels(labels),
+  } as const
+  changeObjects(host, call, { objects: [{ oid, after }] }, `Type ${name.name} created`, done)
+}
+
+/** P4: the types of columns and expressions carry the labels, so their definitions change in the same step. */
+export const alterType: SchemaRunner<'alter type'> = (host, call, { name, change }, done) => {
+  const { catalogue } = call
+  const old = enumNamed(call, name)
+  let after: EnumDefinition = old
+  if (change.kind === 'rename') {
+    checkFree(catalogue, old.namespace, change.to)
+    after = { ...old, name: change.to.text }
+  } else if (change.kind !== 'no effect') after = { ...old, labels: changedLabels(old, change) }
+  if (after.name === old.name && after.labels === old.labels)
+    return confirmUnchanged(host, call, `Type ${old.name} unchanged`, done)
+  const users = tablesUsing(catalogue, old.oid)
+  const busy = users.find(isBeingChanged)
+  if (busy !== undefined) return waitForTable(host, call, busy, done)
+  const type = enumTypeOf(after)
+  const tables = users.map((table) => replaced(table, tableWithEnum(nextVersion(table), type)))
+  const views = viewsUsing(catalogue, old.oid).map((view) => ({
+    ...view,
+    columns: view.columns.map((column) => ({ ...column, type: typeWithEnum(column.type, type) })),
+  }))
+  const objects = [after, ...views].map((object) => ({ oid: object.oid, after: object }))
+  changeObjects(host, call, { tables, objects }, `Type ${old.name} altered`, done)
+}
+
+function checkFree(catalogue: Catalogue, namespace: string, { text, at }: Name): void {
+  if (catalogue.member(namespace, text, 'postgres') !== null)
+    throw new SqlFailure('OBJECT_EXISTS', ['type', text], at)
+}

@@ -1,0 +1,88 @@
+/** DROP SEQUENCE and DROP TYPE, and what all statements about sequences and enums share. */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ObjectStatementSyntax } from '../../sql/parser/object-syntax.ts'
+import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import { withDependents } from '../../sql/schema/dependencies.ts'
+import { findRelation } from '../../sql/schema/find-table.ts'
+import type { EnumDefinition, SequenceDefinition } from '../../sql/schema/objects.ts'
+import { lookUp, lookUpRelation } from '../../sql/schema/resolver.ts'
+import type { SchemaChange } from '../../sql/schema/schema-change.ts'
+import type { QueryHost, StatementCall } from '../host.ts'
+import { changeSchema, confirmSchema, messageResult, type StatementCallback } from './runner.ts'
+
+export function changeObjects(
+  host: QueryHost,
+  call: StatementCall,
+  change: Partial<Pick<SchemaChange, 'tables' | 'objects'>>,
+  message: string,
+  done: StatementCallback,
+  isCascade = false,
+): void {
+  changeSchema(host, call, withDependents(call.catalogue, change, isCascade), done, () =>
+    done(messageResult(message)),
+  )
+}
+
+/** Reports that there is nothing to do, once the schema is known to be the newest. */
+export function confirmUnchanged(
+  host: QueryHost,
+  call: StatementCall,
+  message: string,
+  done: StatementCallback,
+): void {
+  confirmSchema(host, call, ({ epoch }) => epoch, messageResult(message), done)
+}
+
+/** The sequence of an identity column is part of that column. */
+export function checkNotIdentity(
+  catalogue: Catalogue,
+  { oid, name, owner }: SequenceDefinition,
+  code: 'NOT_SUPPORTED' | 'OBJECT_REQUIRED',
+): void {
+  const table = catalogue.tableByOid(owner?.oid ?? 0)
+  const column = table?.columns.find(({ id }) => id === owner?.column)
+  if (column?.identity === undefined || column.default?.dependsOn?.[0]?.oid !== oid) return
+  if (code === 'NOT_SUPPORTED') throw new SqlFailure(code, ['changing the owner of an identity sequence', ''])
+  throw new SqlFailure(code, [`sequence ${name}`, `column ${column.name} of table ${table?.name}`])
+}
+
+/** Throws SqlFailure unless the name is that of an enum. */
+export function enumNamed(call: StatementCall, name: QualifiedName): EnumDefinition {
+  const found = lookUp(call, name, ({ kind }) => kind === 'enum')
+  if (found?.kind === 'enum') return found
+  throw new SqlFailure('UNKNOWN_OBJECT', ['type', name.name], name.at)
+}
+
+export function dropObjects(
+  host: QueryHost,
+  call: StatementCall,
+  statement: Extract<ObjectStatementSyntax, { readonly isCascade: boolean }>,
+  done: StatementCallback,
+): void {
+  const { kind, names, ifExists, isCascade } = statement
+  const oids = new Set<number>()
+  for (const name of names) {
+    if (kind === 'drop type') {
+      if (!ifExists || lookUp(call, name, (member) => member.kind === 'enum') !== null)
+        oids.add(enumNamed(call, name).oid)
+    } else if (!ifExists || lookUpRelation(call, name) !== null) {
+      const found = findRelation(call, name)
+      if (found.kind !== 'sequence')
+        throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a sequence', ''], name.at)
+      checkNotIdentity(call.catalogue, found, 'OBJECT_REQUIRED')
+      oids.add(found.oid)
+    }
+  }
+  const message = `Dropped ${oids.size} ${kind === 'drop type' ? 'type' : 'sequence'}(s)`
+  if (oids.size === 0) return confirmUnchanged(host, call, message, done)
+  changeObjects(
+    host,
+    call,
+    { objects: [...oids].map((oid) => ({ oid, after: null })) },
+    message,
+    done,
+    isCascade,
+  )
+}

@@ -1,0 +1,78 @@
+/** CREATE and ALTER SEQUENCE. */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { SequenceOptions } from '../../sql/parser/object-syntax.ts'
+import { columnNamed } from '../../sql/schema/columns.ts'
+import { isRelationName } from '../../sql/schema/default-names.ts'
+import { findRelation } from '../../sql/schema/find-table.ts'
+import type { SequenceDefinition } from '../../sql/schema/objects.ts'
+import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
+import { alteredSequence, newSequence, withResolvedType } from '../../sql/schema/sequences.ts'
+import type { StatementCall } from '../host.ts'
+import { changeObjects, checkNotIdentity, confirmUnchanged } from './objects.ts'
+import { type SchemaRunner, tableOf } from './runner.ts'
+
+export const createSequence: SchemaRunner<'create sequence'> = (
+  host,
+  call,
+  { name, ifNotExists, settings: options },
+  done,
+) => {
+  const { catalogue } = call
+  const namespace = creationNamespace(call, name).name
+  if (isRelationName(catalogue, namespace, name.name)) {
+    if (!ifNotExists) throw new SqlFailure('NAME_TAKEN', [name.name], name.at)
+    return confirmUnchanged(host, call, `Relation ${name.name} already exists (skipped)`, done)
+  }
+  const made = newSequence(
+    { oid: catalogue.nextOid, namespace, name: name.name },
+    withResolvedType(options, call),
+  )
+  const objects = [{ oid: made.oid, after: withOwner(call, made, options) }]
+  changeObjects(host, call, { objects }, `Sequence ${name.name} created`, done)
+}
+
+export const alterSequence: SchemaRunner<'alter sequence'> = (
+  host,
+  call,
+  { name, ifExists, change },
+  done,
+) => {
+  if (ifExists && lookUpRelation(call, name) === null)
+    return confirmUnchanged(host, call, `Sequence ${name.name} does not exist (skipped)`, done)
+  const sequence = findRelation(call, name)
+  if (sequence.kind !== 'sequence')
+    throw new SqlFailure('WRONG_OBJECT_KIND', [sequence.name, 'a sequence', ''], name.at)
+  let after: SequenceDefinition
+  if (change.kind === 'rename') {
+    const { text, at } = change.to
+    if (isRelationName(call.catalogue, sequence.namespace, text))
+      throw new SqlFailure('NAME_TAKEN', [text], at)
+    after = { ...sequence, name: text }
+  } else {
+    const counter = host.group.state.tables.sequences.counterOf(sequence)
+    after = withOwner(
+      call,
+      alteredSequence(sequence, withResolvedType(change.options, call), counter),
+      change.options,
+    )
+  }
+  changeObjects(host, call, { objects: [{ oid: after.oid, after }] }, `Sequence ${name.name} altered`, done)
+}
+
+function withOwner(
+  call: StatementCall,
+  sequence: SequenceDefinition,
+  { owner, name }: SequenceOptions,
+): SequenceDefinition {
+  if (name !== undefined)
+    throw new SqlFailure('CONFLICTING_CLAUSES', ['invalid sequence option SEQUENCE NAME'], name.at)
+  if (owner === undefined) return sequence
+  checkNotIdentity(call.catalogue, sequence, 'NOT_SUPPORTED')
+  const { owner: _old, ...unowned } = sequence
+  if (owner === null) return unowned
+  const table = tableOf(call, owner.table)
+  if (table.namespace !== sequence.namespace) throw new SqlFailure('SEQUENCE_OWNER', [], owner.table.at)
+  const column = columnNamed(table.columns, owner.column, 'postgres')
+  return { ...unowned, owner: { oid: table.oid ?? 0, column: column.id } }
+}

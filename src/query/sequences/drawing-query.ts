@@ -1,0 +1,135 @@
+/**
+ * Queries that use sequences (P6). An expression cannot wait for the log, so the query runs on this node's copy of the
+ * counters and its result is held back. One `draw` command then repeats what it did. If the true counters were others,
+ * the query runs again on the values that the command has reserved for it. No value is shown before it is committed.
+ */
+
+import type { RowSink } from '../../api/sql.ts'
+import { writePlanCommands } from '../../engine/write-plans/commands.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
+import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
+import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
+import type { Value } from '../../sql/types/value.ts'
+import { sizeOfValue } from '../../sql/types/value-codec.ts'
+import { decodeDrawReply, encodeDraws } from '../../sql/write-plan/draw-request.ts'
+import { PLAN_AGAIN } from '../../sql/write-plan/outcome.ts'
+import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../host.ts'
+import type { SqlReads } from '../reads/reads.ts'
+import { errorOfResult } from '../schema/runner.ts'
+import { deliverResult } from '../writes/results.ts'
+import { type Reservation, TentativeSequences } from './tentative-sequences.ts'
+
+const ROUNDS = 20
+/** A result waits for the log outside the memory of queries, so it must be small. */
+const HELD_BYTES = 16 * 1024 * 1024
+const ROW_BYTES = 64
+
+type Done = (outcome: StatementOutcome) => void
+
+export interface DrawingQuery {
+  readonly host: QueryHost
+  readonly reads: SqlReads
+  readonly call: StatementCall
+  readonly context: StatementContext
+  /** Runs the query once. */
+  readonly run: (call: StatementCall, done: Done) => void
+}
+
+export function runDrawingQuery(query: DrawingQuery, done: Done): void {
+  new DrawingRun(query, done).attempt()
+}
+
+class DrawingRun {
+  readonly #query: DrawingQuery
+  readonly #done: Done
+  /** From the last reply. Its counts are 0 if the command was not applied. */
+  #granted: ReadonlyMap<number, Reservation> = new Map()
+  #sequences: TentativeSequences
+  #rows: (readonly Value[])[] = []
+  #rounds = 0
+
+  constructor(query: DrawingQuery, done: Done) {
+    this.#query = query
+    this.#done = done
+    this.#sequences = this.#newSequences()
+  }
+
+  attempt(): void {
+    const { call, context, run } = this.#query
+    if (++this.#rounds > ROUNDS) return this.#done(failed(new SqlFailure('SEQUENCE_CONTENDED')))
+    this.#begin()
+    run({ ...call, rows: () => this.#begin() }, (outcome) => {
+      context.sequences = undefined
+      const isEvaluated = outcome.kind === 'error' ? outcome.error.kind === 'sql' : outcome.kind === 'result'
+      if (!isEvaluated) return this.#done(outcome)
+      const isSetting = this.#sequences.draws.some(({ replacement }) => replacement !== null)
+      if (!isSetting && this.#sequences.isCoveredBy(this.#granted)) this.#finish(outcome)
+      else this.#draw(outcome)
+    })
+  }
+
+  #newSequences(): TentativeSequences {
+    const { host, call } = this.#query
+    return new TentativeSequences(
+      call.catalogue,
+      call.actor.role,
+      (sequence) =>
+        this.#granted.get(sequence.oid)?.start ?? host.group.state.tables.sequences.counterOf(sequence),
+    )
+  }
+
+  /** Also called when the query restarts on another snapshot. */
+  #begin(): RowSink {
+    this.#sequences = this.#newSequences()
+    this.#query.context.sequences = this.#sequences
+    this.#rows = []
+    let held = 0
+    return {
+      add: (row) => {
+        const bytes = row.reduce<number>((sum, value) => sum + sizeOfValue(value), ROW_BYTES)
+        held += bytes
+        if (held > HELD_BYTES)
+          throw new SqlFailure('QUERY_TOO_LARGE', [
+            'The result of a query that uses sequences',
+            `${HELD_BYTES}`,
+          ])
+        this.#rows.push([...row])
+        return bytes
+      },
+    }
+  }
+
+  /** As in PostgreSQL, a query that fails keeps what it did to sequences. */
+  #draw(outcome: StatementOutcome): void {
+    const { host, call } = this.#query
+    const { draws } = this.#sequences
+    const command = { spec: writePlanCommands.draw, database: 0, args: [encodeDraws(draws)] }
+    host.group.execute(command, call.options, (result) => {
+      if (result.reply.equals(PLAN_AGAIN)) return this.#done({ kind: 'again' })
+      const error = errorOfResult(result)
+      if (error !== null) return this.#done({ kind: 'error', error })
+      const { isApplied, counters } = decodeDrawReply(result.reply)
+      this.#granted = new Map(
+        draws.map(({ oid, count }, at) => [
+          oid,
+          { start: counters[at] as SequenceCounter, count: isApplied ? count : 0 },
+        ]),
+      )
+      if (isApplied && this.#sequences.isCoveredBy(this.#granted)) this.#finish(outcome)
+      else this.attempt()
+    })
+  }
+
+  #finish(outcome: StatementOutcome): void {
+    const { reads, call } = this.#query
+    for (const [oid, value] of this.#sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
+    if (outcome.kind !== 'result' || outcome.result.kind !== 'rows') return this.#done(outcome)
+    deliverResult(
+      reads,
+      call,
+      { kind: 'select', columns: outcome.result.columns, count: 0, rows: this.#rows },
+      this.#done,
+    )
+  }
+}

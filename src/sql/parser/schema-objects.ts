@@ -1,0 +1,80 @@
+/** Grammar of the statements about sequences, enums and index names. */
+
+import type { EnumChange, ObjectStatementSyntax, SequenceChange } from './object-syntax.ts'
+import { parseSequenceOptions } from './sequence-options.ts'
+import { parseCascade, parseTables } from './tables.ts'
+import type { TokenReader } from './token-reader.ts'
+
+/** Returns null if another statement follows. */
+export function parseObjectStatement(reader: TokenReader): ObjectStatementSyntax | null {
+  const { at } = reader
+  if (reader.dialect !== 'postgres') return null
+  if (reader.takeAll('create sequence')) {
+    const ifNotExists = reader.takeAll('if not exists')
+    const name = reader.qualified('a sequence name')
+    return { kind: 'create sequence', name, ifNotExists, settings: parseSequenceOptions(reader), at }
+  }
+  if (reader.takeAll('alter sequence')) {
+    const ifExists = reader.takeAll('if exists')
+    const name = reader.qualified('a sequence name')
+    return { kind: 'alter sequence', name, ifExists, change: parseSequenceChange(reader), at }
+  }
+  if (reader.takeAll('create type'))
+    return { kind: 'create type', name: reader.qualified('a type name'), labels: parseLabels(reader), at }
+  if (reader.takeAll('alter type'))
+    return { kind: 'alter type', name: reader.qualified('a type name'), change: parseEnumChange(reader), at }
+  if (reader.takeAll('alter index')) {
+    const ifExists = reader.takeAll('if exists')
+    const name = reader.qualified('an index name')
+    if (!reader.takeAll('rename to')) reader.unsupported(`ALTER INDEX … ${reader.word.toUpperCase()}`)
+    return { kind: 'alter index', name, ifExists, to: reader.name(), at }
+  }
+  for (const kind of ['drop sequence', 'drop type'] as const) {
+    if (!reader.takeAll(kind)) continue
+    const ifExists = reader.takeAll('if exists')
+    return { kind, ifExists, names: parseTables(reader), isCascade: parseCascade(reader), at }
+  }
+  return null
+}
+
+function parseSequenceChange(reader: TokenReader): SequenceChange {
+  if (reader.takeAll('rename to')) return { kind: 'rename', to: reader.name() }
+  if (reader.is('set')) reader.unsupported(`ALTER SEQUENCE … SET ${reader.peek().toUpperCase()}`)
+  if (reader.isEnd()) reader.fail('an option is expected')
+  return { kind: 'options', options: takeOwner(reader) ? {} : parseSequenceOptions(reader) }
+}
+
+/** P26: OWNER TO has no effect. */
+export function takeOwner(reader: TokenReader): boolean {
+  if (!reader.takeAll('owner to')) return false
+  reader.anyName('a role name')
+  return true
+}
+
+function parseLabels(reader: TokenReader): readonly string[] {
+  if (!reader.takeAll('as enum')) reader.unsupported('CREATE TYPE other than AS ENUM')
+  const labels: string[] = []
+  reader.expect('(')
+  if (reader.take(')')) return labels
+  do labels.push(reader.quoted('a label'))
+  while (reader.take(','))
+  reader.expect(')')
+  return labels
+}
+
+function parseEnumChange(reader: TokenReader): EnumChange {
+  if (takeOwner(reader)) return { kind: 'no effect' }
+  if (reader.takeAll('rename to')) return { kind: 'rename', to: reader.name() }
+  if (reader.takeAll('rename value')) {
+    const label = reader.quoted('a label')
+    reader.expect('to')
+    return { kind: 'rename value', label, to: reader.quoted('a label') }
+  }
+  if (!reader.takeAll('add value'))
+    reader.unsupported(`ALTER TYPE … ${reader.word.toUpperCase()} ${reader.peek().toUpperCase()}`)
+  const ifNotExists = reader.takeAll('if not exists')
+  const label = reader.quoted('a label')
+  const isBefore = reader.take('before')
+  const neighbor = isBefore || reader.take('after') ? { label: reader.quoted('a label'), isBefore } : null
+  return { kind: 'add value', label, ifNotExists, neighbor }
+}

@@ -1,0 +1,210 @@
+/**
+ * Index matching: whether an expression of a query is the key of an expression index, and whether a query's conditions
+ * imply the predicate of a partial index. The answer may be a wrong "no", but never a wrong "yes".
+ */
+
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { isSameType } from '../expression/coerce.ts'
+import { evaluateOnce } from '../expression/compile.ts'
+import { type ComparisonOperator, comparisonOf, conjunctsOf, isOr } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { rewriteExpression, usesStatementContext } from '../expression/hoist.ts'
+import { assume, type StatementInputs } from '../expression/inputs.ts'
+import { QueryMeter } from '../expression/query-meter.ts'
+import { immutableContext } from '../expression/row-context.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import type { IndexDefinition, StoredExpression } from '../schema/definition.ts'
+import { compareValues } from '../types/compare.ts'
+import type { Value } from '../types/value.ts'
+import { writeValue } from '../types/value-codec.ts'
+
+/** Whether a part of the query that uses no column passes `test` in every execution of the plan. */
+export type ValueTest = (part: Expression, test: (value: Value) => boolean) => boolean
+
+/** Conditions times conjuncts of a predicate. Planning cannot pause. */
+const PAIRS_MAX = 1_000
+/** The key at position n of an index stands in the rewritten query as the column with this number plus n. */
+const FIRST_KEY_COLUMN = 60_000
+
+/** For a plan that is used once, with these values. */
+export function testOfValues(values: readonly Value[]): ValueTest {
+  return (part, test) => {
+    if (part.kind === 'constant') return test(part.value)
+    return part.kind === 'value' && test(values[part.index] ?? null)
+  }
+}
+
+/** For a cached plan, which then depends on the answer. `taken` are its hoisted expressions. */
+export function testOfInputs(inputs: StatementInputs, taken: readonly Expression[] | null): ValueTest {
+  return (part, test) => {
+    if (part.kind === 'value' && part.isOuter === true) return false
+    const source = part.kind === 'value' && taken !== null ? taken[part.index] : part
+    let input = source
+    while (input?.kind === 'call' && input.args.length === 1) [input] = input.args
+    if (source === undefined || input === undefined || usesStatementContext(source)) return false
+    const ofOneValue = rewriteExpression(source, (each) =>
+      each.kind === 'value' ? { ...each, index: 0 } : null,
+    )
+    const probe = (value: Value): boolean => {
+      try {
+        return test(
+          evaluateOnce(ofOneValue, { values: [value], context: immutableContext(new QueryMeter()) }),
+        )
+      } catch (error) {
+        if (error instanceof SqlFailure) return false
+        throw error
+      }
+    }
+    return input.kind === 'value'
+      ? assume(inputs, input.index, probe) === true
+      : input.kind === 'constant' && probe(null)
+  }
+}
+
+/** The column ids of the keys, with a stand-in for each expression. */
+export function keyColumns({ columns }: IndexDefinition): readonly number[] {
+  return columns.includes(0) ? columns.map((id, at) => id || FIRST_KEY_COLUMN + at) : columns
+}
+
+/** Replaces each key expression of the index by its stand-in. */
+export function withKeyColumns(
+  expression: Expression,
+  { keys = [] }: IndexDefinition,
+  holds: ValueTest,
+): Expression {
+  return rewriteExpression(expression, (part) => {
+    if (part.kind !== 'call') return part
+    const at = keys.findIndex((key) => key.expression !== undefined && isStored(part, key.expression, holds))
+    return at < 0 ? null : { kind: 'column', type: part.type, column: FIRST_KEY_COLUMN + at }
+  })
+}
+
+export function isStored(
+  query: Expression,
+  { expression, values }: StoredExpression,
+  holds: ValueTest,
+): boolean {
+  return new Matcher(values, holds).isSame(query, expression)
+}
+
+/** Whether every row that satisfies all `conditions` is in the index. */
+export function coversRows(
+  { predicate }: IndexDefinition,
+  conditions: readonly Expression[],
+  holds: ValueTest,
+): boolean {
+  return (
+    predicate === undefined || new Matcher(predicate.values, holds).implies(conditions, predicate.expression)
+  )
+}
+
+const SATISFIES: Readonly<Partial<Record<ComparisonOperator, (order: number) => boolean>>> = {
+  '=': (order) => order === 0,
+  in: (order) => order === 0,
+  '<>': (order) => order !== 0,
+  '<': (order) => order < 0,
+  '<=': (order) => order <= 0,
+  '>': (order) => order > 0,
+  '>=': (order) => order >= 0,
+}
+
+/** Compares parts of a query with parts of one stored expression. */
+class Matcher {
+  readonly #values: readonly Value[]
+  readonly #holds: ValueTest
+  #pairs = 0
+
+  constructor(values: readonly Value[], holds: ValueTest) {
+    this.#values = values
+    this.#holds = holds
+  }
+
+  isSame(query: Expression, stored: Expression): boolean {
+    if (stored.kind === 'column') return query.kind === 'column' && query.column === stored.column
+    if (!isSameType(query.type, stored.type)) return false
+    if (stored.kind !== 'call') {
+      const wanted = this.#valueOf(stored) as Value
+      return this.#holds(query, (value) => isIndistinguishable(value, wanted))
+    }
+    return (
+      query.kind === 'call' &&
+      query.function === stored.function &&
+      query.args.length === stored.args.length &&
+      query.args.every((arg, at) => this.isSame(arg, stored.args[at] as Expression))
+    )
+  }
+
+  implies(conditions: readonly Expression[], predicate: Expression): boolean {
+    return conjunctsOf(predicate).every(
+      (wanted) =>
+        conditions.some((given) => ++this.#pairs <= PAIRS_MAX && this.#follows(wanted, given)) ||
+        (wanted.kind === 'call' &&
+          isOr(wanted) &&
+          wanted.args.some((branch) => this.implies(conditions, branch))),
+    )
+  }
+
+  #follows(wanted: Expression, given: Expression): boolean {
+    if (this.isSame(truthOf(given), truthOf(wanted))) return true
+    const known = comparisonOf(given)
+    if (known === null || known.operator === 'is null') return false
+    const isNegated = wanted.kind === 'call' && wanted.function === FUNCTION.not
+    const needed = comparisonOf(isNegated ? (wanted.args[0] as Expression) : wanted)
+    if (
+      needed === null ||
+      isNegated !== (needed.operator === 'is null') ||
+      !this.isSame(known.left, needed.left)
+    )
+      return false
+    // No comparison is true for NULL.
+    if (isNegated) return true
+    const limits = needed.right.map((limit) => this.#valueOf(limit))
+    const satisfies =
+      SATISFIES[
+        known.operator === '=' || known.operator === 'in'
+          ? needed.operator
+          : boundFor(known.operator, needed.operator)
+      ]
+    if (satisfies === undefined || limits.some((limit) => limit === undefined || limit === null)) return false
+    return known.right.every(
+      (part) =>
+        needed.right.every(({ type }) => isSameType(type, part.type)) &&
+        ++this.#pairs <= PAIRS_MAX &&
+        this.#holds(
+          part,
+          (value) =>
+            value !== null &&
+            limits.some((limit) => satisfies(compareValues(value, limit as NonNullable<Value>))),
+        ),
+    )
+  }
+
+  #valueOf(stored: Expression): Value | undefined {
+    if (stored.kind === 'constant') return stored.value
+    return stored.kind === 'value' ? this.#values[stored.index] : undefined
+  }
+}
+
+/** How a must compare with b, so that x `known` a implies x `needed` b. 'is null' means that it never does. */
+function boundFor(known: ComparisonOperator, needed: ComparisonOperator): ComparisonOperator {
+  if (known === '<>' || needed === '<>' || known[0] !== needed[0]) return 'is null'
+  const isStrict = known.length === 1
+  return isStrict ? (`${known}=` as ComparisonOperator) : needed
+}
+
+/** x IS TRUE selects the same rows as x. */
+function truthOf(condition: Expression): Expression {
+  return condition.kind === 'call' && condition.function === FUNCTION.isTrue
+    ? (condition.args[0] as Expression)
+    : condition
+}
+
+/** Equal values, such as 1 month and 30 days, can still give different results. */
+function isIndistinguishable(a: Value, b: Value): boolean {
+  if (typeof a !== 'object' || typeof b !== 'object') return Object.is(a, b)
+  const [first, second] = [new ByteWriter(), new ByteWriter()]
+  writeValue(first, a)
+  writeValue(second, b)
+  return first.finish().equals(second.finish())
+}

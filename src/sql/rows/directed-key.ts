@@ -1,0 +1,34 @@
+/**
+ * Keys of indexes that have descending columns or NULLs first. Such a column has the bytes of key-codec.ts, inverted
+ * after the marker if it descends, and with the marker 00 for a NULL that comes first. These keys are never decoded.
+ */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import type { IndexKeyDefinition } from '../schema/definition.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import type { Value } from '../types/value.ts'
+import { encodeNullableColumns } from './key-codec.ts'
+
+const NULL_FIRST = '\0'
+
+/** Encodes the leading columns, without a size limit. */
+export function encodeDirected(
+  types: readonly SqlType[],
+  keys: readonly IndexKeyDefinition[] | undefined,
+  values: readonly Value[],
+): ByteString {
+  if (keys === undefined) return encodeNullableColumns(types.slice(0, values.length), values)
+  let bytes = ''
+  for (const [at, value] of values.entries()) {
+    const isFirst = value === null && keys[at]?.isNullsFirst === true
+    bytes += isFirst ? NULL_FIRST : directed(encodeNullableColumns([types[at] as SqlType], [value]), keys[at])
+  }
+  return bytes
+}
+
+/** `bytes` are one column, or its beginning, with the marker. */
+export function directed(bytes: ByteString, key: IndexKeyDefinition | undefined): ByteString {
+  if (key?.isDescending !== true) return bytes
+  const inverted = Buffer.from(bytes, 'latin1').map((byte, at) => (at === 0 ? byte : 0xff - byte))
+  return (inverted as Buffer).toString('latin1')
+}

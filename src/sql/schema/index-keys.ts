@@ -1,0 +1,38 @@
+/** Index keys: what the columns, expressions and predicate of an index mean to those who write and read it. */
+
+import { columnsOf } from '../expression/conditions.ts'
+import { columnOf } from '../rows/layout.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import type { IndexDefinition, StoredExpression, TableDefinition } from './definition.ts'
+
+export function indexTypes(table: TableDefinition, { columns, keys }: IndexDefinition): readonly SqlType[] {
+  return columns.map((id, at) => keys?.[at]?.expression?.expression.type ?? columnOf(table, id).type)
+}
+
+/** Whether it has an entry for every row, and only columns as its keys. */
+export function isPlainIndex({ columns, predicate }: IndexDefinition): boolean {
+  return predicate === undefined && !columns.includes(0)
+}
+
+/** The indexes that can serve any query on their columns. */
+export function plainIndexes({ indexes }: TableDefinition): readonly IndexDefinition[] {
+  return indexes.filter((index) => index.state === 'ready' && isPlainIndex(index))
+}
+
+/** The key expressions and the predicate. */
+export function indexExpressions({ keys = [], predicate }: IndexDefinition): readonly StoredExpression[] {
+  return [...keys.map(({ expression }) => expression), predicate].filter((each) => each !== undefined)
+}
+
+/** The ids of all columns that the index needs. */
+export function indexedColumns(index: IndexDefinition): ReadonlySet<number> {
+  const found = new Set([...index.columns, ...(index.included ?? [])])
+  for (const { expression } of indexExpressions(index)) columnsOf(expression, found)
+  return found
+}
+
+/** The name is free at once. The entries are removed later, and then the definition. */
+export function droppedIndex(index: IndexDefinition): IndexDefinition {
+  const { keys, predicate, included, isConstraint, ...rest } = index
+  return { ...rest, name: '', state: 'dropped', problem: '' }
+}

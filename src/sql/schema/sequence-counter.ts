@@ -1,0 +1,39 @@
+/** Sequence counters (P6): the state of a sequence, and how statements change it. Replicas and gateways share this. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import type { SequenceCounter } from '../expression/sequence-access.ts'
+import type { Integer } from '../types/value.ts'
+import type { Catalogue } from './definition.ts'
+import type { SequenceDefinition } from './objects.ts'
+
+export function sequenceOf(catalogue: Catalogue, oid: number): SequenceDefinition {
+  const found = catalogue.objectByOid(oid) ?? catalogue.tableByOid(oid)
+  if (found?.kind === 'sequence') return found
+  if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [`${oid}`])
+  throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a sequence', ''])
+}
+
+/** The counter after one more value is drawn, or null if the sequence has none left. */
+export function advanced(
+  { increment, min, max, isCyclic }: SequenceDefinition,
+  { value, isCalled }: SequenceCounter,
+): SequenceCounter | null {
+  const next = isCalled ? value + increment : value
+  if (next >= min && next <= max) return { value: next, isCalled: true }
+  return isCyclic ? { value: increment > 0n ? min : max, isCalled: true } : null
+}
+
+export function exhausted({ name, increment, min, max }: SequenceDefinition): SqlFailure {
+  const values = increment > 0n ? ['maximum', name, `${max}`] : ['minimum', name, `${min}`]
+  return new SqlFailure('SEQUENCE_EXHAUSTED', values)
+}
+
+export function isSameCounter(a: SequenceCounter, b: SequenceCounter | undefined): boolean {
+  return a.value === b?.value && a.isCalled === b.isCalled
+}
+
+/** Records a value as the most recently drawn one. */
+export function noteDrawn(drawn: Map<number, Integer>, oid: number, value: Integer): void {
+  drawn.delete(oid)
+  drawn.set(oid, value)
+}

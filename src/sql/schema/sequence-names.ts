@@ -1,0 +1,55 @@
+/** Sequence names as functions take and return them: as text, such as 'public."My table_id_seq"'. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { quoteIdentifier } from '../functions/postgres/strings.ts'
+import { parseObjectName } from '../parser/object-name.ts'
+import { shortened } from '../types/value.ts'
+import {
+  type Catalogue,
+  isTable,
+  liveColumns,
+  type NamespaceMember,
+  type TableDefinition,
+} from './definition.ts'
+import { matchName } from './name-match.ts'
+import { schemaName } from './namespace-names.ts'
+import type { SequenceDefinition } from './objects.ts'
+import { lookUpRelation, type NameResolution } from './resolver.ts'
+
+function relationNamed(resolution: NameResolution, text: string): NamespaceMember {
+  const found = lookUpRelation(resolution, parseObjectName(text))
+  if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [shortened(text)])
+  return found
+}
+
+export function sequenceNamed(resolution: NameResolution, text: string): SequenceDefinition {
+  const found = relationNamed(resolution, text)
+  if (found.kind === 'sequence') return found
+  throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a sequence', ''])
+}
+
+/** The sequences that the table's columns own. They are always in its namespace. */
+export function ownedSequences(
+  catalogue: Catalogue,
+  { namespace, oid }: TableDefinition,
+): readonly SequenceDefinition[] {
+  return catalogue
+    .membersOf(namespace)
+    .filter((member): member is SequenceDefinition => member.kind === 'sequence' && member.owner?.oid === oid)
+}
+
+/** The qualified name of the sequence that a column owns, or null. */
+export function serialSequenceName(
+  resolution: NameResolution,
+  tableName: string,
+  columnName: string,
+): string | null {
+  const { catalogue } = resolution
+  const table = relationNamed(resolution, tableName)
+  if (!isTable(table)) return null
+  const column = matchName(liveColumns(table), columnName, 'postgres')
+  if (column === null) throw new SqlFailure('COLUMN_NOT_FOUND', [shortened(columnName)])
+  const sequence = ownedSequences(catalogue, table).find(({ owner }) => owner?.column === column.id)
+  if (sequence === undefined) return null
+  return `${quoteIdentifier(schemaName(catalogue, sequence.namespace))}.${quoteIdentifier(sequence.name)}`
+}

@@ -1,0 +1,54 @@
+/** Arbiter inference: the primary key or unique index whose conflicts ON CONFLICT handles. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { bind, bindCondition } from '../expression/bind.ts'
+import { conjunctsOf } from '../expression/conditions.ts'
+import type { Expression } from '../expression/expression.ts'
+import { hoist } from '../expression/hoist.ts'
+import type { NameScope } from '../expression/scope.ts'
+import type { ConflictSyntax } from '../parser/syntax.ts'
+import { coversRows, isStored, testOfInputs } from '../planner/index-matching.ts'
+import { type IndexDefinition, primaryKeyName, type TableDefinition } from '../schema/definition.ts'
+import { matchName, namesClash } from '../schema/name-match.ts'
+import { namedColumns } from './plan-update-delete.ts'
+import { ANY_CONSTRAINT, PRIMARY_KEY } from './write-plan.ts'
+
+/** Throws SqlFailure if there is none. */
+export function arbiterOf(table: TableDefinition, syntax: ConflictSyntax, scope: NameScope): number {
+  const { columns, expressions, indexWhere, constraint, at } = syntax
+  const { inputs } = scope
+  const { dialect } = inputs.environment
+  // Until its backfill ends, an index can miss a conflicting row.
+  const unique = table.indexes.filter(({ isUnique, state }) => isUnique && state === 'ready')
+  if (constraint !== '') {
+    const key = { ...table, name: primaryKeyName(table) }
+    if (table.primaryKey.length > 0 && namesClash(key, { name: constraint, dialect })) return PRIMARY_KEY
+    const index = matchName(unique, constraint, dialect)
+    if (index !== null && (index.isConstraint === true || index.dialect !== 'postgres')) return index.id
+    throw dialect === 'postgres'
+      ? new SqlFailure('CONSTRAINT_NOT_FOUND', [constraint], at)
+      : new SqlFailure('NO_CONSTRAINT', [], at)
+  }
+  if (columns.length + expressions.length === 0) return ANY_CONSTRAINT
+  const ids = namedColumns(table, columns, dialect).map(({ id }) => id)
+  const taken: Expression[] = []
+  const keys = expressions.map((key) => hoist(bind(key, scope), taken))
+  const conditions = indexWhere === null ? [] : conjunctsOf(hoist(bindCondition(indexWhere, scope), taken))
+  const holds = testOfInputs(inputs, taken)
+  const hasKeys = (index: Pick<IndexDefinition, 'columns' | 'keys'>): boolean => {
+    const stored = index.keys?.flatMap(({ expression }) => expression ?? []) ?? []
+    return (
+      index.columns.every((id) => id === 0 || ids.includes(id)) &&
+      ids.every((id) => index.columns.includes(id)) &&
+      stored.every((own) => keys.some((key) => isStored(key, own, holds))) &&
+      keys.every((key) => stored.some((own) => isStored(key, own, holds)))
+    )
+  }
+  if (table.primaryKey.length > 0 && hasKeys({ columns: table.primaryKey })) return PRIMARY_KEY
+  const matching = unique.filter((index) => hasKeys(index) && coversRows(index, conditions, holds))
+  // An index of all rows finds every conflict that a partial one on the same keys does.
+  const index = matching.find(({ predicate }) => predicate === undefined) ?? matching[0]
+  if (index === undefined) throw new SqlFailure('NO_CONSTRAINT', [], at)
+  if (index.predicate === undefined || matching.length === 1) return index.id
+  throw new SqlFailure('NOT_SUPPORTED', ['ON CONFLICT that matches several partial indexes', ''], at)
+}
