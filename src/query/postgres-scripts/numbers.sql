@@ -91,3 +91,10 @@ FROM (VALUES (1), (1.5), (3.25), (1.50)) t (n);
 SELECT count(DISTINCT i) FROM (VALUES (interval '1 day'), ('24 hours')) t (i);
 --> count bigint
 --> 1
+SELECT percentile_cont(ARRAY[0.25, NULL, 1]) WITHIN GROUP (ORDER BY x), percentile_disc('{0.5}'::float8[]) WITHIN GROUP (ORDER BY x DESC)
+FROM generate_series(1, 4) x;
+--> percentile_cont double precision[] | percentile_disc integer[]
+--> {1.75,NULL,4} | {3}
+SELECT 100 ^ 0.5, 1e4 ^ 0.25, 0.0 ^ 0.5, (-8) ^ 3.0, 1.0001 ^ 100000, 1123459.25::real, mod(7::int2, '2'), '10:00'::time + '1 hour';
+--> ?column? numeric | ?column? numeric | ?column? numeric | ?column? numeric | ?column? numeric | float4 real | mod smallint | ?column? time without time zone
+--> 10.000000000000000 | 10.0000000000000000 | 0.0000000000000000 | -512.0000000000000000 | 22015.4560485521986457 | 1.1234592e+06 | 1 | 11:00:00

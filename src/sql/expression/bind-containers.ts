@@ -7,7 +7,7 @@ import { arrayOf } from '../functions/postgres/arrays.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { multidimensional } from '../types/postgres/array-text.ts'
-import { postgresTypeText } from '../types/postgres/builtin-types.ts'
+import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import type { RowType, SqlType } from '../types/sql-type.ts'
 import { unifyTypes } from './call.ts'
@@ -146,7 +146,9 @@ export function fieldAt(record: Expression, index: number): Expression {
 
 export function bindSubscript(binder: Binder, syntax: Of<'subscript'>): Expression {
   const { subscripts, assigned, at } = syntax
-  const operand = binder.bind(syntax.operand)
+  const given = binder.bind(syntax.operand)
+  const isVector = given.type.kind === 'embedding'
+  const operand = isVector ? coerce(given, asPostgresType(given.type), 'implicit', at) : given
   const { type } = operand
   if (type.kind === 'jsonb') return bindJsonbSubscript(binder, operand, syntax)
   if (type.kind !== 'array')

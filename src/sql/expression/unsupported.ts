@@ -35,6 +35,8 @@ const calls: ReadonlyMap<string, string> = new Map([
   ...'bit_count convert is_normalized normalize parse_ident timeofday to_ascii unistr'
     .split(' ')
     .map((name) => [name, ''] as const),
+  ['network', 'it returns a cidr; use address & netmask(address)'],
+  ['setseed', 'random() cannot be seeded'],
   ['vector_search', "use ORDER BY COSINE_DISTANCE(column, '[…]') LIMIT n to find the nearest rows"],
 ])
 

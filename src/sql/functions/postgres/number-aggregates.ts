@@ -15,9 +15,15 @@ import { asPostgresType, postgresTypeText } from '../../types/postgres/builtin-t
 import { isComparable, withoutModifiers } from '../../types/postgres/cast-rules.ts'
 import type { Decimal, Value } from '../../types/value.ts'
 import type { Aggregate, AggregateFunction, Collector } from '../aggregate.ts'
-import { defineAggregate } from '../aggregates.ts'
+import { aggregateFunctions, defineAggregate } from '../aggregates.ts'
 import { Extreme, Folded, Mean, SumOfDoubles, SumOfIntegers, SumOfIntervals } from '../collectors.ts'
 import { type ResultTypeRule, signature } from '../function.ts'
+import {
+  checkFraction,
+  continuousIntervalPercentile,
+  continuousPercentile,
+  discretePercentile,
+} from '../ordered-values.ts'
 import { Variance } from '../statistics.ts'
 import { checked } from './floats.ts'
 
@@ -145,6 +151,56 @@ function extreme(name: string, sign: 1 | -1): AggregateFunction {
   return defineAggregate(name, [signature('any -> first', extremeType)], () => () => new Extreme(sign, true))
 }
 
+/** One percentile for each element of the second argument. It requires sorted input. */
+class Percentiles implements Collector {
+  readonly #choose: (values: readonly Value[], fraction: number) => Value
+  readonly #values: Value[] = []
+  #fractions: readonly Value[] | null = null
+
+  constructor(choose: (values: readonly Value[], fraction: number) => Value) {
+    this.#choose = choose
+  }
+
+  add(value: Value, second: Value): void {
+    this.#fractions = second as readonly Value[] | null
+    this.#values.push(value)
+  }
+
+  result(): Value {
+    const choose = (fraction: Value): Value =>
+      fraction === null ? null : this.#choose(this.#values, checkFraction(fraction as number))
+    return this.#fractions?.map(choose) ?? null
+  }
+
+  get heldBytes(): number {
+    return 8 * this.#values.length
+  }
+}
+
+const SORTED = { dependsOnOrder: true, isOrderedSet: true }
+
+const percentiles: readonly AggregateFunction[] = [
+  ...aggregateFunctions.filter(({ names }) => names[0]?.startsWith('percentile_')),
+  defineAggregate(
+    'percentile_cont',
+    'double double[] -> double[]',
+    () => () => new Percentiles(continuousPercentile),
+    SORTED,
+  ),
+  defineAggregate(
+    'percentile_cont',
+    'interval double[] -> interval[]',
+    () => () => new Percentiles(continuousIntervalPercentile),
+    SORTED,
+  ),
+  defineAggregate(
+    'percentile_disc',
+    'anyelement double[] -> anyarray',
+    () => () => new Percentiles(discretePercentile),
+    SORTED,
+  ),
+]
+
 export const numberAggregates: readonly AggregateFunction[] = [
   defineAggregate(
     'sum',
@@ -152,6 +208,7 @@ export const numberAggregates: readonly AggregateFunction[] = [
     sumOf,
   ),
   defineAggregate('avg,mean', `${NUMBERS}, interval -> interval`, meanOf),
+  ...percentiles,
   extreme('max', 1),
   extreme('min', -1),
   variance('stddev,stddev_samp', 1, true),
