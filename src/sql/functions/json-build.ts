@@ -3,6 +3,7 @@
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { unquote } from '../types/json-tree.ts'
+import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { printValue } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { timestampText } from '../types/times.ts'
@@ -19,14 +20,14 @@ import {
   spanAtPath,
   spanAtStep,
 } from './json-text.ts'
+import { JsonWriter } from './postgres/json-values.ts'
 
 /** Numbers and booleans stay as they are, timestamps use ISO 8601, and everything else becomes a string. */
 export function jsonText(value: Value, type: SqlType): string {
   if (value === null) return 'null'
   switch (type.kind) {
     case 'json':
-    case 'jsonb':
-      return String(value)
+      return value as string
     case 'float':
     case 'double':
       return Number.isFinite(value) ? printValue(value, type) : JSON.stringify(printValue(value, type))
@@ -43,7 +44,9 @@ export function jsonText(value: Value, type: SqlType): string {
         timestampText(value as Integer, type.kind === 'datetime' ? '+00:00' : '').replace(' ', 'T'),
       )
     default:
-      return JSON.stringify(printValue(value, type))
+      return isPostgresOnly(type)
+        ? new JsonWriter('json').write(value, type)
+        : JSON.stringify(printValue(value, type))
   }
 }
 

@@ -74,17 +74,22 @@ export function jsonbOf(json: string): Jsonb {
     if (room < 0) throw new SqlFailure('NOT_SUPPORTED', ['a jsonb value with so many large exponents', ''])
     return scalar
   })
-  return new Jsonb(treeText(tree))
+  return new Jsonb(flat(treeText(tree), 'utf8'))
 }
 
 /** The key of any valid JSON text. As in PostgreSQL, an empty array at the top level sorts before the scalars. */
-export function jsonKey(json: string): string {
+function jsonKey(json: string): string {
   const tree = parseTree(json)
-  return Array.isArray(tree) && tree.length === 0 ? '\x00' : treeKey(tree)
+  return Array.isArray(tree) && tree.length === 0 ? '\x00' : flat(treeKey(tree), 'latin1')
+}
+
+/** A concatenated string keeps all its parts, which take many times the memory that is counted for it. */
+function flat(text: string, encoding: BufferEncoding): string {
+  return Buffer.from(text, encoding).toString(encoding)
 }
 
 /** The first byte orders null, strings, negative numbers, zero, positive numbers, false, true, arrays and objects. */
-export function treeKey(tree: JsonTree): string {
+function treeKey(tree: JsonTree): string {
   if (typeof tree === 'string') return scalarKey(tree)
   if (Array.isArray(tree)) {
     let key = `\x08${u32(tree.length)}`

@@ -67,7 +67,10 @@ function elementOf(family: string, signature: FunctionSignature, types: readonly
   }
   if (family === 'identical' && elements.length === 0) return { kind: 'unknown' }
   const common = postgresCommonType(elements, isSameType)
-  if (common === null || family === 'compatible') return common
+  if (common === null) return null
+  // A literal may not fit the modifiers of the other arguments, so the result must not claim them.
+  if (family === 'compatible')
+    return types.some(({ kind }) => kind === 'unknown') ? withoutModifiers(common) : common
   return elements.every((type) => isSameType(withoutModifiers(type), withoutModifiers(common)))
     ? common
     : null
