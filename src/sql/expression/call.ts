@@ -43,7 +43,7 @@ import type { Expression } from './expression.ts'
 import { assume, type StatementInputs, typeOfDecimal } from './inputs.ts'
 import { comparable } from './json-operands.ts'
 import { comparedOperands } from './postgres-comparison.ts'
-import { withZone } from './session-zone.ts'
+import { asElapsedTime, withZone } from './session-zone.ts'
 import { refuseUnsupportedFunction } from './unsupported.ts'
 
 const REAL: readonly TypeKind[] = ['decimal', 'float', 'double']
@@ -151,7 +151,10 @@ export function callOf(
   const cast = castArguments(signature, args, callee.name, at, inputs)
   const type = resultOf(signature, cast, inputs)
   const call = { kind: 'call', type, function: callee.number, args: cast, at } as const
-  return withZone(call, inputs.environment.timeZone, (argument) => constantOf(cast[argument], inputs))
+  return (
+    asElapsedTime(call, inputs) ??
+    withZone(call, inputs.environment.timeZone, (argument) => constantOf(cast[argument], inputs))
+  )
 }
 
 export function resultOf(

@@ -1,13 +1,18 @@
 /** Binding of calls that depend on a time zone (functions/postgres/zoned.ts). */
 
+import { SqlFailure } from '../errors/failure.ts'
 import type { ConstantArgument } from '../functions/function.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
+import { ZONELESS_OPERATORS } from '../functions/postgres/time-arithmetic.ts'
 import { zoneRuleOf } from '../functions/postgres/zoned.ts'
 import { usesTimeZone } from '../types/postgres/cast-value.ts'
+import { readPostgresInterval } from '../types/postgres/interval-input.ts'
 import { findFixedZone, sessionZone } from '../types/postgres/time-zone.ts'
+import type { Interval, Value } from '../types/value.ts'
 import { castInZone, TEXT } from './coerce.ts'
 import type { CallExpression, Expression } from './expression.ts'
+import { assume, type StatementInputs } from './inputs.ts'
 
 /** Completes a resolved call: it gets the session's zone if it needs it, and the number for its kind of zone. */
 export function withZone(
@@ -27,6 +32,27 @@ export function withZone(
   const zone: Expression = { kind: 'constant', type: TEXT, value }
   const number = sessionZone(value).isFixed ? rule.fixed : rule.named
   return { ...call, function: number, args: [...call.args, zone] }
+}
+
+/** Adding hours, minutes and seconds gives the same instant in every zone. Returns null for any other call. */
+export function asElapsedTime(call: CallExpression, inputs: StatementInputs): CallExpression | null {
+  const zoneless = ZONELESS_OPERATORS.get(call.function)
+  if (zoneless === undefined) return null
+  const interval = call.args.find(({ type }) => type.kind === 'interval')
+  const given = interval?.kind === 'call' && CASTS.has(interval.function) ? interval.args[0] : interval
+  if (given?.kind !== 'value' || given.isOuter === true) return null
+  return assume(inputs, given.index, isElapsedTime) === true ? { ...call, function: zoneless } : null
+}
+
+function isElapsedTime(value: Value): boolean {
+  try {
+    const interval = typeof value === 'string' ? readPostgresInterval(value) : (value as Interval | null)
+    return interval === null || (interval.months === 0 && interval.days === 0)
+  } catch (error) {
+    // The cast reports the error if it is reached.
+    if (error instanceof SqlFailure) return false
+    throw error
+  }
 }
 
 function takesSessionZone(call: CallExpression): boolean {

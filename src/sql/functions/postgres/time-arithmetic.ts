@@ -166,6 +166,13 @@ const timePlusDate = strict((time: number, date: number) => addTime(date, time))
 const subtractIntervals = strict((a: Interval, b: Interval) => sum(a, negated(b)))
 const factorTimes = intervalResult((factor: number, interval: Interval) => multiplied(interval, factor))
 
+/** For each operator on a timestamptz and an interval: the one for a timestamp, which needs no time zone. */
+export const ZONELESS_OPERATORS: ReadonlyMap<number, number> = new Map([
+  [1500, 1503],
+  [1501, 1504],
+  [1502, 1505],
+])
+
 export const timeArithmetic: readonly SqlFunction[] = [
   ...defineZoned([1500, 1600], '+', 'datetime interval -> datetime', strict(addIn), SLOW),
   ...defineZoned([1501, 1601], '+', 'interval datetime -> datetime', addFlipped, SLOW),

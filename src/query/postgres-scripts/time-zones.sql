@@ -1,0 +1,84 @@
+-- P4: columns, and the session's time zone.
+CREATE TABLE moments (t timestamptz PRIMARY KEY, d date, rounded timestamp(0), span interval);
+CREATE INDEX moments_d ON moments (d);
+INSERT INTO moments VALUES ('infinity', 'infinity', 'infinity', '1 day'), ('-infinity', '-infinity', '-infinity', NULL), ('2026-01-01 10:00 Europe/Berlin', '2026-01-01', '2026-01-01 10:00:00.7+05', '1 mon');
+--> INSERT 0 3
+SELECT * FROM moments ORDER BY t;
+--> t timestamp with time zone | d date | rounded timestamp(0) without time zone | span interval
+--> -infinity | -infinity | -infinity | NULL
+--> 2026-01-01 09:00:00+00 | 2026-01-01 | 2026-01-01 10:00:01 | 1 mon
+--> infinity | infinity | infinity | 1 day
+SELECT d FROM moments WHERE d > '2026-01-01' OR d < '0001-01-01' ORDER BY d;
+--> d date
+--> -infinity
+--> infinity
+UPDATE moments SET rounded = date_trunc('month', t + span) AT TIME ZONE 'utc' WHERE t > '2000-01-01';
+--> UPDATE 2
+SELECT rounded FROM moments WHERE rounded > now() - interval '1000 years' ORDER BY 1;
+--> rounded timestamp(0) without time zone
+--> 2026-02-01 00:00:00
+--> infinity
+UPDATE moments SET rounded = t AT TIME ZONE 'Europe/Berlin';
+--> refused
+CREATE TABLE imported (id int PRIMARY KEY, raw text, t timestamptz);
+INSERT INTO imported (id, raw) VALUES (1, '2026-01-01 10:00 PST'), (2, '2026-01-01 10:00 Asia/Tokyo');
+--> INSERT 0 2
+SELECT raw::timestamptz FROM imported ORDER BY id;
+--> raw timestamp with time zone
+--> 2026-01-01 18:00:00+00
+--> 2026-01-01 01:00:00+00
+UPDATE imported SET t = raw::timestamptz WHERE id = 1;
+--> UPDATE 1
+UPDATE imported SET t = raw::timestamptz WHERE id = 2;
+--> refused
+
+-- A default uses the zone of the session that inserts. The two zones are 25 hours apart, so their dates always differ.
+SET TIME ZONE 'Pacific/Kiritimati';
+CREATE TABLE logged (id int PRIMARY KEY, t timestamptz DEFAULT now(), local timestamp DEFAULT CURRENT_TIMESTAMP, d date DEFAULT now(), today date DEFAULT CURRENT_DATE, utc timestamp DEFAULT (now() AT TIME ZONE 'utc'), due timestamptz DEFAULT now() + interval '1 day', note text);
+INSERT INTO logged (id) VALUES (1);
+--> INSERT 0 1
+SET TIME ZONE 'Pacific/Pago_Pago';
+INSERT INTO logged (id) VALUES (2);
+--> INSERT 0 1
+SET TIME ZONE 'UTC';
+INSERT INTO logged (id) VALUES (3);
+--> INSERT 0 1
+SET TIME ZONE -3;
+INSERT INTO logged (id, local) VALUES (4, DEFAULT);
+--> INSERT 0 1
+SELECT id, local - utc AS ahead, d = local::date AS a, today = d AS b, due - t AS c FROM logged ORDER BY id;
+--> id integer | ahead interval | a boolean | b boolean | c interval
+--> 1 | 14:00:00 | t | t | 1 day
+--> 2 | -11:00:00 | t | t | 1 day
+--> 3 | 00:00:00 | t | t | 1 day
+--> 4 | -03:00:00 | t | t | 1 day
+
+-- Common writes work in a named zone.
+SET TIME ZONE 'America/New_York';
+INSERT INTO logged (id, t, local, d) VALUES (5, '2026-03-07 12:00', now(), now()), (6, '2026-11-01 01:30', '2026-01-01', current_date);
+--> INSERT 0 2
+UPDATE logged SET local = now(), due = now() - interval '1 month', note = concat(note, id) || id WHERE t > '2026-03-07' AND id >= 5;
+--> UPDATE 2
+INSERT INTO logged (id, t) VALUES (5, '2026-03-07 12:00') ON CONFLICT (id) DO UPDATE SET t = excluded.t, local = now() RETURNING t, note;
+--> t timestamp with time zone | note text
+--> 2026-03-07 12:00:00-05 | 55
+DELETE FROM logged WHERE t < now() - interval '500 years';
+--> DELETE 0
+SELECT t, t + interval '1 day' AS a, t + interval '24 hours' AS b, date_trunc('day', t) AS c, t::date AS d, extract(timezone_hour FROM t) AS e, to_char(t, 'HH24 TZ OF') AS f, concat(t) AS g FROM logged WHERE id >= 5 ORDER BY id;
+--> t timestamp with time zone | a timestamp with time zone | b timestamp with time zone | c timestamp with time zone | d date | e numeric | f text | g text
+--> 2026-03-07 12:00:00-05 | 2026-03-08 12:00:00-04 | 2026-03-08 13:00:00-04 | 2026-03-07 00:00:00-05 | 2026-03-07 | -5 | 12 EST -05 | 2026-03-07 12:00:00-05
+--> 2026-11-01 01:30:00-05 | 2026-11-02 01:30:00-05 | 2026-11-02 01:30:00-05 | 2026-11-01 00:00:00-04 | 2026-11-01 | -5 | 01 EST -05 | 2026-11-01 01:30:00-05
+UPDATE logged SET due = t + interval '90 minutes' WHERE id = 6 RETURNING due;
+--> due timestamp with time zone
+--> 2026-11-01 03:00:00-05
+UPDATE logged SET d = t;
+--> refused
+
+-- With a fixed offset, replicas can convert each row.
+SET TIME ZONE INTERVAL '+05:30' HOUR TO MINUTE;
+UPDATE logged SET local = t, note = to_char(t, 'HH24:MI OF') WHERE id >= 5;
+--> UPDATE 2
+SELECT t, local, note FROM logged WHERE id >= 5 ORDER BY id;
+--> t timestamp with time zone | local timestamp without time zone | note text
+--> 2026-03-07 22:30:00+05:30 | 2026-03-07 22:30:00 | 22:30 +05:30
+--> 2026-11-01 12:00:00+05:30 | 2026-11-01 12:00:00 | 12:00 +05:30
