@@ -260,6 +260,7 @@ export class RequestRun {
     const step = this.#current
     const { session, control } = this.#scope
     control.endStatement()
+    if (step.length > 1) session.isInCommand = false
     const { isReplay = false, isLost = false } = this.#record ?? {}
     this.#isReplay ||= isReplay
     if (isLost) {
@@ -314,7 +315,9 @@ export class RequestRun {
     const isKept = step.at(-1)?.statement.kind === 'commit'
     this.#attempt((actor, done) => {
       const begin = step[0]?.statement
-      if (begin?.kind === 'begin') changeSettings(this.#scope.session, begin.modes ?? [])
+      const { session } = this.#scope
+      if (begin?.kind === 'begin' && !session.isInCommand) changeSettings(session, begin.modes ?? [])
+      session.isInCommand = true
       const calls = inner.map((parsed, index) =>
         atStatement(index, () => this.#call(this.#authorize(parsed, actor, this.#namespace), parsed)),
       )

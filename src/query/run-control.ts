@@ -39,7 +39,7 @@ export class RunControl {
   }
 
   get mustPause(): boolean {
-    return this.sleepMs > 0 || this.output?.isFull === true
+    return this.sleepMs > 0 || this.output?.isFull === true || this.failure !== null
   }
 
   cancel(failure: SqlFailure): void {

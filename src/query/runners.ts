@@ -69,6 +69,7 @@ const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
 export interface Runners {
   readonly statements: ReadonlyMap<StatementKind, RunStatement>
   readonly transaction: RunTransaction
+  readonly reads: SqlReads
 }
 
 export function makeRunners(host: QueryHost): Runners {
@@ -92,5 +93,6 @@ export function makeRunners(host: QueryHost): Runners {
       ...bindRunners(host, liveRunners),
     ]),
     transaction: writes.transaction,
+    reads,
   }
 }

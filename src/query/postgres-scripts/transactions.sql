@@ -26,10 +26,7 @@ SELECT * FROM t;
 --> 2 | 7
 --> 4 | 4
 BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY; SELECT * FROM t; SELECT count(*) FROM t; COMMIT;
-START TRANSACTION; CREATE TABLE u (at timestamptz PRIMARY KEY); END;
-SELECT set_config('app.began', now()::text, true), pg_sleep(0.002); INSERT INTO u VALUES (now()) RETURNING at::text = current_setting('app.began') AS same;
---> same boolean
---> t
+START TRANSACTION; CREATE TABLE u (id serial, n int); END;
 
 -- An error between BEGIN and COMMIT leaves a failed transaction.
 BEGIN; INSERT INTO t VALUES (5, 5); INSERT INTO t VALUES (5, 5); COMMIT;
@@ -64,6 +61,8 @@ INSERT INTO t VALUES (7, 7); CREATE TABLE v (id int);
 INSERT INTO t VALUES (7, 7); COMMIT; DROP TABLE u; DROP TABLE t;
 --> refused
 INSERT INTO t VALUES (7, 7); SELECT * FROM t a, t b;
+--> refused
+INSERT INTO t VALUES (7, 7); SELECT set_config('app.n', '8', true); UPDATE t SET n = current_setting('app.n')::int;
 --> refused
 BEGIN; SAVEPOINT a; COMMIT;
 --> refused

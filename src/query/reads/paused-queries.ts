@@ -8,6 +8,9 @@ import type { Clock } from '../../lib/clock.ts'
 /** A client that reads its rows promptly stays below this, and is never ended for another query's sake. */
 const GRACE_MS = 1_000
 
+/** Each snapshot makes opening the next one slower, and its scan holds a block that is not counted. */
+const SNAPSHOTS_MAX = 1_000
+
 export interface PausedQuery {
   readonly hasSnapshot: boolean
   readonly heldBytes: number
@@ -18,27 +21,43 @@ export interface PausedQuery {
 }
 
 export class PausedQueries {
-  /** In the order in which they paused. */
-  readonly queries = new Set<PausedQuery>()
+  /** Both are in the order in which the queries paused. */
+  readonly #all = new Set<PausedQuery>()
+  readonly #withSnapshot = new Set<PausedQuery>()
   readonly #clock: Clock
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
+  /** It may end any query, including this one. */
+  add(query: PausedQuery): void {
+    this.#all.add(query)
+    if (query.hasSnapshot) this.#withSnapshot.add(query)
+    if (this.#withSnapshot.size > SNAPSHOTS_MAX) this.freeSnapshot()
+  }
+
+  delete(query: PausedQuery): void {
+    this.#all.delete(query)
+    this.#withSnapshot.delete(query)
+  }
+
   /** Ends a query that has a snapshot. Returns false if there is none. */
   readonly freeSnapshot = (): boolean => {
     const nowMs = this.#clock.monotonicMs()
-    const query = [...this.queries].find((each) => each.hasSnapshot && each.pausedMs(nowMs) >= GRACE_MS)
-    query?.evict()
-    return query !== undefined
+    for (const query of this.#withSnapshot) {
+      if (query.pausedMs(nowMs) < GRACE_MS) continue
+      query.evict()
+      return true
+    }
+    return false
   }
 
   /** Ends the query that holds the most memory. Returns false if none holds any. */
   readonly freeMemory = (): boolean => {
     const nowMs = this.#clock.monotonicMs()
     let largest: PausedQuery | null = null
-    for (const query of this.queries)
+    for (const query of this.#all)
       if (query.heldBytes > (largest?.heldBytes ?? 0) && query.pausedMs(nowMs) >= GRACE_MS) largest = query
     largest?.evict()
     return largest !== null

@@ -129,7 +129,6 @@ export class QueryTask implements Task, PausedQuery {
     this.#pausedAtMs ??= nowMs
     if (this.hasSnapshot && nowMs - this.#pausedAtMs >= limits.sqlPausedMs)
       return new SqlFailure('SNAPSHOT_TOO_OLD')
-    this.#paused.queries.add(this)
     control.pause(this.#ready)
     const untilMs = Math.min(
       nowMs < this.#sleepsUntilMs ? this.#sleepsUntilMs : Infinity,
@@ -137,6 +136,7 @@ export class QueryTask implements Task, PausedQuery {
     )
     this.#timer?.cancel()
     this.#timer = this.#host.clock.setTimer(Math.min(PAUSE_CHECK_MS, untilMs - nowMs), this.#ready)
+    this.#paused.add(this)
     return 'waiting'
   }
 
@@ -144,7 +144,7 @@ export class QueryTask implements Task, PausedQuery {
     if (this.#pausedAtMs === null) return
     this.#earlierPausesMs = this.pausedMs(nowMs)
     this.#pausedAtMs = null
-    this.#paused.queries.delete(this)
+    this.#paused.delete(this)
     this.#timer?.cancel()
   }
 

@@ -62,15 +62,15 @@ export interface SearchedState {
 
 export class SqlReads {
   readonly memory: QueryMemoryPool
+  readonly paused: PausedQueries
   /** For queries that generate ids. */
   readonly ids: NodeIds
   readonly #host: QueryHost
-  readonly #paused: PausedQueries
 
   constructor(host: QueryHost) {
     this.#host = host
-    this.#paused = new PausedQueries(host.clock)
-    this.memory = new QueryMemoryPool(this.#paused.freeMemory)
+    this.paused = new PausedQueries(host.clock)
+    this.memory = new QueryMemoryPool(this.paused.freeMemory)
     this.ids = new NodeIds(host.group)
   }
 
@@ -104,7 +104,7 @@ export class SqlReads {
 
   /** Runs in time slices on data that is already in memory. */
   run(caller: QueryCaller, begin: () => QueryExecution, done: (outcome: SqlReadOutcome) => void): void {
-    new QueryTask(this.#host, this.#paused, caller, false, (error) =>
+    new QueryTask(this.#host, this.paused, caller, false, (error) =>
       done(error === null ? { kind: 'done' } : { kind: 'error', error: this.#errorOf(error) }),
     ).start(begin)
   }
@@ -116,6 +116,7 @@ export class SqlReads {
     let work: QueryExecution
     let outcome: ReturnType<QueryExecution['step']>
     try {
+      if (caller.control?.failure != null) throw caller.control.failure
       work = begin()
       outcome = work.step(new WeighedSlice(AT_ONCE_BYTES))
     } catch (error) {
@@ -216,14 +217,14 @@ export class SqlReads {
       )
     }
     group.snapshot(
-      { ...caller.options, isProtected: true, barrier, makeRoom: this.#paused.freeSnapshot },
+      { ...caller.options, isProtected: true, barrier, makeRoom: this.paused.freeSnapshot },
       (snapshot) => {
         if (typeof snapshot === 'string') return done(refusedWith(snapshot))
         if (!tables.every((table) => isCurrent(table, group.state.tables.catalogue))) {
           snapshot.release()
           return done({ kind: 'again' })
         }
-        new QueryTask(this.#host, this.#paused, caller, true, (failure) => {
+        new QueryTask(this.#host, this.paused, caller, true, (failure) => {
           snapshot.release()
           if (failure === null) done({ kind: 'done' })
           else if (errorCode(failure) === 'GONE' && !wasEvicted) this.#attempt(read, true)

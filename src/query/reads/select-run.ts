@@ -12,6 +12,7 @@ import { QueryPipeline } from '../../sql/executor/pipeline/pipeline.ts'
 import { ResultSink } from '../../sql/executor/pipeline/result-sink.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { QueryPlan, TableQuery } from '../../sql/planner/plan.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import { isUnchanged } from '../actor.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
@@ -33,6 +34,11 @@ export class SelectRun {
   readonly frame: EvalFrame
   /** Set it before the run starts, to count the rows of each node. */
   counts: Execution['counts'] = null
+  /**
+   * Set it before the run starts if any schema change can alter the meaning of the query, as a new table earlier on the
+   * search path does. The query is then planned again if the read barrier has brought a newer schema.
+   */
+  schema: { readonly catalogue: Catalogue } | null = null
   readonly #compiled: CompiledPlan
   readonly #memory: QueryMemory
   readonly #batchMemory: QueryMemory
@@ -142,6 +148,11 @@ export class SelectRun {
   /** Each attempt gets a new result, so that no output of a failed attempt is returned. */
   #begin(): ResultSink {
     const { columns } = this.plan
+    const { catalogue, control } = this.call
+    if (this.schema !== null && this.schema.catalogue !== catalogue && !control.hasRecentSchema) {
+      control.hasRecentSchema = true
+      throw new SqlFailure('SCHEMA_CHANGES')
+    }
     this.#release()
     this.counts?.clear()
     const sink = this.call.rows(columns)
@@ -171,7 +182,9 @@ export class SelectRun {
     this.#release()
     this.#planMemory.release()
     const failure = outcome.kind === 'error' && outcome.error.kind === 'sql' ? outcome.error.failure : null
-    if (failure?.code === 'PRIVILEGES_CHANGED' && this.resultRows === 0) return { kind: 'again' }
+    const isOutdated =
+      failure?.code === 'SCHEMA_CHANGES' || (failure?.code === 'PRIVILEGES_CHANGED' && this.resultRows === 0)
+    if (isOutdated) return { kind: 'again' }
     if (outcome.kind !== 'done') return outcome
     const sink = must(this.#sink, 'result sink')
     return {

@@ -5,7 +5,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { RowSource } from '../../sql/executor/operators/row-source.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
-import { evaluateHoisted } from '../../sql/expression/hoist.ts'
+import { evaluateHoisted, isFrozen } from '../../sql/expression/hoist.ts'
 import { fitsTableSize } from '../../sql/planner/access-path.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
 import { planSelect } from '../../sql/planner/select.ts'
@@ -86,6 +86,7 @@ export function executeSelect(
   run: SelectRun,
   done: (outcome: StatementOutcome) => void,
 ): void {
+  if (run.call.environment.dialect === 'postgres') run.schema = host.group.state.tables
   const failure = run.holdPlan()
   if (failure !== null) return done({ kind: 'error', error: { kind: 'sql', failure } })
   if (!run.plan.isVolatile) return readSource(host, reads, run, done)
@@ -147,7 +148,9 @@ function readTables(
     return reads.pinnedTables(call, stored, begin, end)
   }
   const begin = (): void => reads.run(call, () => over((table) => systemSource(table, host, call, null)), end)
-  if (tables.length === 0) begin()
+  // The functions that only the gateway has may read the schema.
+  const readsSchema = run.schema !== null && !run.plan.taken.every(isFrozen)
+  if (tables.length === 0 && !readsSchema) begin()
   else reads.confirm(call.options, (error) => (error === null ? begin() : end({ kind: 'error', error })))
 }
 

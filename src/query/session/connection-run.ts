@@ -15,6 +15,7 @@ import { RunControl } from '../run-control.ts'
 import { StepLoop } from '../step-loop.ts'
 import { commandOf, tagOf } from './command-tags.ts'
 import type { ConnectionState } from './connection-state.ts'
+import { HeldResults } from './held-results.ts'
 import { reportOf, unresolvedReport, warning } from './reports.ts'
 import { ResultBuffer } from './result-buffer.ts'
 import { changeSettings } from './statements.ts'
@@ -69,6 +70,7 @@ export class ConnectionRun implements StatementRun {
   #error: ErrorReport | null = null
   /** The revision of the account that was allowed to read the waiting results. */
   #revision: number | undefined
+  #held: HeldResults | null = null
   #workMs = 0
 
   constructor(
@@ -114,7 +116,8 @@ export class ConnectionRun implements StatementRun {
 
   skip(): void {
     if (this.#isEnded) return
-    this.#results.pop()
+    const skipped = this.#results.pop()
+    if (skipped !== undefined) skipped.isDropped = true
     if (this.#running > 0 && this.#control.output !== null) {
       this.#isSkipping = true
       this.#control.cancel(new SqlFailure('CANCELED'))
@@ -134,6 +137,7 @@ export class ConnectionRun implements StatementRun {
   drop(): void {
     this.#isEnded = true
     this.#state.runs.delete(this)
+    this.#dropResults()
     if (this.#running > 0) this.#control.cancel(new SqlFailure('CANCELED'))
   }
 
@@ -147,11 +151,12 @@ export class ConnectionRun implements StatementRun {
     if (this.#isEnded) return
     try {
       while (this.#results.at(-1)?.flush() === true) this.#results.pop()
+      if (this.#results.length === 0) this.#release()
+      else if (this.#running === 0) this.#held ??= this.#holdResults()
     } catch (error) {
-      const report = reportOf(errorOf(this.#state.host, error))
-      this.#control.cancel(new SqlFailure('CANCELED'))
-      this.#failWith(this.#isChange ? unresolvedReport(report, true) : report)
+      this.#loseResults(error)
     }
+    if (this.#isEnded) return
     if (this.#error !== null) {
       if (!this.#output.isFull) this.#finish()
       return
@@ -166,6 +171,26 @@ export class ConnectionRun implements StatementRun {
       this.#fail(errorOf(this.#state.host, error), parsed.source)
       this.#steps.next()
     }
+  }
+
+  /** Q11: rows that outlast their statement count as the memory of a paused query. Throws SqlFailure. */
+  #holdResults(): HeldResults {
+    const { host, runners } = this.#state
+    const bytes = this.#results.reduce((sum, result) => sum + result.bytes, 0)
+    return new HeldResults(runners.reads, host.clock.monotonicMs(), bytes, () =>
+      this.#loseResults(new SqlFailure('SNAPSHOT_TOO_OLD')),
+    )
+  }
+
+  #release(): void {
+    this.#held?.release()
+    this.#held = null
+  }
+
+  #loseResults(thrown: unknown): void {
+    const report = reportOf(errorOf(this.#state.host, thrown))
+    this.#control.cancel(new SqlFailure('CANCELED'))
+    this.#failWith(this.#isChange ? unresolvedReport(report, true) : report)
   }
 
   #step(parsed: ConnectionStatement): void {
@@ -238,12 +263,12 @@ export class ConnectionRun implements StatementRun {
 
   readonly #openSink = (columns: readonly ResultColumn[]): RowSink => {
     if (this.#control.output === null) return new ResultBuffer(this.#output, columns, -1, false)
-    if (this.#control.failure !== null) throw this.#control.failure
-    // The query has started again, on a new snapshot or with a new plan.
-    if (this.#results[0]?.hasBegun === true) throw new SqlFailure('SNAPSHOT_TOO_OLD')
-    this.#revision = actorOf(this.#state.options.principal)?.revision
     const sink = new ResultBuffer(this.#output, columns, this.#at, true)
-    this.#results = [sink]
+    // The query has started again, on a new snapshot or with a new plan, and must not repeat its rows.
+    if (this.#results[0]?.hasBegun === true) this.#abandon(new SqlFailure('SNAPSHOT_TOO_OLD'))
+    sink.isDropped = this.#error !== null || this.#isSkipping || this.#isEnded
+    if (!sink.isDropped) this.#results = [sink]
+    this.#revision = actorOf(this.#state.options.principal)?.revision
     return sink
   }
 
@@ -253,7 +278,7 @@ export class ConnectionRun implements StatementRun {
     this.#running = 0
     this.#at += count
     this.#workMs += workMs
-    if (this.#isEnded || this.#error !== null) return
+    if (this.#isEnded || this.#error !== null) return this.#steps.next()
     if (this.#isSkipping) {
       this.#isSkipping = false
       this.#control.reset()
@@ -293,7 +318,13 @@ export class ConnectionRun implements StatementRun {
 
   #failWith(report: ErrorReport): void {
     this.#error ??= report
+    this.#dropResults()
+  }
+
+  #dropResults(): void {
+    for (const result of this.#results) result.isDropped = true
     this.#results = []
+    this.#release()
   }
 
   #finish(): void {

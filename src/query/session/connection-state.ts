@@ -29,14 +29,14 @@ export class ConnectionState {
   status: SqlConnection['status'] = 'idle'
   /** The transaction must see one snapshot, and has already used it. */
   hasSnapshot = false
-  readonly #runners: Runners
+  readonly runners: Runners
   readonly #client: SqlConnectionOptions
 
   constructor(host: QueryHost, runners: Runners, client: SqlConnectionOptions, session: SessionState) {
     this.host = host
     this.session = session
     this.options = executeOptionsOf(client)
-    this.#runners = runners
+    this.runners = runners
     this.#client = client
   }
 
@@ -73,7 +73,7 @@ export class ConnectionState {
       rows,
     }
     const scope = { session: this.session, control, describe }
-    new RequestRun(this.host, this.#runners, request, this.options, statements, done, scope).begin()
+    new RequestRun(this.host, this.runners, request, this.options, statements, done, scope).begin()
   }
 }
 

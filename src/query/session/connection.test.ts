@@ -239,6 +239,39 @@ test('P17: a paused query ends when others need its memory, or after ten minutes
   assert.equal(await finish(must(paused.at(-1), 'query')), '72000')
 })
 
+test('a query whose snapshot is evicted never sends a row twice', async (t) => {
+  const { node, connection } = await open()
+  await run(connection, 'INSERT INTO t SELECT generate_series(1001, 5000)')
+  const pin = t.mock.method(node.executor.store, 'pin')
+  const { output, handle } = start(connection, 'SELECT id FROM t', 1)
+  await until(() => output.isFull)
+  pin.mock.calls[0]?.result?.release()
+  output.limit = Number.POSITIVE_INFINITY
+  handle.resume()
+  assert.equal(await outcomeOf(output), '72000')
+  assert.deepEqual(output.rows.at(-1), [`${output.rows.length}`])
+})
+
+test('P17: finished results that wait for their clients count toward the memory of the node', async () => {
+  let nowMs = 0
+  const { connection } = await open(new SqlNode({ clock: { ...realClock, monotonicMs: () => nowMs } }))
+  const text = "DELETE FROM t WHERE id = 1; SELECT repeat('x', 1000000) FROM generate_series(1, 60)"
+  const waiting: ReturnType<typeof start>[] = []
+  for (let count = 0; count < 5; count++) {
+    const started = start(connection, text, 1)
+    waiting.push(started)
+    await until(() => started.output.isFull)
+    nowMs += 2_000
+  }
+  for (const { output, handle } of waiting) {
+    output.limit = Number.POSITIVE_INFINITY
+    output.row = () => 0
+    handle.resume()
+  }
+  const codes = await Promise.all(waiting.map(async ({ output }) => (await output.ended)?.code))
+  assert.deepEqual(codes, ['08007', undefined, undefined, undefined, undefined])
+})
+
 test('reads can be canceled or time out, also while they sleep', async () => {
   const { node, connection } = await open(new SqlNode({ clock: realClock }))
   for (const text of ['SELECT pg_sleep(1000)', 'SELECT count(*) FROM t a, t b, t c, t d']) {

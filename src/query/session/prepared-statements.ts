@@ -12,6 +12,7 @@ import { ResultType } from './result-type.ts'
 
 const STATEMENT_BYTES = 512
 const TYPE_BYTES = 64
+const UNNAMED_BYTES = 32 * 1024
 /** The total length of the texts whose syntax trees a node keeps. A tree can take 80 bytes for each character. */
 const KEPT_LENGTH = 1024 * 1024
 
@@ -78,7 +79,8 @@ export class PreparedStatements {
         'sqlPreparedBytes',
       ])
     // The unnamed statement is how most drivers run every query, so other connections must not be able to block it.
-    if (name !== '' && totals.bytes + bytes > limits.sqlAllPreparedBytes)
+    const isExempt = name === '' && bytes <= UNNAMED_BYTES
+    if (!isExempt && totals.bytes + bytes > limits.sqlAllPreparedBytes)
       throw new SqlFailure('PREPARED_TOO_LARGE', [
         'node',
         `${limits.sqlAllPreparedBytes}`,

@@ -16,6 +16,10 @@ export class ResultBuffer implements RowSink {
   tag: string | null = null
   /** Whether the output has been given the columns, after which the statement cannot start again. */
   hasBegun = false
+  /** The memory of the rows that were buffered. */
+  bytes = 0
+  /** The client no longer wants the result. The output may say so while it is being given a row. */
+  isDropped = false
   readonly #output: RunOutput
   readonly #columns: readonly DescribedColumn[] | null
   #rows: (readonly Value[])[] | null = null
@@ -37,7 +41,9 @@ export class ResultBuffer implements RowSink {
     if (this.isStreaming && this.#rows === null && this.#begin()) return this.#output.row(row)
     this.#rows ??= []
     this.#rows.push([...row])
-    return row.reduce<number>((bytes, value) => bytes + VALUE_BYTES + extentOf(value), 0)
+    const bytes = row.reduce<number>((sum, value) => sum + VALUE_BYTES + extentOf(value), 0)
+    this.bytes += bytes
+    return bytes
   }
 
   /** Passes on as much as the output takes. Returns whether that was all, including the tag. May throw SqlFailure. */
@@ -60,6 +66,7 @@ export class ResultBuffer implements RowSink {
   /** Returns whether the output has room. */
   #begin(): boolean {
     const output = this.#output
+    if (this.isDropped) return false
     if (!this.hasBegun && !output.isFull) {
       this.hasBegun = true
       if (this.#columns !== null) output.begin(this.#columns, this.index)

@@ -43,6 +43,8 @@ export class SessionState implements SqlSession {
   readonly sequenceValues = new Map<number, Integer>()
   /** The log time for NOW() in a transaction that runs in several steps; otherwise null. */
   transactionMs: number | null = null
+  /** The statements of one command are all planned before any runs, so none could see a change of the settings. */
+  isInCommand = false
   readonly #principal: Principal
   /** The maps are never changed, so that they can share their contents and be compared by identity. */
   #values = NO_VALUES
@@ -149,6 +151,11 @@ export class SessionState implements SqlSession {
   }
 
   set(name: string, value: string | null, isLocal: boolean): void {
+    if (this.isInCommand)
+      throw new SqlFailure('NOT_SUPPORTED', [
+        'set_config() at this point of a transaction',
+        'use SET at the start of the transaction',
+      ])
     const key = name.toLowerCase()
     const spec = SETTINGS.get(key)
     if (spec === undefined && !isCustomSetting(key)) throw new SqlFailure('UNKNOWN_SETTING', [name])
@@ -189,6 +196,7 @@ export class SessionState implements SqlSession {
     this.#afterCommit = this.#values
     this.#afterRollback = this.#values
     this.transactionMs = null
+    this.isInCommand = false
   }
 
   /** A transaction keeps the defaults that it started with. */

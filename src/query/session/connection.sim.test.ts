@@ -1,0 +1,117 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ROOT } from '../../api/execute.ts'
+import type { SqlConnection, StatementRun } from '../../api/sql-connection.ts'
+import { must } from '../../lib/assert.ts'
+import type { ErrorReport } from '../../sql/errors/error-report.ts'
+import type { Machine } from '../../testing/node-sim/machine.ts'
+import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
+import { connectionOptions, RecordedOutput } from '../../testing/postgres/local-session.ts'
+
+class Client {
+  readonly connection: SqlConnection
+  readonly #cluster: SmallCluster
+  readonly #machine: Machine
+
+  constructor(cluster: SmallCluster, machine: Machine) {
+    this.#cluster = cluster
+    this.#machine = machine
+    this.connection = cluster.ask(machine, (node, answer) =>
+      node.sql.connect(connectionOptions(node.openSession(), ROOT), (opened) =>
+        answer(must(opened, 'connection')),
+      ),
+    )
+  }
+
+  /** Returns the rows or the tag, or the severity and SQLSTATE of the error. */
+  run(text: string): string {
+    const output = new RecordedOutput(this.connection)
+    const [error] = this.#cluster.ask<[ErrorReport | null]>(this.#machine, (_node, answer) => {
+      output.end = (report) => answer([report])
+      this.connection.query(text, output)
+    })
+    return error === null ? output.rows.join(';') || output.tags.join() : `${error.severity} ${error.code}`
+  }
+}
+
+function setUp(): { cluster: SmallCluster; atLeader: Client; atFollower: Client } {
+  const cluster = new SmallCluster()
+  const atLeader = new Client(cluster, cluster.leader)
+  atLeader.run('CREATE TABLE t (id int PRIMARY KEY)')
+  return { cluster, atLeader, atFollower: new Client(cluster, cluster.follower) }
+}
+
+test('a lagging node answers with the schema that another node has just changed', () => {
+  const { cluster, atLeader, atFollower } = setUp()
+  const { leader, follower, network } = cluster
+  const behind = (...changes: string[]): void => {
+    cluster.pass(100)
+    network.block(leader.name, follower.name)
+    for (const change of changes) assert.doesNotMatch(atLeader.run(change), /^ERROR/)
+    cluster.world.schedule(50, 'heal', () => network.heal())
+  }
+  atFollower.run('SET search_path = shop, public')
+  behind('CREATE SCHEMA shop')
+  assert.equal(atFollower.run('SELECT current_schema'), 'shop')
+  behind('CREATE TABLE shop.t (id int PRIMARY KEY)', 'INSERT INTO shop.t VALUES (7)')
+  assert.equal(atFollower.run('SELECT id FROM t WHERE id = 7'), '7')
+  behind('ALTER TABLE shop.t ADD COLUMN n int')
+  cluster.ask(follower, (_node, answer) =>
+    atFollower.connection.prepare('', 'SELECT * FROM t', [], (error) => answer([error])),
+  )
+  assert.equal(atFollower.connection.statement('')?.columns?.length, 2)
+})
+
+test('a client of a surviving node sees only a pause when the leader dies', () => {
+  const { cluster, atFollower } = setUp()
+  cluster.leader.crash()
+  assert.equal(atFollower.run('INSERT INTO t VALUES (1)'), 'INSERT 0 1')
+  assert.equal(atFollower.run('SELECT * FROM t'), '1')
+})
+
+test('P20: a write whose outcome is unknown ends the connection with 08007, whatever its timeout', () => {
+  const { cluster, atLeader } = setUp()
+  atLeader.run('SET statement_timeout = 50')
+  cluster.network.isolate(cluster.leader.name)
+  assert.equal(atLeader.run('INSERT INTO t VALUES (1)'), 'FATAL 08007')
+})
+
+test('statement_timeout also ends a read that waits for the cluster', () => {
+  const { cluster, atLeader } = setUp()
+  atLeader.run('SET statement_timeout = 50')
+  cluster.network.isolate(cluster.leader.name)
+  const beganMs = cluster.world.nowMs
+  assert.equal(atLeader.run('SELECT * FROM t'), 'ERROR 57014')
+  assert.ok(cluster.world.nowMs - beganMs < 100)
+  assert.equal(atLeader.run('SET read_consistency = stale; SELECT count(*) FROM t'), '0')
+})
+
+test('P17: a query that waits for its client gives its snapshot to one that needs the room', (t) => {
+  const { cluster, atLeader } = setUp()
+  const { leader } = cluster
+  const { store } = must(leader.node, 'node').storage
+  atLeader.run('INSERT INTO t SELECT generate_series(1, 2000)')
+  t.mock.getter(store, 'hasPinRoom', () => store.status().pins === 0)
+  const { connection } = new Client(cluster, leader)
+  const output = new RecordedOutput(connection)
+  output.limit = 1
+  const paused = cluster.ask<StatementRun>(leader, (_node, answer) =>
+    answer(connection.query('TABLE t', output)),
+  )
+  cluster.until('the first row', () => output.isFull)
+  assert.equal(atLeader.run('SELECT sum(id) FROM t'), '2001000')
+  const code = cluster.ask(leader, (_node, answer) => {
+    output.limit = 2
+    output.end = (error) => answer(error?.code ?? '')
+    paused.resume()
+  })
+  assert.equal(code, '72000')
+})
+
+test('NOW() is the same in all steps of a transaction', () => {
+  const { atFollower } = setUp()
+  const first = "SELECT set_config('app.began', now()::text, true), pg_sleep(1)"
+  atFollower.run('CREATE TABLE times (at timestamptz PRIMARY KEY)')
+  const last = "INSERT INTO times VALUES (now()) RETURNING at = current_setting('app.began')::timestamptz"
+  assert.equal(atFollower.run(`${first}; ${last}`), 't')
+})
