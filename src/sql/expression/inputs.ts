@@ -11,6 +11,7 @@ import { readDecimal } from '../types/decimal.ts'
 import { readDouble } from '../types/double.ts'
 import { integerOf } from '../types/integer.ts'
 import { readNumeric } from '../types/numeric.ts'
+import { checkNoNul } from '../types/postgres/bytes-input.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Decimal, Value } from '../types/value.ts'
 import { BOOLEAN, type DecimalType, isSameType, STRUCTURED, UNKNOWN } from './coerce.ts'
@@ -179,6 +180,7 @@ function parameterInput(value: ParameterInput, dialect: Dialect): TypedValue {
   if (typeof value === 'boolean') return { type: BOOLEAN, value }
   if (typeof value === 'number') return numberInput(String(value), dialect)
   if (value instanceof JsonNumber) return numberInput(value.text, dialect)
+  if (typeof value === 'string' && dialect === 'postgres') checkNoNul(value)
   if (typeof value === 'string' && !isWellFormed(value)) {
     throw new SqlFailure('MALFORMED', ['unpaired UTF-16 surrogate in a parameter', '', ''])
   }
