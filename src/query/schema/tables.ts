@@ -61,7 +61,7 @@ export const createTable: SchemaRunner<'create table'> = (host, call, statement,
     const exists = messageResult(`Table ${known.namespace}.${known.name} already exists (IF NOT EXISTS)`)
     return confirmSchema(host, call, (newest) => newest.table(namespaceName, table.name), exists, done)
   }
-  if (!isAtLeast(call.actor.role, 'service')) checkUserTable(catalogue, after, at)
+  if (!isAtLeast(call.actor.role, 'service')) checkUserTable(catalogue, after, ddl.effects.objects.length, at)
   const created = messageResult(
     `${kind[0]?.toUpperCase()}${kind.slice(1)} table ${after.namespace}.${after.name} created successfully`,
   )

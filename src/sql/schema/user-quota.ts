@@ -11,7 +11,18 @@ import { type Catalogue, liveColumns, type TableDefinition } from './definition.
 import { encodeTable } from './definition-codec.ts'
 
 /** Throws SqlFailure when a new table would take the schema beyond the half that users may fill. */
-export function checkUserTable({ bytes }: Catalogue, table: TableDefinition, at: number): void {
+export function checkUserTable(
+  { bytes, objects }: Catalogue,
+  table: TableDefinition,
+  sequences: number,
+  at: number,
+): void {
+  if (sequences > 0 && objects.length + sequences > limits.sqlObjects / 2)
+    throw new SqlFailure(
+      'SCHEMA_LIMIT',
+      ['sequences for role user', `${limits.sqlObjects / 2}`, 'sqlObjects / 2'],
+      at,
+    )
   const most = limits.sqlSchemaBytes / 2
   if (bytes + encodeTable(table).length <= most) return
   throw new SqlFailure(

@@ -75,7 +75,7 @@ export class LocalSession {
   readonly #options: Partial<SqlConnectionOptions>
   #connection: Promise<SqlConnection> | null = null
 
-  constructor(node = new SqlNode(), options: Partial<SqlConnectionOptions> = {}) {
+  constructor(node = new SqlNode().withBackfill(), options: Partial<SqlConnectionOptions> = {}) {
     this.node = node
     this.#options = options
   }

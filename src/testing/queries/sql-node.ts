@@ -2,10 +2,13 @@
 
 import { type ExecuteOptions, type Principal, ROOT } from '../../api/execute.ts'
 import type { ParameterValue, ResultColumn, SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
+import { commandRow, internalCommands } from '../../engine/commands/command-table.ts'
 import { must } from '../../lib/assert.ts'
+import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { FakeExecutor, type FakeExecutorOptions } from '../frontends/fake-executor.ts'
+import { runLeaderJobs } from '../leader-jobs.ts'
 import { TestAccount } from './accounts.ts'
 
 export class RowList {
@@ -27,6 +30,24 @@ export class SqlNode {
 
   constructor(options: FakeExecutorOptions = {}) {
     this.executor = new FakeExecutor(options)
+  }
+
+  /** From now on, the leader's job validates rows before a schema change is answered. */
+  withBackfill(): this {
+    const { executor } = this
+    const execute = executor.execute.bind(executor)
+    const jobs = runLeaderJobs([new IndexBackfill(executor.engine)], executor.store, {
+      leaderTimeMs: Date.now,
+      submit: ({ code, args }, done) =>
+        execute({ spec: commandRow(code), database: 0, args }, this.options(), done),
+    })
+    executor.execute = (command, options, done) =>
+      execute(command, options, (result) => {
+        if (command.spec !== internalCommands.changeSchema) return done(result)
+        jobs.tick(0)
+        setImmediate(done, result)
+      })
+    return this
   }
 
   /** Execution options, for root unless `options` says otherwise. */
