@@ -103,19 +103,19 @@ export class MissingObjects {
     const { node, sql, notes, isDryRun } = this.#task
     if (isDryRun || this.#advanced.has(sequence.oid)) return
     this.#advanced.add(sequence.oid)
-    const position = node.positionOf(sequence)
+    const counter = node.counterOf(sequence)
     const isBehind = (): boolean => {
       const next = this.#running.get(keyOf(sequence)) ?? null
-      return next === null || (nextValueAt(sequence, position) - BigInt(next)) * sequence.increment > 0n
+      return next === null || (nextValueAt(sequence, counter) - BigInt(next)) * sequence.increment > 0n
     }
     // The counter may have moved on since it was read.
     if (this.#running.has(keyOf(sequence)) && isBehind()) await this.#read()
     if (!isBehind()) return
     const context = { dialect: 'postgres', database: databaseOf(sequence.namespace) } as const
-    const outcome = await sql.run(this.#ddl.setPosition(sequence, position), [], '', context)
+    const outcome = await sql.run(this.#ddl.setCounter(sequence, counter), [], '', context)
     if (outcome.kind === 'done') return
     notes.push(
-      `Could not advance the sequence ${sequence.namespace}.${sequence.name} to ${position.value}, so new rows may ` +
+      `Could not advance the sequence ${sequence.namespace}.${sequence.name} to ${counter.value}, so new rows may ` +
         `get the keys of restored ones: ${outcome.reason}`,
     )
   }

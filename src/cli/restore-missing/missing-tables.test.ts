@@ -15,7 +15,13 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { printValue } from '../../sql/types/print.ts'
 import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
-import { SqlNode } from '../../testing/queries/sql-node.ts'
+import {
+  FIXTURE_DEFINITIONS,
+  fillFixtureSchema,
+  fixtureContents,
+  type RunFixtureSql,
+} from '../../testing/postgres/fixture-schema.ts'
+import { type RowList, SqlNode } from '../../testing/queries/sql-node.ts'
 import { RestoreCounts } from './counts.ts'
 import { HttpLink } from './http-link.ts'
 import { MissingTables } from './missing-tables.ts'
@@ -64,10 +70,11 @@ afterEach(async () => {
 /** Presents the backup as if it were read from a data directory. */
 function nodeOf({ executor }: SqlNode): OfflineNode {
   const { tables, wallTime } = executor.engine
-  const node: Omit<OfflineNode, 'positionOf' | 'lost' | 'keyspace' | 'command' | 'keys' | 'close'> = {
+  const node: Omit<OfflineNode, 'lost' | 'keyspace' | 'command' | 'keys' | 'close'> = {
     catalogue: tables.catalogue,
     storages: tables.parquet.storages,
     rowsOf: ({ id }) => tables.rowsOf(id),
+    counterOf: (sequence) => tables.sequences.counterOf(sequence),
     createdAt: ({ createdMs }) => printValue(wallTime.pastToWall(createdMs) * 1_000, { kind: 'timestamp' }),
     rows: async (table, owner, _from, _page, read) => {
       const { from, to } = TableKeyspace.of(table, owner).range(kinds.row)
@@ -208,4 +215,45 @@ test('whoever was given an erased name gets none of the rows that it had before'
   assert.deepEqual([counts.brought, counts.failed], [1, 0])
   assert.match(notes.at(-1) ?? '', /^Skipped the rows of users who were dropped after the backup: dan\./)
   assert.deepEqual(await running.rows("EXECUTE AS USER 'dan' (SELECT id FROM shop.own)"), [])
+})
+
+const runOn =
+  (node: SqlNode): RunFixtureSql =>
+  async (text, choice) => {
+    const { results, error } = await node.answer(text, [], {}, choice)
+    if (error !== null) throw error.kind === 'sql' ? error.failure : new Error(error.code)
+    const last = results.at(-1)
+    return last?.kind === 'rows' ? (last.sink as RowList).rows : null
+  }
+
+test('P3: the objects of postgres are recreated with their names, comments and counters', async () => {
+  await backup.rows('DROP TABLE shop.log')
+  await running.rows('DROP TABLE shop.log')
+  await fillFixtureSchema(runOn(backup))
+  const { notes, counts } = await bring()
+  assert.deepEqual([notes, counts.failed], [[], 0])
+  assert.deepEqual(await running.rows(FIXTURE_DEFINITIONS), await backup.rows(FIXTURE_DEFINITIONS))
+  // The values of an enum are numbered again, so only their text is equal.
+  const asText: (node: SqlNode) => RunFixtureSql = (node) => (text, choice) =>
+    runOn(node)(text.startsWith('SELECT *') ? `SELECT t::text FROM (${text}) t` : text, choice)
+  assert.deepEqual(await fixtureContents(asText(running)), await fixtureContents(asText(backup)))
+  assert.deepEqual((await bring()).made, [])
+})
+
+test('P6: a counter that is behind the restored rows is advanced, and one that is ahead stays', async () => {
+  const postgres = { dialect: 'postgres' } as const
+  for (const node of [backup, running]) {
+    for (const name of ['behind', 'ahead'])
+      await runOn(node)(
+        `CREATE TABLE ${name} (id serial PRIMARY KEY, n int); INSERT INTO ${name} (n) VALUES (1), (2)`,
+        postgres,
+      )
+  }
+  await runOn(running)(
+    "DELETE FROM behind; SELECT setval('behind_id_seq', 1, false), setval('ahead_id_seq', 50)",
+    postgres,
+  )
+  await bring()
+  const next = await runOn(running)("SELECT nextval('behind_id_seq'), nextval('ahead_id_seq')", postgres)
+  assert.deepEqual(next, [[3, 51]])
 })

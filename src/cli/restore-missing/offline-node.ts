@@ -25,10 +25,10 @@ import { realPasswordWork } from '../../server/seams/password-work.ts'
 import { RealDisk } from '../../server/seams/real-disk.ts'
 import { RealJobs } from '../../server/seams/real-jobs.ts'
 import { RealRandom } from '../../server/seams/real-random.ts'
+import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
-import type { SequencePosition } from '../../sql/schema/object-ddl.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { Jobs } from '../../storage/jobs.ts'
@@ -145,8 +145,8 @@ export class OfflineNode {
     return this.#node.engine.tables.rowsOf(table.id)
   }
 
-  positionOf(sequence: SequenceDefinition): SequencePosition {
-    return { value: sequence.start, isCalled: false }
+  counterOf(sequence: SequenceDefinition): SequenceCounter {
+    return this.#node.engine.tables.sequences.counterOf(sequence)
   }
 
   /** The creation time of a table or account, formatted like `created_at` in system.tables. */

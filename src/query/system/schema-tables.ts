@@ -103,12 +103,12 @@ function columnRows(table: TableDefinition): SystemRow[] {
 }
 
 /** The SQL that recreates each object. `set_counter` is the statement that restores the counter of a sequence. */
-function* definitions(_host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
+function* definitions({ group }: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
   const ddl = new SchemaDdl(catalogue)
   let ordinal = 0
   for (const object of ddl.objects()) {
     const sequence = catalogue.objectByOid(object.oid)
-    const position = sequence?.kind === 'sequence' ? { value: sequence.start, isCalled: false } : null
+    const counter = sequence?.kind === 'sequence' ? group.state.tables.sequences.counterOf(sequence) : null
     yield {
       ordinal: ++ordinal,
       oid: object.oid,
@@ -122,9 +122,9 @@ function* definitions(_host: QueryHost, catalogue: Catalogue): Generator<SystemR
       is_classic: object.isClassic,
       warning: object.warning || null,
       ...(sequence?.kind === 'sequence' &&
-        position !== null && {
-          next_value: `${nextValueAt(sequence, position)}`,
-          set_counter: ddl.setPosition(sequence, position),
+        counter !== null && {
+          next_value: `${nextValueAt(sequence, counter)}`,
+          set_counter: ddl.setCounter(sequence, counter),
         }),
     }
   }

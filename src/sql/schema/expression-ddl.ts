@@ -1,9 +1,11 @@
 /** Printing of the types, names and expressions of a definition, such that a dialect reads them back unchanged. */
 
 import type { Dialect } from '../environment.ts'
-import type { Expression } from '../expression/expression.ts'
+import type { CallExpression, Expression } from '../expression/expression.ts'
 import { printCall, printLiteral, printName, printText } from '../expression/print.ts'
+import { writtenArguments } from '../expression/session-zone.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { postgresText } from '../types/postgres/text-form.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -12,6 +14,7 @@ import type { Catalogue, StoredExpression, TableDefinition } from './definition.
 import { columnTypeText, storedText } from './describe.ts'
 import { schemaName } from './namespace-names.ts'
 
+const KEYWORDS = /^(?:current_(?:date|time|timestamp|user|role|catalog)|session_user|localtime(?:stamp)?)$/
 const ASSIGNMENTS: readonly number[] = [FUNCTION.assignmentCast, FUNCTION.zonedAssignmentCast]
 
 /** Every name is qualified, so the text does not depend on the search path. */
@@ -33,6 +36,8 @@ export class DdlPrinter {
     if (type.kind === 'array') return `${this.type(type.element)}[]`
     const named = type.kind === 'enum' ? this.#catalogue.objectByOid(type.oid) : null
     if (named !== null) return this.qualified(named)
+    // CHARACTER without a length would mean CHARACTER(1).
+    if (type.kind === 'text' && type.variant === 'bpchar' && type.modifiers === undefined) return 'bpchar'
     const isClassic = this.dialect === 'classic' || type.kind === 'embedding' || type.kind === 'file'
     return isClassic ? columnTypeText({ type, maxLength: 0 }) : postgresTypeText(type)
   }
@@ -46,7 +51,7 @@ export class DdlPrinter {
       if (part.kind === 'constant') return this.#literal(part.value, part.type)
       if (CASTS.has(part.function))
         return `CAST(${print(part.args[0] as Expression)} AS ${this.type(part.type)})`
-      const text = printCall(part, print)
+      const text = keywordCall(part, print) ?? printCall(part, print)
       return part.args.length === 0 && part.type.kind === 'array'
         ? `CAST(${text} AS ${this.type(part.type)})`
         : text
@@ -71,4 +76,12 @@ export class DdlPrinter {
     const found = this.#catalogue.objectByOid(oid) ?? this.#catalogue.tableByOid(oid)
     return found === null ? null : this.qualified(found)
   }
+}
+
+/** Returns null unless the function has a syntax of its own in `postgres`. */
+function keywordCall(call: CallExpression, print: (part: Expression) => string): string | null {
+  const { name } = functionOf(call.function)
+  const args = writtenArguments(call)
+  if (name === 'extract') return `EXTRACT(${args.map(print).join(' FROM ')})`
+  return args.length === 0 && KEYWORDS.test(name) ? name.toUpperCase() : null
 }

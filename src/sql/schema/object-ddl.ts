@@ -5,6 +5,8 @@
 
 import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../environment.ts'
 import { printName, printText } from '../expression/print.ts'
+import type { SequenceCounter } from '../expression/sequence-access.ts'
+import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import { type Catalogue, liveColumns, type NamespaceDefinition, type TableDefinition } from './definition.ts'
 import { DdlPrinter } from './expression-ddl.ts'
 import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from './namespace-names.ts'
@@ -40,17 +42,8 @@ export interface ObjectDdl {
 
 export type DdlScript = Pick<ObjectDdl, 'statements' | 'dialect' | 'database'>
 
-export interface SequencePosition {
-  readonly value: bigint
-  /** False if `value` has not been drawn yet. */
-  readonly isCalled: boolean
-}
-
 /** The value that would be drawn next, if the sequence had no bounds. */
-export function nextValueAt(
-  { increment }: SequenceDefinition,
-  { value, isCalled }: SequencePosition,
-): bigint {
+export function nextValueAt({ increment }: SequenceDefinition, { value, isCalled }: SequenceCounter): bigint {
   return isCalled ? value + increment : value
 }
 
@@ -106,7 +99,11 @@ export class SchemaDdl {
     })
     const parts = [table, ...columns, ...indexes, ...table.checks]
     const isPostgres =
-      parts.some(({ dialect }) => dialect === 'postgres') || databaseOf(table.namespace) !== DEFAULT_DATABASE
+      parts.some(({ dialect }) => dialect === 'postgres') ||
+      columns.some(({ type }) => isPostgresOnly(type) || 'variant' in type || 'modifiers' in type) ||
+      expressions.some(({ source }) => source !== undefined) ||
+      sequences.length > 0 ||
+      databaseOf(table.namespace) !== DEFAULT_DATABASE
     const dialect = isPostgres ? 'postgres' : 'classic'
     const ddl = new TableDdl(new DdlPrinter(this.#catalogue, dialect), table, sequences)
     const needed = expressions.flatMap(({ dependsOn = [] }) => dependsOn.map(({ oid }) => oid))
@@ -115,7 +112,9 @@ export class SchemaDdl {
       dependsOn.length + ddl.comments().length > 0 ||
       table.primaryKeyName !== undefined ||
       columns.some(({ generated }) => generated !== undefined) ||
-      indexes.some(({ keys, predicate }) => (keys ?? predicate) !== undefined)
+      indexes.some(
+        ({ keys, predicate, included, isHash }) => (keys ?? predicate ?? included ?? isHash) !== undefined,
+      )
     const isMixed = isPostgres && columns.some((column) => column.dialect !== 'postgres')
     return {
       ...this.#member({ ...table, kind: 'table' }, ddl.statements(), dependsOn),
@@ -132,8 +131,8 @@ export class SchemaDdl {
     return { dialect, database, statements: [`ALTER TABLE ${name} RENAME TO ${printName(table.name)}`] }
   }
 
-  /** The statement that moves a sequence to `position`, in `postgres`. */
-  setPosition(sequence: SequenceDefinition, { value, isCalled }: SequencePosition): string {
+  /** The statement that sets the counter of a sequence, in `postgres`. */
+  setCounter(sequence: SequenceDefinition, { value, isCalled }: SequenceCounter): string {
     return `SELECT setval(${printText(this.#postgres.qualified(sequence))}, ${printText(`${value}`)}, ${isCalled})`
   }
 

@@ -99,7 +99,10 @@ export class TableDdl {
       ...(primaryKey.length === 0 ? [] : [`${named(table.primaryKeyName)}PRIMARY KEY (${list(primaryKey)})`]),
       ...liveIndexes(table)
         .filter((index) => this.#isConstraint(index))
-        .map(({ name, columns }) => `${named(name)}UNIQUE (${list(columns)})`),
+        .map(
+          ({ name, columns, included }) =>
+            `${named(name)}UNIQUE (${list(columns)})${this.#include(included)}`,
+        ),
       ...table.checks
         .filter(({ state }) => state !== 'failed')
         .map(({ name, condition }) => `${named(name)}CHECK (${this.#expression(condition)})`),
@@ -131,7 +134,7 @@ export class TableDdl {
     return isUnique && keys === undefined && predicate === undefined
   }
 
-  #index({ name, columns, isUnique, keys, predicate }: IndexDefinition): string {
+  #index({ name, columns, isUnique, keys, predicate, included, isHash }: IndexDefinition): string {
     const items = columns.map((id, at) => {
       const { expression, isDescending = false, isNullsFirst = false } = keys?.[at] ?? {}
       const key = expression === undefined ? this.#column(id) : `(${this.#expression(expression)})`
@@ -139,7 +142,11 @@ export class TableDdl {
       return `${key}${isDescending ? ' DESC' : ''}${nulls}`
     })
     const where = predicate === undefined ? '' : ` WHERE ${this.#expression(predicate)}`
-    return `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${printName(name)} ON ${this.#name} (${items.join(', ')})${where}`
+    return `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${printName(name)} ON ${this.#name}${isHash ? ' USING hash' : ''} (${items.join(', ')})${this.#include(included)}${where}`
+  }
+
+  #include(ids: readonly number[] = []): string {
+    return ids.length === 0 ? '' : ` INCLUDE (${ids.map((id) => this.#column(id)).join(', ')})`
   }
 
   #owners(): string[] {

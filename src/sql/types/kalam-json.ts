@@ -54,6 +54,9 @@ const UNUSUAL = /["\\\p{Cc}\p{Surrogate}]/u
 /** P4: an array is a JSON array of its elements' cells, and the other types of PostgreSQL are text. */
 export function jsonCell(value: Value, type: SqlType, dialect?: Dialect): string {
   if (value === null) return 'null'
+  // CHAR(n) is stored without its padding.
+  if (type.kind === 'text' && type.variant === 'bpchar')
+    return JSON.stringify(postgresText(value, type, 'UTC'))
   switch (type.kind) {
     case 'text':
     case 'unknown':

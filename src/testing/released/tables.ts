@@ -1,9 +1,12 @@
 /**
  * SQL table fixtures with columns of every type, for the data directories and backups from cluster version 6 on. From
- * version 7 on they also include users, and tables in which each user has separate rows.
+ * version 7 on they also include users, and tables in which each user has separate rows. From version 12 on they include
+ * the objects of the `postgres` dialect.
  */
 import { ACCOUNTS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
+import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
+import { fillFixtureSchema, fixtureContents } from '../postgres/fixture-schema.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { fillUsers, usersOf } from './users.ts'
 
@@ -36,6 +39,7 @@ const SEEN = [
 export async function fillTables(node: NodeProcess, level = SQL_LEVEL): Promise<void> {
   await runSql(node, CREATE)
   if (level >= ACCOUNTS_LEVEL) await fillUsers(node)
+  if (level >= POSTGRES_LEVEL) await fillFixtureSchema((sql, choice) => runSql(node, sql, choice))
 }
 
 /** The results of the queries on this node's local state, keyed by query. */
@@ -45,5 +49,10 @@ export async function tablesOf(
 ): Promise<Readonly<Record<string, unknown>>> {
   const tables: Record<string, unknown> = {}
   for (const sql of SEEN) tables[sql] = await rowsOf(node, sql, { isStale: true })
+  if (level >= POSTGRES_LEVEL)
+    Object.assign(
+      tables,
+      await fixtureContents((sql, choice) => rowsOf(node, sql, { ...choice, isStale: true })),
+    )
   return level >= ACCOUNTS_LEVEL ? { ...tables, ...(await usersOf(node)) } : tables
 }

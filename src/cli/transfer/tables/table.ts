@@ -106,7 +106,7 @@ async function exactName(link: ClusterLink, wanted: TransferTableName): Promise<
   const rows = await textsOf(
     link,
     `SELECT table_schema, table_name FROM information_schema.tables
-     WHERE lower(table_schema) = lower($1) AND lower(table_name) = lower($2)`,
+     WHERE lower(table_schema) = lower($1) AND lower(table_name) = lower($2) AND table_type <> 'VIEW'`,
     wanted.namespace,
     wanted.name,
   )
@@ -130,6 +130,9 @@ export async function describeTable(
   const table = await findTable(link, wanted)
   if (table !== null) return table
   const named = ({ namespace, name }: TransferTableName): string => `${namespace}.${name}`
+  const views = `SELECT table_name FROM information_schema.tables WHERE ${OF_TABLE} AND table_type = 'VIEW'`
+  if ((await textsOf(link, views, wanted.namespace, wanted.name)).length > 0)
+    throw usageError(`${named(wanted)} is a view`, 'name a table, or export its rows with --query')
   const near = suggestion(named(wanted), (await allTables(link)).map(named))
   throw new CliError(exitCodes.notFound, `Table ${named(wanted)} does not exist${near}`, remedy)
 }

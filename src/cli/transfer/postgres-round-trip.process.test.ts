@@ -1,0 +1,69 @@
+/** Tests that the types and objects of the `postgres` dialect survive an export and an import, in every format. */
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { rowsOf } from '../../testing/clients/sql-request.ts'
+import {
+  FIXTURE_DEFINITIONS,
+  fillFixtureSchema,
+  fixtureContents,
+  type RunFixtureSql,
+} from '../../testing/postgres/fixture-schema.ts'
+import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import { testDirectory } from '../../testing/test-directory.ts'
+import { errorsOf, Workbench } from './testing/workbench.ts'
+
+const POSTGRES = { dialect: 'postgres' } as const
+const folder = testDirectory()
+const clusters: TestCluster[] = []
+
+async function open(): Promise<{ readonly files: Workbench; readonly run: RunFixtureSql }> {
+  const cluster = await openCluster({ size: 1 })
+  clusters.push(cluster)
+  const node = cluster.node(0)
+  return {
+    files: new Workbench(folder, node.options.redisPort),
+    run: (sql, choice) => rowsOf(node, sql, choice),
+  }
+}
+
+let source: Awaited<ReturnType<typeof open>>
+let target: typeof source
+
+before(async () => {
+  ;[source, target] = await Promise.all([open(), open()])
+  await fillFixtureSchema(source.run)
+})
+after(() => Promise.all(clusters.map((cluster) => cluster.close())))
+
+test('P3: a SQL dump recreates every object, row and counter', async () => {
+  assert.deepEqual((await source.files.export('all.sql')).warnings, [])
+  assert.deepEqual(errorsOf(await target.files.import(source.files.path('all.sql'))), [])
+  assert.deepEqual(await target.run(FIXTURE_DEFINITIONS, {}), await source.run(FIXTURE_DEFINITIONS, {}))
+  assert.deepEqual(await fixtureContents(target.run), await fixtureContents(source.run))
+})
+
+for (const format of ['csv', 'jsonl', 'parquet']) {
+  test(`P4: every type survives ${format}, also under names that differ only in case`, async () => {
+    for (const [at, table] of ['app.kinds', 'app."Kinds"'].entries()) {
+      const all = `SELECT * FROM ${table} ORDER BY 1`
+      await source.files.export(`${at}.${format}`, { table })
+      await target.run(`DELETE FROM ${table}`, POSTGRES)
+      assert.deepEqual(
+        errorsOf(await target.files.import(source.files.path(`${at}.${format}`), { table })),
+        [],
+      )
+      assert.deepEqual(await target.run(all, POSTGRES), await source.run(all, POSTGRES))
+    }
+  })
+}
+
+test('the dump of one table has what that table needs, and nothing else', async () => {
+  await source.files.export('one.sql', { table: 'app.kinds' })
+  const created = source.files.read('one.sql').match(/^CREATE (?:DATABASE|TYPE|SEQUENCE|TABLE|VIEW) \S+/gm)
+  assert.deepEqual(created?.sort(), [
+    'CREATE SEQUENCE app.kinds_id_seq',
+    'CREATE SEQUENCE app.tickets',
+    'CREATE TABLE app.kinds',
+    'CREATE TYPE public.mood',
+  ])
+})

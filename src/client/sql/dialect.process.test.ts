@@ -1,0 +1,101 @@
+/** Tests of the `postgres` dialect through the client: its options, its types, and nodes that are too old for it. */
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { WebSocket } from 'undici'
+import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import type { Subscriptions } from '../link/subscriptions.ts'
+import { type Client, connect, sql } from '../web.ts'
+import { live } from './live.ts'
+
+const ROW = {
+  id: 1,
+  r: 0.1,
+  d: Number.NEGATIVE_INFINITY,
+  n: '0.000000000001',
+  doc: { a: [1] },
+  ip: '10.0.0.1/8',
+  span: '1 day',
+  m: 'ok',
+  c: 'a  ',
+  texts: ['a,"b"', null, 'NULL'],
+  ids: [9_007_199_254_740_993n],
+  times: [new Date('2024-02-29T12:00:00.123Z')],
+  blobs: [Uint8Array.of(0, 255)],
+  reals: [Number.NaN, 1.5],
+}
+let cluster: TestCluster
+let url: string
+let db: Client
+
+before(async () => {
+  if (!('WebSocket' in globalThis)) Object.assign(globalThis, { WebSocket })
+  cluster = await openCluster({ size: 1 })
+  url = `http://127.0.0.1:${cluster.node(0).options.httpPort}`
+  db = await connect(url, { dialect: 'postgres', sqlDatabase: 'shop', timeoutMs: 100_000 })
+  await db.query('CREATE DATABASE shop', { database: 'kvorum' })
+  await db.query(`CREATE TYPE mood AS ENUM ('sad', 'ok');
+    CREATE TABLE t (id int PRIMARY KEY, r real, d float8, n numeric, doc jsonb, ip inet, span interval, m mood,
+      c char(3), texts text[], ids bigint[], times timestamptz[], blobs bytea[], reals real[])`)
+})
+
+after(async () => {
+  await db.close()
+  await cluster.close()
+})
+
+test('P4: values are returned as they were passed, also when an idempotent request stores them', async () => {
+  assert.deepEqual(await db.sql`INSERT INTO t VALUES (${sql.list(Object.values(ROW))}) RETURNING *`, [ROW])
+  assert.deepEqual(await db.sql`SELECT * FROM t WHERE id = ANY(${[1, 2]}) AND m = ANY(${['ok']})`, [ROW])
+  const { columns } = await db.sql`SELECT n, ids FROM t`
+  assert.deepEqual(columns, [
+    { name: 'n', type: 'Text', sqlType: 'numeric' },
+    { name: 'ids', type: 'Array', elementType: 'BigInt', sqlType: 'bigint[]' },
+  ])
+})
+
+test('P1: a call can choose another dialect or database than its client', async () => {
+  const average = 'SELECT avg(1) AS n'
+  assert.deepEqual(await db.batch([average]), [[{ n: '1.00000000000000000000' }]])
+  assert.deepEqual(await db.query(average, { dialect: 'classic' }), [{ n: 1 }])
+  await assert.rejects(db.query('TABLE t', { database: 'kvorum' }), /does not exist|not found/)
+  await assert.rejects(db.query(average, { dialect: 'classic', database: 'shop' }), /requires the dialect/)
+})
+
+for (const webSocket of [true, false]) {
+  test(`P1: a live query filters and returns the new types${webSocket ? ' over a WebSocket' : ''}`, async (t) => {
+    const client = await connect(url, { dialect: 'postgres', sqlDatabase: 'shop', webSocket })
+    t.after(() => client.close())
+    const id = webSocket ? 2 : 3
+    const query = sql`SELECT texts, m FROM t WHERE n = ${`${id}.0`} AND m > 'sad' AND texts @> ${['x']}`
+    for await (const event of client.live(query)) {
+      if (event.type === 'rows')
+        await db.sql`INSERT INTO t (id, n, m, texts) VALUES (${id}, ${`${id}.00`}, 'ok', '{x}')`
+      if (event.type !== 'insert') continue
+      const { _seq, ...row } = event.row
+      assert.deepEqual(row, { texts: ['x'], m: 'ok', id })
+      break
+    }
+  })
+}
+
+test('P1: a node that does not know the dialect fails the call', async (t) => {
+  const message =
+    'a field name in the body is "dialect"; expected one of sql, params, statements, namespace_id'
+  const refusal = { status: 'error', error: { code: 'INVALID_INPUT', message } }
+  const older = await connect(url, {
+    dialect: 'postgres',
+    fetch: async (to, init) =>
+      to.includes('/sql') ? Response.json(refusal, { status: 400 }) : fetch(to, init),
+  })
+  t.after(() => older.close())
+  await assert.rejects(older.sql`SELECT 1`, /does not support the dialect postgres/)
+  const ignoring = {
+    async *follow() {
+      yield { type: 'subscription_ack', schema: [] }
+    },
+  } as unknown as Subscriptions
+  await assert.rejects(
+    live(ignoring, 'TABLE t', { dialect: 'postgres' }).next(),
+    /does not support the dialect/,
+  )
+})
