@@ -4,7 +4,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { bind, bindCondition, binderOf } from '../expression/bind.ts'
 import { orderBy } from '../expression/bind-call.ts'
 import { castArguments, isRowIndependent, refuseCall, resultOf, unifyColumn } from '../expression/call.ts'
-import { coerce, resolveUnknown } from '../expression/coerce.ts'
+import { coerce, dialectFor, resolveUnknown } from '../expression/coerce.ts'
 import { columnsOf, matchByValue } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { ExpressionIndex } from '../expression/expression-index.ts'
@@ -264,8 +264,10 @@ const OFFSET_TYPES: Readonly<Partial<Record<TypeKind, string>>> = {
   interval: 'interval',
 }
 
-function rangeOffset(offset: Expression, key: SqlType, { inputs }: NameScope, at: number): Expression {
-  const isNumeric = key.kind === 'decimal' && inputs.environment.dialect === 'postgres'
+function rangeOffset(offset: Expression, key: SqlType, scope: NameScope, at: number): Expression {
+  const dialect = dialectFor([key], scope.inputs)
+  const inputs = { ...scope.inputs, environment: { ...scope.inputs.environment, dialect } }
+  const isNumeric = key.kind === 'decimal' && dialect === 'postgres'
   const parameter = OFFSET_TYPES[isNumeric ? 'numeric' : key.kind]
   const signatures = parameter === undefined ? [] : [signature(`${parameter} -> first`)]
   const found = resolve([{ signatures }], [offset.type], inputs)

@@ -140,7 +140,7 @@ function detached(value: Value): Value {
 export function compileOutput(expression: Expression): Evaluate {
   const evaluate = compileWithPositions(expression)
   const { kind } = expression.type
-  if (!LONG_KINDS.has(kind) && kind !== 'unknown') return evaluate
+  if (!LONG_KINDS.has(kind) && kind !== 'unknown' && kind !== 'numeric') return evaluate
   return (row, frame) => {
     const { meter } = frame.context
     const held = meter?.heldBytes ?? 0

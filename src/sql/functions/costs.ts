@@ -32,6 +32,7 @@ const ARGUMENT = 16
 /** Steps for each compared argument, by type. Normalizing decimals and intervals takes longer. */
 const COMPARED: ReadonlyMap<TypeKind, number> = new Map([
   ['decimal', 150],
+  ['numeric', 600],
   ['interval', 550],
 ])
 const COMPARED_OTHERS = 80
@@ -219,5 +220,7 @@ function isReal({ type }: Expression): boolean {
 
 /** Units of the cost meter for each character, byte or number of a value that is copied, hashed or printed. */
 export function outputCost(kind: TypeKind): number {
+  // An aggregate may divide a long numeric, or take its root.
+  if (kind === 'numeric') return 100
   return kind === 'embedding' ? PRINTED_NUMBER : 10
 }

@@ -10,6 +10,7 @@ import { tableScope } from '../expression/scope.ts'
 import { isIntegerType } from '../functions/function.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import type { TableChange } from '../parser/syntax.ts'
+import { storedScale } from '../rows/layout.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -54,7 +55,7 @@ export function withPostgresType(
   )
     checkOrdered({ name: column.name, type }, at, 'postgres')
   const converted = (stored: StoredExpression): StoredExpression => convertedTo(type, stored, column, at)
-  const isConverted = keepsValues && from.kind !== type.kind
+  const isConverted = keepsValues && (from.kind !== type.kind || storedScale(from) !== storedScale(type))
   const changes = {
     ...declared,
     earlier: isConverted ? [...column.earlier, { type: from, before: table.version }] : column.earlier,

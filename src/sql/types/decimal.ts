@@ -1,7 +1,7 @@
 /** Exact decimal numbers of up to 38 digits: parsing, printing, rounding and comparison. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { type Decimal, LONGEST_SHORT_TEXT } from './value.ts'
+import { type Decimal, LONGEST_SHORT_TEXT, NUMERIC_DIGITS } from './value.ts'
 
 export const MAX_PRECISION = 38
 /** The fraction digits that are parsed. Rounding needs only the first digit that is dropped. */
@@ -13,8 +13,15 @@ const NEGATED_POWERS: readonly bigint[] = POWERS.map((power) => -power)
 /** Powers of ten that are exact as doubles. */
 const EXACT_POWERS: readonly number[] = POWERS.slice(0, 23).map(Number)
 
+/** Comparing two numerics may need any of these, and computing one takes longer than the comparison. */
+const largePowers = new Map<number, bigint>()
+
 export function powerOfTen(exponent: number): bigint {
-  return POWERS[exponent] ?? 10n ** BigInt(exponent)
+  const known = POWERS[exponent] ?? largePowers.get(exponent)
+  if (known !== undefined) return known
+  const power = 10n ** BigInt(exponent)
+  if (exponent <= NUMERIC_DIGITS) largePowers.set(exponent, power)
+  return power
 }
 
 /** Halves are rounded away from zero. */

@@ -28,10 +28,13 @@ const CASTS: Readonly<Partial<Record<TypeKind, Readonly<Partial<Record<TypeKind,
   },
 }
 
+/** An embedding takes an array of any numbers. */
+const NUMBER_LIST: SqlType = { kind: 'array', element: { kind: 'double' } }
+
 const CONTEXTS: readonly CastContext[] = ['implicit', 'assignment', 'explicit']
 
 export function canCast(from: SqlType, to: SqlType, how: CastContext): boolean {
-  const least = contextOf(asPostgresType(from), asPostgresType(to))
+  const least = contextOf(asPostgresType(from), to.kind === 'embedding' ? NUMBER_LIST : asPostgresType(to))
   return least !== null && CONTEXTS.indexOf(least) <= CONTEXTS.indexOf(how)
 }
 
@@ -122,6 +125,11 @@ export function postgresCommonType(
   const [first] = types
   if (first !== undefined && first.kind !== 'unknown' && types.every((type) => isSame(type, first)))
     return first
+  // The functions of embeddings take a literal or an array as their other argument.
+  const embedding = types.find(({ kind }) => kind === 'embedding')
+  const isVector = (type: SqlType): boolean =>
+    type.kind !== 'embedding' && canCast(type, NUMBER_LIST, 'implicit')
+  if (embedding && types.every((type) => isSame(type, embedding) || isVector(type))) return embedding
   let found: SqlType | null = null
   for (const given of types) {
     if (given.kind === 'unknown') continue
