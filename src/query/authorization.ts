@@ -29,6 +29,7 @@ import {
   lookUpRelation,
   type NameResolution,
   searchedName,
+  targetNamespace,
 } from '../sql/schema/resolver.ts'
 import { foldViews } from '../sql/schema/views.ts'
 import type { Actor } from './actor.ts'
@@ -149,7 +150,8 @@ export function authorizeStatement(
   const isGrowth = statement.kind === 'create table' || statement.kind === 'alter table'
   if (isGrowth && !isAtLeast(role, WRITER)) checkSchemaQuota(resolution.catalogue, statement.at)
   if (statement.kind === 'create table' && !isAtLeast(role, WRITER)) {
-    const namespace = searchedName(resolution, statement.table)
+    const namespace =
+      targetNamespace(resolution, statement.table)?.name ?? searchedName(resolution, statement.table)
     if (newTableKind(statement, actor, namespace) === 'shared')
       throw new SqlFailure('NOT_PERMITTED', ['create shared tables'], statement.at)
   }

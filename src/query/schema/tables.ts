@@ -41,7 +41,7 @@ export const createTable: SchemaRunner<'create table'> = (host, call, statement,
   if (
     isPostgres
       ? isRelationName(catalogue, namespaceName, table.name)
-      : known === null && catalogue.member(namespaceName, table.name) !== null
+      : known === null && catalogue.isTaken(namespaceName, table)
   ) {
     if (!statement.ifNotExists) throw new SqlFailure('NAME_TAKEN', [table.name], table.at)
     return confirmUnchanged(host, call, `Relation ${table.name} already exists (skipped)`, done)

@@ -5,6 +5,7 @@ import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ViewChange } from '../../sql/parser/name-syntax.ts'
 import type { Name, QualifiedName } from '../../sql/parser/query-syntax.ts'
+import { isRelationName } from '../../sql/schema/default-names.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import { viewsUsing, withDependents } from '../../sql/schema/dependencies.ts'
 import { findRelation } from '../../sql/schema/find-table.ts'
@@ -132,7 +133,7 @@ function checkNewName(
   checkQuotedName(name, dialect)
   if (
     catalogue.isTaken(namespace, { name: name.text, dialect }) ||
-    catalogue.indexNamed(namespace, name.text, dialect) !== null
+    isRelationName(catalogue, namespace, name.text)
   )
     throw new SqlFailure('NAME_TAKEN', [name.text], name.at)
 }

@@ -16,8 +16,9 @@ import type { Name, SourceSyntax } from '../parser/query-syntax.ts'
 import { isTable, SEQ_COLUMN } from '../schema/definition.ts'
 import { findRelation } from '../schema/find-table.ts'
 import { localName } from '../schema/name-match.ts'
+import { schemaName } from '../schema/namespace-names.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
-import { inputOf, sourceColumns } from '../schema/views.ts'
+import { inputOf, sourceColumns, type ViewInput } from '../schema/views.ts'
 import { blockScope } from './block-scope.ts'
 import { leavesOf, queriesOf, type Source } from './bound-query.ts'
 import { columnAt, columnNumber, MARKER_INDEX, relationOf } from './column-numbers.ts'
@@ -32,6 +33,7 @@ import {
   relationNames,
   renamed,
   type SourceNames,
+  type TableReference,
   tableNames,
 } from './source-names.ts'
 import type { Environment } from './statement.ts'
@@ -102,10 +104,20 @@ class FromBinder {
             syntax.table,
           )
         : inputOf(catalogue, former)
-    if (table === null) throw new SqlFailure('TABLE_NOT_FOUND', [namespace, name, '', name], syntax.at)
+    if (table === null)
+      throw new SqlFailure(
+        'TABLE_NOT_FOUND',
+        [former?.namespace ?? '', name, 'a view reads it, but it was dropped', name],
+        syntax.at,
+      )
     if (table.kind === 'view') return this.#view(table, syntax, former?.columns)
     if (table.kind === 'sequence' && inputs.environment.dialect === 'postgres') {
-      const alias = syntax.alias || name
+      if (context.isInView === true)
+        throw new SqlFailure(
+          'NOT_SUPPORTED',
+          ['a sequence in the FROM of a view', 'read pg_sequences instead'],
+          syntax.at,
+        )
       return this.#query(
         { ...syntax, kind: 'query', query: sequenceQuery(table, syntax.at), isLateral: false, alias },
         NO_NAMES,
@@ -118,7 +130,18 @@ class FromBinder {
     context.observer?.source(syntax.table, table, relation)
     const isPlain = table.kind === 'system' || isPostgresCompatible(table, context)
     const source = { kind: 'table', relation, table, isDeleted: false } as const
-    return this.#labeled(source, alias, tableNames(table, relation, isPlain, syntax, former?.columns))
+    return this.#labeled(
+      source,
+      alias,
+      tableNames(table, relation, isPlain, this.#reference(table, syntax), former?.columns),
+    )
+  }
+
+  /** Adds the schema that a column can be qualified with, which in `postgres` is not the name of the namespace. */
+  #reference({ namespace }: ViewInput, syntax: Of<'table'>): TableReference {
+    const { dialect, context } = this.#environment.statement
+    if (dialect === 'classic' || syntax.table.namespace !== '') return syntax
+    return { ...syntax, table: { ...syntax.table, namespace: schemaName(context.catalogue, namespace) } }
   }
 
   /** `known` are the columns that the query knows the view to have, which has gained more if it was replaced. */
@@ -137,7 +160,7 @@ class FromBinder {
         isCaseless: dialect !== 'postgres',
       }
     })
-    const names = referencedNames(view, syntax, renamed(columns, syntax))
+    const names = referencedNames(view, this.#reference(view, syntax), renamed(columns, syntax))
     return this.#labeled({ kind: 'query', relation, query }, syntax.alias || syntax.table.name, names)
   }
 
@@ -260,7 +283,7 @@ function commonNames(left: SourceNames, right: SourceNames, at: number, dialect:
   const names = left.columns().flatMap(({ shown, isSystem }) => (isSystem ? [] : [shown.name]))
   const distinct = new Map(names.map((name) => [localName(name, dialect), name]))
   return [...distinct.values()]
-    .filter((name) => right.find(name, dialect).length > 0)
+    .filter((name) => right.find(name, dialect).some(({ isSystem }) => !isSystem))
     .map((text) => ({ text, at }))
 }
 

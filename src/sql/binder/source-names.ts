@@ -34,9 +34,19 @@ export interface SourceNames {
   find(name: string, dialect: Dialect): readonly NamedColumn[]
   /** The tables and aliases that can qualify a column. sourceNamed() searches them. */
   readonly tables: ReadonlyMap<string, SourceNames>
+  /** For a table or view without an alias: its namespace. */
+  readonly namespace?: string
 }
 
 export const NO_NAMES: SourceNames = relationNames('', [])
+
+/** Stands for tables of several schemas that have the same name, which `postgres` allows in one FROM clause. */
+function ambiguous(name: string): SourceNames {
+  const fail = (): never => {
+    throw new SqlFailure('AMBIGUOUS_TABLE', [name])
+  }
+  return { columns: fail, find: fail, tables: new Map(), namespace: '' }
+}
 
 /** `alias` is '' if the relation has no name. `hidden` columns can be named, but `*` omits them. */
 export function relationNames(
@@ -138,12 +148,11 @@ export function referencedNames(
   columns: readonly NamedColumn[],
   hidden: readonly NamedColumn[] = [],
 ): SourceNames {
-  const names = relationNames(alias || table.name, columns, hidden)
-  if (alias !== '') return names
-  return {
-    ...names,
-    tables: new Map(names.tables).set(fullNameOf(table.namespace || namespace, table.name), names),
-  }
+  if (alias !== '') return relationNames(alias, columns, hidden)
+  const tables = new Map<string, SourceNames>()
+  const names = { ...relationNames('', columns, hidden), tables, namespace }
+  tables.set(table.name, names).set(fullNameOf(table.namespace || namespace, table.name), names)
+  return names
 }
 
 /** Applies the column list of AS alias (a, b). */
@@ -172,9 +181,12 @@ export function joinNames(
 ): SourceNames {
   const tables = new Map(left.tables)
   for (const [name, table] of right.tables) {
-    if (sourceNamed(left, name, dialect) !== undefined)
+    const other = sourceNamed(left, name, dialect)
+    const isElsewhere =
+      other?.namespace !== undefined && (table.namespace ?? other.namespace) !== other.namespace
+    if (other !== undefined && !(isElsewhere && dialect === 'postgres'))
       throw new SqlFailure('DUPLICATE_ALIAS', [localName(name, dialect)], at)
-    tables.set(name, table)
+    tables.set(name, other === undefined ? table : ambiguous(name))
   }
   const own = relationNames('', merged)
   const isShown = ({ shown, isCaseless }: NamedColumn): boolean =>

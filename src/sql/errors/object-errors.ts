@@ -54,5 +54,6 @@ export const objectErrors = {
     text: 'cannot write to view "{0}": views are read-only',
     hint: 'write to its table instead',
   },
+  AMBIGUOUS_TABLE: { number: 969, state: '42P09', text: 'table reference "{0}" is ambiguous' },
   VIEW_PARAMETER: { number: 966, state: '42P02', text: 'a view cannot have parameters' },
 } as const satisfies SqlErrorSpecs

@@ -34,7 +34,7 @@ import { BOOLEAN, castTo, coerce, condition, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { leastInteger } from './inputs.ts'
 import { chargeCopies, chargeNodes, nodesOf } from './plan-size.ts'
-import { qualifierOf } from './qualifier.ts'
+import { isSourceName, qualifierOf } from './qualifier.ts'
 import type { Binder, NameScope, SubquerySyntax } from './scope.ts'
 import { unsupportedExpression } from './unsupported.ts'
 import { bindRowIsNull, bindRowName, recordIsNull } from './whole-row.ts'
@@ -215,7 +215,10 @@ class ExpressionBinder implements Binder {
     const { table, name, isQuoted, at } = syntax
     const found = this.column(syntax) ?? (table === '' ? bindRowName(this.scope, name, at) : null)
     if (found !== null) return found
-    if (this.scope.inputs.environment.dialect === 'postgres' && POSTGRES_SYSTEM_COLUMNS.has(name))
+    const isPostgres = this.scope.inputs.environment.dialect === 'postgres'
+    if (isPostgres && table !== '' && !isSourceName(this.scope, table))
+      throw new SqlFailure('UNKNOWN_SOURCE', [table], at)
+    if (isPostgres && POSTGRES_SYSTEM_COLUMNS.has(name))
       throw new SqlFailure('NOT_SUPPORTED', [`the system column ${name}`, 'use the primary key or _seq'], at)
     const shown = table === '' ? name : `${table}.${name}`
     const near = nearestWord(name, this.scope.columnNames())

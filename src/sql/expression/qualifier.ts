@@ -18,3 +18,8 @@ export function qualifierOf(scope: NameScope, { namespace, table }: ColumnQualif
   // Every table has _seq.
   return scope.column(full, '_seq') === null ? table : full
 }
+
+/** Whether a table or alias of this name is in scope. The scope of a write has no whole rows, but it has _seq. */
+export function isSourceName(scope: NameScope, name: string): boolean {
+  return (scope.row?.(name) ?? scope.column(name, '_seq')) !== null
+}

@@ -223,6 +223,8 @@ function renameTable(table: TableDefinition, to: Name, ddl: TableDdlContext): St
   if (dialect === 'postgres' && isRelationName(catalogue, table.namespace, to.text, table))
     throw new SqlFailure('NAME_TAKEN', [to.text], to.at)
   const other = catalogue.member(table.namespace, to.text, dialect)
+  if (other === null && catalogue.isTaken(table.namespace, { name: to.text, dialect }))
+    throw new SqlFailure('NAME_TAKEN', [to.text], to.at)
   if (other !== null && other !== catalogue.tableById(table.id)) {
     throw new SqlFailure('TABLE_EXISTS', [other.namespace, other.name], to.at)
   }

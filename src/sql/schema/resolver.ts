@@ -128,13 +128,21 @@ export function isVisible(
   return first?.name === namespace
 }
 
-/** The namespace in which CREATE puts `name`. Throws SqlFailure if there is none, or if it is a system namespace. */
+/** The namespace in which CREATE would put `name`, if it exists. */
+export function targetNamespace(
+  resolution: NameResolution,
+  name: QualifiedName,
+): NamespaceDefinition | undefined {
+  return (name.namespace === '' ? pathNamespaces(resolution) : searchedFor(resolution, name))[0]
+}
+
+/** Like targetNamespace(). Throws SqlFailure if there is none, or if it is a system namespace. */
 export function creationNamespace(
   resolution: NameResolution,
   name: QualifiedName,
   at = name.at,
 ): NamespaceDefinition {
-  const [found] = name.namespace === '' ? pathNamespaces(resolution) : searchedFor(resolution, name)
+  const found = targetNamespace(resolution, name)
   if (found !== undefined && !systemNamespaces.has(found.name)) return found
   if (found !== undefined) throw new SqlFailure('MANAGED_TABLE', [`${found.name}.${name.name}`], name.at)
   if (resolution.environment.dialect === 'classic')

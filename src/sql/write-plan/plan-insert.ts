@@ -289,9 +289,8 @@ function planInsertSelect(
   context: PlanContext,
   taken: Expression[],
 ): InsertSource {
-  const query = syntax.source as QuerySyntax
   const { inputs } = context
-  const plan = planSelect(query, context)
+  const { query, plan } = planSource(syntax.source as QuerySyntax, named.length, context)
   const width = plan.columns.length
   const isShort = syntax.columns.length === 0 && inputs.environment.dialect === 'postgres'
   const columns = isShort ? named.slice(0, width) : named
@@ -313,6 +312,19 @@ function planInsertSelect(
   taken.push(...plan.taken)
   const { access, target } = targetOf(copy.table, copy.where, query.at)
   return { ...GIVEN_ROWS, forms: [items], rows: [], access, target }
+}
+
+/** P1: in `classic`, `*` has the system columns only if the statement has room for them. */
+function planSource(
+  written: QuerySyntax,
+  width: number,
+  context: PlanContext,
+): { query: QuerySyntax; plan: QueryPlan } {
+  const plan = planSelect(written, context)
+  if (plan.columns.length <= width || context.inputs.environment.dialect === 'postgres')
+    return { query: written, plan }
+  const query = { ...written, omitsSystemColumns: true }
+  return { query, plan: planSelect(query, context) }
 }
 
 /** Whether the query only filters and projects its table. */
