@@ -26,7 +26,7 @@ export interface ExpressionNames {
 }
 
 /** How tightly a text binds. */
-const [OR, AND, NOT, COMPARISON, SUM, PRODUCT, ATOM] = [1, 2, 3, 4, 5, 6, 7]
+const [ANY, OR, AND, NOT, COMPARISON, SUM, PRODUCT, ATOM] = [0, 1, 2, 3, 4, 5, 6, 7]
 type Printed = readonly [text: string, precedence: number]
 
 const OPERATORS: Readonly<Record<string, number>> = {
@@ -49,6 +49,8 @@ export function expressionText(
   { expression, values, source }: StoredExpression,
   names: ExpressionNames,
 ): string {
+  // The stored value has the scale of its column, but PostgreSQL shows the number as it was written.
+  if (source !== undefined && /^\d{1,9}(\.\d+)?$/.test(source)) return source
   const printer = new ExpressionPrinter(values, names)
   const text = printer.text(withoutAssignment(expression), 0)
   return printer.isComplete ? text : (source ?? text)
@@ -131,7 +133,7 @@ class ExpressionPrinter {
       return [args.map((arg) => this.#argument(arg, SUM)).join(' IS DISTINCT FROM '), COMPARISON]
     if (number !== FUNCTION.in) return null
     const items = rest.map((item) => this.#argument(item, 0)).join(', ')
-    return [`${this.#argument(first, SUM)} ${not === '' ? '= ANY' : '<> ALL'} (ARRAY[${items}])`, COMPARISON]
+    return [`${this.#argument(first, SUM)} ${not === '' ? '= ANY' : '<> ALL'} (ARRAY[${items}])`, ANY]
   }
 
   #call(call: CallExpression): Printed {

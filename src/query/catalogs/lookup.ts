@@ -205,7 +205,7 @@ export class SchemaLookup implements CatalogLookup {
     if (index === undefined) return null
     const texts = this.#keyTexts(index, isPretty)
     if (key !== 0) return texts[key - 1] ?? ''
-    const keys = texts.map((text, at) => {
+    const keys = texts.slice(0, index.columns.length).map((text, at) => {
       const { isDescending = false, isNullsFirst = false } = index.keys?.[at] ?? {}
       const nulls = isNullsFirst === isDescending ? '' : ` NULLS ${isNullsFirst ? 'FIRST' : 'LAST'}`
       return `${text}${isDescending ? ' DESC' : ''}${nulls}`
@@ -213,7 +213,7 @@ export class SchemaLookup implements CatalogLookup {
     const { name, table, isUnique, predicate } = index
     const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${quoteIdentifier(name)} ON ${this.#qualified(table, !isPretty)}`
     const where = predicate === undefined ? '' : ` WHERE ${this.storedText(predicate, table, isPretty)}`
-    return `${head} USING btree (${keys.join(', ')})${where}`
+    return `${head} USING ${index.isHash === true ? 'hash' : 'btree'} ${keyList(keys, texts)}${where}`
   }
 
   constraintText(oid: number, isPretty: boolean): string | null {
@@ -221,11 +221,18 @@ export class SchemaLookup implements CatalogLookup {
     const found = owner === null ? undefined : constraintsOf(owner).find((each) => each.oid === oid)
     if (found === undefined) return null
     if (found.kind === 'c') return `CHECK (${this.storedText(found.check.condition, found.table, isPretty)})`
-    return `${found.kind === 'p' ? 'PRIMARY KEY' : 'UNIQUE'} (${this.#keyTexts(found.index, isPretty).join(', ')})`
+    const texts = this.#keyTexts(found.index, isPretty)
+    return `${found.kind === 'p' ? 'PRIMARY KEY' : 'UNIQUE'} ${keyList(texts.slice(0, found.index.columns.length), texts)}`
   }
 
   viewText(oid: number): string | null {
     const view = this.#objects.owner(oid)
     return view?.kind === 'view' ? ` ${viewText(this.#objects.reader.catalogue, view)};` : null
   }
+}
+
+/** `columns` are those of the index: its keys, and then the included ones. */
+function keyList(keys: readonly string[], columns: readonly string[]): string {
+  const included = columns.slice(keys.length)
+  return `(${keys.join(', ')})${included.length === 0 ? '' : ` INCLUDE (${included.join(', ')})`}`
 }

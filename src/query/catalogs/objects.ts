@@ -194,7 +194,7 @@ export function columnsOf({
   if (!isTable(member)) return SEQUENCE_COLUMNS
   if (index === undefined)
     return liveColumns(member).map((column) => ({ ...column, type: declaredType(column) }))
-  return index.columns.map((id, at) => {
+  return [...index.columns, ...(index.included ?? [])].map((id, at) => {
     const column = member.columns.find((each) => each.id === id)
     const computed = index.keys?.[at]?.expression?.expression.type ?? { kind: 'text' }
     return {

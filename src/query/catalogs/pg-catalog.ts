@@ -16,7 +16,7 @@ import { COLLATIONS, collationOf, enumRows, typeLength, typeRows } from './type-
 
 export type CatalogRows = (objects: CatalogObjects) => Iterable<SystemRow>
 
-const [HEAP, BTREE] = [2, 403]
+const [HEAP, BTREE, HASH] = [2, 403, 405]
 const DEFAULT_TABLESPACE = 1_663
 const UTF8 = 6
 
@@ -29,6 +29,7 @@ export const pgCatalogRows: Readonly<
   pg_am: () => [
     { oid: HEAP, amname: 'heap', amtype: 't' },
     { oid: BTREE, amname: 'btree', amtype: 'i' },
+    { oid: HASH, amname: 'hash', amtype: 'i' },
   ],
   pg_attrdef: defaults,
   pg_attribute: attributes,
@@ -85,7 +86,7 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       relnamespace: objects.namespaceOid(namespace),
       reltype: table === null ? 0 : oid + TABLE_OIDS.rowType,
       relowner: ROOT_OID,
-      relam: kind === 'r' ? HEAP : kind === 'i' ? BTREE : 0,
+      relam: kind === 'r' ? HEAP : kind !== 'i' ? 0 : relation.index?.isHash === true ? HASH : BTREE,
       reltuples: -1,
       relhasindex: table !== null && indexesOf(table).length > 0,
       relpersistence: 'p',
@@ -141,11 +142,11 @@ function* indexes(objects: CatalogObjects): Generator<SystemRow> {
   for (const relation of objects.relations()) {
     const { oid, index } = relation
     if (index === undefined) continue
-    const { columns, keys, state } = index
+    const { columns, included = [], keys, state } = index
     yield {
       indexrelid: oid,
       indrelid: index.table.oid ?? 0,
-      indnatts: columns.length,
+      indnatts: columns.length + included.length,
       indnkeyatts: columns.length,
       indisunique: index.isUnique,
       indisprimary: index.isPrimary,
@@ -153,8 +154,10 @@ function* indexes(objects: CatalogObjects): Generator<SystemRow> {
       indisvalid: state === 'ready',
       indisready: true,
       indislive: true,
-      indkey: columns,
-      indcollation: columnsOf(relation).map(({ type }) => collationOf(type)),
+      indkey: [...columns, ...included],
+      indcollation: columnsOf(relation)
+        .slice(0, columns.length)
+        .map(({ type }) => collationOf(type)),
       indclass: columns.map(() => 0),
       indoption: columns.map(
         (_, at) => (keys?.[at]?.isDescending ? 1 : 0) | (keys?.[at]?.isNullsFirst ? 2 : 0),

@@ -295,7 +295,7 @@ describe('what there is', () => {
     await expect(node, { "CREATE TABLE t (id INT PRIMARY KEY, a TEXT DEFAULT 'it''s')": /created/ })
     for (const [namespace, { tables }] of systemNamespaces) {
       for (const { name, columns } of tables.values()) {
-        const { results, error } = await node.answer(`SELECT * FROM ${namespace}.${name}`)
+        const { results, error } = await node.answer(`SELECT * FROM "${namespace}".${name}`)
         assert.equal(error, null, name)
         const [result] = results
         assert.ok(result?.kind === 'rows' && (result.count > 0 || !ALWAYS.includes(name)), name)

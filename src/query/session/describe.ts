@@ -131,5 +131,7 @@ function declaredTypes({ parsed, catalogue }: StatementCall, oids: readonly numb
 
 function enumOfOid(catalogue: Catalogue, oid: number): SqlType | null {
   const object = catalogue.objectByOid(oid)
-  return object?.kind === 'enum' ? { kind: 'enum', oid, name: object.name, labels: object.labels } : null
+  return object?.kind === 'enum' && object.oid === oid
+    ? { kind: 'enum', oid, name: object.name, labels: object.labels }
+    : null
 }
