@@ -23,11 +23,18 @@ const ROLES: Readonly<Record<string, AccountRole>> = {
 }
 const EMAIL_BYTES = 254
 const OPEN_ROOT_WARNING =
-  '; warning: root has no password, so anyone who can connect has full access until you set --password'
+  'root has no password, so anyone who can connect has full access until you set --password'
 
 const createUser: SchemaRunner<'create user'> = (host, call, { name, ifNotExists, changes }, done) => {
   const exists = new SqlFailure('USER_EXISTS', [name.text], name.at)
-  const made = messageResult(`User '${name.text}' created${call.isRootOpen ? OPEN_ROOT_WARNING : ''}`)
+  const created = `User '${name.text}' created`
+  const made = call.isRootOpen
+    ? messageResult(`${created}; warning: ${OPEN_ROOT_WARNING}`, {
+        severity: 'WARNING',
+        code: '01000',
+        message: OPEN_ROOT_WARNING,
+      })
+    : messageResult(created)
   const password = changes.find(({ kind }) => kind === 'password')
   if (password === undefined) {
     throw new SqlFailure('INVALID_USER', [name.text, "WITH PASSWORD '…' is required"], name.at)

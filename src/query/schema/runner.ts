@@ -9,6 +9,7 @@ import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { limits } from '../../protocol/limits.ts'
 import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
 import { integerReply, isErrorReply } from '../../protocol/reply.ts'
+import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression/inputs.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
@@ -130,16 +131,34 @@ export function submit(
  */
 export function confirmSchema(
   host: QueryHost,
-  { catalogue, options }: StatementCall,
+  call: StatementCall,
   select: (catalogue: Catalogue) => unknown,
   outcome: StatementOutcome,
   done: StatementCallback,
 ): void {
-  const planned = select(catalogue)
-  host.group.readBarrier(options, (code) => {
+  const planned = select(call.catalogue)
+  host.group.readBarrier(call.options, (code) => {
     if (code !== null) return done(refusedWith(code))
-    done(select(host.group.state.tables.catalogue) === planned ? outcome : { kind: 'again' })
+    done(
+      select(host.group.state.tables.catalogue) === planned
+        ? withSkipNotice(call, outcome)
+        : { kind: 'again' },
+    )
   })
+}
+
+/** PostgreSQL sends a notice when IF EXISTS or IF NOT EXISTS makes a statement do nothing. */
+function withSkipNotice(
+  { environment, parsed: { statement } }: StatementCall,
+  outcome: StatementOutcome,
+): StatementOutcome {
+  if (environment.dialect !== 'postgres' || outcome.kind !== 'result' || outcome.result.kind !== 'done')
+    return outcome
+  const isCreation = 'ifNotExists' in statement && statement.ifNotExists
+  if (!isCreation && !('ifExists' in statement && statement.ifExists)) return outcome
+  const code = !isCreation ? '00000' : statement.kind === 'create namespace' ? '42P06' : '42P07'
+  const { message } = outcome.result
+  return messageResult(message, { severity: 'NOTICE', code, message })
 }
 
 /** Rows store the version in two bytes. Some versions are kept in reserve for validating existing rows. */
@@ -205,8 +224,8 @@ export function unknownOutcome(detail: string): FailedOutcome {
 }
 
 /** The outcome of a statement that returns a message and no rows. */
-export function messageResult(message: string): StatementOutcome {
-  return { kind: 'result', result: { kind: 'done', message, count: 0 } }
+export function messageResult(message: string, notice?: ErrorReport): StatementOutcome {
+  return { kind: 'result', result: { kind: 'done', message, count: 0, ...(notice && { notice }) } }
 }
 
 /** The error that the cluster or the command returned, or null. */

@@ -157,6 +157,19 @@ test('after a refused BEGIN, nothing runs until the transaction is ended', async
   )
 })
 
+test('a statement that IF EXISTS skips sends a notice, unless client_min_messages hides it', async () => {
+  const { connection } = await open()
+  const noticesOf = async (text: string): Promise<string> => {
+    const { output } = start(connection, text)
+    assert.equal(await output.ended, null)
+    return output.notices.map(({ code }) => code).join()
+  }
+  assert.equal(await noticesOf('CREATE TABLE IF NOT EXISTS t (id int)'), '42P07')
+  assert.equal(await noticesOf('DROP TABLE IF EXISTS t'), '')
+  assert.equal(await noticesOf('DROP TABLE IF EXISTS t'), '00000')
+  assert.equal(await noticesOf('SET client_min_messages = warning; DROP TABLE IF EXISTS t'), '')
+})
+
 test('P24: a query computes no rows ahead of its client, and other statements run meanwhile', async () => {
   const { connection } = await open()
   const endless = start(connection, 'SELECT generate_series(1, 1000000000000)', 3)
