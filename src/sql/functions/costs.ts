@@ -186,7 +186,7 @@ const JSON_PARSERS: ReadonlySet<number> = new Set([
 const COMPARISONS: ReadonlySet<number> = new Set([
   7, 9, 10, 17, 20, 21, 22, 23, 24, 25, 26, 27, 1206, 1220, 1221, 1222, 1232, 1233, 1234, 1235,
 ])
-const PARSED_JSON: LengthSurcharge = { cost: 300, bytes: 50 }
+const PARSED_JSON: LengthSurcharge = { cost: 300, bytes: 80 }
 
 function parsesJson({ function: number, type, args }: CallExpression, at: number): boolean {
   const from = must(args[at], 'argument').type
