@@ -5,7 +5,7 @@
 
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { foldName } from '../../sql/schema/name-match.ts'
-import { databaseOf } from '../../sql/schema/namespace-names.ts'
+import { DEFAULT_NAMESPACE, databaseOf, isDefaultPublic } from '../../sql/schema/namespace-names.ts'
 import { nextValueAt, type ObjectDdl, type SchemaDdl, withDependencies } from '../../sql/schema/object-ddl.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import type { TableTask } from './missing-tables.ts'
@@ -57,6 +57,7 @@ export class MissingObjects {
           (one) => one === name || (object.dialect === 'classic' && foldName(one) === foldName(name)),
         )
         if (isWanted && !isThere) await this.#create(`namespace ${name}`, object)
+        if (isWanted && name === DEFAULT_NAMESPACE) await this.#revivePublic()
       } else if (kind !== 'table' && kind !== 'view') {
         // The sequence of a column belongs to its table, which may exist under another name.
         const sequence = this.#sequence(object.oid)
@@ -85,6 +86,16 @@ export class MissingObjects {
     const rows = outcome.kind === 'done' ? (outcome.results[0]?.rows ?? []) : []
     for (const [kind, namespace, name, next] of rows as readonly (readonly string[])[])
       this.#running.set(JSON.stringify([kind, namespace, name]), next ?? null)
+  }
+
+  /** DROP SCHEMA public leaves `default` in place, but `postgres` can create nothing in it. */
+  async #revivePublic(): Promise<void> {
+    const { sql, node, isDryRun } = this.#task
+    const isUsed = this.#all.some(
+      ({ namespace, dialect }) => namespace === DEFAULT_NAMESPACE && dialect === 'postgres',
+    )
+    if (isUsed && isDefaultPublic(node.catalogue) && !isDryRun)
+      await sql.run('CREATE SCHEMA IF NOT EXISTS public', [], '', { dialect: 'postgres' })
   }
 
   async #createIfMissing(object: ObjectDdl): Promise<boolean> {

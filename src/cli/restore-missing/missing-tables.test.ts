@@ -229,6 +229,7 @@ const runOn =
 test('P3: the objects of postgres are recreated with their names, comments and counters', async () => {
   await backup.rows('DROP TABLE shop.log')
   await running.rows('DROP TABLE shop.log')
+  await runOn(running)('DROP SCHEMA public CASCADE', { dialect: 'postgres' })
   await fillFixtureSchema(runOn(backup))
   const { notes, counts } = await bring()
   assert.deepEqual([notes, counts.failed], [[], 0])

@@ -240,7 +240,9 @@ function refusalOf(table: TableDefinition, { hasSameKey, hasSameTypes }: Matched
 }
 
 async function runningTables(sql: SqlLink): Promise<readonly KnownTable[]> {
-  const rows = await sql.rows('SELECT namespace_id, table_name, CAST(created_at AS TEXT) FROM system.tables')
+  const rows = await sql.rows(
+    "SELECT namespace_id, table_name, CAST(created_at AS TEXT) FROM system.tables WHERE table_type <> 'view'",
+  )
   return rows.map(([namespace, name, createdAt]) => {
     return { namespace: namespace ?? '', name: name ?? '', createdAt: createdAt ?? '' }
   })

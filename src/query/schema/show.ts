@@ -3,8 +3,8 @@
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
-import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
-import { columnTypeText, defaultText } from '../../sql/schema/describe.ts'
+import { type Catalogue, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { columnTypeText, defaultText, indexKeysText } from '../../sql/schema/describe.ts'
 import { findRelation, findTable } from '../../sql/schema/find-table.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
@@ -92,7 +92,8 @@ function showTable(
   what: string,
   table: TableDefinition,
 ): StatementOutcome {
-  if (what === 'columns') return answerOf(call, DESCRIBED, describedColumns(table))
+  if (what === 'columns')
+    return answerOf(call, DESCRIBED, describedColumns(table, host.group.state.tables.catalogue))
   if (what === 'indexes') return answerOf(call, INDEXES, describedIndexes(table))
   const { tables } = host.group.state
   const archive = tables.parquet.directoryOf(table.id)
@@ -101,7 +102,7 @@ function showTable(
   return answerOf(call, STATS, [[name, namespace, version, tables.rowsOf(id), files, 0, null]])
 }
 
-function describedColumns(table: TableDefinition): Value[][] {
+function describedColumns(table: TableDefinition, catalogue: Catalogue): Value[][] {
   return liveColumns(table).map((column, position) => [
     column.name,
     position + 1,
@@ -109,7 +110,7 @@ function describedColumns(table: TableDefinition): Value[][] {
     columnTypeText(column),
     column.isNullable,
     table.primaryKey.includes(column.id),
-    defaultText(column, table),
+    defaultText(column, table, catalogue),
     column.comment ?? null,
     table.version,
   ])
@@ -131,13 +132,11 @@ function viewColumns({ columns }: ViewDefinition): Value[][] {
 
 /** The indexes of a pending change are listed as `filling`. */
 function describedIndexes(table: TableDefinition): Value[][] {
-  const { columns } = table.pending ?? table
   const indexes = [...table.indexes, ...(table.pending?.indexes.filter(isUnvalidated) ?? [])]
-  const nameOf = (id: number): string => columns.find((column) => column.id === id)?.name ?? ''
   return indexes
     .filter(({ state }) => state !== 'dropped')
     .map((index) => {
-      const names = index.columns.map(nameOf).join(', ')
+      const names = indexKeysText(index, table.pending ?? table)
       return [index.name, names, index.isUnique, index.state, index.problem === '' ? null : index.problem]
     })
 }

@@ -72,3 +72,10 @@ test('P3: a recreated table computes the same values, and has the same definitio
   const values = `INSERT INTO t DEFAULT VALUES; SELECT ${GENERATED.map((_, at) => `g${at}`).join(', ')} FROM t`
   assert.deepEqual(await run(second, values), await run(first, values))
 })
+
+test('DESCRIBE names the sequence of a default, and SHOW INDEXES shows expressions', async () => {
+  const node = new SqlNode()
+  await run(node, 'CREATE TABLE t (id bigserial, v text); CREATE INDEX i ON t (length(v), id DESC)')
+  assert.equal((await node.rows('DESCRIBE t'))[0]?.[6], "NEXTVAL('t_id_seq')")
+  assert.equal((await node.rows('SHOW INDEXES FROM t'))[0]?.[1], 'LENGTH(v), id DESC')
+})

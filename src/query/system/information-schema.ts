@@ -82,7 +82,11 @@ function* tables(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Gen
 function* columns(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
   for (const table of allTables(catalogue, role)) {
     for (const [at, column] of liveColumns(table).entries())
-      yield { ...namesOf(table), ...columnRow(column, at), column_default: defaultText(column, table) }
+      yield {
+        ...namesOf(table),
+        ...columnRow(column, at),
+        column_default: defaultText(column, table, catalogue),
+      }
   }
   for (const view of allViews(catalogue, role)) {
     for (const [at, column] of view.columns.entries())

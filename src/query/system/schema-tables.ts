@@ -51,7 +51,9 @@ function viewRow(host: QueryHost, catalogue: Catalogue, view: ViewDefinition): S
 function* schemas(host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
   for (const { id, version } of catalogue.tables) {
     for (const table of catalogue.versionsOf(id)) {
-      const all = columnRows(table).map(({ namespace_id, table_name, version: _, ...column }) => column)
+      const all = columnRows(table, catalogue).map(
+        ({ namespace_id, table_name, version: _, ...column }) => column,
+      )
       yield { ...tableRow(host, table), is_latest: table.version === version, columns: JSON.stringify(all) }
     }
   }
@@ -78,10 +80,10 @@ function tableRow(host: QueryHost, table: TableDefinition): SystemRow {
 }
 
 function* columns(_host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
-  for (const table of catalogue.tables) yield* columnRows(table)
+  for (const table of catalogue.tables) yield* columnRows(table, catalogue)
 }
 
-function columnRows(table: TableDefinition): SystemRow[] {
+function columnRows(table: TableDefinition, catalogue: Catalogue): SystemRow[] {
   const { namespace, name, version, primaryKey } = table
   return liveColumns(table).map((column, index) => {
     const inKey = primaryKey.indexOf(column.id)
@@ -93,7 +95,7 @@ function columnRows(table: TableDefinition): SystemRow[] {
       column_name: column.name,
       ...(column.comment !== undefined && { comment: column.comment }),
       data_type: columnTypeText(column),
-      default_value: defaultText(column, table),
+      default_value: defaultText(column, table, catalogue),
       ordinal: index + 1,
       nullable: column.isNullable,
       primary_key: inKey >= 0,

@@ -1,10 +1,18 @@
 /** Formatting of definitions for DESCRIBE, EXPLAIN and the system tables. */
 
+import { rewriteExpression } from '../expression/hoist.ts'
 import { printExpression, printName } from '../expression/print.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
-import type { CheckDefinition, ColumnDefinition, StoredExpression, TableDefinition } from './definition.ts'
+import type {
+  Catalogue,
+  CheckDefinition,
+  ColumnDefinition,
+  IndexDefinition,
+  StoredExpression,
+  TableDefinition,
+} from './definition.ts'
 
 /** Prints a stored expression as SQL that would recreate it. */
 export function storedText({ expression, values }: StoredExpression, table: TableDefinition): string {
@@ -26,11 +34,39 @@ export function columnTypeText({ type, maxLength }: Pick<ColumnDefinition, 'type
 /** How the default of a generated column starts. */
 export const GENERATED_PREFIX = 'GENERATED ALWAYS AS ('
 
-export function defaultText(column: ColumnDefinition, table: TableDefinition): string | null {
+/** Without `catalogue`, a sequence is shown by its OID. */
+export function defaultText(
+  column: ColumnDefinition,
+  table: TableDefinition,
+  catalogue?: Catalogue,
+): string | null {
   if (column.generated !== undefined)
     return `${GENERATED_PREFIX}${storedText(column.generated, table)}) STORED`
   if (column.identity !== undefined) return `GENERATED ${column.identity.toUpperCase()} AS IDENTITY`
-  return column.default === null ? null : storedText(column.default, table)
+  return column.default === null ? null : storedText(withSequenceNames(column.default, catalogue), table)
+}
+
+function withSequenceNames(stored: StoredExpression, catalogue: Catalogue | undefined): StoredExpression {
+  const expression = rewriteExpression(stored.expression, (part) => {
+    if (part.type.kind !== 'oid' || part.type.variant !== 'regclass') return null
+    const oid =
+      part.kind === 'value' ? stored.values[part.index] : part.kind === 'constant' ? part.value : null
+    const sequence = catalogue?.objectByOid(Number(oid))
+    return sequence ? { kind: 'constant', type: { kind: 'text' }, value: printName(sequence.name) } : null
+  })
+  return { ...stored, expression }
+}
+
+/** The keys of an index, separated by commas. */
+export function indexKeysText({ columns, keys }: IndexDefinition, table: TableDefinition): string {
+  const texts = columns.map((id, at) => {
+    const { expression, isDescending = false } = keys?.[at] ?? {}
+    const key = expression
+      ? storedText(expression, table)
+      : table.columns.find((column) => column.id === id)?.name
+    return `${key ?? ''}${isDescending ? ' DESC' : ''}`
+  })
+  return texts.join(', ')
 }
 
 export function checkText({ name, condition }: CheckDefinition, table: TableDefinition): string {
