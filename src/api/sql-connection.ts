@@ -96,8 +96,16 @@ export interface SqlConnection {
   deallocate(name: string): void
   /** Checks before Bind or Describe that the statement can still run and has the same result type (P7). */
   validate(statement: PreparedStatement, done: (error: ErrorReport | null) => void): void
-  /** `isLast` says that Sync follows. Without it, deferred statements are refused unless they end with COMMIT. */
-  execute(statements: readonly BoundStatement[], isLast: boolean, output: RunOutput): StatementRun
+  /**
+   * `isLast` says that Sync follows. Without it, deferred statements are refused unless they end with COMMIT.
+   * `lateError` is the error of a later message: the run ends with it, and rolls back the transaction that is open.
+   */
+  execute(
+    statements: readonly BoundStatement[],
+    isLast: boolean,
+    output: RunOutput,
+    lateError?: ErrorReport,
+  ): StatementRun
   /** Ends the implicit transaction, and drops the runs that are paused. `hasFailed`: an error was sent since the last. */
   sync(hasFailed: boolean): void
 

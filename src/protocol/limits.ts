@@ -22,6 +22,8 @@ export const limits = {
   textUnfinishedBytes: 128 * MiB,
   /** Size of a PostgreSQL message before the login. */
   postgresStartupBytes: 10_000,
+  /** Length of a parameter or array element of a PostgreSQL client that must be parsed: any but text and bytea. */
+  postgresParsedLength: 4 * MiB,
   /** Named portals on one PostgreSQL connection. */
   postgresPortals: 256,
   /** Memory for the portals of one PostgreSQL connection, and for its statements that wait for a Sync. */

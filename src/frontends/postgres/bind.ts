@@ -1,8 +1,10 @@
 /** The Bind message: decodes the parameters of a prepared statement and the formats of its result. */
 import type { BoundStatement, PreparedStatement } from '../../api/sql-connection.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TypedValue } from '../../sql/expression/inputs.ts'
-import { readPostgresBinary } from '../../sql/types/postgres/binary-form.ts'
+import { splitArrayText } from '../../sql/types/postgres/array-text.ts'
+import { readPostgresBinary, splitBinaryArray } from '../../sql/types/postgres/binary-form.ts'
 import { readPostgresText } from '../../sql/types/postgres/text-form.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
@@ -14,12 +16,25 @@ const NULL_LENGTH = -1
 /** The memory of a TypedValue. */
 const VALUE_BYTES = 64
 
+/** How many characters or bytes of an array are decoded in one step. Each element counts as at least 32. */
+const STEP_LENGTH = 2_048
+
+/** A value in its text or binary form. */
+type Encoded = string | Buffer | null
+
+/** An array parameter whose elements are being decoded. */
+interface OpenArray {
+  readonly element: SqlType
+  readonly encoded: readonly Encoded[]
+  readonly items: Value[]
+}
+
 export interface PortalBinding extends BoundStatement {
   /** Null if the statement returns no rows. */
   readonly format: RowFormat | null
 }
 
-/** Reads a message from after its two names, one parameter at a time, so that a large one can be read in slices. */
+/** Reads a message from after its two names, in short steps, so that a large one can be read in time slices. */
 export class BindReader {
   /** The memory of the values so far, apart from strings and bytes, which take about what they do in the message. */
   valueBytes = 0
@@ -28,6 +43,7 @@ export class BindReader {
   readonly #timeZone: string
   readonly #codes: FormatCodes
   readonly #values: TypedValue[] = []
+  #array: OpenArray | null = null
 
   /** `name` is that of the statement. */
   constructor(input: MessageReader, statement: PreparedStatement, name: string, timeZone: string) {
@@ -46,14 +62,23 @@ export class BindReader {
     }
   }
 
-  /** Returns false if no parameter was left. */
-  readParameter(): boolean {
+  /** Reads a parameter, or some elements of an array. Returns false if nothing was left. */
+  step(): boolean {
+    if (this.#array !== null) return this.#readElements(this.#array)
     const type = this.#statement.parameters[this.#values.length]
     if (type === undefined) return false
-    const value = this.#readValue(type)
+    const encoded = this.#readEncoded(type)
+    this.valueBytes += VALUE_BYTES
+    if (type.kind === 'array' && encoded !== null) {
+      const parts =
+        typeof encoded === 'string' ? splitArrayText(encoded, type) : splitBinaryArray(encoded, type)
+      this.#array = { element: type.element, encoded: parts, items: [] }
+      this.#values.push({ type, value: this.#array.items })
+      return true
+    }
+    const value = this.#decode(encoded, type)
     this.#values.push({ type, value })
-    const isBuilt = typeof value === 'object' && !Buffer.isBuffer(value)
-    this.valueBytes += VALUE_BYTES + (isBuilt ? sizeOfValue(value) : 0)
+    if (typeof value === 'object' && !Buffer.isBuffer(value)) this.valueBytes += sizeOfValue(value)
     return true
   }
 
@@ -74,13 +99,38 @@ export class BindReader {
     }
   }
 
-  #readValue(type: SqlType): Value {
+  #readEncoded(type: SqlType): Encoded {
     const input = this.#input
     const length = input.int32()
     if (length === NULL_LENGTH) return null
-    if (isBinary(this.#codes, this.#values.length)) return readPostgresBinary(input.bytes(length), type)
-    return readPostgresText(input.text(length), type, this.#timeZone)
+    if (type.kind === 'array') checkLength(length, limits.valueBytes)
+    return isBinary(this.#codes, this.#values.length) ? input.bytes(length) : input.text(length)
   }
+
+  #readElements({ element, encoded, items }: OpenArray): true {
+    for (let length = 0; length < STEP_LENGTH && items.length < encoded.length; ) {
+      const next = encoded[items.length] as Encoded
+      const item = this.#decode(next, element)
+      items.push(item)
+      this.valueBytes += sizeOfValue(item)
+      length += Math.max(next?.length ?? 0, 32)
+    }
+    if (items.length === encoded.length) this.#array = null
+    return true
+  }
+
+  #decode(encoded: Encoded, type: SqlType): Value {
+    if (encoded === null) return null
+    if (type.kind !== 'text' && type.kind !== 'bytes')
+      checkLength(encoded.length, limits.postgresParsedLength)
+    return typeof encoded === 'string'
+      ? readPostgresText(encoded, type, this.#timeZone)
+      : readPostgresBinary(encoded, type)
+  }
+}
+
+function checkLength(length: number, limit: number): void {
+  if (length > limit) throw new SqlFailure('PARAMETER_TOO_LONG', [`${length}`, `${limit}`])
 }
 
 function readFormatCodes(input: MessageReader): FormatCodes {

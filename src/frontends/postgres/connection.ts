@@ -27,6 +27,9 @@ import { fatalReport, type LoggedIn } from './startup.ts'
 
 /** Less input than this is not counted: the number of connections bounds it. */
 const FREE_BYTES = 32 * 1024
+/** How long a pipeline of messages may run before other work does. */
+const SLICE_MS = 10
+const SYNC_BYTES = 5
 const MESSAGE_TYPES: ReadonlySet<number> = new Set(
   Object.values(ClientMessage).filter((type) => type !== ClientMessage.password),
 )
@@ -61,6 +64,8 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   #stage: 'open' | 'finishing' | 'closed' = 'open'
   #isPumping = false
   #isDirty = false
+  /** The remaining input waits for the next time slice. */
+  #isYielding = false
   /** The size of the statement that counts as in flight, or -1. */
   #inFlightBytes = -1
   /** When the running statement was received, or -1. */
@@ -283,7 +288,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     if (this.#stage !== 'open') return
     if (protocol.isFlushDue) this.#output.send()
     protocol.isFlushDue = false
-    this.#backpressure.regulate(protocol.isBusy || this.#output.isFull, this.#pumpIfInput)
+    this.#backpressure.regulate(protocol.isBusy || this.#isYielding || this.#output.isFull, this.#pumpIfInput)
   }
 
   readonly #pumpIfInput = (): void => {
@@ -292,7 +297,12 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
 
   #handleMessages(protocol: QueryProtocol): void {
     const input = this.#input
-    while (this.#stage === 'open' && !protocol.isBusy && this.#mayHandle(input.nextType)) {
+    while (
+      this.#stage === 'open' &&
+      !protocol.isBusy &&
+      !this.#isYielding &&
+      this.#mayHandle(input.nextType)
+    ) {
       const type = input.nextType
       if (type >= 0 && !MESSAGE_TYPES.has(type))
         throw protocolViolation(`invalid frontend message type ${type}`)
@@ -303,6 +313,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       if (type === ClientMessage.terminate) return this.#closeAfterOutput()
       protocol.handle(input)
       this.#output.sendIfLarge()
+      if (!protocol.isBusy && input.pendingBytes > SYNC_BYTES) this.#yieldIfDue()
     }
     if (this.#stage !== 'open') return
     input.keep()
@@ -310,6 +321,16 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     if (!protocol.isBusy && input.pendingBytes > FREE_BYTES && !this.hasRoom(0))
       throw new SqlFailure('NO_INPUT_MEMORY')
     this.#charge()
+  }
+
+  #yieldIfDue(): void {
+    if (this.#frontend.clock.monotonicMs() - this.lastActiveMs < SLICE_MS) return
+    this.#isYielding = true
+    this.runInSteps(() => {
+      this.#isYielding = false
+      this.#schedule()
+      return false
+    })
   }
 
   #mayHandle(type: number): boolean {

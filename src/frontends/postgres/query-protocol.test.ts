@@ -69,15 +69,32 @@ test('a Flush delivers the rows of a cursor without a Sync', async (t) => {
 
 test('P24: the writes before a Sync take effect together or not at all', async (t) => {
   const { client, root, frontend } = await withTable(t)
-  // The error of a later message takes the place of the first write's result, since that write never runs.
-  assert.equal(await exchange(client, run(INSERT, '1'), run(INSERT, 'x'), SYNC), '1 2 E(22P02) Z')
-  assert.match(await exchange(client, run(INSERT, '1'), run(INSERT, '1'), SYNC), /E\(23505\) Z$/)
-  assert.equal(await exchange(client, run(INSERT, '1'), COUNT), '1 2 E(0A000) Z')
+  assert.equal(await exchange(client, run(INSERT, '1'), COUNT), '1 2 C(INSERT 0 1) E(0A000) Z')
+  assert.equal(await exchange(client, run('DROP TABLE t'), run('SELEC'), SYNC), '1 2 E(42601) Z')
   assert.equal(await replies(client, 3, run(INSERT, '1'), FLUSH), '1 2 E(0A000)')
   assert.equal(await exchange(client, SYNC), 'Z')
   client.socket.end(run(INSERT, '1'))
   await eventually(() => frontend.stats.postgres.connections === 0)
   assert.equal(await exchange(await root(), COUNT), EMPTY)
+})
+
+test('a parameter is never read in a time zone that its pipeline has replaced', async (t) => {
+  const { client } = await withTable(t)
+  const sent = [run('BEGIN'), run("SET TIME ZONE 'Asia/Tokyo'"), run('SELECT $1::timestamptz', '2020-01-01')]
+  assert.match(await exchange(client, ...sent, run('COMMIT'), SYNC), /C\(SET\) 1 2 E\(0A000\) Z\(E\)$/)
+})
+
+test('others are served during a long Query or pipeline of statements that never wait', async (t) => {
+  const { client, frontend } = await withTable(t)
+  const portals = Array.from({ length: 500 }, () => [bind(''), execute()]).flat()
+  for (const sent of [[query('SHOW ALL;'.repeat(500))], [parse('', 'SHOW ALL'), ...portals, SYNC]]) {
+    const before = frontend.stats.bytesOut
+    const answer = exchange(client, ...sent)
+    while (frontend.stats.bytesOut === before) await nextIteration()
+    const first = frontend.stats.bytesOut - before
+    await answer
+    assert.ok(first < (frontend.stats.bytesOut - before) / 2)
+  }
 })
 
 test('a Flush after COMMIT delivers the results of the transaction', async (t) => {
@@ -134,6 +151,18 @@ test('R20: parameters count by their decoded size, and others are served while t
   assert.equal(await exchange(other, query('SELECT 1 AS a')), 'T(a:23) D(1) C(SELECT 1) Z')
   assert.equal(isAnswered, false)
   assert.equal(await answer, '1 E(54000) Z')
+})
+
+test('R20: one large parameter is decoded in slices too, or refused', async (t) => {
+  const { client, frontend } = await withTable(t)
+  const array = `{${'1e999,'.repeat(50_000)}1}`
+  const answer = exchange(client, parse('', 'SELECT $1::numeric[]'), bind('', [array]), SYNC)
+  const charges = new Set<number>()
+  while (frontend.gate.lines.bytes < 20 << 20) charges.add((await nextIteration(frontend.gate.lines)).bytes)
+  assert.ok(charges.size > 20)
+  assert.equal(await answer, '1 2 Z')
+  const json = `[${'1,'.repeat(limits.postgresParsedLength / 2)}1]`
+  assert.equal(await exchange(client, run('SELECT $1::json IS NULL', json), SYNC), '1 E(54000) Z')
 })
 
 test('R20: a query stops while its client does not read, and can be canceled there', async (t) => {

@@ -137,7 +137,10 @@ export class QueryProtocol implements ResultHost {
   }
 
   answered(error: ErrorReport | null): void {
-    if (this.#batch !== null && this.#results === this.#batch && error === null) this.#endBatch(this.#batch)
+    const batch = this.#batch
+    if (batch !== null && this.#results === batch) {
+      if (error === null) this.#endBatch(batch)
+    } else if (batch !== null && error?.severity === 'ERROR') return this.#runBatch(batch, true, error)
     this.#results = null
     if (error !== null) this.#fail(error)
     if (error?.severity === 'FATAL') return
@@ -236,7 +239,7 @@ export class QueryProtocol implements ResultHost {
 
   #readParameter(reader: BindReader): boolean {
     const before = reader.valueBytes
-    if (!reader.readParameter()) return false
+    if (!reader.step()) return false
     this.#portalBytes += reader.valueBytes - before
     this.#reserve(0)
     return true
@@ -346,8 +349,10 @@ export class QueryProtocol implements ResultHost {
     else this.#runBatch(this.#batch, false)
   }
 
-  #runBatch(batch: DeferredBatch, isLast: boolean): void {
-    this.#start(batch, '', true, batch.bytes, () => this.#sql.execute(batch.statements, isLast, batch))
+  #runBatch(batch: DeferredBatch, isLast: boolean, lateError?: ErrorReport): void {
+    this.#start(batch, '', true, batch.bytes, () =>
+      this.#sql.execute(batch.statements, isLast, batch, lateError),
+    )
   }
 
   /** After a Flush, its portals last until the Sync, and so does their memory. */
@@ -405,7 +410,7 @@ export class QueryProtocol implements ResultHost {
     if (!this.#host.hasRoom(bytes)) throw new SqlFailure('NO_INPUT_MEMORY')
   }
 
-  /** Deferred statements that have not run never will, and the error takes the place of the first one's result. */
+  /** Deferred statements that have not run never will. */
   #fail(error: ErrorReport): void {
     for (const name of this.#batch?.skippedStatements ?? []) this.#sql.deallocate(name)
     this.#batch = null

@@ -20,6 +20,7 @@ import { reportOf, unresolvedReport, warning } from './reports.ts'
 import { ResultBuffer } from './result-buffer.ts'
 import { changeSettings } from './statements.ts'
 import {
+  checkNoZonedValues,
   checkOneCommand,
   checkTransactions,
   endOfTransaction,
@@ -43,11 +44,14 @@ function control(kind: 'begin' | 'commit' | 'rollback'): RequestStatement {
 const BEGIN = control('begin')
 const COMMIT = control('commit')
 const ROLLBACK = control('rollback')
+/** How long statements may follow each other before other work runs. */
+const SLICE_MS = 5
+const QUERY_CANCELED = '57014'
 const OUTSIDE_BLOCKS: ReadonlySet<string> = new Set(['DISCARD ALL', 'VACUUM'])
 
 export class ConnectionRun implements StatementRun {
   readonly #state: ConnectionState
-  readonly #statements: readonly ConnectionStatement[]
+  #statements: readonly ConnectionStatement[]
   readonly #kind: RunKind
   readonly #output: RunOutput
   readonly #control = new RunControl(this)
@@ -68,6 +72,12 @@ export class ConnectionRun implements StatementRun {
   #isSkipping = false
   #isEnded = false
   #error: ErrorReport | null = null
+  /** The error that follows the client's last statement. A ROLLBACK has been added in its place. */
+  #lateError: ErrorReport | null = null
+  /** The time zone in which the parameters were read. */
+  readonly #boundZone: string
+  /** Null until the second statement of a time slice. */
+  #sliceEndMs: number | null = null
   /** The revision of the account that was allowed to read the waiting results. */
   #revision: number | undefined
   #held: HeldResults | null = null
@@ -83,23 +93,27 @@ export class ConnectionRun implements StatementRun {
     this.#statements = statements
     this.#kind = kind
     this.#output = output
+    this.#boundZone = state.session.timeZone
   }
 
   get hasUnresolvedWrite(): boolean {
     return this.#isChange && !this.#isEnded
   }
 
-  start(): this {
+  /** `lateError` is that of a message after the statements. */
+  start(lateError: ErrorReport | null = null): this {
     const statements = this.#statements
     this.#state.runs.add(this)
+    if (lateError !== null) this.#failAt(statements.length, lateError)
     try {
       this.#state.checkUsable(statements[0])
-      checkTransactions(statements, this.#kind !== 'open')
+      checkTransactions(this.#statements, this.#kind !== 'open')
     } catch (error) {
       // The client may ignore the error, and its next statements must then not be committed one by one.
       this.#isBlock = leavesBlockOpen(statements)
       const hasOneText = this.#kind === 'query' || statements.length === 1
-      this.#fail(errorOf(this.#state.host, error), hasOneText ? statements[0]?.source : '')
+      const text = hasOneText ? statements[0]?.source : ''
+      this.#failWith(lateError ?? reportOf(errorOf(this.#state.host, error), text))
     }
     this.#steps.next()
     return this
@@ -164,7 +178,7 @@ export class ConnectionRun implements StatementRun {
     if (this.#running > 0 || this.#results.length > 0) return
     const parsed = this.#statements[this.#at]
     if (parsed === undefined) return this.#finish()
-    if (this.#output.isFull) return
+    if (this.#output.isFull || (this.#at > 0 && this.#yields())) return
     try {
       this.#step(parsed)
     } catch (error) {
@@ -193,10 +207,36 @@ export class ConnectionRun implements StatementRun {
     this.#failWith(this.#isChange ? unresolvedReport(report, true) : report)
   }
 
+  /** Returns true if the time slice is over. The run then continues in the next one. */
+  #yields(): boolean {
+    const { clock, scheduler } = this.#state.host
+    const nowMs = clock.monotonicMs()
+    this.#sliceEndMs ??= nowMs + SLICE_MS
+    if (nowMs < this.#sliceEndMs) return false
+    const step = (): 'done' => {
+      this.#sliceEndMs = null
+      this.#steps.next()
+      return 'done'
+    }
+    scheduler.wake({ step }, 'low')
+    return true
+  }
+
+  /** The statements before `index` are answered, and then their open transaction is rolled back with this error. */
+  #failAt(index: number, report: ErrorReport): void {
+    this.#statements = [...this.#statements.slice(0, index), { ...ROLLBACK, source: '' }]
+    this.#end = -1
+    this.#lateError = report
+  }
+
   #step(parsed: ConnectionStatement): void {
     const { statement } = parsed
     const statements = this.#statements
     const { session, host } = this.#state
+    if (this.#lateError !== null && this.#at === statements.length - 1) {
+      this.#failWith(this.#lateError)
+      return this.#steps.next()
+    }
     if (statement.kind === 'commit' || statement.kind === 'rollback')
       return this.#endTransaction(statement.kind === 'commit')
     this.#isChange = false
@@ -254,6 +294,7 @@ export class ConnectionRun implements StatementRun {
   /** `count` is the number of the client's statements among `statements`. */
   #run(statements: readonly RequestStatement[], count: number): void {
     const { kind } = (statements[0] as RequestStatement).statement
+    if (this.#state.session.timeZone !== this.#boundZone) checkNoZonedValues(statements)
     this.#running = count
     this.#isChange = statements.at(-1) !== ROLLBACK && statements.some(isChange)
     this.#control.output = kind === 'select' ? this.#output : null
@@ -286,7 +327,13 @@ export class ConnectionRun implements StatementRun {
       const text = this.#kind === 'query' || count === 1 ? this.#statements[first]?.source : undefined
       const report = reportOf(error, text ?? (failed > 0 ? this.#statements[first + failed - 1]?.source : ''))
       const isOpen = effect === 'unknown' || effect === 'applied'
-      this.#failWith(isOpen ? unresolvedReport(report, effect === 'applied') : report)
+      if (isOpen) this.#failWith(unresolvedReport(report, effect === 'applied'))
+      else if (error.kind === 'sql' && report.code !== QUERY_CANCELED && failed > 1 && failed <= count) {
+        // Clients find the failed statement by counting results, but a failed command has none. So the statements
+        // before it run again, and are rolled back.
+        this.#at = first
+        this.#failAt(first + failed - 1, report)
+      } else this.#failWith(report)
     } else {
       // A transaction also has results for the BEGIN and the end that were added to it.
       const skipped = results.length > count ? 1 : 0

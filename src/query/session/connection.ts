@@ -157,13 +157,18 @@ export class PostgresSession implements SqlConnection {
     this.#describe(statement.text, statement.parsed, parameters.map(oidOfType), replace, done)
   }
 
-  execute(bound: readonly BoundStatement[], isLast: boolean, output: RunOutput): StatementRun {
+  execute(
+    bound: readonly BoundStatement[],
+    isLast: boolean,
+    output: RunOutput,
+    lateError?: ErrorReport,
+  ): StatementRun {
     const statements = bound.map(({ statement: prepared, values }): ConnectionStatement => {
       const { parsed, resultType, text: source } = prepared as Prepared
       const { statement, text, literals, parameters } = must(parsed, 'statement to execute')
       return { statement, text, literals, parameters, values, resultType, source }
     })
-    return new ConnectionRun(this.#state, statements, isLast ? 'sync' : 'open', output).start()
+    return new ConnectionRun(this.#state, statements, isLast ? 'sync' : 'open', output).start(lateError)
   }
 
   sync(hasFailed: boolean): void {

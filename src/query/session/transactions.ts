@@ -7,7 +7,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { isChange } from '../effect.ts'
-import { ENDS } from '../parse-request.ts'
+import { ENDS, type RequestStatement } from '../parse-request.ts'
 import { commandOf } from './command-tags.ts'
 
 const IN_COMMAND: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete'])
@@ -58,6 +58,16 @@ export function checkOneCommand(statements: readonly ParsedStatement[]): void {
     ? ['inside a transaction', 'send it by itself; all statements of one query are one transaction']
     : ['at this point of a transaction', 'move it to the start of the transaction']
   throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(other)} ${where}`, hint], other.statement.at)
+}
+
+/** Parameters are read when their Bind arrives, which is before the deferred statements ahead of it have run. */
+export function checkNoZonedValues(statements: readonly RequestStatement[]): void {
+  for (const value of statements.flatMap(({ values }) => values)) {
+    if (typeof value !== 'object' || value === null || !('type' in value)) continue
+    if ((value.type.kind === 'array' ? value.type.element : value.type).kind !== 'datetime') continue
+    const what = 'a timestamptz parameter after a change of TimeZone in the same pipeline'
+    throw new SqlFailure('NOT_SUPPORTED', [what, 'set the time zone before BEGIN'])
+  }
 }
 
 export function secondSnapshotFailure(): SqlFailure {

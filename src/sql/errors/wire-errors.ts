@@ -25,6 +25,11 @@ export const wireErrors = {
     text: 'terminating connection {0}; the write in progress may or may not be applied',
   },
   MESSAGE_TOO_LARGE: { number: 1108, state: '54000', text: 'the message has {0} bytes; the limit is {1}' },
+  PARAMETER_TOO_LONG: {
+    number: 1140,
+    state: '54000',
+    text: 'a parameter has a length of {0}; the limit for its type is {1}',
+  },
   DATA_ROW_TOO_LARGE: { number: 1109, state: '54000', text: 'a result row exceeds {0} bytes' },
   PORTALS_TOO_LARGE: {
     number: 1110,

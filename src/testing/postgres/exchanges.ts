@@ -177,6 +177,44 @@ export const exchanges: readonly ProtocolExchange[] = [
     '1 2 C(BEGIN) 1 2 C(DELETE 1) 1 2 C(COMMIT) Z',
   ],
   [
+    'the results before a failed write',
+    [
+      run(INSERT, '20', 'x'),
+      run(`${INSERT} RETURNING id`, '21', 'x'),
+      run(INSERT, '1', 'x'),
+      run(ROWS),
+      SYNC,
+    ],
+    '1 2 C(INSERT 0 1) 1 2 D(21) C(INSERT 0 1) 1 2 E(23505) Z',
+  ],
+  [
+    'the results before a failed write of a Query',
+    [query('INSERT INTO t VALUES (20); INSERT INTO t VALUES (20); SELECT * FROM missing')],
+    'C(INSERT 0 1) E(23505) Z',
+  ],
+  [
+    'the results before a failed Bind',
+    [run(INSERT, '20', 'x'), run(INSERT, 'x', 'x'), SYNC],
+    '1 2 C(INSERT 0 1) 1 E(22P02) Z',
+  ],
+  [
+    'an error after BEGIN fails the transaction',
+    [run('BEGIN'), run('SELEC'), SYNC, run(INSERT, '20', 'x'), SYNC, run('COMMIT'), SYNC],
+    '1 2 C(BEGIN) E(42601) Z(E) E(25P02) Z(E) 1 2 C(ROLLBACK) Z',
+  ],
+  [
+    'an error after COMMIT leaves the transaction committed',
+    [
+      run('BEGIN'),
+      run(INSERT, '0', 'x'),
+      run('COMMIT'),
+      run('SELEC'),
+      SYNC,
+      query('DELETE FROM t WHERE id = 0'),
+    ],
+    '1 2 C(BEGIN) 1 2 C(INSERT 0 1) 1 2 C(COMMIT) E(42601) Z C(DELETE 1) Z',
+  ],
+  [
     'what the writes left',
     [query('SELECT v FROM t WHERE id > 3 ORDER BY id')],
     'T(v:25) D(d) D(e) D(f) D(z) C(SELECT 4) Z',

@@ -69,14 +69,15 @@ const BOUNDS = /^\s*\[(?:([+-]?\d{1,10}):)?([+-]?\d{1,10})\]\s*(=|\[)/
 /** The input function of arrays. `read` is that of the elements. */
 export function readArray(
   text: string,
-  { element, variant }: ArrayType,
+  type: ArrayType,
   read: (text: string, type: SqlType) => Value,
 ): readonly Value[] {
-  const items = variant === undefined ? arrayItems(text) : (text.match(/\S+/g) ?? [])
-  return items.map((item) => (item === null ? null : read(item, element)))
+  return splitArrayText(text, type).map((item) => (item === null ? null : read(item, type.element)))
 }
 
-function arrayItems(text: string): readonly (string | null)[] {
+/** The texts of the elements. */
+export function splitArrayText(text: string, { variant }: ArrayType): readonly (string | null)[] {
+  if (variant !== undefined) return text.match(/\S+/g) ?? []
   const [bounds, lower = '1', upper, after] = BOUNDS.exec(text) ?? []
   if (after === '[') throw multidimensional()
   if (Number(lower) !== 1) throw otherLowerBound()

@@ -6,6 +6,7 @@ import { integerOf } from '../integer.ts'
 import type { ArrayType, RowType, SqlType } from '../sql-type.ts'
 import { DAY, isFiniteDate, isFiniteTimestamp } from '../times.ts'
 import type { Decimal, Integer, Interval, Value } from '../value.ts'
+import { checkElements } from './array-text.ts'
 import { asPostgresType, oidOfType, postgresTypeText } from './builtin-types.ts'
 import { postgresText, readPostgresText } from './text-form.ts'
 import { checkedDate, timestampAt } from './time-values.ts'
@@ -200,7 +201,9 @@ export function readPostgresBinary(bytes: Buffer, given: SqlType): Value {
     case 'inet':
       return ofText(inetText(bytes) ?? invalid(type))
     case 'array': {
-      const items = readArray(bytes, type)
+      const items = splitBinaryArray(bytes, type).map(
+        (item) => item && readPostgresBinary(item, type.element),
+      )
       return given.kind === 'embedding' ? ofText(postgresText(items, type, 'UTC')) : items
     }
     case 'record':
@@ -241,7 +244,8 @@ function inetText(bytes: Buffer): string | null {
     : null
 }
 
-function readArray(bytes: Buffer, type: ArrayType): Value[] {
+/** Views of the elements. */
+export function splitBinaryArray(bytes: Buffer, type: ArrayType): (Buffer | null)[] {
   let at = 0
   const next = (): number => {
     at += 4
@@ -255,11 +259,12 @@ function readArray(bytes: Buffer, type: ArrayType): Value[] {
   if (dimensions < 0 || count < 0) invalid(type)
   if (count > 0 && first !== (type.variant === undefined ? 1 : 0))
     throw new SqlFailure('NOT_SUPPORTED', ['an array whose first index is not 1', ''])
-  const items: Value[] = []
+  checkElements(count)
+  const items: (Buffer | null)[] = []
   while (items.length < count) {
     const length = next()
     if (length < -1 || at + length > bytes.length) invalid(type)
-    items.push(length === -1 ? null : readPostgresBinary(bytes.subarray(at, at + length), type.element))
+    items.push(length === -1 ? null : bytes.subarray(at, at + length))
     at += Math.max(length, 0)
   }
   return at === bytes.length ? items : invalid(type)
