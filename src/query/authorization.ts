@@ -33,7 +33,7 @@ import {
 } from '../sql/schema/resolver.ts'
 import { foldViews } from '../sql/schema/views.ts'
 import type { Actor } from './actor.ts'
-import { WIDE_STATEMENTS } from './schema/session-settings.ts'
+import { WIDE_STATEMENTS } from './session/setting-table.ts'
 
 type Kind = StatementSyntax['kind']
 

@@ -2,9 +2,8 @@
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
+import { WIDE_STATEMENTS } from '../session/setting-table.ts'
 import { messageResult, type SchemaRunner } from './runner.ts'
-
-export const WIDE_STATEMENTS = 'wide_statements'
 
 /** Each of these has a fixed value, which is followed by its aliases. */
 const FIXED: Readonly<Record<string, readonly string[]>> = {

@@ -1,3 +1,5 @@
+/** SQL connections in a cluster whose nodes lag, fail or are cut off. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ROOT } from '../../api/execute.ts'

@@ -1,3 +1,5 @@
+/** SQL connections on one node: prepared statements, transactions, streaming and cancellation. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextIteration } from 'node:timers/promises'

@@ -4,7 +4,7 @@ import type { StatementError } from '../../api/sql.ts'
 import { type ErrorCode, errorMeaning } from '../../protocol/errors.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report.ts'
 
-/** Errors that invite a retry on the same connection have 40001, which is what applications retry. */
+/** An error that a retry at once can overcome has 40001, which is what applications retry. */
 const STATES: { readonly [Code in ErrorCode]?: string } = {
   TOO_LARGE: '54000',
   UNAUTHENTICATED: '28000',
@@ -39,7 +39,7 @@ export function reportOf(error: StatementError, text = ''): ErrorReport {
   }
 }
 
-/** P20: after an ERROR, a client assumes that its transaction was rolled back. Closing the connection claims nothing. */
+/** P20: after an ERROR, a client assumes that its transaction was rolled back. A FATAL error claims less. */
 export function unresolvedReport({ message }: ErrorReport, isApplied: boolean): ErrorReport {
   const outcome = isApplied ? 'was committed, but its result was lost' : 'may or may not have been committed'
   return { severity: 'FATAL', code: '08007', message: `the transaction ${outcome}`, detail: message }

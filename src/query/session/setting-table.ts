@@ -28,6 +28,7 @@ export interface SettingSpec {
 type Kind = Omit<SettingSpec, 'name' | 'description'>
 
 export const DEFAULT_PATH = '"$user", public'
+export const WIDE_STATEMENTS = 'wide_statements'
 const INT_MAX = 0x7fff_ffff
 const BOOLEANS: ReadonlyMap<string, string> = new Map([
   ...['on', 't', 'tr', 'tru', 'true', 'y', 'ye', 'yes', '1'].map((word) => [word, 'on'] as const),
@@ -179,7 +180,7 @@ const ROWS: readonly (readonly [name: string, kind: Kind, description: string])[
   ['transaction_deferrable', flag('off'), NO_EFFECT],
   ['transaction_isolation', oneOf(...ISOLATION), 'The isolation level of the current transaction.'],
   ['transaction_read_only', flag('off'), 'Whether the current transaction is read-only.'],
-  ['wide_statements', oneOf('refuse', 'batches'), 'What happens to an UPDATE or DELETE that is too large.'],
+  [WIDE_STATEMENTS, oneOf('refuse', 'batches'), 'What happens to an UPDATE or DELETE that is too large.'],
   ['work_mem', integer(65_536, 64, INT_MAX, 'kB'), NO_EFFECT],
   ['xmloption', oneOf('content', 'document'), NO_EFFECT],
 ]

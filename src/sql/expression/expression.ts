@@ -8,7 +8,6 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Tuple, Value } from '../types/value.ts'
 import type { CatalogLookup } from './catalog-lookup.ts'
-import type { GatewayState } from './gateway-state.ts'
 import type { SequenceAccess } from './sequence-access.ts'
 
 export type Expression =
@@ -55,8 +54,8 @@ export interface StatementContext {
   readonly version: string
   /** Every replica evaluates the expression, so nothing may depend on the runtime (Q2). */
   readonly isReplicated?: boolean
-  /** Absent at apply and in live queries. */
-  readonly gateway?: GatewayState | undefined
+  /** Absent at apply and in live queries. Read it with gatewayOf(): its type includes the schema, a higher layer. */
+  readonly gateway?: object | undefined
   /** Present only on the gateway node. */
   readonly catalogs?: CatalogLookup | undefined
   /** Returns the next id for SNOWFLAKE_ID(). */

@@ -4,6 +4,7 @@ import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Catalogue } from '../schema/definition.ts'
 import type { Integer } from '../types/value.ts'
+import type { StatementContext } from './expression.ts'
 
 /** P25: the version of PostgreSQL that clients are told. */
 export const SERVER_VERSION = '15.18'
@@ -47,10 +48,7 @@ export interface ListedSetting {
 }
 
 /** `name` is the function that needs it, for the error. */
-export function gatewayOf(
-  { gateway }: { readonly gateway?: GatewayState | undefined },
-  name: string,
-): GatewayState {
-  if (gateway !== undefined) return gateway
+export function gatewayOf({ gateway }: StatementContext, name: string): GatewayState {
+  if (gateway !== undefined) return gateway as GatewayState
   throw new SqlFailure('NOT_SUPPORTED', [`${name}() outside a statement`, ''])
 }

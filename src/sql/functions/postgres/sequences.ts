@@ -45,7 +45,7 @@ function lastDrawn(drawn: ReadonlyMap<number, Integer>, oid: number): Integer | 
 function currentValue(context: StatementContext, oid: number, earlier: Integer | null): Integer {
   const value = lastDrawn(accessOf(context).drawn, oid) ?? earlier
   if (value !== null) return value
-  const name = context.gateway?.catalogue.objectByOid(oid)?.name ?? `${oid}`
+  const name = (context.gateway && gatewayOf(context, 'currval').catalogue.objectByOid(oid)?.name) ?? `${oid}`
   throw new SqlFailure('NOTHING_DRAWN', [oid === 0 ? 'lastval' : `currval of sequence "${name}"`])
 }
 
