@@ -62,7 +62,11 @@ export const describe: SchemaRunner<'describe'> = (host, call, { table: name, is
     if (found.kind === 'view') return answerOf(call, DESCRIBED, viewColumns(found))
     const table = currentTable(host, call, name)
     const versions = isHistory && table.kind !== 'system' ? catalogue.versionsOf(table.id) : [table]
-    return answerOf(call, DESCRIBED, versions.flatMap(describedColumns))
+    return answerOf(
+      call,
+      DESCRIBED,
+      versions.flatMap((table) => describedColumns(table, host.group.state.tables.catalogue)),
+    )
   })
 
 export const show: SchemaRunner<'show'> = (host, call, { what, table: name, namespace, at }, done) =>
