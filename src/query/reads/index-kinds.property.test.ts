@@ -69,9 +69,8 @@ for (const seed of [1, 2, 3, 4]) {
     let indexed = 0
     for (let round = 0; round < 120; round++) {
       if (round % 10 === 0) {
-        await onBoth(
-          `UPDATE @ SET ${pick([`a = ${orNull(number())}`, `s = ${pick(TEXTS)}`, 'ok = NOT ok'])} WHERE id % 3 = 0 AND ${condition()} RETURNING *`,
-        )
+        const assignment = pick([`a = ${orNull(number())}`, `s = ${pick(TEXTS)}`, 'ok = NOT ok'])
+        await onBoth(`UPDATE @ SET ${assignment} WHERE id % 3 = 0 AND ${condition()} RETURNING *`)
         await onBoth(`DELETE FROM @ WHERE id % 11 = 0 AND ${condition()} RETURNING id`)
       }
       const query = `SELECT * FROM @ WHERE ${condition()} ORDER BY ${pick([`${pick(orders)}, id LIMIT 3`, 'id'])}`

@@ -59,7 +59,7 @@ export function replaceTable(
     return addConstraintAtLevel9(host, call, table, after, done, then)
   }
   const fail = (outcome: FailedOutcome): void =>
-    done(call.environment.dialect === 'postgres' ? asNullFailure(outcome, after) : outcome)
+    done(call.environment.dialect === 'postgres' ? asPostgresFailure(outcome, after) : outcome)
   changeSchema(host, call, { tables: [replaced(table, { ...table, pending: after })] }, done, (id) =>
     awaitJob(host, call, id, fail, () => then(after.version)),
   )
@@ -67,10 +67,14 @@ export function replaceTable(
 
 type WaitingCaller = Pick<QueryCaller, 'options' | 'control'>
 
-/** NOT NULL is validated as a check (alter-table.ts), but PostgreSQL has another error for it. */
-function asNullFailure(outcome: FailedOutcome, table: TableDefinition): FailedOutcome {
+/** A job knows only failed indexes and checks. That covers NOT NULL (alter-table.ts), and errors in expressions. */
+function asPostgresFailure(outcome: FailedOutcome, table: TableDefinition): FailedOutcome {
   const { error } = outcome
-  if (error.kind !== 'sql' || error.failure.code !== 'ROW_BREAKS_CHECK') return outcome
+  if (error.kind !== 'sql' || !['ROW_BREAKS_CHECK', 'ROW_BREAKS_INDEX'].includes(error.failure.code))
+    return outcome
+  const [problem = ''] = error.failure.values
+  if (!/constraint violation|violates/.test(problem))
+    return failed(new SqlFailure('ROW_NOT_EVALUATED', [problem]))
   const column = table.columns.find(({ name }) =>
     error.failure.message.endsWith(`violates '${name} NOT NULL'`),
   )

@@ -104,6 +104,8 @@ class DrawingRun {
   #draw(outcome: StatementOutcome): void {
     const { host, call } = this.#query
     const { draws } = this.#sequences
+    if (call.session.isReadOnly && draws.some(({ count, replacement }) => count > 0 || replacement !== null))
+      return this.#done(failed(new SqlFailure('READ_ONLY', ['nextval() or setval()'])))
     const command = { spec: writePlanCommands.draw, database: 0, args: [encodeDraws(draws)] }
     host.group.execute(command, call.options, (result) => {
       if (result.reply.equals(PLAN_AGAIN)) return this.#done({ kind: 'again' })

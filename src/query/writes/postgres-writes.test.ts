@@ -20,7 +20,9 @@ async function answerOf(session: LocalSession, text: string): Promise<string> {
 test('P25: a violation names its constraint, table, column and values', async () => {
   const session = await sessionWith(
     'CREATE TABLE t (id int PRIMARY KEY, "Mail" text NOT NULL, ok boolean CHECK (ok), UNIQUE ("Mail", ok))',
-    'CREATE UNIQUE INDEX ON t (lower("Mail"))',
+    'ALTER TABLE t RENAME "Mail" TO lower',
+    'CREATE UNIQUE INDEX ON t (lower(lower))',
+    'ALTER TABLE t RENAME lower TO "Mail"',
     "INSERT INTO t VALUES (1, 'a', true)",
   )
   for (const [row, expected] of Object.entries({

@@ -98,5 +98,10 @@ export const tableErrors = {
     text: 'cannot assign a non-DEFAULT value to column "{0}"',
     fields: { detail: 'Column "{0}" is a generated column.' },
   },
+  ROW_NOT_EVALUATED: {
+    number: 1027,
+    state: '22000',
+    text: 'nothing was changed, because an existing row causes an error: {0}',
+  },
   DUPLICATE_LABEL: { number: 1026, state: '23505', text: 'enum label "{0}" is listed more than once' },
 } as const satisfies SqlErrorSpecs

@@ -6,6 +6,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { coerce, TEXT } from '../expression/coerce.ts'
 import { columnsOf } from '../expression/conditions.ts'
 import { isVolatile, rewriteExpression } from '../expression/hoist.ts'
+import { printName } from '../expression/print.ts'
 import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
 import type { TableChange } from '../parser/syntax.ts'
 import { castValue } from '../types/cast.ts'
@@ -40,6 +41,7 @@ import {
 import { columnTypeText } from './describe.ts'
 import { changeIdentity, dropGeneration, withGeneration } from './generated-columns.ts'
 import { droppedIndex, indexedColumns } from './index-keys.ts'
+import { foldName } from './name-match.ts'
 import { checkColumnName, checkName, checkQuotedName } from './names.ts'
 import { tableOptions } from './options.ts'
 import { storedDefault, valueForExistingRows } from './stored-expression.ts'
@@ -212,7 +214,23 @@ function renameColumn(
   if (other !== null && (other !== column || (dialect === 'postgres' && other.name === to.text)))
     throw new SqlFailure('COLUMN_EXISTS', [other.name], to.at)
   const columns = table.columns.map((each) => (each === column ? renamed(column, to.text, dialect) : each))
-  return { table: { ...table, columns }, said: `RENAME COLUMN ${column.name} TO ${to.text}` }
+  const indexes = table.indexes.map((index) => withRenamedSources(index, column.name, to.text))
+  return { table: { ...table, columns, indexes }, said: `RENAME COLUMN ${column.name} TO ${to.text}` }
+}
+
+/** A string, or a name that no parenthesis follows. */
+const SOURCE_TOKEN = /'(?:[^']|'')*'|"((?:[^"]|"")*)"|([\w$\x80-\uffff]+)(\s*\()?/g
+
+/** Violations and EXPLAIN show the text of key expressions. */
+function withRenamedSources(index: IndexDefinition, from: string, to: string): IndexDefinition {
+  const rename = (token: string, quoted?: string, plain = '', call?: string): string =>
+    call === undefined && (quoted?.replaceAll('""', '"') ?? foldName(plain)) === from ? printName(to) : token
+  const keys = index.keys?.map((key) => {
+    const { expression } = key
+    if (expression?.source === undefined) return key
+    return { ...key, expression: { ...expression, source: expression.source.replace(SOURCE_TOKEN, rename) } }
+  })
+  return keys === undefined ? index : { ...index, keys }
 }
 
 function renameTable(table: TableDefinition, to: Name, ddl: TableDdlContext): Step {

@@ -55,7 +55,9 @@ export function newColumn(
     throw new SqlFailure('NOT_SUPPORTED', ['REFERENCES', 'enforce the reference in your application'], at)
   }
   const isClassic = dialect === 'classic'
-  const serial = isClassic || syntax.type.isArray ? undefined : SERIAL_TYPES.get(syntax.type.name)
+  const serial = isClassic ? undefined : SERIAL_TYPES.get(syntax.type.name)
+  if (serial !== undefined && syntax.type.isArray)
+    throw new SqlFailure('NOT_SUPPORTED', ['an array of serial', ''], at)
   const declared =
     serial === undefined ? declaredType(name, syntax.type, ddl.inputs) : { type: serial, maxLength: 0 }
   // In `classic`, generated numbers have 64 bits. In `postgres`, withGeneration() adds their default.

@@ -1,4 +1,4 @@
-/** The `draw` command's request and reply (P6): what a query did to sequences, and the counters that it started from. */
+/** Codec of the `draw` command (P6): what a query did to sequences, and the counters that the command found. */
 
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'

@@ -253,6 +253,12 @@ function conflictScope(existing: NameScope): NameScope {
     aggregate: null,
     columnNames: () => existing.columnNames(),
     column: (table, name) => {
+      if (
+        table === '' &&
+        existing.inputs.environment.dialect === 'postgres' &&
+        existing.column('', name) !== null
+      )
+        throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name])
       if (table.toLowerCase() !== 'excluded') return existing.column(table, name)
       const found = existing.column('', name)
       return found?.kind === 'column' ? { ...found, column: found.column + EXCLUDED_COLUMNS } : found

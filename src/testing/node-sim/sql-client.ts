@@ -3,6 +3,7 @@ import type { ExecuteOptions } from '../../api/execute.ts'
 import type { SqlRunResult, StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { Node } from '../../node/node.ts'
+import type { Dialect } from '../../sql/environment.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { Machine } from './machine.ts'
 import { optionsOf, type SmallCluster } from './small-cluster.ts'
@@ -23,13 +24,19 @@ export function runSql(cluster: SmallCluster, machine: Machine, text: string): r
 export function runSqlAtOnce(
   cluster: SmallCluster,
   requests: readonly (readonly [Machine, string])[],
+  dialect: Dialect = 'classic',
 ): readonly SimSqlOutcome[] {
   const outcomes = new Map<number, SimSqlOutcome>()
   for (const [index, [machine, text]] of requests.entries()) {
     machine.sim.process.schedule(0, 'SQL', () => {
       const node = must(machine.node, 'node')
-      startSql(node, 'app', text, optionsOf(machine, node), (answer, rows) =>
-        outcomes.set(index, outcomeOf(answer, rows)),
+      startSql(
+        node,
+        'app',
+        text,
+        optionsOf(machine, node),
+        (answer, rows) => outcomes.set(index, outcomeOf(answer, rows)),
+        dialect,
       )
     })
   }
@@ -55,6 +62,7 @@ export function startSql(
   text: string,
   options: ExecuteOptions,
   done: SqlCallback,
+  dialect: Dialect = 'classic',
 ): void {
   let last: Value[][] = []
   const rows = () => {
@@ -62,7 +70,7 @@ export function startSql(
     last = taken
     return { add: (row: readonly Value[]) => taken.push([...row]) }
   }
-  const request = { text, parameters: [], namespace, idempotency: null, rows }
+  const request = { text, parameters: [], namespace, idempotency: null, rows, dialect }
   node.sql.run(request, options, (answer) => done(answer, last))
 }
 

@@ -1,0 +1,84 @@
+/** Tests of sequences and enums on simulated nodes, with concurrent statements and crashes. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { Value } from '../../sql/types/value.ts'
+import type { Machine } from './machine.ts'
+import { SmallCluster } from './small-cluster.ts'
+import { runSqlAtOnce } from './sql-client.ts'
+
+/** Sends each statement to each machine at the same instant, and returns all values of their rows. */
+function valuesOf(cluster: SmallCluster, machines: readonly Machine[], ...texts: readonly string[]): Value[] {
+  const requests = machines.flatMap((machine) => texts.map((text) => [machine, text] as const))
+  return runSqlAtOnce(cluster, requests, 'postgres').flatMap((outcome) => {
+    if (outcome instanceof Error) throw outcome
+    return typeof outcome === 'string' ? [] : outcome.flat()
+  })
+}
+
+function withSchema(): SmallCluster {
+  const cluster = new SmallCluster()
+  valuesOf(cluster, [cluster.leader], 'CREATE SCHEMA app')
+  return cluster
+}
+
+test('P6: no value is handed out twice or skipped, whichever nodes draw and crash', () => {
+  const cluster = withSchema()
+  const { machines } = cluster
+  valuesOf(
+    cluster,
+    [cluster.leader],
+    'CREATE TABLE t (id serial PRIMARY KEY, twice int GENERATED ALWAYS AS (2 * id) STORED)',
+  )
+  valuesOf(cluster, [cluster.leader], 'CREATE UNIQUE INDEX ON t ((twice + 1) DESC) WHERE id > 3')
+  const drawn: Value[] = []
+  for (const crashes of [1, 3, 0]) {
+    const query = "SELECT nextval('t_id_seq') FROM generate_series(1, 3)"
+    drawn.push(...valuesOf(cluster, machines, query, 'INSERT INTO t DEFAULT VALUES', query))
+    const victims = [cluster.leader, ...machines.filter((machine) => machine !== cluster.leader)].slice(
+      0,
+      crashes,
+    )
+    for (const machine of victims) machine.crash()
+    cluster.pass(100)
+    for (const machine of victims) machine.start()
+    cluster.until('a leader', () =>
+      machines.every(({ node }) => node?.group.replica != null && node.status().ready),
+    )
+  }
+  drawn.push(...valuesOf(cluster, [cluster.follower], 'SELECT id FROM t'))
+  assert.deepEqual(
+    drawn.map(Number).sort((a, b) => a - b),
+    Array.from({ length: 63 }, (_, at) => at + 1),
+  )
+})
+
+test('P6: a query that sets a value which it has computed from the counter is atomic', () => {
+  const cluster = withSchema()
+  valuesOf(cluster, [cluster.leader], 'CREATE SEQUENCE s')
+  const reserve = "SELECT setval('s', nextval('s') + 99)"
+  const ends = valuesOf(cluster, cluster.machines, reserve, reserve)
+  assert.deepEqual(ends.sort(), [100, 200, 300, 400, 500, 600])
+})
+
+test('P4: labels and tables that are added through all nodes at once see each other', () => {
+  const cluster = withSchema()
+  valuesOf(cluster, [cluster.leader], 'CREATE TYPE e AS ENUM ()')
+  const requests = cluster.machines.flatMap((machine, i) =>
+    [0, 1, 2, 3, 4].flatMap((k) => [
+      [machine, `ALTER TYPE e ADD VALUE 'v${i}${k}'`] as const,
+      [machine, `CREATE TABLE t${i}${k} (id serial, v e)`] as const,
+    ]),
+  )
+  assert.deepEqual(
+    runSqlAtOnce(cluster, requests, 'postgres').filter((outcome) => outcome instanceof Error),
+    [],
+  )
+  const inserts = ['00', '12', '24'].map(
+    (table) => `INSERT INTO t${table} (v) SELECT unnest(enum_range(NULL::e))`,
+  )
+  valuesOf(cluster, cluster.machines, ...inserts)
+  assert.deepEqual(
+    valuesOf(cluster, cluster.machines, 'SELECT count(DISTINCT v::text) FROM t00'),
+    [15, 15, 15],
+  )
+})
