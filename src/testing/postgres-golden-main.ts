@@ -7,11 +7,17 @@ import { writeFileSync } from 'node:fs'
 import { must } from '../lib/assert.ts'
 import { SeededRandom } from '../lib/random.ts'
 import { POSTGRES } from '../sql/environment.ts'
-import { functionOf, postgresFunctions } from '../sql/functions/function-table.ts'
+import { functionOf } from '../sql/functions/function-table.ts'
 import { LocalSession } from './postgres/local-session.ts'
 import { RandomCalls } from './postgres/random-calls.ts'
 import { startReferenceServer } from './postgres/reference-server.ts'
-import { functionsCalled, GOLDEN_POSTGRES_CALLS, goldenCalls, goldenLine } from './sql/golden-calls.ts'
+import {
+  functionsCalled,
+  GOLDEN_POSTGRES_CALLS,
+  goldenCalls,
+  goldenLine,
+  goldenPostgresFunctions,
+} from './sql/golden-calls.ts'
 
 const CALLS_PER_FUNCTION = 3
 const MAX_LINE_LENGTH = 500
@@ -26,7 +32,7 @@ const outermost = lines.map((line) => numbersOf(line)[0])
 
 function consider(line: string): void {
   const numbers = numbersOf(line)
-  const callee = postgresFunctions.find(({ number }) => number === numbers[0])
+  const callee = goldenPostgresFunctions.find(({ number }) => number === numbers[0])
   if (callee === undefined || !numbers.every((number) => functionOf(number).isFrozen)) return
   // One function serves all casts.
   const wanted = callee.name === 'cast' ? 40 * CALLS_PER_FUNCTION : CALLS_PER_FUNCTION
@@ -51,7 +57,7 @@ try {
 }
 writeFileSync(new URL(`../../${GOLDEN_POSTGRES_CALLS}`, import.meta.url), `${lines.join('\n')}\n`)
 const seen = new Set(lines.flatMap(numbersOf))
-for (const { number, name, isFrozen, signatures } of postgresFunctions)
+for (const { number, name, isFrozen, signatures } of goldenPostgresFunctions)
   if (isFrozen && !seen.has(number))
     process.stdout.write(`missing: ${number} ${name} ${signatures[0]?.text}\n`)
 process.exit()

@@ -67,8 +67,15 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   const bound = withOneJsonType(binder, name, given)
   if (name === 'nullif' && dialect === 'postgres' && bound.length === 2) {
     const operands = coerceForComparison(bound, '=', at, inputs)
-    const type = nullIfType(must(bound[0], 'argument').type, must(operands[0], 'operand').type)
-    return { kind: 'call', type, function: must(callees[0], 'NULLIF').number, args: operands, at }
+    const { type } = must(operands[0], 'operand')
+    const call: Expression = {
+      kind: 'call',
+      type,
+      function: must(callees[0], 'NULLIF').number,
+      args: operands,
+      at,
+    }
+    return coerce(call, nullIfType(must(bound[0], 'argument').type, type), 'explicit', at, inputs)
   }
   const call =
     callOf(functionsNamed(name, dialectOf(bound, inputs)), bound, at, inputs) ??

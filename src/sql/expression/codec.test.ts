@@ -16,12 +16,13 @@ import {
   GOLDEN_POSTGRES_CALLS,
   goldenCalls,
   goldenLine,
+  goldenPostgresFunctions,
   runGoldenCall,
 } from '../../testing/sql/golden-calls.ts'
 import { randomExpressions, randomRow } from '../../testing/sql/random-expressions.ts'
 import { CLASSIC, POSTGRES } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { allFunctions, postgresFunctions } from '../functions/function-table.ts'
+import { allFunctions } from '../functions/function-table.ts'
 import { compile } from './compile.ts'
 import type { EvalFrame, Expression } from './expression.ts'
 import { evaluateHoisted, hoist } from './hoist.ts'
@@ -30,7 +31,7 @@ import { emptyScope, type NameScope } from './scope.ts'
 
 for (const [environment, path, functions] of [
   [CLASSIC, GOLDEN_CALLS, allFunctions],
-  [POSTGRES, GOLDEN_POSTGRES_CALLS, postgresFunctions],
+  [POSTGRES, GOLDEN_POSTGRES_CALLS, goldenPostgresFunctions],
 ] as const) {
   const golden = goldenCalls(path)
 

@@ -77,7 +77,8 @@ function fitsDecimal(arg: Expression, { precision, scale }: DecimalType, inputs:
 
 /** NULLIF returns its first argument, as the operator = has received it. */
 export function nullIfType(given: SqlType, compared: SqlType): SqlType {
-  if (given.kind === 'real') return given
+  // PostgreSQL has operators that compare these with wider types.
+  if (given.kind === 'real' || given.kind === 'date' || given.kind === 'timestamp') return given
   if (compared.kind === 'text' && compared.variant === 'varchar') return TEXT
   return compared.kind === 'embedding' ? compared : asPostgresType(compared)
 }

@@ -187,6 +187,8 @@ const KNOWN: readonly RegExp[] = [
   // PostgreSQL fails for intermediate sums that the result does not need, or negates the least integer.
   /\b(?:avg|corr|covar_\w+|regr_\w+|stddev\w*|var\w*)\(.*(?:1e308|Infinity|NaN)/,
   /"(?:right|overlay)"\(.*21474836|"radians"\(.*e-324|inet - .*-9223372036854775808/,
+  // PostgreSQL checks the bounds of an empty array, and shortens the overflow marks of a real.
+  /"array_fill"\(.*\[\].*\[\]|"to_char"\(.*::real/,
   // The type timetz is missing.
   /"timezone"\(.*time without/,
 ]
@@ -196,11 +198,10 @@ function isKnown(expression: string, expected: WireAnswer, found: WireAnswer): b
   if ('error' in found) return found.error.M === 'value overflows numeric format'
   // PostgreSQL reads every literal, even one whose value is not needed.
   if ('error' in expected) return expected.error.P !== undefined && /^22/.test(expected.error.C ?? '')
-  // The last digits of these functions depend on the C library.
+  // The last digits of these functions depend on the C library, or on the order of a sum.
   const [wanted = 0, given = 1] = [expected, found].map(({ rows }) => Number(rows[0]?.[0]))
-  const isRounded = /"(?:a?(?:sin|cos|tan|cot)2?[hd]?|cbrt|exp|ln|log|log10|pow|power)"|\^|\|\|\//.test(
-    expression,
-  )
+  const isRounded =
+    /"(?:a?(?:sin|cos|tan|cot)2?[hd]?|cbrt|exp|ln|log|log10|pow|power)"|DISTINCT|\^|\|\|\//.test(expression)
   return (
     isRounded &&
     found.columns?.[0]?.oid === FLOAT8 &&

@@ -6,6 +6,8 @@ import { ByteWriter } from '../../lib/byte-writer.ts'
 import { CLASSIC } from '../../sql/environment.ts'
 import { NO_ROW } from '../../sql/expression/compile.ts'
 import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
+import { postgresFunctions } from '../../sql/functions/function-table.ts'
+import { sequenceSet } from '../../sql/functions/postgres/sequences.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { readValue, writeValue } from '../../sql/types/value-codec.ts'
 import {
@@ -20,6 +22,11 @@ import {
 export const GOLDEN_CALLS = 'src/testing/sql/golden-calls.txt'
 /** The same for the `postgres` dialect. `npm run postgres:golden` adds lines on which PostgreSQL agrees. */
 export const GOLDEN_POSTGRES_CALLS = 'src/testing/sql/golden-postgres-calls.txt'
+
+/** The functions of sequences read and change replicated state, so the tests of write plans cover them instead. */
+export const goldenPostgresFunctions = postgresFunctions.filter(
+  (callee) => !sequenceSet.functions.includes(callee),
+)
 
 export interface GoldenCall {
   readonly text: string
