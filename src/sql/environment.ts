@@ -49,7 +49,7 @@ export interface DialectChoice {
   readonly database?: string | undefined
 }
 
-/** The environment of a request outside a session. In `postgres`, a namespace other than `default` is the search path. */
+/** The environment of one request. In `postgres`, a namespace other than `default` is the search path. */
 export function requestEnvironment(
   { dialect, database = DEFAULT_DATABASE }: DialectChoice,
   namespace: string,

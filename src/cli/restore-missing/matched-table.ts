@@ -33,8 +33,8 @@ export async function matchTable(
   isSame: boolean,
 ): Promise<MatchedTable> {
   const rows = await sql.rows(
-    `SELECT CAST(column_id AS TEXT), column_name, data_type, CAST(primary_key AS TEXT), default_value FROM system.columns
-      WHERE namespace_id = $1 AND table_name = $2`,
+    `SELECT CAST(column_id AS TEXT), column_name, data_type, CAST(primary_key AS TEXT), default_value
+      FROM system.columns WHERE namespace_id = $1 AND table_name = $2`,
     [present.namespace, present.name],
   )
   // Names may have been reused. Column IDs never are, but they only apply within the same table.

@@ -29,7 +29,7 @@ export function withDefaults<Options extends StatementOptions>(
   }
 }
 
-/** The fields of a request that say what its text means. `classic` is left out, because older nodes refuse the field. */
+/** The fields of a request that say what its text means. `classic` is left out, as older nodes refuse the field. */
 export function contextOf({
   namespace,
   dialect,

@@ -4,8 +4,8 @@ import { test } from 'node:test'
 import { type RowList, SqlNode } from '../../testing/queries/sql-node.ts'
 
 const COLUMNS = `i int DEFAULT -7, n numeric DEFAULT 2.50, v varchar(5) DEFAULT 'Ab', c char(3) DEFAULT 'a',
-  a int[] DEFAULT '{1,2,3}', j jsonb DEFAULT '{"k": [1, "x"]}', ts timestamp DEFAULT '2024-02-29 12:00', m mood DEFAULT 'ok',
-  b bytea DEFAULT '\\x00ff', e text[] DEFAULT ARRAY[]::text[], z numeric DEFAULT NULL`
+  a int[] DEFAULT '{1,2,3}', j jsonb DEFAULT '{"k": [1, "x"]}', ts timestamp DEFAULT '2024-02-29 12:00',
+  m mood DEFAULT 'ok', b bytea DEFAULT '\\x00ff', e text[] DEFAULT ARRAY[]::text[], z numeric DEFAULT NULL`
 
 const GENERATED = [
   ...[

@@ -229,7 +229,8 @@ export class SchemaDdl {
       }
     const { queryDialect: dialect, columns, comment } = view
     const name = new DdlPrinter(this.#catalogue, dialect).qualified(view)
-    const create = `CREATE VIEW ${name} (${columns.map((column) => printName(column.name)).join(', ')}) AS ${viewText(this.#catalogue, view)}`
+    const names = columns.map((column) => printName(column.name)).join(', ')
+    const create = `CREATE VIEW ${name} (${names}) AS ${viewText(this.#catalogue, view)}`
     const statements = [
       this.#inSearchPath(view, create),
       ...commentOn(`VIEW ${name}`, comment),

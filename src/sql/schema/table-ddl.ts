@@ -142,7 +142,8 @@ export class TableDdl {
       return `${key}${isDescending ? ' DESC' : ''}${nulls}`
     })
     const where = predicate === undefined ? '' : ` WHERE ${this.#expression(predicate)}`
-    return `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${printName(name)} ON ${this.#name}${isHash ? ' USING hash' : ''} (${items.join(', ')})${this.#include(included)}${where}`
+    const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${printName(name)} ON ${this.#name}`
+    return `${head}${isHash ? ' USING hash' : ''} (${items.join(', ')})${this.#include(included)}${where}`
   }
 
   #include(ids: readonly number[] = []): string {

@@ -1,7 +1,7 @@
 /**
  * SQL table fixtures with columns of every type, for the data directories and backups from cluster version 6 on. From
- * version 7 on they also include users, and tables in which each user has separate rows. From version 12 on they include
- * the objects of the `postgres` dialect.
+ * version 7 on they also include users, and tables in which each user has separate rows. From version 12 on they
+ * include the objects of the `postgres` dialect.
  */
 import { ACCOUNTS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
 import { POSTGRES_LEVEL } from '../../sql/environment.ts'

@@ -1,6 +1,6 @@
 /**
  * The SQL dump: namespaces, table definitions, indexes, and INSERTs that each fit in one request. Objects that need
- * cluster version 12 are written as `system.definitions` has them. A dump without any can be imported by older versions.
+ * cluster version 12 are written as `system.definitions` has them. Older versions can import a dump without them.
  */
 import { DEFAULT_DATABASE } from '../../../sql/environment.ts'
 import { printName, printText } from '../../../sql/expression/print.ts'

@@ -40,7 +40,7 @@ async function* pagesOf({ link, tally, listener }: TransferTask, table: Transfer
   const { columns, primaryKey } = table
   const keys = primaryKey.length > 0 ? primaryKey.map(printName) : ['_seq']
   if (primaryKey.length === 0 && columns.some(({ name }) => name === '_seq')) {
-    const problem = `Cannot read ${tableText(table)} in pages: it has no primary key, and its column _seq hides the row order`
+    const problem = `Cannot read ${tableText(table)} in pages: it has a column named _seq, and no primary key`
     throw new CliError(exitCodes.failed, problem, 'rename the column, or use --query')
   }
   const size = primaryKey.length > 0 ? PAGES.keyed : PAGES.keyless
