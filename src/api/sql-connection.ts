@@ -45,7 +45,7 @@ export interface PreparedStatement {
   readonly isDeferred: boolean
 }
 
-export interface BoundStatement {
+export interface BoundPrepared {
   readonly statement: PreparedStatement
   /** One for each parameter, of its type. */
   readonly values: readonly TypedValue[]
@@ -101,12 +101,12 @@ export interface SqlConnection {
    * `lateError` is the error of a later message: the run ends with it, and rolls back the transaction that is open.
    */
   execute(
-    statements: readonly BoundStatement[],
+    statements: readonly BoundPrepared[],
     isLast: boolean,
     output: RunOutput,
     lateError?: ErrorReport,
   ): StatementRun
-  /** Ends the implicit transaction, and drops the runs that are paused. `hasFailed`: an error was sent since the last. */
+  /** Ends the implicit transaction, and drops the paused runs. `hasFailed` says that an error was sent in it. */
   sync(hasFailed: boolean): void
 
   /** Cancels the statement in progress with 57014, unless it is a write that may already have been applied. */

@@ -16,7 +16,7 @@ import type { QueryHost } from './host.ts'
 import { parseRequest, type RequestStatement } from './parse-request.ts'
 import { type AnswerCallback, RequestRun } from './request-run.ts'
 import { makeRunners, type Runners } from './runners.ts'
-import { type ConnectionDeps, PostgresSession } from './session/connection.ts'
+import { type ConnectionDeps, ConnectionSession } from './session/connection.ts'
 import { executeOptionsOf } from './session/connection-state.ts'
 import { Describer } from './session/describe.ts'
 import { reportOf } from './session/reports.ts'
@@ -55,10 +55,10 @@ export class QueryService implements SqlExecutor {
     const refuse = (error: StatementError): void => done(null, { ...reportOf(error), severity: 'FATAL' })
     const open = (error: StatementError | null): void => {
       if (error !== null) return refuse(error)
-      let connection: PostgresSession
+      let connection: ConnectionSession
       try {
         if (!hasItsDatabase()) throw new SqlFailure('UNKNOWN_DATABASE', [client.database])
-        connection = new PostgresSession(this.#connections, client)
+        connection = new ConnectionSession(this.#connections, client)
       } catch (thrown) {
         return refuse(errorOf(this.#host, thrown))
       }

@@ -1,5 +1,5 @@
 /** The Bind message: decodes the parameters of a prepared statement and the formats of its result. */
-import type { BoundStatement, PreparedStatement } from '../../api/sql-connection.ts'
+import type { BoundPrepared, PreparedStatement } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TypedValue } from '../../sql/expression/inputs.ts'
@@ -29,7 +29,7 @@ interface OpenArray {
   readonly items: Value[]
 }
 
-export interface PortalBinding extends BoundStatement {
+export interface PortalBinding extends BoundPrepared {
   /** Null if the statement returns no rows. */
   readonly format: RowFormat | null
 }

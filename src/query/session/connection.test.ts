@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import type { BoundStatement, PreparedStatement, SqlConnection } from '../../api/sql-connection.ts'
+import type { BoundPrepared, PreparedStatement, SqlConnection } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
@@ -47,11 +47,11 @@ async function prepare(connection: SqlConnection, text: string, oids?: number[])
   return must(connection.statement(''), 'statement')
 }
 
-function bind(statement: PreparedStatement, ...values: Value[]): BoundStatement {
+function bind(statement: PreparedStatement, ...values: Value[]): BoundPrepared {
   return { statement, values: statement.parameters.map((type, at) => ({ type, value: values[at] ?? null })) }
 }
 
-async function execute(connection: SqlConnection, bound: BoundStatement[], isLast = true): Promise<string> {
+async function execute(connection: SqlConnection, bound: BoundPrepared[], isLast = true): Promise<string> {
   const output = new RecordedOutput(connection)
   connection.execute(bound, isLast, output)
   const error = await output.ended

@@ -1,8 +1,8 @@
-/** PostgresSession: the implementation of SqlConnection. */
+/** ConnectionSession: the implementation of SqlConnection. */
 
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import type {
-  BoundStatement,
+  BoundPrepared,
   PreparedStatement,
   RunOutput,
   SqlConnection,
@@ -42,7 +42,7 @@ const REPORTED = [...SETTINGS.values()].filter(({ isReported }) => isReported).m
 const ENDED: StatementRun = { resume: () => {}, skip: () => {} }
 const NO_SETTINGS: ReturnType<SqlConnection['takeChangedSettings']> = []
 
-export class PostgresSession implements SqlConnection {
+export class ConnectionSession implements SqlConnection {
   readonly #deps: ConnectionDeps
   readonly #client: SqlConnectionOptions
   readonly #state: ConnectionState
@@ -158,7 +158,7 @@ export class PostgresSession implements SqlConnection {
   }
 
   execute(
-    bound: readonly BoundStatement[],
+    bound: readonly BoundPrepared[],
     isLast: boolean,
     output: RunOutput,
     lateError?: ErrorReport,

@@ -9,7 +9,7 @@ import { limits } from '../../protocol/limits.ts'
 import { type Dialect, requestEnvironment, type SqlEnvironment } from '../../sql/environment.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { ListedSetting, SqlSession } from '../../sql/expression/gateway-state.ts'
+import type { GatewaySession, ListedSetting } from '../../sql/expression/gateway-state.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import { actorOf } from '../actor.ts'
@@ -22,7 +22,7 @@ type SettingValues = ReadonlyMap<string, string>
 /** What a session has only if it belongs to a connection. */
 export interface SessionConnection {
   readonly processId: number
-  readonly signal: SqlSession['signal']
+  readonly signal: GatewaySession['signal']
   /** Null stands for all statements. Returns false if there is no such statement. */
   readonly deallocate: (name: string | null) => boolean
 }
@@ -38,7 +38,7 @@ const NO_CONNECTION: SessionConnection = {
 /** Each entry counts as this many characters, in addition to its name and value. */
 const ENTRY_LENGTH = 64
 
-export class SessionState implements SqlSession {
+export class SessionState implements GatewaySession {
   readonly connection: SessionConnection
   readonly sequenceValues = new Map<number, Integer>()
   /** The log time for NOW() in a transaction that runs in several steps; otherwise null. */

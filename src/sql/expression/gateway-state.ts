@@ -13,13 +13,13 @@ export interface GatewayState {
   readonly environment: SqlEnvironment
   readonly catalogue: Catalogue
   readonly actor: { readonly user: string; readonly owner: string; readonly role: string }
-  readonly session: SqlSession
+  readonly session: GatewaySession
   /** An expression cannot wait, so pg_sleep() adds to this, and the query pauses before its next row. */
   readonly control: { sleepMs: number }
 }
 
 /** The state of a PostgreSQL connection, or of one HTTP request. */
-export interface SqlSession {
+export interface GatewaySession {
   /** 0 for a request. */
   readonly processId: number
   /** For currval() and lastval(): the last value of each sequence by OID, with the most recently drawn one last. */
