@@ -30,6 +30,7 @@ export function fixedStatementContext(): StatementContext {
     version: '1.2.3',
     snowflakeId: () => ++ids,
     uniqueBytes: () => Buffer.alloc(10, ++ids),
+    sequences: { next: (oid) => oid + ++ids, drawn: new Map([[16_384, 7]]) },
   }
 }
 
