@@ -150,9 +150,9 @@ export function authorizeStatement(
   const isGrowth = statement.kind === 'create table' || statement.kind === 'alter table'
   if (isGrowth && !isAtLeast(role, WRITER)) checkSchemaQuota(resolution.catalogue, statement.at)
   if (statement.kind === 'create table' && !isAtLeast(role, WRITER)) {
-    const namespace =
+    const namespace = (): string =>
       targetNamespace(resolution, statement.table)?.name ?? searchedName(resolution, statement.table)
-    if (newTableKind(statement, actor, namespace) === 'shared')
+    if ((requestedKind(statement) || newTableKind(statement, actor, namespace())) === 'shared')
       throw new SqlFailure('NOT_PERMITTED', ['create shared tables'], statement.at)
   }
   if (!isAtLeast(role, WRITER) && drawsValues(statement))
@@ -240,7 +240,7 @@ export function mayRead(role: AccountRole, table: TableDefinition): boolean {
   return isAtLeast(role, readerOf(table))
 }
 
-/** Q12: a view grants nothing. It is read with the privileges of its reader, who must be able to read all its tables. */
+/** Q12: a view grants no privileges. Its reader must be able to read all of its tables. */
 export function mayReadView(role: AccountRole, catalogue: Catalogue, view: ViewDefinition): boolean {
   return isAtLeast(role, viewReaderOf(catalogue, view))
 }

@@ -69,7 +69,7 @@ test('P3: the search path decides what a name means, to the statement and to its
   assert.equal(await run(ann, 'SET search_path = app, public', 'TABLE t'), '42501')
 })
 
-test('P2: a name that classic gave ignores case in both dialects, and one that postgres gave only in classic', async () => {
+test('P2: classic ignores the case of all names, and postgres that of the names that classic gave', async () => {
   const node = new SqlNode()
   const session = new LocalSession(node)
   await node.rows('CREATE TABLE "Old" ("Id" INT PRIMARY KEY); INSERT INTO old VALUES (1)')
@@ -86,7 +86,7 @@ test('P2: a name that classic gave ignores case in both dialects, and one that p
   await assert.rejects(node.rows('CREATE TABLE new (id INT PRIMARY KEY)'), { code: 'NAME_TAKEN' })
 })
 
-test('P1: INSERT … SELECT * in classic leaves out the system columns unless the statement has room for them', async () => {
+test('P1: INSERT … SELECT * in classic has the system columns only if there is room for them', async () => {
   const node = new SqlNode()
   await node.rows(`CREATE TABLE a (id INT PRIMARY KEY); CREATE TABLE b (id INT PRIMARY KEY);
     CREATE TABLE log (id INT PRIMARY KEY, seq BIGINT, gone BOOLEAN); INSERT INTO a VALUES (1), (2)`)

@@ -68,7 +68,8 @@ test('Q12: a view shows its reader only their own rows, and no table that they m
   const node = await withItems()
   await node.rows(`CREATE USER TABLE note (id INT PRIMARY KEY); INSERT INTO note VALUES (1);
     CREATE VIEW notes AS SELECT id FROM note; CREATE VIEW items AS SELECT id FROM item;
-    CREATE VIEW outer_items AS SELECT (SELECT max(id) FROM items) AS id; CREATE VIEW users AS SELECT username FROM system.users;
+    CREATE VIEW outer_items AS SELECT (SELECT max(id) FROM items) AS id;
+    CREATE VIEW users AS SELECT username FROM system.users;
     CREATE USER ann WITH PASSWORD 'long enough 1' ROLE user`)
   const ann = await node.principalOf('ann')
   await node.rowsAs(ann, 'INSERT INTO note VALUES (2)')

@@ -1,6 +1,8 @@
 /** The columns that a table shows to statements. */
 
+import type { SqlEnvironment } from '../environment.ts'
 import {
+  type Catalogue,
   type ColumnDefinition,
   DELETED_COLUMN,
   liveColumns,
@@ -8,7 +10,6 @@ import {
   type TableDefinition,
 } from '../schema/definition.ts'
 import type { OutputColumn } from './bound-query.ts'
-import type { PlanContext } from './statement.ts'
 
 export interface VisibleColumn extends OutputColumn {
   /** The column id. */
@@ -18,10 +19,17 @@ export interface VisibleColumn extends OutputColumn {
 /** The flags of a result column that is not a column of a table. */
 export const COMPUTED = { isKey: false, isRequired: false, isUnique: false }
 
+interface CompatibilityContext {
+  readonly catalogue: Catalogue
+  readonly namespace: string
+  readonly inputs: { readonly environment: SqlEnvironment }
+  readonly isInView?: boolean
+}
+
 /** Whether PostgreSQL compatibility applies. For system tables, or without a table, the request's namespace decides. */
 export function isPostgresCompatible(
   table: TableDefinition | null,
-  { catalogue, namespace, inputs, isInView }: PlanContext,
+  { catalogue, namespace, inputs, isInView }: CompatibilityContext,
 ): boolean {
   if (inputs.environment.dialect === 'postgres' || isInView === true) return true
   const isOwn = table !== null && table.kind !== 'system'
