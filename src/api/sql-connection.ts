@@ -3,16 +3,14 @@
  * status (P24). Every callback may be called synchronously, within the method that was given it.
  */
 
+import type { OutputColumn } from '../sql/binder/bound-query.ts'
 import type { ErrorReport } from '../sql/errors/error-report.ts'
 import type { TypedValue } from '../sql/expression/inputs.ts'
 import type { SqlType } from '../sql/types/sql-type.ts'
 import type { Value } from '../sql/types/value.ts'
 import type { Principal, Session } from './execute.ts'
 
-export interface DescribedColumn {
-  readonly name: string
-  readonly type: SqlType
-}
+export type DescribedColumn = Pick<OutputColumn, 'name' | 'type' | 'origin'>
 
 export interface SqlConnectionOptions {
   /** The frontend opens and closes it. */

@@ -9,6 +9,7 @@ import { exchangeDifferences } from '../../testing/postgres/exchanges.ts'
 import {
   bind,
   cancelRequest,
+  describe,
   exchange,
   execute,
   FLUSH,
@@ -101,6 +102,26 @@ test('a Flush after COMMIT delivers the results of the transaction', async (t) =
   const { client } = await withTable(t)
   const sent = [run('BEGIN'), run(INSERT, '1'), run('COMMIT'), FLUSH]
   assert.equal(await replies(client, 9, ...sent), '1 2 C(BEGIN) 1 2 C(INSERT 0 1) 1 2 C(COMMIT)')
+})
+
+test('a RowDescription names the table and the number of a column that is selected unchanged', async (t) => {
+  const { client } = await withTable(t)
+  await client.query('ALTER TABLE t ADD COLUMN v text')
+  const origin = async (...sent: Buffer[]): Promise<string[]> => {
+    client.socket.write(Buffer.concat(sent))
+    const { body } = must(
+      (await client.untilReady()).find(({ type }) => type === 'T'),
+      'description',
+    )
+    return [`${body.readUInt32BE(4)}`, `${body.readInt16BE(8)}`]
+  }
+  const found = await client.query(
+    "SELECT attrelid, attnum FROM pg_attribute WHERE attrelid = 't'::regclass AND attname = 'v'",
+  )
+  const [expected] = 'rows' in found ? found.rows : []
+  assert.deepEqual(await origin(query('SELECT v AS a FROM t')), expected)
+  assert.deepEqual(await origin(parse('', 'DELETE FROM t RETURNING v'), describe('S'), SYNC), expected)
+  assert.deepEqual(await origin(query("SELECT v || 'x' AS a FROM t")), ['0', '0'])
 })
 
 test('P25: an error has its severity, SQLSTATE and position', async (t) => {

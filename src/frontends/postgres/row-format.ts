@@ -62,11 +62,10 @@ export class RowFormat {
   writeDescription(out: MessageWriter): void {
     const at = out.begin(ServerMessage.rowDescription)
     out.int16(this.columns.length)
-    for (const [index, { name, type }] of this.columns.entries()) {
+    for (const [index, { name, type, origin }] of this.columns.entries()) {
       out.string(name)
-      // The OID of the table and the number of the column are not reported.
-      out.int32(0)
-      out.int16(0)
+      out.int32(origin?.tableOid ?? 0)
+      out.int16(origin?.column ?? 0)
       out.int32(oidOfType(type))
       out.int16(type.kind === 'enum' ? ENUM_SIZE : (builtinOf(type)?.length ?? -1))
       out.int32(modifierOf(type))

@@ -5,6 +5,7 @@
 
 import type { ResultColumn, RowSink, SqlRunResult, StatementError, StatementResult } from '../../api/sql.ts'
 import type { RunOutput, StatementRun } from '../../api/sql-connection.ts'
+import { limits } from '../../protocol/limits.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
@@ -46,6 +47,9 @@ const COMMIT = control('commit')
 const ROLLBACK = control('rollback')
 /** How long statements may follow each other before other work runs. */
 const SLICE_MS = 5
+/** The memory of a syntax tree for each character, and the length of a Query from which it is counted. */
+const SYNTAX_BYTES = 32
+const COUNTED_LENGTH = 8 * 1024
 const QUERY_CANCELED = '57014'
 const OUTSIDE_BLOCKS: ReadonlySet<string> = new Set(['DISCARD ALL', 'VACUUM'])
 
@@ -81,6 +85,7 @@ export class ConnectionRun implements StatementRun {
   /** The revision of the account that was allowed to read the waiting results. */
   #revision: number | undefined
   #held: HeldResults | null = null
+  #heldSyntax: HeldResults | null = null
   #workMs = 0
 
   constructor(
@@ -152,6 +157,7 @@ export class ConnectionRun implements StatementRun {
     this.#isEnded = true
     this.#state.runs.delete(this)
     this.#dropResults()
+    this.#heldSyntax?.release()
     if (this.#running > 0) this.#control.cancel(new SqlFailure('CANCELED'))
   }
 
@@ -193,6 +199,22 @@ export class ConnectionRun implements StatementRun {
     const bytes = this.#results.reduce((sum, result) => sum + result.bytes, 0)
     return new HeldResults(runners.reads, host.clock.monotonicMs(), bytes, () =>
       this.#loseResults(new SqlFailure('SNAPSHOT_TOO_OLD')),
+    )
+  }
+
+  /** Q11: a query can sleep or wait for its client, and keeps its whole message meanwhile. Throws SqlFailure. */
+  #holdSyntax({ length }: string): void {
+    if (this.#kind !== 'query' || length < COUNTED_LENGTH) return
+    const { host, runners } = this.#state
+    this.#heldSyntax ??= new HeldResults(
+      runners.reads,
+      host.clock.monotonicMs(),
+      SYNTAX_BYTES * length,
+      () => {
+        this.#heldSyntax?.release()
+        // The caller may be this run's own query, which must not end in the middle of a step.
+        host.clock.defer(() => this.cancel(new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`])))
+      },
     )
   }
 
@@ -249,6 +271,7 @@ export class ConnectionRun implements StatementRun {
       return this.#complete(commandOf(parsed))
     }
     if (statement.kind === 'session') this.#checkPlace(statement)
+    if (statement.kind === 'select') this.#holdSyntax(parsed.source)
     const needsSnapshot = statement.kind === 'select' && session.needsOneSnapshot
     if (!needsSnapshot && !isChange(parsed)) return this.#run([parsed], 1)
     if (this.#state.hasSnapshot) throw secondSnapshotFailure()
@@ -378,6 +401,7 @@ export class ConnectionRun implements StatementRun {
     const state = this.#state
     this.#isEnded = true
     state.runs.delete(this)
+    this.#heldSyntax?.release()
     if (this.#error !== null && this.#isBlock) state.status = 'failed'
     if (this.#kind === 'query' || this.#error !== null) state.endTransaction(this.#error === null)
     this.#output.end(this.#error, this.#workMs)

@@ -126,6 +126,23 @@ test('prepared statements are bounded, and DEALLOCATE frees them', async () => {
   assert.equal(await tryPrepare(connection, 's0', text), null)
 })
 
+test('Q11: long texts that connections keep are bounded for the node', async () => {
+  const node = new SqlNode({ clock: realClock })
+  const text = `SELECT generate_series(1, 1000000) -- ${'x'.repeat(1_000_000)}`
+  const codes = new Set<string | undefined>()
+  const connections: SqlConnection[] = []
+  for (let count = 0; count < 10; count++) {
+    const connection = await new LocalSession(node).connection()
+    void start(connection, text, 1).output.ended.then((error) => codes.add(error?.code))
+    connections.push(connection)
+  }
+  await nextIteration()
+  assert.deepEqual([...codes], ['53200'])
+  for (const connection of connections) connection.close()
+  const last = await new LocalSession(node).connection()
+  assert.equal(await run(last, text.replace('1000000', '1')), '1; SELECT 1')
+})
+
 test('P24: the statements up to a Sync are one transaction, and a write cannot be left open', async () => {
   const { connection } = await open()
   const insert = await prepare(connection, 'INSERT INTO t VALUES ($1, $2)')

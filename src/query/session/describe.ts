@@ -109,7 +109,7 @@ export class Describer {
       parameters: generic.parameters.map(({ type, isList }) =>
         isList && type.kind !== 'array' ? { kind: 'array', element: type } : type,
       ),
-      columns: columns?.map(({ name, type }) => ({ name, type })) ?? null,
+      columns: columns?.map(({ name, type, origin }) => ({ name, type, origin })) ?? null,
       catalogue,
       environment,
     }

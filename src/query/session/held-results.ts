@@ -1,4 +1,4 @@
-/** HeldResults: the memory of finished results that wait for a slow client. Other queries may take it back. */
+/** HeldResults: the memory of results, or of a message, that wait for a slow client. Others may take it back. */
 
 import type { PausedQuery } from '../reads/paused-queries.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'

@@ -17,6 +17,8 @@ export interface OutputColumn {
   readonly isKey: boolean
   readonly isRequired: boolean
   readonly isUnique: boolean
+  /** Set in the same case, if the table has an OID. */
+  readonly origin?: { readonly tableOid: number; readonly column: number } | undefined
 }
 
 /** One SELECT. VALUES and set operations are bound as the source of a SELECT *. */

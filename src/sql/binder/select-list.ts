@@ -138,7 +138,7 @@ function plannedItem(item: SelectItem, names: SourceNames, scope: NameScope): Pl
     named.kind === 'column' && expression.kind === 'column'
       ? names.find(named.name, scope.inputs.environment.dialect)[0]
       : undefined
-  const { isKey, isRequired, isUnique } = column?.shown ?? COMPUTED
+  const { isKey, isRequired, isUnique, origin } = column?.shown ?? COMPUTED
   return {
     shown: {
       name: outputName(item, scope.inputs.environment.dialect),
@@ -146,6 +146,7 @@ function plannedItem(item: SelectItem, names: SourceNames, scope: NameScope): Pl
       isKey,
       isRequired,
       isUnique,
+      origin,
     },
     expression,
     untyped,

@@ -17,7 +17,7 @@ export interface VisibleColumn extends OutputColumn {
 }
 
 /** The flags of a result column that is not a column of a table. */
-export const COMPUTED = { isKey: false, isRequired: false, isUnique: false }
+export const COMPUTED = { isKey: false, isRequired: false, isUnique: false, origin: undefined }
 
 interface CompatibilityContext {
   readonly catalogue: Catalogue
@@ -54,7 +54,9 @@ export function tableColumn(
       index.columns.length === 1 &&
       index.columns[0] === id,
   )
-  return { column: id, name, type, isKey: table.primaryKey.includes(id), isRequired: !isNullable, isUnique }
+  const origin = table.oid === undefined ? undefined : { tableOid: table.oid, column: id }
+  const isKey = table.primaryKey.includes(id)
+  return { column: id, name, type, isKey, isRequired: !isNullable, isUnique, origin }
 }
 
 export const SYSTEM_COLUMNS: readonly VisibleColumn[] = [
