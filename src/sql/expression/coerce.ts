@@ -1,13 +1,14 @@
 /** Type coercion: which types are compatible, and the casts that convert expressions to a common type. */
 
-import type { Dialect } from '../environment.ts'
+import type { Dialect, SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
-import { type CastContext, isCastable } from '../types/cast.ts'
+import { isCastable } from '../types/cast.ts'
 import { MAX_PRECISION } from '../types/decimal.ts'
 import { asPostgresType, postgresTypeText, regVariant } from '../types/postgres/builtin-types.ts'
 import {
+  type CastContext,
   canCast,
   isPostgresOnly,
   postgresCommonType,
@@ -19,7 +20,6 @@ import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import { INTEGER_DIGITS, isSameRepresentation } from '../types/widening.ts'
 import type { CallExpression, Expression } from './expression.ts'
-import type { StatementInputs } from './inputs.ts'
 import { OpenType } from './open-type.ts'
 
 export const TEXT: SqlType = { kind: 'text' }
@@ -28,6 +28,11 @@ export const UNKNOWN: SqlType = { kind: 'unknown' }
 /** The type of an array or object parameter. It is `unknown`, but a plan for strings is not reused for it. */
 export const STRUCTURED: SqlType = { kind: 'unknown' }
 
+/** What coercion needs of a statement's inputs. */
+interface CoercionInputs {
+  readonly environment: SqlEnvironment
+}
+
 export type DecimalType = Extract<SqlType, { readonly kind: 'decimal' }>
 
 /** From narrow to wide. */
@@ -35,7 +40,7 @@ const NUMERIC: readonly TypeKind[] = ['smallint', 'int', 'bigint', 'decimal', 'f
 const FRACTIONAL: readonly TypeKind[] = ['decimal', 'float', 'double']
 
 /** The dialect whose rules apply to values of these types. */
-export function dialectFor(types: readonly SqlType[], inputs?: StatementInputs): Dialect {
+export function dialectFor(types: readonly SqlType[], inputs?: CoercionInputs): Dialect {
   return inputs?.environment.dialect === 'postgres' || types.some(isPostgresOnly) ? 'postgres' : 'classic'
 }
 
@@ -109,7 +114,7 @@ export function coerce(
   type: SqlType,
   how: CastContext,
   at = -1,
-  inputs?: StatementInputs,
+  inputs?: CoercionInputs,
 ): Expression {
   const from = expression.type
   if (isSameType(from, type)) return expression
@@ -136,7 +141,7 @@ function coerceInPostgres(
   type: SqlType,
   how: CastContext,
   at: number,
-  inputs?: StatementInputs,
+  inputs?: CoercionInputs,
 ): Expression {
   const from = expression.type
   if (isSameType(from, type)) return expression
@@ -192,7 +197,7 @@ function castOfName(
   type: SqlType,
   how: CastContext,
   at: number,
-  inputs?: StatementInputs,
+  inputs?: CoercionInputs,
 ): Expression | null {
   const from = expression.type
   const toReg = regVariant(type) !== null
@@ -246,7 +251,7 @@ export function resolveUnknown(expression: Expression): Expression {
 }
 
 /** The type that can hold all of `types`, or null if there is none. It is text if all are unknown. */
-export function commonType(types: readonly SqlType[], inputs?: StatementInputs): SqlType | null {
+export function commonType(types: readonly SqlType[], inputs?: CoercionInputs): SqlType | null {
   if (dialectFor(types, inputs) === 'postgres') return postgresCommonType(types, isSameType)
   let found = UNKNOWN
   for (const type of types) {

@@ -16,7 +16,7 @@
  * The last column of a primary key is neither escaped nor terminated. In index entries all columns are, and a marker
  * byte precedes each: 01 value, 02 NULL.
  *
- * Equal values have one key (P4), so decoding gives a value that is equal but may print differently, and NULL for jsonb.
+ * Equal values have one key (P4), so decoding gives an equal value that may print differently, and NULL for jsonb.
  */
 
 import { assert, must } from '../../lib/assert.ts'

@@ -15,13 +15,11 @@ import { readDouble, roundHalfEven } from './double.ts'
 import { checkRange, type IntegerKind, integerNames, integerOf, readInteger } from './integer.ts'
 import { intervalOf, readInterval } from './interval.ts'
 import { isFile, isJson } from './json.ts'
+import type { CastContext } from './postgres/cast-rules.ts'
 import { printValue, typeText } from './print.ts'
 import type { SqlType, TypeKind } from './sql-type.ts'
 import { checkTimestamp, DAY, joinMicros, readDate, readTime, readTimestamp, splitMicros } from './times.ts'
 import { type Decimal, type Integer, type Interval, shortened, type Value } from './value.ts'
-
-/** An implicit cast applies anywhere, an assignment cast when storing into a column, an explicit one only in CAST. */
-export type CastContext = 'implicit' | 'assignment' | 'explicit'
 
 const NUMBERS: readonly TypeKind[] = ['smallint', 'int', 'bigint', 'decimal', 'float', 'double']
 const INTEGERS = NUMBERS.slice(0, 3)

@@ -1,7 +1,7 @@
 /**
  * Generator of random expressions over every type, cast, operator and function of the `postgres` dialect, and their
- * comparison with a real PostgreSQL (P1). It takes the signatures of our functions' names from PostgreSQL's catalogs, so
- * it also finds missing overloads. Arguments sometimes have another type or none, which tests overload resolution.
+ * comparison with a real PostgreSQL (P1). It takes the signatures of our functions' names from PostgreSQL's catalogs,
+ * so it also finds missing overloads. Arguments sometimes have another type or none, which tests overload resolution.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -40,8 +40,8 @@ const MAX_REUSED_LENGTH = 100
 const MAX_REUSED_RESULT = 100
 
 /**
- * `lenient`: we answer a call for which PostgreSQL has no function or cast. `missing`: only we fail. `error`: both fail,
- * with different codes. `result`: any other difference.
+ * `lenient`: we answer a call for which PostgreSQL has no function or cast. `missing`: only we fail. `error`: both
+ * fail, with different codes. `result`: any other difference.
  */
 export type DifferenceKind = 'result' | 'error' | 'missing' | 'lenient'
 

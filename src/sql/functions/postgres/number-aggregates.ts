@@ -90,21 +90,27 @@ function meanOf({ type: { kind } }: Call): () => Collector {
 }
 
 /** An infinite input makes the variance NaN, whereas an overflow is an error. */
-class CheckedVariance extends Variance {
+class CheckedVariance implements Collector {
+  readonly heldBytes = 0
+  readonly #variance: Variance
   #isFinite = true
 
-  override add(value: Value): void {
+  constructor(variance: Variance) {
+    this.#variance = variance
+  }
+
+  add(value: Value): void {
     this.#isFinite &&= Number.isFinite(value)
-    super.add(value)
+    this.#variance.add(value)
   }
 
-  override merge(other: this): void {
+  merge(other: this): void {
     this.#isFinite &&= other.#isFinite
-    super.merge(other)
+    this.#variance.merge(other.#variance)
   }
 
-  override result(): Value {
-    const result = super.result()
+  result(): Value {
+    const result = this.#variance.result()
     if (result === null || !this.#isFinite) return result === null ? null : Number.NaN
     if (!Number.isFinite(result)) throw new SqlFailure('FLOAT_OUT_OF_RANGE', ['overflow'])
     return result
@@ -134,7 +140,9 @@ function variance(called: string, lost: 0 | 1, isDeviation: boolean): AggregateF
     NUMBERS,
     ({ type }) =>
       () =>
-        type.kind === 'double' ? new CheckedVariance(ofDoubles) : new ExactCollector(exactly, true),
+        type.kind === 'double'
+          ? new CheckedVariance(new Variance(ofDoubles))
+          : new ExactCollector(exactly, true),
   )
 }
 
@@ -204,7 +212,8 @@ const percentiles: readonly AggregateFunction[] = [
 export const numberAggregates: readonly AggregateFunction[] = [
   defineAggregate(
     'sum',
-    'smallint -> bigint, int -> bigint, bigint -> numeric, numeric -> numeric, real -> real, double -> double, interval -> interval',
+    `smallint -> bigint, int -> bigint, bigint -> numeric, numeric -> numeric, real -> real, double -> double,
+    interval -> interval`,
     sumOf,
   ),
   defineAggregate('avg,mean', `${NUMBERS}, interval -> interval`, meanOf),

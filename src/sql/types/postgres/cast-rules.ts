@@ -1,9 +1,11 @@
 /** PostgreSQL's cast table: which types convert to which, and in what context. */
 
 import { SqlFailure } from '../../errors/failure.ts'
-import type { CastContext } from '../cast.ts'
 import type { SqlType, TypeKind } from '../sql-type.ts'
 import { asPostgresType, builtinOf } from './builtin-types.ts'
+
+/** An implicit cast applies anywhere, an assignment cast when storing into a column, an explicit one only in CAST. */
+export type CastContext = 'implicit' | 'assignment' | 'explicit'
 
 /** From narrow to wide. A cast to a wider one is implicit, and the reverse is an assignment cast. */
 const NUMBERS: readonly TypeKind[] = ['smallint', 'int', 'bigint', 'numeric', 'real', 'double']

@@ -69,8 +69,8 @@ export function postgresText(value: Value, type: SqlType, timeZone: string): str
 }
 
 /**
- * Returns a value of asPostgresType(given), to which a cast still has to apply the length or scale. Throws SqlFailure if
- * `text` is not such a value.
+ * Returns a value of asPostgresType(given), to which a cast still has to apply the length or scale. Throws SqlFailure
+ * if `text` is not such a value.
  */
 export function readPostgresText(
   text: string,

@@ -40,8 +40,12 @@ const builtins: ReadonlyMap<string, SqlType> = new Map(
   }),
 )
 
-const UNSUPPORTED =
-  /^(?:timetz|money|cidr|macaddr8?|bit|varbit|xml|jsonpath|ts(?:vector|query)|(?:int[48]|num|ts|tstz|date)(?:multi)?range|point|line|lseg|box|path|polygon|circle|pg_lsn|(?:pg|txid)_snapshot|[xct]id|xid8|aclitem|refcursor|reg(?:procedure|oper|operator|config|dictionary|collation)|citext|hstore|ltree)$/
+const UNSUPPORTED: ReadonlySet<string> = new Set(
+  `timetz money cidr macaddr macaddr8 bit varbit xml jsonpath tsvector tsquery point line lseg box path polygon circle
+  int4range int8range numrange tsrange tstzrange daterange int4multirange int8multirange nummultirange tsmultirange
+  tstzmultirange datemultirange pg_lsn pg_snapshot txid_snapshot xid xid8 cid tid aclitem refcursor regprocedure
+  regoper regoperator regconfig regdictionary regcollation citext hstore ltree`.split(/\s+/),
+)
 
 /** FLOAT(n) with more binary digits than this is a double precision. */
 const REAL_DIGITS = 24
@@ -105,7 +109,7 @@ export function checkParameter(what: string, value: number, min: number, max: nu
 /** P26: a type of PostgreSQL that we lack is refused by name. */
 export function missingType(syntax: TypeSyntax): SqlFailure {
   const { name, namespace, at } = syntax
-  if (UNSUPPORTED.test(catalogName(syntax)))
+  if (UNSUPPORTED.has(catalogName(syntax)))
     return new SqlFailure('NOT_SUPPORTED', [`the type ${name}`, ''], at)
   return new SqlFailure('TYPE_NOT_FOUND', [namespace === undefined ? name : `${namespace}.${name}`], at)
 }
