@@ -46,7 +46,7 @@ function Rows({
 }) {
   const { hasPlan, tookMs } = answer
   const { columns, rows } = result
-  const isPlan = hasPlan && columns.length === 1 && columns[0]?.name === 'plan'
+  const isPlan = hasPlan && columns.length === 1 && /^(?:plan|QUERY PLAN)$/.test(columns[0]?.name ?? '')
   return (
     <Card title={isPlan ? 'Plan' : counted(rows.length, 'row')} aside={<small>{latency(tookMs)}</small>}>
       {isPlan ? (
