@@ -1,6 +1,6 @@
 /** ByteReader: decodes what ByteWriter encodes, and asserts that no bytes are missing or left over. */
 import { assert } from './assert.ts'
-import { readU32, readU64 } from './bytes.ts'
+import { type ByteString, readU32, readU64 } from './bytes.ts'
 
 /** A forward-only cursor over a buffer. The buffers that it returns are views. */
 export class ByteReader {
@@ -30,14 +30,17 @@ export class ByteReader {
 
   /** Reads UTF-8 text prefixed with a u32 length. */
   text(): string {
-    return this.bytes().toString()
+    return this.#string(this.u32(), 'utf8')
+  }
+
+  /** Reads bytes prefixed with a u32 length, as a ByteString. */
+  byteString(): ByteString {
+    return this.#string(this.u32(), 'latin1')
   }
 
   /** Reads UTF-8 text prefixed with a u8 length. */
   shortText(): string {
-    const size = this.u8()
-    const at = this.#take(size)
-    return size === 0 ? '' : this.#bytes.toString('utf8', at, at + size)
+    return this.#string(this.u8(), 'utf8')
   }
 
   /** Reads a u32 count, then calls `read` for each item. */
@@ -64,6 +67,11 @@ export class ByteReader {
       this.#at === this.#bytes.length,
       () => `Message has ${this.#bytes.length - this.#at} trailing bytes`,
     )
+  }
+
+  #string(size: number, encoding: 'utf8' | 'latin1'): string {
+    const at = this.#take(size)
+    return size === 0 ? '' : this.#bytes.toString(encoding, at, at + size)
   }
 
   #take(size: number): number {

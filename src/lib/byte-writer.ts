@@ -1,7 +1,9 @@
 /** ByteWriter: builds little-endian messages of unknown length from fixed-width integers and length-prefixed bytes. */
-import { copyInto, writeU32, writeU64 } from './bytes.ts'
+import { type ByteString, copyInto, writeU32, writeU64 } from './bytes.ts'
 
 const FIRST_SIZE = 256
+/** Up to this length, a loop copies a string faster than the native call. */
+const LOOP_LENGTH = 32
 
 /** Grows as it is written to; what is written is never read back. */
 export class ByteWriter {
@@ -36,7 +38,17 @@ export class ByteWriter {
 
   /** Writes UTF-8 text prefixed with a u32 length. */
   text(value: string): void {
-    this.bytes(Buffer.from(value))
+    if (value.length <= LOOP_LENGTH && isAscii(value)) this.byteString(value)
+    else this.bytes(Buffer.from(value))
+  }
+
+  /** Writes the bytes of a ByteString prefixed with a u32 length. */
+  byteString(value: ByteString): void {
+    this.u32(value.length)
+    const at = this.#grow(value.length)
+    const bytes = this.#bytes
+    if (value.length > LOOP_LENGTH) bytes.write(value, at, 'latin1')
+    else for (let i = 0; i < value.length; i++) bytes[at + i] = value.charCodeAt(i)
   }
 
   /** Writes UTF-8 text of at most 255 bytes, prefixed with a u8 length. */
@@ -80,4 +92,9 @@ export class ByteWriter {
     }
     return at
   }
+}
+
+function isAscii(text: string): boolean {
+  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) >= 0x80) return false
+  return true
 }

@@ -7,7 +7,7 @@ import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import type { Returned } from '../../engine/write-plans/returned-rows.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
-import { errorCodeReply } from '../../protocol/reply.ts'
+import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Catalogue, isOwned } from '../../sql/schema/definition.ts'
 import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
@@ -99,7 +99,8 @@ export function sendWritePlans(
     once === null ? command : onceCommand(once.idempotency, command),
     options,
     ({ error, reply }) => {
-      if (reply.equals(NOT_KEPT)) return done({ kind: 'error', error: REPLY_LOST, statement: 0 })
+      if (isErrorReply(reply) && reply.equals(NOT_KEPT))
+        return done({ kind: 'error', error: REPLY_LOST, statement: 0 })
       if (error !== null) {
         return done({ kind: 'error', error: clusterError(error), statement: 0 })
       }

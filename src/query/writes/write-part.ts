@@ -5,8 +5,8 @@ import type { PlanContext } from '../../sql/binder/statement.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
-import type { StatementInputs } from '../../sql/expression/inputs.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+import type { Value } from '../../sql/types/value.ts'
 import { planInsert } from '../../sql/write-plan/plan-insert.ts'
 import { planDelete, planUpdate } from '../../sql/write-plan/plan-update-delete.ts'
 import { evaluateAll, keysOf, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
@@ -49,9 +49,15 @@ export function writePart(
   const wantsRows = plan.returning.length > 0
   const output = wantsRows ? outputOf(plan, given) : null
   if (output !== null) call.resultType?.check(output.columns)
-  const step = { template: plan.template, output, rows: plan.rows }
+  const values = evaluateAll(plan.values, given)
   return {
-    step: { ...step, ...inputsOf(deps, plan, call, inputs, context) },
+    step: {
+      template: plan.template,
+      values,
+      inputs: inputsOf(deps, plan, call, given, values),
+      output,
+      rows: plan.rows,
+    },
     answer: (applied, done) => {
       const { count, rows } = must(applied, 'result of a write statement')
       const { verb } = plan
@@ -87,23 +93,19 @@ function outputOf(write: PreparedWrite, frame: EvalFrame): StatementOutput {
   return { columns: known.columns, plan: known.plan, frame }
 }
 
+/** `given` has the statement's parameters, and `values` are those of its template. */
 function inputsOf(
   deps: WriteDeps,
   plan: PreparedWrite,
   call: StatementCall,
-  inputs: StatementInputs,
-  context: StatementContext,
-): Pick<WriteStep, 'values' | 'inputs'> {
+  given: EvalFrame,
+  values: readonly Value[],
+): WriteStep['inputs'] {
   const { access, computed } = plan
-  const given = { values: inputs.values, context }
-  const values = evaluateAll(plan.values, given)
-  if (computed !== null) {
-    return { values, inputs: new InsertSelectFinder(deps, call, computed, context) }
-  }
-  if (access !== null && access.keys === null) {
-    return { values, inputs: new TargetKeySearch(deps, call, access, { values, context }) }
-  }
+  const { context } = given
+  if (computed !== null) return new InsertSelectFinder(deps, call, computed, context)
+  if (access !== null && access.keys === null)
+    return new TargetKeySearch(deps, call, access, { values, context })
   const rows = mapRows(plan.rows, (row) => ({ form: row.form, values: evaluateAll(row.values, given) }))
-  const keys = access === null ? [] : keysOf(access, { values, context })
-  return { values, inputs: { rows, keys, found: null } }
+  return { rows, keys: access === null ? [] : keysOf(access, { values, context }), found: null }
 }

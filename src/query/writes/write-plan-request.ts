@@ -100,12 +100,10 @@ export class WritePlanRequest {
 
   #send(): void {
     const { deps, call, context, isKept, results } = this.#options
-    const plans = this.#steps.map(
-      ({ template, values }, i): WritePlan => ({
-        template,
-        inputs: { values, ...(this.#inputs[i] as Omit<WriteInputs, 'values'>) },
-      }),
-    )
+    const plans = this.#steps.map(({ template, values }, i): WritePlan => {
+      const { rows, keys, found } = this.#inputs[i] as Omit<WriteInputs, 'values'>
+      return { template, inputs: { values, rows, keys, found } }
+    })
     const sent = {
       plans,
       wantsRows: this.#steps.some(({ output }) => output !== null),

@@ -152,7 +152,8 @@ export class SqlWrites {
     done: (outcome: TransactionOutcome) => void,
   ): void {
     const { call, context, isKept, messages } = execution
-    const steps = parts.flatMap((part) => ('step' in part && part.step !== null ? [part.step] : []))
+    const steps: WriteStep[] = []
+    for (const part of parts) if ('step' in part && part.step !== null) steps.push(part.step)
     const answer = (applied: AppliedWritePlans): void => {
       const changed = isKept ? applied.counts.reduce((sum, count) => sum + count, 0) : 0
       makeResults(this.#makers(parts, call, applied), changed, (outcome) => {

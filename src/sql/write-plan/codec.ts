@@ -15,7 +15,6 @@
 import { assert } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
 import { readExpression, writeExpression } from '../expression/codec.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { Value } from '../types/value.ts'
@@ -90,7 +89,7 @@ export function decodeHeader(bytes: Buffer): WritePlanHeader {
   const flags = reader.u8()
   return {
     isKept: (flags & KEPT) !== 0,
-    ...((flags & POSTGRES) !== 0 && { isPostgres: true }),
+    isPostgres: (flags & POSTGRES) !== 0,
     rowsFor: reader.u32(),
     nowMs: reader.u64(),
     user: reader.text(),
@@ -170,7 +169,7 @@ function encodeInputs({ values, rows, keys, found }: WriteInputs): Buffer {
     writer.u32(row.form)
     writeValues(writer, row.values)
   })
-  writer.list(keys, (key) => writer.bytes(fromByteString(key)))
+  writer.list(keys, (key) => writer.byteString(key))
   writeOptional(writer, found, ({ seq, changes }) => {
     writer.u64(seq)
     writer.u64(changes)
@@ -183,7 +182,7 @@ export function decodeInputs(bytes: Buffer): WriteInputs {
   const inputs: WriteInputs = {
     values: readValues(reader),
     rows: reader.list((): InsertedRow => ({ form: reader.u32(), values: readValues(reader) })),
-    keys: reader.list((): ByteString => toByteString(reader.bytes())),
+    keys: reader.list(() => reader.byteString()),
     found: readOptional(reader, () => ({ seq: reader.u64(), changes: reader.u64() })),
   }
   reader.end()

@@ -67,7 +67,8 @@ export function readOutcome(reply: Buffer): WriteOutcome | null {
 function readChanged(reply: Buffer): readonly StatementChanges[] {
   const end = reply.length - 2
   const statements: StatementChanges[] = []
-  for (let at = reply.indexOf('\n') + 1; at < end; at += CHANGED_BYTES) {
+  // The length prefix is shorter than one statement's record.
+  for (let at = end % CHANGED_BYTES; at < end; at += CHANGED_BYTES) {
     statements.push({
       count: readU32(reply, at),
       first: readU64(reply, at + 4),

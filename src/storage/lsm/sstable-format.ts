@@ -197,6 +197,12 @@ export class SSTableIndex implements SortedKeys {
     return this.offset(block + 1) - this.offset(block)
   }
 
+  largestBlockSize(): number {
+    let largest = 0
+    for (let block = 0; block < this.count; block++) largest = Math.max(largest, this.blockSize(block))
+    return largest
+  }
+
   crc(block: number): number {
     return readU32(this.#bytes, this.#crcs + 4 * block)
   }

@@ -8,7 +8,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { OnDamage } from '../damage.ts'
 import type { Callback, Disk, DiskFile } from '../disk.ts'
-import { blockChecksum, SSTableBlock } from './block.ts'
+import { blockChecksum, LARGE_BYTES, SSTableBlock } from './block.ts'
 import type { BlockCache, CacheSlots } from './block-cache.ts'
 import { mayContain } from './bloom-filter.ts'
 import { CorruptError, openFailure, orCorrupt, readFailure } from './errors.ts'
@@ -96,6 +96,7 @@ export class SSTable {
   readonly #loading = new Map<number, Callback<SSTableBlock>[]>()
   #references = 0
   #isDamaged = false
+  #hasLargeBlocks: boolean | null = null
 
   constructor(context: SSTableContext, file: DiskFile, info: SSTableInfo, meta: SSTableTail) {
     this.#context = context
@@ -117,6 +118,12 @@ export class SSTable {
 
   blockSize(block: number): number {
     return this.#index.blockSize(block)
+  }
+
+  /** Whether any block exceeds LARGE_BYTES. */
+  get hasLargeBlocks(): boolean {
+    this.#hasLargeBlocks ??= this.#index.largestBlockSize() > LARGE_BYTES
+    return this.#hasLargeBlocks
   }
 
   /**

@@ -36,13 +36,13 @@ export class GarbageEstimator {
   }
 
   onDelete(key: ByteString, hash: number): void {
-    if (this.#keysBytes >= KEYS_BYTES || this.#largeKeys.has(key)) return
+    if (this.#keysBytes >= KEYS_BYTES) return
     const isLarge =
       this.#largeBytes(key, hash) > 0 ||
       this.#state.sealed.some(
         ({ memtable }) => (this.#state.valueIn(memtable, key)?.length ?? 0) > LARGE_BYTES,
       )
-    if (!isLarge) return
+    if (!isLarge || this.#largeKeys.has(key)) return
     this.#largeKeys.add(key)
     this.#keysBytes += KEY_OVERHEAD + key.length
   }
@@ -84,7 +84,7 @@ export class GarbageEstimator {
     let bytes = 0
     for (const run of this.#state.version.runs) {
       const table = run.find(key)?.table
-      const size = table?.mayContain(hash) ? table.blockSize(table.findBlock(key)) : 0
+      const size = table?.hasLargeBlocks && table.mayContain(hash) ? table.blockSize(table.findBlock(key)) : 0
       if (size > LARGE_BYTES) bytes += size
     }
     return bytes
