@@ -69,7 +69,8 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
     httpPort: frontend.httpPort,
     ...(frontend.postgresPort === null ? {} : { postgresPort: frontend.postgresPort }),
   })
-  const close = (done: () => void): void => closeFrontends({ frontend, listeners, http, sockets }, done)
+  const close = (done: () => void): void =>
+    closeFrontends({ frontend, listeners, postgres, http, sockets }, done)
   return {
     redisPort: frontend.redisPort,
     httpPort: frontend.httpPort,
@@ -83,11 +84,12 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
 interface Parts {
   readonly frontend: FrontendContext
   readonly listeners: readonly (Listener | PostgresListener)[]
+  readonly postgres: PostgresListener
   readonly http: HttpFrontend
   readonly sockets: ReadonlySet<Socket>
 }
 
-function closeFrontends({ frontend, listeners, http, sockets }: Parts, done: () => void): void {
+function closeFrontends({ frontend, listeners, postgres, http, sockets }: Parts, done: () => void): void {
   frontend.drain()
   frontend.isClosing = true
   frontend.gate.pause.end()
@@ -103,6 +105,7 @@ function closeFrontends({ frontend, listeners, http, sockets }: Parts, done: () 
     })
   waiting.close(() => {})
   const cut = setPauseTolerantTimer(frontend.clock, CLOSE_MS, () => {
+    postgres.terminate()
     for (const socket of sockets) socket.destroy()
   })
   whenEmpty(sockets, () => {

@@ -42,6 +42,11 @@ export class PostgresListener {
     for (const connection of this.#connections) connection.finish()
   }
 
+  /** Tells the clients whose statements have outlasted the shutdown why their sessions end. */
+  terminate(): void {
+    for (const connection of this.#connections) connection.signal('terminate')
+  }
+
   #accept(socket: Socket): void {
     const { stats, clientLimit } = this.#frontend
     stats.connectionsReceived++

@@ -223,7 +223,8 @@ test('CLIENT LIST, KILL and PAUSE, the slow log and the metrics cover the port',
   )
   assert.equal(await exchange(client), 'C(INSERT 0 1) Z')
   assert.match(await redis.replies('SLOWLOG GET'), /INSERT INTO t VALUES \(\?\)/)
-  await client.query('SELEC')
+  await client.query('ALTER USER ann PASSWORD unquoted-secret')
+  assert.match(await redis.replies('SLOWLOG GET'), /ALTER USER ann PASSWORD \?(?!.*secret)/s)
   const { text } = await fixture.http('/metrics')
   assert.match(text, /^kvorum_postgres_connections 1$/m)
   assert.match(text, /^kvorum_postgres_errors_total\{sqlstate="42601"\} 1$/m)
@@ -234,6 +235,9 @@ test('CLIENT LIST, KILL and PAUSE, the slow log and the metrics cover the port',
 test('R17: at shutdown a running statement is answered, and then every session ends with 57P01', async (t) => {
   const { client, root, frontends, executor } = await withTable(t)
   const idle = await root()
+  const sleeping = await root()
+  sleeping.socket.write(SLEEP)
+  await eventually(() => frontends.frontend.gate.inFlight.commands === 1)
   executor.isHolding = true
   client.socket.write(query('INSERT INTO t VALUES (1)'))
   await eventually(() => executor.held > 0)
@@ -243,5 +247,6 @@ test('R17: at shutdown a running statement is answered, and then every session e
   executor.release()
   assert.equal(await exchange(client), 'C(INSERT 0 1) Z')
   assert.equal(await exchange(client), 'E(57P01)')
+  assert.match(await exchange(sleeping), /E\(57P01\)$/)
   await closed
 })

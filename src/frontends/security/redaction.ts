@@ -62,6 +62,8 @@ export function redactSql(text: string): string {
     const isApart = at > 0 && (tokens.starts[at] as number) > (tokens.ends[at - 1] as number)
     shown += `${isApart ? ' ' : ''}${(tokens.kinds[at] as number) >= INTEGER ? '?' : tokens.slice(at)}`
   }
+  // A password without single quotes is a syntax error, but still a secret.
+  shown = shown.replace(/(\b(?:create|alter) (?:user|role) .*?\bpassword )[^?].*/is, '$1?')
   // Collapse the identical rows of an INSERT.
   shown = shown.replace(/(\((?:\?, ?)*\?\))(?:, ?\1)+/g, '$1, …')
   return text.length > SQL_CHARACTERS ? `${shown} …` : shown
