@@ -13,7 +13,7 @@ import { envName, fileKey, type Setting, settingRows } from '../server/config-se
 import { formatBytes } from '../server/config-values.ts'
 import { aggregateFunctions } from '../sql/functions/aggregates.ts'
 import type { FunctionSignature, ParameterType, SqlFunction } from '../sql/functions/function.ts'
-import { functionGroups } from '../sql/functions/function-table.ts'
+import { functionGroups, postgresSets } from '../sql/functions/function-table.ts'
 import { clientSections } from './client-reference.ts'
 import { parameterTable, refusedTable, supportedCommands } from './compatibility.ts'
 import { exitCodes, exitMeanings } from './exit.ts'
@@ -37,6 +37,7 @@ const SECTIONS: Readonly<Record<string, () => string>> = {
   'configuration parameters': parameterTable,
   'sql functions': functionTables,
   'sql aggregates': aggregateTable,
+  'postgres functions': postgresFunctionTable,
 }
 
 /** Every document with generated sections, by its path in the project. */
@@ -220,6 +221,14 @@ function functionTables(): string {
 
 function aggregateTable(): string {
   return table(['Function', 'Return type', 'Aliases'], rowsOf(aggregateFunctions))
+}
+
+function postgresFunctionTable(): string {
+  const rows = postgresSets.map(({ title, functions, aggregates = [], setFunctions = [] }) => {
+    const names = [...functions, ...aggregates, ...setFunctions].flatMap((each) => each.names)
+    return [title, [...new Set(names)].sort().map(code).join(' ')]
+  })
+  return table(['Topic', 'Functions and operators'], rows)
 }
 
 /** One row per name, covering all of its overloads. */

@@ -83,11 +83,15 @@ test('every kind of statement has a synopsis', () => {
 })
 
 test('every system table is listed', () => {
-  const [, section = ''] = /^## System tables\n([\s\S]*?)^## /m.exec(markdown) ?? []
+  const guide = readFileSync(join(projectRoot(), 'docs/guides/postgres.md'), 'utf8')
+  const [, system = ''] = /^## System tables\n([\s\S]*?)^## /m.exec(markdown) ?? []
+  const [, catalogs = ''] = guide.split('\n## Catalogs\n')
   const tables = [...systemNamespaces.values()].flatMap(({ tables }) => [...tables.values()])
   assert.ok(tables.length > 20)
   assert.deepEqual(
-    tables.map(({ name }) => name).filter((name) => !section.includes(`\`${name}\``)),
+    tables
+      .filter(({ name, oid }) => !(oid === undefined ? system : catalogs).includes(`\`${name}\``))
+      .map(({ name }) => name),
     [],
   )
 })

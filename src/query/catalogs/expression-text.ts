@@ -104,7 +104,8 @@ class ExpressionPrinter {
       : postgresText(value, given, this.#names.timeZone)
     const isNumber = ['smallint', 'int', 'bigint', 'numeric', 'real', 'double'].includes(type.kind)
     if (isNumber && /^\d{1,9}(\.\d+)?$/.test(text)) return text
-    return `'${text.replaceAll("'", "''")}'::${isNumber && /^-\d{1,9}$/.test(text) ? 'integer' : this.#names.type(type)}`
+    const name = isNumber && /^-\d{1,9}$/.test(text) ? 'integer' : this.#names.type(type)
+    return `'${text.replaceAll("'", "''")}'::${name}`
   }
 
   #cast(operand: Expression, type: SqlType): string {

@@ -1,4 +1,4 @@
-/** The implementation of CatalogLookup: names, comments and definitions as PostgreSQL's catalog functions print them. */
+/** SchemaLookup: names, comments and definitions as PostgreSQL's catalog functions print them. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup } from '../../sql/expression/catalog-lookup.ts'
@@ -211,7 +211,8 @@ export class SchemaLookup implements CatalogLookup {
       return `${text}${isDescending ? ' DESC' : ''}${nulls}`
     })
     const { name, table, isUnique, predicate } = index
-    const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${quoteIdentifier(name)} ON ${this.#qualified(table, !isPretty)}`
+    const on = this.#qualified(table, !isPretty)
+    const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${quoteIdentifier(name)} ON ${on}`
     const where = predicate === undefined ? '' : ` WHERE ${this.storedText(predicate, table, isPretty)}`
     return `${head} USING ${index.isHash === true ? 'hash' : 'btree'} ${keyList(keys, texts)}${where}`
   }
@@ -222,7 +223,8 @@ export class SchemaLookup implements CatalogLookup {
     if (found === undefined) return null
     if (found.kind === 'c') return `CHECK (${this.storedText(found.check.condition, found.table, isPretty)})`
     const texts = this.#keyTexts(found.index, isPretty)
-    return `${found.kind === 'p' ? 'PRIMARY KEY' : 'UNIQUE'} ${keyList(texts.slice(0, found.index.columns.length), texts)}`
+    const keys = texts.slice(0, found.index.columns.length)
+    return `${found.kind === 'p' ? 'PRIMARY KEY' : 'UNIQUE'} ${keyList(keys, texts)}`
   }
 
   viewText(oid: number): string | null {

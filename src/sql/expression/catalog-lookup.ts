@@ -1,4 +1,4 @@
-/** CatalogLookup: what the catalog functions ask about the schema. It knows only the objects that the caller may see. */
+/** CatalogLookup: what the catalog functions ask about the schema. It knows only what the caller may see. */
 
 import type { TypeVariant } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'

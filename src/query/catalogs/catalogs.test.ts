@@ -1,0 +1,79 @@
+/** What PostgreSQL's catalogs show to whom. postgres-scripts/catalogs.sql compares their contents with PostgreSQL's. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { INFORMATION_SCHEMA_COLUMNS, PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
+
+const CATALOGS = [
+  ...Object.keys(PG_CATALOG_COLUMNS),
+  ...Object.keys(INFORMATION_SCHEMA_COLUMNS).map((name) => `information_schema.${name}`),
+]
+
+async function rowsOf(session: LocalSession, text: string) {
+  const answer = await session.query(text)
+  assert.ok('rows' in answer, `${text}: ${JSON.stringify(answer)}`)
+  return answer.rows
+}
+
+async function everything(session: LocalSession): Promise<string> {
+  const rows = []
+  for (const name of CATALOGS) rows.push(await rowsOf(session, `SELECT * FROM ${name}`))
+  return JSON.stringify(rows)
+}
+
+async function withSecrets() {
+  const root = new LocalSession()
+  for (const statement of [
+    "CREATE USER ann WITH PASSWORD 'a-long-password' ROLE user",
+    "CREATE USER secret_user WITH PASSWORD 'a-long-password' ROLE user",
+    'CREATE DATABASE other',
+    'CREATE SCHEMA secret_schema',
+    "CREATE TABLE secret (secret_id serial PRIMARY KEY, a text DEFAULT 'secret' CHECK (a <> 'secret!')) WITH (access_level = 'private')",
+    "COMMENT ON TABLE secret IS 'secret'",
+    'CREATE VIEW secret_view AS SELECT a FROM secret',
+    'CREATE USER TABLE shown (id integer PRIMARY KEY)',
+  ])
+    await rowsOf(root, statement)
+  return root
+}
+
+test('P25, Q12: the catalogs and their functions show a user only what that user may read', async () => {
+  const root = await withSecrets()
+  const ann = new LocalSession(root.node, { principal: await root.node.principalOf('ann') })
+  assert.match(await everything(root), /secret_user.*secret_view/s)
+  const seen = await everything(ann)
+  assert.match(seen, /shown_pkey/)
+  assert.doesNotMatch(seen, /secret/)
+  const probes = `SELECT n::regclass, n::regtype, n::regnamespace, obj_description(n), pg_get_indexdef(n),
+    pg_get_viewdef(n), pg_get_constraintdef(n), pg_get_expr('{default ' || n || ' 2}', n)
+    FROM generate_series(16384, 16420) AS n`
+  assert.match(JSON.stringify(await rowsOf(root, probes)), /secret!/)
+  assert.doesNotMatch(JSON.stringify(await rowsOf(ann, probes)), /secret/)
+  assert.deepEqual(await ann.query("SELECT 'secret'::regclass"), await ann.query("SELECT 'absent'::regclass"))
+})
+
+test('P3: the catalogs show only the objects of the current database', async () => {
+  const { node } = await withSecrets()
+  assert.doesNotMatch(
+    await everything(new LocalSession(node, { database: 'other' })),
+    /secret(?!_user)|shown/,
+  )
+})
+
+test('P26: what is not supported is refused by name', async () => {
+  const session = new LocalSession()
+  await rowsOf(session, 'CREATE TABLE t (id integer PRIMARY KEY, tags text[])')
+  for (const [text, name] of [
+    ['CREATE TRIGGER x BEFORE INSERT ON t EXECUTE FUNCTION f()', /trigger/i],
+    ['CREATE INDEX ON t USING gin (tags)', /gin/i],
+    ["SELECT 'a'::tsvector", /tsvector/],
+    ['CREATE TABLE r (during int4range)', /int4range/],
+    ['CREATE TABLE p (id integer) PARTITION BY RANGE (id)', /partition/i],
+    ['ALTER TABLE t ENABLE ROW LEVEL SECURITY', /row.*security/i],
+    ['CREATE TABLE c (id integer REFERENCES t)', /foreign key/i],
+  ] as const) {
+    const answer = await session.query(text)
+    assert.ok('error' in answer && answer.error.C === '0A000', `${text}: ${JSON.stringify(answer)}`)
+    assert.match(answer.error.M ?? '', name)
+  }
+})
