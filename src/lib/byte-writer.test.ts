@@ -1,3 +1,4 @@
+/** Tests of ByteWriter. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ByteReader } from './byte-reader.ts'

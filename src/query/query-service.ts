@@ -1,6 +1,6 @@
 /**
- * QueryService: the entry point for SQL requests and connections. It waits until the cluster version supports SQL, parses the request,
- * and runs its statements.
+ * QueryService: the entry point for SQL requests and connections. It waits until the cluster version supports SQL,
+ * parses the request, and runs its statements.
  */
 
 import type { ExecuteOptions } from '../api/execute.ts'

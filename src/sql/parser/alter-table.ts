@@ -65,6 +65,8 @@ function parseChange(reader: TokenReader): TableChange {
     case 'replica':
     case 'force':
     case 'no':
+      if (reader.word === 'row')
+        reader.unsupported('row-level security', 'a USER table shows each user only their rows', at)
       return reader.unsupported(`ALTER TABLE … ${word.toUpperCase()}`, '', at)
   }
   reader.moveTo(at)
