@@ -55,7 +55,17 @@ export function toByteString(bytes: Buffer): ByteString {
 }
 
 export function fromByteString(text: ByteString): Buffer {
-  return Buffer.from(text, 'latin1')
+  const bytes = Buffer.allocUnsafe(text.length)
+  writeByteString(bytes, 0, text)
+  return bytes
+}
+
+/** Up to this size a loop is quicker than a native call. */
+const LOOP_BYTES = 32
+
+export function writeByteString(to: Buffer, at: number, text: ByteString): void {
+  if (text.length > LOOP_BYTES) to.write(text, at, 'latin1')
+  else for (let i = 0; i < text.length; i++) to[at + i] = text.charCodeAt(i)
 }
 
 /** Above this length, a native copy is faster than a loop. */
@@ -71,8 +81,6 @@ export function copyInto(to: Buffer, at: number, from: Buffer): void {
 const SLAB_BYTES = 8 * 1024
 /** Longer copies get their own buffer, because they would waste much of a slab. */
 const SHARED_BYTES = 2 * 1024
-/** Up to this size a loop is quicker than Buffer.copy(). */
-const LOOP_BYTES = 32
 let slab: Buffer = Buffer.alloc(0)
 let slabOffset = 0
 

@@ -55,7 +55,13 @@ export function isSmallIntegerReply(reply: Buffer): boolean {
 }
 
 export function bulkReply(bytes: Buffer): Buffer {
-  const { length } = bytes
+  const out = blankBulkReply(bytes.length)
+  copyInto(out, out.length - bytes.length - 2, bytes)
+  return out
+}
+
+/** A bulk string whose contents the caller must write: the `length` bytes before the final CRLF. */
+export function blankBulkReply(length: number): Buffer {
   let digits = 1
   for (let rest = length; rest >= 10; rest = Math.floor(rest / 10)) digits++
   const out = Buffer.allocUnsafe(digits + length + 5)
@@ -64,7 +70,6 @@ export function bulkReply(bytes: Buffer): Buffer {
     out[at] = 0x30 + (rest % 10)
   out[digits + 1] = 0x0d
   out[digits + 2] = 0x0a
-  copyInto(out, digits + 3, bytes)
   out[digits + length + 3] = 0x0d
   out[digits + length + 4] = 0x0a
   return out

@@ -45,7 +45,7 @@ export function mayChange(step: readonly ParsedStatement[]): boolean {
 }
 
 export function hasChanged(step: readonly ParsedStatement[], results: readonly StatementResult[]): boolean {
-  if (step.at(-1)?.statement.kind === 'rollback') return false
+  if (!mayChange(step)) return false
   return results.some((result) => result.kind === 'changed' && result.count > 0) || step.some(isDdl)
 }
 

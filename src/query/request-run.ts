@@ -62,6 +62,7 @@ const PLANS_MAX = 32
 const SCHEMA_PLANS_MAX = 1_000
 /** Read-only statements. Their results are withheld if the account's privileges have changed meanwhile. */
 const READS: ReadonlySet<string> = new Set(['select', 'show', 'describe', 'explain'])
+const NOBODY: ImpersonatedUsers = new Map()
 
 export type AnswerCallback = (answer: SqlRunResult) => void
 
@@ -93,7 +94,7 @@ export class RequestRun {
   /** Has the account's current privileges, which may change while the request runs. */
   #actor: Actor | null
   /** The users that EXECUTE AS USER statements name. */
-  #impersonated: ImpersonatedUsers = new Map()
+  #impersonated = NOBODY
   #at = 0
   #workMs = 0
   #isReplay = false
@@ -203,6 +204,7 @@ export class RequestRun {
   /** For a transaction that is never ended, the step is just its BEGIN. */
   #stepAt(at: number): readonly RequestStatement[] {
     const statements = this.#statements
+    if (at === 0 && statements.length === 1) return statements
     let end = at
     if (statements[at]?.statement.kind === 'begin') {
       while (end < statements.length && !ENDS.has(statements[end]?.statement.kind ?? '')) end++
@@ -219,9 +221,9 @@ export class RequestRun {
   }
 
   #step(): void {
+    if (this.#at === this.#statements.length) return this.#end(null)
     const step = this.#stepAt(this.#at)
     this.#current = step
-    if (step.length === 0) return this.#end(null)
     const { session, control } = this.#scope
     if (control.failure !== null) return this.#end({ kind: 'sql', failure: control.failure })
     control.beginStatement(this.#host.clock, session.statementTimeoutMs)
@@ -261,9 +263,8 @@ export class RequestRun {
     const { session, control } = this.#scope
     control.endStatement()
     if (step.length > 1) session.isInCommand = false
-    const { isReplay = false, isLost = false } = this.#record ?? {}
-    this.#isReplay ||= isReplay
-    if (isLost) {
+    this.#isReplay ||= this.#record?.isReplay === true
+    if (this.#record?.isLost === true) {
       // The later steps still have to run, in case the earlier request did not get to them.
       if (this.#lostAt < 0) this.#lostAt = this.#at
       this.#hasChanged ||= mayChange(step)

@@ -5,10 +5,16 @@
  * means that the result is too large to read at once.
  */
 
-import { ByteReader } from '../../lib/byte-reader.ts'
-import { ByteWriter } from '../../lib/byte-writer.ts'
-import { type ByteString, fromByteString, readU32, toByteString, writeU32 } from '../../lib/bytes.ts'
-import { bulkReply, EMPTY_ARRAY_REPLY } from '../../protocol/reply.ts'
+import {
+  type ByteString,
+  copyInto,
+  fromByteString,
+  readU32,
+  toByteString,
+  writeByteString,
+  writeU32,
+} from '../../lib/bytes.ts'
+import { blankBulkReply, EMPTY_ARRAY_REPLY } from '../../protocol/reply.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
 import { ownerAt, TableKeyspace, tableAt } from '../../sql/rows/storage-keys.ts'
 import { internalCommand } from '../commands/command.ts'
@@ -22,10 +28,13 @@ const REPLY_BYTES = 1024 * 1024
 /** Longer values are truncated, so that a range cannot hold many large ones. */
 const TRUNCATE_BYTES = 64 * 1024
 const LINE_END = 0x0a
+const CRLF_SIZE = 2
+const U32_SIZE = 4
+const KEYS_FOLLOW = limitArg(0)
 
 /** The arguments that ask for the rows at `keys`. */
 export function keysToRead(keys: readonly ByteString[]): Buffer[] {
-  return [limitArg(0), ...keys.map(fromByteString)]
+  return [KEYS_FOLLOW, ...keys.map(fromByteString)]
 }
 
 /** The arguments that ask for all rows with from <= key < to, if they are at most `limit`. */
@@ -34,38 +43,51 @@ export function rangeToRead(from: ByteString, to: ByteString, limit: number): Bu
 }
 
 function limitArg(limit: number): Buffer {
-  const bytes = Buffer.allocUnsafe(4)
+  const bytes = Buffer.allocUnsafe(U32_SIZE)
   writeU32(bytes, 0, limit)
   return bytes
 }
 
 /** Null if the result was too large. */
 export function decodeRows(reply: Buffer): Row[] | null {
-  if (reply.equals(EMPTY_ARRAY_REPLY)) return null
-  const reader = new ByteReader(reply.subarray(reply.indexOf(LINE_END) + 1, reply.length - 2))
+  if (reply[0] === EMPTY_ARRAY_REPLY[0]) return null
+  let at = 0
+  while (reply[at++] !== LINE_END);
   const rows: Row[] = []
-  for (let left = reader.u32(); left > 0; left--) {
-    rows.push({ key: toByteString(reader.bytes()), value: reader.bytes() })
+  while (at < reply.length - CRLF_SIZE) {
+    const keyEnd = at + U32_SIZE + readU32(reply, at)
+    const key = reply.toString('latin1', at + U32_SIZE, keyEnd)
+    at = keyEnd + U32_SIZE + readU32(reply, keyEnd)
+    rows.push({ key, value: reply.subarray(keyEnd + U32_SIZE, at) })
   }
-  reader.end()
   return rows
 }
 
-function execute(context: CommandContext, [first, ...others]: readonly Buffer[]): Buffer {
-  const limit = readU32(first as Buffer, 0)
+/** Writes straight into the reply, because every point read comes here. */
+function encodeRows(rows: readonly Row[]): Buffer {
+  let bytes = 0
+  for (const { key, value } of rows) bytes += key.length + value.length
+  if (bytes > REPLY_BYTES) return EMPTY_ARRAY_REPLY
+  const size = bytes + 2 * U32_SIZE * rows.length
+  const reply = blankBulkReply(size)
+  let at = reply.length - CRLF_SIZE - size
+  for (const { key, value } of rows) {
+    const keyEnd = at + U32_SIZE + key.length
+    writeU32(reply, at, key.length)
+    writeByteString(reply, at + U32_SIZE, key)
+    writeU32(reply, keyEnd, value.length)
+    copyInto(reply, keyEnd + U32_SIZE, value)
+    at = keyEnd + U32_SIZE + value.length
+  }
+  return reply
+}
+
+function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
+  const limit = readU32(args[0] as Buffer, 0)
+  const others = args.slice(1)
   const stored = limit === 0 ? rowsAt(context, others) : rowsIn(context, others, limit)
   if (stored === null) return EMPTY_ARRAY_REPLY
-  const rows = stored.length === 0 ? stored : withoutExpired(context, stored)
-  const writer = new ByteWriter()
-  writer.u32(rows.length)
-  let bytes = 0
-  for (const { key, value } of rows) {
-    bytes += key.length + value.length
-    if (bytes > REPLY_BYTES) return EMPTY_ARRAY_REPLY
-    writer.bytes(fromByteString(key))
-    writer.bytes(value)
-  }
-  return bulkReply(writer.finish())
+  return encodeRows(stored.length === 0 ? stored : withoutExpired(context, stored))
 }
 
 function rowsAt({ rows }: CommandContext, args: readonly Buffer[]): readonly Row[] {
@@ -87,7 +109,7 @@ function rowsIn({ rows }: CommandContext, bounds: readonly Buffer[], limit: numb
 
 /** Q15. All rows belong to one owner in one table. */
 function withoutExpired(context: CommandContext, found: readonly Row[]): readonly Row[] {
-  const [{ key }] = found as readonly [Row]
+  const { key } = found[0] as Row
   const table = context.tables.catalogue.tableById(tableAt(key))
   if (table?.kind !== 'stream') return found
   const hidden = hiddenSeq(context, table, TableKeyspace.of(table, ownerAt(key)))

@@ -30,6 +30,8 @@ const LENGTH_SIZE = 4
 const KEPT_SIZE = 256
 /** PostgreSQL ignores the rest of a statement's or portal's name. */
 const NAME_BYTES = 63
+/** Up to this length, building a string in a loop is faster than the native call. */
+const SHORT_TEXT = 8
 
 export function protocolViolation(message: string): SqlFailure {
   return new SqlFailure('PROTOCOL_VIOLATION', [message])
@@ -119,6 +121,8 @@ export class MessageReader {
   /** Reads `length` bytes of UTF-8. */
   text(length: number): string {
     const at = this.#take(length)
+    const short = this.#shortAscii(at, length)
+    if (short !== null) return short
     const text = this.#bytes.toString('utf8', at, at + length)
     const isDoubtful = text.includes('\ufffd') || text.includes('\0')
     return isDoubtful ? clientText(this.#bytes.subarray(at, at + length)) : text
@@ -135,7 +139,7 @@ export class MessageReader {
   name(): string {
     const length = this.#stringLength()
     const at = this.#take(length + 1)
-    return length === 0 ? '' : this.#bytes.toString('utf8', at, at + Math.min(length, NAME_BYTES))
+    return this.#shortAscii(at, length) ?? this.#bytes.toString('utf8', at, at + Math.min(length, NAME_BYTES))
   }
 
   /** A reader of the rest of the current message that stays valid when more input arrives. */
@@ -169,6 +173,18 @@ export class MessageReader {
     if (length < 0 || at + length > this.#stop) throw protocolViolation('insufficient data left in message')
     this.#at += length
     return at
+  }
+
+  /** Null for any other text, or one with a zero byte. */
+  #shortAscii(at: number, length: number): string | null {
+    if (length > SHORT_TEXT) return null
+    let text = ''
+    for (let i = at; i < at + length; i++) {
+      const code = this.#bytes[i] as number
+      if (code === 0 || code >= 0x80) return null
+      text += String.fromCharCode(code)
+    }
+    return text
   }
 
   #stringLength(): number {

@@ -30,8 +30,8 @@ export function pointReadArgs(
   if (isDeleted || access.index !== null) return null
   const isKeyLookup = isPointLookup(table, access)
   // Most of the table's rows belong to other owners, and this owner's count is not known here.
-  const estimate = isOwned(table) ? 0 : Math.min(access.rows, tableRows, spanOf(source, frame))
-  if (!isKeyLookup && estimate > ROWS_MAX) return null
+  const isSmall = isKeyLookup || isOwned(table)
+  if (!isSmall && Math.min(access.rows, tableRows, spanOf(source, frame)) > ROWS_MAX) return null
   const ranges = keyRanges(table, access, frame)
   const keyspace = TableKeyspace.visibleTo(owner, table)
   if (isKeyLookup)

@@ -267,5 +267,5 @@ interface PinnedRead {
 
 /** Whether `table` is still the definition that a statement was planned with (Q5). */
 export function isCurrent(table: TableDefinition, catalogue: Catalogue): boolean {
-  return catalogue.table(table.namespace, table.name) === table
+  return catalogue.tableById(table.id) === table
 }

@@ -108,7 +108,7 @@ export class ConnectionRun implements StatementRun {
   /** `lateError` is that of a message after the statements. */
   start(lateError: ErrorReport | null = null): this {
     const statements = this.#statements
-    this.#state.runs.add(this)
+    this.#state.runs.push(this)
     if (lateError !== null) this.#failAt(statements.length, lateError)
     try {
       this.#state.checkUsable(statements[0])
@@ -155,7 +155,7 @@ export class ConnectionRun implements StatementRun {
   /** Ends the run without another call of its output. */
   drop(): void {
     this.#isEnded = true
-    this.#state.runs.delete(this)
+    this.#state.removeRun(this)
     this.#dropResults()
     this.#heldSyntax?.release()
     if (this.#running > 0) this.#control.cancel(new SqlFailure('CANCELED'))
@@ -400,7 +400,7 @@ export class ConnectionRun implements StatementRun {
   #finish(): void {
     const state = this.#state
     this.#isEnded = true
-    state.runs.delete(this)
+    state.removeRun(this)
     this.#heldSyntax?.release()
     if (this.#error !== null && this.#isBlock) state.status = 'failed'
     if (this.#kind === 'query' || this.#error !== null) state.endTransaction(this.#error === null)

@@ -24,8 +24,8 @@ export class ConnectionState {
   readonly host: QueryHost
   readonly session: SessionState
   readonly options: ExecuteOptions
-  /** The run in progress, and those that are paused. */
-  readonly runs = new Set<OpenRun>()
+  /** The run in progress, and those that are paused. A Set would reallocate its table for nearly every run. */
+  readonly runs: OpenRun[] = []
   status: SqlConnection['status'] = 'idle'
   /** The transaction must see one snapshot, and has already used it. */
   hasSnapshot = false
@@ -44,6 +44,14 @@ export class ConnectionState {
   checkUsable(parsed: ParsedStatement | undefined): void {
     if (this.status === 'failed' && parsed !== undefined && !ENDS.has(parsed.statement.kind))
       throw new SqlFailure('TRANSACTION_FAILED')
+  }
+
+  removeRun(run: OpenRun): void {
+    const { runs } = this
+    const at = runs.lastIndexOf(run)
+    if (at < 0) return
+    runs[at] = runs.at(-1) as OpenRun
+    runs.pop()
   }
 
   endTransaction(isCommitted: boolean): void {

@@ -78,7 +78,7 @@ export class ConnectionSession implements SqlConnection {
   }
 
   get hasUnresolvedWrite(): boolean {
-    return [...this.#state.runs].some((run) => run.hasUnresolvedWrite)
+    return this.#state.runs.some((run) => run.hasUnresolvedWrite)
   }
 
   takeChangedSettings(): ReturnType<SqlConnection['takeChangedSettings']> {
@@ -173,7 +173,7 @@ export class ConnectionSession implements SqlConnection {
 
   sync(hasFailed: boolean): void {
     const state = this.#state
-    if (state.runs.size > 0) for (const run of state.runs) run.drop()
+    while (state.runs.length > 0) state.runs.at(-1)?.drop()
     state.endTransaction(!hasFailed)
   }
 

@@ -27,7 +27,19 @@ export interface SessionConnection {
   readonly deallocate: (name: string | null) => boolean
 }
 
+/** The settings that every statement asks for, and the maps that they were read from. */
+interface CommonSettings {
+  readonly values: SettingValues
+  readonly defaults: SettingValues
+  readonly timeZone: string
+  readonly statementTimeoutMs: number
+  readonly isReadOnly: boolean
+  readonly needsOneSnapshot: boolean
+  readonly consistency: Consistency | undefined
+}
+
 const NO_VALUES: SettingValues = new Map()
+const DEFAULT_COMMON = commonSettings(NO_VALUES, NO_VALUES)
 const NO_CONNECTION: SessionConnection = {
   processId: 0,
   signal: () => {
@@ -53,6 +65,7 @@ export class SessionState implements GatewaySession {
   #afterReset = NO_VALUES
   /** The last result of environment(), and what it was made from. */
   #cached: { namespace: string; values: SettingValues; environment: SqlEnvironment } | null = null
+  #lastCommon = DEFAULT_COMMON
 
   constructor(principal: Principal, connection = NO_CONNECTION) {
     this.#principal = principal
@@ -69,21 +82,21 @@ export class SessionState implements GatewaySession {
   }
 
   get timeZone(): string {
-    return this.#values.get('timezone') ?? 'UTC'
+    return this.#common.timeZone
   }
 
   /** 0 if there is none. */
   get statementTimeoutMs(): number {
-    return Number(this.#values.get('statement_timeout') ?? 0)
+    return this.#common.statementTimeoutMs
   }
 
   get isReadOnly(): boolean {
-    return this.#transactionMode('transaction_read_only') === 'on'
+    return this.#common.isReadOnly
   }
 
   /** Whether all statements of the transaction must see one snapshot. */
   get needsOneSnapshot(): boolean {
-    return needsOneSnapshot(this.#transactionMode('transaction_isolation'))
+    return this.#common.needsOneSnapshot
   }
 
   /** Whether an UPDATE or DELETE that exceeds the size limit of one write runs in batches. */
@@ -93,7 +106,7 @@ export class SessionState implements GatewaySession {
 
   /** Undefined unless the session has chosen one. */
   get consistency(): Consistency | undefined {
-    return this.#values.get('read_consistency') as Consistency | undefined
+    return this.#common.consistency
   }
 
   /** Whether client_min_messages lets a notice through. */
@@ -199,16 +212,18 @@ export class SessionState implements GatewaySession {
     this.isInCommand = false
   }
 
-  /** A transaction keeps the defaults that it started with. */
-  #transactionMode(key: string): string | undefined {
-    if (this.#values.size === 0 && this.#afterRollback.size === 0) return undefined
-    return this.#values.get(key) ?? this.#afterRollback.get(`default_${key}`)
+  get #common(): CommonSettings {
+    const { values, defaults } = this.#lastCommon
+    if (values !== this.#values || defaults !== this.#afterRollback)
+      this.#lastCommon = commonSettings(this.#values, this.#afterRollback)
+    return this.#lastCommon
   }
 
   #valueOf(key: string, spec: SettingSpec): string {
     return (
-      (isTransactionMode(key) ? this.#transactionMode(key) : this.#values.get(key)) ??
-      this.#defaultOf(key, spec)
+      (isTransactionMode(key)
+        ? transactionMode(this.#values, this.#afterRollback, key)
+        : this.#values.get(key)) ?? this.#defaultOf(key, spec)
     )
   }
 
@@ -221,8 +236,22 @@ export class SessionState implements GatewaySession {
   }
 }
 
-function needsOneSnapshot(isolation: string | undefined): boolean {
-  return isolation === 'repeatable read' || isolation === 'serializable'
+function commonSettings(values: SettingValues, defaults: SettingValues): CommonSettings {
+  const isolation = transactionMode(values, defaults, 'transaction_isolation')
+  return {
+    values,
+    defaults,
+    timeZone: values.get('timezone') ?? 'UTC',
+    statementTimeoutMs: Number(values.get('statement_timeout') ?? 0),
+    isReadOnly: transactionMode(values, defaults, 'transaction_read_only') === 'on',
+    needsOneSnapshot: isolation === 'repeatable read' || isolation === 'serializable',
+    consistency: values.get('read_consistency') as Consistency | undefined,
+  }
+}
+
+/** A transaction keeps the defaults that it started with. */
+function transactionMode(values: SettingValues, defaults: SettingValues, key: string): string | undefined {
+  return values.get(key) ?? defaults.get(`default_${key}`)
 }
 
 function isTransactionMode(key: string): boolean {

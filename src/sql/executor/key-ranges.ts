@@ -36,26 +36,23 @@ export function keyRanges(
   access: AccessPath,
   frame: EvalFrame,
 ): readonly AccessRange[] {
-  const { index } = access
-  const types =
-    index === null ? table.primaryKey.map((column) => columnOf(table, column).type) : indexTypes(table, index)
-  const coder = index === null ? keyCoder(types) : indexCoder(types, index)
-  const isDescending = index?.keys?.[access.points.length]?.isDescending === true
-  const ends = isDescending ? { low: access.high, high: access.low } : access
-  const starts = combinations(pointValues(access.points, types, frame, constantOf))
-  // Every point statement runs this code, and flatMap() is several times slower than a loop.
-  const bounds: Value[] = []
-  for (const bound of [access.low, access.high])
-    if (bound !== null) bounds.push(constantOf(bound.value, frame))
+  const { index, points, low, high } = access
+  const coder = coderOf(table, index)
+  const ends = index?.keys?.[points.length]?.isDescending === true ? { low: high, high: low } : access
   const ranges: AccessRange[] = []
-  for (const values of starts) {
-    chargeKey(frame, [...values, ...bounds])
-    ranges.push(...rangeForPoints(values, ends, coder, frame))
+  for (const values of combinations(pointValues(points, coder.types, frame, constantOf))) {
+    chargeKey(frame, low === null && high === null ? values : [...values, ...boundValues(access, frame)])
+    const range = rangeForPoints(values, ends, coder, frame)
+    if (range !== null) ranges.push(range)
   }
   if (ranges.length === 1) return ranges
   return ranges
     .sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0))
     .filter(({ from }, at) => at === 0 || from !== ranges[at - 1]?.from)
+}
+
+function boundValues({ low, high }: AccessPath, frame: EvalFrame): Value[] {
+  return [low, high].filter((bound) => bound !== null).map(({ value }) => constantOf(value, frame))
 }
 
 /** For each character or byte. One long value can be part of thousands of keys. */
@@ -99,7 +96,7 @@ export function pointValues(
     }
     combined *= values.length
     if (hasArray && column > 0) frame.context.meter?.hold(COMBINATION_BYTES * combined)
-    return values.filter((value) => value !== null)
+    return values.includes(null) ? values.filter((value) => value !== null) : values
   })
 }
 
@@ -109,6 +106,7 @@ function constantOf(expression: Expression, { values }: EvalFrame): Value {
 }
 
 function combinations(points: readonly (readonly Value[])[]): readonly (readonly Value[])[] {
+  if (points.every(({ length }) => length === 1)) return [points.map((values) => values[0] as Value)]
   let all: (readonly Value[])[] = [[]]
   for (const values of points) {
     const longer: Value[][] = []
@@ -120,6 +118,7 @@ function combinations(points: readonly (readonly Value[])[]): readonly (readonly
 
 /** Encodes the leading columns of a key. */
 interface KeyEncoder {
+  readonly types: readonly SqlType[]
   /** Returns null if no key can start with these values. */
   readonly encode: (values: readonly Value[]) => ByteString | null
   /** The prefix of all keys that start with `values`, followed by a string that starts with `text`. */
@@ -131,8 +130,22 @@ interface KeyEncoder {
   readonly highest: ByteString | null
 }
 
+/** The encoders of primary keys, which every point read needs. */
+const keyCoders = new WeakMap<TableDefinition, KeyEncoder>()
+
+function coderOf(table: TableDefinition, index: IndexDefinition | null): KeyEncoder {
+  if (index !== null) return indexCoder(indexTypes(table, index), index)
+  let coder = keyCoders.get(table)
+  if (coder === undefined) {
+    coder = keyCoder(table.primaryKey.map((column) => columnOf(table, column).type))
+    keyCoders.set(table, coder)
+  }
+  return coder
+}
+
 function keyCoder(types: readonly SqlType[]): KeyEncoder {
   return {
+    types,
     encode: (values) => {
       if (values.length < types.length) return encodeKeyPrefix(types.slice(0, values.length), values)
       try {
@@ -154,6 +167,7 @@ function keyCoder(types: readonly SqlType[]): KeyEncoder {
 
 function indexCoder(types: readonly SqlType[], { keys }: IndexDefinition): KeyEncoder {
   return {
+    types,
     encode: (values) => encodeDirected(types, keys, values),
     textPrefix: (values, text) =>
       encodeDirected(types, keys, values) + directed(encodeIndexTextPrefix(text), keys?.[values.length]),
@@ -168,12 +182,12 @@ function rangeForPoints(
   { low, high }: Pick<AccessPath, 'low' | 'high'>,
   coder: KeyEncoder,
   frame: EvalFrame,
-): readonly AccessRange[] {
+): AccessRange | null {
   const start = coder.encode(points)
-  if (start === null) return []
+  if (start === null) return null
   let from: ByteString | null = start
   let to = points.length === 0 ? null : coder.after(start, points.length)
-  if (low === null && high === null) return [{ from, to }]
+  if (low === null && high === null) return { from, to }
   from += coder.lowest
   if (coder.highest !== null) to = start + coder.highest
   const edge = (bound: RangeBound, isAfter: boolean, otherwise: ByteString | null): ByteString | null => {
@@ -186,10 +200,10 @@ function rangeForPoints(
     if (found === null) return otherwise
     return isAfter ? coder.after(found, points.length + 1) : found
   }
-  if ([low, high].some((bound) => bound !== null && constantOf(bound.value, frame) === null)) return []
+  if ([low, high].some((bound) => bound !== null && constantOf(bound.value, frame) === null)) return null
   if (low !== null) from = edge(low, !low.isIncluded, from)
   if (high !== null) to = edge(high, high.isIncluded, to)
-  return from === null ? [] : [{ from, to }]
+  return from === null ? null : { from, to }
 }
 
 /** The lowest key above all keys that start with `prefix`, or null if there is none. */

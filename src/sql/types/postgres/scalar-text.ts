@@ -12,6 +12,7 @@ function invalid(type: string, text: string): SqlFailure {
 }
 
 const INTEGER = /^[ \t-\r]*([+-]?\d+)[ \t-\r]*$/
+const SMALL_NATURAL = /^\d{1,9}$/
 const BOUNDS: Readonly<Record<IntegerKind, bigint>> = {
   smallint: 1n << 15n,
   int: 1n << 31n,
@@ -27,6 +28,8 @@ function readBetween(text: string, type: string, least: bigint, bound: bigint): 
 }
 
 export function readWhole(text: string, kind: IntegerKind): Integer {
+  // Most parameters are such numbers, and BigInt is several times slower.
+  if (kind !== 'smallint' && SMALL_NATURAL.test(text)) return Number(text)
   return readBetween(text, integerNames[kind], -BOUNDS[kind], BOUNDS[kind])
 }
 
