@@ -81,6 +81,13 @@ test('G6: while no key needs the disk only a few entries are looked at, and all 
   assert.equal(lookedAt('cold', 100), 100)
 })
 
+test('G6: entries whose commands declare no keys are sampled too', (t) => {
+  const { ahead, engine } = fixture()
+  const { mock } = t.mock.method(engine, 'declaredKeys')
+  for (let i = 0; i < 1_024 + 160; i++) ahead.onEntries([entry(1, [command('flushdb')])])
+  assert.equal(mock.callCount(), 1_024 + 10)
+})
+
 test('G6: reads of what is in the cache do not keep writes from being looked at', () => {
   const { ahead, names } = fixture()
   const read = { spec: must(commandTable.get('get'), 'GET'), database: 0, args: [Buffer.from('cached')] }

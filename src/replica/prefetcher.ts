@@ -64,7 +64,10 @@ export class RecordPrefetcher {
 
   #expect(command: DecodedCommand, sampling: Sampling): void {
     try {
-      for (const key of this.#engine.declaredKeys(command)) sampling.onKey(this.#store.expect(key))
+      const keys = this.#engine.declaredKeys(command)
+      // Finding that a command declares no key, as an INSERT with a generated one, takes time too.
+      if (keys.length === 0) sampling.onKey(false)
+      for (const key of keys) sampling.onKey(this.#store.expect(key))
     } catch {
       // G7: only a later version can parse the command. Executing it reports that (R7).
     }
