@@ -65,7 +65,7 @@ export class DirectSelect {
     state: PinnedState,
     ready: () => void = () => {},
   ) {
-    const catalogue = { table: () => table, namespace: () => null } as unknown as Catalogue
+    const catalogue = { member: () => table, namespace: (name: string) => ({ name }) } as unknown as Catalogue
     const { plan, rows, work } = startSelect(
       text,
       { catalogue, namespace: 'app', rowsOf: () => tableRows },
