@@ -15,6 +15,10 @@ export class ByteWriter {
     this.#bytes = memory
   }
 
+  get size(): number {
+    return this.#size
+  }
+
   u8(value: number): void {
     const at = this.#grow(1)
     this.#bytes[at] = value

@@ -22,6 +22,7 @@ import type { KvIdempotency } from '../protocol/kv.ts'
 import { errorCodeOf } from '../protocol/kv-reply.ts'
 import { decodeOnceReply } from '../protocol/once.ts'
 import { errorCodeReply, isErrorReply, OK_REPLY } from '../protocol/reply.ts'
+import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import { encodeResultsReply, wholeResultsReply } from '../sql/write-plan/results-reply.ts'
 import { effectOfError, isDdl, isSchemaChange } from './effect.ts'
@@ -203,7 +204,12 @@ export class StepRecord {
 
 /** Returns null if the memo is too large to be stored. */
 function storedReply(memo: readonly MemoEntry[]): Buffer | null {
-  return wholeResultsReply({ counts: [], memo: encodeMemo(memo), results: [] })
+  try {
+    return wholeResultsReply({ counts: [], memo: encodeMemo(memo), results: [] })
+  } catch (error) {
+    if (error instanceof SqlFailure) return null
+    throw error
+  }
 }
 
 /** Whether the cluster rejected this attempt, in which case a lookup would probably fail too. */

@@ -6,11 +6,13 @@ import { onceCommand } from '../../engine/kv/once-command.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import type { Returned } from '../../engine/write-plans/returned-rows.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
+import { limits } from '../../protocol/limits.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
 import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Catalogue, isOwned } from '../../sql/schema/definition.ts'
 import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
+import { checkEncodedSize } from '../../sql/types/type-codec.ts'
 import { encodeHeader, encodeWritePlan, type ResultsSection } from '../../sql/write-plan/codec.ts'
 import { readOutcome } from '../../sql/write-plan/outcome.ts'
 import { decodeResultsReply } from '../../sql/write-plan/results-reply.ts'
@@ -77,9 +79,13 @@ export function sendWritePlans(
   const isOwners = plans.some(({ template }) => reachesOwned(template, catalogue))
   const owner = isOwners ? actor.owner : ''
   const args = [encodeHeader({ isKept, isPostgres, rowsFor, nowMs, user: actor.user, owner, results })]
+  let templateBytes = 0
   for (const [statement, plan] of plans.entries()) {
     try {
-      args.push(...encodeWritePlan(plan))
+      const [template, inputs] = encodeWritePlan(plan)
+      templateBytes += template.length
+      checkEncodedSize(templateBytes, limits.requestBytes)
+      args.push(template, inputs)
     } catch (error) {
       // The original caller may have returned long ago, so nothing else would catch this.
       if (!(error instanceof SqlFailure)) throw error

@@ -6,6 +6,7 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { LONG_KINDS } from '../../sql/types/sql-type.ts'
+import { checkEncodedSize } from '../../sql/types/type-codec.ts'
 import type { ResultsSection } from '../../sql/write-plan/codec.ts'
 import { failureOfRow, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { encodeResultQuery } from '../../sql/write-plan/result-query.ts'
@@ -190,9 +191,13 @@ export class SqlWrites {
     if (messages === null && (first.output === null || (call.record === null && cannotFail(first))))
       return undefined
     if (this.#deps.host.group.state.engineLevel < RESULTS_LEVEL) return undefined
-    const queries = steps.map(
-      ({ output }) => output && encodeResultQuery(output.plan, output.columns.length, output.frame),
-    )
+    let bytes = 0
+    const queries = steps.map(({ output }) => {
+      const query = output && encodeResultQuery(output.plan, output.columns.length, output.frame)
+      bytes += query?.length ?? 0
+      checkEncodedSize(bytes, limits.requestBytes)
+      return query
+    })
     if (call.record === null || !isKept) return { queries, memo: NO_MEMO }
     if (messages !== null) return { queries, memo: memoFor([messages[0], ...parts, messages[1]]) }
     const { columns } = first.output as StatementOutput

@@ -3,7 +3,7 @@
  * the message.
  */
 
-import { must } from '../../lib/assert.ts'
+import { assert, must } from '../../lib/assert.ts'
 import { accountErrors } from './account-errors.ts'
 import { catalogErrors } from './catalog-errors.ts'
 import { containerErrors } from './container-errors.ts'
@@ -48,6 +48,7 @@ export type SqlErrorName = keyof typeof forms
 const names = new Map<number, SqlErrorName>(
   Object.entries(forms).map(([name, { number }]) => [number, name as SqlErrorName]),
 )
+assert(names.size === Object.keys(forms).length, 'Two SQL errors have the same number')
 
 export class SqlFailure extends Error {
   readonly code: SqlErrorName

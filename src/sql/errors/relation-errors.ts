@@ -1,4 +1,4 @@
-/** SQL errors about joins, subqueries, WITH, sets of rows and grouping sets: numbers 580 to 599. */
+/** SQL errors about joins, subqueries, WITH, sets of rows and grouping sets: numbers 579 to 599. */
 
 import type { SqlErrorSpecs } from './error-spec.ts'
 
@@ -50,7 +50,7 @@ export const relationErrors = {
     text: 'the statement has too many tables and subqueries: more than {0} relations (limit sqlRelations)',
   },
   PLAN_TOO_COMPLEX: {
-    number: 599,
+    number: 579,
     state: '54001',
     text: 'the query is too complex to plan (limit sqlPlanningCost)',
     hint: 'use fewer tables, subqueries and join conditions, and list the columns that you need instead of *',

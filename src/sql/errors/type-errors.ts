@@ -36,4 +36,10 @@ export const typeErrors = {
   INVALID_BUCKETS: { number: 811, state: '2201G', text: '{0}' },
   NULL_THRESHOLD: { number: 813, state: '22004', text: 'thresholds array must not contain NULLs' },
   CANNOT_CONVERT: { number: 812, state: '42846', text: '{0} could not convert type {1} to {2}' },
+  ENCODING_TOO_LARGE: {
+    number: 830,
+    state: '54000',
+    text: 'the statement or transaction is too large: its encoding, with enum labels, exceeds {0} bytes',
+    hint: 'each use of an enum value repeats all labels of its type; use fewer, or = ANY with an array',
+  },
 } as const satisfies SqlErrorSpecs

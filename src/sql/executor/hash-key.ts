@@ -15,9 +15,17 @@ export function hashKeyOf(value: Value, hasOneScale = false): HashKey {
   if (isList(value)) return `[${hashKeyOfRow([value.length, ...value])}`
   if (value instanceof Jsonb) return value.key
   if (!('units' in value)) return intervalMicros(value)
-  if (hasOneScale) return value.units
+  if (hasOneScale) return integerKey(value.units)
   const { units, scale } = trimScale(value)
-  return scale === 0 ? units : `${units}e${scale}`
+  return scale === 0 ? integerKey(units) : `${units}e${scale}`
+}
+
+const WORD = 2n ** 64n
+const NEGATED_WORD = -WORD
+
+/** V8 hashes only the low 64 bits of a bigint, so a set of the multiples of 2^64 would take quadratic time. */
+function integerKey(units: bigint): HashKey {
+  return units < WORD && units > NEGATED_WORD ? units : `${units}`
 }
 
 /**

@@ -18,6 +18,7 @@ import {
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { Jsonb } from '../types/jsonb.ts'
+import { canGrow, growthOf } from '../types/postgres/text-growth.ts'
 import { LONG_KINDS } from '../types/sql-type.ts'
 import { lengthOf, type Tuple, type Value } from '../types/value.ts'
 import { sizeOfValue } from '../types/value-codec.ts'
@@ -79,12 +80,14 @@ function compileCall(call: CallExpression, around: CallWrapper | null): Evaluate
 /** Charges for what `call` is about to do with its long argument `at`. */
 function charged(evaluate: Evaluate, call: CallExpression, at: number): Evaluate {
   const number = call.function
-  const steps = lengthSteps(number, must(call.args[at], 'argument').type.kind)
+  const { type } = must(call.args[at], 'argument')
+  const steps = lengthSteps(number, type.kind)
+  const grows = canGrow(type)
   const extra = lengthSurcharge(call, at)
   return (row, frame) => {
     const value = evaluate(row, frame)
     if (value === null) return null
-    const length = lengthOf(value)
+    const length = lengthOf(value) + (grows ? growthOf(value, type) : 0)
     checkArgumentLength(length, number)
     frame.context.spend?.(length * steps)
     if (extra !== null) {
@@ -139,16 +142,20 @@ function detached(value: Value): Value {
  */
 export function compileOutput(expression: Expression): Evaluate {
   const evaluate = compileWithPositions(expression)
-  const { kind } = expression.type
+  const { type } = expression
+  const { kind } = type
   if (!LONG_KINDS.has(kind) && kind !== 'unknown' && kind !== 'numeric') return evaluate
+  const grows = canGrow(type)
   return (row, frame) => {
     const { meter } = frame.context
     const held = meter?.heldBytes ?? 0
     const value = evaluate(row, frame)
     if (value === null || meter === undefined) return value
     const length = lengthOf(value)
-    meter.charge(length * outputCost(kind))
+    const growth = grows ? growthOf(value, type) : 0
+    meter.charge((length + growth) * outputCost(kind))
     if (meter.heldBytes === held) meter.hold(kind === 'embedding' ? 4 * length : length)
+    if (growth > 0) meter.hold(growth)
     return value
   }
 }

@@ -222,5 +222,7 @@ function isReal({ type }: Expression): boolean {
 export function outputCost(kind: TypeKind): number {
   // An aggregate may divide a long numeric, or take its root.
   if (kind === 'numeric') return 100
+  // An element may be a timestamp, which is slow to print.
+  if (kind === 'array' || kind === 'record') return 50
   return kind === 'embedding' ? PRINTED_NUMBER : 10
 }

@@ -3,6 +3,8 @@
 import { must } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
 import type { SqlType, TypeKind } from './sql-type.ts'
 
 /** These numbers must never change. */
@@ -42,7 +44,14 @@ const DECLARED = 0x80
 
 const kinds = new Map(Object.entries(numbers).map(([kind, number]) => [number, kind as TypeKind]))
 
+/** Each use of an enum or record type repeats its labels or fields, so a short statement could encode as gigabytes. */
+export function checkEncodedSize(bytes: number, most: number): void {
+  if (bytes > most) throw new SqlFailure('ENCODING_TOO_LARGE', [`${most}`])
+}
+
+/** Throws SqlFailure if `writer` already holds more than any definition or write plan can. */
 export function writeType(writer: ByteWriter, type: SqlType): void {
+  if (type.kind === 'enum' || type.kind === 'record') checkEncodedSize(writer.size, limits.sqlSchemaBytes)
   const isDeclared = 'variant' in type || 'modifiers' in type
   writer.u8(numbers[type.kind] | (isDeclared ? DECLARED : 0))
   if (isDeclared) {

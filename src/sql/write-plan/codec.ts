@@ -78,7 +78,7 @@ export function encodeHeader(header: WritePlanHeader): Buffer {
 }
 
 /** Returns the two arguments of a statement. Throws SqlFailure. */
-export function encodeWritePlan({ template, inputs }: WritePlan): readonly Buffer[] {
+export function encodeWritePlan({ template, inputs }: WritePlan): readonly [Buffer, Buffer] {
   return [encodeTemplate(template), encodeInputs(inputs)]
 }
 

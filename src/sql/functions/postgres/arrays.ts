@@ -5,7 +5,12 @@ import { SqlFailure } from '../../errors/failure.ts'
 import { hashKeyOf } from '../../executor/hash-key.ts'
 import { retainValue } from '../../executor/retained-values.ts'
 import { compareValues } from '../../types/compare.ts'
-import { checkElements, multidimensional, otherLowerBound } from '../../types/postgres/array-text.ts'
+import {
+  checkElements,
+  mapElements,
+  multidimensional,
+  otherLowerBound,
+} from '../../types/postgres/array-text.ts'
 import { asPostgresType } from '../../types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../types/postgres/cast-rules.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
@@ -183,7 +188,7 @@ const functions: readonly SqlFunction[] = [
     'array_replace',
     `${SEARCH} anycompatible -> anycompatiblearray`,
     ofArray((items, [sought = null, other = null]) =>
-      items.map((item) => (isSame(item, sought) ? other : item)),
+      mapElements(items, (item) => (isSame(item, sought) ? other : item)),
     ),
     comparing,
   ),

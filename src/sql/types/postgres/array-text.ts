@@ -3,7 +3,7 @@
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
 import type { ArrayType, RowType, SqlType } from '../sql-type.ts'
-import { ELEMENT_EXTENT, shortened, type Value } from '../value.ts'
+import { ELEMENT_EXTENT, extentOf, shortened, type Value } from '../value.ts'
 
 /** Prints a value that is not NULL. */
 type PrintItem = (value: Value, type: SqlType) => string
@@ -12,6 +12,21 @@ export const MOST_ELEMENTS = limits.sqlTextLength / ELEMENT_EXTENT
 
 export function checkElements(count: number): void {
   if (count > MOST_ELEMENTS) throw new SqlFailure('ARRAY_TOO_LONG', [`${MOST_ELEMENTS}`])
+}
+
+function checkExtent(extent: number): void {
+  if (extent > limits.sqlTextLength) throw new SqlFailure('TEXT_TOO_LONG', [`${limits.sqlTextLength}`])
+}
+
+/** For elements that may become much longer. It stops as soon as the array is too long. */
+export function mapElements<Item>(items: readonly Item[], convert: (item: Item) => Value): readonly Value[] {
+  let extent = 0
+  return items.map((item) => {
+    const value = convert(item)
+    extent += ELEMENT_EXTENT + extentOf(value)
+    checkExtent(extent)
+    return value
+  })
 }
 
 export function multidimensional(at = -1): SqlFailure {
@@ -32,7 +47,7 @@ function joinItems(
   const texts = items.map((item, at) => {
     const text = print(item, at)
     length += text.length
-    if (length > limits.sqlTextLength) throw new SqlFailure('TEXT_TOO_LONG', [`${limits.sqlTextLength}`])
+    checkExtent(length)
     return text
   })
   return texts.join(separator)
@@ -40,6 +55,22 @@ function joinItems(
 
 const QUOTED_ELEMENT = /^$|^null$|[{},"\\ \t\n\r\v\f]/i
 const QUOTED_FIELD = /^$|[(),"\\ \t\n\r\v\f]/
+
+const QUOTE = 0x22
+const BACKSLASH = 0x5c
+
+/** Doubles each backslash, and puts `beforeQuote` before each quote. replace() needs far more time and memory. */
+function quoted(text: string, beforeQuote: number): string {
+  if (!text.includes('"') && !text.includes('\\')) return `"${text}"`
+  const bytes = Buffer.from(text)
+  const escaped = Buffer.allocUnsafe(2 * bytes.length)
+  let length = 0
+  for (const byte of bytes) {
+    if (byte === QUOTE || byte === BACKSLASH) escaped[length++] = byte === QUOTE ? beforeQuote : BACKSLASH
+    escaped[length++] = byte
+  }
+  return `"${escaped.toString('utf8', 0, length)}"`
+}
 
 export function arrayText(
   items: readonly Value[],
@@ -50,7 +81,7 @@ export function arrayText(
   const body = joinItems(items, ',', (item) => {
     if (item === null) return 'NULL'
     const text = print(item, element)
-    return QUOTED_ELEMENT.test(text) ? `"${text.replace(/["\\]/g, '\\$&')}"` : text
+    return QUOTED_ELEMENT.test(text) ? quoted(text, BACKSLASH) : text
   })
   return `{${body}}`
 }
@@ -59,7 +90,7 @@ export function recordText(items: readonly Value[], { fields }: RowType, print: 
   const body = joinItems(items, ',', (item, at) => {
     if (item === null) return ''
     const text = print(item, (fields[at] as RowType['fields'][number]).type)
-    return QUOTED_FIELD.test(text) ? `"${text.replace(/["\\]/g, '$&$&')}"` : text
+    return QUOTED_FIELD.test(text) ? quoted(text, QUOTE) : text
   })
   return `(${body})`
 }
@@ -72,7 +103,7 @@ export function readArray(
   type: ArrayType,
   read: (text: string, type: SqlType) => Value,
 ): readonly Value[] {
-  return splitArrayText(text, type).map((item) => (item === null ? null : read(item, type.element)))
+  return mapElements(splitArrayText(text, type), (item) => (item === null ? null : read(item, type.element)))
 }
 
 /** The texts of the elements. */

@@ -9,6 +9,7 @@ import { readJsonb } from '../jsonb.ts'
 import { fitNumeric, notFinite, readNumeric } from '../numeric.ts'
 import type { PlainType, SqlType, TypeKind } from '../sql-type.ts'
 import { type Decimal, type Integer, shortened, type Value } from '../value.ts'
+import { mapElements } from './array-text.ts'
 import { asPostgresType, postgresTypeText } from './builtin-types.ts'
 import { afterCharacters, readFloat, readString, toReal, withoutPadding } from './scalar-text.ts'
 import { postgresText, readPostgresText } from './text-form.ts'
@@ -29,7 +30,9 @@ export function postgresCast(value: Value, from: SqlType, to: SqlType, settings:
   if (from.kind === 'embedding' && to.kind !== 'embedding' && to.kind !== 'json')
     return postgresCast(Array.from(value as Float32Array), asPostgresType(from), to, settings)
   if (from.kind === 'array' && to.kind === 'array')
-    return (value as readonly Value[]).map((item) => postgresCast(item, from.element, to.element, settings))
+    return mapElements(value as readonly Value[], (item) =>
+      postgresCast(item, from.element, to.element, settings),
+    )
   return withModifiers(convert(value, from, to, settings.timeZone, settings.findZone), to, settings)
 }
 

@@ -68,10 +68,26 @@ export function readAddress(text: string): Buffer {
   return value
 }
 
-export function readLabel(text: string, { name, labels }: EnumType): number {
-  const found = labels.find(({ label }) => label === text)
-  if (found === undefined) throw new SqlFailure('UNKNOWN_LABEL', [name, shortened(text)])
-  return found.value
+/** Maps each label of an enum to its value, and back. A search would take too long for each element of an array. */
+const labelMaps = new WeakMap<EnumType['labels'], ReadonlyMap<string | number, string | number>>()
+
+function labelMap({ labels }: EnumType): ReadonlyMap<string | number, string | number> {
+  const known = labelMaps.get(labels)
+  if (known !== undefined) return known
+  const map = new Map<string | number, string | number>()
+  for (const { label, value } of labels) map.set(label, value).set(value, label)
+  labelMaps.set(labels, map)
+  return map
+}
+
+export function readLabel(text: string, type: EnumType): number {
+  const found = labelMap(type).get(text)
+  if (found === undefined) throw new SqlFailure('UNKNOWN_LABEL', [type.name, shortened(text)])
+  return found as number
+}
+
+export function labelOf(value: number, type: EnumType): string {
+  return String(labelMap(type).get(value) ?? value)
 }
 
 const NAME_BYTES = 63

@@ -13,6 +13,7 @@ import { arrayText, readArray, recordText } from './array-text.ts'
 import { asPostgresType } from './builtin-types.ts'
 import { checkNoNul, readBytea, readPostgresUuid } from './bytes-input.ts'
 import {
+  labelOf,
   padded,
   readAddress,
   readBoolean,
@@ -56,7 +57,7 @@ export function postgresText(value: Value, type: SqlType, timeZone: string): str
     case 'inet':
       return inetText(value as Buffer)
     case 'enum':
-      return type.labels.find((label) => label.value === value)?.label ?? String(value)
+      return labelOf(value as number, type)
     case 'embedding':
       return `{${Array.from(value as Float32Array, realText).join(',')}}`
     case 'array':

@@ -1,0 +1,63 @@
+/** Tests that short statements on PostgreSQL's types cannot cause work or memory that the limits miss (Q8). */
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { hashKeyOf } from '../sql/executor/hash-key.ts'
+import { mapElements } from '../sql/types/postgres/array-text.ts'
+import { LocalSession } from '../testing/postgres/local-session.ts'
+
+function list(count: number, item: (at: number) => string, separator = ', '): string {
+  return Array.from({ length: count }, (_none, at) => item(at)).join(separator)
+}
+
+function nested(depth: number, value: string): string {
+  return `${'ROW('.repeat(depth)}${value}${')'.repeat(depth)}`
+}
+
+/** Returns a function that gives the error message of a statement, or else its tag. */
+async function sessionWith(...statements: readonly string[]): Promise<(text: string) => Promise<string>> {
+  const session = new LocalSession()
+  const outcome = async (text: string): Promise<string> => {
+    const answer = await session.query(text)
+    return 'error' in answer ? `${answer.error.M}` : answer.tag
+  }
+  for (const text of statements) assert.match(await outcome(text), /^(CREATE|INSERT)/)
+  return outcome
+}
+
+const TABLE = ['CREATE TABLE t (id int PRIMARY KEY, s text)', `INSERT INTO t VALUES (1, '"')`]
+
+test('Q8: the padding of a character value counts as its length', async () => {
+  const outcome = await sessionWith(...TABLE)
+  assert.equal(await outcome('UPDATE t SET s = octet_length(s::char(1000))'), 'UPDATE 1')
+  assert.match(await outcome('UPDATE t SET s = octet_length(s::char(10000000))'), /sqlCallSteps/)
+  const columns = list(30, (at) => `s::char(${10_000_000 + at})`)
+  assert.match(await outcome(`SELECT ${columns} FROM t`), /MemoryBytes/)
+})
+
+test('Q8: so do the quotes that nested records double', async () => {
+  const outcome = await sessionWith(...TABLE)
+  assert.equal(await outcome(`UPDATE t SET s = ${nested(10, 's')}::varchar(1)`), 'UPDATE 1')
+  assert.match(await outcome(`UPDATE t SET s = ${nested(20, 's')}::varchar(1)`), /sqlCallSteps/)
+  assert.match(await outcome(`SELECT ${nested(7, `repeat('"', 1000000)`)}`), /sqlCallSteps/)
+})
+
+test('Q8: an array whose elements grow is refused before all of them are computed', () => {
+  const long = 'x'.repeat(2 ** 20)
+  let count = 0
+  const grow = (): string => (++count > 16 ? assert.fail('too many elements') : long)
+  assert.throws(() => mapElements(new Array(100).fill(0), grow), { code: 'TEXT_TOO_LONG' })
+})
+
+test('Q8: numerics that differ only above 64 bits are not hashed as bigints', () => {
+  for (const hasOneScale of [true, false])
+    assert.equal(hashKeyOf({ units: -(2n ** 64n), scale: 0 }, hasOneScale), '-18446744073709551616')
+})
+
+test('Q8: encoding stops when the labels of an enum make a write plan too large', async () => {
+  const outcome = await sessionWith(
+    `CREATE TYPE long AS ENUM (${list(1_000, (at) => `'${`${at}`.padStart(63, 'x')}'`)})`,
+    'CREATE TABLE u (id int PRIMARY KEY, e long)',
+  )
+  assert.match(await outcome(`DELETE FROM u WHERE ${list(400, () => 'e = e', ' OR ')}`), /enum labels/)
+})
