@@ -21,6 +21,12 @@ const ENTRIES = [
   'server/seams/read-watch-worker',
 ]
 
+/** Node.js defines these globals as getters, which it calls on every use. An import is a plain constant. */
+const IMPORTED_GLOBALS = {
+  Buffer: ['node:buffer', 'Buffer'],
+  performance: ['node:perf_hooks', 'performance'],
+}
+
 const dist = join(import.meta.dirname, '..', 'dist')
 const outdir = join(dist, 'program')
 
@@ -53,6 +59,7 @@ async function bundleProgram(entries) {
     input: Object.fromEntries(entries.map((name) => [basename(name), join(dist, `${name}.js`)])),
     external: (name) => !name.startsWith('.') && !isAbsolute(name),
     platform: 'node',
+    transform: { inject: IMPORTED_GLOBALS },
     output: {
       dir: outdir,
       format: 'esm',

@@ -77,6 +77,12 @@ export function copyInto(to: Buffer, at: number, from: Buffer): void {
   else for (let i = 0; i < from.length; i++) to[at + i] = from[i] as number
 }
 
+/** Copies bytes [start, end) of `from` to `at`. Within one buffer, `at` must not exceed `start`. */
+export function copyRange(to: Buffer, at: number, from: Buffer, start: number, end: number): void {
+  if (end - start > LOOP_BYTES) from.copy(to, at, start, end)
+  else for (let i = start; i < end; i++) to[at + i - start] = from[i] as number
+}
+
 /** Small copies share slabs of this size. A slab stays alive while any part of it is referenced. */
 const SLAB_BYTES = 8 * 1024
 /** Longer copies get their own buffer, because they would waste much of a slab. */
@@ -100,8 +106,7 @@ export function copyToKeep(source: Buffer, start: number, end: number): Buffer {
     slabOffset = 0
   }
   const copy = slab.subarray(slabOffset, slabOffset + length)
-  if (length <= LOOP_BYTES) for (let i = 0; i < length; i++) copy[i] = source[start + i] as number
-  else source.copy(copy, 0, start, end)
+  copyRange(copy, 0, source, start, end)
   slabOffset += length
   return copy
 }

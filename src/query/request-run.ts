@@ -469,7 +469,8 @@ export class RequestRun {
     // An error of the cluster, such as a lost leader, is not the fault of any statement in a batch.
     if (this.#request.batch !== undefined) return error?.kind === 'sql' ? (inner ?? at - 1) : -1
     if (inner !== undefined) return at + 1 + inner
-    const position = error?.kind === 'sql' ? error.failure.at : -1
+    if (error?.kind !== 'sql') return at
+    const position = error.failure.at
     return Math.max(
       at,
       this.#statements.findLastIndex(({ statement }) => statement.at <= position),

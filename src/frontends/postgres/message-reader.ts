@@ -2,6 +2,7 @@
  * MessageReader: splits a client's bytes into PostgreSQL messages, and reads the fields of the current one in place. A
  * field that runs past the end of its message throws SqlFailure, and the next message can still be read.
  */
+import { copyRange } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { clientText } from '../../sql/types/postgres/binary-form.ts'
@@ -202,7 +203,7 @@ export class MessageReader {
     const pending = this.pendingBytes
     const needed = pending + room
     if (needed > this.#own.length) this.#own = Buffer.allocUnsafeSlow(Math.max(KEPT_SIZE, needed + pending))
-    if (pending > 0) from.copy(this.#own, 0, this.#stop, this.#end)
+    copyRange(this.#own, 0, from, this.#stop, this.#end)
     this.#bytes = this.#own
     this.#stop = 0
     this.#end = pending

@@ -48,7 +48,7 @@ export class ConnectionState {
 
   removeRun(run: OpenRun): void {
     const { runs } = this
-    const at = runs.lastIndexOf(run)
+    const at = runs.indexOf(run)
     if (at < 0) return
     runs[at] = runs.at(-1) as OpenRun
     runs.pop()
