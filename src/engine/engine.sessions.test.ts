@@ -331,8 +331,8 @@ test('R13: a state that is cut off, too long, or of another version is refused',
   assert.throws(() => engine.load(state.subarray(0, state.length - 1)), /truncated/)
   assert.throws(() => engine.load(Buffer.concat([state, Buffer.from([0])])), /trailing/)
   const other = Buffer.from(state)
-  other[0] = 9
-  assert.throws(() => engine.load(other), /version 9/)
+  other[0] = 99
+  assert.throws(() => engine.load(other), /version 99/)
   const above = Buffer.from(state)
   above[4] = 200
   assert.throws(() => engine.load(above), /cluster version 200/)
