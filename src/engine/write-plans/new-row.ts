@@ -62,9 +62,16 @@ export class NewRow implements Tuple {
   }
 
   #withGenerated(context: StatementContext): this {
+    this.#clearZeroSigns()
     for (const { column, evaluate, values } of this.#shape.generated)
       this.#values[column] = evaluate(this, { values, context })
+    this.#clearZeroSigns()
     return this
+  }
+
+  /** A key stores -0 as 0. What is computed from it must be the same now as when the row is read back. */
+  #clearZeroSigns(): void {
+    for (const id of this.#shape.floatKeys) if (this.#values[id] === 0) this.#values[id] = 0
   }
 
   #fill(assignments: readonly CompiledAssignment[], context: StatementContext): void {

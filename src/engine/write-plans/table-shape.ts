@@ -1,7 +1,7 @@
 /** Table shape: what writes need from a table's definition, compiled once per schema version. */
 
 import type { Evaluate } from '../../sql/expression/expression.ts'
-import { keyTypesOf } from '../../sql/rows/layout.ts'
+import { columnOf, keyTypesOf } from '../../sql/rows/layout.ts'
 import {
   type ColumnDefinition,
   type IndexDefinition,
@@ -48,6 +48,8 @@ export interface TableShape {
   /** Whether the table has a primary key. Otherwise each row gets a hidden number as its key. */
   readonly hasKey: boolean
   readonly keyTypes: readonly SqlType[]
+  /** From cluster version 12 on: the floating-point columns of the primary key. */
+  readonly floatKeys: readonly number[]
   /** By column id; null: NULL. */
   readonly defaults: readonly (BoundExpression | null)[]
   readonly generated: readonly (BoundExpression & { readonly column: number })[]
@@ -85,6 +87,8 @@ function withPending(shape: TableShape, pending: TableDefinition): TableShape {
   }
 }
 
+const FLOATS = ['real', 'float', 'double']
+
 function makeShape(table: TableDefinition): TableShape {
   const columns = liveColumns(table)
   const size = Math.max(0, ...table.columns.map(({ id }) => id)) + 1
@@ -98,6 +102,9 @@ function makeShape(table: TableDefinition): TableShape {
     size,
     hasKey: table.primaryKey.length > 0,
     keyTypes: keyTypesOf(table),
+    floatKeys: table.primaryKey.filter(
+      (id) => table.oid !== undefined && FLOATS.includes(columnOf(table, id).type.kind),
+    ),
     defaults,
     generated: columns.flatMap(({ id, generated }) =>
       generated ? [{ column: id, ...boundOf(generated) }] : [],

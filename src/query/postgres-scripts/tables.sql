@@ -186,3 +186,21 @@ CREATE TABLE wrong (a int GENERATED ALWAYS AS (b) STORED, b int GENERATED ALWAYS
 --> error 42P17
 CREATE TABLE wrong (a timestamptz GENERATED ALWAYS AS (now()) STORED);
 --> error 42P17
+
+-- An index entry that was computed from a key of -0 goes with its row.
+CREATE TABLE zeros (k float8 PRIMARY KEY);
+CREATE UNIQUE INDEX ON zeros ((k::text));
+INSERT INTO zeros VALUES ('-0');
+--> INSERT 0 1
+DELETE FROM zeros;
+--> DELETE 1
+INSERT INTO zeros VALUES ('-0');
+--> INSERT 0 1
+
+-- Stored expressions keep the types that they were created with.
+CREATE TABLE widened (a int CHECK (a * 2 > 0), b int CHECK (b > 0), v varchar(3), w varchar(3) GENERATED ALWAYS AS (v) STORED);
+ALTER TABLE widened ALTER a TYPE bigint;
+--> refused
+ALTER TABLE widened ALTER b TYPE bigint;
+ALTER TABLE widened ALTER v TYPE varchar(9);
+--> error 0A000

@@ -9,6 +9,7 @@ import { rewriteExpression } from '../expression/hoist.ts'
 import { tableScope } from '../expression/scope.ts'
 import { isIntegerType } from '../functions/function.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
 import type { TableChange } from '../parser/syntax.ts'
 import { storedScale } from '../rows/layout.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
@@ -45,7 +46,14 @@ export function withPostgresType(
   if (!keepsValues) ddl.effects.rewrite('ALTER COLUMN … TYPE other than widening', at)
   const isSameForm = from.kind === type.kind && holdsAll(unlimited(type), unlimited(from))
   const isChecked = table.checks.some(({ condition }) => columnsOf(condition.expression).has(id))
-  if (!isSameForm && (isComputedFrom(table, id) || (isChecked && !keepsValues))) {
+  const isBoundToType =
+    (isChecked && !keepsValues) ||
+    table.checks.some(({ condition }) => calculatesWith(condition.expression, column))
+  const isSource = table.columns.some(({ generated }) => generated && columnsOf(generated.expression).has(id))
+  if (
+    (isSource && !isSameType(from, type)) ||
+    (!isSameForm && (isComputedFrom(table, id) || isBoundToType))
+  ) {
     const what = 'changing the type of a column that a check, an index expression or a generated column uses'
     throw new SqlFailure('NOT_SUPPORTED', [what, 'drop that first, and add it again afterward'], at)
   }
@@ -71,6 +79,18 @@ export function withPostgresType(
     condition: { ...check.condition, expression: rewriteExpression(check.condition.expression, retyped) },
   }))
   return { ...withColumn(table, id, changes), checks }
+}
+
+const OVERFLOWING = ['+', '-', '*', '/', '<<', 'abs']
+
+/** Whether it has arithmetic on the column that would keep the range of the column's present type. */
+function calculatesWith(expression: Expression, column: ColumnDefinition): boolean {
+  if (expression.kind !== 'call') return false
+  const isLimited =
+    expression.type.kind === column.type.kind && OVERFLOWING.includes(functionOf(expression.function).name)
+  return isLimited
+    ? columnsOf(expression).has(column.id)
+    : expression.args.some((arg) => calculatesWith(arg, column))
 }
 
 /** Whether the new values are just the old ones in the new type. Throws SqlFailure if they cannot have that type. */
