@@ -8,6 +8,7 @@ import { type AccountRole, isAtLeast } from '../engine/accounts/account.ts'
 import { limits } from '../protocol/limits.ts'
 import { CLASSIC, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
+import type { SequenceOptions } from '../sql/parser/object-syntax.ts'
 import type { QualifiedName } from '../sql/parser/query-syntax.ts'
 import type { CreateTableSyntax, StatementSyntax, TableChange } from '../sql/parser/syntax.ts'
 import { callsFunction, tablesInFrom } from '../sql/parser/walk.ts'
@@ -21,7 +22,7 @@ import {
 } from '../sql/schema/definition.ts'
 import { findRelation } from '../sql/schema/find-table.ts'
 import { foldName } from '../sql/schema/name-match.ts'
-import type { ViewDefinition } from '../sql/schema/objects.ts'
+import type { SequenceDefinition, ViewDefinition } from '../sql/schema/objects.ts'
 import { requestedKind } from '../sql/schema/options.ts'
 import {
   lookUpIndex,
@@ -164,8 +165,7 @@ export function authorizeStatement(
         ? [statement.name]
         : []
   for (const name of indexes) {
-    const found = lookUpIndex(resolution, name)
-    if (found !== null) authorizeTableUse(role, found.table, 'alter', name.at)
+    authorizeIndexChange(role, resolution, name)
   }
   if (statement.kind === 'comment') authorizeComment(role, statement, resolution)
   for (const { name, use } of usesOf(statement, resolution.environment.dialect)) {
@@ -187,9 +187,14 @@ function authorizeComment(
 ): void {
   if (target.kind === 'schema' || target.kind === 'database')
     throw new SqlFailure('ADMIN_ONLY', ['namespace operations'], at)
-  if (target.kind !== 'index') return
-  const table = lookUpIndex(resolution, target.name)?.table ?? lookUpPrimaryKey(resolution, target.name)
-  if (table !== null) authorizeTableUse(role, table, 'alter', at)
+  if (target.kind === 'index') authorizeIndexChange(role, resolution, target.name)
+}
+
+function authorizeIndexChange(role: AccountRole, resolution: NameResolution, name: QualifiedName): void {
+  const isPostgres = resolution.environment.dialect === 'postgres'
+  const table =
+    lookUpIndex(resolution, name)?.table ?? (isPostgres ? lookUpPrimaryKey(resolution, name) : null)
+  if (table !== null) authorizeTableUse(role, table, 'alter', name.at)
 }
 
 const drawingCache = new WeakMap<StatementSyntax, boolean>()
@@ -245,6 +250,16 @@ export function mayReadView(role: AccountRole, catalogue: Catalogue, view: ViewD
   return isAtLeast(role, viewReaderOf(catalogue, view))
 }
 
+/** A sequence that a column owns is protected like its table. */
+export function mayUseSequence(
+  role: AccountRole,
+  catalogue: Catalogue,
+  { owner }: SequenceDefinition,
+): boolean {
+  const table = catalogue.tableByOid(owner?.oid ?? 0)
+  return isAtLeast(role, WRITER) && (table === null || mayRead(role, table))
+}
+
 /** The lowest role that may read a table. The standard catalogs show each account only what it may see. */
 function readerOf({ kind, namespace, options }: TableDefinition): AccountRole {
   if (kind === 'system') return namespace === 'system' ? 'dba' : 'user'
@@ -262,7 +277,12 @@ function authorizeObjectUse(
   use: TableUse['use'],
   at: number,
 ): void {
-  const isReadable = object.kind === 'view' ? mayReadView(role, catalogue, object) : isAtLeast(role, WRITER)
+  const isReadable =
+    object.kind === 'view'
+      ? mayReadView(role, catalogue, object)
+      : object.kind === 'sequence'
+        ? mayUseSequence(role, catalogue, object)
+        : isAtLeast(role, WRITER)
   if (!isReadable && role === 'user') throw new SqlFailure('TABLE_HIDDEN', [], at)
   if (isReadable && (use === 'read' || isAtLeast(role, WRITER))) return
   const what = `${isReadable ? use : 'read'} ${object.kind} '${object.namespace}.${object.name}'`
@@ -320,6 +340,12 @@ function ownUses(statement: StatementSyntax): TableUse[] {
       return statement.isReplace ? [{ name: statement.view, use: 'alter' }] : []
     case 'alter view':
       return [{ name: statement.view, use: 'alter' }]
+    case 'create sequence':
+      return ownerUses(statement.settings)
+    case 'alter sequence': {
+      const { name, change } = statement
+      return [{ name, use: 'alter' }, ...(change.kind === 'rename' ? [] : ownerUses(change.options))]
+    }
     case 'comment':
       return 'namespace' in statement.target.name ? [{ name: statement.target.name, use: 'alter' }] : []
     case 'create index':
@@ -327,6 +353,10 @@ function ownUses(statement: StatementSyntax): TableUse[] {
     default:
       return []
   }
+}
+
+function ownerUses({ owner }: SequenceOptions): TableUse[] {
+  return owner ? [{ name: owner.table, use: 'alter' }] : []
 }
 
 /**

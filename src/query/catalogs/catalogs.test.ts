@@ -50,6 +50,38 @@ test('P25, Q12: the catalogs and their functions show a user only what that user
   assert.match(JSON.stringify(await rowsOf(root, probes)), /secret!/)
   assert.doesNotMatch(JSON.stringify(await rowsOf(ann, probes)), /secret/)
   assert.deepEqual(await ann.query("SELECT 'secret'::regclass"), await ann.query("SELECT 'absent'::regclass"))
+  const serial = (table: string) => ann.query(`SELECT pg_get_serial_sequence('${table}', 'secret_id')`)
+  assert.deepEqual(await serial('secret'), await serial('absent'))
+  const oid = (await rowsOf(root, "SELECT 'secret_secret_id_seq'::regclass::oid"))[0]?.[0]
+  assert.doesNotMatch(JSON.stringify(await ann.query(`SELECT currval(${oid})`)), /secret/)
+})
+
+test('Q12: the sequence and the primary key of a table are protected like the table', async () => {
+  const root = new LocalSession()
+  await rowsOf(root, "CREATE USER app WITH PASSWORD 'a-long-password' ROLE service")
+  await rowsOf(root, "CREATE TABLE top (id serial PRIMARY KEY) WITH (access_level = 'dba')")
+  await rowsOf(root, 'CREATE TABLE open (id serial PRIMARY KEY)')
+  const app = new LocalSession(root.node, { principal: await root.node.principalOf('app') })
+  for (const text of [
+    'SELECT * FROM #_id_seq',
+    "SELECT setval('#_id_seq', 5)",
+    'ALTER SEQUENCE #_id_seq MAXVALUE 9',
+    'ALTER TABLE #_id_seq RENAME TO #_renamed',
+    'CREATE SEQUENCE #_other OWNED BY #.id',
+    'ALTER INDEX #_pkey RENAME TO #_key',
+  ]) {
+    const answer = await app.query(text.replaceAll('#', 'top'))
+    assert.equal('error' in answer && answer.error.C, '42501', text)
+    await rowsOf(app, text.replaceAll('#', 'open'))
+  }
+})
+
+test('R20: a user cannot pad the rows of other users with a long CHAR default', async () => {
+  const { node } = await withSecrets()
+  const ann = new LocalSession(node, { principal: await node.principalOf('ann') })
+  await rowsOf(ann, "ALTER TABLE shown ADD short char(10) DEFAULT 'a'")
+  const answer = await ann.query("ALTER TABLE shown ADD long char(1000000) DEFAULT 'a'")
+  assert.match(JSON.stringify(answer), /bytes in the column defaults/)
 })
 
 test('P3: the catalogs show only the objects of the current database', async () => {

@@ -98,7 +98,9 @@ export class CatalogObjects {
     if (databaseOf(member.namespace) !== canonicalDatabase(environment.database)) return false
     if (isTable(member)) return mayRead(actor.role, member)
     if (member.kind === 'view') return mayReadView(actor.role, catalogue, member)
-    return member.kind === 'enum' || isAtLeast(actor.role, 'service')
+    if (member.kind === 'enum') return true
+    const table = catalogue.tableByOid(member.owner?.oid ?? 0)
+    return table === null ? isAtLeast(actor.role, 'service') : mayRead(actor.role, table)
   }
 
   *members(): Generator<NamespaceMember> {

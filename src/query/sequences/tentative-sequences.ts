@@ -1,6 +1,6 @@
 /** Tentative sequences: the private copies of the counters that one run of a query uses, and what it did to them. */
 
-import { type AccountRole, isAtLeast } from '../../engine/accounts/account.ts'
+import type { AccountRole } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SequenceAccess, SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
@@ -16,6 +16,7 @@ import {
 import { integerOf } from '../../sql/types/integer.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import type { SequenceDraw } from '../../sql/write-plan/draw-request.ts'
+import { mayUseSequence } from '../authorization.ts'
 
 /** One command draws all values of a query. */
 const USES_MAX = 100_000
@@ -104,13 +105,14 @@ export class TentativeSequences implements SequenceAccess {
   }
 
   #use(oid: number, observes: boolean): SequenceUse {
-    // Authorization has checked the statement's own text. This also covers the views that it reads.
-    if (!isAtLeast(this.#role, 'service')) throw new SqlFailure('NOT_PERMITTED', ['use sequences directly'])
     let use = this.#uses.get(oid)
     if (++this.#calls > USES_MAX || (use === undefined && this.#uses.size === SEQUENCES_MAX))
       throw new SqlFailure('TOO_MANY_DRAWS', [`${SEQUENCES_MAX}`, `${USES_MAX}`])
     if (use === undefined) {
       const sequence = sequenceOf(this.#catalogue, oid)
+      // Authorization sees neither the views that a statement reads nor the names that it computes.
+      if (!mayUseSequence(this.#role, this.#catalogue, sequence))
+        throw new SqlFailure('NOT_PERMITTED', ['use this sequence directly'])
       const start = this.#startOf(sequence)
       use = { sequence, start, counter: start, count: 0, isSet: false, isObserved: false }
       this.#uses.set(oid, use)

@@ -6,6 +6,8 @@
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import { isList } from '../types/value.ts'
 import { writeValue } from '../types/value-codec.ts'
 import { type Catalogue, liveColumns, type TableDefinition } from './definition.ts'
 import { encodeTable } from './definition-codec.ts'
@@ -47,8 +49,18 @@ export function checkUserQuota(before: TableDefinition, after: TableDefinition, 
 
 function defaultBytes(table: TableDefinition): number {
   const writer = new ByteWriter()
+  let padding = 0
   for (const column of liveColumns(table)) {
-    for (const value of column.default?.values ?? []) writeValue(writer, value)
+    for (const value of column.default?.values ?? []) {
+      writeValue(writer, value)
+      padding += paddedLength(column.type) * (isList(value) ? value.length : 1)
+    }
   }
-  return writer.finish().length
+  return writer.finish().length + padding
+}
+
+/** CHAR(n) is stored without its padding, but every reader receives it. */
+function paddedLength(type: SqlType): number {
+  if (type.kind === 'array') return paddedLength(type.element)
+  return type.kind === 'text' && type.variant === 'bpchar' ? (type.modifiers?.[0] ?? 0) : 0
 }

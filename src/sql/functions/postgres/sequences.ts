@@ -45,7 +45,7 @@ function lastDrawn(drawn: ReadonlyMap<number, Integer>, oid: number): Integer | 
 function currentValue(context: StatementContext, oid: number, earlier: Integer | null): Integer {
   const value = lastDrawn(accessOf(context).drawn, oid) ?? earlier
   if (value !== null) return value
-  const name = (context.gateway && gatewayOf(context, 'currval').catalogue.objectByOid(oid)?.name) ?? `${oid}`
+  const name = context.catalogs?.nameOf('regclass', oid) ?? `${oid}`
   throw new SqlFailure('NOTHING_DRAWN', [oid === 0 ? 'lastval' : `currval of sequence "${name}"`])
 }
 
@@ -126,9 +126,11 @@ export const sequenceSet: FunctionSet = {
       1859,
       'pg_get_serial_sequence',
       'text text -> text',
-      withContext(2, (context, table: string, column: string) =>
-        serialSequenceName(gatewayOf(context, 'pg_get_serial_sequence'), table, column),
-      ),
+      withContext(2, (context, table: string, column: string) => {
+        // This fails for a table that the caller may not see.
+        context.catalogs?.oidNamed('regclass', table)
+        return serialSequenceName(gatewayOf(context, 'pg_get_serial_sequence'), table, column)
+      }),
       STABLE,
     ),
   ],
