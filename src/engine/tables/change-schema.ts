@@ -5,7 +5,6 @@
 
 import { must } from '../../lib/assert.ts'
 import type { Catalogue, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
-import { NameMap } from '../../sql/schema/name-map.ts'
 import { namesClash } from '../../sql/schema/name-match.ts'
 import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, SchemaRefusal, TableReplacement } from '../../sql/schema/schema-change.ts'
@@ -96,11 +95,14 @@ function reusesIndexName(
   const kept = before?.namespace === after.namespace ? namedIndexes(before) : []
   const added = namedIndexes(after).filter((index) => !kept.some((old) => namesClash(index, old)))
   if (added.length === 0) return false
-  const others = catalogue.tablesOf(after.namespace)
-  meter.charge(others.reduce((sum, { indexes }) => sum + TABLE_LISTING_COST + indexes.length * NAME_COST, 0))
-  const names = new NameMap<IndexDefinition>()
-  for (const index of added) names.set(index)
-  return others.some((other) => namedIndexes(other).some((index) => names.clashWith(index) !== null))
+  // Before cluster version 12, the check cost as much as listing the namespace.
+  const listed = catalogue.nextOid === 0 ? catalogue.tablesOf(after.namespace) : []
+  meter.charge(listed.reduce((sum, { indexes }) => sum + TABLE_LISTING_COST + indexes.length * NAME_COST, 0))
+  return added.some((index) =>
+    catalogue
+      .tablesWithIndex(after.namespace, index.name)
+      .some((other) => namedIndexes(other).some((taken) => namesClash(index, taken))),
+  )
 }
 
 function namedIndexes({ indexes, pending }: TableDefinition): readonly IndexDefinition[] {

@@ -5,14 +5,15 @@ import type { CatalogLookup } from '../../sql/expression/catalog-lookup.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { parseTypeName } from '../../sql/parser/name-text.ts'
 import { parseObjectName } from '../../sql/parser/object-name.ts'
+import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
 import { isTable, type NamespaceMember, type StoredExpression } from '../../sql/schema/definition.ts'
 import { TABLE_OIDS } from '../../sql/schema/oids.ts'
 import {
   isVisible,
   lookUpIndex,
   lookUpNamespace,
+  lookUpPrimaryKey,
   lookUpRelation,
-  pathNamespaces,
 } from '../../sql/schema/resolver.ts'
 import { viewText } from '../../sql/schema/views.ts'
 import { namedType } from '../../sql/types/named-type.ts'
@@ -85,13 +86,9 @@ export class SchemaLookup implements CatalogLookup {
     }
   }
 
-  #primaryKeyNamed({ namespace, name }: Placed): number | undefined {
-    const { reader } = this.#objects
-    const searched = namespace === '' ? pathNamespaces(reader) : [lookUpNamespace(reader, namespace)]
-    const tables = searched.flatMap((each) => (each === null ? [] : reader.catalogue.tablesOf(each.name)))
-    const table = name.endsWith('_pkey') ? tables.find((each) => `${each.name}_pkey` === name) : undefined
-    const named = table ?? tables.find(({ primaryKeyName }) => primaryKeyName === name)
-    return named && indexesOf(named).find((index) => index.name === name)?.oid
+  #primaryKeyNamed(name: QualifiedName): number | undefined {
+    const table = lookUpPrimaryKey(this.#objects.reader, name)
+    return table === null ? undefined : indexesOf(table)[0]?.oid
   }
 
   nameOf(variant: TypeVariant, oid: number): string | null {

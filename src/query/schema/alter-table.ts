@@ -3,19 +3,13 @@
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
-import { isPrimaryKeyName, renameIndex } from '../../sql/schema/alter-constraints.ts'
+import { renameIndex } from '../../sql/schema/alter-constraints.ts'
 import { alteredTable, withoutIndex } from '../../sql/schema/alter-table.ts'
 import { withIndex } from '../../sql/schema/constraints.ts'
 import { isRelationName } from '../../sql/schema/default-names.ts'
 import type { Catalogue, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
-import {
-  lookUpIndex,
-  lookUpNamespace,
-  lookUpRelation,
-  pathNamespaces,
-  searchedName,
-} from '../../sql/schema/resolver.ts'
+import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import { checkUserQuota } from '../../sql/schema/user-quota.ts'
 import type { StatementCall } from '../host.ts'
 import { confirmUnchanged } from './objects.ts'
@@ -107,11 +101,8 @@ function findIndex(
   if (found !== null || call.environment.dialect === 'classic') return found
   const other = lookUpRelation(call, name)
   if (other !== null) throw new SqlFailure('WRONG_OBJECT_KIND', [other.name, 'an index', ''], name.at)
-  const namespaces =
-    name.namespace === '' ? pathNamespaces(call) : [lookUpNamespace(call, name.namespace) ?? []].flat()
-  const tables = namespaces.flatMap((namespace) => call.catalogue.tablesOf(namespace.name))
-  const table = tables.find((each) => isPrimaryKeyName(each, name.name))
-  return table === undefined ? null : { table, index: null }
+  const table = lookUpPrimaryKey(call, name)
+  return table && { table, index: null }
 }
 
 export const alterIndex: SchemaRunner<'alter index'> = (host, call, { name, ifExists, to }, done) => {

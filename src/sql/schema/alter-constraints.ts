@@ -4,13 +4,9 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import { renamed } from './columns.ts'
 import { indexName, isConstraintName, type TableDdlContext } from './constraints.ts'
-import { type IndexDefinition, primaryKeyName, type TableDefinition } from './definition.ts'
+import { type IndexDefinition, isPrimaryKeyName, type TableDefinition } from './definition.ts'
 import { droppedIndex } from './index-keys.ts'
 import { matchName } from './name-match.ts'
-
-export function isPrimaryKeyName(table: TableDefinition, name: string): boolean {
-  return table.primaryKey.length > 0 && primaryKeyName(table) === name
-}
 
 /** `classic` does not distinguish unique indexes from constraints, neither in its statements nor in what they made. */
 function uniqueConstraint(

@@ -11,12 +11,13 @@ import {
   type NamedIndex,
   type NamespaceDefinition,
   type NamespaceMember,
+  primaryKeyName,
   type TableDefinition,
   withoutPending,
 } from './definition.ts'
 import { encodeTable } from './definition-codec.ts'
 import { NameMap } from './name-map.ts'
-import { matchName, type Named, namedIn } from './name-match.ts'
+import { foldName, matchName, type Named, namedIn } from './name-match.ts'
 import { encodeObject } from './object-codec.ts'
 import type { DatabaseDefinition, SchemaObject } from './objects.ts'
 import {
@@ -98,6 +99,8 @@ export class Schema implements Catalogue, SavedObjects {
   readonly #objectsByOid: SharedMap<number, SchemaObject>
   /** Has an entry for every OID that a table or object occupies. */
   readonly #byOid: SharedMap<number, TableDefinition | SchemaObject>
+  /** Keyed by indexKey(). */
+  readonly #byIndexName: SharedMap<string, readonly TableDefinition[]>
   /** The members of namespaces that this schema shares with no earlier one. */
   readonly #ownMembers = new WeakSet<NameMap<NamespaceMember>>()
   /** Computed on first use. */
@@ -116,6 +119,7 @@ export class Schema implements Catalogue, SavedObjects {
     this.#versions = new SharedMap(from === null ? null : from.#versions)
     this.#objectsByOid = new SharedMap(from === null ? null : from.#objectsByOid)
     this.#byOid = new SharedMap(from === null ? null : from.#byOid)
+    this.#byIndexName = new SharedMap(from === null ? null : from.#byIndexName)
   }
 
   /** Restores a saved schema from the versions of each table, with the current one last. */
@@ -203,10 +207,13 @@ export class Schema implements Catalogue, SavedObjects {
     return this.membersOf(namespace).filter(isTable)
   }
 
+  tablesWithIndex(namespace: string, name: string): readonly TableDefinition[] {
+    return this.#byIndexName.get(indexKey(namespace, name)) ?? []
+  }
+
   indexNamed(namespace: string, name: string, dialect: Dialect = 'classic'): NamedIndex | null {
     const candidates: (NamedIndex & Named)[] = []
-    for (const table of this.#find(namespace, dialect)?.members.values() ?? []) {
-      if (!isTable(table)) continue
+    for (const table of this.tablesWithIndex(this.#find(namespace, dialect)?.name ?? '', name)) {
       const index =
         matchName(table.indexes, name, dialect) ?? matchName(table.pending?.indexes ?? [], name, dialect)
       if (index !== null)
@@ -259,8 +266,7 @@ export class Schema implements Catalogue, SavedObjects {
       next.#putNamespace({ ...after, createdMs, ...numbered }, old)
     }
     // All old names are given up first, so that one change can pass a name on.
-    for (const old of tables.flatMap(({ id }) => this.tableById(id) ?? []))
-      next.#forget(old, oidsOfTable(old))
+    for (const old of tables.flatMap(({ id }) => this.tableById(id) ?? [])) next.#forgetTable(old)
     for (const old of objects.flatMap(({ oid }) => this.objectByOid(oid) ?? [])) next.#removeObject(old)
     const left: number[] = []
     const made: number[] = []
@@ -323,7 +329,18 @@ export class Schema implements Catalogue, SavedObjects {
     const table = versions.at(-1) as TableDefinition
     this.#versions.set(table.id, versions)
     this.#bytes += bytesOf(versions)
+    for (const key of indexKeys(table))
+      this.#byIndexName.set(key, [...(this.#byIndexName.get(key) ?? []), table])
     return this.#register(table, oidsOfTable(table))
+  }
+
+  #forgetTable(table: TableDefinition): void {
+    for (const key of indexKeys(table)) {
+      const others = this.#byIndexName.get(key)?.filter((other) => other !== table) ?? []
+      if (others.length > 0) this.#byIndexName.set(key, others)
+      else this.#byIndexName.delete(key)
+    }
+    this.#forget(table, oidsOfTable(table))
   }
 
   #addObject(object: SchemaObject): boolean {
@@ -382,6 +399,19 @@ export class Schema implements Catalogue, SavedObjects {
 
 function entryOf(definition: NamespaceDefinition, members: NameMap<NamespaceMember>): NamespaceEntry {
   return { name: definition.name, ...namedIn(definition.dialect ?? 'classic'), definition, members }
+}
+
+function indexKey(namespace: string, name: string): string {
+  return `${namespace}\0${foldName(name)}`
+}
+
+function indexKeys(table: TableDefinition): ReadonlySet<string> {
+  const { namespace, primaryKey, indexes, pending } = table
+  const names = [...indexes, ...(pending?.indexes ?? [])]
+    .map(({ name }) => name)
+    .filter((name) => name !== '')
+  if (primaryKey.length > 0) names.push(primaryKeyName(table))
+  return new Set(names.map((name) => indexKey(namespace, name)))
 }
 
 /** The lowest OID from `next` on that the gateway node has not given to anything in the change. */

@@ -2,9 +2,8 @@
 
 import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
-import { type Catalogue, primaryKeyName, type TableDefinition } from './definition.ts'
-import { NameMap } from './name-map.ts'
-import { type Named, namesClash } from './name-match.ts'
+import { type Catalogue, isPrimaryKeyName, type TableDefinition } from './definition.ts'
+import { namesClash } from './name-match.ts'
 import { NAME_BYTES, truncateName } from './names.ts'
 
 /** table_column_key, then table_column_key1, and so on. */
@@ -39,7 +38,7 @@ function joined(first: string, second: string, bytes: number): string {
 /** Whether the name belongs to an index or primary key of the table. */
 export function isIndexNameOf(table: TableDefinition, name: string, dialect: Dialect): boolean {
   if (table.indexes.some((index) => namesClash(index, { name, dialect }))) return true
-  return dialect === 'postgres' && table.primaryKey.length > 0 && primaryKeyName(table) === name
+  return dialect === 'postgres' && isPrimaryKeyName(table, name)
 }
 
 /**
@@ -52,31 +51,11 @@ export function isRelationName(
   name: string,
   changed?: TableDefinition,
 ): boolean {
-  if (changed !== undefined && (changed.name === name || isIndexNameOf(changed, name, 'postgres')))
-    return true
+  const hasName = (table: TableDefinition): boolean => isIndexNameOf(table, name, 'postgres')
+  if (changed !== undefined && (changed.name === name || hasName(changed))) return true
   const member = catalogue.member(namespace, name, 'postgres')
   if (member !== null && (changed?.oid === undefined || member.oid !== changed.oid)) return true
-  const owner = indexOwners(catalogue, namespace).get(name, 'postgres')
-  return owner !== null && owner.table !== changed?.id
-}
-
-type IndexOwners = NameMap<Named & { readonly table: number }>
-
-/** One statement can try a thousand names, in a namespace with thousands of tables. */
-const knownOwners = new WeakMap<Catalogue, Map<string, IndexOwners>>()
-
-function indexOwners(catalogue: Catalogue, namespace: string): IndexOwners {
-  const known = knownOwners.get(catalogue) ?? new Map<string, IndexOwners>()
-  knownOwners.set(catalogue, known)
-  let owners = known.get(namespace)
-  if (owners !== undefined) return owners
-  owners = new NameMap()
-  for (const table of catalogue.tablesOf(namespace)) {
-    const key =
-      table.primaryKey.length > 0 ? [{ name: primaryKeyName(table), dialect: 'postgres' } as const] : []
-    for (const { name, dialect = 'classic' } of [...key, ...table.indexes, ...(table.pending?.indexes ?? [])])
-      if (name !== '') owners.set({ name, dialect, table: table.id })
-  }
-  known.set(namespace, owners)
-  return owners
+  return catalogue
+    .tablesWithIndex(namespace, name)
+    .some((table) => table.id !== changed?.id && [table, table.pending ?? table].some(hasName))
 }

@@ -199,6 +199,8 @@ export interface Catalogue {
   tableById(id: number): TableDefinition | null
   /** Index names are unique in a namespace. A pending change reserves those of its new indexes. */
   indexNamed(namespace: string, name: string, dialect?: Dialect): NamedIndex | null
+  /** The tables that have an index, a pending index or a primary key of this name, in any case. */
+  tablesWithIndex(namespace: string, name: string): readonly TableDefinition[]
   /** A table's definitions from oldest to current. A very long history loses its oldest versions. */
   versionsOf(id: number): readonly TableDefinition[]
   /** The lowest OID that was never used; 0 before cluster version 12. */
@@ -224,6 +226,10 @@ export function isTable(member: NamespaceMember | SchemaObject): member is Table
 
 export function primaryKeyName(table: TableDefinition): string {
   return table.primaryKeyName ?? `${table.name}_pkey`
+}
+
+export function isPrimaryKeyName(table: TableDefinition, name: string): boolean {
+  return table.primaryKey.length > 0 && primaryKeyName(table) === name
 }
 
 export function isOwned({ kind }: Pick<TableDefinition, 'kind'>): boolean {

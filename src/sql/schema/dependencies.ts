@@ -17,6 +17,7 @@ import {
   type StoredExpression,
   type TableDefinition,
 } from './definition.ts'
+import { dependenciesOf, reverseIndex, usersOf } from './object-users.ts'
 import type { Dependency, SchemaObject, ViewDefinition } from './objects.ts'
 import type { ObjectReplacement, SchemaChange, TableReplacement } from './schema-change.ts'
 import { enumOf } from './stored-expression.ts'
@@ -180,11 +181,6 @@ function withoutKeylessColumn(table: TableDefinition, column: ColumnDefinition):
   throw new SqlFailure('COLUMN_IN_USE', ['drop', column.name, 'it is part of the primary key'])
 }
 
-function dependenciesOf(object: SchemaObject): readonly Dependency[] {
-  if (object.kind === 'view') return object.dependsOn
-  return object.kind === 'sequence' && object.owner !== undefined ? [object.owner] : []
-}
-
 function uses(object: SchemaObject, { oid, column }: Dependency): boolean {
   return dependenciesOf(object).some((each) => each.oid === oid && (column === 0 || each.column === column))
 }
@@ -234,26 +230,6 @@ function neededBy(table: TableDefinition): ReadonlySet<number> {
   return needed
 }
 
-/** Returns a lookup of the items that need an OID. Its index is built once for each catalogue. */
-function reverseIndex<T>(
-  items: (catalogue: Catalogue) => readonly T[],
-  oidsOf: (item: T) => Iterable<number>,
-): (catalogue: Catalogue, oid: number) => readonly T[] {
-  const indexes = new WeakMap<Catalogue, Map<number, T[]>>()
-  const build = (catalogue: Catalogue): Map<number, T[]> => {
-    const index = new Map<number, T[]>()
-    for (const item of items(catalogue))
-      for (const oid of oidsOf(item)) if (index.get(oid)?.push(item) === undefined) index.set(oid, [item])
-    indexes.set(catalogue, index)
-    return index
-  }
-  return (catalogue, oid) => (indexes.get(catalogue) ?? build(catalogue)).get(oid) ?? []
-}
-
-const usersOf = reverseIndex(
-  ({ objects }) => objects,
-  (object) => new Set(dependenciesOf(object).map(({ oid }) => oid)),
-)
 export const tablesUsing = reverseIndex(({ tables }) => tables, neededBy)
 
 /** As PostgreSQL names an object in its messages. */

@@ -5,10 +5,10 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../parser/query-syntax.ts'
 import {
   type Catalogue,
+  isPrimaryKeyName,
   type NamedIndex,
   type NamespaceDefinition,
   type NamespaceMember,
-  primaryKeyName,
   type TableDefinition,
 } from './definition.ts'
 import {
@@ -112,8 +112,10 @@ export function lookUpIndex(resolution: NameResolution, name: QualifiedName): Na
 
 /** The table whose primary key has this name. */
 export function lookUpPrimaryKey(resolution: NameResolution, name: QualifiedName): TableDefinition | null {
-  const tables = searchedFor(resolution, name).flatMap((each) => resolution.catalogue.tablesOf(each.name))
-  return tables.find((table) => table.primaryKey.length > 0 && primaryKeyName(table) === name.name) ?? null
+  const tables = searchedFor(resolution, name).flatMap((each) =>
+    resolution.catalogue.tablesWithIndex(each.name, name.name),
+  )
+  return tables.find((table) => isPrimaryKeyName(table, name.name)) ?? null
 }
 
 /** Whether the name alone, without a schema, finds what `namespace` has under that name. */

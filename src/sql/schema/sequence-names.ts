@@ -4,15 +4,10 @@ import { SqlFailure } from '../errors/failure.ts'
 import { quoteIdentifier } from '../functions/postgres/strings.ts'
 import { parseObjectName } from '../parser/object-name.ts'
 import { shortened } from '../types/value.ts'
-import {
-  type Catalogue,
-  isTable,
-  liveColumns,
-  type NamespaceMember,
-  type TableDefinition,
-} from './definition.ts'
+import { isTable, liveColumns, type NamespaceMember } from './definition.ts'
 import { matchName } from './name-match.ts'
 import { schemaName } from './namespace-names.ts'
+import { ownedSequences } from './object-users.ts'
 import type { SequenceDefinition } from './objects.ts'
 import { lookUpRelation, type NameResolution } from './resolver.ts'
 
@@ -26,16 +21,6 @@ export function sequenceNamed(resolution: NameResolution, text: string): Sequenc
   const found = relationNamed(resolution, text)
   if (found.kind === 'sequence') return found
   throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a sequence', ''])
-}
-
-/** The sequences that the table's columns own. They are always in its namespace. */
-export function ownedSequences(
-  catalogue: Catalogue,
-  { namespace, oid }: TableDefinition,
-): readonly SequenceDefinition[] {
-  return catalogue
-    .membersOf(namespace)
-    .filter((member): member is SequenceDefinition => member.kind === 'sequence' && member.owner?.oid === oid)
 }
 
 /** The qualified name of the sequence that a column owns, or null. */
