@@ -124,7 +124,5 @@ function updateRows(
 }
 
 function changedOf(rows: readonly ChangedRow[]): StatementChanges {
-  if (rows.length === 0) return { count: 0, first: 0, last: 0 }
-  const seqs = rows.map(({ seq }) => seq)
-  return { count: rows.length, first: seqs[0] as number, last: seqs.at(-1) as number }
+  return { count: rows.length, first: rows[0]?.seq ?? 0, last: rows.at(-1)?.seq ?? 0 }
 }

@@ -78,7 +78,8 @@ export function sendWritePlans(
   const rowsFor = wantsRows || isPostgres ? group.returnedRows.nextNumber() : 0
   const isOwners = plans.some(({ template }) => reachesOwned(template, catalogue))
   const owner = isOwners ? actor.owner : ''
-  const args = [encodeHeader({ isKept, isPostgres, rowsFor, nowMs, user: actor.user, owner, results })]
+  // In the field order of decodeHeader(), V8 would share its hidden class and migrate every decoded header.
+  const args = [encodeHeader({ rowsFor, nowMs, isKept, isPostgres, user: actor.user, owner, results })]
   let templateBytes = 0
   for (const [statement, plan] of plans.entries()) {
     try {
