@@ -74,7 +74,7 @@ function asPostgresFailure(outcome: FailedOutcome, table: TableDefinition): Fail
     return outcome
   const [problem = ''] = error.failure.values
   if (!/constraint violation|violates/.test(problem))
-    return failed(new SqlFailure('ROW_NOT_EVALUATED', [problem]))
+    return failed(SqlFailure.ofMessage(problem) ?? new SqlFailure('ROW_NOT_EVALUATED', [problem]))
   const column = table.columns.find(({ name }) =>
     error.failure.message.endsWith(`violates '${name} NOT NULL'`),
   )

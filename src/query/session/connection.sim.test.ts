@@ -110,6 +110,13 @@ test('P17: a query that waits for its client gives its snapshot to one that need
   assert.equal(code, '72000')
 })
 
+test('clock_timestamp() advances within a statement and within a transaction', () => {
+  const { atFollower } = setUp()
+  const isLater = "clock_timestamp() - now() >= '1 s'"
+  assert.equal(atFollower.run(`SELECT pg_sleep(1)::text || (${isLater})::text`), 'true')
+  assert.equal(atFollower.run(`SELECT pg_sleep(1); SELECT ${isLater}`), 't')
+})
+
 test('NOW() is the same in all steps of a transaction', () => {
   const { atFollower } = setUp()
   const first = "SELECT set_config('app.began', now()::text, true), pg_sleep(1)"

@@ -91,6 +91,7 @@ test('P7: statements are described without values, and without running', async (
   assert.equal(await described('SELECT name FROM t WHERE id = $1 LIMIT $2'), 'integer,bigint -> name text')
   assert.equal(await described('SELECT $1 + id AS n FROM t', [INT8]), 'bigint -> n bigint')
   assert.equal(await described('INSERT INTO t VALUES ($1, $2)'), 'integer,text -> none')
+  assert.equal(await described('INSERT INTO t SELECT $1, $2'), 'integer,text -> none')
   assert.equal(await described('DELETE FROM t WHERE id = ANY ($1) RETURNING id'), 'integer[] -> id integer')
   assert.equal(await described('EXPLAIN UPDATE t SET name = $1'), 'text -> QUERY PLAN text')
   assert.equal(await described('SHOW timezone'), ' -> TimeZone text')

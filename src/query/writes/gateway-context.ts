@@ -36,6 +36,13 @@ export class GatewayContext implements StatementContext {
     return this.nowMs * 1000
   }
 
+  /** pg_sleep() pauses only after its row, so the pause that is due counts as past. */
+  get clockMicros(): number {
+    const { group } = this.#host
+    const logTimeMs = group.logTimeMs() + (this.gateway?.control.sleepMs ?? 0)
+    return Math.max(this.nowMs, group.state.wallTime.toWall(Math.floor(logTimeMs))) * 1000
+  }
+
   get version(): string {
     return this.#host.status().version
   }

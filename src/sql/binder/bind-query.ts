@@ -3,6 +3,7 @@
 import { withPlanningLimit } from '../expression/plan-size.ts'
 import type { QuerySyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
+import type { SqlType } from '../types/sql-type.ts'
 import type { BoundQuery, OutputColumn } from './bound-query.ts'
 import { bindWith } from './common-tables.ts'
 import { bindSelect, bindSelectAll } from './select.ts'
@@ -14,8 +15,8 @@ import { isPostgresCompatible } from './table-columns.ts'
 export interface BoundStatement {
   readonly query: BoundQuery
   readonly statement: StatementBinding
-  /** For each column, whether it is a string or NULL that was written without a type. */
-  readonly untyped: readonly boolean[]
+  /** For each column, the open type of a string, NULL or parameter that was written without one; otherwise null. */
+  readonly untyped: readonly (SqlType | null)[]
 }
 
 /** Throws SqlFailure. */
@@ -32,7 +33,7 @@ export function bindStatement(syntax: QuerySyntax, context: PlanContext): BoundS
   return {
     query: isRenamed ? { ...query, columns: numberedRepeats(query.columns) } : query,
     statement,
-    untyped: items.map(({ isUntypedInput }) => isUntypedInput === true),
+    untyped: items.map(({ inputType }) => inputType ?? null),
   }
 }
 

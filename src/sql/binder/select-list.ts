@@ -4,14 +4,16 @@ import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { bind, binderOf } from '../expression/bind.ts'
 import { expandedFields } from '../expression/bind-containers.ts'
-import { resolveUnknown } from '../expression/coerce.ts'
+import { coerce, resolveUnknown } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import { qualifierOf } from '../expression/qualifier.ts'
 import type { NameScope, WholeRow } from '../expression/scope.ts'
+import { lowerBoundOf } from '../functions/postgres/container-forms.ts'
 import type { ExpressionSyntax, QueryBody, SelectItem } from '../parser/query-syntax.ts'
 import { catalogName } from '../types/postgres/type-names.ts'
+import type { SqlType } from '../types/sql-type.ts'
 import type { BoundQuery } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import { type NamedColumn, NO_NAMES, type SourceNames, sourceNamed } from './source-names.ts'
@@ -22,8 +24,8 @@ const UNNAMED = '?column?'
 export interface PlannedItem extends NamedColumn {
   /** Like `expression`, but a string literal or NULL has no type yet. */
   readonly untyped: Expression
-  /** It is a literal or parameter that was written without a type, even if grouping has given it one since. */
-  readonly isUntypedInput?: boolean
+  /** The open type of a literal or parameter that was written without one, even if grouping has typed it since. */
+  readonly inputType?: SqlType | null
   /** The name is an alias or a column name, not a generated one. */
   readonly isNamed: boolean
 }
@@ -74,12 +76,20 @@ function fieldItem({ name, expression }: WholeRow['fields'][number]): PlannedIte
 
 /** The items of a query as the columns of `relation`, for the query that reads it. */
 export function outputColumns(items: readonly PlannedItem[], relation: number): readonly NamedColumn[] {
-  return items.map(({ shown, isSystem, isCaseless = false }, i) => ({
+  return items.map(({ shown, expression, isSystem, isCaseless = false }, i) => ({
     shown,
     isCaseless,
-    expression: columnAt(shown.type, columnNumber(relation, i)),
+    expression: columnOfItem(expression, shown.type, columnNumber(relation, i)),
     isSystem,
   }))
+}
+
+/** Only its cast shows that an array such as indkey::int2[] counts from 0, so the column repeats the cast. */
+function columnOfItem(item: Expression, type: SqlType, column: number): Expression {
+  if (type.kind !== 'array' || type.variant !== undefined || lowerBoundOf(item) !== 0)
+    return columnAt(type, column)
+  const variant = type.element.kind === 'oid' ? 'oidvector' : 'int2vector'
+  return coerce(columnAt({ ...type, variant }, column), type, 'explicit')
 }
 
 /** Replaces the items of a query by casts of them. DISTINCT and ORDER BY keep using the values before the cast. */
@@ -150,7 +160,7 @@ function plannedItem(item: SelectItem, names: SourceNames, scope: NameScope): Pl
     },
     expression,
     untyped,
-    isUntypedInput: untyped.kind === 'value' && untyped.type.kind === 'unknown',
+    inputType: untyped.kind === 'value' && untyped.type.kind === 'unknown' ? untyped.type : null,
     isSystem: false,
     isNamed: item.alias !== '' || syntax.kind === 'column',
   }

@@ -143,6 +143,7 @@ function selectList(
 }
 
 function bindHaving(syntax: ExpressionSyntax, items: readonly PlannedItem[], scope: NameScope): Expression {
+  if (scope.inputs.environment.dialect === 'postgres') return bindCondition(syntax, scope, 'HAVING')
   const item = (name: string): Expression | null => itemNamed(name, items, scope, 'HAVING', syntax.at)
   return bindCondition(syntax, { ...scope, item }, 'HAVING')
 }

@@ -71,6 +71,16 @@ export class SqlFailure extends Error {
     return new SqlFailure(must(names.get(number), 'name of an SQL error'), values, -1, row)
   }
 
+  /** Rebuilds a data exception (class 22) from its message, which is all that a failed job keeps. Null for others. */
+  static ofMessage(message: string): SqlFailure | null {
+    const matches = [...names.values()]
+      .filter((name) => forms[name].state.startsWith('22') && forms[name].text !== '{0}')
+      .map((name) => new SqlFailure(name, valuesIn(message, forms[name].text)))
+      .filter((failure) => failure.message === message)
+    // The most specific text leaves the least to its values.
+    return matches.sort((a, b) => a.values.join('').length - b.values.join('').length)[0] ?? null
+  }
+
   /** Returns a copy with a row index. An error about the whole statement is returned unchanged. */
   inRow(row: number): SqlFailure {
     return this.form.isStatementLevel === true ? this : new SqlFailure(this.code, this.values, this.at, row)
@@ -98,4 +108,18 @@ export class SqlFailure extends Error {
 
 export function fill(text: string, values: readonly string[]): string {
   return text.replace(/\{(\d)\}/g, (_all, index) => values[Number(index)] ?? '')
+}
+
+/** The inverse of fill(), if `message` was made from `text`. */
+function valuesIn(message: string, text: string): string[] {
+  const [prefix = '', ...parts] = text.split(/\{(\d)\}/)
+  const values: string[] = []
+  let from = prefix.length
+  for (let i = 0; i < parts.length; i += 2) {
+    const after = parts[i + 1] ?? ''
+    const to = i + 2 === parts.length ? message.length - after.length : message.indexOf(after, from)
+    values[Number(parts[i])] = message.slice(from, to)
+    from = to + after.length
+  }
+  return values
 }

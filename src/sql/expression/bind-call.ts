@@ -7,6 +7,7 @@ import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/
 import { groupingFunction } from '../functions/aggregates.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
+import { CHANGED_SETTING } from '../functions/postgres/session.ts'
 import { resolve } from '../functions/resolve.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
@@ -43,9 +44,12 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   if (aggregates.length > 0) return bindAggregate(binder, aggregates, syntax)
   if (windowFunctionsNamed(name).length > 0 && !syntax.isWithinGroup)
     throw new SqlFailure('NEEDS_OVER', [name], at)
+  // A write happens at one instant. Only queries have scope.row.
+  if (name === 'clock_timestamp' && dialect === 'postgres' && binder.scope.row === undefined)
+    return bindCall(binder, { ...syntax, name: 'now' })
   const callees = functionsNamed(name, dialect)
   // Refuse before binding the arguments, which may not bind at all, as in FILE("photo").
-  if (callees.length === 0) refuseUnsupportedFunction(name, at)
+  if (callees.length === 0 && !isSetReturning(name, dialect)) refuseUnsupportedFunction(name, at, dialect)
   for (const [isPresent, what] of [
     [syntax.isDistinct, 'DISTINCT'],
     [syntax.filter !== null, 'FILTER'],
@@ -82,6 +86,9 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
     castByName(name, bound, at, inputs) ??
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
+  if (name === 'set_config') inputs.bound.changesSettings = true
+  if (name === 'current_setting' && inputs.bound.changesSettings === true && call.kind === 'call')
+    return { ...call, function: CHANGED_SETTING }
   const isSchema = call.kind === 'call' && call.function === FUNCTION.currentSchema
   if (!isSchema || inputs.namespace === undefined) return call
   return { kind: 'constant', type: call.type, value: inputs.namespace }

@@ -48,6 +48,8 @@ export interface CallExpression {
 export interface StatementContext {
   /** Microseconds since 1970. */
   readonly nowMicros: number
+  /** The time of the call rather than of the transaction. Present only on the gateway node. */
+  readonly clockMicros?: number
   /** The acting user, for CURRENT_USER. */
   readonly user: string
   /** The version of the binary, for VERSION(). It is read only on the node that plans the statement. */

@@ -1,5 +1,6 @@
 /** Errors for expressions that parse but are not supported. */
 
+import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 
@@ -40,8 +41,21 @@ const calls: ReadonlyMap<string, string> = new Map([
   ['vector_search', "use ORDER BY COSINE_DISTANCE(column, '[…]') LIMIT n to find the nearest rows"],
 ])
 
+/** The families of PostgreSQL's functions that are missing, apart from those above. */
+const POSTGRES_FAMILIES = [
+  // Administration and privileges.
+  /^(pg_|txid_|lo_|has_\w+_privilege$|inet_(client|server)_|(current_query|shobj_description|row_security_active)$)/,
+  // Full-text search.
+  /^ts_|(^|_|^phrase|^plain)to_ts(vector|query)$|^(setweight|strip|numnode|querytree|tsquery_phrase)$/,
+  // Ranges.
+  /^(int4|int8|num|date|ts|tstz)(multi)?range$|^range_(agg|intersect_agg|merge)$|^(isempty|(lower|upper)_in[cf])$/,
+  // XML, JSON paths, networks and geometry.
+  /^(xml|xpath|jsonb_path_)|_to_xml|^(inet_merge|point|line|lseg|box|path|polygon|circle|area|center|radius)$/,
+]
+
 /** Throws if `name` is a known but unsupported function. */
-export function refuseUnsupportedFunction(name: string, at: number): void {
-  const hint = calls.get(name)
+export function refuseUnsupportedFunction(name: string, at: number, dialect: Dialect = 'classic'): void {
+  const isMissing = dialect === 'postgres' && POSTGRES_FAMILIES.some((family) => family.test(name))
+  const hint = calls.get(name) ?? (isMissing ? '' : undefined)
   if (hint !== undefined) throw new SqlFailure('NOT_SUPPORTED', [`${name.toUpperCase()}(…)`, hint], at)
 }

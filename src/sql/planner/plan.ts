@@ -27,7 +27,7 @@ import type { AccessPath } from './access-path.ts'
 export interface QueryPlan {
   readonly columns: readonly OutputColumn[]
   /** Which columns are a string or NULL without a type. In INSERT … SELECT, they take the type of their target. */
-  readonly untyped: readonly boolean[]
+  readonly untyped: readonly (SqlType | null)[]
   readonly root: PlanNode
   /** The result columns are the first columns of this relation. */
   readonly relation: number

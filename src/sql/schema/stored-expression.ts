@@ -37,9 +37,19 @@ export function storedDefault(
   ddl: DdlContext,
 ): StoredExpression | null {
   const { expression: syntax } = written
-  const bound = bind(syntax, { ...emptyScope(ddl.inputs), subquery: refuseSubquery('DEFAULT') })
+  const scope = { ...emptyScope(ddl.inputs), subquery: refuseSubquery('DEFAULT') }
+  const isPostgres = ddl.inputs.environment.dialect === 'postgres'
+  const bound = bind(syntax, isPostgres ? { ...scope, column: refuseColumn } : scope)
   const stored = keep(coerce(bound, type, 'assignment', syntax.at, ddl.inputs), written, ddl, 'DEFAULT')
   return stored.expression.kind === 'value' && stored.values[0] === null ? null : stored
+}
+
+function refuseColumn(_table: string, _name: string, at?: number): never {
+  throw new SqlFailure(
+    'NOT_SUPPORTED',
+    ['a column in DEFAULT', 'use single quotes for a string, or a generated column'],
+    at,
+  )
 }
 
 /** The default of a SERIAL or identity column. */

@@ -298,7 +298,8 @@ function planInsertSelect(
   const { inputs } = context
   const { query, plan } = planSource(syntax.source as QuerySyntax, named.length, context)
   const width = plan.columns.length
-  const isShort = syntax.columns.length === 0 && inputs.environment.dialect === 'postgres'
+  const isPostgres = inputs.environment.dialect === 'postgres'
+  const isShort = syntax.columns.length === 0 && isPostgres
   const columns = isShort ? named.slice(0, width) : named
   for (const column of columns) refuseGenerated(column, syntax.at, syntax.isOverriding)
   const defaults = allDefaults.filter(({ column }) => !columns.some(({ id }) => id === column))
@@ -307,7 +308,8 @@ function planInsertSelect(
   const { tableQuery: copy, untyped } = plan
   const computed = (): InsertSource => computedRows(query, plan, columns, defaults, inputs)
   const needsType = columns.some(
-    ({ type }, i) => untyped[i] === true && !isCastable(TEXT, type, 'assignment'),
+    ({ type }, i) =>
+      untyped[i] !== null && (isPostgres ? type.kind !== 'text' : !isCastable(TEXT, type, 'assignment')),
   )
   if (copy === null || !isCopy(copy) || needsType || defaults.length > 0) return computed()
   const items = columns.map(({ id, type }, i) => ({
@@ -348,7 +350,9 @@ function computedRows(
 ): InsertSource {
   const cells = columns
     .map(({ id, type }, index) => {
-      const from = untyped[index] === true ? UNKNOWN : (given[index]?.type ?? type)
+      // P7: the cast determines the type of a parameter.
+      const open = untyped[index] && (inputs.environment.dialect === 'postgres' ? untyped[index] : UNKNOWN)
+      const from = open ?? given[index]?.type ?? type
       return {
         column: id,
         value: coerce({ kind: 'value', type: from, index }, type, 'assignment', query.at, inputs),

@@ -46,6 +46,9 @@ const currentSetting: Evaluation = ({ session }, [name, isOptional = false]) => 
   return value
 }
 
+/** current_setting() after a set_config() in the same statement, where it cannot be computed in advance. */
+export const CHANGED_SETTING = 1940
+
 const setConfig: Evaluation = ({ session }, [name, value, isLocal]) => {
   if (name === null) throw new SqlFailure('SETTING_NEEDS_NAME')
   session.set(name as string, value as string | null, isLocal === true)
@@ -99,6 +102,7 @@ export const sessionSet: FunctionSet = {
       },
     ),
     onGateway(1905, 'current_setting', 'text [boolean] -> text', 'statement', currentSetting),
+    onGateway(CHANGED_SETTING, 'current_setting', 'text [boolean] -> text', 'never', currentSetting),
     onGateway(1906, 'set_config', 'text text boolean -> text', 'never', setConfig),
     onGateway(1907, 'pg_backend_pid', '-> int', 'statement', ({ session }) => session.processId),
     onGateway(1908, 'pg_sleep', 'double -> void', 'never', sleep),

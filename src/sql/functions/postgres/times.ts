@@ -169,11 +169,16 @@ function withoutTimetz(parameters: string): FunctionSignature[] {
 const SLOW = { steps: { call: 2500, character: 30 } } as const
 const STABLE = { ...SLOW, stability: 'statement' } as const
 const FIELDS = 'int int int int int double'
-const NOW = 'now,transaction_timestamp,statement_timestamp,clock_timestamp'
+const NOW = 'now,transaction_timestamp,statement_timestamp'
 const ZONE_FIRST = { ...SLOW, argument: 0 } as const
 const ZONE_LAST = { ...SLOW, argument: 6 } as const
 const conversions = (zone: string): string => `${zone} datetime -> timestamp, ${zone} timestamp -> datetime`
 const now: CompileCall = () => (_row, frame) => frame.context.nowMicros
+/** Replicas have no common clock, so they use the time of the transaction. */
+const clock: CompileCall =
+  () =>
+  (_row, { context }) =>
+    context.clockMicros ?? context.nowMicros
 const DATE = { kind: 'date' } as const
 const dateIn = strict((instant: Integer, zone: string) =>
   castTemporal(instant, 'datetime', DATE, sessionZone(zone)),
@@ -184,6 +189,7 @@ const always = strict(() => true)
 
 const functions: readonly SqlFunction[] = [
   define(1550, NOW, '-> datetime', now, { stability: 'statement' }),
+  define(1574, 'clock_timestamp', '-> datetime', clock, { stability: 'never' }),
   define(1551, 'current_timestamp', withPrecision('datetime'), currentTime, STABLE),
   ...defineZoned([1552, 1652], 'localtimestamp', withPrecision('timestamp'), currentTime, STABLE),
   ...defineZoned([1553, 1653], 'localtime', withPrecision('time'), currentTime, STABLE),
