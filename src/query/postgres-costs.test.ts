@@ -39,7 +39,7 @@ test('Q8: so do the quotes that nested records double', async () => {
   const outcome = await sessionWith(...TABLE)
   assert.equal(await outcome(`UPDATE t SET s = ${nested(10, 's')}::varchar(1)`), 'UPDATE 1')
   assert.match(await outcome(`UPDATE t SET s = ${nested(20, 's')}::varchar(1)`), /sqlCallSteps/)
-  assert.match(await outcome(`SELECT ${nested(7, `repeat('"', 1000000)`)}`), /sqlCallSteps/)
+  assert.match(await outcome(`SELECT ${nested(7, `repeat('"', 1000000)`)}`), /sqlTextLength/)
 })
 
 test('Q8: an array whose elements grow is refused before all of them are computed', () => {
@@ -60,4 +60,31 @@ test('Q8: encoding stops when the labels of an enum make a write plan too large'
     'CREATE TABLE u (id int PRIMARY KEY, e long)',
   )
   assert.match(await outcome(`DELETE FROM u WHERE ${list(400, () => 'e = e', ' OR ')}`), /enum labels/)
+})
+
+test('Q8: no function or aggregate makes an array that is too long to print', async () => {
+  const outcome = await sessionWith(...TABLE)
+  for (const query of [
+    'percentile_disc(array_fill(0.5::float8, ARRAY[100])) WITHIN GROUP (ORDER BY repeat(s, 1000000)) FROM t',
+    'array_agg(s::char(9000000)) FROM t, generate_series(1, 2)',
+    `x.* FROM json_to_record(('{"a": [' || repeat('1e999, ', 17000) || '1]}')::json) x (a numeric[])`,
+    'array_fill(s::char(9000000), ARRAY[2]) FROM t',
+  ])
+    assert.match(
+      await outcome(`SELECT 1 FROM (SELECT ${query} OFFSET 0) q (a) WHERE a IS NULL`),
+      /sqlTextLength/,
+    )
+})
+
+test('Q8: each use of a wide record is charged for its fields', async () => {
+  const outcome = await sessionWith(...TABLE)
+  const record = `SELECT ROW(${list(1_000, () => 'id')}) AS r FROM t`
+  const condition = list(200, () => 'r = r', ' OR ')
+  assert.match(await outcome(`SELECT 1 FROM (${record}) x WHERE ${condition}`), /sqlPlanningCost/)
+})
+
+test('Q8: a write whose returned arrays no frontend could send has no effect', async () => {
+  const outcome = await sessionWith(...TABLE, `INSERT INTO t SELECT g, 'x' FROM generate_series(2, 9) g`)
+  assert.match(await outcome('DELETE FROM t RETURNING ARRAY[repeat(s, 9000000)]'), /queryBytes/)
+  assert.equal(await outcome('SELECT FROM t'), 'SELECT 9')
 })

@@ -13,8 +13,9 @@ import { sizeOfValues } from '../../sql/executor/retained-values.ts'
 import type { Evaluate, Expression, StatementContext } from '../../sql/expression/expression.ts'
 import { outputCost } from '../../sql/functions/costs.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { Jsonb } from '../../sql/types/jsonb.ts'
 import { escapeBytes } from '../../sql/types/kalam-json.ts'
-import type { Value } from '../../sql/types/value.ts'
+import { extentOf, isList, type Value } from '../../sql/types/value.ts'
 import { decodeResultQuery, type ResultQuery } from '../../sql/write-plan/result-query.ts'
 import { lengthOf, type ResultRows } from '../../sql/write-plan/results-reply.ts'
 import { compileGuarded } from './guarded.ts'
@@ -163,5 +164,7 @@ function jsonBytes(value: Value): number {
   if (typeof value === 'string') return 3 + Buffer.byteLength(value) + escapeBytes(value)
   if (typeof value !== 'object' || value === null) return 12
   if (Buffer.isBuffer(value)) return 3 + 4 * value.length
-  return value instanceof Float32Array ? 3 + 12 * value.length : 40
+  if (isList(value)) return value.reduce((sum: number, item) => sum + jsonBytes(item), 3)
+  if (value instanceof Jsonb) return jsonBytes(value.text)
+  return value instanceof Float32Array ? 3 + 12 * value.length : 40 + extentOf(value)
 }

@@ -7,7 +7,7 @@ import type { OutputColumn } from '../../sql/binder/bound-query.ts'
 import { tableColumns, type VisibleColumn } from '../../sql/binder/table-columns.ts'
 import { POSTGRES_LEVEL, requestEnvironment } from '../../sql/environment.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
-import { compile } from '../../sql/expression/compile.ts'
+import { compile, compileOutput } from '../../sql/expression/compile.ts'
 import { comparisonOf, conjunctsOf } from '../../sql/expression/conditions.ts'
 import type { EvalFrame, Evaluate, Expression, StatementContext } from '../../sql/expression/expression.ts'
 import { evaluateHoisted, rewriteExpression, usesStatementContext } from '../../sql/expression/hoist.ts'
@@ -20,6 +20,7 @@ import type { TableQuery } from '../../sql/planner/plan.ts'
 import { planSelect } from '../../sql/planner/select.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
+import { canGrow } from '../../sql/types/postgres/text-growth.ts'
 import { extentOf } from '../../sql/types/value.ts'
 import { writeValue } from '../../sql/types/value-codec.ts'
 import { isSameRepresentation } from '../../sql/types/widening.ts'
@@ -171,7 +172,8 @@ export class LivePlans {
       table,
       shape: inputs.environment.dialect === 'postgres' ? { ...shape, dialect: 'postgres' } : shape,
       select: { ...query, items },
-      items: items.map(compile),
+      // The memory of a row does not include its padding, which only compileOutput() limits.
+      items: items.map((item) => (canGrow(item.type) ? compileOutput(item) : compile(item))),
       usedColumns: hasStar ? null : columnsIn(expressions),
       matches: where === null ? null : compile(where),
       equalities: where === null ? [] : conjunctsOf(where).flatMap((one) => equalityOf(one) ?? []),

@@ -13,6 +13,7 @@ import type { RowType, SqlType } from '../types/sql-type.ts'
 import { unifyTypes } from './call.ts'
 import { coerce, condition, resolveUnknown, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
+import type { StatementInputs } from './inputs.ts'
 import { chargeNodes } from './plan-size.ts'
 import { qualifierOf } from './qualifier.ts'
 import type { Binder, NameScope, WholeRow } from './scope.ts'
@@ -111,6 +112,14 @@ export function recordOf(fields: Fields, at: number): Expression {
 
 /** Each subquery can double the size of a record type. Counting each field once for each level bounds the depth too. */
 const HEAVIEST_TYPE = 10_000
+
+/** Units of the cost meter for each field. Binding, planning and compiling a call all walk the types of its operands. */
+const FIELD_COST = 500
+
+export function chargeFields({ meter }: StatementInputs, type: SqlType): void {
+  const weight = weightOf(type)
+  if (weight > 0) meter.charge(FIELD_COST * weight)
+}
 
 function weightOf(type: SqlType, depth = 1): number {
   if (type.kind === 'array') return weightOf(type.element, depth)

@@ -26,7 +26,15 @@ import {
   negated,
   negativeForm,
 } from './bind-comparison.ts'
-import { bindArray, bindField, bindRow, bindSubscript, recordOfRow, tableRow } from './bind-containers.ts'
+import {
+  bindArray,
+  bindField,
+  bindRow,
+  bindSubscript,
+  chargeFields,
+  recordOfRow,
+  tableRow,
+} from './bind-containers.ts'
 import { bindLike, matchedText } from './bind-pattern.ts'
 import { callNumber, callOperator, coerceForComparison, dialectOf, unifyTypes } from './call.ts'
 import { bindAsJson, bindOperands } from './classic-json.ts'
@@ -80,9 +88,15 @@ class ExpressionBinder implements Binder {
   }
 
   bind(syntax: ExpressionSyntax): Expression {
-    const { bound } = this.scope.inputs
-    bound.nodes++
-    if (!LEAVES.has(syntax.kind)) bound.calls++
+    const { inputs } = this.scope
+    inputs.bound.nodes++
+    if (!LEAVES.has(syntax.kind)) inputs.bound.calls++
+    const expression = this.#node(syntax)
+    chargeFields(inputs, expression.type)
+    return expression
+  }
+
+  #node(syntax: ExpressionSyntax): Expression {
     switch (syntax.kind) {
       case 'literal':
         return this.#input(syntax.index, syntax.at)

@@ -19,7 +19,7 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { Jsonb } from '../types/jsonb.ts'
 import { canGrow, growthOf } from '../types/postgres/text-growth.ts'
-import { LONG_KINDS } from '../types/sql-type.ts'
+import { LONG_KINDS, type SqlType } from '../types/sql-type.ts'
 import { lengthOf, type Tuple, type Value } from '../types/value.ts'
 import { sizeOfValue } from '../types/value-codec.ts'
 import { isBinaryCoercible } from './coerce.ts'
@@ -73,7 +73,7 @@ function compileCall(call: CallExpression, around: CallWrapper | null): Evaluate
     return LONG_KINDS.has(kind) ? charged(arg, call, at) : arg
   })
   const evaluate = functionOf(call.function).compile(call, given, compile)
-  if (LONG_KINDS.has(call.type.kind)) return withLongResult(evaluate)
+  if (LONG_KINDS.has(call.type.kind)) return withLongResult(evaluate, call.type)
   return call.args.some(({ type }) => LONG_KINDS.has(type.kind)) ? withShortResult(evaluate) : evaluate
 }
 
@@ -110,7 +110,8 @@ function withShortResult(evaluate: Evaluate): Evaluate {
 }
 
 /** Limits the length of the result, and holds its memory instead of that of the arguments. */
-function withLongResult(evaluate: Evaluate): Evaluate {
+function withLongResult(evaluate: Evaluate, type: SqlType): Evaluate {
+  const grows = canGrow(type)
   return (row, frame) => {
     const { meter } = frame.context
     const held = meter?.heldBytes ?? 0
@@ -119,7 +120,7 @@ function withLongResult(evaluate: Evaluate): Evaluate {
     meter?.release(argumentBytes)
     if (value === null) return null
     const length = lengthOf(value)
-    checkLength(length)
+    checkLength(length + (grows ? growthOf(value, type) : 0))
     frame.context.spend?.(length)
     const bytes = sizeOfValue(value)
     meter?.hold(bytes)

@@ -14,6 +14,7 @@ import {
 import { asPostgresType } from '../../types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../types/postgres/cast-rules.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
+import { growthOf } from '../../types/postgres/text-growth.ts'
 import type { ArrayType, SqlType } from '../../types/sql-type.ts'
 import { ELEMENT_EXTENT, extentOf, type Value } from '../../types/value.ts'
 import { sizeOfValue } from '../../types/value-codec.ts'
@@ -217,13 +218,19 @@ const functions: readonly SqlFunction[] = [
   }),
 ]
 
-class Elements implements Collector {
+/** Collects an array, and refuses one that is too long. */
+export class Elements implements Collector {
   readonly #items: Value[] = []
+  readonly #type: SqlType
   #extent = 0
   heldBytes = 0
 
+  constructor({ element }: ArrayType) {
+    this.#type = element
+  }
+
   add(value: Value): void {
-    this.#extent += ELEMENT_EXTENT + extentOf(value)
+    this.#extent += ELEMENT_EXTENT + extentOf(value) + growthOf(value, this.#type)
     checkElements(this.#items.push(retainValue(value)))
     checkLength(this.#extent)
     this.heldBytes += 8 + sizeOfValue(value)
@@ -254,7 +261,7 @@ const arrayAggregate: AggregateFunction = {
   takesNulls: true,
   dependsOnOrder: true,
   isOrderedSet: false,
-  collectors: () => () => new Elements(),
+  collectors: (call) => () => new Elements(call.type as ArrayType),
 }
 
 const INT: SqlType = { kind: 'int' }

@@ -9,6 +9,7 @@ import type { SqlType } from '../../types/sql-type.ts'
 import type { Value } from '../../types/value.ts'
 import { type JsonMember, type JsonSpan, jsonKind, membersOf, rootSpan } from '../json-text.ts'
 import { defineSet, type SetCall, type SetFunction, type SetRows } from '../set-function.ts'
+import { Elements } from './arrays.ts'
 import {
   invalidArgument,
   type JsonKind,
@@ -59,10 +60,12 @@ function columnValue(text: string, part: JsonSpan, type: SqlType, timeZone: stri
   if (type.kind !== 'array' || kind === 'string')
     return postgresCast(sqlTextOf(text, part), { kind: 'unknown' }, type, { timeZone, isExplicit: false })
   if (kind !== 'array') throw new SqlFailure('MALFORMED_LITERAL', ['array', kind])
-  return Array.from(membersOf(text, part), (element) => {
+  const elements = new Elements(type)
+  for (const element of membersOf(text, part)) {
     if (jsonKind(text, element) === 'array') throw multidimensional()
-    return columnValue(text, element, type.element, timeZone)
-  })
+    elements.add(columnValue(text, element, type.element, timeZone))
+  }
+  return elements.result() ?? []
 }
 
 const VALUE = { columns: ['value'] }

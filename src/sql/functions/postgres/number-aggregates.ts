@@ -13,6 +13,7 @@ import {
 } from '../../types/numeric-arithmetic.ts'
 import { asPostgresType, postgresTypeText } from '../../types/postgres/builtin-types.ts'
 import { isComparable, withoutModifiers } from '../../types/postgres/cast-rules.ts'
+import type { ArrayType } from '../../types/sql-type.ts'
 import type { Decimal, Value } from '../../types/value.ts'
 import type { Aggregate, AggregateFunction, Collector } from '../aggregate.ts'
 import { aggregateFunctions, defineAggregate } from '../aggregates.ts'
@@ -25,6 +26,7 @@ import {
   discretePercentile,
 } from '../ordered-values.ts'
 import { Variance } from '../statistics.ts'
+import { Elements } from './arrays.ts'
 import { checked } from './floats.ts'
 
 type Call = Pick<Aggregate, 'type' | 'args'>
@@ -163,9 +165,11 @@ function extreme(name: string, sign: 1 | -1): AggregateFunction {
 class Percentiles implements Collector {
   readonly #choose: (values: readonly Value[], fraction: number) => Value
   readonly #values: Value[] = []
+  readonly #type: ArrayType
   #fractions: readonly Value[] | null = null
 
-  constructor(choose: (values: readonly Value[], fraction: number) => Value) {
+  constructor({ type }: Call, choose: (values: readonly Value[], fraction: number) => Value) {
+    this.#type = type as ArrayType
     this.#choose = choose
   }
 
@@ -175,9 +179,11 @@ class Percentiles implements Collector {
   }
 
   result(): Value {
-    const choose = (fraction: Value): Value =>
-      fraction === null ? null : this.#choose(this.#values, checkFraction(fraction as number))
-    return this.#fractions?.map(choose) ?? null
+    if (this.#fractions === null) return null
+    const chosen = new Elements(this.#type)
+    for (const fraction of this.#fractions)
+      chosen.add(fraction === null ? null : this.#choose(this.#values, checkFraction(fraction as number)))
+    return chosen.result() ?? []
   }
 
   get heldBytes(): number {
@@ -192,19 +198,19 @@ const percentiles: readonly AggregateFunction[] = [
   defineAggregate(
     'percentile_cont',
     'double double[] -> double[]',
-    () => () => new Percentiles(continuousPercentile),
+    (call) => () => new Percentiles(call, continuousPercentile),
     SORTED,
   ),
   defineAggregate(
     'percentile_cont',
     'interval double[] -> interval[]',
-    () => () => new Percentiles(continuousIntervalPercentile),
+    (call) => () => new Percentiles(call, continuousIntervalPercentile),
     SORTED,
   ),
   defineAggregate(
     'percentile_disc',
     'anyelement double[] -> anyarray',
-    () => () => new Percentiles(discretePercentile),
+    (call) => () => new Percentiles(call, discretePercentile),
     SORTED,
   ),
 ]
