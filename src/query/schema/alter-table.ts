@@ -147,6 +147,6 @@ export const dropIndex: SchemaRunner<'drop index'> = (host, call, { indexes, ifE
   const existing = (catalogue: Catalogue): number =>
     indexes.filter((name) => lookUpIndex({ ...call, catalogue }, name)).length
   confirmSchema(host, call, existing, answer, (outcome) =>
-    outcome === answer && tables.length > 0 ? drop() : done(outcome),
+    outcome.kind === 'result' && tables.length > 0 ? drop() : done(outcome),
   )
 }

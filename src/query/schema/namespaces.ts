@@ -99,7 +99,7 @@ export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statem
   )
   const drop = (): void => dropNamespaces(host, call, namespaces, [], done, () => done(dropped))
   if (names.length > others.length) return drop()
-  confirmSchema(host, call, count, dropped, (outcome) => (outcome === dropped ? drop() : done(outcome)))
+  confirmSchema(host, call, count, dropped, (outcome) => (outcome.kind === 'result' ? drop() : done(outcome)))
 }
 
 /** Drops namespaces with all that is in them, and `others` too, in one command. */

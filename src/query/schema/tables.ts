@@ -108,7 +108,7 @@ export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, don
     missing.some((name) => lookUpRelation({ ...call, catalogue }, name) !== null)
   const answer = messageResult(skipped.join('; '))
   confirmSchema(host, call, anyExists, answer, (outcome) => {
-    if (outcome === answer && found.size > 0) drop()
+    if (outcome.kind === 'result' && found.size > 0) drop()
     else done(outcome)
   })
 }
