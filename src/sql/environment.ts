@@ -19,6 +19,8 @@ export interface SqlEnvironment {
   readonly searchPath: readonly string[]
   /** The session's TimeZone setting. */
   readonly timeZone: string
+  /** Within a view: the zone of its creator, in which its literals are read. */
+  readonly literalZone?: string
 }
 
 export const CLASSIC: SqlEnvironment = {

@@ -47,3 +47,20 @@ ALTER TABLE t ADD CHECK (tags[1]::int > 0);
 --> error 22P02
 ALTER TABLE t ADD CHECK (id * 2147483647 > 0);
 --> error 22003
+
+-- The literals of a view are read once, in the zone of its creator. Its conversions use the zone of its reader.
+SET TimeZone = 'America/New_York';
+CREATE VIEW v AS SELECT timestamptz '2024-01-01' AS at, timestamp '2024-01-01'::timestamptz AS converted;
+SET TimeZone = 'Asia/Tokyo';
+SELECT * FROM v;
+--> at timestamp with time zone | converted timestamp with time zone
+--> 2024-01-01 14:00:00+09 | 2024-01-01 00:00:00+09
+SET TimeZone = 'UTC';
+SELECT * FROM v;
+--> at timestamp with time zone | converted timestamp with time zone
+--> 2024-01-01 05:00:00+00 | 2024-01-01 00:00:00+00
+CREATE OR REPLACE VIEW v AS SELECT timestamptz '2024-01-01' AS at, timestamp '2024-01-01'::timestamptz AS converted;
+SET TimeZone = 'Asia/Tokyo';
+SELECT * FROM v;
+--> at timestamp with time zone | converted timestamp with time zone
+--> 2024-01-01 09:00:00+09 | 2024-01-01 00:00:00+09

@@ -18,7 +18,7 @@ import type { BindingObserver } from './statement.ts'
 
 export type ViewQuery = Pick<
   ViewDefinition,
-  'text' | 'queryDialect' | 'searchPath' | 'columns' | 'sources' | 'dependsOn'
+  'text' | 'queryDialect' | 'searchPath' | 'timeZone' | 'columns' | 'sources' | 'dependsOn'
 >
 
 interface ViewContext {
@@ -34,7 +34,7 @@ export function defineView(
   replaced: ViewDefinition | null,
 ): ViewQuery {
   const { text, textAt } = statement
-  const { dialect, searchPath } = context.environment
+  const { dialect, searchPath, timeZone } = context.environment
   if (text.length > limits.sqlViewLength)
     throw new SqlFailure(
       'SCHEMA_LIMIT',
@@ -48,6 +48,7 @@ export function defineView(
     text,
     queryDialect: dialect,
     searchPath,
+    ...(timeZone !== (replaced?.timeZone ?? 'UTC') && { timeZone }),
     columns: replaced === null ? named : inPlaceOf(replaced.columns, named),
     sources,
     dependsOn,

@@ -26,6 +26,7 @@ export function bindView(view: ViewDefinition, { statement }: Environment, at: n
     dialect: view.queryDialect,
     database: databaseOf(view.namespace),
     searchPath: view.searchPath,
+    literalZone: view.timeZone ?? 'UTC',
   }
   const { types, values } = inputsOf(literals, [], meter, environment)
   const firstLiteral = addInputs(around.inputs, types, values)

@@ -183,7 +183,8 @@ function coerceInPostgres(
     at,
     how === 'explicit' ? FUNCTION.explicitCast : FUNCTION.assignmentCast,
   )
-  const timeZone = inputs?.environment.timeZone ?? 'UTC'
+  const { timeZone: session = 'UTC', literalZone = session } = inputs?.environment ?? {}
+  const timeZone = from.kind === 'unknown' ? literalZone : session
   // Even in UTC, a call keeps its cast, which a default must repeat in the zone of each session.
   if (usesTimeZone(from, type) && (timeZone !== 'UTC' || expression.kind === 'call'))
     return castInZone(cast, timeZone)

@@ -51,6 +51,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     dependsOn: [19, listOf(DEPENDENCY)],
     searchPath: [20, listOf(STRING)],
     sources: [21, listOf(VIEW_SOURCE)],
+    timeZone: [22, STRING],
   }),
   sequence: recordOf<Fields<'sequence'>>({
     ...COMMON,

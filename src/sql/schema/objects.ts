@@ -63,6 +63,8 @@ export interface ViewDefinition extends ObjectBase {
   readonly dependsOn: readonly Dependency[]
   /** The schemas in which the query's unqualified type and sequence names are looked up. */
   readonly searchPath: readonly string[]
+  /** The zone in which the query's literals are read. The default is UTC. */
+  readonly timeZone?: string
 }
 
 /** P6. Its counter is not part of the schema. */
