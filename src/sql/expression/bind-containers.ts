@@ -113,7 +113,7 @@ export function recordOf(fields: Fields, at: number): Expression {
 /** Each subquery can double the size of a record type. Counting each field once for each level bounds the depth too. */
 const HEAVIEST_TYPE = 10_000
 
-/** Units of the cost meter for each field. Binding, planning and compiling a call all walk the types of its operands. */
+/** Units of the cost meter for each field. Binding, planning and compiling a call walk the types of its operands. */
 const FIELD_COST = 500
 
 export function chargeFields({ meter }: StatementInputs, type: SqlType): void {
