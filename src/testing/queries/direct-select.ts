@@ -31,6 +31,11 @@ export interface StartedSelect {
   readonly work: QueryExecution
 }
 
+/** A catalogue in which every name refers to `table`. */
+export function catalogueOf(table: TableDefinition): Catalogue {
+  return { member: () => table, namespace: (name: string) => ({ name }) } as unknown as Catalogue
+}
+
 /** Plans a SELECT and opens its operators on `sources`. Throws SqlFailure. */
 export function startSelect(
   text: string,
@@ -65,10 +70,9 @@ export class DirectSelect {
     state: PinnedState,
     ready: () => void = () => {},
   ) {
-    const catalogue = { member: () => table, namespace: (name: string) => ({ name }) } as unknown as Catalogue
     const { plan, rows, work } = startSelect(
       text,
-      { catalogue, namespace: 'app', rowsOf: () => tableRows },
+      { catalogue: catalogueOf(table), namespace: 'app', rowsOf: () => tableRows },
       () => storedSource(table, 'root', tableRows, { state, ready }),
     )
     assert(plan.tableQuery !== null, 'Expected a SELECT from one table')

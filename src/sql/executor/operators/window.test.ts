@@ -16,7 +16,7 @@ import { CompiledPlan } from './compile-plan.ts'
 import { InMemoryRows, type RowSource } from './row-source.ts'
 
 const table = tableOf(['id', 'g', 'n'].map((name) => ({ name, type: { kind: 'int' } })))
-const catalogue = { table: () => table, namespace: () => null } as unknown as Catalogue
+const catalogue = catalogueOf(table)
 
 /** Runs a query over `count` rows in slices of `steps` steps. */
 function run(text: string, count: number, steps = 1_000) {
