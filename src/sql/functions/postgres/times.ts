@@ -174,7 +174,6 @@ const ZONE_FIRST = { ...SLOW, argument: 0 } as const
 const ZONE_LAST = { ...SLOW, argument: 6 } as const
 const conversions = (zone: string): string => `${zone} datetime -> timestamp, ${zone} timestamp -> datetime`
 const now: CompileCall = () => (_row, frame) => frame.context.nowMicros
-/** Replicas have no common clock, so they use the time of the transaction. */
 const clock: CompileCall =
   () =>
   (_row, { context }) =>
@@ -189,7 +188,7 @@ const always = strict(() => true)
 
 const functions: readonly SqlFunction[] = [
   define(1550, NOW, '-> datetime', now, { stability: 'statement' }),
-  define(1574, 'clock_timestamp', '-> datetime', clock, { stability: 'never' }),
+  define(1574, 'clock_timestamp', '-> datetime', clock, { stability: 'never', isFrozen: false }),
   define(1551, 'current_timestamp', withPrecision('datetime'), currentTime, STABLE),
   ...defineZoned([1552, 1652], 'localtimestamp', withPrecision('timestamp'), currentTime, STABLE),
   ...defineZoned([1553, 1653], 'localtime', withPrecision('time'), currentTime, STABLE),
