@@ -82,3 +82,14 @@ SELECT t, local, note FROM logged WHERE id >= 5 ORDER BY id;
 --> t timestamp with time zone | local timestamp without time zone | note text
 --> 2026-03-07 22:30:00+05:30 | 2026-03-07 22:30:00 | 22:30 +05:30
 --> 2026-11-01 12:00:00+05:30 | 2026-11-01 12:00:00 | 12:00 +05:30
+
+-- What depends on the zone cannot be stored, even by a session in UTC.
+SET TIME ZONE 'UTC';
+CREATE TABLE mixed (t timestamp, z timestamptz, CHECK (z > '2020-01-01' AND t > '2020-01-01' AND z < z + interval '1 hour'));
+CREATE INDEX ON mixed ((z AT TIME ZONE 'UTC'));
+CREATE INDEX ON mixed ((t::timestamptz));
+--> error 42P17
+CREATE INDEX ON mixed (t) WHERE z > t;
+--> error 42P17
+ALTER TABLE mixed ADD CHECK (z > t);
+--> refused

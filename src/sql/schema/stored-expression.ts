@@ -70,9 +70,11 @@ export function storedCheck(
   ddl: DdlContext,
 ): StoredExpression {
   const { expression: syntax } = written
-  const bound = bindCondition(syntax, rowScope(table, ddl, 'CHECK'), 'CHECK')
+  const bindWith = (inputs: StatementInputs): Expression =>
+    bindCondition(syntax, rowScope(table, inputs, 'CHECK'), 'CHECK')
+  const bound = bindWith(ddl.inputs)
   const stored = usesStatementContext(bound) ? null : keep(bound, written, ddl, 'CHECK')
-  if (stored !== null && !usesSessionZone(stored.expression)) return stored
+  if (stored !== null && !dependsOnZone(bindWith, ddl.inputs)) return stored
   const hint = 'a CHECK constraint must always give the same result for the same row'
   throw new SqlFailure(
     'NOT_SUPPORTED',
@@ -90,13 +92,22 @@ export function storedComputation(
   type?: SqlType,
 ): StoredExpression {
   const { expression: syntax } = written
-  const scope = rowScope(table, ddl, what)
-  const bound = what === 'index predicate' ? bindCondition(syntax, scope, 'WHERE') : bind(syntax, scope)
-  const typed =
-    type === undefined ? resolveUnknown(bound) : coerce(bound, type, 'assignment', syntax.at, ddl.inputs)
+  const bindWith = (inputs: StatementInputs): Expression => {
+    const scope = rowScope(table, inputs, what)
+    const bound = what === 'index predicate' ? bindCondition(syntax, scope, 'WHERE') : bind(syntax, scope)
+    return type === undefined ? resolveUnknown(bound) : coerce(bound, type, 'assignment', syntax.at, inputs)
+  }
+  const typed = bindWith(ddl.inputs)
   const stored = usesStatementContext(typed) ? null : keep(typed, written, ddl, `the ${what}`)
-  if (stored !== null && !usesSessionZone(stored.expression) && !usesLabels(stored.expression)) return stored
+  if (stored !== null && !dependsOnZone(bindWith, ddl.inputs) && !usesLabels(stored.expression)) return stored
   throw new SqlFailure('INVALID_DEFINITION', [`functions in ${what} must be marked IMMUTABLE`], syntax.at)
+}
+
+/** In UTC the binder leaves some conversions out, so the test binds the expression in another zone. */
+function dependsOnZone(bindWith: (inputs: StatementInputs) => Expression, inputs: StatementInputs): boolean {
+  const given = inputs.environment
+  const environment = given.dialect === 'classic' ? given : { ...given, timeZone: 'UTC+1' }
+  return usesSessionZone(hoist(bindWith({ ...inputs, environment }), []))
 }
 
 /** Whether it converts between an enum and its labels. Labels can be renamed and added. */
@@ -114,7 +125,7 @@ export function enumOf(type: SqlType): number {
 }
 
 /** The table's own columns, without the system columns. */
-function rowScope(table: TableDefinition, { inputs }: DdlContext, clause: string): NameScope {
+function rowScope(table: TableDefinition, inputs: StatementInputs, clause: string): NameScope {
   const scope = tableScope(table, '', inputs)
   return {
     ...scope,
