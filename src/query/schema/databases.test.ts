@@ -113,3 +113,30 @@ test('a comment is kept with its object, and DESCRIBE shows that of a column', a
   assert.equal((await node.rows('DESCRIBE t'))[0]?.[7], 'first')
   assert.equal(node.table('t').comment, undefined)
 })
+
+test('a column keeps the rules of postgres for type changes after classic renames it', async () => {
+  const node = new SqlNode()
+  const session = new LocalSession(node)
+  const columns = 'a int, g int GENERATED ALWAYS AS (a + 1) STORED, i int GENERATED ALWAYS AS IDENTITY'
+  await run(session, `CREATE TABLE t (${columns})`, 'INSERT INTO t VALUES (1)')
+  for (const name of ['g', 'i']) {
+    await node.rows(`ALTER TABLE t RENAME COLUMN ${name} TO ${name}2`)
+    await assert.rejects(node.rows(`ALTER TABLE t MODIFY COLUMN ${name}2 TEXT`), { code: 'NOT_SUPPORTED' })
+  }
+  assert.equal(await run(session, 'INSERT INTO t VALUES (5) RETURNING g2 + i2'), '8')
+})
+
+test('R20: a user cannot fill the schema with copies of a large enum', async () => {
+  const node = new SqlNode()
+  const list = (length: number, item: (at: number) => string): string =>
+    Array.from({ length }, (_, at) => item(at)).join()
+  await run(
+    new LocalSession(node),
+    "CREATE USER ann WITH PASSWORD 'a-long-password' ROLE user",
+    `CREATE TYPE large AS ENUM (${list(1000, (at) => `'${`${at}`.padEnd(60)}'`)})`,
+    'CREATE USER TABLE t (id int PRIMARY KEY)',
+  )
+  const ann = new LocalSession(node, { principal: await node.principalOf('ann') })
+  assert.equal(await run(ann, `ALTER TABLE t ${list(20, (at) => `ADD c${at} large`)}`), '54000')
+  assert.equal(await run(ann, 'ALTER TABLE t ADD c large'), '')
+})

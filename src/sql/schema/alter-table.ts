@@ -14,7 +14,7 @@ import { typeText } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { isSameInKeys, isWidening } from '../types/widening.ts'
 import { dropConstraint, renameConstraint, withoutPrimaryKey } from './alter-constraints.ts'
-import { isComputedFrom, withPostgresType } from './column-type.ts'
+import { isClassicColumn, withPostgresType } from './column-type.ts'
 import {
   checkOrdered,
   checkTextLength,
@@ -257,8 +257,7 @@ function changeType(table: TableDefinition, change: Of<'column type'>, ddl: Tabl
   const column = columnNamed(table.columns, change.column, dialect)
   const declared = declaredType(change.column, change.type, ddl.inputs)
   const said = `MODIFY COLUMN ${column.name} ${columnTypeText(declared)}`
-  const isClassic =
-    dialect === 'classic' && column.dialect !== 'postgres' && !isComputedFrom(table, column.id)
+  const isClassic = dialect === 'classic' && isClassicColumn(table, column)
   const retyped = (isClassic ? withClassicType : withPostgresType)(table, column, declared, change, ddl)
   if (change.isNullable === null) return { table: retyped, said }
   const { table: altered } = changeNullable(retyped, change.column, change.isNullable, dialect)

@@ -13,7 +13,7 @@ import { functionOf } from '../functions/function-table.ts'
 import type { TableChange } from '../parser/syntax.ts'
 import { storedScale } from '../rows/layout.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
-import { canCast } from '../types/postgres/cast-rules.ts'
+import { canCast, isPostgresOnly } from '../types/postgres/cast-rules.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { isWidening } from '../types/widening.ts'
 import { checkOrdered, withColumn } from './columns.ts'
@@ -25,8 +25,22 @@ import { indexExpressions } from './index-keys.ts'
 type TypeChange = Extract<TableChange, { readonly kind: 'column type' }>
 type Declaration = Pick<ColumnDefinition, 'type' | 'maxLength'>
 
+/** Whether the rules of `classic` know all that the column has. Its `dialect` tells only who named it last. */
+export function isClassicColumn(table: TableDefinition, column: ColumnDefinition): boolean {
+  const { id, type, dialect, generated, identity, default: stored } = column
+  if (
+    dialect === 'postgres' ||
+    isPostgresOnly(type) ||
+    type.kind === 'interval' ||
+    'variant' in type ||
+    'modifiers' in type
+  )
+    return false
+  return (generated ?? identity ?? stored?.dependsOn) === undefined && !isComputedFrom(table, id)
+}
+
 /** Whether an expression other than a check uses the column. */
-export function isComputedFrom({ columns, indexes }: TableDefinition, id: number): boolean {
+function isComputedFrom({ columns, indexes }: TableDefinition, id: number): boolean {
   const all = [...indexes.flatMap(indexExpressions), ...columns.flatMap(({ generated }) => generated ?? [])]
   return all.some(({ expression }) => columnsOf(expression).has(id))
 }

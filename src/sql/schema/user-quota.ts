@@ -42,6 +42,9 @@ export function checkUserQuota(before: TableDefinition, after: TableDefinition, 
   const [columns, slots] = [limits.sqlColumns / 2, limits.sqlColumnSlots / 2]
   if (liveColumns(after).length > columns) refuse('columns', columns, 'sqlColumns / 2')
   if (after.columns.length > slots) refuse('current and dropped columns', slots, 'sqlColumnSlots / 2')
+  // Each column of an enum carries all of its labels.
+  if (encodeTable(after).length - encodeTable(before).length > limits.sqlBytes)
+    refuse('bytes added to the definition', limits.sqlBytes, 'sqlBytes')
   if (defaultBytes(after) > Math.max(defaultBytes(before), limits.sqlUserDefaultBytes)) {
     refuse('bytes in the column defaults', limits.sqlUserDefaultBytes, 'sqlUserDefaultBytes')
   }
