@@ -27,11 +27,10 @@ export function writeOf({
   return own.kind === 'insert' || own.kind === 'update' || own.kind === 'delete' ? own : null
 }
 
-const UNCHANGING: ReadonlySet<string> = new Set(
-  'select,explain,show,describe,subscribe,check storage,set,session,use namespace,begin,commit,rollback,unsupported'.split(
-    ',',
-  ),
-)
+const UNCHANGING: ReadonlySet<string> = new Set([
+  ...['select', 'explain', 'show', 'describe', 'subscribe', 'check storage', 'unsupported'],
+  ...['set', 'session', 'use namespace', 'begin', 'commit', 'rollback'],
+])
 
 /** Whether a transaction would have to be able to undo the statement. */
 export function isChange({ statement }: ParsedStatement): boolean {

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { CountedSlice } from '../../testing/counted-slice.ts'
+import { catalogueOf } from '../../testing/queries/direct-select.ts'
 import { MODEL_COLUMNS, randomQuery, randomRows } from '../../testing/queries/query-model.ts'
 import { fixedStatementContext } from '../../testing/sql/expressions.ts'
 import { tableOf } from '../../testing/sql/tables.ts'
@@ -11,7 +12,6 @@ import { evaluateHoisted } from '../expression/hoist.ts'
 import { inputsOf } from '../expression/inputs.ts'
 import { parse } from '../parser/parse.ts'
 import { planSelect } from '../planner/select.ts'
-import type { Catalogue } from '../schema/definition.ts'
 import type { Value } from '../types/value.ts'
 import { CompiledPlan } from './operators/compile-plan.ts'
 import { InMemoryRows, type RowSource } from './operators/row-source.ts'
@@ -20,7 +20,7 @@ import { ResultSink } from './pipeline/result-sink.ts'
 
 const TYPES = ['int', 'int', 'int', 'text'] as const
 const table = tableOf(MODEL_COLUMNS.map((name, i) => ({ name, type: { kind: TYPES[i] ?? 'text' } })))
-const catalogue = { table: () => table, namespace: () => null } as unknown as Catalogue
+const catalogue = catalogueOf(table)
 
 function run(text: string, rows: readonly (readonly Value[])[], random: SeededRandom): Value[][] {
   const [parsed] = parse(text)
