@@ -37,3 +37,13 @@ test('SUBSCRIBE TO answers with the SELECT that it means, and opens nothing', as
   )
   await assert.rejects(node.rows('SUBSCRIBE TO default.t OPTIONS (limit=1)'), /last_rows, batch_size, from/)
 })
+
+test('P2: in postgres, the subscription names the schema of the search path that has the table', async () => {
+  const node = new SqlNode()
+  await node.rows('CREATE TABLE t (id INT PRIMARY KEY); CREATE SCHEMA empty')
+  for (const text of ['SUBSCRIBE TO t', 'SET search_path = missing, empty, public; SUBSCRIBE TO t']) {
+    const result = (await node.answer(text, [], {}, { dialect: 'postgres' })).results.at(-1)
+    const message = result?.kind === 'rows' ? (result.sink as RowList).rows[0]?.[2] : null
+    assert.equal(JSON.parse(`${message}`)?.namespace_id, 'public')
+  }
+})

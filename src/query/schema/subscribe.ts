@@ -1,9 +1,12 @@
 /** SUBSCRIBE TO: returns the WebSocket URL and the message that open the live query. It opens nothing itself. */
 
 import { crc32 } from '../../lib/crc32.ts'
+import type { Dialect } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { SqlTokens } from '../../sql/parser/lexer.ts'
 import { parse } from '../../sql/parser/parse.ts'
+import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import { lookUpNamespace, lookUpRelation, type NameResolution } from '../../sql/schema/resolver.ts'
 import { LiveFailure } from '../live/live-failure.ts'
 import { LivePlans } from '../live/live-plan.ts'
 import { answerOf, type ColumnSpec } from '../system/small-answer.ts'
@@ -29,12 +32,14 @@ export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql: text, op
     options[name] = count
   }
   answerAfterBarrier(host, call, done, () => {
-    const { dialect, database, searchPath } = call.environment
+    const { environment } = call
+    const { dialect, database } = environment
     const choice = dialect === 'postgres' ? { dialect, database } : {}
-    const namespace = dialect === 'postgres' ? searchPath[0] : undefined
+    let namespace: string | undefined
     let sql = text
     try {
       if (dialect === 'classic') sql = withNamespace(text, call.namespace)
+      else namespace = schemaFor(text, { catalogue: host.group.state.tables.catalogue, environment })
       new LivePlans(host).get(
         { sql, namespace, ...choice },
         new GatewayContext(host, call.actor.user),
@@ -55,11 +60,27 @@ export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql: text, op
 
 /** Qualifies the table's name, because the client opens the live query without the namespace of this request. */
 function withNamespace(sql: string, namespace: string): string {
-  const statement = parse(sql)[0]?.statement
-  const body = statement?.kind === 'select' ? statement.query.body : null
-  if (body?.kind !== 'select' || body.from?.kind !== 'table' || body.from.table.namespace !== '') return sql
+  const table = tableOf(sql, 'classic')
+  if (table?.namespace !== '') return sql
   const tokens = new SqlTokens()
   tokens.read(sql)
-  const start = tokens.starts[body.from.table.at]
+  const start = tokens.starts[table.at]
   return `${sql.slice(0, start)}"${namespace.replaceAll('"', '""')}".${sql.slice(start)}`
+}
+
+/** A live query has one schema instead of a search path: the first one that exists and finds the table. */
+function schemaFor(sql: string, resolution: NameResolution): string | undefined {
+  const { environment } = resolution
+  const table = tableOf(sql, 'postgres')
+  const findsTable = (schema: string): boolean =>
+    table !== null &&
+    lookUpNamespace(resolution, schema) !== null &&
+    lookUpRelation({ ...resolution, environment: { ...environment, searchPath: [schema] } }, table) !== null
+  return environment.searchPath.find(findsTable) ?? environment.searchPath[0]
+}
+
+function tableOf(sql: string, dialect: Dialect): QualifiedName | null {
+  const statement = parse(sql, dialect)[0]?.statement
+  const body = statement?.kind === 'select' ? statement.query.body : null
+  return body?.kind === 'select' && body.from?.kind === 'table' ? body.from.table : null
 }
