@@ -67,3 +67,14 @@ test('the dump of one table has what that table needs, and nothing else', async 
     'CREATE TYPE public.mood',
   ])
 })
+
+test('a SQL dump keeps the rows of a table that has no column to insert into', async () => {
+  const tables = { bare: '', computed: 'one integer GENERATED ALWAYS AS (1) STORED' }
+  for (const [table, columns] of Object.entries(tables)) {
+    await source.run(`CREATE TABLE ${table} (${columns})`, POSTGRES)
+    await source.run(`INSERT INTO ${table} DEFAULT VALUES; INSERT INTO ${table} DEFAULT VALUES`, POSTGRES)
+    await source.files.export(`${table}.sql`, { table })
+    assert.deepEqual(errorsOf(await target.files.import(source.files.path(`${table}.sql`))), [])
+    assert.deepEqual(await target.run(`SELECT count(*)::integer FROM ${table}`, POSTGRES), [[2]])
+  }
+})

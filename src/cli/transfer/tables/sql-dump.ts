@@ -225,6 +225,11 @@ async function* insertsOf(
   isOverriding: boolean,
   script: DialectScript,
 ): ExportContent {
+  if (columns.length === 0) {
+    for await (const rows of pages)
+      yield script.switchTo(CLASSIC) + `INSERT INTO ${tableText(table)} DEFAULT VALUES;\n`.repeat(rows.length)
+    return
+  }
   const names = namesText(columns.map(({ name }) => name))
   const head = `(${names})${isOverriding ? ' OVERRIDING SYSTEM VALUE' : ''} VALUES`
   const maxRows = Math.min(INSERT_ROWS, Math.floor(INSERT_VALUES / columns.length))

@@ -74,7 +74,7 @@ export async function findTable(link: ClusterLink, wanted: TransferTableName): P
   )
   const names = facts.map(([column]) => column ?? '')
   const { schema = [] } = await resultOf(link, {
-    sql: `SELECT ${namesText(names)} FROM ${tableText(found)} LIMIT 0`,
+    sql: `SELECT ${namesText(names) || 'NULL'} FROM ${tableText(found)} LIMIT 0`,
   })
   const [[primary = null] = []] = await textsOf(
     link,
