@@ -12,7 +12,7 @@ import { retryableFailure, ServerPool } from '../server-pool.ts'
 import { outcomeOf, type SqlApiResponse } from './response.ts'
 import type { SqlServer } from './servers.ts'
 
-const SWITCHED = /^Namespace switched to '(.+)'$/
+const SWITCHED = /^Namespace switched to '(.+)'$/s
 
 export interface SessionResponse extends TextResponse {
   readonly answer: SqlApiResponse

@@ -12,6 +12,7 @@ import { metaNames } from './meta-commands.ts'
 import type { SqlApiResponse } from './response.ts'
 import type { SqlSession } from './session.ts'
 import { StatementReader } from './statements.ts'
+import { visibleText } from './text-width.ts'
 
 const HISTORY_LINES = 500
 /** Statements that contain passwords or storage credentials. */
@@ -62,7 +63,7 @@ class SqlShell {
 
   #prompt(): string {
     const { host, dialect, schema } = this.#console.session
-    const head = `${host} (${dialect}) ${schema}`
+    const head = `${host} (${dialect}) ${visibleText(schema)}`
     return this.#reader.isEmpty ? `${head}=> ` : `${' '.repeat(head.length)}-> `
   }
 
