@@ -118,6 +118,9 @@ const STATEMENTS: Hints = {
   import: '',
 }
 
+/** What only `postgres` has. There, the forms that remain unsupported need no substitute from `classic`. */
+const IN_POSTGRES: ReadonlySet<string> = new Set(['type', 'sequence', 'database', 'comment'])
+
 /** Recognizes an unsupported statement by its first words, and skips the rest. Returns null for others. */
 export function parseUnsupported(reader: TokenReader): StatementSyntax | null {
   const { at, word } = reader
@@ -127,12 +130,10 @@ export function parseUnsupported(reader: TokenReader): StatementSyntax | null {
   const found = findWords(reader, first, hints)
   if (found === null) return null
   while (!reader.isEnd()) reader.advance()
-  return {
-    kind: 'unsupported',
-    what: `${keyword} ${found}`.trim().toUpperCase(),
-    hint: hints[found] ?? '',
-    at,
-  }
+  let hint = hints[found] ?? ''
+  if (IN_POSTGRES.has(found))
+    hint = reader.dialect === 'postgres' ? '' : `${hint && `${hint}, or `}use the postgres dialect`
+  return { kind: 'unsupported', what: `${keyword} ${found}`.trim().toUpperCase(), hint, at }
 }
 
 /** The longest sequence of up to three next words that is a key of `hints`. */
