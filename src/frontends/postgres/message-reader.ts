@@ -5,7 +5,7 @@
 import { copyRange } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { clientText } from '../../sql/types/postgres/binary-form.ts'
+import { textOfUtf8 } from '../../sql/types/postgres/bytes-input.ts'
 
 /** The type bytes of the messages that clients send. */
 export const ClientMessage = {
@@ -126,7 +126,7 @@ export class MessageReader {
     if (short !== null) return short
     const text = this.#bytes.toString('utf8', at, at + length)
     const isDoubtful = text.includes('\ufffd') || text.includes('\0')
-    return isDoubtful ? clientText(this.#bytes.subarray(at, at + length)) : text
+    return isDoubtful ? textOfUtf8(this.#bytes.subarray(at, at + length)) : text
   }
 
   /** Reads UTF-8 up to a zero byte. */

@@ -9,6 +9,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { TEXT } from '../../sql/expression/coerce.ts'
 import type { StatementInputs } from '../../sql/expression/inputs.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
+import { enumTypeOf } from '../../sql/schema/enums.ts'
 import { typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { QueryHost, StatementCall, StatementOutcome } from '../host.ts'
@@ -131,7 +132,5 @@ function declaredTypes({ parsed, catalogue }: StatementCall, oids: readonly numb
 
 function enumOfOid(catalogue: Catalogue, oid: number): SqlType | null {
   const object = catalogue.objectByOid(oid)
-  return object?.kind === 'enum' && object.oid === oid
-    ? { kind: 'enum', oid, name: object.name, labels: object.labels }
-    : null
+  return object?.kind === 'enum' && object.oid === oid ? enumTypeOf(object) : null
 }

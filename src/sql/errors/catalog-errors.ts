@@ -4,7 +4,6 @@ import type { SqlErrorSpecs } from './error-spec.ts'
 
 export const catalogErrors = {
   INVALID_BINARY: { number: 1200, state: '22P03', text: 'incorrect binary data format for type {0}' },
-  INVALID_ENCODING: { number: 1201, state: '22021', text: 'invalid byte sequence for encoding "UTF8"' },
   WRONG_ELEMENT_TYPE: {
     number: 1202,
     state: '42804',

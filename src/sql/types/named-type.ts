@@ -4,6 +4,7 @@ import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { TypeSyntax } from '../parser/query-syntax.ts'
 import type { Catalogue } from '../schema/definition.ts'
+import { enumTypeOf } from '../schema/enums.ts'
 import { lookUp } from '../schema/resolver.ts'
 import { classicType } from './classic-type.ts'
 import { builtinOf } from './postgres/builtin-types.ts'
@@ -32,9 +33,7 @@ function userType(
 ): SqlType | null {
   const found =
     catalogue && lookUp({ catalogue, environment }, { namespace, name, at }, ({ kind }) => kind === 'enum')
-  return found?.kind === 'enum'
-    ? { kind: 'enum', oid: found.oid, name: found.name, labels: found.labels }
-    : null
+  return found?.kind === 'enum' ? enumTypeOf(found) : null
 }
 
 /** The classic types that PostgreSQL has nothing like. */

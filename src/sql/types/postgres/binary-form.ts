@@ -8,6 +8,7 @@ import { DAY, isFiniteDate, isFiniteTimestamp } from '../times.ts'
 import type { Decimal, Integer, Interval, Value } from '../value.ts'
 import { checkElements } from './array-text.ts'
 import { asPostgresType, oidOfType, postgresTypeText } from './builtin-types.ts'
+import { textOfUtf8 } from './bytes-input.ts'
 import { postgresText, readPostgresText } from './text-form.ts'
 import { checkedDate, timestampAt } from './time-values.ts'
 
@@ -147,14 +148,6 @@ function recordBytes(values: readonly Value[], { fields }: RowType): Buffer {
   return Buffer.concat([int32(fields.length), ...parts])
 }
 
-/** Decodes text that a client sent. Throws SqlFailure if it is not UTF-8 or contains a zero byte. */
-export function clientText(bytes: Buffer): string {
-  const text = bytes.toString()
-  if (text.includes('\0') || (text.includes('\ufffd') && !bytes.equals(Buffer.from(text))))
-    throw new SqlFailure('INVALID_ENCODING')
-  return text
-}
-
 /** Throws SqlFailure if `bytes` are not a value of the type. The result does not share their memory. */
 export function readPostgresBinary(bytes: Buffer, given: SqlType): Value {
   const type = asPostgresType(given)
@@ -197,7 +190,7 @@ export function readPostgresBinary(bytes: Buffer, given: SqlType): Value {
     case 'uuid':
       return ofText(sized(16).toString('hex'))
     case 'jsonb':
-      return bytes[0] === JSONB_VERSION ? ofText(clientText(bytes.subarray(1))) : invalid(type)
+      return bytes[0] === JSONB_VERSION ? ofText(textOfUtf8(bytes.subarray(1))) : invalid(type)
     case 'inet':
       return ofText(inetText(bytes) ?? invalid(type))
     case 'array': {
@@ -211,7 +204,7 @@ export function readPostgresBinary(bytes: Buffer, given: SqlType): Value {
     default:
       return 'variant' in type && type.variant === 'char' && sized(1)[0] === 0
         ? ''
-        : ofText(clientText(bytes))
+        : ofText(textOfUtf8(bytes))
   }
 }
 

@@ -71,6 +71,7 @@ export function checkNoNul(text: string): string {
   return text
 }
 
+/** Throws SqlFailure if the bytes are not UTF-8 or contain a zero byte. */
 export function textOfUtf8(bytes: Buffer): string {
   const text = bytes.toString()
   // Invalid bytes are decoded as U+FFFD, and so do not survive a round trip.
