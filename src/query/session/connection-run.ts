@@ -355,6 +355,7 @@ export class ConnectionRun implements StatementRun {
         // Clients find the failed statement by counting results, but a failed command has none. So the statements
         // before it run again, and are rolled back.
         this.#at = first
+        this.#state.hasSnapshot = false
         this.#failAt(first + failed - 1, report)
       } else this.#failWith(report)
     } else {
