@@ -64,7 +64,7 @@ function isLong(key: Key): key is string {
  * A Map hashes only the lowest 64 bits of a bigint, so multiples of 2 ** 64 would all collide. Larger ones become
  * strings that no text can equal, because they are not well-formed.
  */
-function storedKey(key: Key): Key {
+export function storedKey(key: Key): Key {
   return typeof key === 'bigint' && BigInt.asIntN(64, key) !== key ? `\udc00${key.toString(32)}` : key
 }
 

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { hashKeyOf } from '../sql/executor/hash-key.ts'
+import { hashKeyOf, setKeyOf } from '../sql/executor/hash-key.ts'
+import { sizeOfKey } from '../sql/executor/pipeline/distinct.ts'
 import { mapElements } from '../sql/types/postgres/array-text.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
 
@@ -49,9 +50,10 @@ test('Q8: an array whose elements grow is refused before all of them are compute
   assert.throws(() => mapElements(new Array(100).fill(0), grow), { code: 'TEXT_TOO_LONG' })
 })
 
-test('Q8: numerics that differ only above 64 bits are not hashed as bigints', () => {
-  for (const hasOneScale of [true, false])
-    assert.equal(hashKeyOf({ units: -(2n ** 64n), scale: 0 }, hasOneScale), '-18446744073709551616')
+test('Q8: sets do not hash wide numerics as bigints, and the counted size of their keys stays as released', () => {
+  const wide = { units: -(2n ** 64n), scale: 0 }
+  assert.equal(typeof setKeyOf(wide), 'string')
+  assert.equal(sizeOfKey(hashKeyOf(wide)), sizeOfKey(1n))
 })
 
 test('Q8: encoding stops when the labels of an enum make a write plan too large', async () => {
@@ -83,8 +85,9 @@ test('Q8: each use of a wide record is charged for its fields', async () => {
   assert.match(await outcome(`SELECT 1 FROM (${record}) x WHERE ${condition}`), /sqlPlanningCost/)
 })
 
-test('Q8: a write whose returned arrays no frontend could send has no effect', async () => {
+test('Q8: a write whose returned arrays or padding no frontend could send has no effect', async () => {
   const outcome = await sessionWith(...TABLE, `INSERT INTO t SELECT g, 'x' FROM generate_series(2, 9) g`)
   assert.match(await outcome('DELETE FROM t RETURNING ARRAY[repeat(s, 9000000)]'), /queryBytes/)
+  assert.match(await outcome('DELETE FROM t RETURNING s::char(9000000)'), /queryBytes/)
   assert.equal(await outcome('SELECT FROM t'), 'SELECT 9')
 })

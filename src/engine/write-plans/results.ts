@@ -15,6 +15,7 @@ import { outputCost } from '../../sql/functions/costs.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { Jsonb } from '../../sql/types/jsonb.ts'
 import { escapeBytes } from '../../sql/types/kalam-json.ts'
+import { canGrow, growthOf } from '../../sql/types/postgres/text-growth.ts'
 import { extentOf, isList, type Value } from '../../sql/types/value.ts'
 import { decodeResultQuery, type ResultQuery } from '../../sql/write-plan/result-query.ts'
 import { lengthOf, type ResultRows } from '../../sql/write-plan/results-reply.ts'
@@ -71,7 +72,7 @@ export class Results {
       add: ({ values: cells }) => {
         const row = cells.slice(0, width)
         memory.keep(sizeOfValues(row))
-        this.#count(row)
+        this.#count(row, plan.items)
         result.push(row)
         return true
       },
@@ -108,9 +109,10 @@ export class Results {
   }
 
   /** A result that no frontend could send must be refused while the command can still be undone. */
-  #count(row: readonly Value[]): void {
-    for (const value of row) {
-      this.#answerBytes += jsonBytes(value)
+  #count(row: readonly Value[], items: readonly Expression[]): void {
+    for (const [at, value] of row.entries()) {
+      const { type } = items[at] as Expression
+      this.#answerBytes += jsonBytes(value) + (canGrow(type) ? growthOf(value, type) : 0)
       if (this.#answerBytes > limits.queryBytes) throw tooLarge('The answer')
     }
   }

@@ -1,5 +1,6 @@
 /** Hash keys for GROUP BY and DISTINCT: equal rows have equal Map keys, and NULL equals NULL. */
 
+import { storedKey } from '../../lib/growing-map.ts'
 import { intervalMicros } from '../types/interval.ts'
 import { Jsonb } from '../types/jsonb.ts'
 import { trimScale } from '../types/numeric.ts'
@@ -15,17 +16,14 @@ export function hashKeyOf(value: Value, hasOneScale = false): HashKey {
   if (isList(value)) return `[${hashKeyOfRow([value.length, ...value])}`
   if (value instanceof Jsonb) return value.key
   if (!('units' in value)) return intervalMicros(value)
-  if (hasOneScale) return integerKey(value.units)
+  if (hasOneScale) return value.units
   const { units, scale } = trimScale(value)
-  return scale === 0 ? integerKey(units) : `${units}e${scale}`
+  return scale === 0 ? units : `${units}e${scale}`
 }
 
-const WORD = 2n ** 64n
-const NEGATED_WORD = -WORD
-
-/** V8 hashes only the low 64 bits of a bigint, so a set of the multiples of 2^64 would take quadratic time. */
-function integerKey(units: bigint): HashKey {
-  return units < WORD && units > NEGATED_WORD ? units : `${units}`
+/** The key for a plain Set or Map. A GrowingMap takes that of hashKeyOf(), on whose size log entries depend. */
+export function setKeyOf(value: Value): HashKey {
+  return storedKey(hashKeyOf(value))
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import { hashKeyOf } from '../../executor/hash-key.ts'
+import { setKeyOf } from '../../executor/hash-key.ts'
 import { retainValue } from '../../executor/retained-values.ts'
 import { compareValues } from '../../types/compare.ts'
 import {
@@ -41,12 +41,12 @@ function isSame(a: Value, b: Value): boolean {
 
 function contains(whole: ValueList, part: ValueList): boolean {
   const keys = keysOf(whole)
-  return part.every((item) => item !== null && keys.has(hashKeyOf(item)))
+  return part.every((item) => item !== null && keys.has(setKeyOf(item)))
 }
 
 function overlaps(a: ValueList, b: ValueList): boolean {
   const keys = keysOf(b)
-  return a.some((item) => item !== null && keys.has(hashKeyOf(item)))
+  return a.some((item) => item !== null && keys.has(setKeyOf(item)))
 }
 
 /** Compiles a function of one dimension of an array. An empty array has none. */

@@ -2,7 +2,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import { type HashKey, hashKeyOf } from '../../executor/hash-key.ts'
+import { type HashKey, setKeyOf } from '../../executor/hash-key.ts'
 import type { Evaluate, Expression } from '../../expression/expression.ts'
 import { checkElements, otherLowerBound } from '../../types/postgres/array-text.ts'
 import type { ArrayType } from '../../types/sql-type.ts'
@@ -31,7 +31,7 @@ export function withLowerBound(
 }
 
 export function keysOf(items: ValueList): ReadonlySet<HashKey> {
-  return new Set(items.map((item) => hashKeyOf(item)))
+  return new Set(items.map((item) => setKeyOf(item)))
 }
 
 const sharedKeys = new WeakMap<ValueList, ReadonlySet<HashKey>>()
@@ -59,7 +59,7 @@ const inArray: CompileCall = (call, args) => {
     if (items === null) return null
     if (value === null) return items.length === 0 ? false : null
     const keys = index === -1 ? keysOf(items) : sharedKeysOf(items)
-    return keys.has(hashKeyOf(value)) || (keys.has(null) ? null : false)
+    return keys.has(setKeyOf(value)) || (keys.has(null) ? null : false)
   }
 }
 
