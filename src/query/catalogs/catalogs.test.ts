@@ -56,6 +56,15 @@ test('P25, Q12: the catalogs and their functions show a user only what that user
   assert.doesNotMatch(JSON.stringify(await ann.query(`SELECT currval(${oid})`)), /secret/)
 })
 
+test('Q12: pg_sequences shows the last value only to those who may use the sequence', async () => {
+  const root = await withSecrets()
+  await rowsOf(root, "CREATE TABLE open (id serial PRIMARY KEY) WITH (access_level = 'public')")
+  await rowsOf(root, 'INSERT INTO open DEFAULT VALUES')
+  const ann = new LocalSession(root.node, { principal: await root.node.principalOf('ann') })
+  const text = "SELECT last_value FROM pg_sequences WHERE sequencename = 'open_id_seq'"
+  assert.deepEqual([await rowsOf(root, text), await rowsOf(ann, text)], [[['1']], [[null]]])
+})
+
 test('Q12: the sequence and the primary key of a table are protected like the table', async () => {
   const root = new LocalSession()
   await rowsOf(root, "CREATE USER app WITH PASSWORD 'a-long-password' ROLE service")

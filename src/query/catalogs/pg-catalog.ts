@@ -1,5 +1,6 @@
 /** The rows of the tables in pg_catalog (P25). A column that a row omits is false, 0 or NULL, according to its type. */
 
+import type { SequenceCounters } from '../../engine/tables/sequence-counters.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
 import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
@@ -8,13 +9,16 @@ import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { DEFAULT_DATABASE_OID, TABLE_OIDS } from '../../sql/schema/oids.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import { modifierOf, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
+import { mayUseSequence } from '../authorization.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { descriptionsOf } from './descriptions.ts'
 import { nodeTree, SchemaLookup } from './lookup.ts'
 import { type CatalogColumn, type CatalogObjects, columnsOf, indexesOf, ROOT_OID } from './objects.ts'
 import { COLLATIONS, collationOf, enumRows, typeLength, typeRows } from './type-rows.ts'
 
-export type CatalogRows = (objects: CatalogObjects) => Iterable<SystemRow>
+export type CatalogCounters = Pick<SequenceCounters, 'counterOf'>
+
+export type CatalogRows = (objects: CatalogObjects, counters: CatalogCounters) => Iterable<SystemRow>
 
 const [HEAP, BTREE, HASH] = [2, 403, 405]
 const DEFAULT_TABLESPACE = 1_663
@@ -54,6 +58,7 @@ export const pgCatalogRows: Readonly<
   pg_range: none,
   pg_rewrite: none,
   pg_sequence: sequences,
+  pg_sequences: sequenceView,
   pg_settings: settings,
   pg_statistic_ext: none,
   pg_tables: tableView,
@@ -209,6 +214,28 @@ function* sequences(objects: CatalogObjects): Generator<SystemRow> {
       seqmin: integerOf(member.min),
       seqcache: integerOf(member.cache),
       seqcycle: member.isCyclic,
+    }
+  }
+}
+
+/** As in PostgreSQL, last_value is NULL before the first draw, and for a user who may not read the sequence. */
+function* sequenceView(objects: CatalogObjects, counters: CatalogCounters): Generator<SystemRow> {
+  const { actor, catalogue } = objects.reader
+  for (const member of objects.members()) {
+    if (member.kind !== 'sequence') continue
+    const { value, isCalled } = counters.counterOf(member)
+    yield {
+      schemaname: objects.schemaName(member.namespace),
+      sequencename: member.name,
+      sequenceowner: 'root',
+      data_type: oidOfType(member.type),
+      start_value: integerOf(member.start),
+      min_value: integerOf(member.min),
+      max_value: integerOf(member.max),
+      increment_by: integerOf(member.increment),
+      cycle: member.isCyclic,
+      cache_size: integerOf(member.cache),
+      last_value: isCalled && mayUseSequence(actor.role, catalogue, member) ? integerOf(value) : null,
     }
   }
 }

@@ -78,10 +78,10 @@ export function systemSource(
   const stored = storedSystemTable(table, actor)
   const isCatalog = SYSTEM_SCHEMAS.includes(table.namespace)
   if (stored === undefined || pinned === null) {
-    const { catalogue } = host.group.state.tables
+    const { catalogue, sequences } = host.group.state.tables
     const tuples = (): Iterable<Tuple> =>
       isCatalog
-        ? catalogTuples(table, { catalogue, environment, actor, session })
+        ? catalogTuples(table, { catalogue, environment, actor, session }, sequences)
         : systemTuples(table, host, actor, catalogue)
     return { rowCount: 0, read: (_request, visit) => new InMemoryRows(tuples(), visit) }
   }
