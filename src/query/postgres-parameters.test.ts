@@ -16,6 +16,7 @@ const INFERRED = `
     => timestamp with time zone, timestamp with time zone, smallint, smallint
   SELECT * FROM t WHERE id = ANY ($1) AND v = ANY ($2) AND tags @> $3 AND j @> $4 AND ip << $5
     => bigint[], text[], text[], jsonb, inet
+  SELECT v IN ($1, $2), v IN ($3) FROM t => character varying, character varying, text
   SELECT * FROM t WHERE $1 AND v LIKE $2 LIMIT $3 OFFSET $4 => boolean, text, bigint, bigint
   SELECT n * $1, s + $2, $3 + 1, $4 * 1.5, v || $5, id << $6 FROM t
     => numeric, smallint, integer, numeric, text, integer

@@ -23,6 +23,7 @@ import type {
   WindowSyntax,
 } from '../parser/query-syntax.ts'
 import { isCastable } from '../types/cast.ts'
+import { returnedType } from '../types/postgres/cast-rules.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import { type BoundWindow, callExpressions, mapFrame, type WindowCall, windowKeys } from './bound-window.ts'
@@ -218,7 +219,7 @@ function bindCallee(syntax: CallSyntax, scope: NameScope): Omit<WindowCall, 'fra
   }
   return {
     callee,
-    type: resultOf(found.signature, args, scope.inputs),
+    type: returnedType(resultOf(found.signature, args, scope.inputs)),
     args,
     filter: filter && bindCondition(filter, { ...scope, aggregate: null }, 'FILTER'),
   }

@@ -11,7 +11,7 @@ import { CHANGED_SETTING } from '../functions/postgres/session.ts'
 import { resolve } from '../functions/resolve.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
-import { canCast } from '../types/postgres/cast-rules.ts'
+import { canCast, returnedType } from '../types/postgres/cast-rules.ts'
 import { builtinNamed } from '../types/postgres/type-names.ts'
 import { bindSequenceCall } from './bind-sequence-call.ts'
 import { bindSetCall } from './bind-set-call.ts'
@@ -191,7 +191,7 @@ function bindAggregate(binder: Binder, named: readonly AggregateFunction[], synt
   if (isOrderedSet && !cast.slice(1).every(isRowIndependent)) throw new SqlFailure('SHARE_OF_ROW', [name], at)
   const aggregate: Aggregate = {
     aggregate: found.callee,
-    type: resultOf(found.signature, cast, scope.inputs),
+    type: returnedType(resultOf(found.signature, cast, scope.inputs)),
     args: isDistinct ? cast.map((arg) => withEqualIntervals(arg, scope.inputs)) : cast,
     isDistinct,
     filter:

@@ -9,12 +9,13 @@ import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { typeText } from '../types/print.ts'
 import type { TypeKind } from '../types/sql-type.ts'
 import { isExpanded } from './bind-containers.ts'
-import { coerceForComparison } from './call.ts'
+import { coerceForComparison, isRowIndependent } from './call.ts'
 import { bindOperands } from './classic-json.ts'
 import { BOOLEAN, condition, resolveUnknown, STRUCTURED, UNKNOWN } from './coerce.ts'
 import type { Expression } from './expression.ts'
 import { assume } from './inputs.ts'
 import { compareLocal } from './local-comparison.ts'
+import { comparedLists } from './postgres-comparison.ts'
 import type { Binder } from './scope.ts'
 
 type RowSyntax = Extract<ExpressionSyntax, { readonly kind: 'array' | 'row' }>
@@ -159,7 +160,14 @@ function isIn(
   const value = binder.bind(operand)
   const list = items.map((item) => binder.bind(item))
   refuseStructured(value, list)
-  return condition(FUNCTION.in, coerceForComparison([value, ...list], 'IN', at, binder.scope.inputs))
+  const { inputs } = binder.scope
+  const isPostgres = inputs.environment.dialect === 'postgres'
+  const lists = isPostgres ? comparedLists(value, list, isRowIndependent, at, inputs) : [list]
+  const conditions = lists.map((each, i) => {
+    const sought = i === 0 ? value : binder.copy(value, at)
+    return condition(FUNCTION.in, coerceForComparison([sought, ...each], 'IN', at, inputs))
+  })
+  return joined(FUNCTION.or, conditions)
 }
 
 /** The types in which an array or object is one value. */

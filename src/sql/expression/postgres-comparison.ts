@@ -1,7 +1,7 @@
 /** Operand types of comparisons in the `postgres` dialect, as PostgreSQL's operators would take them. */
 
 import { decimalText } from '../types/decimal.ts'
-import { asPostgresType } from '../types/postgres/builtin-types.ts'
+import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, isComparable, postgresCommonType, withoutModifiers } from '../types/postgres/cast-rules.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Decimal, Value } from '../types/value.ts'
@@ -27,6 +27,35 @@ export function comparedOperands(
   })
 }
 
+/** The kinds whose values can be equal as one type and differ as another. */
+const INEXACT: ReadonlySet<string> = new Set(['real', 'float', 'double', 'text'])
+
+/**
+ * Splits the items of IN by the type as which each is compared with `value`. As in PostgreSQL, several items that read
+ * no column are first cast to the type that they have in common with it.
+ */
+export function comparedLists(
+  value: Expression,
+  items: readonly Expression[],
+  isFixed: (item: Expression) => boolean,
+  at: number,
+  inputs: StatementInputs,
+): (readonly Expression[])[] {
+  if (![value, ...items].some(({ type }) => INEXACT.has(type.kind))) return [items]
+  const types = [value, ...items.filter(isFixed)].map(({ type }) => type)
+  const common = types.length > 2 ? postgresCommonType(types, isSameType) : null
+  const isCast = common !== null && types.every((type) => canCast(type, common, 'implicit'))
+  const lists = new Map<string, Expression[]>()
+  for (const given of items) {
+    const item =
+      isCast && isFixed(given) ? coerce(given, withoutModifiers(common), 'implicit', at, inputs) : given
+    const type = operandType([value.type, item.type])
+    const key = type === null ? '' : postgresTypeText(type)
+    if (lists.get(key)?.push(item) === undefined) lists.set(key, [item])
+  }
+  return lists.size === 0 ? [items] : [...lists.values()]
+}
+
 function operandType(types: readonly SqlType[]): SqlType | null {
   const common = postgresCommonType(types, isSameType)
   if (common === null || !isComparable(common) || !types.every((type) => canCast(type, common, 'implicit'))) {
@@ -39,8 +68,7 @@ function operandType(types: readonly SqlType[]): SqlType | null {
     .map((each) => withoutModifiers(asPostgresType(each)))
   const isUniform = known.every((each) => isSameType(each, type))
   if (type.kind === 'array') return isUniform ? type : null
-  // The items of a list are first cast to their common type, but a single operand goes to real = double precision.
-  if (type.kind === 'real') return isUniform || types.length > 2 ? type : { kind: 'double' }
+  if (type.kind === 'real') return isUniform ? type : { kind: 'double' }
   if (type.kind !== 'text') return type
   const variants = known.map((each) => ('variant' in each ? each.variant : 'text'))
   if (

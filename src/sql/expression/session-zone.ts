@@ -4,6 +4,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { ConstantArgument } from '../functions/function.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
+import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import { ZONELESS_OPERATORS } from '../functions/postgres/time-arithmetic.ts'
 import { zoneRuleOf } from '../functions/postgres/zoned.ts'
 import { usesTimeZone } from '../types/postgres/cast-value.ts'
@@ -74,6 +75,7 @@ function isZonedCast({ function: number, args: [operand], type }: CallExpression
 
 export function usesSessionZone(expression: Expression): boolean {
   if (expression.kind !== 'call') return false
+  if (expression.function === CONTAINER.jsonInZone) return true
   return takesSessionZone(expression) || isZonedCast(expression) || expression.args.some(usesSessionZone)
 }
 

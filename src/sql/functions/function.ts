@@ -4,7 +4,7 @@ import { must } from '../../lib/assert.ts'
 import type { CallExpression, Evaluate, Expression } from '../expression/expression.ts'
 import { multidimensional } from '../types/postgres/array-text.ts'
 import { builtinTypes } from '../types/postgres/builtin-types.ts'
-import { withoutModifiers } from '../types/postgres/cast-rules.ts'
+import { returnedType } from '../types/postgres/cast-rules.ts'
 import type { SqlType, TypeKind, TypeVariant } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 
@@ -109,8 +109,7 @@ function polymorphicResult(result: string, parameters: readonly ParameterType[])
   return (types) => {
     const type = must(types[at], 'polymorphic argument')
     const given = isArray(parameters[at]) && type.kind === 'array' ? type.element : type
-    // A `character` keeps its length, which says how it is padded.
-    const element = given.kind === 'text' && given.variant === 'bpchar' ? given : withoutModifiers(given)
+    const element = returnedType(given)
     if (isArray(result) && element.kind === 'array') throw multidimensional()
     return isArray(result) ? { kind: 'array', element } : element
   }

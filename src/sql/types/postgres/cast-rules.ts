@@ -102,6 +102,12 @@ export function withoutModifiers(type: SqlType): SqlType {
   return type.variant === undefined ? { kind: type.kind } : { kind: type.kind, variant: type.variant }
 }
 
+/** The type in which a function returns its argument. A `character` keeps its length, which says how it is padded. */
+export function returnedType(type: SqlType): SqlType {
+  const element = type.kind === 'array' ? type.element : type
+  return element.kind === 'text' && element.variant === 'bpchar' ? type : withoutModifiers(type)
+}
+
 const POSTGRES_KINDS: ReadonlySet<TypeKind> = new Set([
   'real',
   'numeric',
