@@ -56,3 +56,10 @@ SELECT sequencename, last_value FROM pg_sequences;
 SELECT sequencename, i FROM pg_sequences, t;
 --> sequencename name | i integer
 --> counted | 16777217
+
+-- A default prints it in the zone of the session that writes.
+CREATE TABLE stamped (id int, a jsonb DEFAULT to_jsonb(now()), b jsonb DEFAULT jsonb_build_object('at', now()));
+SET TIME ZONE 'Asia/Tokyo';
+INSERT INTO stamped (id) VALUES (1) RETURNING right(a #>> '{}', 6) AS a, right(b ->> 'at', 6) AS b;
+--> a text | b text
+--> +09:00 | +09:00

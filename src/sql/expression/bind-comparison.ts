@@ -9,7 +9,7 @@ import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { typeText } from '../types/print.ts'
 import type { TypeKind } from '../types/sql-type.ts'
 import { isExpanded } from './bind-containers.ts'
-import { coerceForComparison, isRowIndependent } from './call.ts'
+import { coerceForComparison, dialectOf, isRowIndependent } from './call.ts'
 import { bindOperands } from './classic-json.ts'
 import { BOOLEAN, condition, resolveUnknown, STRUCTURED, UNKNOWN } from './coerce.ts'
 import type { Expression } from './expression.ts'
@@ -161,7 +161,7 @@ function isIn(
   const list = items.map((item) => binder.bind(item))
   refuseStructured(value, list)
   const { inputs } = binder.scope
-  const isPostgres = inputs.environment.dialect === 'postgres'
+  const isPostgres = dialectOf([value, ...list], inputs) === 'postgres'
   const lists = isPostgres ? comparedLists(value, list, isRowIndependent, at, inputs) : [list]
   const conditions = lists.map((each, i) => {
     const sought = i === 0 ? value : binder.copy(value, at)

@@ -3,7 +3,9 @@
 import type { Expression } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
+import { withSessionTimes } from '../expression/json-operands.ts'
 import { inSessionZone, usesSessionZone } from '../expression/session-zone.ts'
+import { functionOf } from '../functions/function-table.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
 
 export interface ZonedDefault {
@@ -14,15 +16,26 @@ export interface ZonedDefault {
 /** Null if the stored default is right for the session. */
 export function zonedDefault(
   { default: stored }: ColumnDefinition,
-  { environment }: StatementInputs,
+  inputs: StatementInputs,
 ): Expression | null {
-  if (environment.timeZone === 'UTC' || stored === null || !usesSessionZone(stored.expression)) return null
-  const complete = rewriteExpression(stored.expression, (part) =>
+  const { timeZone } = inputs.environment
+  if (timeZone === 'UTC' || stored === null) return null
+  const printing = withPrintedTimes(stored.expression, inputs)
+  if (!usesSessionZone(printing)) return null
+  const complete = rewriteExpression(printing, (part) =>
     part.kind === 'value'
       ? { kind: 'constant', type: part.type, value: stored.values[part.index] ?? null }
       : null,
   )
-  return inSessionZone(complete, environment.timeZone)
+  return inSessionZone(complete, timeZone)
+}
+
+/** Adds the conversions that the arguments of JSON functions do not need in UTC. */
+function withPrintedTimes(expression: Expression, inputs: StatementInputs): Expression {
+  if (expression.kind !== 'call') return expression
+  const { name } = functionOf(expression.function)
+  const args = expression.args.map((arg) => withSessionTimes(name, withPrintedTimes(arg, inputs), inputs))
+  return { ...expression, args }
 }
 
 export function zonedDefaults(table: TableDefinition, inputs: StatementInputs): readonly ZonedDefault[] {
