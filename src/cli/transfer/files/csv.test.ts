@@ -78,6 +78,13 @@ test('a row that cannot be read is named, and the next one is read', async () =>
   assert.match(`${await read('1,5;2\n', { header: false })}`, /the delimiter is ambiguous/)
 })
 
+test('the delimiter is detected in a header whose names contain line breaks', async () => {
+  assert.deepEqual(await read('"a"";\rb\nc",d\n1,2\n'), [
+    ['a";\rb\nc', 'd'],
+    [3, '1', '2'],
+  ])
+})
+
 test('a record without an end is refused at the limit', async () => {
   const content = Buffer.concat([Buffer.from('a,b\n1,2\n"'), Buffer.alloc(50 * 2 ** 20, 'x')])
   assert.equal((await read(content, {}, 2 ** 20)).at(-1), 'final 3: the record is longer than 48 MiB')

@@ -11,6 +11,8 @@ export const NULL_MARK = '\\N'
 const DELIMITERS = ['\t', ';', ',', '|']
 /** The maximum number of characters searched for the end of the first line. */
 const HEAD_LENGTH_MAX = 1024 * 1024
+/** A quoted cell, or as much of it as has been read. */
+const QUOTED_CELL = /(?<=^|[\t;,|])(?:"[^"]*(?:"|$))+/g
 /** Excel's `sep=` directive on the first line. */
 const SEPARATOR_LINE = /^"?sep=(.)"?$/i
 
@@ -61,10 +63,14 @@ interface Head {
 
 async function headOf(texts: AsyncGenerator<string>, options: ImportOptions): Promise<Head> {
   let { delimiter } = options
+  const hasHeader = options.header !== false
   let text = ''
   let isEnded = false
   for (let line = 1; ; ) {
-    const found = /\r*\n|\r(?=[^\r\n])/.exec(text)
+    // A line break in a quoted column name does not end the header.
+    const isHeader = hasHeader && line >= (options.headerLine ?? 1)
+    const masked = isHeader ? text.replace(QUOTED_CELL, (cell) => '"'.repeat(cell.length)) : text
+    const found = /\r*\n|\r(?=[^\r\n])/.exec(masked)
     if (found === null && !isEnded && text.length < HEAD_LENGTH_MAX) {
       const { done, value } = await texts
         .next()
@@ -82,7 +88,6 @@ async function headOf(texts: AsyncGenerator<string>, options: ImportOptions): Pr
       line++
       continue
     }
-    const hasHeader = options.header !== false
     const bare = first.replace(/"[^"]*"/g, '""')
     delimiter ??= delimiterOf(bare, hasHeader, line)
     const others = bare.split(delimiter).slice(1)
