@@ -15,7 +15,7 @@ export interface TranslatedRegex {
 }
 
 /** The limit on the size of the compiled expression, in instructions. */
-export const MAX_REGEX_SIZE = 5000
+const MAX_REGEX_SIZE = 5000
 const MAX_DEPTH = 100
 const MAX_COUNT = 255
 

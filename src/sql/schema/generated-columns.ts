@@ -77,7 +77,7 @@ function optionsFor({ type }: ColumnDefinition, options: SequenceOptions): Typed
 }
 
 /** The sequence of an identity column; null for other columns. */
-export function identitySequence(
+function identitySequence(
   column: ColumnDefinition,
   { effects }: Pick<TableDdlContext, 'effects'>,
 ): SequenceDefinition | null {

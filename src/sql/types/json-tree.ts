@@ -108,7 +108,7 @@ export function numberParts(written: string): JsonNumberParts {
   }
 }
 
-export function isNumberText(scalar: string): boolean {
+function isNumberText(scalar: string): boolean {
   const first = scalar.charCodeAt(0)
   return first === 0x2d || (first >= 0x30 && first <= 0x39)
 }

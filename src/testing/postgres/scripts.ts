@@ -31,7 +31,7 @@ export function scriptNames(): string[] {
   return readdirSync(SCRIPTS).filter((name) => name.endsWith('.sql'))
 }
 
-export function readScript(name: string): ScriptStatement[] {
+function readScript(name: string): ScriptStatement[] {
   const steps: { text: string; answer: string[] }[] = []
   let lines: string[] = []
   for (const line of readFileSync(SCRIPTS + name, 'utf8').split('\n')) {
