@@ -128,7 +128,7 @@ describe('the text of /metrics', () => {
     }
     // A fake node has no certificate, disk or peer traffic, and rejects no live query or PostgreSQL statement.
     const elsewhere =
-      /^kvorum_(tls_certificate_\w+|disk_free_bytes|(live|postgres)_errors_.*|peer_(rtt|connections|dropped|received|sent)_?.*)$/
+      /^kvorum_(tls_certificate_|disk_free_bytes|(live|postgres)_errors_|peer_(rtt|connections|dropped|received|sent))/
     const missing = families
       .map(({ name }) => name)
       .filter((name) => !seen.has(name) && !elsewhere.test(name))
