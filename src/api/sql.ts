@@ -1,12 +1,11 @@
 /** The SQL API for frontends: requests, results and errors. It is frozen, like execute.ts. */
 
-import type { JsonNumber } from '../lib/exact-json.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'
 import type { Dialect } from '../sql/environment.ts'
 import type { ErrorReport } from '../sql/errors/error-report.ts'
 import type { SqlFailure } from '../sql/errors/failure.ts'
-import type { TypedValue } from '../sql/expression/inputs.ts'
+import type { ParameterInput } from '../sql/expression/inputs.ts'
 import type { SqlType } from '../sql/types/sql-type.ts'
 import type { Value } from '../sql/types/value.ts'
 import type { ExecuteOptions } from './execute.ts'
@@ -32,14 +31,7 @@ export interface RowSink {
 }
 
 /** A parameter as the frontend received it. Text converts to any type, like a quoted literal. */
-export type ParameterValue =
-  | null
-  | boolean
-  | number
-  | string
-  | JsonNumber
-  | { readonly json: string }
-  | TypedValue
+export type ParameterValue = ParameterInput
 
 export interface ParameterizedSql {
   readonly text: string

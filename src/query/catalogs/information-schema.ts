@@ -8,8 +8,8 @@ import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import type { SqlType, TypeKind } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { SchemaLookup } from './lookup.ts'
-import { type CatalogConstraint, type CatalogObjects, columnsOf } from './objects.ts'
-import { type CatalogRows, columnsIn, hasDefault } from './pg-catalog.ts'
+import { type CatalogConstraint, type CatalogObjects, columnsOf, constrainedColumns } from './objects.ts'
+import { type CatalogRows, hasDefault } from './pg-catalog.ts'
 
 export const informationSchemaRows: Readonly<Record<keyof typeof INFORMATION_SCHEMA_COLUMNS, CatalogRows>> = {
   columns,
@@ -166,9 +166,7 @@ function* constraints(objects: CatalogObjects): Generator<SystemRow> {
 function* constraintColumns(objects: CatalogObjects, kinds: readonly string[]): Generator<SystemRow> {
   for (const constraint of objects.constraints()) {
     if (!kinds.includes(constraint.kind)) continue
-    const ids =
-      constraint.kind === 'c' ? columnsIn(constraint.check.condition.expression) : constraint.index.columns
-    for (const [at, id] of ids.entries()) {
+    for (const [at, id] of constrainedColumns(constraint).entries()) {
       const column_name = constraint.table.columns.find((column) => column.id === id)?.name ?? null
       yield { ...constraintNames(objects, constraint), column_name, ordinal_position: at + 1 }
     }

@@ -1,6 +1,7 @@
 /** CatalogObjects: the relations, types and constraints of one database that a user may see, in PostgreSQL's terms. */
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
+import { columnsOf as columnsUsedBy } from '../../sql/expression/conditions.ts'
 import { FIRST_VIEW_OID } from '../../sql/schema/catalog-columns.ts'
 import {
   type CheckDefinition,
@@ -180,6 +181,13 @@ export function constraintsOf(member: NamespaceMember): CatalogConstraint[] {
     (check): CatalogConstraint => ({ ...check, oid: check.oid ?? 0, table, kind: 'c', check }),
   )
   return [...keys, ...checks]
+}
+
+/** The column ids of a key, or those that a check reads, in the order of their first use. */
+export function constrainedColumns(constraint: CatalogConstraint): readonly number[] {
+  return constraint.kind === 'c'
+    ? [...columnsUsedBy(constraint.check.condition.expression)]
+    : constraint.index.columns
 }
 
 const SEQUENCE_COLUMNS: readonly CatalogColumn[] = [

@@ -2,7 +2,6 @@
 
 import type { SequenceCounters } from '../../engine/tables/sequence-counters.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
-import type { Expression } from '../../sql/expression/expression.ts'
 import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
@@ -13,7 +12,14 @@ import { mayUseSequence } from '../authorization.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { descriptionsOf } from './descriptions.ts'
 import { nodeTree, SchemaLookup } from './lookup.ts'
-import { type CatalogColumn, type CatalogObjects, columnsOf, indexesOf, ROOT_OID } from './objects.ts'
+import {
+  type CatalogColumn,
+  type CatalogObjects,
+  columnsOf,
+  constrainedColumns,
+  indexesOf,
+  ROOT_OID,
+} from './objects.ts'
 import { COLLATIONS, collationOf, enumRows, typeLength, typeRows } from './type-rows.ts'
 
 export type CatalogCounters = Pick<SequenceCounters, 'counterOf'>
@@ -173,19 +179,13 @@ function* indexes(objects: CatalogObjects): Generator<SystemRow> {
   }
 }
 
-/** The ids of the columns that an expression reads, in the order of their first use. */
-export function columnsIn(expression: Expression): number[] {
-  if (expression.kind === 'column') return [expression.column]
-  return expression.kind === 'call' ? [...new Set(expression.args.flatMap(columnsIn))] : []
-}
-
 function* constraints(objects: CatalogObjects): Generator<SystemRow> {
   for (const constraint of objects.constraints()) {
     const { oid, name, kind, table } = constraint
     const own =
       constraint.kind === 'c'
-        ? { conkey: columnsIn(constraint.check.condition.expression), conbin: nodeTree('check', oid) }
-        : { conkey: constraint.index.columns, conindid: constraint.index.oid, connoinherit: true }
+        ? { conbin: nodeTree('check', oid) }
+        : { conindid: constraint.index.oid, connoinherit: true }
     yield {
       oid,
       conname: name,
@@ -197,6 +197,7 @@ function* constraints(objects: CatalogObjects): Generator<SystemRow> {
       confdeltype: ' ',
       confmatchtype: ' ',
       conislocal: true,
+      conkey: constrainedColumns(constraint),
       ...own,
     }
   }

@@ -8,9 +8,9 @@ import { tableColumns, type VisibleColumn } from '../../sql/binder/table-columns
 import { POSTGRES_LEVEL, requestEnvironment } from '../../sql/environment.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import { compile, compileOutput } from '../../sql/expression/compile.ts'
-import { comparisonOf, conjunctsOf } from '../../sql/expression/conditions.ts'
+import { columnsOf, comparisonOf, conjunctsOf } from '../../sql/expression/conditions.ts'
 import type { EvalFrame, Evaluate, Expression, StatementContext } from '../../sql/expression/expression.ts'
-import { evaluateHoisted, rewriteExpression, usesStatementContext } from '../../sql/expression/hoist.ts'
+import { evaluateHoisted, usesStatementContext } from '../../sql/expression/hoist.ts'
 import type { StatementInputs } from '../../sql/expression/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts'
@@ -219,11 +219,7 @@ function withKey(
 
 function columnsIn(expressions: readonly Expression[]): ReadonlySet<number> {
   const ids = new Set<number>()
-  const note = (part: Expression): null => {
-    if (part.kind === 'column') ids.add(part.column)
-    return null
-  }
-  for (const expression of expressions) rewriteExpression(expression, note)
+  for (const expression of expressions) columnsOf(expression, ids)
   return ids
 }
 

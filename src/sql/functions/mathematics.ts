@@ -140,7 +140,7 @@ const roundedType: ResultTypeRule = ([type], constant) => {
 const longestWhole: ResultTypeRule = () => ({ kind: 'decimal', precision: MAX_PRECISION, scale: 0 })
 const wholeType: ResultTypeRule = (types) => roundedType(types, () => 0)
 
-function greatestDivisor(a: Integer, b: Integer): bigint {
+export function greatestDivisor(a: Integer, b: Integer): bigint {
   let [x, y] = [BigInt(a), BigInt(b)]
   while (y !== 0n) [x, y] = [y, x % y]
   return x < 0n ? -x : x

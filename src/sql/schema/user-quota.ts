@@ -6,7 +6,7 @@
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import { paddedLength } from '../types/postgres/text-growth.ts'
 import { isList } from '../types/value.ts'
 import { writeValue } from '../types/value-codec.ts'
 import { type Catalogue, liveColumns, type TableDefinition } from './definition.ts'
@@ -53,17 +53,13 @@ export function checkUserQuota(before: TableDefinition, after: TableDefinition, 
 function defaultBytes(table: TableDefinition): number {
   const writer = new ByteWriter()
   let padding = 0
-  for (const column of liveColumns(table)) {
-    for (const value of column.default?.values ?? []) {
+  for (const { type, default: stored } of liveColumns(table)) {
+    for (const value of stored?.values ?? []) {
       writeValue(writer, value)
-      padding += paddedLength(column.type) * (isList(value) ? value.length : 1)
+      // CHAR(n) is stored without its padding, but every reader receives it.
+      padding +=
+        paddedLength(type.kind === 'array' ? type.element : type) * (isList(value) ? value.length : 1)
     }
   }
   return writer.finish().length + padding
-}
-
-/** CHAR(n) is stored without its padding, but every reader receives it. */
-function paddedLength(type: SqlType): number {
-  if (type.kind === 'array') return paddedLength(type.element)
-  return type.kind === 'text' && type.variant === 'bpchar' ? (type.modifiers?.[0] ?? 0) : 0
 }

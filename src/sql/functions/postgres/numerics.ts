@@ -21,6 +21,7 @@ import {
 } from '../../types/numeric-arithmetic.ts'
 import { type Decimal, extentOf, type Integer, NUMERIC_DIGITS, type Value } from '../../types/value.ts'
 import { type CompileCall, define, type SqlFunction, strict } from '../function.ts'
+import { greatestDivisor } from '../mathematics.ts'
 
 /** Steps for operands that a DECIMAL could hold, and further steps if an operand or the result is longer. */
 interface Cost {
@@ -85,12 +86,6 @@ function truncated(value: Decimal, digits = 0): Decimal {
 function toWhole(value: Decimal, sign: 1n | -1n): Decimal {
   const unit = powerOfTen(value.scale)
   return wholeNumeric(value.units / unit + ((value.units % unit) * sign > 0n ? sign : 0n))
-}
-
-function greatestDivisor(a: bigint, b: bigint): bigint {
-  let [x, y] = [a, b]
-  while (y !== 0n) [x, y] = [y, x % y]
-  return magnitude(x)
 }
 
 function leastMultiple(a: bigint, b: bigint): bigint {

@@ -14,7 +14,7 @@ export function canGrow(type: SqlType, isNested = false): boolean {
   return paddedLength(type) > 0
 }
 
-function paddedLength(type: SqlType): number {
+export function paddedLength(type: SqlType): number {
   return type.kind === 'text' && type.variant === 'bpchar' ? (type.modifiers?.[0] ?? 0) : 0
 }
 
