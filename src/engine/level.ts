@@ -21,12 +21,14 @@
  *  11  idempotency slots (kv/idempotency.ts); a lock is acquired in one write (code 59); a KV put may omit its item
  *  12  the `postgres` dialect (POSTGRES_LEVEL in sql/environment.ts): its types, functions and definition format;
  *      databases, views, sequences and enums
+ *  13  transactions (TRANSACTIONS_LEVEL in sql/environment.ts): write sets, foreign keys and the lock table
+ *      (codes 61-68)
  */
 
 /** The version of a new cluster, and of a node that reports none. */
 export const FIRST_LEVEL = 1
 /** The highest version that this binary can execute. */
-export const ENGINE_LEVEL = 12
+export const ENGINE_LEVEL = 13
 /** Adds scripts. */
 export const SCRIPTS_LEVEL = 2
 /** Adds the tracking of key creations. */

@@ -61,3 +61,6 @@ export function requestEnvironment(
   const searchPath = namespace === 'default' ? POSTGRES.searchPath : [namespace]
   return { ...POSTGRES, clusterVersion, database, searchPath }
 }
+
+/** The cluster version that adds write sets, foreign keys and the lock table. */
+export const TRANSACTIONS_LEVEL = 13

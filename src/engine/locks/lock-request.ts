@@ -1,0 +1,60 @@
+/**
+ * Lock requests (P13): the names and modes of SQL locks. The first byte of a name is its kind, and every kind has
+ * its own modes.
+ */
+
+import { bigEndian32 } from '../../lib/big-endian.ts'
+import { type ByteString, toByteString } from '../../lib/bytes.ts'
+
+/** Indexes into this list are stored, so its order must never change. */
+export const LOCK_MODES = ['key share', 'share', 'no key update', 'update', 'shared', 'exclusive'] as const
+export type LockMode = (typeof LOCK_MODES)[number]
+export type ObjectLockMode = Extract<LockMode, 'shared' | 'exclusive'>
+export type RowLockMode = Exclude<LockMode, ObjectLockMode>
+
+export interface LockRequest {
+  readonly name: ByteString
+  readonly mode: LockMode
+}
+
+/** Is told every lock that a change needs. It never throws: its owner acts on the requests after the change has run. */
+export interface LockCheck {
+  /** False if no request could matter, so that callers need not build names. */
+  readonly isChecking: boolean
+  require(request: LockRequest): void
+}
+
+export const LOCK_KINDS = { row: 'r', object: 'o', name: 'n', advisory: 'a' } as const
+
+/** `storageKey` is that of a row or of a unique index entry. */
+export function rowLock(storageKey: ByteString, mode: RowLockMode): LockRequest {
+  return { name: LOCK_KINDS.row + storageKey, mode }
+}
+
+/** On a table or another schema object. */
+export function objectLock(oid: number, mode: ObjectLockMode): LockRequest {
+  return { name: LOCK_KINDS.object + bigEndian32(oid), mode }
+}
+
+/** On a name that CREATE or RENAME is about to take. `namespace` is '' for a namespace or a database. */
+export function nameLock(namespace: string, name: string): LockRequest {
+  return { name: LOCK_KINDS.name + toByteString(Buffer.from(`${namespace}\0${name}`)), mode: 'exclusive' }
+}
+
+const CONFLICTS: Readonly<Record<LockMode, readonly LockMode[]>> = {
+  'key share': ['update'],
+  share: ['no key update', 'update'],
+  'no key update': ['share', 'no key update', 'update'],
+  update: ['key share', 'share', 'no key update', 'update'],
+  shared: ['exclusive'],
+  exclusive: ['shared', 'exclusive'],
+}
+
+export function modesConflict(a: LockMode, b: LockMode): boolean {
+  return CONFLICTS[a].includes(b)
+}
+
+/** Whether a grant in `held` makes one in `wanted`, on the same name, unnecessary. */
+export function modeCovers(held: LockMode, wanted: LockMode): boolean {
+  return LOCK_MODES.indexOf(held) >= LOCK_MODES.indexOf(wanted)
+}
