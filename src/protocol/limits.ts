@@ -161,6 +161,16 @@ export const limits = {
   sqlKeyBytes: 4 * KiB,
   /** Characters in the names and values of the settings of one SQL session. */
   sqlSettingsLength: 64 * KiB,
+  /** Transactions that the PostgreSQL connections of a node have open. One account with the role `user` gets a tenth. */
+  sqlOpenTransactions: 5_000,
+  /** Savepoints of one transaction that have not been released. */
+  sqlSavepoints: 10_000,
+  /** Channels that one connection listens on. */
+  sqlChannels: 1_000,
+  /** The notifications of one transaction, with 32 bytes for each in addition to its channel and payload. */
+  sqlNotifyBytes: 1 * MiB,
+  /** Notifications that wait for one connection. Those of a whole node may take four times as much. */
+  sqlNotifyQueueBytes: 8 * MiB,
   /** Memory for the prepared statements of one PostgreSQL connection. */
   sqlPreparedBytes: 16 * MiB,
   /** Memory for the named prepared statements of all connections of one node. */

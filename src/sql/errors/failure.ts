@@ -6,6 +6,7 @@
 import { assert, must } from '../../lib/assert.ts'
 import { accountErrors } from './account-errors.ts'
 import { catalogErrors } from './catalog-errors.ts'
+import { connectionErrors } from './connection-errors.ts'
 import { containerErrors } from './container-errors.ts'
 import type { ErrorFields, SqlErrorSpec } from './error-spec.ts'
 import { expressionErrors } from './expression-errors.ts'
@@ -37,6 +38,7 @@ const forms = {
   ...accountErrors,
   ...sessionErrors,
   ...wireErrors,
+  ...connectionErrors,
   ...objectErrors,
   ...tableErrors,
   ...scalarErrors,
