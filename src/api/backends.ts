@@ -1,10 +1,34 @@
-/** Backends: the PostgreSQL connections of the cluster, as targets of cancellation through any node (P24). */
+/** Backends: the PostgreSQL connections of the cluster, which any node can list, cancel and terminate (P24). */
 import type { Principal } from './execute.ts'
 
 export type BackendSignal = 'cancel' | 'terminate'
 
+/** What a connection is doing, for pg_stat_activity. Times are those of its node's wall clock, in ms. */
+export interface BackendActivity {
+  readonly database: string
+  readonly application: string
+  /** The client's address and port. */
+  readonly peer: string
+  readonly state: 'active' | 'idle' | 'idle in transaction' | 'idle in transaction (aborted)'
+  /** The running statement, or else the last one. */
+  readonly query: string
+  readonly connectedMs: number
+  readonly transactionMs: number | null
+  readonly queryMs: number | null
+  readonly stateMs: number
+}
+
+export interface ListedBackend extends BackendActivity {
+  readonly processId: number
+  readonly user: string
+  /** The name of the node that it is connected to. */
+  readonly node: string
+}
+
 export interface Backend {
   readonly principal: Principal
+  /** Null until its session is open. */
+  activity(): BackendActivity | null
   signal(action: BackendSignal): void
 }
 
@@ -24,4 +48,6 @@ export interface Backends {
    * forwarded to another node, which then checks it.
    */
   signal(processId: number, action: BackendSignal, by: Principal): 'sent' | 'missing' | 'denied'
+  /** Lists the connections that `by` may signal, on all nodes that answer within a second. */
+  list(by: Principal, done: (backends: readonly ListedBackend[]) => void): void
 }

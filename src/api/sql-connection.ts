@@ -27,6 +27,10 @@ export interface SqlConnectionOptions {
   readonly processId: number
   /** For pg_cancel_backend() and pg_terminate_backend(). Returns false if there is no such connection. May throw. */
   readonly signal: (processId: number, action: 'cancel' | 'terminate') => boolean
+  /** Closes the connection with a FATAL error, also while it is idle. `reason` follows "terminating connection". */
+  readonly terminate: (reason: string) => void
+  /** The statement in progress has begun to wait for a lock, and may do so for as long as another client likes. */
+  readonly onLockWait: () => void
 }
 
 export interface PreparedStatement {
@@ -78,6 +82,7 @@ export interface SqlConnection {
   readonly status: 'idle' | 'failed'
   /** For reading and printing values. Any statement may change it. */
   readonly timeZone: string
+  readonly applicationName: string
   /** The settings to send as ParameterStatus: all of them at first, then those that have changed. */
   takeChangedSettings(): readonly (readonly [name: string, value: string])[]
 

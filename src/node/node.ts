@@ -127,8 +127,9 @@ export class Node implements Executor {
       clock,
       random: seams.random,
       self: resources.self.peerId,
+      nodeName: resources.self.name,
       peers: () => this.#transport.peers().map(({ info }) => info.peerId),
-      send: (to, chunks) => this.#transport.send(to, 'control', FrameType.backends, DEFAULT_GROUP, chunks),
+      send: (to, lane, chunks) => this.#transport.send(to, lane, FrameType.backends, DEFAULT_GROUP, chunks),
     })
     this.backups = new BackupSources({
       clock,

@@ -1,25 +1,27 @@
 /**
- * The registry of this node's PostgreSQL connections, which also forwards cancellations to the other nodes (P24). The
- * upper bits of a process id come from its node's peer id, so any node knows where to send a request. Nodes may share
- * those bits, and then each of them gets it.
+ * The registry of this node's PostgreSQL connections, which also reaches those of the other nodes (P24). The upper bits
+ * of a process id come from its node's peer id, so any node knows where to send a request. Nodes may share those bits,
+ * and then each of them gets it.
  */
-import type { Backend, BackendKey, BackendSignal, Backends } from '../api/backends.ts'
+import type { Backend, BackendKey, BackendSignal, Backends, ListedBackend } from '../api/backends.ts'
 import type { Principal } from '../api/execute.ts'
 import { isAtLeast, ownerOf } from '../engine/accounts/account.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Random } from '../lib/random.ts'
 import type { PeerId } from '../protocol/members.ts'
 import { decodeJsonFrame, encodeJsonFrame } from '../transport/json-frame.ts'
+import type { Lane } from '../transport/types.ts'
 
 /** A process id is a positive 32-bit integer: 10 bits for the node and 21 for the connection. */
 const NODE_TAGS = 2 ** 10 - 1
 const CONNECTION_BITS = 21
-/** How long a CancelRequest waits for the other node. */
+/** How long a request waits for the other nodes. */
 const DELIVERY_MS = 1_000
 
 type BackendMessage =
   | ({ readonly kind: 'cancel'; readonly id: number } & BackendKey)
-  | { readonly kind: 'delivered'; readonly id: number }
+  | { readonly kind: 'list'; readonly id: number; readonly owner: string | null }
+  | { readonly kind: 'delivered'; readonly id: number; readonly backends?: readonly ListedBackend[] }
   | SignalMessage
 
 interface SignalMessage {
@@ -34,17 +36,18 @@ export interface BackendRegistryOptions {
   readonly clock: Clock
   readonly random: Random
   readonly self: PeerId
+  readonly nodeName: string
   /** The other nodes that are connected. */
   readonly peers: () => readonly PeerId[]
   /** Returns false if the frame cannot be sent. */
-  readonly send: (to: PeerId, chunks: readonly Buffer[]) => boolean
+  readonly send: (to: PeerId, lane: Lane, chunks: readonly Buffer[]) => boolean
 }
 
 export class BackendRegistry implements Backends {
   readonly #options: BackendRegistryOptions
   readonly #backends = new Map<number, { readonly backend: Backend; readonly secret: number }>()
   /** By request id: called for each node that confirms. */
-  readonly #waiting = new Map<number, () => void>()
+  readonly #waiting = new Map<number, (backends: readonly ListedBackend[]) => void>()
   #lastId = 0
 
   constructor(options: BackendRegistryOptions) {
@@ -71,35 +74,70 @@ export class BackendRegistry implements Backends {
   cancel(key: BackendKey, done: () => void): void {
     if (this.#cancelHere(key)) return done()
     const id = ++this.#lastId
-    let left = this.#forward({ kind: 'cancel', id, ...key })
-    if (left === 0) return done()
-    const end = (): void => {
-      timer.cancel()
-      this.#waiting.delete(id)
-      done()
-    }
-    const timer = this.#options.clock.setTimer(DELIVERY_MS, end)
-    this.#waiting.set(id, () => {
-      if (--left === 0) end()
-    })
+    this.#collect(id, this.#forward({ kind: 'cancel', id, ...key }), done)
   }
 
   signal(processId: number, action: BackendSignal, by: Principal): 'sent' | 'missing' | 'denied' {
-    const account = by.account?.now
-    if (account === null) return 'denied'
-    const owner = account === undefined || isAtLeast(account.role, 'dba') ? null : ownerOf(account)
+    const owner = reachOf(by)
+    if (owner === undefined) return 'denied'
     const message = { kind: 'signal', processId, action, owner } as const
     const outcome = this.#signalHere(message)
     return outcome === 'missing' && this.#forward(message) > 0 ? 'sent' : outcome
   }
 
+  list(by: Principal, done: (backends: readonly ListedBackend[]) => void): void {
+    const owner = reachOf(by)
+    if (owner === undefined) return done([])
+    const id = ++this.#lastId
+    const asked = this.#options.peers().filter((peer) => this.#send(peer, { kind: 'list', id, owner }))
+    this.#collect(id, asked.length, (others) => done([...this.#listHere(owner), ...others]))
+  }
+
   receive(from: PeerId, payload: Buffer): void {
     const message = decodeJsonFrame<BackendMessage>(payload)?.header
-    if (message?.kind === 'signal') this.#signalHere(message)
-    if (message?.kind === 'delivered') this.#waiting.get(message.id)?.()
-    if (message?.kind !== 'cancel') return
-    this.#cancelHere(message)
-    this.#send(from, { kind: 'delivered', id: message.id })
+    switch (message?.kind) {
+      case 'signal':
+        this.#signalHere(message)
+        break
+      case 'delivered':
+        this.#waiting.get(message.id)?.(message.backends ?? [])
+        break
+      case 'cancel':
+        this.#cancelHere(message)
+        this.#send(from, { kind: 'delivered', id: message.id })
+        break
+      case 'list':
+        // A long list must not delay heartbeats.
+        this.#send(
+          from,
+          { kind: 'delivered', id: message.id, backends: this.#listHere(message.owner) },
+          'bulk',
+        )
+    }
+  }
+
+  /** Waits until `count` nodes have answered a request, or its time is up. */
+  #collect(id: number, count: number, done: (backends: readonly ListedBackend[]) => void): void {
+    if (count === 0) return done([])
+    const answers: (readonly ListedBackend[])[] = []
+    const end = (): void => {
+      timer.cancel()
+      this.#waiting.delete(id)
+      done(answers.flat())
+    }
+    const timer = this.#options.clock.setTimer(DELIVERY_MS, end)
+    this.#waiting.set(id, (backends) => {
+      if (answers.push(backends) === count) end()
+    })
+  }
+
+  #listHere(owner: string | null): ListedBackend[] {
+    const node = this.#options.nodeName
+    return [...this.#backends].flatMap(([processId, { backend }]) => {
+      const activity = belongsTo(backend, owner) ? backend.activity() : null
+      const user = backend.principal.account?.name ?? 'root'
+      return activity === null ? [] : [{ ...activity, processId, user, node }]
+    })
   }
 
   #cancelHere({ processId, secret }: BackendKey): boolean {
@@ -112,8 +150,7 @@ export class BackendRegistry implements Backends {
   #signalHere({ processId, action, owner }: SignalMessage): 'sent' | 'missing' | 'denied' {
     const backend = this.#backends.get(processId)?.backend
     if (backend === undefined) return 'missing'
-    const account = backend.principal.account?.now ?? null
-    if (owner !== null && (account === null || ownerOf(account) !== owner)) return 'denied'
+    if (!belongsTo(backend, owner)) return 'denied'
     // The statement that sends the signal may be its target, and must not be ended from within itself.
     this.#options.clock.defer(() => backend.signal(action))
     return 'sent'
@@ -125,9 +162,21 @@ export class BackendRegistry implements Backends {
     return this.#options.peers().filter((peer) => tagOf(peer) === tag && this.#send(peer, message)).length
   }
 
-  #send(to: PeerId, message: BackendMessage): boolean {
-    return this.#options.send(to, encodeJsonFrame(message))
+  #send(to: PeerId, message: BackendMessage, lane: Lane = 'control'): boolean {
+    return this.#options.send(to, lane, encodeJsonFrame(message))
   }
+}
+
+/** The owner whose connections a principal may see and signal: null for all, and undefined for none. */
+function reachOf(principal: Principal): string | null | undefined {
+  const account = principal.account?.now
+  if (account === null) return undefined
+  return account === undefined || isAtLeast(account.role, 'dba') ? null : ownerOf(account)
+}
+
+function belongsTo({ principal }: Backend, owner: string | null): boolean {
+  const account = principal.account?.now ?? null
+  return owner === null || (account !== null && ownerOf(account) === owner)
 }
 
 /** Never 0, so that no process id is. */

@@ -3,7 +3,7 @@
  * and the memory budgets (R20), and ends the session. The replies to everything that arrived together share one write.
  */
 import type { Socket } from 'node:net'
-import type { Backend, BackendKey, BackendSignal } from '../../api/backends.ts'
+import type { Backend, BackendActivity, BackendKey, BackendSignal } from '../../api/backends.ts'
 import type { Principal, Session } from '../../api/execute.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
@@ -19,6 +19,7 @@ import { readShared } from '../connection/shared-reads.ts'
 import type { FrontendContext } from '../context.ts'
 import type { BudgetHolder } from '../gate/byte-budget.ts'
 import { watchIdentity } from '../security/identity.ts'
+import { ActivityTracker } from './activity.ts'
 import { ClientMessage, type MessageReader, protocolViolation } from './message-reader.ts'
 import { type MessageWriter, ServerMessage } from './message-writer.ts'
 import { ConnectionOutput } from './output.ts'
@@ -51,6 +52,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   readonly #socket: Socket
   readonly #session: Session
   readonly #key: BackendKey
+  readonly #activity: ActivityTracker
   readonly #input: MessageReader
   readonly #output: ConnectionOutput
   readonly #backpressure: Backpressure
@@ -68,6 +70,8 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   #isYielding = false
   /** The size of the statement that counts as in flight, or -1. */
   #inFlightBytes = -1
+  /** The size of the statement that is no longer in flight because it has waited for a lock. */
+  #waitingBytes = 0
   /** When the running statement was received, or -1. */
   #startedAtMs = -1
   #isWrite = false
@@ -84,6 +88,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.local = localOf(socket)
     this.connectedAtMs = frontend.clock.monotonicMs()
     this.lastActiveMs = this.connectedAtMs
+    this.#activity = new ActivityTracker(frontend.clock, login.database, this.peer)
     this.#session = frontend.executor.openSession()
     this.#key = frontend.executor.backends.add(this)
     this.#output = new ConnectionOutput(frontend, socket, () => this.destroy())
@@ -134,6 +139,8 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
         if (outcome === 'denied') throw new SqlFailure('SIGNAL_DENIED')
         return outcome === 'sent'
       },
+      terminate: (reason: string) => this.#terminate(reason),
+      onLockWait: () => this.#onLockWait(),
     }
     this.#backpressure.stop()
     this.#socket.resume()
@@ -150,6 +157,10 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   finish(): void {
     this.#backpressure.end()
     this.#schedule()
+  }
+
+  activity(): BackendActivity | null {
+    return this.#sql && this.#activity.describe(this.#sql)
   }
 
   signal(action: BackendSignal): void {
@@ -187,6 +198,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.lastCommand = isWrite === null ? 'query' : 'execute'
     this.#isWrite = isWrite ?? !gate.isReadOnlySql(text)
     this.#startedAtMs = this.lastActiveMs
+    this.#activity.begin(text, this.#startedAtMs, this.#sql?.status === 'idle')
     // A read sends the cluster nothing of its size, and may run for long.
     this.#inFlightBytes = this.#isWrite ? bytes : 0
     gate.inFlight.add(this.#inFlightBytes)
@@ -216,7 +228,10 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   idle(): void {
     if (this.#startedAtMs >= 0) {
       const { commands, clock } = this.#frontend
-      const seconds = (clock.monotonicMs() - this.#startedAtMs) / 1000
+      const nowMs = clock.monotonicMs()
+      const seconds = (nowMs - this.#startedAtMs) / 1000
+      this.#activity.end(nowMs)
+      this.#waitingBytes = 0
       commands.durations.of(this.#isWrite ? 'write' : 'read').record(seconds)
       this.#startedAtMs = -1
       this.#leaveFlight()
@@ -344,13 +359,21 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   }
 
   #chargeFor(added: number): number {
-    const bytes = this.#input.pendingBytes + (this.#protocol?.heldBytes ?? 0) + added
+    const bytes = this.#input.pendingBytes + (this.#protocol?.heldBytes ?? 0) + this.#waitingBytes + added
     return bytes > FREE_BYTES ? bytes : 0
   }
 
   #leaveFlight(): void {
     if (this.#inFlightBytes >= 0) this.#frontend.gate.inFlight.remove(this.#inFlightBytes)
     this.#inFlightBytes = -1
+  }
+
+  /** Waiting statements must not use up the in-flight limit, or the COMMIT that they wait for would never be read. */
+  #onLockWait(): void {
+    if (this.#inFlightBytes < 0) return
+    this.#waitingBytes = this.#inFlightBytes
+    this.#leaveFlight()
+    this.#charge()
   }
 
   #inputEnded(): void {

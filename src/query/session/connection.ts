@@ -77,6 +77,10 @@ export class ConnectionSession implements SqlConnection {
     return this.#state.session.timeZone
   }
 
+  get applicationName(): string {
+    return this.#state.session.setting('application_name') ?? ''
+  }
+
   get hasUnresolvedWrite(): boolean {
     return this.#state.runs.some((run) => run.hasUnresolvedWrite)
   }

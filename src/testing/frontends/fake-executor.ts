@@ -75,6 +75,7 @@ export class FakeExecutor implements Executor {
     clock: realClock,
     random: new SeededRandom(2),
     self: 1,
+    nodeName: 'n1',
     peers: () => [],
     send: () => false,
   })

@@ -67,7 +67,15 @@ export class RecordedOutput implements RunOutput {
 
 export function connectionOptions(session: Session, principal: Principal): SqlConnectionOptions {
   const client = { address: '', isRootOpen: false, isSecure: false, processId: 1, signal: () => false }
-  return { session, principal, database: DEFAULT_DATABASE, settings: new Map(), ...client }
+  return {
+    session,
+    principal,
+    database: DEFAULT_DATABASE,
+    settings: new Map(),
+    ...client,
+    terminate() {},
+    onLockWait() {},
+  }
 }
 
 export class LocalSession {

@@ -1,0 +1,67 @@
+/** ActivityTracker: the last statement of a connection and its times, for pg_stat_activity. */
+
+import type { BackendActivity } from '../../api/backends.ts'
+import type { SqlConnection } from '../../api/sql-connection.ts'
+import type { Clock } from '../../lib/clock.ts'
+import { redactSql } from '../security/redaction.ts'
+
+/** PostgreSQL's default of track_activity_query_size. */
+const QUERY_LENGTH = 1_024
+/** Statements on users and storages, whose literals must not be shown. */
+const SECRETS = /password|credential|secret/i
+
+export class ActivityTracker {
+  readonly #database: string
+  readonly #peer: string
+  /** Converts monotonic times, which the connection has at hand, to wall times. */
+  readonly #wallOffsetMs: number
+  readonly #connectedMs: number
+  #transactionMs = 0
+  #queryMs: number | null = null
+  #stateMs: number
+  #query = ''
+  #isActive = false
+
+  constructor(clock: Clock, database: string, peer: string) {
+    this.#database = database
+    this.#peer = peer
+    this.#connectedMs = clock.monotonicMs()
+    this.#stateMs = this.#connectedMs
+    this.#wallOffsetMs = clock.wallMs() - this.#connectedMs
+  }
+
+  begin(text: string, nowMs: number, beginsTransaction: boolean): void {
+    // A slice alone would keep the whole text in memory.
+    this.#query = text.length <= QUERY_LENGTH ? text : Buffer.from(text.slice(0, QUERY_LENGTH)).toString()
+    this.#isActive = true
+    this.#queryMs = nowMs
+    this.#stateMs = nowMs
+    if (beginsTransaction) this.#transactionMs = nowMs
+  }
+
+  end(nowMs: number): void {
+    this.#isActive = false
+    this.#stateMs = nowMs
+  }
+
+  describe({ status, applicationName }: SqlConnection): BackendActivity {
+    const wall = (monotonicMs: number): number => monotonicMs + this.#wallOffsetMs
+    const state = this.#isActive ? 'active' : idleState(status)
+    return {
+      database: this.#database,
+      application: applicationName.slice(0, 63),
+      peer: this.#peer,
+      state,
+      query: SECRETS.test(this.#query) ? redactSql(this.#query) : this.#query,
+      connectedMs: wall(this.#connectedMs),
+      transactionMs: state === 'active' || state === 'idle in transaction' ? wall(this.#transactionMs) : null,
+      queryMs: this.#queryMs === null ? null : wall(this.#queryMs),
+      stateMs: wall(this.#stateMs),
+    }
+  }
+}
+
+function idleState(status: SqlConnection['status']): BackendActivity['state'] {
+  if (status === 'idle') return 'idle'
+  return status === 'failed' ? 'idle in transaction (aborted)' : 'idle in transaction'
+}
