@@ -204,11 +204,17 @@ export class Tables {
     return first
   }
 
+  /** Reserves `count` consecutive OIDs, and returns the first. */
+  takeOids(count: number): number {
+    this.#schema = this.#schema.withReservedOids(count)
+    return this.#schema.nextOid - count
+  }
+
   /** Replaces definitions. Returns the ids that no table has any more, or why nothing has changed (Q5). */
   change(
     change: SchemaChange,
     nowMs: number,
-    takeId: () => number,
+    takeId: (after: TableDefinition) => number,
     takesSeq = false,
   ): readonly number[] | SchemaRefusal {
     const rowsOf = (id: number): number => this.rowsOf(id)
@@ -225,8 +231,9 @@ export class Tables {
       this.#seqOrigin = { ms: nowMs, seq: this.#lastSeq }
     }
     this.#schema = changed.schema
-    this.#created = changed.made
-    this.#dropped = changed.left
+    for (const id of changed.made) this.#counters.set(id, { rows: 0, changes: 0 })
+    this.#created = [...this.#created, ...changed.made]
+    this.#dropped = [...this.#dropped, ...changed.left]
     return changed.left
   }
 
@@ -250,6 +257,7 @@ export class Tables {
     this.#lastId = this.#committedId
     this.#seqOrigin = this.#committedSeqOrigin
     this.#schema = this.#committedSchema
+    for (const id of this.#created) this.#counters.delete(id)
     this.#created = []
     this.#dropped = []
     this.sequences.rollBack()
@@ -318,7 +326,6 @@ export class Tables {
     if (this.#schema.objectEpoch !== this.#committedSchema.objectEpoch) this.sequences.keepOnly(this.#schema)
     this.#committedSchema = this.#schema
     for (const id of this.#dropped) this.#counters.delete(id)
-    for (const id of this.#created) this.#counters.set(id, { rows: 0, changes: 0 })
     this.#dropped = []
     this.#created = []
   }

@@ -200,7 +200,8 @@ INSERT INTO zeros VALUES ('-0');
 -- Stored expressions keep the types that they were created with.
 CREATE TABLE widened (a int CHECK (a * 2 > 0), b int CHECK (b > 0), v varchar(3), w varchar(3) GENERATED ALWAYS AS (v) STORED);
 ALTER TABLE widened ALTER a TYPE bigint;
---> refused
+INSERT INTO widened VALUES (2000000000, 1);
+--> INSERT 0 1
 ALTER TABLE widened ALTER b TYPE bigint;
 ALTER TABLE widened ALTER v TYPE varchar(9);
 --> error 0A000

@@ -6,7 +6,6 @@ import { clusterError } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
-import { limits } from '../../protocol/limits.ts'
 import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
 import { integerReply, isErrorReply } from '../../protocol/reply.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
@@ -19,9 +18,9 @@ import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import { findTable } from '../../sql/schema/find-table.ts'
 import {
   encodeSchemaChange,
+  limitFailure,
   SCHEMA_LIMITS,
   type SchemaChange,
-  type SchemaLimit,
   type TableReplacement,
 } from '../../sql/schema/schema-change.ts'
 import { DdlSideEffects } from '../../sql/schema/side-effects.ts'
@@ -50,12 +49,6 @@ export type SchemaRunner<K extends StatementKind> = (
 const ZERO = 0x30
 const BULK = 0x24
 const ARRAY = 0x2a
-const LIMIT_NAMES: Readonly<Record<SchemaLimit, string>> = {
-  sqlNamespaces: 'namespaces in the cluster',
-  sqlTables: 'tables in the cluster',
-  sqlSchemaBytes: 'bytes in schema definitions',
-  sqlObjects: 'databases, views, sequences and types in the cluster',
-}
 
 /** Binds runners to a host, for the dispatch table. */
 export function bindRunners(
@@ -100,7 +93,7 @@ export function changeSchema(
     }
     const limit = SCHEMA_LIMITS[(reply[1] as number) - ZERO - 2]
     if (limit === undefined) done({ kind: 'again' })
-    else done(failed(new SqlFailure('SCHEMA_LIMIT', [LIMIT_NAMES[limit], `${limits[limit]}`, limit])))
+    else done(failed(limitFailure(limit)))
   })
 }
 
@@ -199,7 +192,7 @@ export function ddlContext(host: QueryHost, call: StatementCall, hasRows: boolea
   const context = new GatewayContext(host, call)
   const inputs = inputsOf(parsed.literals, parameters, undefined, environment, catalogue)
   const { sequences } = host.group.state.tables
-  const effects = new DdlSideEffects(catalogue, hasRows)
+  const effects = new DdlSideEffects(catalogue, hasRows, false)
   return {
     catalogue,
     inputs,

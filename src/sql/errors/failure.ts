@@ -11,6 +11,7 @@ import { containerErrors } from './container-errors.ts'
 import type { ErrorFields, SqlErrorSpec } from './error-spec.ts'
 import { expressionErrors } from './expression-errors.ts'
 import { jobErrors } from './job-errors.ts'
+import { migrationErrors } from './migration-errors.ts'
 import { objectErrors } from './object-errors.ts'
 import { queryErrors } from './query-errors.ts'
 import { relationErrors } from './relation-errors.ts'
@@ -40,6 +41,7 @@ const forms = {
   ...wireErrors,
   ...connectionErrors,
   ...objectErrors,
+  ...migrationErrors,
   ...tableErrors,
   ...scalarErrors,
   ...catalogErrors,

@@ -78,9 +78,12 @@ export function alteredTable(
     altered = step.table
     said.set(change, step.said)
   }
-  if (ddl.hasRows) altered = withNotNullChecks(table, altered, ddl)
+  if (ddl.hasRows && !ddl.effects.isRewritten) altered = withNotNullChecks(table, altered, ddl)
   const isChanged =
-    altered.name !== table.name || !isSameTable(table, altered) || ddl.effects.objects.length > 0
+    altered.name !== table.name ||
+    !isSameTable(table, altered) ||
+    ddl.effects.objects.length > 0 ||
+    (ddl.hasRows && ddl.effects.isRewritten)
   return { table: isChanged ? altered : table, said: changes.map((it) => said.get(it)).join(', '), isChanged }
 }
 
@@ -152,8 +155,12 @@ function addColumn(
     throw new SqlFailure('NOT_NULL_WITHOUT_DEFAULT', [made.name], at)
   }
   // As in PostgreSQL, a default that does not fit is refused even if no row needs it yet.
-  const isEvaluated = made.default !== null && (ddl.hasRows || !isVolatile(made.default.expression))
-  const value = isEvaluated ? valueForExistingRows(made.default, ddl, at) : null
+  const isConstant = made.default !== null && !isVolatile(made.default.expression)
+  const value = isConstant ? valueForExistingRows(made.default, ddl) : null
+  if (ddl.hasRows && !isConstant && (made.default !== null || column.isGenerated)) {
+    ddl.effects.rewrite('adding a column whose DEFAULT differs from row to row', at)
+    ddl.effects.newValues.set(made.id, null)
+  }
   checkTextLength(value, made)
   const initial = ddl.hasRows ? value : null
   let altered = withGeneration({ ...table, columns: [...table.columns, { ...made, initial }] }, column, ddl)

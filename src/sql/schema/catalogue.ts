@@ -46,7 +46,14 @@ export interface SchemaApplyContext {
   readonly alterSeq: number | null
   readonly rowsOf: (id: number) => number
   readonly expiredSeqOf: (table: TableDefinition) => number
-  readonly takeId: () => number
+  readonly takeId: (after: TableDefinition) => number
+}
+
+/** What a change stores for each definition that it carries. */
+interface Completion {
+  readonly namespace: (after: NamespaceDefinition, old: NamespaceDefinition | null) => NamespaceDefinition
+  readonly table: (replacement: TableReplacement, old: TableDefinition | null) => TableDefinition | null
+  readonly nextOid: () => number
 }
 
 export interface ChangedSchema {
@@ -253,17 +260,54 @@ export class Schema implements Catalogue, SavedObjects {
   /** Returns the schema after `change`, or the reason why the change is refused (Q5). */
   changed(change: SchemaChange, context: SchemaApplyContext): ChangedSchema | SchemaRefusal {
     if (!this.#isAsPlanned(change, context)) return 'again'
+    const take = this.#nextOid === 0 ? null : oidsFrom(firstFreeOid(change, this.#nextOid))
+    const changed = this.#replaced(change, {
+      namespace: (after, old) => ({
+        ...after,
+        createdMs: old?.createdMs ?? context.nowMs,
+        ...(take && { oid: after.oid ?? old?.oid ?? take(1) }),
+      }),
+      table: (replacement, old) => {
+        const final = finalDefinition(replacement, old, context)
+        return final && take ? withOids(final, old, take) : final
+      },
+      nextOid: () => take?.(0) ?? 0,
+    })
+    // A pending change must always be able to end. Both of its definitions were counted when it began.
+    const endsPending = change.tables.some(({ id }) => this.tableById(id)?.pending !== undefined)
+    return typeof changed === 'string' || endsPending ? changed : (changed.schema.excess(this) ?? changed)
+  }
+
+  /**
+   * P21: the schema with the uncommitted definitions of a transaction, which are complete and are stored as they are.
+   * Null if they do not fit this schema.
+   */
+  overlaid(change: SchemaChange, nextOid: number): Schema | null {
+    if (!this.#isAsPlanned(change, { rowsOf: () => 0 })) return null
+    const changed = this.#replaced(change, {
+      namespace: (after) => after,
+      table: ({ after }) => after,
+      nextOid: () => nextOid,
+    })
+    return typeof changed === 'string' ? null : changed.schema
+  }
+
+  /** Sets `count` OIDs aside. A change that was planned before may have counted on them, and is planned again. */
+  withReservedOids(count: number): Schema {
+    const next = new Schema(this.epoch + 1, this)
+    next.#objectEpoch = next.epoch
+    next.#nextOid += count
+    return next
+  }
+
+  #replaced(change: SchemaChange, complete: Completion): ChangedSchema | SchemaRefusal {
     const { namespaces, tables, objects = [] } = change
     const next = new Schema(this.epoch + 1, this)
     if (!objects.every(({ after }) => this.#isIndependent(after))) next.#objectEpoch = next.epoch
-    const take = this.#nextOid === 0 ? null : oidsFrom(firstFreeOid(change, this.#nextOid))
     for (const { name, before, after } of namespaces) {
       const old = next.#namespaces.clashWith(after ?? { name, dialect: 'postgres' })
       if ((old?.definition.revision ?? 0) !== before) return 'again'
-      if (after === null) continue
-      const createdMs = old?.definition.createdMs ?? context.nowMs
-      const numbered = take && { oid: after.oid ?? old?.definition.oid ?? take(1) }
-      next.#putNamespace({ ...after, createdMs, ...numbered }, old)
+      if (after !== null) next.#putNamespace(complete.namespace(after, old?.definition ?? null), old)
     }
     // All old names are given up first, so that one change can pass a name on.
     for (const old of tables.flatMap(({ id }) => this.tableById(id) ?? [])) next.#forgetTable(old)
@@ -272,9 +316,8 @@ export class Schema implements Catalogue, SavedObjects {
     const made: number[] = []
     for (const replacement of tables) {
       const old = this.versionsOf(replacement.id)
-      const final = finalDefinition(replacement, old.at(-1) ?? null, context)
-      const table = final && take ? withOids(final, old.at(-1) ?? null, take) : final
-      if (take !== null && take(0) > LAST_OID) return 'sqlObjects'
+      const table = complete.table(replacement, old.at(-1) ?? null)
+      if (complete.nextOid() > LAST_OID) return 'sqlObjects'
       next.#versions.delete(replacement.id)
       next.#bytes -= bytesOf(old)
       if (replacement.id !== 0 && table?.id !== replacement.id) left.push(replacement.id)
@@ -286,14 +329,14 @@ export class Schema implements Catalogue, SavedObjects {
     for (const { after } of objects) if (after !== null && !next.#addObject(after)) return 'again'
     for (const { name, after } of namespaces)
       if (after === null && !next.#removeNamespace(name)) return 'again'
-    next.#nextOid = take?.(0) ?? 0
-    if (next.#nextOid > LAST_OID) return 'sqlObjects'
-    // A pending change must always be able to end. Both of its definitions were counted when it began.
-    const endsPending = tables.some(({ id }) => this.tableById(id)?.pending !== undefined)
-    return (endsPending ? null : next.#excess(this)) ?? { schema: next, left, made }
+    next.#nextOid = complete.nextOid()
+    return next.#nextOid > LAST_OID ? 'sqlObjects' : { schema: next, left, made }
   }
 
-  #isAsPlanned({ tables, objects = [], epoch }: SchemaChange, { rowsOf }: SchemaApplyContext): boolean {
+  #isAsPlanned(
+    { tables, objects = [], epoch }: SchemaChange,
+    { rowsOf }: Pick<SchemaApplyContext, 'rowsOf'>,
+  ): boolean {
     if (epoch !== undefined && epoch < (objects.length > 0 ? this.epoch : this.#objectEpoch)) return false
     return tables.every(
       ({ id, before, isEmpty }) =>
@@ -385,7 +428,7 @@ export class Schema implements Catalogue, SavedObjects {
   }
 
   /** The first limit that this schema exceeds while also having grown since `before`. */
-  #excess(before: Schema): SchemaRefusal | null {
+  excess(before: Schema): SchemaLimit | null {
     const sizes = (schema: Schema): Readonly<Record<SchemaLimit, number>> => ({
       sqlNamespaces: schema.#namespaceCount,
       sqlTables: schema.tableCount,
@@ -434,7 +477,7 @@ function finalDefinition(
   const isNew = old === null || isEmptied
   return {
     ...after,
-    id: isNew ? takeId() : id,
+    id: isNew ? takeId(after) : id,
     floorSeq: isNew ? lastSeq : alterSeq !== null && !looksSame(old, after) ? alterSeq : old.floorSeq,
     expiredSeq: isNew ? 0 : expiredSeqOf(old),
     createdMs: old?.createdMs ?? nowMs,

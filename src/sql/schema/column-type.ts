@@ -1,16 +1,18 @@
-/** ALTER COLUMN … TYPE by PostgreSQL's rules. Rows are never converted, so a table with rows allows only widening. */
+/** ALTER COLUMN … TYPE by PostgreSQL's rules. Anything but widening rewrites the table (P22). */
 
+import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { bind } from '../expression/bind.ts'
-import { isSameType } from '../expression/coerce.ts'
+import { coerce, isSameType } from '../expression/coerce.ts'
 import { columnsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
-import { tableScope } from '../expression/scope.ts'
+import { inputsOf } from '../expression/inputs.ts'
 import { isIntegerType } from '../functions/function.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
-import { functionOf } from '../functions/function-table.ts'
-import type { TableChange } from '../parser/syntax.ts'
+import { parse } from '../parser/parse.ts'
+import type { ExpressionSyntax } from '../parser/query-syntax.ts'
+import type { ParsedStatement, TableChange } from '../parser/syntax.ts'
 import { storedScale } from '../rows/layout.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, isPostgresOnly } from '../types/postgres/cast-rules.ts'
@@ -18,9 +20,11 @@ import type { SqlType } from '../types/sql-type.ts'
 import { isWidening } from '../types/widening.ts'
 import { checkOrdered, withColumn } from './columns.ts'
 import type { TableDdlContext } from './constraints.ts'
-import type { ColumnDefinition, StoredExpression, TableDefinition } from './definition.ts'
+import type { ColumnDefinition, IndexKeyDefinition, StoredExpression, TableDefinition } from './definition.ts'
+import { DdlPrinter } from './expression-ddl.ts'
 import { alterIdentitySequence } from './generated-columns.ts'
 import { indexExpressions } from './index-keys.ts'
+import { rowScope, storedCheck, storedComputation } from './stored-expression.ts'
 
 type TypeChange = Extract<TableChange, { readonly kind: 'column type' }>
 type Declaration = Pick<ColumnDefinition, 'type' | 'maxLength'>
@@ -52,76 +56,131 @@ export function withPostgresType(
   change: TypeChange,
   ddl: TableDdlContext,
 ): TableDefinition {
-  const { id, type: from } = column
+  const { id, name, type: from } = column
   const { type } = declared
   const { at } = change
-  const keepsValues =
-    isOnlyCast(table, column, type, change, ddl) && holdsAll(typeOf(declared), typeOf(column))
-  if (!keepsValues) ddl.effects.rewrite('ALTER COLUMN … TYPE other than widening', at)
-  const isSameForm = from.kind === type.kind && holdsAll(unlimited(type), unlimited(from))
-  const isChecked = table.checks.some(({ condition }) => columnsOf(condition.expression).has(id))
-  const isBoundToType =
-    (isChecked && !keepsValues) ||
-    table.checks.some(({ condition }) => calculatesWith(condition.expression, column))
+  const { effects, inputs } = ddl
   const isSource = table.columns.some(({ generated }) => generated && columnsOf(generated.expression).has(id))
-  if (
-    (isSource && !isSameType(from, type)) ||
-    (!isSameForm && (isComputedFrom(table, id) || isBoundToType))
-  ) {
-    const what = 'changing the type of a column that a check, an index expression or a generated column uses'
-    throw new SqlFailure('NOT_SUPPORTED', [what, 'drop that first, and add it again afterward'], at)
+  if (isSource && !isSameType(from, type))
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      ['changing the type of a column that a generated column uses', ''],
+      at,
+    )
+  if (effects.newValues.has(id))
+    throw new SqlFailure('NOT_SUPPORTED', [`changing the type of column "${name}" twice`, ''], at)
+  const value = newValue(column, type, change, ddl.catalogue.tableById(table.id) ?? table, ddl)
+  const isSameForm = from.kind === type.kind && holdsAll(unlimited(type), unlimited(from))
+  const keepsValues =
+    isOnlyCast(value, id, type) &&
+    holdsAll(typeOf(declared), typeOf(column)) &&
+    (isSameForm || !isComputedFrom(table, id))
+  if (!keepsValues) {
+    effects.rewrite('ALTER COLUMN … TYPE other than widening', at)
+    effects.newValues.set(id, coerce(value, type, 'assignment', at, inputs))
   }
   if (
     table.primaryKey.includes(id) ||
     table.indexes.some((index) => index.name !== '' && index.columns.includes(id))
   )
-    checkOrdered({ name: column.name, type }, at, 'postgres')
+    checkOrdered({ name, type }, at, 'postgres')
   const converted = (stored: StoredExpression): StoredExpression => convertedTo(type, stored, column, at)
   const isConverted = keepsValues && (from.kind !== type.kind || storedScale(from) !== storedScale(type))
-  const changes = {
+  const after = withColumn(table, id, {
     ...declared,
     earlier: isConverted ? [...column.earlier, { type: from, before: table.version }] : column.earlier,
     default: column.default && converted(column.default),
     ...(column.generated && { generated: converted(column.generated) }),
     ...(!keepsValues && { earlier: [], initial: null }),
-  }
+  })
   alterIdentitySequence({ ...column, type }, {}, ddl)
+  if (!isSameForm) return rebound(table, after, id, ddl)
   const retyped = (part: Expression): Expression | null =>
     part.kind === 'column' && part.column === id && isSameType(part.type, from) ? { ...part, type } : null
   const checks = table.checks.map((check) => ({
     ...check,
     condition: { ...check.condition, expression: rewriteExpression(check.condition.expression, retyped) },
   }))
-  return { ...withColumn(table, id, changes), checks }
+  return { ...after, checks }
 }
 
-const OVERFLOWING = ['+', '-', '*', '/', '<<', 'abs']
-
-/** Whether it has arithmetic on the column that would keep the range of the column's present type. */
-function calculatesWith(expression: Expression, column: ColumnDefinition): boolean {
-  if (expression.kind !== 'call') return false
-  const isLimited =
-    expression.type.kind === column.type.kind && OVERFLOWING.includes(functionOf(expression.function).name)
-  return isLimited
-    ? columnsOf(expression).has(column.id)
-    : expression.args.some((arg) => calculatesWith(arg, column))
-}
-
-/** Whether the new values are just the old ones in the new type. Throws SqlFailure if they cannot have that type. */
-function isOnlyCast(
-  table: TableDefinition,
+/** USING sees the row as it was before the statement. Throws SqlFailure if the value cannot have the new type. */
+function newValue(
   { id, name, type: from }: ColumnDefinition,
   type: SqlType,
   { using, at }: TypeChange,
-  { inputs }: TableDdlContext,
-): boolean {
-  const value = using === undefined ? null : bind(using, tableScope(table, '', inputs))
-  if (!canCast(value?.type ?? from, type, 'assignment'))
-    throw new SqlFailure('NO_AUTOMATIC_CAST', [`column "${name}"`, postgresTypeText(type)], at)
-  if (value === null) return true
+  original: TableDefinition,
+  { inputs, hasRows }: TableDdlContext,
+): Expression {
+  if (hasRows && original.columns.every((column) => column.id !== id))
+    throw new SqlFailure('COLUMN_NOT_FOUND', [name], at)
+  const value: Expression =
+    using === undefined
+      ? { kind: 'column', type: from, column: id }
+      : bind(using, rowScope(original, inputs, 'USING'))
+  if (canCast(value.type, type, 'assignment')) return value
+  throw new SqlFailure('NO_AUTOMATIC_CAST', [`column "${name}"`, postgresTypeText(type)], at)
+}
+
+/** Whether the new values are just the old ones in the new type. */
+function isOnlyCast(value: Expression, column: number, type: SqlType): boolean {
   const isCast = value.kind === 'call' && CASTS.has(value.function) && isSameType(value.type, type)
   const operand = isCast ? value.args[0] : value
-  return operand?.kind === 'column' && operand.column === id
+  return operand?.kind === 'column' && operand.column === column
+}
+
+/** As PostgreSQL does, this prints the checks and index expressions that use the column, and binds them again. */
+function rebound(
+  before: TableDefinition,
+  after: TableDefinition,
+  column: number,
+  ddl: TableDdlContext,
+): TableDefinition {
+  const { catalogue, inputs: given } = ddl
+  const printer = new DdlPrinter(catalogue, 'postgres')
+  const again = (stored: StoredExpression, what: 'check' | 'index expression' | 'index predicate') => {
+    if (!columnsOf(stored.expression).has(column)) return stored
+    const text = printer.expression(stored, before)
+    try {
+      const { expression, literals } = parseStoredText(text)
+      const inputs = inputsOf(
+        literals,
+        [],
+        given.meter,
+        { ...given.environment, dialect: 'postgres' },
+        catalogue,
+      )
+      const written = { expression, text: stored.source ?? text }
+      return what === 'check'
+        ? storedCheck(written, after, { ...ddl, inputs })
+        : storedComputation(written, after, { ...ddl, inputs }, what)
+    } catch (error) {
+      // Its position would not be one in the statement.
+      throw error instanceof SqlFailure ? new SqlFailure(error.code, error.values) : error
+    }
+  }
+  const keyAgain = (key: IndexKeyDefinition): IndexKeyDefinition =>
+    key.expression === undefined ? key : { ...key, expression: again(key.expression, 'index expression') }
+  return {
+    ...after,
+    checks: after.checks.map((check) => ({ ...check, condition: again(check.condition, 'check') })),
+    indexes: after.indexes.map((index) => ({
+      ...index,
+      ...(index.keys && { keys: index.keys.map(keyAgain) }),
+      ...(index.predicate && { predicate: again(index.predicate, 'index predicate') }),
+    })),
+  }
+}
+
+function parseStoredText(
+  text: string,
+): Pick<ParsedStatement, 'literals'> & { readonly expression: ExpressionSyntax } {
+  const { statement, literals } = must(
+    parse(`CREATE INDEX ON t (c) WHERE ${text}`, 'postgres')[0],
+    'statement',
+  )
+  const where = statement.kind === 'create index' ? statement.where : null
+  return { expression: must(where, 'expression').expression, literals }
 }
 
 /** The assignment cast to the old type is dropped, so that a SERIAL that is widened gets the wider values. */

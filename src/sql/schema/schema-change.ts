@@ -4,6 +4,8 @@
 
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
 import type { NamespaceDefinition, TableDefinition } from './definition.ts'
 import { decodeNamespace, decodeTable, encodeNamespace, encodeTable } from './definition-codec.ts'
 import { decodeObject, encodeObject } from './object-codec.ts'
@@ -54,6 +56,17 @@ const NOTHING = Buffer.alloc(0)
 /** The limits that a change may exceed. The order must never change, because replies carry the index. */
 export const SCHEMA_LIMITS = ['sqlNamespaces', 'sqlTables', 'sqlSchemaBytes', 'sqlObjects'] as const
 export type SchemaLimit = (typeof SCHEMA_LIMITS)[number]
+
+const LIMIT_NAMES: Readonly<Record<SchemaLimit, string>> = {
+  sqlNamespaces: 'namespaces in the cluster',
+  sqlTables: 'tables in the cluster',
+  sqlSchemaBytes: 'bytes in schema definitions',
+  sqlObjects: 'databases, views, sequences and types in the cluster',
+}
+
+export function limitFailure(limit: SchemaLimit): SqlFailure {
+  return new SqlFailure('SCHEMA_LIMIT', [LIMIT_NAMES[limit], `${limits[limit]}`, limit])
+}
 
 /** Why a change was refused. 'again' means that its preconditions no longer hold (Q5). */
 export type SchemaRefusal = 'again' | SchemaLimit

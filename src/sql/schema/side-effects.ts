@@ -1,6 +1,7 @@
 /** Side effects of a table's DDL: what must change together with its definition. */
 
 import { SqlFailure } from '../errors/failure.ts'
+import type { Expression } from '../expression/expression.ts'
 import type { Catalogue } from './definition.ts'
 import type { SchemaObject, SequenceDefinition } from './objects.ts'
 import { oidsFrom, type TakeOids } from './oids.ts'
@@ -9,13 +10,17 @@ import type { ObjectReplacement } from './schema-change.ts'
 export class DdlSideEffects {
   readonly #catalogue: Catalogue
   readonly #hasRows: boolean
+  readonly #mayRewriteRows: boolean
   /** By OID; null if it is dropped. */
   readonly #objects = new Map<number, SchemaObject | null>()
   readonly takeOids: TakeOids
-  /** The table needs a new id, because its stored keys and tombstones no longer fit the definition. */
-  isRewritten = false
+  /** P22: the action for which the table needs a new id, because its stored rows no longer fit; '' if there is none. */
+  rewriteCause = ''
+  /** By column id: the value that a rewrite computes from the old row. Null stands for the column's default. */
+  readonly newValues = new Map<number, Expression | null>()
 
-  constructor(catalogue: Catalogue, hasRows: boolean) {
+  constructor(catalogue: Catalogue, hasRows: boolean, mayRewriteRows = false) {
+    this.#mayRewriteRows = mayRewriteRows
     this.#catalogue = catalogue
     this.#hasRows = hasRows
     this.takeOids = oidsFrom(catalogue.nextOid)
@@ -35,10 +40,15 @@ export class DdlSideEffects {
     return found?.kind === 'sequence' ? found : null
   }
 
-  /** Only a table without rows can be rewritten. Throws SqlFailure, which names `what`. */
+  get isRewritten(): boolean {
+    return this.rewriteCause !== ''
+  }
+
+  /** Throws SqlFailure, which names `what`, if the table has rows that cannot be rewritten. */
   rewrite(what: string, at: number): void {
     const hint = 'create a new table, then copy the rows with INSERT … SELECT'
-    if (this.#hasRows) throw new SqlFailure('NOT_SUPPORTED', [`${what} on a table that has rows`, hint], at)
-    this.isRewritten = true
+    if (this.#hasRows && !this.#mayRewriteRows)
+      throw new SqlFailure('NOT_SUPPORTED', [`${what} on a table that has rows`, hint], at)
+    this.rewriteCause ||= what
   }
 }

@@ -6,7 +6,7 @@ import { sequenceConstant } from '../expression/bind-sequence-call.ts'
 import { castTo, coerce, resolveUnknown } from '../expression/coerce.ts'
 import { evaluateOnce } from '../expression/compile.ts'
 import type { Expression, StatementContext } from '../expression/expression.ts'
-import { evaluateHoisted, hoist, isFrozen, isVolatile, usesStatementContext } from '../expression/hoist.ts'
+import { evaluateHoisted, hoist, isFrozen, usesStatementContext } from '../expression/hoist.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
 import {
   type Binder,
@@ -125,7 +125,7 @@ export function enumOf(type: SqlType): number {
 }
 
 /** The table's own columns, without the system columns. */
-function rowScope(table: TableDefinition, inputs: StatementInputs, clause: string): NameScope {
+export function rowScope(table: TableDefinition, inputs: StatementInputs, clause: string): NameScope {
   const scope = tableScope(table, '', inputs)
   return {
     ...scope,
@@ -143,16 +143,12 @@ function refuseSubquery(clause: string): (binder: Binder, syntax: SubquerySyntax
   }
 }
 
-/** The value that existing rows get from the default of a new column. */
+/** The value that existing rows get from the default of a new column, which must not be volatile. */
 export function valueForExistingRows(
   { expression, values }: StoredExpression,
   { inputs, context }: DdlContext,
-  at: number,
 ): Value {
-  if (!isVolatile(expression))
-    return evaluateOnce(inSessionZone(expression, inputs.environment.timeZone), { values, context })
-  const hint = 'add the column without a DEFAULT, UPDATE it, then ALTER COLUMN … SET DEFAULT'
-  throw new SqlFailure('NOT_SUPPORTED', ['adding a column whose DEFAULT differs from row to row', hint], at)
+  return evaluateOnce(inSessionZone(expression, inputs.environment.timeZone), { values, context })
 }
 
 function keep(
