@@ -5,6 +5,7 @@
  * A group exists from the start of the process. Until the cluster is bootstrapped its state is empty and commands wait.
  */
 
+import type { LocksView } from '../engine/locks/lock-view.ts'
 import type { Row } from '../engine/state/store.ts'
 import type { TablesView } from '../engine/tables/tables.ts'
 import type { Engine } from '../engine/types.ts'
@@ -21,6 +22,8 @@ export interface Group {
   readonly id: number
   readonly state: AppliedState
   readonly cluster: ClusterView
+  /** The id of this process's node session (R13), which its lock holders belong to; 0 while it has none. */
+  readonly nodeSession: number
   /** The rows that write plans of this node's clients have returned. */
   readonly returnedRows: ReturnedRows
 
@@ -72,6 +75,7 @@ export interface SnapshotOptions extends ExecuteOptions {
 export interface AppliedState
   extends Pick<Engine, 'revision' | 'engineLevel' | 'stampMs' | 'wallTime' | 'setting' | 'physicalDatabase'> {
   readonly tables: TablesView
+  readonly locks: LocksView
 }
 
 /** The group's members and progress as this node knows them now. */

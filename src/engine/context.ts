@@ -22,7 +22,10 @@ import { encodeRecord, type KeyHeader, KeyRecord, type RecordHeader, RecordType 
 import { WallTime } from './keyspace/wall-time.ts'
 import { IdempotencyTable } from './kv/idempotency.ts'
 import { COST_METER_LEVEL, FIRST_LEVEL } from './level.ts'
+import { ConflictCheck } from './locks/conflict-check.ts'
+import { LockTable } from './locks/lock-table.ts'
 import { ScriptWork } from './scripts/script-work.ts'
+import type { NodeSession } from './sessions/session.ts'
 import { KeyspaceStats } from './state/keyspace-stats.ts'
 import type { WorkKind } from './state/legacy-limits.ts'
 import { Rows } from './state/rows.ts'
@@ -68,6 +71,9 @@ export class CommandContext {
   readonly rows: Rows
   readonly meter = new CostMeter()
   readonly work = new Work(this.meter)
+  readonly lockTable = new LockTable(this.meter, this.effects)
+  /** P14: is told the locks that a write needs. */
+  readonly locks = new ConflictCheck(this.lockTable)
   readonly collections: CollectionIds
   readonly #runInner: RunInner
   /** For scripts, which call commands by name. */
@@ -75,6 +81,8 @@ export class CommandContext {
 
   /** The executing command. Its name appears in error texts. */
   spec: CommandSpec
+  /** For a write: the node session that sent it. */
+  sender: Pick<NodeSession, 'id' | 'peerId'> = { id: 0, peerId: 0 }
   /** The logical database it works on. */
   database = 0
   /** The time: the entry's stamp for writes, the read's time for reads (R12). */
@@ -323,6 +331,7 @@ export class CommandContext {
     this.#changed = false
     this.needsTick = false
     this.keyspaceStats.begin()
+    this.locks.begin()
   }
 
   /** Writes the overlay to the store, each key once; true when the keyspace changed (R11: one revision). */
@@ -333,6 +342,7 @@ export class CommandContext {
     this.databases.commit()
     this.idempotency.commit()
     this.tables.commit()
+    this.lockTable.commit()
     if (!this.needsTick) this.keyspaceStats.commit()
     return this.#changed
   }
@@ -346,6 +356,7 @@ export class CommandContext {
     this.databases.rollBack()
     this.idempotency.rollBack()
     this.tables.rollBack()
+    this.lockTable.rollBack()
     this.effects.clear()
   }
 

@@ -25,6 +25,7 @@ import { LongRead } from './keyspace/collections/long-read.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
 import { errorAtLevel } from './legacy-errors.ts'
 import { ACCOUNTS_LEVEL, COLLECTIONS_LEVEL, CREATIONS_LEVEL, ENGINE_LEVEL, SQL_LEVEL } from './level.ts'
+import type { LocksView } from './locks/lock-view.ts'
 import { revisionAfterRestore } from './restore-revision.ts'
 import { checkRoomInEntry, execute, liftMeterIfExempt, runInner } from './run-command.ts'
 import { loadState, saveState } from './saved-state.ts'
@@ -105,6 +106,10 @@ export class KvEngine implements Engine {
     return this.#context.tables
   }
 
+  get locks(): LocksView {
+    return this.#context.lockTable
+  }
+
   get engineLevel(): number {
     return this.#context.engineLevel
   }
@@ -161,6 +166,7 @@ export class KvEngine implements Engine {
   beginAfterRestore(lastMs: number, nowMs: number): void {
     this.#revision = revisionAfterRestore(this.#revision, lastMs)
     this.#sessions.closeAll()
+    this.#endHoldersOfClosedSessions()
     this.#context.growthRefused = false
     this.#context.tables.beginAfterRestore(lastMs, this.engineLevel >= ACCOUNTS_LEVEL ? nowMs : null)
   }
@@ -196,13 +202,12 @@ export class KvEngine implements Engine {
     if (state !== 'fresh') return state === 'below' ? BELOW_FLOOR_REPLY : ABOVE_WINDOW_REPLY
     this.#context.scripts.seeds.beginWrite(sessionId, sequence, this.#stampMs)
     this.#session = session
+    this.#context.sender = session
     const reply = this.#run(commandRow(command.code), command, this.#stampMs, true, isOwn)
     session.record(sequence, reply, this.#context.isTaking, this.engineLevel)
-    const { effects, scripts } = this.#context
-    scripts.emitCalls()
-    if (this.#onEffects !== null && !effects.isEmpty) {
-      effects.emit(this.#onEffects, this.#revision, this.#stampMs)
-    }
+    this.#context.lockTable.store.renew(sessionId, this.#stampMs)
+    this.#context.scripts.emitCalls()
+    this.#emitEffects()
     return reply
   }
 
@@ -263,10 +268,12 @@ export class KvEngine implements Engine {
 
   openSession(index: number, peerId: number, bootId: string): void {
     this.#sessions.open(index, peerId, bootId)
+    this.#endHoldersOfClosedSessions()
   }
 
   closeSessionsOf(peerId: number): void {
     this.#sessions.closeOf(peerId)
+    this.#endHoldersOfClosedSessions()
   }
 
   sessionOf(peerId: number, bootId: string): number | null {
@@ -296,6 +303,21 @@ export class KvEngine implements Engine {
   /** The id of the physical database that a logical one maps to. SCAN builds its key ranges from it. */
   physicalDatabase(database: number): number {
     return this.#context.databases.idOf(database)
+  }
+
+  #emitEffects(): void {
+    const { effects } = this.#context
+    if (this.#onEffects !== null && !effects.isEmpty)
+      effects.emit(this.#onEffects, this.#revision, this.#stampMs)
+  }
+
+  /** P18: no lock outlives the process that held it. No command runs, so the meter must not refuse the work. */
+  #endHoldersOfClosedSessions(): void {
+    const { lockTable, meter } = this.#context
+    meter.begin(false)
+    lockTable.end(lockTable.holders().filter(({ session }) => this.#sessions.get(session) === null))
+    lockTable.commit()
+    this.#emitEffects()
   }
 
   /** Handles a command of a cluster version that has not been reached. */
@@ -338,12 +360,16 @@ export class KvEngine implements Engine {
           : command.authStamp === undefined
             ? execute(context, row, command.args)
             : runWithAuthStamp(context, command.authStamp, execute, row, command.args)
+      if (context.locks.hasConflicts) throw new CommandAborted(context.locks.reply())
       if (writable && context.isTaking) context.rows.wrote(this.#session?.claimRoom(reply) ?? 0)
       if (writable) checkRoomInEntry(context)
     } catch (thrown) {
       const error = context.rows.miss ?? thrown
       context.rollBack()
       context.scripts.forgetCalls()
+      const hasFailed = error instanceof CommandAborted || error instanceof CostLimitExceeded
+      // P14: the holder may be about to remove the cause of the error.
+      if (hasFailed && context.locks.hasConflicts) return context.locks.reply()
       if (error instanceof CommandAborted) return errorAtLevel(this.engineLevel, error.reply)
       if (error instanceof CostLimitExceeded) return costLimitReply(error.resource)
       const { keys, plan } = context.rows.toFetch(this.declaredKeys(command))

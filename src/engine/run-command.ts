@@ -33,7 +33,7 @@ export function runInner(context: CommandContext, command: DecodedCommand): Buff
   // SQL write plans and the lock command can run under an idempotency key, just as client commands can.
   const isClients =
     row.code > INTERNAL_CODE_MAX || WRITE_PLAN_CODES.includes(row.code) || row === internalCommands.joinLock
-  if (!isClients) return NOT_IN_TRANSACTION
+  if (!isClients && context.spec !== internalCommands.held) return NOT_IN_TRANSACTION
   if (context.spec === internalCommands.once) liftMeterIfExempt(context, row, command.args)
   context.spec = row
   context.database = command.database

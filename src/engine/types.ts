@@ -11,6 +11,7 @@ import type { Effects } from './effects/effects.ts'
 import type { LongRangeRead } from './keyspace/collections/long-range-read.ts'
 import type { LongRead } from './keyspace/collections/long-read.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
+import type { LocksView } from './locks/lock-view.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
 import type { KeyspaceStats } from './state/keyspace-stats.ts'
 import type { FetchPlan, RowRange } from './state/store.ts'
@@ -62,8 +63,8 @@ export interface Engine {
   /** The ranges that the command read. */
   readonly missedRanges: readonly RowRange[]
   /**
-   * Sets the listener that executeWrite() calls once for each command with effects, in log order. With null, no effects
-   * are built.
+   * Sets the listener that is called once for each command with effects, in log order, and when closing a session ends
+   * lock holders. With null, no effects are built.
    */
   onEffects(listener: ((effects: Effects) => void) | null): void
   /** Selects the keyspace notification classes (notification-classes.ts) to include in effects. Initially none. */
@@ -101,6 +102,8 @@ export interface Engine {
 
   /** The schema and counters of SQL tables. */
   readonly tables: Tables
+  /** The SQL locks of transactions and sessions (P13). */
+  readonly locks: LocksView
   /** The rows that write plans returned for clients of this node. */
   readonly returned: ReturnedRows
 

@@ -264,6 +264,18 @@ export const limits = {
   sqlChangesSince: 2_000,
   /** Changes that one refresh of a search may process. */
   sqlFollowedChanges: 1_000_000,
+  /** Connections and HTTP requests in the cluster that hold SQL locks or wait for one. */
+  sqlLockHolders: 10_000, // P13
+  /** SQL locks of one connection or HTTP request. */
+  sqlHolderLocks: 20_000, // P13
+  /** Size of the SQL locks of one connection or HTTP request. A lock counts as its key plus about 130 bytes. */
+  sqlHolderLockBytes: 4 * MiB, // P13
+  /** Size of the SQL locks of one account with the role `user`. */
+  sqlUserLockBytes: MiB, // P13
+  /** Size of all SQL locks in the cluster. Accounts with the role `user` can fill three quarters of it. */
+  sqlLockTableBytes: 16 * MiB, // P13
+  /** How long the SQL locks of a node's clients outlast the last sign of life from that node. */
+  sqlHolderLeaseMs: 10_000, // P18
   /** Size of a frame sent between nodes. */
   frameBytes: 72 * MiB,
   /** Data queued for one peer connection. Above the limit, messages are dropped and Raft resends them. */

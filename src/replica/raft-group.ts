@@ -108,6 +108,11 @@ export class RaftGroup implements Group {
     }
   }
 
+  get nodeSession(): number {
+    const { engine, self, bootId } = this.#options
+    return engine.sessionOf(self.peerId, bootId) ?? 0
+  }
+
   logTimeMs(): number {
     return this.replica?.time.staleMs() ?? 0
   }

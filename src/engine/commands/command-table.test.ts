@@ -283,6 +283,12 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
   10: { 'internal|remember': 16 },
   11: { 'internal|joinlock': 59 },
   12: { 'internal|draw': 60 },
+  13: {
+    'internal|lock': 62,
+    'internal|release': 63,
+    'internal|endholders': 64,
+    'internal|held': 65,
+  },
 }
 
 const rowOf = (name: string) => must(commandTable.get(name), name)

@@ -17,6 +17,8 @@
  *
  *     53  puts keys under leases    54-58  grants, renews, revokes, reads and ends leases
  *
+ *     62-64  takes and releases SQL locks, ends a node's holders   65  runs a write as a holder
+ *
  *     30  changes rows          33  reserves ids for a node   36-38  Parquet flushes
  *     31  only deletes rows     34  index backfill            39     reads rows by key
  *     32  changes the schema    35  tombstone GC
@@ -34,6 +36,7 @@ import { killLive } from '../effects/kill-live.ts'
 import { kvCommands } from '../kv/commands.ts'
 import { leaseCommands } from '../leases/commands.ts'
 import { joinLock } from '../leases/lock.ts'
+import { lockCommands } from '../locks/commands.ts'
 import { sweep } from '../owners/sweep.ts'
 import { scriptCommands } from '../scripts/commands.ts'
 import { schemaCommands } from '../tables/commands.ts'
@@ -65,6 +68,7 @@ export const internalCommands = {
   ...accountCommands,
   ...blockingCommands,
   ...leaseCommands,
+  ...lockCommands,
   joinLock,
   killLive,
   sweep,

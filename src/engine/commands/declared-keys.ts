@@ -12,6 +12,7 @@ import type { CommandContext } from '../context.ts'
 import { rowsToPrefetch } from '../keyspace/collections/prefetch.ts'
 import { decodeDueKey } from '../keyspace/expiry-index.ts'
 import { recordPrefix } from '../keyspace/keys.ts'
+import { decodeHeld } from '../locks/lock-codec.ts'
 import { writePlanKeys } from '../write-plans/prefetch.ts'
 import { findCommandRow, internalCommands, KV_CODES, WRITE_PLAN_CODES } from './command-table.ts'
 
@@ -63,6 +64,8 @@ function declareInto(
     const { idempotency, command } = decodeOnce(args)
     found.push(...state.idempotency.declared(idempotency))
     declareInto(found, state, command)
+  } else if (code === internalCommands.held.code) {
+    declareInto(found, state, decodeHeld(args).inner)
   } else {
     const row = findCommandRow(code)
     if (row === null) return

@@ -7,6 +7,7 @@
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import { StringMap } from '../../lib/string-map.ts'
 import { type NotificationClass, notificationClasses } from '../../protocol/notification-classes.ts'
+import type { HolderId } from '../locks/lock-view.ts'
 import type { Unpool } from '../state/unpool.ts'
 
 /**
@@ -93,6 +94,8 @@ export interface Effects {
   /** Only for tables that have subscribers. */
   readonly rows: readonly RowEvent[]
   readonly accounts: readonly AccountEvent[]
+  /** The lock holders of any node that have ended, or whose waiting request was granted. */
+  readonly holders: readonly HolderId[]
   /** A replicated setting (settings.ts) was set. */
   readonly settingsChanged: boolean
   /** The definition of a table or namespace changed. */
@@ -145,6 +148,7 @@ export class EffectsStage {
     messages: NOTHING,
     rows: NOTHING,
     accounts: NOTHING,
+    holders: NOTHING,
     settingsChanged: false,
     schemaChanged: false,
     killed: '',
@@ -154,6 +158,7 @@ export class EffectsStage {
   #messages: PubSubMessage[] = []
   #rows: RowEvent[] = []
   #accounts: AccountEvent[] = []
+  #holders: HolderId[] = []
   #settingsChanged = false
   #schemaChanged = false
   #killed = ''
@@ -256,6 +261,12 @@ export class EffectsStage {
     this.#accounts.push({ name, row })
   }
 
+  holder(holder: HolderId): void {
+    if (!this.isOn) return
+    this.#isEmpty = false
+    this.#holders.push(holder)
+  }
+
   settings(): void {
     if (!this.isOn) return
     this.#isEmpty = false
@@ -285,6 +296,7 @@ export class EffectsStage {
     emitted.messages = this.#messages.length === 0 ? NOTHING : this.#messages
     emitted.rows = this.#rows.length === 0 ? NOTHING : this.#rows
     emitted.accounts = this.#accounts.length === 0 ? NOTHING : this.#accounts
+    emitted.holders = this.#holders.length === 0 ? NOTHING : this.#holders
     emitted.settingsChanged = this.#settingsChanged
     emitted.schemaChanged = this.#schemaChanged
     emitted.killed = this.#killed
@@ -304,6 +316,7 @@ export class EffectsStage {
     if (this.#messages.length > 0) this.#messages = []
     if (this.#rows.length > 0) this.#rows = []
     if (this.#accounts.length > 0) this.#accounts = []
+    if (this.#holders.length > 0) this.#holders = []
     this.#settingsChanged = false
     this.#schemaChanged = false
     this.#killed = ''

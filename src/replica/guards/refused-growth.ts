@@ -3,6 +3,7 @@
 import type { ExecuteResult } from '../../api/execute.ts'
 import { commandRow, internalCommands, KV_CODES } from '../../engine/commands/command-table.ts'
 import { grows as growsAlone } from '../../engine/commands/growth.ts'
+import { decodeHeld } from '../../engine/locks/lock-codec.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { decodeKv } from '../../protocol/kv.ts'
 import { decodeOnce } from '../../protocol/once.ts'
@@ -26,10 +27,17 @@ export function refusalForSpace(
   space: SpaceState,
   growthRefused: boolean,
 ): SpaceRefusal | null {
-  const error = space === 'full' ? 'NODE_DISK_FULL' : growthRefused && grows(command) ? 'DISK_FULL' : null
+  const error =
+    space === 'full' ? 'NODE_DISK_FULL' : growthRefused && grows(withoutHolder(command)) ? 'DISK_FULL' : null
   return error === null
     ? null
-    : { result: { reply: errorCodeReply(error), error }, repeat: repeatOf(command) }
+    : { result: { reply: errorCodeReply(error), error }, repeat: repeatOf(withoutHolder(command)) }
+}
+
+function withoutHolder(command: Command): Command {
+  if (command.spec.code !== internalCommands.held.code) return command
+  const { code, database, args } = decodeHeld(command.args).inner
+  return { spec: commandRow(code), database, args }
 }
 
 function repeatOf({ spec, database, args }: Command): Command | null {

@@ -212,7 +212,7 @@ function expressionsOf({ state, keys = [], predicate }: IndexDefinition): (Store
 const neededByTable = new WeakMap<TableDefinition, ReadonlySet<number>>()
 
 /** The enums and sequences that a table or its pending change uses. */
-function neededBy(table: TableDefinition): ReadonlySet<number> {
+export function neededBy(table: TableDefinition): ReadonlySet<number> {
   const known = neededByTable.get(table)
   if (known !== undefined) return known
   const needed = new Set([

@@ -144,6 +144,7 @@ export class FakeExecutor implements Executor {
       id: 0,
       state: engine,
       cluster: { members: [], voters: [1], leader: 1, appliedIndex: 0 },
+      nodeSession: 1,
       returnedRows: engine.returned,
       logTimeMs: () => engine.stampMs,
       leaderTimeMs: () => engine.stampMs,

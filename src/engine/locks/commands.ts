@@ -1,0 +1,102 @@
+/** Internal commands of the lock table (P13, P18). Their arguments and replies are in lock-codec.ts. */
+
+import { integerReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { internalCommand } from '../commands/command.ts'
+import type { CommandContext } from '../context.ts'
+import { schemaCommands } from '../tables/commands.ts'
+import {
+  decodeHeld,
+  decodeLockOrder,
+  decodeReleaseOrder,
+  HOLDER_ENDED,
+  NO_ROOM_FOR_HOLDER,
+} from './lock-codec.ts'
+import type { StoredHolder } from './lock-store.ts'
+
+/** Meter charge for decoding requests. */
+const ORDER_BYTE_COST = 20
+const SCHEMA_CHANGED = integerReply(1)
+
+/** Without an argument it does nothing but renew the lease, as every command of a node does. */
+const takeLocks = internalCommand(62, 'internal|lock', {
+  syntax: '[order:string]',
+  does: 'write',
+  level: TRANSACTIONS_LEVEL,
+  summary: 'Takes SQL locks, or queues for one.',
+  execute: (context, [bytes]) => {
+    if (bytes === undefined) return OK_REPLY
+    context.meter.charge(bytes.length * ORDER_BYTE_COST)
+    const { lockTable, sender } = context
+    const order = decodeLockOrder(bytes)
+    let holder = holderOf(context, order.holder)
+    if (holder === null) {
+      if (order.client === null) return HOLDER_ENDED
+      holder = lockTable.create({ session: sender.id, number: order.holder }, sender.peerId, order.client)
+      if (holder === null) return NO_ROOM_FOR_HOLDER
+    }
+    lockTable.lock(holder, order, context.stampMs)
+    return OK_REPLY
+  },
+})
+
+const releaseLocks = internalCommand(63, 'internal|release', {
+  syntax: 'order:string',
+  does: 'write',
+  isNeverRefused: true,
+  level: TRANSACTIONS_LEVEL,
+  summary: 'Releases SQL locks, or ends their holder.',
+  execute: (context, [bytes]) => {
+    const order = decodeReleaseOrder(bytes as Buffer)
+    const holder = holderOf(context, order.holder)
+    if (holder === null) return HOLDER_ENDED
+    context.lockTable.release(holder, order.command, order)
+    return OK_REPLY
+  },
+})
+
+const endHolders = internalCommand(64, 'internal|endholders', {
+  syntax: 'session:string',
+  does: 'write',
+  isNeverRefused: true,
+  level: TRANSACTIONS_LEVEL,
+  summary: 'Ends the lock holders of a node whose lease has expired.',
+  execute: ({ lockTable, stampMs }, [session]) => {
+    lockTable.endIfExpired(Number(`${session}`), stampMs)
+    return OK_REPLY
+  },
+})
+
+/** A write that does not succeed keeps the holder's locks, because the gateway node may send it again (P14). */
+const held = internalCommand(65, 'internal|held', {
+  runsCommands: true,
+  syntax: 'order:string command:string',
+  does: 'write',
+  level: TRANSACTIONS_LEVEL,
+  summary: 'Runs a write as a lock holder.',
+  execute: (context, args) => {
+    const { holder: number, command, after, inner } = decodeHeld(args)
+    const holder = holderOf(context, number)
+    if (holder === null) return HOLDER_ENDED
+    context.locks.holder = holder
+    const reply = context.runInner(inner)
+    if (!isSuccess(inner.code, reply)) return reply
+    const { lockTable } = context
+    if (after === 'keep') lockTable.complete(holder, command)
+    else if (after === 'end') lockTable.end([holder])
+    else lockTable.release(holder, command, { kind: 'transaction', from: 0 })
+    return reply
+  },
+})
+
+/** A schema change reports that it has changed nothing with an integer other than 1. */
+function isSuccess(code: number, reply: Buffer): boolean {
+  const isSchemaOutcome = code === schemaCommands.changeSchema.code && reply[0] === SCHEMA_CHANGED[0]
+  return isSchemaOutcome ? reply.equals(SCHEMA_CHANGED) : !isErrorReply(reply)
+}
+
+function holderOf({ lockTable, sender }: CommandContext, number: number): StoredHolder | null {
+  return lockTable.holder(sender.id, number)
+}
+
+export const lockCommands = { takeLocks, releaseLocks, endHolders, held }

@@ -1,0 +1,356 @@
+/**
+ * Lock store: the data of the lock table (P13), with its accounting, undo log (R2) and saved form. The rules that
+ * change it are in lock-table.ts.
+ *
+ * Replicas reach the same state by different paths: some roll a command back and run it again, and some load a saved
+ * state. Nothing may therefore depend on the order of a Map. Lists have a canonical order, and holders are sorted.
+ */
+
+import type { ByteReader } from '../../lib/byte-reader.ts'
+import type { ByteWriter } from '../../lib/byte-writer.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { readClient, readRequest, writeClient, writeRequest } from './lock-codec.ts'
+import {
+  type HolderClient,
+  type HolderId,
+  type HolderLease,
+  type HolderRecord,
+  LOCK_SCOPES,
+  LOCK_STATUSES,
+  type LockClaim,
+  type LockResult,
+  type LockScope,
+  type LockStatus,
+} from './lock-view.ts'
+
+/** What the limits count for a holder, and for a grant or waiting request besides its name. */
+export const HOLDER_BYTES = 512
+export const CLAIM_BYTES = 128
+/** The rank of the first request in an empty queue. It leaves room at both ends. */
+const MIDDLE_RANK = 2 ** 48
+
+export interface StoredClaim extends LockClaim {
+  readonly holder: StoredHolder
+  readonly lock: StoredLock
+  /** While it waits: lower ranks come first in the queue. */
+  readonly rank: number
+}
+
+/** It exists while it has a grant or a waiting request. */
+export interface StoredLock {
+  readonly name: ByteString
+  /** Sorted by holder, and then in the order in which they were granted. */
+  grants: StoredClaim[]
+  /** Sorted by rank. */
+  queue: StoredClaim[]
+}
+
+export interface StoredHolder extends HolderRecord {
+  result: LockResult
+  grants: StoredClaim[]
+  waiting: StoredClaim | null
+  waitingSinceMs: number
+  /** The number of its grants and waiting requests, and their size. */
+  claims: number
+  bytes: number
+}
+
+interface SessionHolders extends HolderLease {
+  renewedMs: number
+  readonly byNumber: Map<number, StoredHolder>
+}
+
+const NO_RESULT: LockResult = { command: 0, status: 'done', index: 0, cycle: [] }
+
+export class LockStore {
+  readonly #locks = new Map<ByteString, StoredLock>()
+  readonly #sessions = new Map<number, SessionHolders>()
+  /** Of limited accounts only. */
+  readonly #accountBytes = new Map<string, number>()
+  readonly totals = { holders: 0, claims: 0, waiters: 0, bytes: 0 }
+  /** Reverts the changes since commit(), oldest first. */
+  #undo: (() => void)[] = []
+
+  lock(name: ByteString): StoredLock | null {
+    return this.#locks.get(name) ?? null
+  }
+
+  holder(session: number, number: number): StoredHolder | null {
+    return this.#sessions.get(session)?.byNumber.get(number) ?? null
+  }
+
+  holders(session: number): StoredHolder[] {
+    return [...(this.#sessions.get(session)?.byNumber.values() ?? [])].sort(compareHolders)
+  }
+
+  leases(): readonly HolderLease[] {
+    return [...this.#sessions.values()].sort((a, b) => a.session - b.session)
+  }
+
+  bytesOf(account: string): number {
+    return this.#accountBytes.get(account) ?? 0
+  }
+
+  /** It is never rolled back, because a command that fails also shows that its node is alive. */
+  renew(session: number, stampMs: number): void {
+    const holders = this.#sessions.get(session)
+    if (holders !== undefined) holders.renewedMs = stampMs
+  }
+
+  addHolder({ session, number }: HolderId, peerId: number, client: HolderClient): StoredHolder {
+    const holder: StoredHolder = {
+      session,
+      number,
+      peerId,
+      client,
+      result: NO_RESULT,
+      grants: [],
+      waiting: null,
+      waitingSinceMs: 0,
+      claims: 0,
+      bytes: 0,
+    }
+    const holders = this.#sessions.get(session) ?? { session, renewedMs: 0, byNumber: new Map() }
+    this.#enter(holders, holder)
+    this.#undo.push(() => this.#leave(holders, holder))
+    return holder
+  }
+
+  /** The holder must have no claims left. */
+  removeHolder(holder: StoredHolder): void {
+    const holders = this.#sessions.get(holder.session) as SessionHolders
+    this.#leave(holders, holder)
+    this.#undo.push(() => this.#enter(holders, holder))
+  }
+
+  setResult(holder: StoredHolder, result: LockResult): void {
+    this.#assign(holder, 'result', result)
+  }
+
+  /** Adds a request to the queue of its lock. Every request starts there, even if it is granted at once. */
+  enqueue(holder: StoredHolder, request: LockClaim, isFirst: boolean, stampMs: number): StoredClaim {
+    const lock = this.#open(request.name)
+    const rank = (isFirst ? lock.queue[0] : lock.queue.at(-1))?.rank ?? MIDDLE_RANK
+    const claim = this.#claim(holder, lock, request, isFirst ? rank - 1 : rank + 1)
+    this.#assign(lock, 'queue', isFirst ? [claim].concat(lock.queue) : lock.queue.concat(claim))
+    this.#setWaiting(holder, claim)
+    this.#assign(holder, 'waitingSinceMs', stampMs)
+    return claim
+  }
+
+  /** Turns waiting requests of one lock into grants. */
+  grant(lock: StoredLock, claims: readonly StoredClaim[]): void {
+    for (const claim of claims) {
+      this.#setWaiting(claim.holder, null)
+      this.#addGrant(claim)
+    }
+    this.#assign(lock, 'queue', lock.queue.filter(isWaiting))
+  }
+
+  /** Removes the holders' waiting requests and the grants that `isReleased` selects. Returns the locks that had any. */
+  remove(holders: readonly StoredHolder[], isReleased: (grant: LockClaim) => boolean): Set<StoredLock> {
+    const removed = new Set<StoredClaim>()
+    const isKept = (claim: StoredClaim): boolean => !removed.has(claim)
+    for (const holder of holders) {
+      if (holder.waiting !== null) removed.add(holder.waiting)
+      for (const grant of holder.grants) if (isReleased(grant)) removed.add(grant)
+      this.#setWaiting(holder, null)
+      this.#assign(holder, 'grants', holder.grants.filter(isKept))
+    }
+    const locks = new Set<StoredLock>()
+    for (const claim of removed) {
+      locks.add(claim.lock)
+      this.#count(claim, -1)
+    }
+    this.#undo.push(() => {
+      for (const claim of removed) this.#count(claim, 1)
+    })
+    for (const lock of locks) {
+      this.#assign(lock, 'grants', lock.grants.filter(isKept))
+      if (lock.queue.length > 0) this.#assign(lock, 'queue', lock.queue.filter(isKept))
+      if (lock.grants.length > 0 || lock.queue.length > 0) continue
+      this.#locks.delete(lock.name)
+      this.#undo.push(() => this.#locks.set(lock.name, lock))
+    }
+    return locks
+  }
+
+  commit(): void {
+    if (this.#undo.length > 0) this.#undo = []
+  }
+
+  rollBack(): void {
+    for (let undo = this.#undo.pop(); undo !== undefined; undo = this.#undo.pop()) undo()
+  }
+
+  save(writer: ByteWriter): void {
+    writer.list(this.leases(), ({ session, renewedMs }) => {
+      writer.u64(session)
+      writer.u64(renewedMs)
+      writer.list(this.holders(session), (holder) => saveHolder(writer, holder))
+    })
+  }
+
+  /** `reader` is null if the saved state predates the lock table. */
+  load(reader: ByteReader | null): void {
+    for (const map of [this.#locks, this.#sessions, this.#accountBytes]) map.clear()
+    Object.assign(this.totals, { holders: 0, claims: 0, waiters: 0, bytes: 0 })
+    reader?.list(() => {
+      const [session, renewedMs] = [reader.u64(), reader.u64()]
+      reader.list(() => this.#loadHolder(reader, session))
+      this.renew(session, renewedMs)
+    })
+    for (const { queue } of this.#locks.values()) queue.sort((a, b) => a.rank - b.rank)
+    this.commit()
+  }
+
+  #loadHolder(reader: ByteReader, session: number): void {
+    const holder = this.addHolder({ session, number: reader.u64() }, reader.u64(), readClient(reader))
+    holder.result = {
+      command: reader.u64(),
+      status: LOCK_STATUSES[reader.u8()] as LockStatus,
+      index: reader.u32(),
+      cycle: reader.list(() => reader.u32()),
+    }
+    const loadClaim = (rank: number): StoredClaim => {
+      const { name, mode } = readRequest(reader)
+      const request = { name, mode, scope: LOCK_SCOPES[reader.u8()] as LockScope, command: reader.u64() }
+      return this.#claim(holder, this.#open(name), request, rank)
+    }
+    reader.list(() => this.#addGrant(loadClaim(0)))
+    if (reader.u8() === 1) {
+      holder.waitingSinceMs = reader.u64()
+      const claim = loadClaim(reader.u64())
+      claim.lock.queue.push(claim)
+      this.#setWaiting(holder, claim)
+    }
+    this.commit()
+  }
+
+  #open(name: ByteString): StoredLock {
+    const known = this.#locks.get(name)
+    if (known !== undefined) return known
+    const lock = { name, grants: [], queue: [] }
+    this.#locks.set(name, lock)
+    this.#undo.push(() => this.#locks.delete(name))
+    return lock
+  }
+
+  #claim(
+    holder: StoredHolder,
+    lock: StoredLock,
+    { mode, scope, command }: LockClaim,
+    rank: number,
+  ): StoredClaim {
+    const claim = { name: lock.name, mode, scope, command, holder, lock, rank }
+    this.#count(claim, 1)
+    this.#undo.push(() => this.#count(claim, -1))
+    return claim
+  }
+
+  #addGrant(claim: StoredClaim): void {
+    const { lock, holder } = claim
+    const at = endOfGrants(lock, holder)
+    // Most locks have one grant, and an array that has grown reserves room for many.
+    if (lock.grants.length === 0) lock.grants = [claim]
+    else lock.grants.splice(at, 0, claim)
+    holder.grants.push(claim)
+    this.#undo.push(() => {
+      lock.grants.splice(at, 1)
+      holder.grants.pop()
+    })
+  }
+
+  #setWaiting(holder: StoredHolder, claim: StoredClaim | null): void {
+    if (holder.waiting === claim) return
+    this.#assign(this.totals, 'waiters', this.totals.waiters + (claim === null ? -1 : 1))
+    this.#assign(holder, 'waiting', claim)
+  }
+
+  #assign<T, K extends keyof T>(target: T, key: K, value: T[K]): void {
+    const before = target[key]
+    target[key] = value
+    this.#undo.push(() => {
+      target[key] = before
+    })
+  }
+
+  #enter(holders: SessionHolders, holder: StoredHolder): void {
+    holders.byNumber.set(holder.number, holder)
+    this.#sessions.set(holders.session, holders)
+    this.totals.holders++
+    this.#countBytes(holder, HOLDER_BYTES)
+  }
+
+  #leave(holders: SessionHolders, holder: StoredHolder): void {
+    holders.byNumber.delete(holder.number)
+    if (holders.byNumber.size === 0) this.#sessions.delete(holders.session)
+    this.totals.holders--
+    this.#countBytes(holder, -HOLDER_BYTES)
+  }
+
+  #count({ holder, name }: StoredClaim, sign: 1 | -1): void {
+    holder.claims += sign
+    this.totals.claims += sign
+    this.#countBytes(holder, sign * (CLAIM_BYTES + name.length))
+  }
+
+  #countBytes(holder: StoredHolder, bytes: number): void {
+    holder.bytes += bytes
+    this.totals.bytes += bytes
+    const { account, isLimited } = holder.client
+    if (!isLimited) return
+    const sum = this.bytesOf(account) + bytes
+    if (sum === 0) this.#accountBytes.delete(account)
+    else this.#accountBytes.set(account, sum)
+  }
+}
+
+export function compareHolders(a: HolderId, b: HolderId): number {
+  return a.session - b.session || a.number - b.number
+}
+
+/** The holder's grants on a lock. A table's lock may have a grant for every holder, so this is a binary search. */
+export function grantsOf(lock: StoredLock, holder: HolderId): readonly StoredClaim[] {
+  const end = endOfGrants(lock, holder)
+  let start = end
+  while (start > 0 && compareHolders((lock.grants[start - 1] as StoredClaim).holder, holder) === 0) start--
+  return lock.grants.slice(start, end)
+}
+
+function endOfGrants({ grants }: StoredLock, holder: HolderId): number {
+  let [low, high] = [0, grants.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (compareHolders((grants[middle] as StoredClaim).holder, holder) <= 0) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+function isWaiting(claim: StoredClaim): boolean {
+  return claim.holder.waiting === claim
+}
+
+function saveHolder(writer: ByteWriter, holder: StoredHolder): void {
+  const { result, waiting } = holder
+  writer.u64(holder.number)
+  writer.u64(holder.peerId)
+  writeClient(writer, holder.client)
+  writer.u64(result.command)
+  writer.u8(LOCK_STATUSES.indexOf(result.status))
+  writer.u32(result.index)
+  writer.list(result.cycle, (processId) => writer.u32(processId))
+  writer.list(holder.grants, (grant) => saveClaim(writer, grant))
+  writer.u8(waiting === null ? 0 : 1)
+  if (waiting === null) return
+  writer.u64(holder.waitingSinceMs)
+  writer.u64(waiting.rank)
+  saveClaim(writer, waiting)
+}
+
+function saveClaim(writer: ByteWriter, claim: LockClaim): void {
+  writeRequest(writer, claim)
+  writer.u8(LOCK_SCOPES.indexOf(claim.scope))
+  writer.u64(claim.command)
+}

@@ -1,0 +1,299 @@
+/**
+ * The lock table (P13): the rules by which holders get, wait for and release SQL locks. It is replicated state.
+ *
+ * Invariants between commands:
+ * - No two holders have conflicting grants.
+ * - A request waits only while a conflicting grant or an earlier conflicting request exists, so no wake-up is lost.
+ * - The wait graph has no cycle (P16), and a holder waits for at most one request.
+ *
+ * The limits bound the table, and every operation takes time in proportion to the part of it that it touches. A release
+ * therefore needs no limit of its own.
+ */
+
+import type { Meter } from '../../protocol/cost-meter.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { EffectsStage } from '../effects/effects.ts'
+import { DeadlockSearch } from './deadlock-search.ts'
+import type { LockOrder, LockRelease } from './lock-codec.ts'
+import { type LockMode, type LockRequest, modeCovers, modesConflict } from './lock-request.ts'
+import {
+  CLAIM_BYTES,
+  compareHolders,
+  grantsOf,
+  HOLDER_BYTES,
+  LockStore,
+  type StoredClaim,
+  type StoredHolder,
+  type StoredLock,
+} from './lock-store.ts'
+import type {
+  HolderClient,
+  HolderId,
+  HolderLease,
+  LockClaim,
+  LockLimit,
+  LockResult,
+  LockScope,
+  LockStats,
+  LocksView,
+} from './lock-view.ts'
+
+/** Meter charges: for a request or a change, and for looking at one grant or waiting request. */
+const CLAIM_COST = 3_000
+const STEP_COST = 50
+/** The steps of all deadlock searches for one request. A search that follows a queue jump starts from the beginning. */
+const SEARCH_STEPS = 4_000_000
+/** The number of holders that the result of a deadlock names. */
+const REPORTED_HOLDERS = 16
+/** Limited accounts can fill only this share of the table, so that together they cannot lock the others out. */
+const LIMITED_SHARE = 0.75
+
+type Outcome = Pick<LockResult, 'status' | 'cycle'>
+
+const DONE: Outcome = { status: 'done', cycle: [] }
+
+export class LockTable implements LocksView {
+  readonly store = new LockStore()
+  readonly #meter: Meter
+  readonly #effects: Pick<EffectsStage, 'holder'>
+  #deadlocks = 0
+  #committedDeadlocks = 0
+
+  constructor(meter: Meter, effects: Pick<EffectsStage, 'holder'>) {
+    this.#meter = meter
+    this.#effects = effects
+  }
+
+  // --- The view. It charges nothing, because gateway nodes use it between commands. ---
+
+  get stats(): LockStats {
+    const { holders, claims, waiters, bytes } = this.store.totals
+    return { holders, grants: claims - waiters, waiters, bytes, deadlocks: this.#deadlocks }
+  }
+
+  holder(session: number, number: number): StoredHolder | null {
+    return this.store.holder(session, number)
+  }
+
+  holders(session?: number): readonly StoredHolder[] {
+    if (session !== undefined) return this.store.holders(session)
+    return this.leases().flatMap((lease) => this.store.holders(lease.session))
+  }
+
+  leases(): readonly HolderLease[] {
+    return this.store.leases()
+  }
+
+  /** Each mode of a session lock is released separately, so there only the same mode will do. */
+  holds(holder: HolderId, { name, mode }: LockRequest, scope: LockScope = 'transaction'): boolean {
+    const lock = this.store.lock(name)
+    const suffices = (grant: LockClaim): boolean =>
+      grant.scope === scope && (scope === 'session' ? grant.mode === mode : modeCovers(grant.mode, mode))
+    return lock !== null && grantsOf(lock, holder).some(suffices)
+  }
+
+  conflicts({ name, mode }: LockRequest, holder: HolderId | null = null): boolean {
+    return this.store.lock(name)?.grants.some((grant) => blocks(grant, mode, holder)) ?? false
+  }
+
+  blockers({ session, number }: HolderId): readonly StoredHolder[] {
+    const request = this.holder(session, number)?.waiting ?? null
+    if (request === null) return []
+    const { lock, mode, holder, rank } = request
+    const claims = [...lock.grants, ...lock.queue.filter((earlier) => earlier.rank < rank)]
+    return [...new Set(claims.filter((claim) => blocks(claim, mode, holder)).map((claim) => claim.holder))]
+  }
+
+  // --- For commands ---
+
+  /** Returns null if there is no room for another holder. */
+  create(id: HolderId, peerId: number, client: HolderClient): StoredHolder | null {
+    this.#meter.charge(CLAIM_COST)
+    const isFull = this.store.totals.holders >= limits.sqlLockHolders * shareOf(client)
+    if (isFull || this.#sharedLimitFor(client, HOLDER_BYTES) !== null) return null
+    return this.store.addHolder(id, peerId, client)
+  }
+
+  /** Takes the requests in order until one cannot be granted. What was granted before that stays granted. */
+  lock(holder: StoredHolder, order: Required<LockOrder>, stampMs: number): void {
+    const { command, scope, policy, requests } = order
+    if (holder.waiting !== null) this.#free([holder], () => false)
+    let outcome = DONE
+    let index = 0
+    for (let granted = 0; index < requests.length && granted < order.wanted; index++) {
+      const { name, mode } = requests[index] as LockRequest
+      const taken = this.take(holder, { name, mode, scope, command }, policy === 'wait', stampMs)
+      if (taken === DONE) granted++
+      else if (taken.status !== 'busy' || policy !== 'skip') {
+        outcome = taken
+        break
+      }
+    }
+    this.store.setResult(holder, { command, status: outcome.status, index, cycle: outcome.cycle })
+  }
+
+  release(holder: StoredHolder, command: number, release: LockRelease): void {
+    if (release.kind === 'end') return this.end([holder])
+    this.#free([holder], selectorOf(release))
+    this.complete(holder, command)
+  }
+
+  /** Records that a command has succeeded. */
+  complete(holder: StoredHolder, command: number): void {
+    this.store.setResult(holder, { command, status: 'done', index: 0, cycle: DONE.cycle })
+  }
+
+  end(holders: readonly StoredHolder[]): void {
+    this.#free(holders, () => true)
+    for (const holder of holders) {
+      this.store.removeHolder(holder)
+      this.#effects.holder(holder)
+    }
+  }
+
+  /** P18: a node is taken for dead when none of its commands has been applied for a while. */
+  endIfExpired(session: number, stampMs: number): void {
+    const lease = this.leases().find((each) => each.session === session)
+    if (lease !== undefined && hasExpired(lease, stampMs)) this.end(this.holders(session))
+  }
+
+  /** Charges for one look at the grants and the queue of a lock. */
+  chargeLookup(name: LockRequest['name']): void {
+    const lock = this.store.lock(name)
+    this.#meter.charge(STEP_COST * (1 + (lock === null ? 0 : sizeOf(lock))) + name.length)
+  }
+
+  commit(): void {
+    this.store.commit()
+    this.#committedDeadlocks = this.#deadlocks
+  }
+
+  rollBack(): void {
+    this.store.rollBack()
+    this.#deadlocks = this.#committedDeadlocks
+  }
+
+  // --- The rules ---
+
+  take(holder: StoredHolder, request: LockClaim, mayWait: boolean, stampMs: number): Outcome {
+    this.#meter.charge(CLAIM_COST)
+    this.chargeLookup(request.name)
+    if (this.holds(holder, request, request.scope)) return DONE
+    const lock = this.store.lock(request.name)
+    const isFirst = lock !== null && this.goesFirst(holder, lock)
+    const ahead = isFirst || lock === null ? [] : lock.queue
+    const isBlocked =
+      this.conflicts(request, holder) || ahead.some((one) => blocks(one, request.mode, holder))
+    if (isBlocked && !mayWait) return { status: 'busy', cycle: [] }
+    const limit = this.#limitFor(holder, CLAIM_BYTES + request.name.length)
+    if (limit !== null) return { status: limit, cycle: [] }
+    const claim = this.store.enqueue(holder, request, isFirst, stampMs)
+    if (isBlocked) return this.resolveDeadlocks(holder)
+    this.store.grant(claim.lock, [claim])
+    return DONE
+  }
+
+  /** The waiting requests may be waiting for this very holder, so queueing behind them would be a deadlock. */
+  goesFirst(holder: StoredHolder, lock: StoredLock): boolean {
+    return grantsOf(lock, holder).length > 0
+  }
+
+  /** P16: the graph had no cycle before the holder's request was queued, so every cycle goes through the holder. */
+  resolveDeadlocks(holder: StoredHolder): Outcome {
+    for (let steps = 0; holder.waiting !== null; ) {
+      if (steps > SEARCH_STEPS) return this.#withdraw(holder, 'search', [])
+      const search = new DeadlockSearch(holder)
+      const cycle = search.find()
+      steps += search.steps
+      this.#meter.charge(search.steps * STEP_COST)
+      if (cycle === null) return { status: 'queued', cycle: [] }
+      const jumper = this.jumperOf(cycle)
+      if (jumper === null) {
+        this.#deadlocks++
+        return this.#withdraw(holder, 'deadlock', cycle)
+      }
+      this.#wake(jumper.lock, [jumper])
+    }
+    return DONE
+  }
+
+  /** A request in the cycle that only the order of its queue blocks. Granting it breaks the cycle. */
+  jumperOf(cycle: readonly StoredClaim[]): StoredClaim | null {
+    return cycle.find((request) => !this.conflicts(request, request.holder)) ?? null
+  }
+
+  /** Grants every waiting request that conflicts with no grant and with no request ahead of it. */
+  grantWaiters(lock: StoredLock): void {
+    /** For each mode that is granted or requested further ahead, its holder; null if there are several. */
+    const ahead = new Map<LockMode, StoredHolder | null>()
+    const pass = ({ mode, holder }: StoredClaim): void => {
+      ahead.set(mode, !ahead.has(mode) || ahead.get(mode) === holder ? holder : null)
+    }
+    for (const grant of lock.grants) pass(grant)
+    const free = lock.queue.filter((request) => {
+      let isFree = true
+      for (const [mode, holder] of ahead)
+        isFree &&= holder === request.holder || !modesConflict(mode, request.mode)
+      pass(request)
+      return isFree
+    })
+    if (free.length > 0) this.#wake(lock, free)
+  }
+
+  #wake(lock: StoredLock, requests: readonly StoredClaim[]): void {
+    this.#meter.charge(requests.length * CLAIM_COST)
+    this.store.grant(lock, requests)
+    for (const { holder } of requests) this.#effects.holder(holder)
+  }
+
+  #withdraw(holder: StoredHolder, status: Outcome['status'], cycle: readonly StoredClaim[]): Outcome {
+    this.#free([holder], () => false)
+    return { status, cycle: cycle.slice(0, REPORTED_HOLDERS).map((each) => each.holder.client.processId) }
+  }
+
+  #free(holders: readonly StoredHolder[], isReleased: (grant: LockClaim) => boolean): void {
+    for (const { claims } of holders) this.#meter.charge(CLAIM_COST + claims * STEP_COST)
+    for (const lock of this.store.remove(holders, isReleased)) {
+      this.#meter.charge(CLAIM_COST + sizeOf(lock) * STEP_COST)
+      if (lock.queue.length > 0) this.grantWaiters(lock)
+    }
+  }
+
+  /** A request counts from when it is queued, so granting it later cannot exceed a limit. */
+  #limitFor(holder: StoredHolder, bytes: number): LockLimit | null {
+    if (holder.claims >= limits.sqlHolderLocks || holder.bytes + bytes > limits.sqlHolderLockBytes)
+      return 'holder'
+    return this.#sharedLimitFor(holder.client, bytes)
+  }
+
+  #sharedLimitFor(client: HolderClient, bytes: number): LockLimit | null {
+    const { store } = this
+    if (client.isLimited && store.bytesOf(client.account) + bytes > limits.sqlUserLockBytes) return 'account'
+    return store.totals.bytes + bytes > limits.sqlLockTableBytes * shareOf(client) ? 'cluster' : null
+  }
+}
+
+export function hasExpired({ renewedMs }: HolderLease, nowMs: number): boolean {
+  return nowMs - renewedMs >= limits.sqlHolderLeaseMs
+}
+
+function blocks(claim: StoredClaim, mode: LockMode, holder: HolderId | null): boolean {
+  return modesConflict(mode, claim.mode) && (holder === null || compareHolders(claim.holder, holder) !== 0)
+}
+
+function sizeOf({ grants, queue }: StoredLock): number {
+  return grants.length + queue.length
+}
+
+function shareOf({ isLimited }: HolderClient): number {
+  return isLimited ? LIMITED_SHARE : 1
+}
+
+function selectorOf(release: LockRelease): (grant: LockClaim) => boolean {
+  if (release.kind === 'transaction') {
+    return ({ scope, command }) => scope === 'transaction' && command >= release.from
+  }
+  if (release.kind !== 'listed') return ({ scope }) => scope === 'session'
+  const listed = new Set(release.requests.map(({ mode, name }) => `${mode}:${name}`))
+  return ({ scope, mode, name }) => scope === 'session' && listed.has(`${mode}:${name}`)
+}

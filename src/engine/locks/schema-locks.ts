@@ -1,0 +1,88 @@
+/** The locks of a schema change (P13). A transaction takes them, and any other change is checked against them (P14). */
+
+import { type Catalogue, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
+import { neededBy } from '../../sql/schema/dependencies.ts'
+import { foldName } from '../../sql/schema/name-match.ts'
+import { databaseOf } from '../../sql/schema/namespace-names.ts'
+import { dependenciesOf } from '../../sql/schema/object-users.ts'
+import type { SchemaObject } from '../../sql/schema/objects.ts'
+import type { NamespaceReplacement, SchemaChange } from '../../sql/schema/schema-change.ts'
+import { type LockRequest, nameLock, type ObjectLockMode, objectLock } from './lock-request.ts'
+
+/** What a definition occupies and what it depends on. */
+interface Footprint {
+  /** '' for a namespace or a database. */
+  readonly namespace: string
+  readonly names: readonly string[]
+  readonly needs: readonly (number | undefined)[]
+}
+
+/**
+ * Locks what the change replaces in `mode`, the names that it takes exclusively, and what it newly depends on in shared
+ * mode. Each name appears once. `catalogue` is the schema before the change.
+ */
+export function locksOfSchemaChange(
+  catalogue: Catalogue,
+  { namespaces, tables, objects = [] }: SchemaChange,
+  mode: ObjectLockMode = 'exclusive',
+): readonly LockRequest[] {
+  const requests = new Map<string, LockRequest>()
+  const add = (request: LockRequest): void => {
+    if (requests.get(request.name)?.mode !== 'exclusive') requests.set(request.name, request)
+  }
+  const replace = <T>(
+    oid: number | undefined,
+    before: T | null,
+    after: T | null,
+    of: (it: T) => Footprint,
+  ): void => {
+    if (oid !== undefined) add(objectLock(oid, mode))
+    if (after !== null)
+      for (const request of newLocks(catalogue, before && of(before), of(after))) add(request)
+  }
+  for (const { name, after } of namespaces) {
+    const before = catalogue.namespace(name, 'postgres')
+    replace(before?.oid, before, after, (namespace) => namespaceFootprint(catalogue, namespace))
+  }
+  for (const { id, after } of tables) {
+    const before = catalogue.tableById(id)
+    replace(before?.oid, before, after, tableFootprint)
+  }
+  for (const { oid, after } of objects) {
+    const before = catalogue.objectByOid(oid)
+    replace(before?.oid, before, after, objectFootprint)
+  }
+  return [...requests.values()]
+}
+
+/** Names are locked in lower case, because names that differ only in case can clash (P2). */
+function newLocks(catalogue: Catalogue, before: Footprint | null, after: Footprint): LockRequest[] {
+  const { namespace } = after
+  const isInSameNamespace = before?.namespace === namespace
+  const hadNames = new Set(isInSameNamespace ? before.names : [])
+  const hadNeeds = new Set(before?.needs)
+  const needs = after.needs.filter((oid) => !hadNeeds.has(oid))
+  if (!isInSameNamespace && namespace !== '') needs.push(catalogue.namespace(namespace, 'postgres')?.oid)
+  return [
+    ...needs.flatMap((oid) => (oid === undefined ? [] : [objectLock(oid, 'shared')])),
+    ...after.names.filter((name) => !hadNames.has(name)).map((name) => nameLock(namespace, foldName(name))),
+  ]
+}
+
+function namespaceFootprint(catalogue: Catalogue, { name }: Pick<NamespaceReplacement, 'name'>): Footprint {
+  return { namespace: '', names: [name], needs: [catalogue.database(databaseOf(name))?.oid] }
+}
+
+function tableFootprint(table: TableDefinition): Footprint {
+  const names = (table.pending === undefined ? [table] : [table, table.pending]).flatMap((version) => [
+    version.name,
+    ...(version.primaryKey.length === 0 ? [] : [primaryKeyName(version)]),
+    ...version.indexes.filter(({ state }) => state !== 'dropped').map(({ name }) => name),
+  ])
+  return { namespace: table.namespace, names, needs: [...neededBy(table)] }
+}
+
+function objectFootprint(object: SchemaObject): Footprint {
+  const { namespace, name } = object
+  return { namespace, names: [name], needs: dependenciesOf(object).map(({ oid }) => oid) }
+}
