@@ -1,25 +1,34 @@
 /** The rows of information_schema in the `postgres` dialect. They cover one database, with PostgreSQL's names. */
 
 import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
-import { isTable } from '../../sql/schema/definition.ts'
+import { isTable, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { builtinOf, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import type { SqlType, TypeKind } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { SchemaLookup } from './lookup.ts'
-import { type CatalogConstraint, type CatalogObjects, columnsOf, constrainedColumns } from './objects.ts'
+import {
+  type CatalogColumn,
+  type CatalogConstraint,
+  type CatalogObjects,
+  columnsOf,
+  constrainedColumns,
+} from './objects.ts'
 import { type CatalogRows, hasDefault } from './pg-catalog.ts'
 
 export const informationSchemaRows: Readonly<Record<keyof typeof INFORMATION_SCHEMA_COLUMNS, CatalogRows>> = {
+  check_constraints: checks,
   columns,
   constraint_column_usage: (objects) => constraintColumns(objects, ['p', 'u', 'c']),
+  constraint_table_usage: constraintTables,
   key_column_usage: (objects) => constraintColumns(objects, ['p', 'u']),
   referential_constraints: () => [],
   schemata,
   sequences,
   table_constraints: constraints,
   tables,
+  triggers: () => [],
   views,
 }
 
@@ -93,11 +102,25 @@ function typeFacts(objects: CatalogObjects, type: SqlType): SystemRow {
           ? 'USER-DEFINED'
           : postgresTypeText(withoutModifiers(type)),
     character_maximum_length: kind === 'text' ? first : null,
+    character_octet_length:
+      kind !== 'text' || builtinOf(type)?.length !== -1 ? null : first === null ? 2 ** 30 : 4 * first,
     numeric_precision: kind === 'numeric' ? first : (BITS[kind] ?? null),
     numeric_precision_radix: kind === 'numeric' ? 10 : kind in BITS ? 2 : null,
     numeric_scale: kind === 'numeric' ? second : kind.endsWith('int') ? 0 : null,
     datetime_precision: digits === undefined ? null : (first ?? digits),
     ...named(objects, 'udt', namespace ?? PG_CATALOG, `${kind === 'array' ? '_' : ''}${name}`),
+  }
+}
+
+function identityFacts(objects: CatalogObjects, column: CatalogColumn): SystemRow {
+  const sequence = objects.owner(column.default?.dependsOn?.[0]?.oid ?? 0)
+  if (column.identity === undefined || sequence?.kind !== 'sequence') return { identity_cycle: 'NO' }
+  return {
+    identity_start: `${sequence.start}`,
+    identity_increment: `${sequence.increment}`,
+    identity_maximum: `${sequence.max}`,
+    identity_minimum: `${sequence.min}`,
+    identity_cycle: yesOrNo(sequence.isCyclic),
   }
 }
 
@@ -120,6 +143,7 @@ function* columns(objects: CatalogObjects): Generator<SystemRow> {
         is_self_referencing: 'NO',
         is_identity: yesOrNo(identity !== undefined),
         identity_generation: identity?.toUpperCase() ?? null,
+        ...identityFacts(objects, column),
         is_generated: generated === undefined ? 'NEVER' : 'ALWAYS',
         generation_expression: generated === undefined ? null : text,
         is_updatable: yesOrNo(kind === 'r'),
@@ -146,7 +170,10 @@ function* sequences(objects: CatalogObjects): Generator<SystemRow> {
   }
 }
 
-function constraintNames(objects: CatalogObjects, { name, table }: CatalogConstraint): SystemRow {
+function constraintNames(
+  objects: CatalogObjects,
+  { name, table }: Pick<CatalogConstraint, 'name' | 'table'>,
+): SystemRow {
   return {
     ...named(objects, 'constraint', table.namespace, name),
     ...named(objects, 'table', table.namespace, table.name),
@@ -160,7 +187,38 @@ function* constraints(objects: CatalogObjects): Generator<SystemRow> {
       ...constraintNames(objects, constraint),
       constraint_type: CONSTRAINT_TYPES[constraint.kind],
       ...fixed,
+      nulls_distinct: constraint.kind === 'u' ? 'YES' : null,
     }
+  for (const check of notNullChecks(objects))
+    yield { ...constraintNames(objects, check), constraint_type: 'CHECK', ...fixed }
+}
+
+/** The standard counts NOT NULL as a check. PostgreSQL names it by numbers. */
+function* notNullChecks(
+  objects: CatalogObjects,
+): Generator<{ name: string; table: TableDefinition; clause: string }> {
+  for (const table of objects.members()) {
+    if (!isTable(table)) continue
+    const prefix = `${objects.namespaceOid(table.namespace)}_${table.oid}`
+    for (const { id, name, isNullable } of liveColumns(table))
+      if (!isNullable) yield { name: `${prefix}_${id}_not_null`, table, clause: `${name} IS NOT NULL` }
+  }
+}
+
+function* checks(objects: CatalogObjects): Generator<SystemRow> {
+  const lookup = new SchemaLookup(objects)
+  for (const constraint of objects.constraints()) {
+    if (constraint.kind !== 'c') continue
+    const check_clause = `(${lookup.storedText(constraint.check.condition, constraint.table, false)})`
+    yield { ...constraintNames(objects, constraint), check_clause }
+  }
+  for (const check of notNullChecks(objects))
+    yield { ...constraintNames(objects, check), check_clause: check.clause }
+}
+
+function* constraintTables(objects: CatalogObjects): Generator<SystemRow> {
+  for (const constraint of objects.constraints())
+    if (constraint.kind !== 'c') yield constraintNames(objects, constraint)
 }
 
 function* constraintColumns(objects: CatalogObjects, kinds: readonly string[]): Generator<SystemRow> {

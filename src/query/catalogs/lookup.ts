@@ -1,7 +1,7 @@
 /** SchemaLookup: names, comments and definitions as PostgreSQL's catalog functions print them. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { CatalogLookup } from '../../sql/expression/catalog-lookup.ts'
+import type { CatalogLookup, PrivilegeQuestion } from '../../sql/expression/catalog-lookup.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { parseTypeName } from '../../sql/parser/name-text.ts'
 import { parseObjectName } from '../../sql/parser/object-name.ts'
@@ -35,6 +35,7 @@ import {
   indexesOf,
   ROOT_OID,
 } from './objects.ts'
+import { hasPrivilege } from './privileges.ts'
 import { procedureName, procedureOid } from './type-rows.ts'
 
 type Placed = Pick<NamespaceMember, 'namespace' | 'name'>
@@ -222,6 +223,10 @@ export class SchemaLookup implements CatalogLookup {
     const texts = this.#keyTexts(found.index, isPretty)
     const keys = texts.slice(0, found.index.columns.length)
     return `${found.kind === 'p' ? 'PRIMARY KEY' : 'UNIQUE'} ${keyList(keys, texts)}`
+  }
+
+  hasPrivilege(question: PrivilegeQuestion): boolean | null {
+    return hasPrivilege(question, this.#objects, this)
   }
 
   viewText(oid: number): string | null {

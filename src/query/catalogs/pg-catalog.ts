@@ -20,13 +20,19 @@ import {
   indexesOf,
   ROOT_OID,
 } from './objects.ts'
-import { COLLATIONS, collationOf, enumRows, typeLength, typeRows } from './type-rows.ts'
+import {
+  ACCESS_METHODS,
+  defaultOperatorClass,
+  operatorClassOid,
+  operatorClassRows,
+} from './operator-classes.ts'
+import { COLLATIONS, collationOf, enumRows, procedureRows, storageOf, typeRows } from './type-rows.ts'
 
 export type CatalogCounters = Pick<SequenceCounters, 'counterOf'>
 
 export type CatalogRows = (objects: CatalogObjects, counters: CatalogCounters) => Iterable<SystemRow>
 
-const [HEAP, BTREE, HASH] = [2, 403, 405]
+const { heap: HEAP, btree: BTREE, hash: HASH } = ACCESS_METHODS
 const DEFAULT_TABLESPACE = 1_663
 const UTF8 = 6
 
@@ -34,7 +40,7 @@ const UTF8 = 6
 const none: CatalogRows = () => []
 
 export const pgCatalogRows: Readonly<
-  Record<Exclude<keyof typeof PG_CATALOG_COLUMNS, 'pg_roles'>, CatalogRows>
+  Record<Exclude<keyof typeof PG_CATALOG_COLUMNS, 'pg_roles' | 'pg_user'>, CatalogRows>
 > = {
   pg_am: () => [
     { oid: HEAP, amname: 'heap', amtype: 't' },
@@ -47,17 +53,28 @@ export const pgCatalogRows: Readonly<
   pg_class: classes,
   pg_collation: collations,
   pg_constraint: constraints,
+  pg_cursors: none,
   pg_database: databases,
   pg_depend: dependencies,
   pg_description: descriptions,
   pg_enum: enumRows,
+  pg_extension: extensions,
+  pg_foreign_table: none,
   pg_index: indexes,
   pg_indexes: indexView,
   pg_inherits: none,
+  pg_language: () => [
+    { oid: 12, lanname: 'internal', lanowner: ROOT_OID },
+    { oid: 13_563, lanname: 'plpgsql', lanowner: ROOT_OID, lanispl: true, lanpltrusted: true },
+  ],
+  pg_locks: none,
   pg_matviews: none,
   pg_namespace: namespaces,
+  pg_opclass: operatorClassRows,
   pg_partitioned_table: none,
+  pg_policies: none,
   pg_policy: none,
+  pg_proc: procedureRows,
   pg_publication: none,
   pg_publication_namespace: none,
   pg_publication_rel: none,
@@ -66,6 +83,10 @@ export const pgCatalogRows: Readonly<
   pg_sequence: sequences,
   pg_sequences: sequenceView,
   pg_settings: settings,
+  pg_stat_activity: none,
+  pg_stat_user_indexes: indexStatistics,
+  pg_stat_user_tables: tableStatistics,
+  pg_statio_all_tables: tableStatistics,
   pg_statistic_ext: none,
   pg_tables: tableView,
   pg_tablespace: () => [{ oid: DEFAULT_TABLESPACE, spcname: 'pg_default', spcowner: ROOT_OID }],
@@ -119,17 +140,20 @@ function* attributes(objects: CatalogObjects): Generator<SystemRow> {
   for (const relation of objects.relations()) {
     for (const column of columnsOf(relation)) {
       const { id, name, type, isNullable, identity, generated } = column
+      const { length, isByValue, alignment, storage } = storageOf(type)
       yield {
         attrelid: relation.oid,
         attname: name,
         atttypid: oidOfType(type),
         attstattarget: -1,
-        attlen: typeLength(type),
+        attlen: length,
         attnum: id,
         attndims: type.kind === 'array' ? 1 : 0,
         attcacheoff: -1,
         atttypmod: modifierOf(type),
-        attstorage: typeLength(type) < 0 ? 'x' : 'p',
+        attbyval: isByValue,
+        attalign: alignment,
+        attstorage: storage,
         attnotnull: isNullable === false,
         atthasdef: hasDefault(column),
         attidentity: identity === undefined ? '' : identity === 'always' ? 'a' : 'd',
@@ -153,7 +177,10 @@ function* indexes(objects: CatalogObjects): Generator<SystemRow> {
   for (const relation of objects.relations()) {
     const { oid, index } = relation
     if (index === undefined) continue
-    const { columns, included = [], keys, state } = index
+    const { columns, included = [], keys, state, isHash = false } = index
+    const types = columnsOf(relation)
+      .slice(0, columns.length)
+      .map(({ type }) => type)
     yield {
       indexrelid: oid,
       indrelid: index.table.oid ?? 0,
@@ -166,10 +193,8 @@ function* indexes(objects: CatalogObjects): Generator<SystemRow> {
       indisready: true,
       indislive: true,
       indkey: [...columns, ...included],
-      indcollation: columnsOf(relation)
-        .slice(0, columns.length)
-        .map(({ type }) => collationOf(type)),
-      indclass: columns.map(() => 0),
+      indcollation: types.map(collationOf),
+      indclass: types.map((type) => operatorClassOid(defaultOperatorClass(type), isHash)),
       indoption: columns.map(
         (_, at) => (keys?.[at]?.isDescending ? 1 : 0) | (keys?.[at]?.isNullsFirst ? 2 : 0),
       ),
@@ -273,6 +298,27 @@ function* collations(objects: CatalogObjects): Generator<SystemRow> {
       collprovider: collname === 'default' ? 'd' : 'c',
       collisdeterministic: true,
     }
+}
+
+function extensions(objects: CatalogObjects): SystemRow[] {
+  const extnamespace = objects.namespaceOid(PG_CATALOG)
+  return [{ oid: 13_559, extname: 'plpgsql', extowner: ROOT_OID, extnamespace, extversion: '1.0' }]
+}
+
+/** Scans and blocks are not counted, so their columns are NULL. */
+function* tableStatistics(objects: CatalogObjects): Generator<SystemRow> {
+  for (const member of objects.members()) {
+    if (!isTable(member) || member.kind === 'system') continue
+    yield { relid: member.oid ?? 0, schemaname: objects.schemaName(member.namespace), relname: member.name }
+  }
+}
+
+function* indexStatistics(objects: CatalogObjects): Generator<SystemRow> {
+  for (const { oid, name, namespace, index } of objects.relations()) {
+    if (index === undefined) continue
+    const table = { relid: index.table.oid ?? 0, relname: index.table.name }
+    yield { ...table, schemaname: objects.schemaName(namespace), indexrelid: oid, indexrelname: name }
+  }
 }
 
 function* settings({ reader }: CatalogObjects): Generator<SystemRow> {

@@ -1,4 +1,7 @@
-/** The rows of pg_roles. An account that is not an administrator sees only itself and root, who owns every object. */
+/**
+ * The rows of pg_roles and pg_user. An account that is not an administrator sees only itself and root, who owns every
+ * object.
+ */
 
 import {
   ACCOUNTS_RANGE,
@@ -35,14 +38,22 @@ function roleRow(oid: number, rolname: string, role: AccountRole, rolcanlogin: b
   }
 }
 
-export function rolesTable(reader: Actor): StoredSystemTable {
+function userRow(usesysid: number, usename: string, role: AccountRole): SystemRow {
+  const isAdmin = isAtLeast(role, 'dba')
+  return { usename, usesysid, usecreatedb: isAdmin, usesuper: isAdmin, passwd: '********' }
+}
+
+/** Returns undefined for the other tables of pg_catalog. */
+export function rolesTable(reader: Actor, table = 'pg_roles'): StoredSystemTable | undefined {
+  if (table !== 'pg_roles' && table !== 'pg_user') return undefined
+  const rowOf = table === 'pg_roles' ? roleRow : userRow
   return {
     range: ACCOUNTS_RANGE,
-    first: () => [roleRow(ROOT_OID, 'root', 'system', true)],
+    first: () => [rowOf(ROOT_OID, 'root', 'system', true)],
     rowOf: (_host, { key, value }) => {
       const { name, role, isOn, droppedMs } = decodeAccount(nameAt(key), value)
       const isShown = droppedMs === 0 && (isAtLeast(reader.role, 'dba') || name === reader.user)
-      return isShown ? roleRow(oidOf(name), name, role, isOn) : null
+      return isShown && (isOn || table === 'pg_roles') ? rowOf(oidOf(name), name, role, isOn) : null
     },
   }
 }

@@ -1,4 +1,4 @@
-/** The rows of pg_type and pg_enum. */
+/** The rows of pg_type, pg_enum and pg_proc. */
 
 import { isTable } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
@@ -18,6 +18,13 @@ const PROCEDURES = new Map([
 ])
 const ENUM_LENGTH = 4
 const CHAR_OID = 18
+/** By length. */
+const ALIGNMENTS = new Map([
+  [-1, 'i'],
+  [2, 's'],
+  [4, 'i'],
+  [8, 'd'],
+])
 
 export function procedureOid(name: string): number | undefined {
   return PROCEDURES.get(name)
@@ -27,34 +34,76 @@ export function procedureName(oid: number): string | undefined {
   return [...PROCEDURES].find((procedure) => procedure[1] === oid)?.[0]
 }
 
+/** Built-in functions have no OIDs, so pg_proc lists only those that pg_type refers to. */
+export function* procedureRows(objects: CatalogObjects): Generator<SystemRow> {
+  const common = {
+    pronamespace: objects.namespaceOid(PG_CATALOG),
+    proowner: ROOT_OID,
+    prolang: 12,
+    prokind: 'f',
+  }
+  for (const [proname, oid] of PROCEDURES) yield { ...common, oid, proname, prosrc: proname }
+}
+
 export function collationOf(type: SqlType): number {
   if (type.kind === 'array') return collationOf(type.element)
   if (type.kind !== 'text' || type.variant === 'char') return 0
   return type.variant === 'name' ? COLLATIONS.C : COLLATIONS.default
 }
 
-export function typeLength(type: SqlType): number {
-  return builtinOf(type)?.length ?? (type.kind === 'enum' ? ENUM_LENGTH : -1)
+/** How PostgreSQL stores a type, with the letters of pg_type. */
+export function storageOf(type: SqlType): {
+  length: number
+  isByValue: boolean
+  alignment: string
+  storage: string
+} {
+  const length = builtinOf(type)?.length ?? (type.kind === 'enum' ? ENUM_LENGTH : -1)
+  const isArray = type.kind === 'array' && type.variant === undefined
+  const isWide = type.kind === 'record' || (isArray && storageOf(type.element).alignment === 'd')
+  const isPlain = length !== -1 || (type.kind === 'array' && !isArray)
+  return {
+    length,
+    isByValue: [1, 2, 4, 8].includes(length),
+    alignment: isWide || type.kind === 'interval' ? 'd' : (ALIGNMENTS.get(length) ?? 'c'),
+    storage: isPlain ? 'p' : type.kind === 'numeric' || type.kind === 'inet' ? 'm' : 'x',
+  }
+}
+
+function commonColumns(type: SqlType): SystemRow {
+  const { length: typlen, isByValue: typbyval, alignment: typalign, storage: typstorage } = storageOf(type)
+  return {
+    typlen,
+    typbyval,
+    typalign,
+    typstorage,
+    typowner: ROOT_OID,
+    typisdefined: true,
+    typdelim: ',',
+    typtypmod: -1,
+  }
 }
 
 /** The row of a type, and that of its array type if it has one. */
-function* withArray(row: SystemRow): Generator<SystemRow> {
-  const common = { typowner: ROOT_OID, typisdefined: true, typdelim: ',', typtypmod: -1 }
-  yield { ...common, typbyval: [1, 2, 4, 8].includes(row.typlen as number), ...row }
+function* withArray(type: SqlType, row: SystemRow): Generator<SystemRow> {
+  yield { ...commonColumns(type), ...row }
   if (!row.typarray) return
   const { typarray: oid, oid: typelem = 0, typnamespace = 0, typcollation = 0 } = row
-  const array = { typlen: -1, typcategory: 'A', typinput: procedureOid('array_in') ?? 0 }
+  const array = {
+    ...commonColumns({ kind: 'array', element: type }),
+    typcategory: 'A',
+    typinput: procedureOid('array_in') ?? 0,
+  }
   const typtype = row.typtype === 'p' ? 'p' : 'b'
-  yield { ...common, ...array, oid, typname: `_${row.typname}`, typnamespace, typtype, typelem, typcollation }
+  yield { ...array, oid, typname: `_${row.typname}`, typnamespace, typtype, typelem, typcollation }
 }
 
 export function* typeRows(objects: CatalogObjects): Generator<SystemRow> {
-  for (const { oid, arrayOid, name, length, category, type } of builtinTypes) {
-    yield* withArray({
+  for (const { oid, arrayOid, name, category, type } of builtinTypes) {
+    yield* withArray(type, {
       oid,
       typname: name,
       typnamespace: objects.namespaceOid(PG_CATALOG),
-      typlen: length,
       typtype: category === 'P' || category === 'X' ? 'p' : 'b',
       typcategory: category,
       typispreferred: isPreferred(type),
@@ -68,10 +117,13 @@ export function* typeRows(objects: CatalogObjects): Generator<SystemRow> {
     const named = { typname, typnamespace: objects.namespaceOid(member.namespace) }
     if (member.kind === 'enum') {
       const kind = { typtype: 'e', typcategory: 'E', typinput: procedureOid('enum_in') ?? 0 }
-      yield* withArray({ ...named, ...kind, oid, typlen: ENUM_LENGTH, typarray: oid + 1 })
+      yield* withArray(member, { ...named, ...kind, oid, typarray: oid + 1 })
     } else if (isTable(member) && member.kind !== 'system') {
       const kind = { typtype: 'c', typcategory: 'C', typinput: procedureOid('record_in') ?? 0 }
-      yield* withArray({ ...named, ...kind, oid: oid + TABLE_OIDS.rowType, typlen: -1, typrelid: oid })
+      yield* withArray(
+        { kind: 'record', fields: [] },
+        { ...named, ...kind, oid: oid + TABLE_OIDS.rowType, typrelid: oid },
+      )
     }
   }
 }

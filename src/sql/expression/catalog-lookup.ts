@@ -20,6 +20,22 @@ export interface CatalogLookup {
   indexText(oid: number, key: number, isPretty: boolean): string | null
   constraintText(oid: number, isPretty: boolean): string | null
   viewText(oid: number): string | null
+  /** Whether the user has any of the privileges. Throws SqlFailure if a name is unknown. */
+  hasPrivilege(question: PrivilegeQuestion): boolean | null
+}
+
+export type PrivilegeKind = 'table' | 'sequence' | 'any_column' | 'column' | 'schema' | 'database'
+
+/** The arguments of has_table_privilege() and its kin. A number is an OID, or the id of a column. */
+export interface PrivilegeQuestion {
+  readonly kind: PrivilegeKind
+  /** Null for the current user. */
+  readonly user: string | null
+  readonly object: string | number
+  /** Only for the kind `column`. */
+  readonly column: string | number
+  /** A list such as 'SELECT, INSERT'. */
+  readonly privileges: string
 }
 
 /** Prints a value of a reg type, or the elements of an array of them. */

@@ -1,14 +1,17 @@
 /** PostgreSQL's catalog functions, and the casts between names and reg types. They run on the gateway node (P5). */
 
 import { SqlFailure } from '../../errors/failure.ts'
-import { type CatalogLookup, objectNames } from '../../expression/catalog-lookup.ts'
+import { type CatalogLookup, objectNames, type PrivilegeKind } from '../../expression/catalog-lookup.ts'
 import type { CallExpression, StatementContext } from '../../expression/expression.ts'
+import { decimalText, powerOfTen } from '../../types/decimal.ts'
 import { regVariant } from '../../types/postgres/builtin-types.ts'
 import type { TypeVariant } from '../../types/sql-type.ts'
-import type { Value } from '../../types/value.ts'
+import type { Decimal, Integer, Value } from '../../types/value.ts'
 import { define, type SqlFunction, strict } from '../function.ts'
 import { FUNCTION } from '../function-numbers.ts'
+import { defineSet } from '../set-function.ts'
 import type { FunctionSet } from './function-set.ts'
+import { keywordList } from './keyword-list.ts'
 
 const UTF8 = 6
 /** A lookup follows the search path, and a definition can be as long as a statement. */
@@ -61,6 +64,44 @@ function toReg(number: number, variant: TypeVariant): SqlFunction {
       throw error
     }
   })
+}
+
+/** A function that describes a kind of object that cannot exist. */
+function absent(number: number, names: string, signatures: string): SqlFunction {
+  return catalogFunction(number, names, signatures, () => null)
+}
+
+/** The object is given by its name or its OID, and a column by its name or its number. A user may precede them. */
+function hasPrivilege(number: number, kind: PrivilegeKind): SqlFunction {
+  const columns = kind === 'column' ? ['text', 'smallint'] : ['']
+  const signatures = ['', 'name'].flatMap((user) =>
+    ['text', 'oid'].flatMap((object) =>
+      columns.map((column) => `${user} ${object} ${column} text -> boolean`),
+    ),
+  )
+  const count = kind === 'column' ? 3 : 2
+  return catalogFunction<(string | number)[]>(
+    number,
+    `has_${kind}_privilege`,
+    signatures.join().replace(/ +/g, ' '),
+    (lookup, args) => {
+      const [object = 0, column = 0] = args.slice(-count, -1)
+      const user = args.length > count ? `${args[0]}` : null
+      return lookup.hasPrivilege({ kind, user, object, column, privileges: `${args.at(-1)}` })
+    },
+  )
+}
+
+const SIZE_UNITS = ['kB', 'MB', 'GB', 'TB', 'PB']
+
+/** A unit serves up to 10,239. The size is counted in half units, and then rounded away from zero. */
+function prettySize(size: Integer | Decimal): string {
+  const { units, scale } = typeof size === 'object' ? size : { units: BigInt(size), scale: 0 }
+  const bytes = (units < 0n ? -units : units) / powerOfTen(scale)
+  if (bytes < 10_240n) return `${decimalText({ units, scale })} bytes`
+  let [halves, unit] = [bytes >> 9n, 0]
+  for (; halves >= 20_479n && unit < SIZE_UNITS.length - 1; unit++) halves >>= 10n
+  return `${units < 0n ? '-' : ''}${(halves + 1n) / 2n} ${SIZE_UNITS[unit]}`
 }
 
 export const catalogSet: FunctionSet = {
@@ -137,11 +178,39 @@ export const catalogSet: FunctionSet = {
       (lookup, [view]) =>
         lookup.viewText(typeof view === 'string' ? lookup.oidNamed('regclass', view) : view),
     ),
-    // psql asks for these about every table. There are no publications and no extended statistics.
+    // Clients ask for these, although there are no publications, statistics objects, triggers, rules or functions.
     catalogFunction<[number]>(1965, 'pg_relation_is_publishable', 'regclass -> boolean', (lookup, [oid]) =>
       lookup.nameOf('regclass', oid) === null ? null : false,
     ),
-    catalogFunction(1966, 'pg_get_statisticsobjdef_columns', 'oid -> text', () => null),
+    absent(1966, 'pg_get_statisticsobjdef_columns', 'oid -> text'),
+    absent(2200, 'pg_get_triggerdef,pg_get_ruledef', 'oid [boolean] -> text'),
+    absent(
+      2201,
+      'pg_get_functiondef,pg_get_function_result,pg_get_function_arguments,pg_get_function_identity_arguments',
+      'oid -> text',
+    ),
+    absent(2202, 'pg_get_partkeydef', 'oid -> text'),
+    catalogFunction<[number]>(2203, 'pg_function_is_visible', 'oid -> boolean', (lookup, [oid]) =>
+      lookup.nameOf('regproc', oid) === null ? null : true,
+    ),
+    // Nothing can create a collation or an operator class outside pg_catalog.
+    catalogFunction(2204, 'pg_collation_is_visible,pg_opclass_is_visible', 'oid -> boolean', () => true),
+    catalogFunction(2205, 'pg_tablespace_location', 'oid -> text', () => ''),
+    catalogFunction<[number, string]>(
+      2206,
+      'shobj_description',
+      'oid name -> text',
+      (lookup, [oid, catalog]) => lookup.description(oid, catalog, 0),
+    ),
+    define(2207, 'pg_size_pretty', 'bigint -> text, numeric -> text', strict(prettySize), {
+      isFrozen: false,
+    }),
+    hasPrivilege(2208, 'table'),
+    hasPrivilege(2209, 'sequence'),
+    hasPrivilege(2210, 'any_column'),
+    hasPrivilege(2211, 'column'),
+    hasPrivilege(2212, 'schema'),
+    hasPrivilege(2213, 'database'),
     define(
       1967,
       'pg_encoding_to_char',
@@ -152,5 +221,10 @@ export const catalogSet: FunctionSet = {
       }),
       { isFrozen: false },
     ),
+  ],
+  setFunctions: [
+    keywordList,
+    // No table is a partition.
+    defineSet('pg_partition_ancestors', 'regclass -> regclass', () => [], { columns: ['relid'] }),
   ],
 }

@@ -1,0 +1,63 @@
+/** Operator classes. They have no effect (P26), but clients read them for each index key. */
+
+import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
+import { builtinOf } from '../../sql/types/postgres/builtin-types.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import type { SystemRow } from '../system/system-row.ts'
+import { type CatalogObjects, ROOT_OID } from './objects.ts'
+
+export const ACCESS_METHODS = { heap: 2, btree: 403, hash: 405 } as const
+
+/** PostgreSQL's OIDs. */
+const CLASSES: ReadonlyMap<string, readonly number[]> = new Map(
+  Object.entries<readonly [type: number, btree: number, hash: number]>({
+    array_ops: [2277, 10000, 10001],
+    bool_ops: [16, 10003, 10048],
+    bpchar_ops: [1042, 10004, 10005],
+    bpchar_pattern_ops: [1042, 4219, 10058],
+    bytea_ops: [17, 10006, 10049],
+    char_ops: [18, 10007, 10008],
+    date_ops: [1082, 3122, 10011],
+    enum_ops: [3500, 10069, 10070],
+    float4_ops: [700, 10012, 10013],
+    float8_ops: [701, 3123, 10014],
+    inet_ops: [869, 10015, 10016],
+    int2_ops: [21, 1979, 10019],
+    int4_ops: [23, 1978, 10020],
+    int8_ops: [20, 3124, 10021],
+    interval_ops: [1186, 10022, 10023],
+    jsonb_ops: [3802, 10088, 10089],
+    name_ops: [19, 10028, 10029],
+    numeric_ops: [1700, 3125, 10030],
+    oid_ops: [26, 1981, 10031],
+    oidvector_ops: [30, 10032, 10033],
+    record_ops: [2249, 10034, 10035],
+    text_ops: [25, 3126, 10037],
+    text_pattern_ops: [25, 4217, 10056],
+    time_ops: [1083, 10038, 10039],
+    timestamp_ops: [1114, 3128, 10046],
+    timestamptz_ops: [1184, 3127, 10040],
+    uuid_ops: [2950, 10065, 10066],
+    varchar_ops: [25, 10044, 10045],
+    varchar_pattern_ops: [25, 4218, 10057],
+  }),
+)
+
+export function defaultOperatorClass(type: SqlType): string {
+  const name = builtinOf(type)?.name ?? type.kind
+  return `${name === 'varchar' ? 'text' : type.kind === 'oid' ? 'oid' : name}_ops`
+}
+
+export function operatorClassOid(name: string, isHash: boolean): number {
+  return CLASSES.get(name)?.[isHash ? 2 : 1] ?? 0
+}
+
+export function* operatorClassRows(objects: CatalogObjects): Generator<SystemRow> {
+  const opcnamespace = objects.namespaceOid(PG_CATALOG)
+  for (const [opcname, [opcintype = 0, btree = 0, hash = 0]] of CLASSES) {
+    const opcdefault = !/^varchar|pattern/.test(opcname)
+    const common = { opcname, opcnamespace, opcowner: ROOT_OID, opcintype, opcdefault }
+    yield { ...common, oid: btree, opcmethod: ACCESS_METHODS.btree }
+    yield { ...common, oid: hash, opcmethod: ACCESS_METHODS.hash }
+  }
+}
