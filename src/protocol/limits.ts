@@ -223,6 +223,10 @@ export const limits = {
   sqlIndexes: 64,
   /** CHECK constraints on a table. */
   sqlChecks: 2_000,
+  /** Foreign keys of a table. */
+  sqlForeignKeys: 128,
+  /** Foreign keys that reference one table. */
+  sqlReferences: 2_000,
   /** Actions in one ALTER TABLE. */
   sqlAlterActions: 5_000,
   /** Characters in the name of a namespace, table, column, index or constraint. */

@@ -77,7 +77,7 @@ function tableFootprint(table: TableDefinition): Footprint {
   const names = (table.pending === undefined ? [table] : [table, table.pending]).flatMap((version) => [
     version.name,
     ...(version.primaryKey.length === 0 ? [] : [primaryKeyName(version)]),
-    ...version.indexes.filter(({ state }) => state !== 'dropped').map(({ name }) => name),
+    ...version.indexes.map(({ name }) => name).filter((name) => name !== ''),
   ])
   return { namespace: table.namespace, names, needs: [...neededBy(table)] }
 }

@@ -40,7 +40,7 @@ export function uniqueViolation(
 }
 
 /** The name of the schema without its database. */
-function schemaOf(namespace: string): string {
+export function schemaOf(namespace: string): string {
   return namespace === DEFAULT_NAMESPACE ? PUBLIC_SCHEMA : namespace.slice(namespace.indexOf('.') + 1)
 }
 

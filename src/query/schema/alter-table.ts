@@ -8,6 +8,7 @@ import { alteredTable, withoutIndex } from '../../sql/schema/alter-table.ts'
 import { withIndex } from '../../sql/schema/constraints.ts'
 import { isRelationName } from '../../sql/schema/default-names.ts'
 import type { Catalogue, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import { withDependents } from '../../sql/schema/dependencies.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import { checkUserQuota } from '../../sql/schema/user-quota.ts'
@@ -63,7 +64,7 @@ export const alterTable: SchemaRunner<'alter table'> = (host, call, statement, d
   }
   checkStorage(host, after, at)
   if (!isAtLeast(call.actor.role, 'service')) checkUserQuota(table, after, at)
-  const isCascade = changes.some((change) => change.kind === 'drop column' && change.isCascade)
+  const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
   replaceTable(host, call, { ...ddl, table, after, isCascade }, done, (version) =>
     done(messageResult(`${label} altered successfully: ${said} (version ${version})`)),
   )
@@ -118,7 +119,7 @@ export const alterIndex: SchemaRunner<'alter index'> = (host, call, { name, ifEx
   )
 }
 
-export const dropIndex: SchemaRunner<'drop index'> = (host, call, { indexes, ifExists }, done) => {
+export const dropIndex: SchemaRunner<'drop index'> = (host, call, { indexes, ifExists, isCascade }, done) => {
   const changed = new Map<TableDefinition, TableDefinition>()
   const messages: string[] = []
   for (const name of indexes) {
@@ -141,7 +142,8 @@ export const dropIndex: SchemaRunner<'drop index'> = (host, call, { indexes, ifE
     messages.push(`Index ${namespace}.${index.name} dropped successfully`)
   }
   const answer = messageResult(messages.join('; '))
-  const tables = [...changed].map(([table, after]) => replaced(table, after))
+  const dropped = [...changed].map(([table, after]) => replaced(table, after))
+  const { tables } = withDependents(call.catalogue, { tables: dropped }, isCascade)
   const drop = (): void => changeSchema(host, call, { tables }, done, () => done(answer))
   if (indexes.every((name) => lookUpIndex(call, name) !== null)) return drop()
   const existing = (catalogue: Catalogue): number =>

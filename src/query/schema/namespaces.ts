@@ -1,5 +1,6 @@
 /** CREATE, ALTER and DROP NAMESPACE, which `postgres` calls schemas. */
 
+import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import { schemaNamed } from '../../sql/schema/comments.ts'
@@ -114,7 +115,7 @@ export function dropNamespaces(
   const { catalogue } = call
   const namespaces = dropped.map(removal)
   const members = dropped.flatMap(({ name }) => catalogue.membersOf(name))
-  if (catalogue.objects.length === 0)
+  if (host.group.state.engineLevel < POSTGRES_LEVEL)
     return dropTables(host, call, members.filter(isTable), namespaces, done, then)
   const tables = members.filter(isTable).map((table) => replaced(table, null))
   const objects = [...members, ...others].flatMap((each) =>

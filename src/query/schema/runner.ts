@@ -195,6 +195,7 @@ export function ddlContext(host: QueryHost, call: StatementCall, hasRows: boolea
   const effects = new DdlSideEffects(catalogue, hasRows, false)
   return {
     catalogue,
+    namespace: call.namespace,
     inputs,
     context,
     hasRows,

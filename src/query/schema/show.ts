@@ -138,7 +138,7 @@ function viewColumns({ columns }: ViewDefinition): Value[][] {
 function describedIndexes(table: TableDefinition): Value[][] {
   const indexes = [...table.indexes, ...(table.pending?.indexes.filter(isUnvalidated) ?? [])]
   return indexes
-    .filter(({ state }) => state !== 'dropped')
+    .filter(({ state, isHidden }) => state !== 'dropped' && isHidden !== true)
     .map((index) => {
       const names = indexKeysText(index, table.pending ?? table)
       return [index.name, names, index.isUnique, index.state, index.problem === '' ? null : index.problem]

@@ -8,6 +8,7 @@ import { emptied, isSameTable, newTable } from '../../sql/schema/create-table.ts
 import { isRelationName } from '../../sql/schema/default-names.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import { withDependents } from '../../sql/schema/dependencies.ts'
+import { truncatedWith } from '../../sql/schema/key-dependencies.ts'
 import { ownedSequences } from '../../sql/schema/object-users.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
@@ -29,7 +30,7 @@ import {
   type StatementCallback,
   tableOf,
 } from './runner.ts'
-import { waitForTable } from './validation.ts'
+import { referencedTables, waitForTable } from './validation.ts'
 
 export const createTable: SchemaRunner<'create table'> = (host, call, statement, done) => {
   const { table, at } = statement
@@ -66,7 +67,11 @@ export const createTable: SchemaRunner<'create table'> = (host, call, statement,
     `${kind[0]?.toUpperCase()}${kind.slice(1)} table ${after.namespace}.${after.name} created successfully`,
   )
   const change = { id: 0, before: 0, after, isEmptied: false, isEmpty: false }
-  changeSchema(host, call, { tables: [change], objects: ddl.effects.objects }, done, () => done(created))
+  const parents = referencedTables(host, call, after, done)
+  if (parents === null) return
+  changeSchema(host, call, { tables: [change, ...parents], objects: ddl.effects.objects }, done, () =>
+    done(created),
+  )
 }
 
 export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, done) => {
@@ -92,7 +97,7 @@ export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, don
     statement.isCascade,
   )
   const propose = (then: () => void): void =>
-    change.objects.length > 0
+    change.objects.length > 0 || change.tables.length > found.size
       ? changeSchema(host, call, change, done, then)
       : dropTables(host, call, [...found], [], done, then)
   const drop = (): void =>
@@ -135,7 +140,8 @@ export function dropTables(
 
 /** Each table gets a new id, so the time does not depend on the number of rows. */
 export const truncate: SchemaRunner<'truncate'> = (host, call, statement, done) => {
-  const tables = new Set(statement.tables.map((name) => tableOf(call, name)))
+  const named = statement.tables.map((name) => tableOf(call, name))
+  const tables = truncatedWith(call.catalogue, named, statement.isCascade)
   const busy = [...tables].find(isBeingChanged)
   if (busy !== undefined) return waitForTable(host, call, busy, done)
   const changes = [...tables].map((table) => {

@@ -5,22 +5,33 @@
 
 import { ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { isUnfinished, jobNumber, type TableJob } from '../../engine/tables/parquet/definitions.ts'
+import { schemaOf } from '../../engine/write-plans/violations.ts'
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { withNotNull, withoutIndex } from '../../sql/schema/alter-table.ts'
 import { emptied, isSameTable } from '../../sql/schema/create-table.ts'
-import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { withDependents } from '../../sql/schema/dependencies.ts'
+import { newParentsOf } from '../../sql/schema/key-dependencies.ts'
 import {
   type Constraint,
   isBeingChanged,
   isUnvalidated,
   unvalidatedOf,
 } from '../../sql/schema/pending-change.ts'
+import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import type { DdlSideEffects } from '../../sql/schema/side-effects.ts'
-import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
+import { type FailedOutcome, failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import type { QueryCaller } from '../reads/query-task.ts'
-import { changeSchema, replaced, type StatementCallback, stillValidating, unknownOutcome } from './runner.ts'
+import {
+  changeSchema,
+  nextVersion,
+  replaced,
+  type StatementCallback,
+  stillValidating,
+  unknownOutcome,
+} from './runner.ts'
 
 const BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
 
@@ -37,22 +48,27 @@ interface TableChange {
 export function replaceTable(
   host: QueryHost,
   call: StatementCall,
-  { table, after, hasRows, effects, isCascade = false }: TableChange,
+  { table, after: planned, hasRows, effects, isCascade = false }: TableChange,
   done: StatementCallback,
   then: (version: number) => void,
 ): void {
   const { isRewritten, objects } = effects
   const own = {
-    ...replaced(table, isRewritten ? emptied(after) : after),
+    ...replaced(table, isRewritten ? emptied(planned) : planned),
     isEmptied: isRewritten,
     isEmpty: !hasRows,
   }
   const change = withDependents(call.catalogue, { tables: [own], objects }, isCascade)
+  const after = change.tables.find(({ id }) => id === table.id)?.after ?? planned
+  const parents = referencedTables(host, call, after, done)
+  if (parents === null) return
   if (unvalidatedOf(after).length === 0)
-    return changeSchema(host, call, change, done, () => then(after.version))
+    return changeSchema(host, call, { ...change, tables: [...change.tables, ...parents] }, done, () =>
+      then(after.version),
+    )
   // Only the table's own definition can be pending.
   if (change.objects.length > 0 || change.tables.length > 1) {
-    const what = 'changing a sequence or view in an ALTER TABLE that also validates rows'
+    const what = 'changing a sequence, a view or another table in an ALTER TABLE that also validates rows'
     throw new SqlFailure('NOT_SUPPORTED', [what, 'split the statement'])
   }
   if (host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL) {
@@ -60,9 +76,32 @@ export function replaceTable(
   }
   const fail = (outcome: FailedOutcome): void =>
     done(call.environment.dialect === 'postgres' ? asPostgresFailure(outcome, after) : outcome)
-  changeSchema(host, call, { tables: [replaced(table, { ...table, pending: after })] }, done, (id) =>
-    awaitJob(host, call, id, fail, () => then(after.version)),
+  changeSchema(
+    host,
+    call,
+    { tables: [replaced(table, { ...table, pending: after }), ...parents] },
+    done,
+    (id) => awaitJob(host, call, id, fail, () => then(after.version)),
   )
+}
+
+/**
+ * P12: new versions of the tables that the new foreign keys of `table` reference. Returns null if the statement cannot
+ * go on now, and then calls `done`.
+ */
+export function referencedTables(
+  host: QueryHost,
+  call: StatementCall,
+  table: TableDefinition,
+  done: StatementCallback,
+): readonly TableReplacement[] | null {
+  const parents = newParentsOf(call.catalogue, table)
+  const busy = parents.find(({ pending }) => pending !== undefined)
+  if (keysOf(table).length > 0 && host.group.state.engineLevel < TRANSACTIONS_LEVEL)
+    done(refusedWith('UPGRADING'))
+  else if (busy !== undefined) waitForTable(host, call, busy, done)
+  else return parents.map((parent) => replaced(parent, nextVersion(parent)))
+  return null
 }
 
 type WaitingCaller = Pick<QueryCaller, 'options' | 'control'>
@@ -103,9 +142,15 @@ export function awaitJob(
 }
 
 /** If a row made the job fail, its message starts with the SQLSTATE (index-backfill.ts). */
-function failureOf({ message }: TableJob): SqlFailure {
-  const [, state, problem = ''] = /^(23505|23514): (.*)/s.exec(message) ?? []
+function failureOf({ message, namespace }: TableJob): SqlFailure {
+  const [, state, problem = ''] = /^(23503|23505|23514): (.*)/s.exec(message) ?? []
   if (state === undefined) return new SqlFailure('CHANGE_ROLLED_BACK', [message])
+  if (state === '23503') {
+    const values = /"(.*?)" violates foreign key constraint "(.*?)": (.*)/s.exec(problem)?.slice(1)
+    return values
+      ? new SqlFailure('ORPHAN_ROW', [schemaOf(namespace), ...values])
+      : new SqlFailure('HIDDEN_ORPHAN', [problem])
+  }
   return new SqlFailure(state === '23505' ? 'ROW_BREAKS_INDEX' : 'ROW_BREAKS_CHECK', [problem])
 }
 

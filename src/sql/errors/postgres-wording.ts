@@ -22,6 +22,10 @@ export const POSTGRES_WORDING: { readonly [Name in SqlErrorName]?: Partial<Omit<
   COLUMN_EXISTS: { text: 'column "{0}" already exists' },
   CONSTRAINT_EXISTS: { text: 'constraint "{0}" already exists' },
   CONSTRAINT_NOT_FOUND: { text: 'constraint "{0}" does not exist' },
+  ORPHAN_ROW: { text: 'insert or update on table "{1}" violates foreign key constraint "{2}"' },
+  STILL_REFERENCED: {
+    text: 'update or delete on table "{4}" violates foreign key constraint "{2}" on table "{1}"',
+  },
   SECOND_CHANGE: { text: 'ON CONFLICT DO UPDATE command cannot affect row a second time' },
   NO_CONSTRAINT: {
     text: 'there is no unique or exclusion constraint matching the ON CONFLICT specification',

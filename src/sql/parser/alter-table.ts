@@ -8,6 +8,7 @@ import {
   parseIdentity,
   parseWhenGenerated,
 } from './columns.ts'
+import { parseTiming } from './foreign-keys.ts'
 import { parseWritten } from './indexes.ts'
 import { parseOptions, parseTableSettings, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
@@ -48,7 +49,16 @@ function parseChange(reader: TokenReader): TableChange {
       return { kind: 'column type', column, type: parseType(reader), isNullable: parseNullable(reader), at }
     }
     case 'alter':
-      return parseAlterColumn(reader, at)
+      if (!reader.take('constraint')) return parseAlterColumn(reader, at)
+      return {
+        kind: 'alter constraint',
+        name: reader.name('a constraint name'),
+        timing: parseTiming(reader) ?? 'immediate',
+        at,
+      }
+    case 'validate':
+      reader.expect('constraint')
+      return { kind: 'validate constraint', name: reader.name('a constraint name'), at }
     case 'set':
       return parseSet(reader, at)
     case 'create':
@@ -58,7 +68,6 @@ function parseChange(reader: TokenReader): TableChange {
     case 'disable':
     case 'attach':
     case 'detach':
-    case 'validate':
     case 'inherit':
     case 'cluster':
     case 'reset':
@@ -100,8 +109,7 @@ function parseDrop(reader: TokenReader, at: number): TableChange {
   if (reader.take('constraint')) {
     const ifExists = reader.takeAll('if exists')
     const name = reader.name('a constraint name')
-    parseCascade(reader)
-    return { kind: 'drop constraint', name, ifExists, at }
+    return { kind: 'drop constraint', name, ifExists, isCascade: parseCascade(reader), at }
   }
   if (reader.word === 'index' && reader.kindAt() !== 0) {
     reader.unsupported('ALTER TABLE … DROP INDEX', 'use DROP INDEX name', at)

@@ -1,9 +1,10 @@
 /** Grammar of column definitions and table constraints, for CREATE TABLE and ALTER TABLE. */
 
 import { SqlFailure } from '../errors/failure.ts'
+import { parseReferences, parseTiming } from './foreign-keys.ts'
 import { parseIndexOptions, parseNulls, parseWritten } from './indexes.ts'
 import type { SequenceOptions } from './object-syntax.ts'
-import type { ExpressionSyntax, Name, QualifiedName } from './query-syntax.ts'
+import type { ExpressionSyntax, Name } from './query-syntax.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
 import type { ColumnSyntax, ConstraintSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
@@ -33,7 +34,6 @@ export function parseColumn(reader: TokenReader): ColumnSyntax {
     isGenerated: SERIALS.has(type.name),
     isAlwaysGenerated: false,
     checks,
-    references: null,
     at,
   }
   while (parseColumnPart(reader, column, checks)) {}
@@ -93,7 +93,13 @@ function parseColumnPart(
       checks.push(parseCheck(reader, name, at))
       return true
     case 'references':
-      column.references = parseReferences(reader)
+      checks.push({
+        kind: 'foreign key',
+        name,
+        columns: [column.name],
+        references: parseReferences(reader, false),
+        at,
+      })
       return true
     case 'collate':
       parseCollation(reader)
@@ -160,33 +166,6 @@ function parseCheck(reader: TokenReader, name: string, at: number): ConstraintSy
   return { kind: 'check', name, condition, text, at }
 }
 
-/** REFERENCES t [(a)] [ON DELETE …] is parsed in full, so that it can be reported as unsupported. */
-function parseReferences(reader: TokenReader): QualifiedName {
-  reader.expect('references')
-  const table = reader.qualified()
-  if (reader.word === '(') reader.names()
-  for (;;) {
-    if (reader.take('match')) reader.expectOne(['full', 'partial', 'simple'])
-    else if (reader.take('on')) {
-      reader.expectOne(['delete', 'update'])
-      if (reader.take('no')) reader.expect('action')
-      else if (reader.take('set')) {
-        reader.expectOne(['null', 'default'])
-        if (reader.word === '(') reader.names()
-      } else reader.expectOne(['cascade', 'restrict'])
-    } else if (!parseTiming(reader)) return table
-  }
-}
-
-function parseTiming(reader: TokenReader): boolean {
-  return (
-    reader.take('deferrable') ||
-    reader.takeAll('not deferrable') ||
-    reader.takeAll('initially deferred') ||
-    reader.takeAll('initially immediate')
-  )
-}
-
 const CONSTRAINT_WORDS = new Set(['constraint', 'primary', 'unique', 'check', 'foreign', 'exclude', 'like'])
 
 /** Whether a table constraint follows, rather than a column definition. */
@@ -208,8 +187,7 @@ function refuseDeferrable(reader: TokenReader): void {
     reader.takeAll('initially immediate')
   }
   const { at } = reader
-  if (parseTiming(reader))
-    reader.unsupported('DEFERRABLE', 'constraints are checked at the end of each statement', at)
+  if (parseTiming(reader) !== null) reader.unsupported('DEFERRABLE', 'only foreign keys can be deferred', at)
 }
 
 function parseKeyColumns(reader: TokenReader): {
@@ -236,7 +214,7 @@ function parseConstraintBody(reader: TokenReader, name: string, at: number): Con
       reader.advance()
       reader.expect('key')
       const columns = reader.names()
-      return { kind: 'foreign key', name, columns, references: parseReferences(reader), at }
+      return { kind: 'foreign key', name, columns, references: parseReferences(reader, true), at }
     }
     case 'exclude':
       return reader.unsupported('EXCLUDE')

@@ -3,6 +3,7 @@
  * query-syntax.ts for `at`, names and literals.
  */
 
+import type { KeyTiming, ReferenceSyntax } from './foreign-keys.ts'
 import type { NameStatementSyntax } from './name-syntax.ts'
 import type { ObjectStatementSyntax, SequenceOptions } from './object-syntax.ts'
 import type {
@@ -103,9 +104,8 @@ export interface ColumnSyntax extends Positioned {
   readonly isGenerated: boolean
   /** GENERATED ALWAYS: the column accepts no explicit values. */
   readonly isAlwaysGenerated: boolean
+  /** CHECK and REFERENCES. */
   readonly checks: readonly ConstraintSyntax[]
-  /** REFERENCES …, which is reported as unsupported. */
-  readonly references: QualifiedName | null
 }
 
 export type ConstraintSyntax = Positioned & { readonly name: string } & (
@@ -115,7 +115,11 @@ export type ConstraintSyntax = Positioned & { readonly name: string } & (
         readonly included?: readonly Name[]
       }
     | { readonly kind: 'check'; readonly condition: ExpressionSyntax; readonly text: string }
-    | { readonly kind: 'foreign key'; readonly columns: readonly Name[]; readonly references: QualifiedName }
+    | {
+        readonly kind: 'foreign key'
+        readonly columns: readonly Name[]
+        readonly references: ReferenceSyntax
+      }
   )
 
 export interface CreateTableSyntax extends Positioned {
@@ -158,7 +162,14 @@ export type TableChange = Positioned &
         readonly text: string
       }
     | { readonly kind: 'add constraint'; readonly constraint: ConstraintSyntax }
-    | { readonly kind: 'drop constraint'; readonly name: Name; readonly ifExists: boolean }
+    | {
+        readonly kind: 'drop constraint'
+        readonly name: Name
+        readonly ifExists: boolean
+        readonly isCascade: boolean
+      }
+    | { readonly kind: 'validate constraint'; readonly name: Name }
+    | { readonly kind: 'alter constraint'; readonly name: Name; readonly timing: KeyTiming }
     | { readonly kind: 'rename constraint'; readonly name: Name; readonly to: Name }
     /** ADD GENERATED … AS IDENTITY; and SET GENERATED, SET of a sequence option or RESTART. */
     | {
@@ -223,6 +234,7 @@ export type StatementSyntax = Positioned &
         readonly kind: 'truncate'
         readonly tables: readonly QualifiedName[]
         readonly restartsIdentity: boolean
+        readonly isCascade: boolean
       }
     | {
         readonly kind: 'create index'
@@ -236,7 +248,12 @@ export type StatementSyntax = Positioned &
         readonly isUnique: boolean
         readonly ifNotExists: boolean
       }
-    | { readonly kind: 'drop index'; readonly indexes: readonly QualifiedName[]; readonly ifExists: boolean }
+    | {
+        readonly kind: 'drop index'
+        readonly indexes: readonly QualifiedName[]
+        readonly ifExists: boolean
+        readonly isCascade: boolean
+      }
     | {
         readonly kind: 'create namespace'
         readonly name: Name

@@ -92,8 +92,7 @@ export function parseTruncate(reader: TokenReader): StatementSyntax {
   if (restartsIdentity && reader.dialect === 'classic')
     reader.unsupported('RESTART IDENTITY', 'generated ids are never reused')
   reader.takeAll('continue identity')
-  parseCascade(reader)
-  return { kind: 'truncate', tables, restartsIdentity, at }
+  return { kind: 'truncate', tables, restartsIdentity, isCascade: parseCascade(reader), at }
 }
 
 /** Called after DROP. */
@@ -104,6 +103,5 @@ export function parseDropIndex(reader: TokenReader, at: number): StatementSyntax
   const indexes = reader.dialect === 'postgres' ? parseTables(reader) : [reader.qualified('an index name')]
   if (reader.word === ',')
     reader.unsupported('dropping several indexes at once', 'use one DROP INDEX statement for each index')
-  parseCascade(reader)
-  return { kind: 'drop index', indexes, ifExists, at }
+  return { kind: 'drop index', indexes, ifExists, isCascade: parseCascade(reader), at }
 }

@@ -3,10 +3,17 @@
 import { SqlFailure } from '../errors/failure.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import { renamed } from './columns.ts'
-import { indexName, isConstraintName, type TableDdlContext } from './constraints.ts'
-import { type IndexDefinition, isPrimaryKeyName, type TableDefinition } from './definition.ts'
+import { indexName, type TableDdlContext } from './constraints.ts'
+import { isConstraintName } from './default-names.ts'
+import {
+  type IndexDefinition,
+  isPrimaryKeyName,
+  keysOf,
+  type TableDefinition,
+  withKeys,
+} from './definition.ts'
 import { droppedIndex } from './index-keys.ts'
-import { matchName } from './name-match.ts'
+import { matchName, type Named } from './name-match.ts'
 
 /** `classic` does not distinguish unique indexes from constraints, neither in its statements nor in what they made. */
 function uniqueConstraint(
@@ -28,6 +35,12 @@ export function dropConstraint(
   const { dialect } = ddl.inputs.environment
   const check = matchName(table.checks, name.text, dialect)
   if (check !== null) return { ...table, checks: table.checks.filter((each) => each !== check) }
+  const key = matchName(keysOf(table), name.text, dialect)
+  if (key !== null)
+    return withKeys(
+      table,
+      keysOf(table).filter((each) => each !== key),
+    )
   const index = uniqueConstraint(table, name.text, ddl)
   if (index !== null)
     return { ...table, indexes: table.indexes.map((each) => (each === index ? droppedIndex(each) : each)) }
@@ -52,14 +65,13 @@ export function renameConstraint(
   { name, to }: { readonly name: Name; readonly to: Name },
   ddl: TableDdlContext,
 ): TableDefinition {
-  const check = matchName(table.checks, name.text, 'postgres')
-  if (check !== null) {
+  const found = matchName<Named>([...table.checks, ...keysOf(table)], name.text, 'postgres')
+  if (found !== null) {
     if (isConstraintName(table, to.text, 'postgres'))
       throw new SqlFailure('CONSTRAINT_EXISTS', [to.text], to.at)
-    return {
-      ...table,
-      checks: table.checks.map((each) => (each === check ? renamed(check, to.text, 'postgres') : each)),
-    }
+    const rename = <T extends Named>(each: T): T =>
+      each === found ? renamed(each, to.text, 'postgres') : each
+    return withKeys({ ...table, checks: table.checks.map(rename) }, keysOf(table).map(rename))
   }
   const index = uniqueConstraint(table, name.text, ddl)
   if (index !== null || isPrimaryKeyName(table, name.text)) return renameIndex(table, index, to, ddl)

@@ -33,12 +33,15 @@ import { isRelationName } from './default-names.ts'
 import {
   type ColumnDefinition,
   type IndexDefinition,
+  keysOf,
   liveColumns,
   primaryKeyName,
   type StoredExpression,
   type TableDefinition,
+  withKeys,
 } from './definition.ts'
 import { columnTypeText } from './describe.ts'
+import { withAlteredKey } from './foreign-keys.ts'
 import { changeIdentity, dropGeneration, withGeneration } from './generated-columns.ts'
 import { droppedIndex, indexedColumns } from './index-keys.ts'
 import { foldName } from './name-match.ts'
@@ -120,6 +123,12 @@ function apply(table: TableDefinition, change: TableChange, ddl: TableDdlContext
       return { table: dropConstraint(table, change, ddl), said: `DROP CONSTRAINT ${change.name.text}` }
     case 'rename constraint':
       return { table: renameConstraint(table, change, ddl), said: `RENAME CONSTRAINT ${change.name.text}` }
+    case 'validate constraint':
+    case 'alter constraint':
+      return {
+        table: withAlteredKey(table, change, ddl),
+        said: `${change.kind.toUpperCase()} ${change.name.text}`,
+      }
     case 'add identity':
     case 'alter identity':
       return { table: changeIdentity(table, change, ddl), said: `ALTER COLUMN ${change.column.text}` }
@@ -188,7 +197,7 @@ function dropColumn(table: TableDefinition, change: Of<'drop column'>, ddl: Tabl
   }
 }
 
-/** Its indexes and checks go with it, and with `isCascade` also the columns that are generated from it. */
+/** Its indexes, checks and foreign keys go with it, and with `isCascade` also the columns that are generated from it. */
 export function withoutColumn(
   table: TableDefinition,
   { id, name }: ColumnDefinition,
@@ -196,7 +205,10 @@ export function withoutColumn(
 ): TableDefinition {
   const gone = { droppedIn: table.version, default: null, initial: null }
   const rest: TableDefinition = {
-    ...table,
+    ...withKeys(
+      table,
+      keysOf(table).filter(({ columns }) => !columns.includes(id)),
+    ),
     columns: table.columns.map((column) =>
       column.id === id ? { ...withoutField(column, 'generated'), ...gone } : column,
     ),
@@ -433,11 +445,11 @@ function refuseSystemColumn(
   throw new SqlFailure('COLUMN_IN_USE', [action, text, 'system column cannot be modified'], at)
 }
 
-const PASS = { drop: 0, type: 1, addColumn: 2, rest: 3 } as const
+const PASS = { drop: 0, type: 1, addColumn: 2, rest: 3, foreignKey: 4 } as const
 
 /**
  * PostgreSQL runs the actions of one ALTER TABLE in passes, whatever their written order: drops, then type changes,
- * then new columns, then the rest.
+ * then new columns, then the rest, and foreign keys last.
  *
  * Two cases that PostgreSQL refuses keep their written order: a statement that renames something, and an action on a
  * column that an earlier action adds, as in ADD COLUMN c INT NOT NULL DEFAULT 0, ALTER COLUMN c DROP DEFAULT.
@@ -475,6 +487,11 @@ function passOf(action: TableChange): number {
       return action.value === null ? PASS.drop : PASS.rest
     case 'column type':
       return PASS.type
+    case 'add constraint':
+      return action.constraint.kind === 'foreign key' ? PASS.foreignKey : PASS.rest
+    case 'validate constraint':
+    case 'alter constraint':
+      return PASS.foreignKey
     default:
       return PASS.rest
   }

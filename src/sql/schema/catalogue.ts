@@ -7,6 +7,7 @@ import { isSameType } from '../expression/coerce.ts'
 import {
   type Catalogue,
   isTable,
+  keysOf,
   liveColumns,
   type NamedIndex,
   type NamespaceDefinition,
@@ -72,6 +73,7 @@ export interface SavedObjects {
   readonly objects: readonly SchemaObject[]
 }
 
+const NO_TABLES: readonly TableDefinition[] = []
 const NO_OBJECTS: SavedObjects = { nextOid: 0, objectEpoch: 0, objects: [] }
 
 interface NamespaceEntry extends Named {
@@ -108,6 +110,8 @@ export class Schema implements Catalogue, SavedObjects {
   readonly #byOid: SharedMap<number, TableDefinition | SchemaObject>
   /** Keyed by indexKey(). */
   readonly #byIndexName: SharedMap<string, readonly TableDefinition[]>
+  /** Keyed by the OID of the referenced table. */
+  readonly #byParent: SharedMap<number, readonly TableDefinition[]>
   /** The members of namespaces that this schema shares with no earlier one. */
   readonly #ownMembers = new WeakSet<NameMap<NamespaceMember>>()
   /** Computed on first use. */
@@ -127,6 +131,7 @@ export class Schema implements Catalogue, SavedObjects {
     this.#objectsByOid = new SharedMap(from === null ? null : from.#objectsByOid)
     this.#byOid = new SharedMap(from === null ? null : from.#byOid)
     this.#byIndexName = new SharedMap(from === null ? null : from.#byIndexName)
+    this.#byParent = new SharedMap(from === null ? null : from.#byParent)
   }
 
   /** Restores a saved schema from the versions of each table, with the current one last. */
@@ -216,6 +221,10 @@ export class Schema implements Catalogue, SavedObjects {
 
   tablesWithIndex(namespace: string, name: string): readonly TableDefinition[] {
     return this.#byIndexName.get(indexKey(namespace, name)) ?? []
+  }
+
+  tablesReferencing(oid: number): readonly TableDefinition[] {
+    return this.#byParent.get(oid) ?? NO_TABLES
   }
 
   indexNamed(namespace: string, name: string, dialect: Dialect = 'classic'): NamedIndex | null {
@@ -374,6 +383,11 @@ export class Schema implements Catalogue, SavedObjects {
     this.#bytes += bytesOf(versions)
     for (const key of indexKeys(table))
       this.#byIndexName.set(key, [...(this.#byIndexName.get(key) ?? []), table])
+    for (const parent of parentsOf(table)) {
+      const children = this.tablesReferencing(parent)
+      const at = children.findLastIndex(({ oid = 0 }) => oid < (table.oid ?? 0)) + 1
+      this.#byParent.set(parent, children.toSpliced(at, 0, table))
+    }
     return this.#register(table, oidsOfTable(table))
   }
 
@@ -382,6 +396,11 @@ export class Schema implements Catalogue, SavedObjects {
       const others = this.#byIndexName.get(key)?.filter((other) => other !== table) ?? []
       if (others.length > 0) this.#byIndexName.set(key, others)
       else this.#byIndexName.delete(key)
+    }
+    for (const parent of parentsOf(table)) {
+      const others = this.tablesReferencing(parent).filter((other) => other !== table)
+      if (others.length > 0) this.#byParent.set(parent, others)
+      else this.#byParent.delete(parent)
     }
     this.#forget(table, oidsOfTable(table))
   }
@@ -455,6 +474,10 @@ function indexKeys(table: TableDefinition): ReadonlySet<string> {
     .filter((name) => name !== '')
   if (primaryKey.length > 0) names.push(primaryKeyName(table))
   return new Set(names.map((name) => indexKey(namespace, name)))
+}
+
+function parentsOf(table: TableDefinition): ReadonlySet<number> {
+  return new Set([table, table.pending ?? table].flatMap(keysOf).map(({ parent }) => parent))
 }
 
 /** The lowest OID from `next` on that the gateway node has not given to anything in the change. */

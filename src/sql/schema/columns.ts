@@ -51,9 +51,6 @@ export function newColumn(
     const what = 'columns in a table, including dropped ones'
     throw new SqlFailure('SCHEMA_LIMIT', [what, `${limits.sqlColumnSlots}`, 'sqlColumnSlots'], at)
   }
-  if (syntax.references !== null) {
-    throw new SqlFailure('NOT_SUPPORTED', ['REFERENCES', 'enforce the reference in your application'], at)
-  }
   const isClassic = dialect === 'classic'
   const serial = isClassic ? undefined : SERIAL_TYPES.get(syntax.type.name)
   if (serial !== undefined && syntax.type.isArray)

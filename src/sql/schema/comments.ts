@@ -5,6 +5,7 @@ import type { ObjectName } from '../parser/name-syntax.ts'
 import type { Name, QualifiedName } from '../parser/query-syntax.ts'
 import {
   isTable,
+  keysOf,
   liveColumns,
   type NamespaceDefinition,
   type NamespaceMember,
@@ -112,6 +113,8 @@ function withConstraintComment(
       return noted(table, 'primaryKeyComment', text)
     const check = matchName(table.checks, name.text, environment.dialect)
     if (check !== null) return { ...table, checks: notedIn(table.checks, check, 'comment', text) }
+    const key = matchName(keysOf(table), name.text, environment.dialect)
+    if (key !== null) return { ...table, foreignKeys: notedIn(keysOf(table), key, 'comment', text) }
     const index = matchName(table.indexes, name.text, environment.dialect)
     if (index?.isConstraint === true)
       return { ...table, indexes: notedIn(table.indexes, index, 'constraintComment', text) }

@@ -10,16 +10,16 @@ import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
 import type { ConstraintSyntax, IndexKeySyntax, WrittenExpression } from '../parser/syntax.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { checkOrdered, columnNamed, keyColumn } from './columns.ts'
-import { defaultName, isIndexNameOf, isRelationName } from './default-names.ts'
-import {
-  type Catalogue,
-  type CheckDefinition,
-  type IndexDefinition,
-  type IndexKeyDefinition,
-  primaryKeyName,
-  type TableDefinition,
+import { defaultName, isConstraintName, isIndexNameOf, isRelationName } from './default-names.ts'
+import type {
+  Catalogue,
+  CheckDefinition,
+  IndexDefinition,
+  IndexKeyDefinition,
+  TableDefinition,
 } from './definition.ts'
-import { namedIn, namesClash } from './name-match.ts'
+import { withForeignKey } from './foreign-keys.ts'
+import { namedIn } from './name-match.ts'
 import { checkName } from './names.ts'
 import type { SequenceDefinition } from './objects.ts'
 import type { DdlSideEffects } from './side-effects.ts'
@@ -28,6 +28,8 @@ import { type DdlContext, storedCheck, storedComputation } from './stored-expres
 /** The context for changing a table definition. */
 export interface TableDdlContext extends DdlContext {
   readonly catalogue: Catalogue
+  /** Resolves unqualified names in `classic`. */
+  readonly namespace?: string
   /** Existing rows must be validated before the change takes effect. */
   readonly hasRows: boolean
   readonly effects: DdlSideEffects
@@ -84,7 +86,7 @@ export function withConstraint(
       return keyed
     }
     case 'foreign key':
-      throw new SqlFailure('NOT_SUPPORTED', ['FOREIGN KEY', 'enforce the reference in your application'], at)
+      return withForeignKey(table, constraint, ddl)
   }
 }
 
@@ -139,7 +141,7 @@ export function withIndex(
       throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once'], at)
     if (ending === 'key') throw new SqlFailure('SAME_COLUMN', [keys.at(-1)?.text ?? ''], at)
   }
-  if (table.indexes.length >= limits.sqlIndexes) {
+  if (table.indexes.filter(({ isHidden }) => isHidden !== true).length >= limits.sqlIndexes) {
     throw new SqlFailure('SCHEMA_LIMIT', ['indexes on a table', `${limits.sqlIndexes}`, 'sqlIndexes'], at)
   }
   const names = [...keys.map(({ expression }) => keyName(expression)), ...included.map(({ text }) => text)]
@@ -261,12 +263,4 @@ function checkNameFor(table: TableDefinition, condition: Expression, dialect: Di
   const ids = columnsOf(condition)
   const names = ids.size === 1 ? table.columns.filter(({ id }) => ids.has(id)).map(({ name }) => name) : []
   return defaultName(table.name, names, 'check', dialect, (name) => isConstraintName(table, name, dialect))
-}
-
-/** In `postgres`, the checks and keys of a table share one set of names. */
-export function isConstraintName(table: TableDefinition, name: string, dialect: Dialect): boolean {
-  if (table.checks.some((check) => namesClash(check, { name, dialect }))) return true
-  if (dialect === 'classic' || name === '') return false
-  const isKey = table.primaryKey.length > 0 && primaryKeyName(table) === name
-  return isKey || table.indexes.some((index) => index.isConstraint === true && index.name === name)
 }

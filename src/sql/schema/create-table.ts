@@ -7,6 +7,7 @@ import { type TableDdlContext, withConstraint, withPrimaryKey } from './constrai
 import type { ColumnDefinition, NamespaceDefinition, TableDefinition, TableKind } from './definition.ts'
 import { encodeTableShape } from './definition-codec.ts'
 import { withGeneration } from './generated-columns.ts'
+import { withKeyIndexes } from './key-indexes.ts'
 import { namedIn } from './name-match.ts'
 import { checkName, checkQuotedName } from './names.ts'
 import { newTableOptions } from './options.ts'
@@ -58,7 +59,7 @@ export function newTable(
   for (const column of columns) definition = withGeneration(definition, column, ddl)
   // PostgreSQL builds one index for keys on the same columns.
   const indexed = new Set([columnsText(key)])
-  for (const constraint of all) {
+  for (const constraint of all.filter((each) => !isForeignKey(each))) {
     const isRepeated =
       dialect === 'postgres' &&
       constraint.kind === 'unique' &&
@@ -67,7 +68,13 @@ export function newTable(
     if (constraint !== key && !isRepeated) definition = withConstraint(definition, constraint, ddl)
     indexed.add(columnsText(constraint))
   }
-  return definition
+  // A foreign key may reference any unique constraint of its own table.
+  for (const key of all.filter(isForeignKey)) definition = withConstraint(definition, key, ddl)
+  return withKeyIndexes(definition, null, false)
+}
+
+function isForeignKey({ kind }: ConstraintSyntax): boolean {
+  return kind === 'foreign key'
 }
 
 function columnsText(constraint: ConstraintSyntax | undefined): string {

@@ -2,7 +2,13 @@
 
 import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
-import { type Catalogue, isPrimaryKeyName, type TableDefinition } from './definition.ts'
+import {
+  type Catalogue,
+  isPrimaryKeyName,
+  keysOf,
+  primaryKeyName,
+  type TableDefinition,
+} from './definition.ts'
 import { namesClash } from './name-match.ts'
 import { NAME_BYTES, truncateName } from './names.ts'
 
@@ -58,4 +64,12 @@ export function isRelationName(
   return catalogue
     .tablesWithIndex(namespace, name)
     .some((table) => table.id !== changed?.id && [table, table.pending ?? table].some(hasName))
+}
+
+/** In `postgres`, the checks and keys of a table share one set of names. */
+export function isConstraintName(table: TableDefinition, name: string, dialect: Dialect): boolean {
+  if ([...table.checks, ...keysOf(table)].some((each) => namesClash(each, { name, dialect }))) return true
+  if (dialect === 'classic' || name === '') return false
+  const isKey = table.primaryKey.length > 0 && primaryKeyName(table) === name
+  return isKey || table.indexes.some((index) => index.isConstraint === true && index.name === name)
 }

@@ -4,6 +4,7 @@ import { assert, must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { readExpression, writeExpression } from '../expression/codec.ts'
+import { KEY_ACTIONS, KEY_TIMINGS } from '../parser/foreign-keys.ts'
 import { readType, writeType } from '../types/type-codec.ts'
 import { readValue, writeValue } from '../types/value-codec.ts'
 import {
@@ -12,13 +13,16 @@ import {
   COMPRESSIONS,
   type ColumnDefinition,
   type Compression,
+  type ForeignKeyDefinition,
   type IndexDefinition,
   type IndexKeyDefinition,
   isOwned,
+  keysOf,
   type NamespaceDefinition,
   type StoredExpression,
   type TableDefinition,
   type TableOptions,
+  withKeys,
   withoutPending,
 } from './definition.ts'
 import {
@@ -74,11 +78,26 @@ const INDEX_KEY = recordOf<IndexKeyDefinition>({
 const DESCRIBED = { dialect: [1, DIALECT, 'note'], comment: [2, STRING, 'note'] } as const
 const NUMBERED = { ...DESCRIBED, oid: [3, U32, 'note'] } as const
 const NAMESPACE_FIELDS: TaggedFields<NamespaceDefinition> = { ...NUMBERED, isDropped: [8, BOOLEAN] }
+const FOREIGN_KEY = recordOf<ForeignKeyDefinition>({
+  ...NUMBERED,
+  name: [8, STRING],
+  columns: [9, listOf(U32)],
+  parent: [10, U32],
+  parentColumns: [11, listOf(U32)],
+  parentIndex: [12, U32],
+  isMatchFull: [13, BOOLEAN],
+  onUpdate: [14, oneOf(KEY_ACTIONS)],
+  onDelete: [15, oneOf(KEY_ACTIONS)],
+  deleteColumns: [16, listOf(U32)],
+  timing: [17, oneOf(KEY_TIMINGS)],
+  state: [18, oneOf(['checking', 'ready', 'not valid'])],
+})
 const TABLE_FIELDS: TaggedFields<TableDefinition> = {
   ...NUMBERED,
   primaryKeyName: [8, STRING],
   primaryKeyComment: [9, STRING, 'note'],
   primaryKeyIndexComment: [10, STRING, 'note'],
+  foreignKeys: [11, listOf(FOREIGN_KEY)],
 }
 const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
   ...DESCRIBED,
@@ -93,6 +112,7 @@ const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   predicate: [11, STORED],
   included: [12, listOf(U32)],
   isHash: [13, BOOLEAN],
+  isHidden: [14, BOOLEAN],
 }
 const CHECK_FIELDS: TaggedFields<CheckDefinition> = NUMBERED
 
@@ -148,7 +168,10 @@ export function encodeTable(table: TableDefinition): Buffer {
 
 /** For comparing definitions: it leaves out OIDs, comments and other notes, and a pending change. */
 export function encodeTableShape(table: TableDefinition): Buffer {
-  return encodeCurrent(table, false)
+  const keys = keysOf(table).map(({ oid, dialect, comment, ...key }) =>
+    key.parent === table.oid ? { ...key, parent: 0 } : key,
+  )
+  return encodeCurrent(withKeys(table, keys), false)
 }
 
 function encodeBoth(table: TableDefinition, pending: TableDefinition): Buffer {

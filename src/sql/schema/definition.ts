@@ -8,6 +8,7 @@
 
 import type { Dialect } from '../environment.ts'
 import type { Expression } from '../expression/expression.ts'
+import type { KeyAction, KeyTiming } from '../parser/foreign-keys.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type { Named } from './name-match.ts'
@@ -93,6 +94,8 @@ export interface IndexDefinition extends Numbered {
   /** The column ids of INCLUDE, and USING hash. Only the catalogs show them. */
   readonly included?: readonly number[]
   readonly isHash?: boolean
+  /** P12: it has no name, and exists only while a foreign key needs it. From cluster version 13 on. */
+  readonly isHidden?: boolean
 }
 
 export interface IndexKeyDefinition {
@@ -109,6 +112,27 @@ export interface CheckDefinition extends Numbered {
   /** checking: enforced on writes, but older rows are not yet validated. failed: some violate it; see `problem`. */
   readonly state: 'checking' | 'ready' | 'failed'
   readonly problem: string
+}
+
+/** P12. Its own table is the child. From cluster version 13 on. */
+export interface ForeignKeyDefinition extends Numbered {
+  readonly name: string
+  /** Column ids. */
+  readonly columns: readonly number[]
+  /** The OID of the referenced table. In a table that has no OID yet, 0 refers to itself. */
+  readonly parent: number
+  /** One for each of `columns`. */
+  readonly parentColumns: readonly number[]
+  /** The id of the parent's unique index on those columns, or 0 for its primary key. */
+  readonly parentIndex: number
+  readonly isMatchFull: boolean
+  readonly onUpdate: KeyAction
+  readonly onDelete: KeyAction
+  /** The columns that ON DELETE SET NULL or SET DEFAULT assigns. If absent, all. */
+  readonly deleteColumns?: readonly number[]
+  readonly timing: KeyTiming
+  /** checking: older rows are being validated. not valid: it is enforced on writes, but older rows may violate it. */
+  readonly state: 'checking' | 'ready' | 'not valid'
 }
 
 /** Indexes into this list are stored, so its order must never change. */
@@ -153,6 +177,8 @@ export interface TableDefinition extends Numbered {
   readonly primaryKeyIndexComment?: string
   readonly indexes: readonly IndexDefinition[]
   readonly checks: readonly CheckDefinition[]
+  /** Absent if there are none. Read it with keysOf(). */
+  readonly foreignKeys?: readonly ForeignKeyDefinition[]
   readonly options: TableOptions
   /**
    * The last `_seq` when the table was created or truncated: changes up to it do not belong to these rows. From cluster
@@ -201,6 +227,8 @@ export interface Catalogue {
   indexNamed(namespace: string, name: string, dialect?: Dialect): NamedIndex | null
   /** The tables that have an index, a pending index or a primary key of this name, in any case. */
   tablesWithIndex(namespace: string, name: string): readonly TableDefinition[]
+  /** The tables that have a foreign key to the table with this OID, also in a pending change. Sorted by OID. */
+  tablesReferencing(oid: number): readonly TableDefinition[]
   /** A table's definitions from oldest to current. A very long history loses its oldest versions. */
   versionsOf(id: number): readonly TableDefinition[]
   /** The lowest OID that was never used; 0 before cluster version 12. */
@@ -230,6 +258,18 @@ export function primaryKeyName(table: TableDefinition): string {
 
 export function isPrimaryKeyName(table: TableDefinition, name: string): boolean {
   return table.primaryKey.length > 0 && primaryKeyName(table) === name
+}
+
+export function keysOf({ foreignKeys = [] }: TableDefinition): readonly ForeignKeyDefinition[] {
+  return foreignKeys
+}
+
+export function withKeys(
+  table: TableDefinition,
+  foreignKeys: readonly ForeignKeyDefinition[],
+): TableDefinition {
+  const { foreignKeys: _old, ...rest } = table
+  return foreignKeys.length === 0 ? rest : { ...rest, foreignKeys }
 }
 
 export function isOwned({ kind }: Pick<TableDefinition, 'kind'>): boolean {

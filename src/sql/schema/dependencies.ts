@@ -17,15 +17,13 @@ import {
   type StoredExpression,
   type TableDefinition,
 } from './definition.ts'
+import { LISTED_DEPENDENTS, withKeyDependents } from './key-dependencies.ts'
 import { dependenciesOf, reverseIndex, usersOf } from './object-users.ts'
 import type { Dependency, SchemaObject, ViewDefinition } from './objects.ts'
 import type { ObjectReplacement, SchemaChange, TableReplacement } from './schema-change.ts'
 import { enumOf } from './stored-expression.ts'
 
 type Replacements = Required<Pick<SchemaChange, 'tables' | 'objects'>>
-
-/** The most dependents that an error lists. */
-const LISTED = 20
 
 /**
  * Adds the sequences that dropped tables and columns own and, with `isCascade`, everything else that depends on what
@@ -37,13 +35,18 @@ export function withDependents(
   isCascade: boolean,
 ): Replacements {
   const { tables = [], objects = [] } = change
-  if (catalogue.objects.length === 0) return { tables, objects }
-  const cascade = new Cascade(catalogue, { tables, objects })
+  const all = withObjectDependents(catalogue, { tables, objects }, isCascade)
+  return { ...all, tables: withKeyDependents(catalogue, all.tables, isCascade) }
+}
+
+function withObjectDependents(catalogue: Catalogue, change: Replacements, isCascade: boolean): Replacements {
+  if (catalogue.objects.length === 0) return change
+  const cascade = new Cascade(catalogue, change)
   const [first] = cascade.dropped
   cascade.run()
   if (isCascade || first === undefined || cascade.reasons.length === 0) return cascade.change
   const what = describe(catalogue, first)
-  throw new SqlFailure('HAS_DEPENDENTS', [what, cascade.reasons.slice(0, LISTED).join('\n')])
+  throw new SqlFailure('HAS_DEPENDENTS', [what, cascade.reasons.slice(0, LISTED_DEPENDENTS).join('\n')])
 }
 
 /** The views that use a table, view, sequence or enum. */

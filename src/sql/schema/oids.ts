@@ -1,6 +1,6 @@
 /** OIDs (P3): which numbers a definition occupies, and how a table gets those that it lacks. */
 
-import type { TableDefinition } from './definition.ts'
+import { keysOf, type TableDefinition, withKeys } from './definition.ts'
 import type { SchemaObject } from './objects.ts'
 
 /** As in PostgreSQL, lower OIDs belong to built-in objects. */
@@ -42,18 +42,19 @@ export function withOids(
     ...check,
     oid: check.oid ?? old?.checks.find(({ name }) => name === check.name)?.oid ?? take(1),
   }))
-  const numbered = { ...table, oid, indexes, checks }
+  const keys = keysOf(table).map((key) => ({ ...key, oid: key.oid ?? take(1), parent: key.parent || oid }))
+  const numbered = withKeys({ ...table, oid, indexes, checks }, keys)
   return table.pending === undefined
     ? numbered
     : { ...numbered, pending: withOids(table.pending, numbered, take) }
 }
 
 /** The OIDs of a table and of its indexes and constraints. */
-export function oidsOfTable({ oid, indexes, checks }: TableDefinition): readonly number[] {
+export function oidsOfTable({ oid, indexes, checks, foreignKeys = [] }: TableDefinition): readonly number[] {
   return [
     ...consecutive(oid, TABLE_OIDS.count),
     ...indexes.flatMap((index) => consecutive(index.oid, INDEX_OIDS.count)),
-    ...checks.flatMap((check) => consecutive(check.oid, 1)),
+    ...[...checks, ...foreignKeys].flatMap((constraint) => consecutive(constraint.oid, 1)),
   ]
 }
 

@@ -8,18 +8,25 @@ import { castValue } from '../types/cast.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
 import { withNotNull } from './alter-table.ts'
-import type { CheckDefinition, IndexDefinition, TableDefinition } from './definition.ts'
+import {
+  type CheckDefinition,
+  type ForeignKeyDefinition,
+  type IndexDefinition,
+  keysOf,
+  type TableDefinition,
+  withKeys,
+} from './definition.ts'
 import { droppedIndex } from './index-keys.ts'
 
 export type Constraint = IndexDefinition | CheckDefinition
 
 /** Whether existing rows have yet to be validated against it. */
-export function isUnvalidated({ state }: Constraint): boolean {
+export function isUnvalidated({ state }: Constraint | ForeignKeyDefinition): boolean {
   return state === 'filling' || state === 'checking'
 }
 
-export function unvalidatedOf({ indexes, checks }: TableDefinition): readonly Constraint[] {
-  return [...indexes, ...checks].filter(isUnvalidated)
+export function unvalidatedOf(table: TableDefinition): readonly (Constraint | ForeignKeyDefinition)[] {
+  return [...table.indexes, ...table.checks, ...keysOf(table)].filter(isUnvalidated)
 }
 
 /** Whether another change of the table has to wait. Cluster version 9 validates in the definition itself. */
@@ -29,9 +36,10 @@ export function isBeingChanged(table: TableDefinition): boolean {
 
 /** The definition that takes effect when all rows have passed. */
 export function committed(pending: TableDefinition): TableDefinition {
-  const ready = <T extends Constraint>(each: T): T =>
+  const ready = <T extends Constraint | ForeignKeyDefinition>(each: T): T =>
     isUnvalidated(each) ? { ...each, state: 'ready' } : each
-  return withNotNull({ ...pending, indexes: pending.indexes.map(ready), checks: pending.checks.map(ready) })
+  const keyed = withKeys(pending, keysOf(pending).map(ready))
+  return withNotNull({ ...keyed, indexes: pending.indexes.map(ready), checks: pending.checks.map(ready) })
 }
 
 /** The old definition, plus the partly built indexes, whose entries must be removed. */

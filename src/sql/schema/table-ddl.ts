@@ -29,8 +29,11 @@ export function sequenceOptionsText({
   return `START WITH ${start} INCREMENT BY ${increment} MINVALUE ${min} MAXVALUE ${max} CACHE ${cache}${cycle}`
 }
 
+/** Without the hidden indexes of foreign keys. */
 export function liveIndexes({ indexes }: TableDefinition): readonly IndexDefinition[] {
-  return indexes.filter(({ state }) => state === 'ready' || state === 'filling')
+  return indexes.filter(
+    ({ state, isHidden }) => (state === 'ready' || state === 'filling') && isHidden !== true,
+  )
 }
 
 export function expressionsOf(table: TableDefinition): readonly StoredExpression[] {
