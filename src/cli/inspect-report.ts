@@ -49,6 +49,8 @@ function factsOf(facts: NodeReport): readonly (readonly [string, string])[] {
     rows.push(['rows', listed(store.tables, ({ name, rows: count }) => `${count} in ${name}`)])
     if (store.objects.length > 0)
       rows.push(['schema', listed(store.objects, ({ kind, name }) => `${kind} ${name}`)])
+    const { holders, grants, waiters } = store.locks
+    if (holders > 0) rows.push(['SQL locks', `${grants} granted, ${waiters} waiting, of ${holders} holders`])
   }
   const { firstIndex, lastIndex, lastTerm, hardState, segments, isWhole, isTorn, install } = log
   const entries = lastIndex < firstIndex ? 'no entries' : `entries ${firstIndex} to ${lastIndex}`

@@ -288,6 +288,7 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|release': 63,
     'internal|endholders': 64,
     'internal|held': 65,
+    'internal|endbackfill': 66,
   },
 }
 

@@ -17,7 +17,7 @@
  *
  *     53  puts keys under leases    54-58  grants, renews, revokes, reads and ends leases
  *
- *     62-64  takes and releases SQL locks, ends a node's holders   65  runs a write as a holder
+ *     62-64  takes and releases SQL locks, ends a node's holders   65  runs a write as a holder   66  ends a backfill
  *
  *     30  changes rows          33  reserves ids for a node   36-38  Parquet flushes
  *     31  only deletes rows     34  index backfill            39     reads rows by key

@@ -49,7 +49,7 @@ export class ConflictCheck implements LockCheck {
     const { name, mode } = request
     const known = this.#conflicts.get(name)
     if (known !== undefined && modeCovers(known.mode, mode)) return
-    this.#table.chargeLookup(name)
+    this.#table.chargeCheck(request)
     if (!this.#table.conflicts(request, this.holder)) return
     if (known === undefined) this.#bytes += ENCODED_REQUEST_BYTES + name.length
     if (this.#bytes <= KEPT_CONFLICTS_BYTES || this.#conflicts.size === 0) this.#conflicts.set(name, request)

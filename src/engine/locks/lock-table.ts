@@ -92,8 +92,8 @@ export class LockTable implements LocksView {
     return lock !== null && grantsOf(lock, holder).some(suffices)
   }
 
-  conflicts({ name, mode }: LockRequest, holder: HolderId | null = null): boolean {
-    return this.store.lock(name)?.grants.some((grant) => blocks(grant, mode, holder)) ?? false
+  conflicts(request: LockRequest, holder: HolderId | null = null): boolean {
+    return this.#grantsToCheck(request).some((grant) => blocks(grant, request.mode, holder))
   }
 
   blockers({ session, number }: HolderId): readonly StoredHolder[] {
@@ -157,10 +157,9 @@ export class LockTable implements LocksView {
     if (lease !== undefined && hasExpired(lease, stampMs)) this.end(this.holders(session))
   }
 
-  /** Charges for one look at the grants and the queue of a lock. */
-  chargeLookup(name: LockRequest['name']): void {
-    const lock = this.store.lock(name)
-    this.#meter.charge(STEP_COST * (1 + (lock === null ? 0 : sizeOf(lock))) + name.length)
+  /** Charges for a call of conflicts(). */
+  chargeCheck(request: LockRequest): void {
+    this.#meter.charge(STEP_COST * (2 + this.#grantsToCheck(request).length) + request.name.length)
   }
 
   commit(): void {
@@ -176,10 +175,10 @@ export class LockTable implements LocksView {
   // --- The rules ---
 
   take(holder: StoredHolder, request: LockClaim, mayWait: boolean, stampMs: number): Outcome {
-    this.#meter.charge(CLAIM_COST)
-    this.chargeLookup(request.name)
-    if (this.holds(holder, request, request.scope)) return DONE
     const lock = this.store.lock(request.name)
+    this.#meter.charge(CLAIM_COST + STEP_COST * (lock?.queue.length ?? 0))
+    this.chargeCheck(request)
+    if (this.holds(holder, request, request.scope)) return DONE
     const isFirst = lock !== null && this.goesFirst(holder, lock)
     const ahead = isFirst || lock === null ? [] : lock.queue
     const isBlocked =
@@ -212,6 +211,7 @@ export class LockTable implements LocksView {
         this.#deadlocks++
         return this.#withdraw(holder, 'deadlock', cycle)
       }
+      steps += sizeOf(jumper.lock)
       this.#wake(jumper.lock, [jumper])
     }
     return DONE
@@ -240,8 +240,18 @@ export class LockTable implements LocksView {
     if (free.length > 0) this.#wake(lock, free)
   }
 
+  /**
+   * The weakest modes conflict only with a mode that excludes all other holders, so a lock with several holders is
+   * free for them. A write therefore does not get slower with the number of transactions that use its table.
+   */
+  #grantsToCheck({ name, mode }: LockRequest): readonly StoredClaim[] {
+    const grants = this.store.lock(name)?.grants ?? []
+    const isWeakest = mode === 'shared' || mode === 'key share'
+    return isWeakest && grants[0]?.holder !== grants.at(-1)?.holder ? [] : grants
+  }
+
   #wake(lock: StoredLock, requests: readonly StoredClaim[]): void {
-    this.#meter.charge(requests.length * CLAIM_COST)
+    this.#meter.charge(requests.length * CLAIM_COST + sizeOf(lock) * STEP_COST)
     this.store.grant(lock, requests)
     for (const { holder } of requests) this.#effects.holder(holder)
   }

@@ -10,6 +10,8 @@ import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, SchemaRefusal, TableReplacement } from '../../sql/schema/schema-change.ts'
 import type { CommandContext } from '../context.ts'
 import { ALTER_SEQ_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../level.ts'
+import type { ObjectLockMode } from '../locks/lock-request.ts'
+import { locksOfSchemaChange } from '../locks/schema-locks.ts'
 import type { TableJob } from './parquet/definitions.ts'
 import type { EndState } from './parquet/job-steps.ts'
 
@@ -22,8 +24,15 @@ const NAME_COST = 100
 const CONFLICT = 'its new name was taken or its new storage was dropped while rows were validated'
 
 /** Returns why nothing has changed, the job of a change that is now pending, or null when the change is complete. */
-export function changeSchema(context: CommandContext, change: SchemaChange): SchemaRefusal | TableJob | null {
+export function changeSchema(
+  context: CommandContext,
+  change: SchemaChange,
+  mode: ObjectLockMode = 'exclusive',
+): SchemaRefusal | TableJob | null {
   const { catalogue, parquet } = context.tables
+  if (context.locks.isChecking) {
+    for (const request of locksOfSchemaChange(catalogue, change, mode)) context.locks.require(request)
+  }
   if (context.engineLevel >= ATOMIC_SCHEMA_LEVEL && conflicts(context, change)) return 'again'
   const refusal = replaceDefinitions(context, change)
   if (refusal !== null) return refusal
@@ -36,7 +45,10 @@ export function changeSchema(context: CommandContext, change: SchemaChange): Sch
   )
 }
 
-/** Commits the job's pending change if `state` is 'completed'; otherwise rolls it back. */
+/**
+ * Commits the job's pending change if `state` is 'completed'; otherwise rolls it back. It ignores locks, because a
+ * transaction that has locked the table exclusively waits for it.
+ */
 export function endSchemaJob(context: CommandContext, job: TableJob, state: EndState, message: string): void {
   const { catalogue, parquet } = context.tables
   const table = must(catalogue.tableById(job.tableId), 'table of a schema job')
@@ -51,7 +63,7 @@ export function endSchemaJob(context: CommandContext, job: TableJob, state: EndS
   parquet.putJob({ ...job, state, message }, context.stampMs)
 }
 
-function replaceDefinitions(context: CommandContext, change: SchemaChange): SchemaRefusal | null {
+export function replaceDefinitions(context: CommandContext, change: SchemaChange): SchemaRefusal | null {
   const { tables } = context
   const { catalogue, parquet } = tables
   context.meter.charge(

@@ -1,7 +1,8 @@
 /** Internal commands that change the SQL schema, read rows, and manage Parquet export. */
 
 import { decodeIdempotency } from '../../protocol/once.ts'
-import { bulkReply, integerReply } from '../../protocol/reply.ts'
+import { bulkReply, integerReply, OK_REPLY } from '../../protocol/reply.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { decodeSchemaChange, SCHEMA_LIMITS } from '../../sql/schema/schema-change.ts'
 import { internalCommand } from '../commands/command.ts'
 import { replyToRepeat } from '../kv/once.ts'
@@ -41,4 +42,21 @@ const changeSchema = internalCommand(32, 'internal|schema', {
   },
 })
 
-export const schemaCommands = { changeSchema, readRows, changedSince, ...exportCommands }
+/**
+ * P21: a schema change of index backfill. Writers do not notice it, so it only needs a shared lock. With an exclusive
+ * one it would starve on a table that always has an open transaction.
+ */
+const endBackfill = internalCommand(66, 'internal|endbackfill', {
+  syntax: 'change:string',
+  does: 'write',
+  level: TRANSACTIONS_LEVEL,
+  summary: 'Records that an index has been removed.',
+  execute: (context, args) => {
+    const [bytes] = args as [Buffer]
+    context.meter.charge(bytes.length * DEFINITION_BYTE_COST)
+    applyChange(context, decodeSchemaChange(bytes), 'shared')
+    return OK_REPLY
+  },
+})
+
+export const schemaCommands = { changeSchema, endBackfill, readRows, changedSince, ...exportCommands }

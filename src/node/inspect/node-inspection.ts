@@ -46,6 +46,8 @@ export interface StoreReport {
   readonly tables: readonly { readonly name: string; readonly rows: number }[]
   /** The SQL databases, views, sequences and enums. */
   readonly objects: readonly { readonly kind: string; readonly name: string }[]
+  /** The SQL lock table. */
+  readonly locks: { readonly holders: number; readonly grants: number; readonly waiters: number }
 }
 
 export interface NodeReport {
@@ -174,6 +176,7 @@ function storeReport(manifest: Manifest, path: string, findings: InspectionFindi
     const engine = new KvEngine(NO_ROWS)
     engine.load(state)
     const { tables } = engine
+    const { holders, grants, waiters } = engine.locks.stats
     return {
       index: manifest.index,
       term: manifest.term,
@@ -190,6 +193,7 @@ function storeReport(manifest: Manifest, path: string, findings: InspectionFindi
         kind,
         name: namespace === '' ? name : `${namespace}.${name}`,
       })),
+      locks: { holders, grants, waiters },
     }
   } catch (error) {
     findings.addError('manifest', path, 0, error)

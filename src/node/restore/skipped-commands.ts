@@ -8,6 +8,7 @@ import {
   KV_CODES,
   WRITE_PLAN_CODES,
 } from '../../engine/commands/command-table.ts'
+import { decodeHeld } from '../../engine/locks/lock-codec.ts'
 import type { Engine } from '../../engine/types.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import { decodeAuthStamp } from '../../protocol/auth-stamp.ts'
@@ -83,8 +84,9 @@ function describe(command: DecodedCommand, engine: Engine): string {
 }
 
 function describeArguments(name: string, { code, args }: DecodedCommand, engine: Engine): string {
-  const { once, exec } = internalCommands
+  const { once, held, exec } = internalCommands
   if (code === once.code) return describe(decodeOnce(args).command, engine)
+  if (code === held.code) return describe(decodeHeld(args).inner, engine)
   if (code === exec.code)
     return `MULTI (${listed(decodeInner(args), (inner) => describe(inner, engine), '; ')})`
   if (WRITE_PLAN_CODES.includes(code)) {

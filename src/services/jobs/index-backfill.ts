@@ -6,12 +6,14 @@
 
 import type { AppliedState, JobPass, JobSteps, LeaderJob, OwnCommand } from '../../api/group.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
+import { objectLock } from '../../engine/locks/lock-request.ts'
 import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
 import { encodeBackfill, type TableWork, workOf } from '../../engine/write-plans/backfill.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import {
   indexAt,
   keySuffix,
@@ -54,14 +56,16 @@ export class IndexBackfill implements LeaderJob {
   readonly name = 'index_backfill'
   /** A statement is waiting for this job, and an idle pass only compares two references. */
   readonly intervalMs = 0
+  readonly #state: Pick<AppliedState, 'locks' | 'engineLevel'>
   readonly #tables: AppliedState['tables']
   /** By table id, in the order of their next batches. */
   readonly #backfills = new Map<number, Backfill>()
   /** The schema that the backfills were derived from. */
   #catalogue: Catalogue | null = null
 
-  constructor({ tables }: Pick<AppliedState, 'tables'>) {
-    this.#tables = tables
+  constructor(state: Pick<AppliedState, 'tables' | 'locks' | 'engineLevel'>) {
+    this.#state = state
+    this.#tables = state.tables
   }
 
   *run(pass: JobPass): JobSteps {
@@ -79,11 +83,20 @@ export class IndexBackfill implements LeaderJob {
   #rotate(): Backfill | undefined {
     const { catalogue } = this.#tables
     if (catalogue !== this.#catalogue) this.#update(catalogue)
-    const [backfill] = this.#backfills.values()
-    if (backfill === undefined) return undefined
-    this.#backfills.delete(backfill.table.id)
-    this.#backfills.set(backfill.table.id, backfill)
-    return backfill
+    for (const backfill of this.#backfills.values()) {
+      if (this.#isLocked(backfill.table)) continue
+      this.#backfills.delete(backfill.table.id)
+      this.#backfills.set(backfill.table.id, backfill)
+      return backfill
+    }
+    return undefined
+  }
+
+  /** P21: a transaction is changing the table. A pending change goes on, because the transaction waits for it. */
+  #isLocked({ oid, pending }: TableDefinition): boolean {
+    return (
+      oid !== undefined && pending === undefined && this.#state.locks.conflicts(objectLock(oid, 'shared'))
+    )
   }
 
   #update(catalogue: Catalogue): void {
@@ -127,7 +140,9 @@ export class IndexBackfill implements LeaderJob {
     if (!this.#isCurrent(table)) return
     const job = this.#tables.parquet.schemaJobOf(table.id)
     yield* pass.submit(
-      job === null ? endInDefinition(table, work, problem) : endOfJob(job.number, work, problem),
+      job === null
+        ? endInDefinition(table, work, problem, this.#state.engineLevel)
+        : endOfJob(job.number, work, problem),
     )
     if (this.#isCurrent(table)) yield* pass.sleep(RETRY_MS)
   }
@@ -166,10 +181,16 @@ function endOfJob(job: number, { kind }: TableWork, problem: string): OwnCommand
 }
 
 /** Ends the removal of an index, or a validation that began at cluster version 9. */
-function endInDefinition(table: TableDefinition, work: TableWork, problem: string): OwnCommand {
+function endInDefinition(
+  table: TableDefinition,
+  work: TableWork,
+  problem: string,
+  level: number,
+): OwnCommand {
+  const { code } = level >= TRANSACTIONS_LEVEL ? internalCommands.endBackfill : internalCommands.changeSchema
   const change = { id: table.id, before: table.version, after: endedTable(table, work, problem) }
   const tables = [{ ...change, isEmptied: false, isEmpty: false }]
-  return { code: internalCommands.changeSchema.code, args: [encodeSchemaChange({ namespaces: [], tables })] }
+  return { code, args: [encodeSchemaChange({ namespaces: [], tables })] }
 }
 
 function endedTable(table: TableDefinition, { kind, position }: TableWork, problem: string): TableDefinition {

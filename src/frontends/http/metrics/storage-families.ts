@@ -1,4 +1,4 @@
-/** Metrics of the log, the LSM tree, the disk and the keyspace. */
+/** Metrics of the log, the LSM tree, the disk, the keyspace and the lock table. */
 import { counted, counter, databases, flag, gauge, gauges, histograms, type MetricFamily } from './family.ts'
 
 const SPACE_STATES = ['ok', 'low', 'full'] as const
@@ -92,6 +92,27 @@ const keyspace: readonly MetricFamily[] = [
     'kvorum_sessions',
     'Open node sessions in the replicated table that deduplicates retried writes.',
     counted('sessions'),
+  ),
+  gauge(
+    'kvorum_sql_lock_holders',
+    'Connections and HTTP requests in the cluster that hold or wait for SQL locks.',
+    counted('lock_holders'),
+  ),
+  gauge('kvorum_sql_locks', 'Granted SQL locks in the cluster.', counted('lock_grants')),
+  gauge(
+    'kvorum_sql_lock_waiters',
+    'Requests in the cluster that wait for a SQL lock.',
+    counted('lock_waiters'),
+  ),
+  gauge(
+    'kvorum_sql_lock_bytes',
+    'Size of the SQL lock table, as its limit counts it.',
+    counted('lock_bytes'),
+  ),
+  counter(
+    'kvorum_sql_deadlocks_total',
+    'Deadlocks in the cluster among the commands that this node has applied.',
+    counted('deadlocks'),
   ),
 ]
 
