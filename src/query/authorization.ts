@@ -11,7 +11,7 @@ import { SqlFailure } from '../sql/errors/failure.ts'
 import type { SequenceOptions } from '../sql/parser/object-syntax.ts'
 import type { QualifiedName } from '../sql/parser/query-syntax.ts'
 import type { CreateTableSyntax, StatementSyntax, TableChange } from '../sql/parser/syntax.ts'
-import { callsFunction, tablesInFrom } from '../sql/parser/walk.ts'
+import { callsFunction, tablesInFrom, writesInWith } from '../sql/parser/walk.ts'
 import {
   type AccessLevel,
   type Catalogue,
@@ -241,6 +241,14 @@ export function redactFailure(role: AccountRole, failure: SqlFailure): SqlFailur
   return isHidden ? new SqlFailure('TABLE_HIDDEN', [], failure.at) : failure
 }
 
+/**
+ * P13: locking a row requires the privilege to write it. Only the plan knows which tables a locking clause reaches
+ * through views and subqueries. Throws SqlFailure.
+ */
+export function authorizeRowLocks({ role }: Actor, tables: readonly TableDefinition[], at: number): void {
+  for (const table of tables) authorizeTableUse(role, table, 'write to', at)
+}
+
 export function mayRead(role: AccountRole, table: TableDefinition): boolean {
   return isAtLeast(role, readerOf(table))
 }
@@ -329,10 +337,12 @@ function usesOf(statement: StatementSyntax, dialect: Dialect): readonly TableUse
 
 function ownUses(statement: StatementSyntax): TableUse[] {
   switch (statement.kind) {
+    case 'select':
+      return writesInWith(statement.query).map(({ table }) => ({ name: table, use: 'write to' }))
     case 'insert':
     case 'update':
     case 'delete':
-      return [{ name: statement.table, use: 'write to' }]
+      return [statement, ...writesInWith(statement)].map(({ table }) => ({ name: table, use: 'write to' }))
     case 'alter table': {
       return [{ name: statement.table, use: statement.changes.every(isExtension) ? 'extend' : 'alter' }]
     }

@@ -4,6 +4,7 @@ import type { RequestEffect, StatementError, StatementResult } from '../api/sql.
 import { errors } from '../protocol/errors.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
+import { effectsOf, type QueryEffects, writesInWith } from '../sql/parser/walk.ts'
 import type { QueryHost, StepOutcome } from './host.ts'
 
 const DDL = /^(create|alter|drop|truncate|comment|flush|kill)\b/
@@ -33,8 +34,22 @@ const UNCHANGING: ReadonlySet<string> = new Set([
 ])
 
 /** Whether a transaction would have to be able to undo the statement. */
-export function isChange({ statement }: ParsedStatement): boolean {
-  return !UNCHANGING.has((statement.kind === 'execute as' ? statement.statement : statement).kind)
+export function isChange(parsed: ParsedStatement): boolean {
+  const { statement } = parsed
+  const { kind } = statement.kind === 'execute as' ? statement.statement : statement
+  return !UNCHANGING.has(kind) || queryEffectsOf(parsed) !== null
+}
+
+/** Returns null unless the statement is a SELECT that locks rows, or that has a write among its WITH queries. */
+export function queryEffectsOf({ statement }: ParsedStatement): QueryEffects | null {
+  const own = statement.kind === 'execute as' ? statement.statement : statement
+  return own.kind === 'select' ? effectsOf(own.query) : null
+}
+
+/** The result of such a statement does not tell whether it has changed rows. */
+export function hasWritingWith(parsed: ParsedStatement): boolean {
+  const write = writeOf(parsed)
+  return (write === null ? (queryEffectsOf(parsed)?.writes ?? []) : writesInWith(write)).length > 0
 }
 
 /** `step` is one statement, or a whole transaction starting at BEGIN. */
@@ -45,7 +60,8 @@ export function mayChange(step: readonly ParsedStatement[]): boolean {
 
 export function hasChanged(step: readonly ParsedStatement[], results: readonly StatementResult[]): boolean {
   if (!mayChange(step)) return false
-  return results.some((result) => result.kind === 'changed' && result.count > 0) || step.some(isDdl)
+  if (results.some((result) => result.kind === 'changed' && result.count > 0)) return true
+  return step.some(isDdl) || step.some(hasWritingWith)
 }
 
 export function effectOfError(error: StatementError): RequestEffect {

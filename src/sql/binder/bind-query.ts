@@ -1,7 +1,7 @@
 /** The binder's entry point (P7): resolves the names and types of a query against one snapshot of the catalogue. */
 
 import { withPlanningLimit } from '../expression/plan-size.ts'
-import type { QuerySyntax } from '../parser/query-syntax.ts'
+import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { BoundQuery, OutputColumn } from './bound-query.ts'
@@ -11,6 +11,7 @@ import { withUniqueNames } from './select-list.ts'
 import { bindSet, bindValues } from './set-operations.ts'
 import { type BoundSelect, type Environment, type PlanContext, StatementBinding } from './statement.ts'
 import { isPostgresCompatible } from './table-columns.ts'
+import { bindWrite } from './writes.ts'
 
 export interface BoundStatement {
   readonly query: BoundQuery
@@ -20,11 +21,11 @@ export interface BoundStatement {
 }
 
 /** Throws SqlFailure. */
-export function bindStatement(syntax: QuerySyntax, context: PlanContext): BoundStatement {
+export function bindStatement(syntax: QuerySyntax | WriteSyntax, context: PlanContext): BoundStatement {
   const meter = withPlanningLimit(context.inputs, () => statement.isSimple)
   const inputs = { ...context.inputs, meter, namespace: context.namespace }
   const statement: StatementBinding = new StatementBinding({ ...context, inputs }, bindQuery)
-  const { omitsSystemColumns = false } = syntax
+  const omitsSystemColumns = syntax.kind === 'query' && syntax.omitsSystemColumns === true
   const environment = { statement, outer: null, commonTable: () => null, omitsSystemColumns }
   const { query, items } = bindQuery(syntax, environment)
   const isKalam = (table: TableDefinition): boolean =>
@@ -44,11 +45,12 @@ function numberedRepeats(columns: readonly OutputColumn[]): readonly OutputColum
   return withUniqueNames(items).map(({ shown }) => shown)
 }
 
-function bindQuery(syntax: QuerySyntax, around: Environment): BoundSelect {
+function bindQuery(syntax: QuerySyntax | WriteSyntax, around: Environment): BoundSelect {
   const { statement } = around
   return statement.nested(syntax.at, () => {
     const first = statement.relations
     const { environment, tables } = bindWith(syntax, around)
+    if (syntax.kind !== 'query') return bindWrite(syntax, { environment, first, with: tables })
     const { body } = syntax
     const block = { syntax, environment, first, with: tables }
     if (body.kind === 'select') return bindSelect(body, block)

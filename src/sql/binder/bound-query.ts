@@ -5,9 +5,11 @@ import type { Expression } from '../expression/expression.ts'
 import type { WholeRow } from '../expression/scope.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { SetCall } from '../functions/set-function.ts'
+import type { LockingSyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { type BoundWindow, mapWindow } from './bound-window.ts'
+import { type BoundWrite, mapWrite } from './bound-write.ts'
 import type { ColumnExpression } from './column-numbers.ts'
 
 export interface OutputColumn {
@@ -33,6 +35,10 @@ export interface QueryBlock {
   /** They run after the windows, and the items can refer to their columns. */
   readonly expansions: readonly Expansion[]
   readonly columns: readonly OutputColumn[]
+  /** The rows that it locks, after ORDER BY and before LIMIT. */
+  readonly marks: readonly RowMark[]
+  /** If set, the block is an INSERT, UPDATE or DELETE, and its items are those of RETURNING. */
+  readonly write: BoundWrite | null
   /** The expressions of `columns`, followed by those that only ORDER BY or DISTINCT ON needs. */
   readonly items: readonly Expression[]
   readonly distinct: { readonly items: readonly number[]; readonly isOn: boolean } | null
@@ -47,10 +53,19 @@ export interface QueryBlock {
 export interface BoundQuery extends QueryBlock {
   /** The columns of enclosing queries that it refers to, at any depth. */
   readonly outer: readonly ColumnExpression[]
-  /** It calls a volatile function, at any depth. */
+  /** It calls a volatile function, or locks or writes rows, at any depth. */
   readonly isVolatile: boolean
   /** An estimate of how deeply planning and executing it recurses. */
   readonly depth: number
+}
+
+/** A table whose rows a block locks. It may be within a subquery of the block's FROM clause. */
+export interface RowMark extends Pick<LockingSyntax, 'strength' | 'wait'> {
+  readonly table: TableDefinition
+  readonly relation: number
+  /** The columns of the block's rows that have the storage key and the `_seq` of the table's row. */
+  readonly key: ColumnExpression
+  readonly seq: ColumnExpression
 }
 
 /** The definition of a column. */
@@ -155,8 +170,11 @@ export interface CommonTable {
 
 /** A subquery in an expression. The arguments of its call are the operands, followed by `query.outer`. */
 export interface Subquery {
-  /** `any` compares the operands with each row, and `row` with the only row. ALL is bound as NOT ANY. */
-  readonly kind: 'scalar' | 'exists' | 'any' | 'row'
+  /**
+   * `any` compares the operands with each row, and `row` with the only row. ALL is bound as NOT ANY. `fields` gives the
+   * only row as a list of values.
+   */
+  readonly kind: 'scalar' | 'fields' | 'exists' | 'any' | 'row'
   /** The function number of the comparison, for `any` and `row`. */
   readonly comparison: number
   readonly operands: number
@@ -185,6 +203,8 @@ export function blockOver(from: Source, items: WholeRow['fields']): QueryBlock {
     grouping: null,
     windows: [],
     expansions: [],
+    marks: [],
+    write: null,
     columns: items.map(({ name, expression }) => ({
       name,
       type: expression.type,
@@ -228,6 +248,7 @@ export function mapExpressions<Block extends QueryBlock>(
     },
     expansions: mapExpansions(block.expansions, other),
     windows: block.windows.map((window) => mapWindow(window, other)),
+    write: block.write && mapWrite(block.write, other),
     items: block.items.map(other),
     limit: limit && other(limit),
     offset: offset && other(offset),

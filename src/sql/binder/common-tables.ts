@@ -5,7 +5,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { isSameType } from '../expression/coerce.ts'
-import type { CommonTableSyntax, QuerySyntax } from '../parser/query-syntax.ts'
+import type { CommonTableSyntax, QuerySyntax, WithClause } from '../parser/query-syntax.ts'
 import { localName } from '../schema/name-match.ts'
 import type { BoundQuery, CommonTable, OutputColumn } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
@@ -13,7 +13,7 @@ import { bindSelectAll } from './select.ts'
 import { outputColumns, type PlannedItem } from './select-list.ts'
 import { bindOperand, combine, numberedColumns, type SetSyntax, unifyOperands } from './set-operations.ts'
 import { type Alias, relationNames, renamed } from './source-names.ts'
-import type { BoundSelect, CommonTableUse, Environment } from './statement.ts'
+import type { BoundSelect, CommonTableUse, Environment, StatementBinding } from './statement.ts'
 
 /** Each widening binds a recursive query again, including those nested in it. */
 const MAX_WIDENINGS = 100
@@ -30,7 +30,7 @@ interface Definition {
   bound: { readonly table: CommonTable; readonly items: readonly PlannedItem[] } | 'in progress' | null
 }
 
-export function bindWith(query: QuerySyntax, around: Environment): BoundWith {
+export function bindWith(query: WithClause, around: Environment): BoundWith {
   if (query.with.length === 0) return { environment: around, tables: [] }
   const { statement } = around
   const definitions = new Map<string, Definition>()
@@ -41,6 +41,8 @@ export function bindWith(query: QuerySyntax, around: Environment): BoundWith {
       const definition = definitions.get(name)
       if (definition === undefined || definition.position >= count) return around.commonTable(name, at)
       const { table, items } = define(definition, at)
+      if (table.query.write !== null && items.length === 0)
+        throw new SqlFailure('NO_RETURNING', [table.name], at)
       const relation = statement.newRelation()
       table.references++
       const columns = renamed(outputColumns(items, relation), aliasOf(definition.syntax))
@@ -71,10 +73,17 @@ export function bindWith(query: QuerySyntax, around: Environment): BoundWith {
   query.with.forEach((syntax, position) => {
     const name = localName(syntax.name.text, statement.dialect)
     if (definitions.has(name)) throw new SqlFailure('DUPLICATE_WITH', [syntax.name.text], syntax.name.at)
+    if (syntax.query.kind !== 'query') checkMayWrite(statement, syntax.name.at)
     definitions.set(name, { syntax, position, bound: null })
   })
   for (const definition of definitions.values()) define(definition, definition.syntax.name.at)
   return { environment: { ...around, commonTable: seeing(query.with.length) }, tables }
+}
+
+function checkMayWrite({ context, isOutermost }: StatementBinding, at: number): void {
+  if (context.isInView === true)
+    throw new SqlFailure('NOT_SUPPORTED', ['a data-modifying statement in a view', ''], at)
+  if (!isOutermost) throw new SqlFailure('NESTED_WRITE', [], at)
 }
 
 function aliasOf({ name, columns }: CommonTableSyntax): Alias {
@@ -85,7 +94,6 @@ function aliasOf({ name, columns }: CommonTableSyntax): Alias {
 function bindRecursive(syntax: CommonTableSyntax, around: Environment): BoundSelect {
   const { statement } = around
   const { query, name } = syntax
-  const { body } = query
   const refuse = (reason: string, at: number): never => {
     throw new SqlFailure('INVALID_RECURSION', [name.text, reason], at)
   }
@@ -96,6 +104,8 @@ function bindRecursive(syntax: CommonTableSyntax, around: Environment): BoundSel
     ...around,
     commonTable: (other, at) => (other === own ? use(at) : around.commonTable(other, at)),
   }
+  if (query.kind !== 'query') return statement.bindQuery(query, named)
+  const { body } = query
   if (body.kind !== 'set' || body.operator !== 'union') return statement.bindQuery(query, named)
   const first = statement.relations
   const { environment, tables } = bindWith(query, named)

@@ -17,6 +17,7 @@ import { withDeletedRows } from './deleted-rows.ts'
 import { type BoundSource, bindFrom } from './from-clause.ts'
 import { AggregateList, groupedBy, type IsRepeated } from './grouping.ts'
 import { bindOutputReference, groupKey, itemNamed, sortKey } from './references.ts'
+import { withRowMarks } from './row-marks.ts'
 import { type PlannedItem, planItems } from './select-list.ts'
 import { SetCallList } from './set-calls.ts'
 import { NO_NAMES } from './source-names.ts'
@@ -85,22 +86,18 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
   const keyScope = { ...rowScope, hasGroupingSets, setCall: setCalls.collect }
   const keys = select.group.map((key) => groupKey(key, items, names, keyScope, aggregates))
   const { ofKeys, ofItems } = setCalls.expansions(keys, arranged.items, having)
-  const countScope = blockScope(environment, { names: NO_NAMES, first, aggregate: null })
-  const count = (count: ExpressionSyntax | null): Expression | null =>
-    count && coerce(bind(count, countScope), { kind: 'bigint' }, 'assignment', count.at, countScope.inputs)
   let bound: QueryBlock = {
     with: block.with,
     from: withDeletedRows(source, where, inputs),
     where,
     grouping: null,
+    marks: [],
+    write: null,
     expansions: ofItems,
     windows: windows.all,
     columns: items.map(({ shown }) => shown),
     ...withComparableKeys(arranged, inputs),
-    limit: count(syntax.limit),
-    offset: count(syntax.offset),
-    withTies: syntax.withTies,
-    take: estimatedLimit(syntax, inputs),
+    ...bindLimit(block),
   }
   if (keys.length > 0 || hasGroupingSets || having !== null || aggregates.all.length > 0) {
     const args = ofKeys.flatMap(({ calls }) => calls.flatMap((call) => call.args))
@@ -118,8 +115,28 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
       statement,
     )
   }
-  const query = statement.complete(bound, first, syntax.at)
+  const query = statement.complete(
+    withRowMarks(bound, syntax.locking ?? [], names, statement),
+    first,
+    syntax.at,
+  )
   return { query, items: items.map((item, i) => overGroups(item, query.items[i] as Expression)) }
+}
+
+function bindLimit({
+  syntax,
+  environment,
+  first,
+}: BlockContext): Pick<QueryBlock, 'limit' | 'offset' | 'withTies' | 'take'> {
+  const scope = blockScope(environment, { names: NO_NAMES, first, aggregate: null })
+  const count = (count: ExpressionSyntax | null): Expression | null =>
+    count && coerce(bind(count, scope), { kind: 'bigint' }, 'assignment', count.at, scope.inputs)
+  return {
+    limit: count(syntax.limit),
+    offset: count(syntax.offset),
+    withTies: syntax.withTies,
+    take: estimatedLimit(syntax, scope.inputs),
+  }
 }
 
 /** Grouping may have rewritten the item. A string literal or NULL keeps its untyped form unless it became a key. */

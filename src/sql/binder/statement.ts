@@ -8,7 +8,7 @@ import type { StatementInputs } from '../expression/inputs.ts'
 import { chargeNodes } from '../expression/plan-size.ts'
 import type { NameScope } from '../expression/scope.ts'
 import { functionOf } from '../functions/function-table.ts'
-import type { QualifiedName, QuerySyntax } from '../parser/query-syntax.ts'
+import type { QualifiedName, QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { Catalogue, TableDefinition } from '../schema/definition.ts'
 import type { ViewDefinition, ViewSource } from '../schema/objects.ts'
 import type { ViewInput } from '../schema/views.ts'
@@ -86,8 +86,10 @@ const WINDOW_DEPTH = 4
 export class StatementBinding {
   #context: PlanContext
   /** Binds a nested query. It is passed in because the clauses and the query refer to each other. */
-  readonly bindQuery: (syntax: QuerySyntax, environment: Environment) => BoundSelect
+  readonly bindQuery: (syntax: QuerySyntax | WriteSyntax, environment: Environment) => BoundSelect
   readonly tables = new Set<TableDefinition>()
+  /** The tables whose rows the statement locks or writes. */
+  readonly locked = new Set<TableDefinition>()
   readonly views = new Set<ViewDefinition>()
   readonly subqueries: Subquery[] = []
   readonly labels = new Map<number, RelationLabel>()
@@ -113,6 +115,11 @@ export class StatementBinding {
 
   get dialect(): Dialect {
     return this.#context.inputs.environment.dialect
+  }
+
+  /** Whether the query that is being bound is the statement itself. */
+  get isOutermost(): boolean {
+    return this.#nesting === QUERY_DEPTH
   }
 
   within<Result>(context: PlanContext, bind: () => Result): Result {
@@ -144,7 +151,7 @@ export class StatementBinding {
   complete(block: QueryBlock, first: number, at: number): BoundQuery {
     const outer = new Map<number, ColumnExpression>()
     const { observer } = this.#context
-    let isVolatile = false
+    let isVolatile = block.marks.length > 0 || block.write !== null
     let depth = 0
     const addColumn = (column: ColumnExpression): void => {
       if (relationOf(column.column) < first) outer.set(column.column, column)
@@ -177,6 +184,7 @@ export class StatementBinding {
     }
     // A WITH query that only an unused one reads is planned too.
     for (const { query, references } of block.with) if (references > 0) query.outer.forEach(addColumn)
+    for (const { query } of block.with) if (query.write !== null) addQuery(query, 0)
     depth +=
       QUERY_DEPTH +
       leaves.length -

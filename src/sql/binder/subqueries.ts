@@ -4,7 +4,7 @@ import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { negated } from '../expression/bind-comparison.ts'
 import { coerceForComparison } from '../expression/call.ts'
-import { BOOLEAN } from '../expression/coerce.ts'
+import { BOOLEAN, coerce, UNKNOWN } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
 import { chargeNodes } from '../expression/plan-size.ts'
 import type { Binder, SubquerySyntax } from '../expression/scope.ts'
@@ -70,6 +70,28 @@ export function bindSubquery(binder: Binder, syntax: SubquerySyntax, environment
     syntax,
   )
   return kind === 'all' ? negated(call) : call
+}
+
+/** The subquery of SET (a, b) = (SELECT …). Its columns are cast to the `types` of their targets. */
+export function bindFields(
+  { query: syntax, at }: Pick<SubquerySyntax, 'query' | 'at'>,
+  types: readonly SqlType[],
+  environment: Environment,
+): Expression {
+  const { statement } = environment
+  const { inputs } = statement.context
+  const { query, items } = statement.bindQuery(syntax, environment)
+  if (items.length !== types.length) throw new SqlFailure('FIELD_COUNT', [], at)
+  const cast = items.map(({ expression }, i) =>
+    coerce(expression, types[i] as SqlType, 'assignment', at, inputs),
+  )
+  const subquery = {
+    kind: 'fields',
+    comparison: 0,
+    operands: 0,
+    query: withItems(query, cast, inputs),
+  } as const
+  return callOf(statement, subquery, [], UNKNOWN, { kind: 'scalar', query: syntax, at })
 }
 
 /** ARRAY (SELECT x …) is ARRAY_AGG(x) over the query's rows in their order, but it is empty if there are none. */

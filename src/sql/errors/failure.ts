@@ -12,6 +12,7 @@ import type { ErrorFields, SqlErrorSpec } from './error-spec.ts'
 import { expressionErrors } from './expression-errors.ts'
 import { jobErrors } from './job-errors.ts'
 import { keyErrors } from './key-errors.ts'
+import { lockingErrors } from './locking-errors.ts'
 import { migrationErrors } from './migration-errors.ts'
 import { objectErrors } from './object-errors.ts'
 import { queryErrors } from './query-errors.ts'
@@ -36,6 +37,7 @@ const forms = {
   ...writeErrors,
   ...queryErrors,
   ...relationErrors,
+  ...lockingErrors,
   ...jobErrors,
   ...keyErrors,
   ...accountErrors,

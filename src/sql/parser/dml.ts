@@ -4,21 +4,38 @@ import { parseRestoredUser } from './accounts.ts'
 import { parseSources } from './from-clause.ts'
 import { parseIndexKeys } from './indexes.ts'
 import { parseSubscripts } from './operands.ts'
-import { parseItems } from './queries.ts'
-import type { Name, QuerySyntax, SelectItem } from './query-syntax.ts'
-import { parseActor } from './sessions.ts'
+import { NO_TABLES, parseItems } from './queries.ts'
 import type {
   Assignment,
   ConflictSyntax,
-  DeleteSyntax,
-  InsertSyntax,
-  StatementSyntax,
+  Name,
+  QuerySyntax,
+  SelectItem,
   UpdateSyntax,
-} from './syntax.ts'
+  WithClause,
+  WriteSyntax,
+} from './query-syntax.ts'
+import { parseActor } from './sessions.ts'
+import type { StatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 import { depthOfSyntax } from './walk.ts'
 
-export function parseInsert(reader: TokenReader): StatementSyntax {
+/** `tables` is the WITH before the statement. */
+export function parseWrite(reader: TokenReader, tables: WithClause = NO_TABLES): StatementSyntax {
+  if (reader.word === 'merge') reader.unsupported('MERGE', 'use INSERT … ON CONFLICT DO UPDATE')
+  if (reader.word === 'insert') return parseInsert(reader, tables)
+  return reader.word === 'update' ? parseUpdate(reader, tables) : parseDelete(reader, tables)
+}
+
+/** Parses a write that is a query of WITH. */
+export function parseInnerWrite(reader: TokenReader, tables: WithClause): WriteSyntax {
+  const statement = parseWrite(reader, tables)
+  const { kind, at } = statement
+  if (kind === 'insert' || kind === 'update' || kind === 'delete') return statement
+  return reader.unsupported('this statement within WITH', '', at)
+}
+
+function parseInsert(reader: TokenReader, tables: WithClause): StatementSyntax {
   const { at } = reader
   reader.expect('insert')
   reader.expect('into')
@@ -33,6 +50,7 @@ export function parseInsert(reader: TokenReader): StatementSyntax {
   const returning = parseReturning(reader)
   const parts = {
     kind: 'insert',
+    ...tables,
     table,
     alias,
     columns,
@@ -73,10 +91,7 @@ function parseUser(reader: TokenReader): number | null {
   return reader.takeAll('as user') ? parseActor(reader) : null
 }
 
-function actingAs(
-  user: number | null,
-  statement: InsertSyntax | UpdateSyntax | DeleteSyntax,
-): StatementSyntax {
+function actingAs(user: number | null, statement: WriteSyntax): StatementSyntax {
   return user === null ? statement : { kind: 'execute as', user, statement, at: statement.at }
 }
 
@@ -159,8 +174,7 @@ function parseSeveral(reader: TokenReader): Assignment[] {
   reader.expect('=')
   const { at } = reader
   const value = reader.expression()
-  if (value.kind === 'subquery')
-    reader.unsupported('SET (…) = (SELECT …)', 'run the query first, and pass its result as parameters', at)
+  if (value.kind === 'subquery') return columns.map((column, field) => ({ column, value, field }))
   const values = value.kind === 'row' ? value.items : [value]
   if (values.length !== columns.length) {
     reader.moveTo(at)
@@ -169,13 +183,13 @@ function parseSeveral(reader: TokenReader): Assignment[] {
   return columns.map((column, index) => ({ column, value: values[index] ?? value }))
 }
 
-export function parseUpdate(reader: TokenReader): StatementSyntax {
+function parseUpdate(reader: TokenReader, tables: WithClause): StatementSyntax {
   const { at } = reader
   reader.expect('update')
   reader.take('only')
   const table = reader.qualified()
   const isUsers = table.namespace === 'system' && table.name === 'users'
-  const restored = isUsers ? parseRestoredUser(reader, at) : null
+  const restored = isUsers && tables.with.length === 0 ? parseRestoredUser(reader, at) : null
   if (restored !== null) return restored
   const alias = parseAlias(reader, 'set')
   const assignments = parseAssignments(reader)
@@ -183,10 +197,10 @@ export function parseUpdate(reader: TokenReader): StatementSyntax {
   const where = parseWhere(reader)
   const user = parseUser(reader)
   const returning = parseReturning(reader)
-  return actingAs(user, { kind: 'update', table, alias, assignments, from, where, returning, at })
+  return actingAs(user, { kind: 'update', ...tables, table, alias, assignments, from, where, returning, at })
 }
 
-export function parseDelete(reader: TokenReader): StatementSyntax {
+function parseDelete(reader: TokenReader, tables: WithClause): StatementSyntax {
   const { at } = reader
   reader.expect('delete')
   reader.expect('from')
@@ -196,7 +210,16 @@ export function parseDelete(reader: TokenReader): StatementSyntax {
   const using = reader.take('using') ? parseSources(reader) : null
   const where = parseWhere(reader)
   const user = parseUser(reader)
-  return actingAs(user, { kind: 'delete', table, alias, using, where, returning: parseReturning(reader), at })
+  return actingAs(user, {
+    kind: 'delete',
+    ...tables,
+    table,
+    alias,
+    using,
+    where,
+    returning: parseReturning(reader),
+    at,
+  })
 }
 
 function parseAlias(reader: TokenReader, next: string): string {

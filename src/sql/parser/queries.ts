@@ -8,29 +8,35 @@ import { END, QUOTED_NAME, WORD } from './lexer.ts'
 import type {
   CommonTableSyntax,
   ExpressionSyntax,
+  LockingSyntax,
+  Name,
   OrderSyntax,
   QueryBody,
   QuerySyntax,
   SelectItem,
   SelectSyntax,
   WindowSyntax,
+  WithClause,
 } from './query-syntax.ts'
+import { LOCK_STRENGTHS } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
-type With = Pick<QuerySyntax, 'with' | 'isRecursive'>
-
-const NO_TABLES: With = { with: [], isRecursive: false }
+export const NO_TABLES: WithClause = { with: [], isRecursive: false }
 const NO_GROUPS = { group: [], groupingSets: null } as const
 const CHANGE_WORDS = new Set(['insert', 'update', 'delete', 'merge'])
 const AFTER_ITEMS = new Set(
-  'from where group having window order limit offset fetch union intersect except )'.split(' '),
+  'from where group having window order limit offset fetch for union intersect except )'.split(' '),
 )
 const SET_WORDS = new Set(['union', 'intersect', 'except'])
 
 export function parseQuery(reader: TokenReader): QuerySyntax {
   const { at } = reader
+  return parseQueryAfter(reader, parseWith(reader), at)
+}
+
+/** Continues after the WITH of a query that starts at `at`. */
+export function parseQueryAfter(reader: TokenReader, tables: WithClause, at: number): QuerySyntax {
   reader.enter()
-  const tables = reader.word === 'with' ? parseWith(reader) : NO_TABLES
   let query: QuerySyntax
   if (reader.take('(')) {
     const inner = parseQuery(reader)
@@ -50,7 +56,7 @@ export function parseQueryRest(reader: TokenReader, first: QuerySyntax, tables =
   return parseEnd(reader, { ...first, ...tables })
 }
 
-function queryOf(tables: With, body: QueryBody, at: number): QuerySyntax {
+function queryOf(tables: WithClause, body: QueryBody, at: number): QuerySyntax {
   const { with: names, isRecursive } = tables
   return {
     kind: 'query',
@@ -65,8 +71,14 @@ function queryOf(tables: With, body: QueryBody, at: number): QuerySyntax {
   }
 }
 
-function parseWith(reader: TokenReader): With {
-  reader.expect('with')
+export function isWriteNext(reader: TokenReader): boolean {
+  return CHANGE_WORDS.has(reader.word)
+}
+
+/** Parses WITH, if it comes next. */
+export function parseWith(reader: TokenReader): WithClause {
+  if (!reader.take('with')) return NO_TABLES
+  reader.enter()
   const isRecursive = reader.take('recursive')
   const tables: CommonTableSyntax[] = []
   do {
@@ -75,21 +87,15 @@ function parseWith(reader: TokenReader): With {
     reader.expect('as')
     const isMaterialized = reader.take('materialized') || (reader.takeAll('not materialized') ? false : null)
     reader.expect('(')
-    if (CHANGE_WORDS.has(reader.word))
-      reader.unsupported(
-        `${reader.word.toUpperCase()} within WITH`,
-        'send it as a separate statement, with RETURNING if you need its rows',
-      )
-    tables.push({ name, columns, query: parseQuery(reader), isMaterialized })
+    const { at } = reader
+    const own = parseWith(reader)
+    const query = isWriteNext(reader) ? reader.grammar.write(reader, own) : parseQueryAfter(reader, own, at)
+    tables.push({ name, columns, query, isMaterialized })
     reader.expect(')')
     if (reader.word === 'search' || reader.word === 'cycle')
       reader.unsupported(`${reader.word.toUpperCase()} in WITH`, 'keep the depth or the path in a column')
   } while (reader.take(','))
-  if (CHANGE_WORDS.has(reader.word))
-    reader.unsupported(
-      `WITH before ${reader.word.toUpperCase()}`,
-      'write INSERT INTO table WITH … SELECT …, or run the query first',
-    )
+  reader.leave()
   return { with: tables, isRecursive }
 }
 
@@ -116,7 +122,7 @@ function parseUnion(reader: TokenReader, first: QuerySyntax | null): QueryBody {
 }
 
 function parseIntersect(reader: TokenReader, first: QuerySyntax | null): QueryBody {
-  let left = first === null ? parseBody(reader) : bodyOf(first)
+  let left = first === null ? parseBody(reader) : bodyOf(reader, first)
   let links = 0
   while (reader.word === 'intersect') {
     const { at } = reader
@@ -150,7 +156,7 @@ function parseBody(reader: TokenReader): QueryBody {
       reader.advance()
       const query = parseQuery(reader)
       reader.expect(')')
-      return bodyOf(query)
+      return bodyOf(reader, query)
     }
     default:
       return reader.fail('a query must start with SELECT')
@@ -158,7 +164,9 @@ function parseBody(reader: TokenReader): QueryBody {
 }
 
 /** A nested query with its own WITH, ORDER BY or LIMIT is wrapped as SELECT * FROM (query). */
-function bodyOf(query: QuerySyntax): QueryBody {
+function bodyOf(reader: TokenReader, query: QuerySyntax): QueryBody {
+  if (query.locking !== undefined)
+    reader.unsupported('a locking clause with UNION, INTERSECT or EXCEPT', '', query.at)
   const isBody =
     query.with.length === 0 && query.order.length === 0 && query.limit === null && query.offset === null
   return isBody
@@ -272,11 +280,12 @@ export function parseOrderItem(reader: TokenReader, expression: ExpressionSyntax
 }
 
 /**
- * Parses ORDER BY, LIMIT and OFFSET after `query`. Each may appear once. As in PostgreSQL, they join the clauses inside
- * the parentheses of `query`, so (SELECT … LIMIT 1) ORDER BY a sorts first.
+ * Parses ORDER BY, LIMIT, OFFSET and locking clauses after `query`. As in PostgreSQL, they join the clauses inside the
+ * parentheses of `query`, so (SELECT … LIMIT 1) ORDER BY a sorts first.
  */
 function parseEnd(reader: TokenReader, query: QuerySyntax): QuerySyntax {
   let { limit, withTies, offset } = query
+  const locking: LockingSyntax[] = []
   const order = reader.word === 'order' && query.order.length === 0 ? parseOrder(reader) : query.order
   for (;;) {
     const { word } = reader
@@ -289,14 +298,37 @@ function parseEnd(reader: TokenReader, query: QuerySyntax): QuerySyntax {
       offset = reader.expression()
       if (!reader.take('rows')) reader.take('row')
     } else if (word === 'for' && reader.kindAt() !== END) {
-      reader.unsupported(
-        'SELECT … FOR UPDATE',
-        'omit the locking clause; a transaction runs atomically and needs no locks',
-      )
+      if (!reader.takeAll('for read only')) locking.push(parseLocking(reader))
     } else break
   }
-  if (order === query.order && limit === query.limit && offset === query.offset) return query
-  return { ...query, order, limit, withTies, offset }
+  const ended = locking.length === 0 ? query : withLocking(reader, { ...query, withTies }, locking)
+  if (order === query.order && limit === query.limit && offset === query.offset) return ended
+  return { ...ended, order, limit, withTies, offset }
+}
+
+function withLocking(reader: TokenReader, query: QuerySyntax, added: readonly LockingSyntax[]): QuerySyntax {
+  const locking = [...(query.locking ?? []), ...added]
+  if (query.body.kind === 'values') reader.unsupported('a locking clause after VALUES', '', query.at)
+  if (query.withTies && locking.some(({ wait }) => wait === 'skip locked'))
+    reader.fail('SKIP LOCKED and WITH TIES options cannot be used together')
+  return { ...query, locking }
+}
+
+/** FOR UPDATE [OF a, b] [NOWAIT | SKIP LOCKED] */
+function parseLocking(reader: TokenReader): LockingSyntax {
+  const { at } = reader
+  reader.advance()
+  const strength =
+    LOCK_STRENGTHS.find((words) => reader.takeAll(words)) ??
+    reader.fail('UPDATE, NO KEY UPDATE, SHARE or KEY SHARE is expected')
+  const tables: Name[] = []
+  if (reader.take('of')) {
+    do tables.push(reader.name('a table name'))
+    while (reader.take(','))
+    if (reader.is('.')) reader.fail(`FOR ${strength.toUpperCase()} must specify unqualified relation names`)
+  }
+  const wait = reader.take('nowait') ? 'nowait' : reader.takeAll('skip locked') ? 'skip locked' : 'wait'
+  return { kind: 'locking', strength, tables, wait, at }
 }
 
 /** LIMIT ALL and LIMIT NULL mean no limit. */

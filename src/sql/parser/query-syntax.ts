@@ -1,7 +1,7 @@
 /**
- * Syntax tree (AST) of expressions and queries. Statements that differ only in literals share one tree, so the tree can
- * serve as the key of their plan. `at` is a token number in the text of the request (source-position.ts maps it to a
- * line and column). Quoted names keep their case; others are folded to lower case.
+ * Syntax tree (AST) of expressions, queries and writes. Statements that differ only in literals share one tree, so the
+ * tree can serve as the key of their plan. `at` is a token number in the text of the request (source-position.ts maps
+ * it to a line and column). Quoted names keep their case; others are folded to lower case.
  */
 
 export interface Name {
@@ -291,15 +291,32 @@ export interface ColumnQualifier {
 export interface CommonTableSyntax {
   readonly name: Name
   readonly columns: readonly Name[]
-  readonly query: QuerySyntax
+  readonly query: QuerySyntax | WriteSyntax
   /** AS [NOT] MATERIALIZED; null if neither is written. */
   readonly isMaterialized: boolean | null
 }
 
-export interface QuerySyntax extends Positioned {
-  readonly kind: 'query'
+export interface WithClause {
   readonly with: readonly CommonTableSyntax[]
   readonly isRecursive: boolean
+}
+
+/** If several clauses apply to a table, the later item of each of these lists wins. */
+export const LOCK_STRENGTHS = ['key share', 'share', 'no key update', 'update'] as const
+export const LOCK_WAITS = ['wait', 'skip locked', 'nowait'] as const
+
+/** FOR UPDATE OF a, b NOWAIT */
+export interface LockingSyntax extends Positioned {
+  readonly kind: 'locking'
+  readonly strength: (typeof LOCK_STRENGTHS)[number]
+  /** Empty means all. */
+  readonly tables: readonly Name[]
+  readonly wait: (typeof LOCK_WAITS)[number]
+}
+
+export interface QuerySyntax extends Positioned, WithClause {
+  readonly kind: 'query'
+  readonly locking?: readonly LockingSyntax[]
   readonly body: QueryBody
   readonly order: readonly OrderSyntax[]
   readonly limit: ExpressionSyntax | null
@@ -308,4 +325,58 @@ export interface QuerySyntax extends Positioned {
   /** `*` leaves out _seq and _deleted. The planner of INSERT … SELECT sets it. */
   readonly omitsSystemColumns?: boolean
   readonly offset: ExpressionSyntax | null
+}
+
+export type WriteSyntax = InsertSyntax | UpdateSyntax | DeleteSyntax
+
+export interface Assignment {
+  readonly column: Name
+  readonly value: ExpressionSyntax
+  /** In SET (a, b) = (SELECT …), all columns share the subquery as their value, and each gets this column of it. */
+  readonly field?: number
+}
+
+export interface InsertSyntax extends Positioned, WithClause {
+  readonly kind: 'insert'
+  readonly table: QualifiedName
+  readonly alias: string
+  /** Empty means all columns, in table order. */
+  readonly columns: readonly Name[]
+  /** 'default' stands for DEFAULT VALUES. */
+  readonly source: QuerySyntax | 'default'
+  /** OVERRIDING SYSTEM VALUE */
+  readonly isOverriding: boolean
+  readonly conflict: ConflictSyntax | null
+  readonly returning: readonly SelectItem[]
+}
+
+export interface ConflictSyntax extends Positioned {
+  /** Empty means any conflict, unless `constraint` is named. */
+  readonly columns: readonly Name[]
+  /** The keys that are not plain columns, and the condition that lets partial indexes match. */
+  readonly expressions: readonly ExpressionSyntax[]
+  readonly indexWhere: ExpressionSyntax | null
+  readonly constraint: string
+  /** Null for DO NOTHING. */
+  readonly assignments: readonly Assignment[] | null
+  readonly where: ExpressionSyntax | null
+}
+
+export interface UpdateSyntax extends Positioned, WithClause {
+  readonly kind: 'update'
+  readonly table: QualifiedName
+  readonly alias: string
+  readonly assignments: readonly Assignment[]
+  readonly from: SourceSyntax | null
+  readonly where: ExpressionSyntax | null
+  readonly returning: readonly SelectItem[]
+}
+
+export interface DeleteSyntax extends Positioned, WithClause {
+  readonly kind: 'delete'
+  readonly table: QualifiedName
+  readonly alias: string
+  readonly using: SourceSyntax | null
+  readonly where: ExpressionSyntax | null
+  readonly returning: readonly SelectItem[]
 }

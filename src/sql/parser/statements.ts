@@ -5,13 +5,13 @@ import { SqlFailure } from '../errors/failure.ts'
 import { parseAlterUser, parseCreateUser, parseDropUser } from './accounts.ts'
 import { parseAlterTable } from './alter-table.ts'
 import { parseDatabaseStatement } from './databases.ts'
-import { parseDelete, parseInsert, parseUpdate } from './dml.ts'
+import { parseInnerWrite, parseWrite } from './dml.ts'
 import { parseExpression } from './expressions.ts'
 import { parseCreateIndex } from './indexes.ts'
 import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from './namespaces.ts'
 import { parseOptions } from './options.ts'
 import { parseSessionStatement } from './postgres-sessions.ts'
-import { parseOrder, parseQuery, parseQueryRest } from './queries.ts'
+import { isWriteNext, parseOrder, parseQuery, parseQueryAfter, parseQueryRest, parseWith } from './queries.ts'
 import { parseObjectStatement } from './schema-objects.ts'
 import { parseActor, parseDescribe, parseSet, parseShow, parseTransaction, parseUse } from './sessions.ts'
 import { parseDropStorage, parseFlush, parseKill, parseStorage, parseStorageWork } from './storages.ts'
@@ -29,6 +29,7 @@ export const grammar: Grammar = {
   query: parseQuery,
   queryRest: parseQueryRest,
   order: parseOrder,
+  write: parseInnerWrite,
 }
 
 const STATEMENTS: ReadonlyMap<string, Read> = new Map<string, Read>([
@@ -37,9 +38,9 @@ const STATEMENTS: ReadonlyMap<string, Read> = new Map<string, Read>([
   ['table', parseSelect],
   ['with', parseSelect],
   ['(', parseSelect],
-  ['insert', parseInsert],
-  ['update', parseUpdate],
-  ['delete', parseDelete],
+  ['insert', parseWrite],
+  ['update', parseWrite],
+  ['delete', parseWrite],
   ['begin', parseTransaction],
   ['start', parseTransaction],
   ['commit', parseTransaction],
@@ -97,8 +98,9 @@ function parseKnown(reader: TokenReader): StatementSyntax {
 
 function parseSelect(reader: TokenReader): StatementSyntax {
   const { at } = reader
-  const query = parseQuery(reader)
-  return { kind: 'select', query, at }
+  const tables = parseWith(reader)
+  if (isWriteNext(reader)) return parseWrite(reader, tables)
+  return { kind: 'select', query: parseQueryAfter(reader, tables, at), at }
 }
 
 /** CREATE USER TABLE creates a table, not a user. */

@@ -14,16 +14,10 @@ import type {
   Positioned,
   QualifiedName,
   QuerySyntax,
-  SelectItem,
-  SourceSyntax,
   TypeSyntax,
+  WriteSyntax,
 } from './query-syntax.ts'
 import type { SessionSyntax, SettingChange } from './session-syntax.ts'
-
-export interface Assignment {
-  readonly column: Name
-  readonly value: ExpressionSyntax
-}
 
 /** An expression that a definition keeps, with its source text. */
 export interface WrittenExpression {
@@ -32,51 +26,6 @@ export interface WrittenExpression {
 }
 
 export interface IndexKeySyntax extends OrderSyntax, WrittenExpression {}
-
-export interface InsertSyntax extends Positioned {
-  readonly kind: 'insert'
-  readonly table: QualifiedName
-  readonly alias: string
-  /** Empty means all columns, in table order. */
-  readonly columns: readonly Name[]
-  /** 'default' stands for DEFAULT VALUES. */
-  readonly source: QuerySyntax | 'default'
-  /** OVERRIDING SYSTEM VALUE */
-  readonly isOverriding: boolean
-  readonly conflict: ConflictSyntax | null
-  readonly returning: readonly SelectItem[]
-}
-
-export interface ConflictSyntax extends Positioned {
-  /** Empty means any conflict, unless `constraint` is named. */
-  readonly columns: readonly Name[]
-  /** The keys that are not plain columns, and the condition that lets partial indexes match. */
-  readonly expressions: readonly ExpressionSyntax[]
-  readonly indexWhere: ExpressionSyntax | null
-  readonly constraint: string
-  /** Null for DO NOTHING. */
-  readonly assignments: readonly Assignment[] | null
-  readonly where: ExpressionSyntax | null
-}
-
-export interface UpdateSyntax extends Positioned {
-  readonly kind: 'update'
-  readonly table: QualifiedName
-  readonly alias: string
-  readonly assignments: readonly Assignment[]
-  readonly from: SourceSyntax | null
-  readonly where: ExpressionSyntax | null
-  readonly returning: readonly SelectItem[]
-}
-
-export interface DeleteSyntax extends Positioned {
-  readonly kind: 'delete'
-  readonly table: QualifiedName
-  readonly alias: string
-  readonly using: SourceSyntax | null
-  readonly where: ExpressionSyntax | null
-  readonly returning: readonly SelectItem[]
-}
 
 /** An option of a table, namespace or storage: its name in lower case, and its value as text. */
 export interface OptionSyntax extends Positioned {
@@ -198,9 +147,7 @@ export interface UserChange extends Positioned {
 export type StatementSyntax = Positioned &
   (
     | { readonly kind: 'select'; readonly query: QuerySyntax }
-    | InsertSyntax
-    | UpdateSyntax
-    | DeleteSyntax
+    | WriteSyntax
     /** EXECUTE AS USER 'alice' (…), and … AS USER 'alice'. `user` is the index of the name's literal. */
     | {
         readonly kind: 'execute as'

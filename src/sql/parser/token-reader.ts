@@ -26,6 +26,8 @@ import type {
   OrderSyntax,
   QualifiedName,
   QuerySyntax,
+  WithClause,
+  WriteSyntax,
 } from './query-syntax.ts'
 
 /** How much of a token an error shows. */
@@ -73,6 +75,8 @@ export interface Grammar {
   /** Parses what follows a parenthesized query. */
   queryRest(reader: TokenReader, first: QuerySyntax): QuerySyntax
   order(reader: TokenReader): OrderSyntax[]
+  /** Parses a write within WITH. `tables` is its own WITH. */
+  write(reader: TokenReader, tables: WithClause): WriteSyntax
 }
 
 export class TokenReader {

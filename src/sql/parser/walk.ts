@@ -3,7 +3,16 @@
 import type { Dialect } from '../environment.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import { localName } from '../schema/name-match.ts'
-import type { ExpressionSyntax, QualifiedName, QueryBody, QuerySyntax, SourceSyntax } from './query-syntax.ts'
+import type {
+  ExpressionSyntax,
+  LockingSyntax,
+  QualifiedName,
+  QueryBody,
+  QuerySyntax,
+  SourceSyntax,
+  WithClause,
+  WriteSyntax,
+} from './query-syntax.ts'
 import type { StatementSyntax } from './syntax.ts'
 
 /** Any object in a syntax tree other than an array. */
@@ -53,8 +62,7 @@ export function tablesInFrom(statement: object, dialect: Dialect = 'classic'): Q
   walkSyntax<WithScope | null>(statement, null, (node, scope) => {
     const position = scope?.byNode.get(node)
     if (scope !== null && position !== undefined) return { ...scope, visible: position }
-    // A subquery in FROM has the same kind as a query, but no WITH clause.
-    if (node.kind === 'query' && 'with' in node) return scopeOf(node as QuerySyntax, scope, dialect)
+    if ('with' in node) return scopeOf(node as WithClause, scope, dialect)
     const { table } = node as Partial<Extract<SourceSyntax, { readonly kind: 'table' }>>
     if (node.kind === 'table' && table !== undefined && !isInScope(table, scope, dialect)) tables.push(table)
     return scope
@@ -63,7 +71,7 @@ export function tablesInFrom(statement: object, dialect: Dialect = 'classic'): Q
 }
 
 function scopeOf(
-  { with: queries, isRecursive }: QuerySyntax,
+  { with: queries, isRecursive }: WithClause,
   outer: WithScope | null,
   dialect: Dialect,
 ): WithScope | null {
@@ -87,6 +95,36 @@ function isInScope(
     if ((scope.byName.get(key) ?? scope.visible) < scope.visible) return true
   }
   return false
+}
+
+/** What a query does besides reading. */
+export interface QueryEffects {
+  /** The writes among its WITH queries. */
+  readonly writes: readonly WriteSyntax[]
+  /** One of its locking clauses, at any depth. */
+  readonly locking: LockingSyntax | null
+}
+
+const effectsCache = new WeakMap<QuerySyntax, QueryEffects | null>()
+
+/** Returns null if the query only reads. */
+export function effectsOf(query: QuerySyntax): QueryEffects | null {
+  let effects = effectsCache.get(query)
+  if (effects !== undefined) return effects
+  const writes = writesInWith(query)
+  let locking: LockingSyntax | null = null
+  walkSyntax(query, null, (node) => {
+    if (node.kind === 'locking') locking = node as LockingSyntax
+    return null
+  })
+  effects = writes.length === 0 && locking === null ? null : { writes, locking }
+  effectsCache.set(query, effects)
+  return effects
+}
+
+/** The binder refuses a write in any WITH but that of the statement itself. */
+export function writesInWith(clause: WithClause): readonly WriteSyntax[] {
+  return clause.with.flatMap(({ query }) => (query.kind === 'query' ? [] : [query]))
 }
 
 export function callsFunction(statement: object, names: readonly string[]): boolean {
@@ -125,6 +163,7 @@ function featureName(node: QuerySyntax | QueryBody | SourceSyntax | ExpressionSy
   switch (node.kind) {
     case 'query':
       if ('with' in node && node.with.length > 0) return 'WITH'
+      if ('locking' in node) return 'a locking clause'
       return 'withTies' in node && node.withTies ? 'WITH TIES' : null
     case 'select':
       if (node.windows.length > 0) return 'a window function'

@@ -1,7 +1,9 @@
 /** EXPLAIN for queries: prints a plan as a tree of text, with each operator above the ones that feed it. */
 
 import { must } from '../../lib/assert.ts'
+import type { RowMark } from '../binder/bound-query.ts'
 import type { WindowCall } from '../binder/bound-window.ts'
+import type { BoundWrite } from '../binder/bound-write.ts'
 import {
   columnAt,
   columnNumber,
@@ -86,6 +88,7 @@ class Explainer {
 
   define(node: PlanNode): void {
     if (node.kind === 'scan') this.#tables.set(node.relation, node.table)
+    if (node.kind === 'write') this.#defineWritten(node.write)
     if (node.kind === 'lateral')
       for (const { slot, expression } of node.parameters) this.#slots.set(slot, expression)
     if (node.kind === 'count') for (const column of node.columns) this.#columns.set(column, () => 'COUNT(*)')
@@ -104,6 +107,14 @@ class Explainer {
     }
     if (node.kind === 'expand') this.#defineCalls(node)
     for (const input of inputsOf(node)) this.define(input)
+  }
+
+  #defineWritten({ table, relation, conflict }: BoundWrite): void {
+    const update = conflict?.update
+    for (const written of update ? [relation, update.existing, update.excluded] : [relation]) {
+      for (const { id } of table.columns)
+        this.#columns.set(columnNumber(written, id), () => nameOf(table, id))
+    }
   }
 
   #defineCalls({ calls }: ExpandNode): void {
@@ -217,6 +228,10 @@ class Explainer {
           node.limit === null ? [] : [`Limit ${print(node.limit)}${node.ties.length > 0 ? ' with ties' : ''}`]
         return [[...limit, ...(node.offset === null ? [] : [`Offset ${print(node.offset)}`])].join(' ')]
       }
+      case 'lock':
+        return [`Lock ${node.marks.map(markText).join(', ')}`]
+      case 'write':
+        return [`${WRITE_TEXTS[node.write.verb]} ${tableText(node.write.table)}`]
       case 'set':
         if (node.operator === 'union') return ['Append']
         return [`${node.operator === 'except' ? 'Except' : 'Intersect'}${node.isAll ? ' all' : ''}`]
@@ -248,7 +263,7 @@ class Explainer {
     if (index === undefined) return null
     const { kind, comparison, operands } = this.#plan.subqueries.get(index) as SubqueryPlan
     const name = `(subquery ${index + 1})`
-    if (kind === 'scalar' || kind === 'exists') return kind === 'scalar' ? name : `EXISTS ${name}`
+    if (operands === 0) return kind === 'exists' ? `EXISTS ${name}` : name
     const left = args.slice(0, operands).map(this.#print).join(', ')
     const operator = `${functionOf(comparison).name}${kind === 'any' ? ' ANY' : ''}`
     return `(${operands > 1 ? `(${left})` : left} ${operator} ${name})`
@@ -269,6 +284,12 @@ class Explainer {
         : nameOf(table, indexOf(column))
     return labels.size === 1 || label.name === '' ? name : `${printName(label.name)}.${name}`
   }
+}
+
+const WRITE_TEXTS = { insert: 'Insert into', update: 'Update', delete: 'Delete from' } as const
+
+function markText({ table, strength, wait }: RowMark): string {
+  return `${tableText(table)} for ${strength}${wait === 'wait' ? '' : ` ${wait}`}`
 }
 
 function callText({ name, callee, args }: SetCall, print: Print): string {

@@ -84,12 +84,15 @@ function semiJoinOf(conjunct: Expression, scope: PlanScope): JoinItem | null {
   const isIn = kind === 'any' && comparison === FUNCTION.equal && !isNegated
   const operands = call.args.slice(0, count)
   const isOperand = (operand: Expression): boolean => isMovable(operand) && columnsOf(operand).size > 0
-  if ((!isIn && kind !== 'exists') || query.isVolatile || !operands.every(isOperand)) return null
+  // The rows that a subquery locks or writes are few, and should be looked up. The join must then run only once.
+  const runsOnce = statement.locked.size > 0 && query.outer.length + scope.outer.size === 0
+  if ((!isIn && kind !== 'exists') || (query.isVolatile && !runsOnce) || !operands.every(isOperand))
+    return null
   const equalTo = (values: readonly Expression[]): Expression[] =>
     operands.map((operand, i) => condition(FUNCTION.equal, [operand, values[i] as Expression]))
   const isCorrelated = query.outer.some(({ column }) => !scope.outer.has(column))
   if (!isIn && !isCorrelated) return null
-  if (onlyFilters(query) && !isLateral(query.from, scope)) {
+  if (!query.isVolatile && onlyFilters(query) && !isLateral(query.from, scope)) {
     const { from, where, items } = prepareBlock(isIn ? query : { ...query, items: [] }, scope)
     const on = [...withImpliedByOr(where), ...equalTo(items)]
     const hasKey = joinConditions(on, relationsOfSource(from)).keys.length > 0

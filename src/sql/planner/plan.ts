@@ -10,9 +10,11 @@ import {
   type GroupingSets,
   type NamedExpression,
   type OutputColumn,
+  type RowMark,
   type Subquery,
 } from '../binder/bound-query.ts'
 import { callExpressions, type WindowCall } from '../binder/bound-window.ts'
+import { type BoundWrite, writeExpressions } from '../binder/bound-write.ts'
 import type { ColumnExpression } from '../binder/column-numbers.ts'
 import type { RelationLabel } from '../binder/statement.ts'
 import type { PipelinePlan } from '../executor/pipeline/pipeline.ts'
@@ -35,6 +37,10 @@ export interface QueryPlan {
   readonly subqueries: ReadonlyMap<number, SubqueryPlan>
   /** Every table that the statement names, with its row count at the time of planning. */
   readonly tables: ReadonlyMap<TableDefinition, number>
+  /** Those of them whose rows it locks or writes. If there are any, it must run in a transaction. */
+  readonly locked: readonly TableDefinition[]
+  /** What the statement itself writes, apart from its WITH queries. */
+  readonly write: BoundWrite | null
   readonly views: readonly ViewDefinition[]
   /** Null unless the query reads one stored table and needs none of the operators that write plans lack. */
   readonly tableQuery: TableQuery | null
@@ -82,6 +88,8 @@ export type PlanNode =
   | WindowNode
   | SortNode
   | LimitNode
+  | LockNode
+  | WriteNode
   | SetNode
   | WithNode
   | RecursiveNode
@@ -217,6 +225,24 @@ export interface LimitNode extends Estimate, RowLimit {
   readonly ties: readonly ColumnExpression[]
 }
 
+/** Locks the rows of its input, and replaces those that have changed (P15). The limit above it is repeated here. */
+export interface LockNode extends Estimate, RowLimit {
+  readonly kind: 'lock'
+  readonly input: PlanNode
+  readonly marks: readonly RowMark[]
+}
+
+/** Writes the rows of its input, and adds the columns of the written rows. */
+export interface WriteNode extends Estimate {
+  readonly kind: 'write'
+  readonly input: PlanNode
+  readonly write: BoundWrite
+  /** The storage key of the row to update or delete. */
+  readonly key: ColumnExpression | null
+  /** Without RETURNING, it has no output. */
+  readonly isReturning: boolean
+}
+
 /** All inputs produce `columns`. UNION is planned as UNION ALL below a distinct node. */
 export interface SetNode extends Estimate {
   readonly kind: 'set'
@@ -232,6 +258,8 @@ export interface SharedTable {
   readonly root: PlanNode
   readonly columns: readonly ColumnExpression[]
   readonly isCorrelated: boolean
+  /** It runs to its end even if nothing reads it. */
+  readonly isWriting: boolean
 }
 
 /** Each run of this node computes its tables again. */
@@ -284,6 +312,9 @@ export function expressionsOf(node: PlanNode): readonly Expression[] {
       return node.calls.flatMap(callExpressions)
     case 'expand':
       return node.calls.flatMap(({ args }) => args)
+    case 'write':
+      return writeExpressions(node.write)
+    case 'lock':
     case 'limit':
       return present(node.limit, node.offset)
     default:

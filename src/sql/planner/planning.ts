@@ -24,6 +24,11 @@ export interface PlanScope {
   readonly outer: ReadonlyMap<number, number>
   /** How many times the part is expected to run in one execution. */
   readonly runs: number
+  /**
+   * Set in a block that locks rows, whose FROM clause may run again (P15). The subqueries there that must run only once
+   * are added to it.
+   */
+  readonly once?: SharedTable[] | undefined
 }
 
 /** Plans a query whose columns become those of `relation`. `filters` are conditions on these columns. */
@@ -124,6 +129,19 @@ export function prepareBlock(query: BoundQuery, scope: PlanScope): BoundQuery {
 
 export function columnsOfRelation({ columns }: BoundQuery, relation: number): readonly ColumnExpression[] {
   return columns.map(({ type }, i) => columnAt(type, columnNumber(relation, i)))
+}
+
+/** Plans a query whose rows are computed once, and kept for all readers. */
+export function sharedTable(name: string, query: BoundQuery, scope: PlanScope): SharedTable {
+  const { planning } = scope
+  const relation = planning.statement.newRelation()
+  return {
+    name,
+    root: planning.planQuery(query, relation, [], scope),
+    columns: columnsOfRelation(query, relation),
+    isCorrelated: query.outer.length > 0,
+    isWriting: query.write !== null,
+  }
 }
 
 /** The cost of passing one row through an operator. */

@@ -12,13 +12,13 @@ import { type PlannedFrom, planFrom } from './from-clause.ts'
 import { planGroups } from './grouping.ts'
 import type { PlanNode, SharedTable } from './plan.ts'
 import {
-  columnsOfRelation,
   distinctOn,
   expanded,
   filtered,
   type PlanScope,
   prepareBlock,
   projected,
+  sharedTable,
 } from './planning.ts'
 import type { OrderRequest } from './sources.ts'
 import { isPartitionKey, planWindows } from './windows.ts'
@@ -41,9 +41,10 @@ export function planPrepared(
   prepared: BoundQuery,
   relation: number,
   filters: readonly Expression[],
-  scope: PlanScope,
+  around: PlanScope,
 ): PlanNode {
-  const tables = prepared.with.flatMap((table) => planShared(table, scope))
+  const tables = prepared.with.flatMap((table) => planShared(table, around))
+  const scope = { ...around, once: prepared.marks.length > 0 ? tables : undefined }
   const { query, rest } = pushFilters(prepared, filters, scope)
   const { grouping } = query
   const planRows = (request: OrderRequest): PlannedFrom =>
@@ -66,16 +67,9 @@ export function planPrepared(
 function planShared(common: CommonTable, scope: PlanScope): readonly SharedTable[] {
   const { name, query, references, isMaterialized } = common
   const { planning } = scope
-  if (references === 0 || (references === 1 && !isMaterialized && !query.isVolatile && planning.rewrites))
-    return []
-  const relation = planning.statement.newRelation()
-  const root = planQuery(query, relation, [], scope)
-  const table = {
-    name,
-    root,
-    columns: columnsOfRelation(query, relation),
-    isCorrelated: query.outer.length > 0,
-  }
+  const isInlined = references === 1 && !isMaterialized && !query.isVolatile && planning.rewrites
+  if (isInlined || (references === 0 && query.write === null)) return []
+  const table = sharedTable(name, query, scope)
   planning.shared.set(common, table)
   return [table]
 }
@@ -147,22 +141,24 @@ function orderRequest({ items, order, distinct, take }: BoundQuery): OrderReques
 }
 
 function planOutput(query: BoundQuery, relation: number, rows: PlannedFrom): PlanNode {
-  const { items, distinct, order, limit, offset, withTies, take } = query
+  const { items, distinct, order, limit, offset, withTies, take, marks, write } = query
   const columnOf = (item: number): ColumnExpression =>
     columnAt((items[item] as Expression).type, columnNumber(relation, item))
   const keys = order.map(({ item, ...direction }) => ({ expression: columnOf(item), ...direction }))
   const isSortedLast = distinct?.isOn === false
   const isSorted = keys.length > 0 && (isSortedLast || !rows.isOrdered)
-  // With a limit, the other items are computed only for the rows that are returned.
+  // With a limit, locks or a write, the other items are computed only for the rows that are returned.
+  const isAllEarly = limit === null && marks.length === 0 && write === null
   const compared = new Set([...order.map(({ item }) => item), ...(distinct?.items ?? [])])
   const named = items.map((expression, item) => ({ column: columnNumber(relation, item), expression }))
-  const [early, late] = partition(named, ({ column }) => limit === null || compared.has(indexOf(column)))
+  const [early, late] = partition(named, ({ column }) => isAllEarly || compared.has(indexOf(column)))
   let node = projected(expanded(rows.node, query.expansions), early)
   if (distinct !== null && isSortedLast) node = distinctOn(node, distinct.items.map(columnOf))
   if (isSorted) {
     const isTop =
       limit !== null &&
       !withTies &&
+      marks.length === 0 &&
       distinct?.isOn !== true &&
       [limit, offset].every((one) => one === null || isMovable(one))
     node = {
@@ -175,6 +171,12 @@ function planOutput(query: BoundQuery, relation: number, rows: PlannedFrom): Pla
     }
   }
   if (distinct !== null && !isSortedLast) node = distinctOn(node, distinct.items.map(columnOf))
+  const estimate = { rows: node.rows, cost: node.cost }
+  if (marks.length > 0) node = { kind: 'lock', input: node, marks, limit, offset, ...estimate }
+  if (write !== null) {
+    const key = marks[0]?.key ?? null
+    node = { kind: 'write', input: node, write, key, isReturning: items.length > 0, ...estimate }
+  }
   if (limit !== null || offset !== null) {
     const ties = withTies ? keys.map(({ expression }) => expression) : []
     node = {

@@ -5,7 +5,7 @@ import type { BoundQuery, Subquery } from '../binder/bound-query.ts'
 import type { PlanContext } from '../binder/statement.ts'
 import type { Expression } from '../expression/expression.ts'
 import { isLazyCall } from '../expression/hoist.ts'
-import type { QuerySyntax } from '../parser/query-syntax.ts'
+import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { TypeKind } from '../types/sql-type.ts'
 import { withoutLimit } from './join-items.ts'
 import { expressionsOf, inputsOf, type PlanNode, type QueryPlan, type SubqueryPlan } from './plan.ts'
@@ -14,7 +14,7 @@ import { planPrepared, planQuery } from './query-block.ts'
 import { onlyFilters, tableQueryOf } from './table-query.ts'
 
 /** Throws SqlFailure. */
-export function planSelect(syntax: QuerySyntax, context: PlanContext): QueryPlan {
+export function planSelect(syntax: QuerySyntax | WriteSyntax, context: PlanContext): QueryPlan {
   const { query, statement, untyped } = bindStatement(syntax, context)
   const planning = new Planning(statement, planQuery)
   const scope = { planning, outer: new Map(), runs: 1 }
@@ -33,8 +33,11 @@ export function planSelect(syntax: QuerySyntax, context: PlanContext): QueryPlan
     tables: new Map(
       [...statement.tables].map((table) => [table, table.kind === 'system' ? 0 : context.rowsOf(table.id)]),
     ),
+    locked: [...statement.locked],
+    write: prepared.write,
     views: [...statement.views],
-    tableQuery: hasSubqueries || statement.views.size > 0 ? null : tableQueryOf(prepared, root),
+    tableQuery:
+      hasSubqueries || statement.views.size + statement.locked.size > 0 ? null : tableQueryOf(prepared, root),
     taken: planning.taken,
     isVolatile: query.isVolatile,
     labels: statement.labels,

@@ -30,6 +30,7 @@ import {
   type PlanScope,
   projected,
   resolveOuter,
+  sharedTable,
 } from './planning.ts'
 import { selectivityOf } from './selectivity.ts'
 
@@ -77,8 +78,15 @@ function planRelation(...[source, conjuncts, request, scope]: Parameters<typeof 
         hashedByOuter((own) => planScan(source, own, request, planning), tableRows, conjuncts, scope) ?? scan
       )
     }
-    case 'query':
-      return planning.planQuery(source.query, relation, conjuncts, scope)
+    case 'query': {
+      const { query } = source
+      if (scope.once === undefined || !query.isVolatile || query.outer.length > 0)
+        return planning.planQuery(query, relation, conjuncts, scope)
+      const table = sharedTable(planning.statement.labels.get(relation)?.name || 'subquery', query, scope)
+      const { rows } = table.root
+      scope.once.push(table)
+      return filtered({ kind: 'common table', relation, table, rows, cost: rows }, conjuncts)
+    }
     case 'common table': {
       const table = planning.shared.get(source.table)
       if (table === undefined) return planning.planQuery(source.table.query, relation, conjuncts, scope)

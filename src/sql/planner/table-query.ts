@@ -16,8 +16,10 @@ export function onlyFilters({
   distinct,
   limit,
   offset,
+  marks,
 }: BoundQuery): boolean {
   return (
+    marks.length === 0 &&
     tables.length === 0 &&
     expansions.length === 0 &&
     grouping === null &&

@@ -12,7 +12,13 @@ import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, copyToKeep, readU16, readU32, writeU16, writeU32 } from '../../lib/bytes.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
-import { DELETED_COLUMN, isOwned, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
+import {
+  DELETED_COLUMN,
+  isOwned,
+  ROW_KEY_COLUMN,
+  SEQ_COLUMN,
+  type TableDefinition,
+} from '../schema/definition.ts'
 import { rescale } from '../types/decimal.ts'
 import { readI128, readUuid, writeI128, writeUuid } from '../types/int128-codec.ts'
 import { type Decimal, extentOf, type Integer, type Tuple, type Value } from '../types/value.ts'
@@ -281,7 +287,8 @@ export class StoredRow implements Tuple {
   }
 
   at(column: number): Value {
-    if (column >= SEQ_COLUMN) return column === DELETED_COLUMN ? false : this.seq
+    if (column >= SEQ_COLUMN)
+      return column === DELETED_COLUMN ? false : column === ROW_KEY_COLUMN ? this.#row.key : this.seq
     return this.#read((this.#layout as RowLayout).slots[column] as ColumnSlot)
   }
 

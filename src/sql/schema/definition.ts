@@ -198,6 +198,8 @@ export interface TableDefinition extends Numbered {
 /** The ids of the system columns that every table has. */
 export const SEQ_COLUMN = 65_534
 export const DELETED_COLUMN = 65_535
+/** A row's storage key, by which a plan locks and changes it. No statement can name this column. */
+export const ROW_KEY_COLUMN = 2 ** 17
 
 export interface NamedIndex {
   readonly table: TableDefinition

@@ -6,11 +6,11 @@ import { conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
 import { hoist } from '../expression/hoist.ts'
 import type { NameScope } from '../expression/scope.ts'
-import type { ConflictSyntax } from '../parser/syntax.ts'
+import type { ConflictSyntax } from '../parser/query-syntax.ts'
 import { coversRows, isStored, testOfInputs } from '../planner/index-matching.ts'
 import { type IndexDefinition, primaryKeyName, type TableDefinition } from '../schema/definition.ts'
 import { matchName, namesClash } from '../schema/name-match.ts'
-import { namedColumns } from './plan-update-delete.ts'
+import { namedColumns } from './assigned-columns.ts'
 import { ANY_CONSTRAINT, PRIMARY_KEY } from './write-plan.ts'
 
 /** Throws SqlFailure if there is none. */

@@ -1,6 +1,5 @@
 /** Planning of INSERT, with rows from VALUES or from a single-table query. */
 
-import { limits } from '../../protocol/limits.ts'
 import { checkRowLengths } from '../binder/set-operations.ts'
 import type { PlanContext } from '../binder/statement.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -14,8 +13,7 @@ import { isFrozen, isVolatile, rewriteExpression } from '../expression/hoist.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
 import { OpenType } from '../expression/open-type.ts'
 import { emptyScope, type NameScope, tableScope } from '../expression/scope.ts'
-import type { ExpressionSyntax, QuerySyntax } from '../parser/query-syntax.ts'
-import type { ConflictSyntax, InsertSyntax } from '../parser/syntax.ts'
+import type { ConflictSyntax, ExpressionSyntax, InsertSyntax, QuerySyntax } from '../parser/query-syntax.ts'
 import type { QueryPlan, TableQuery } from '../planner/plan.ts'
 import { planSelect } from '../planner/select.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
@@ -23,8 +21,10 @@ import { isCastable } from '../types/cast.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { arbiterOf } from './arbiter.ts'
+import { namedColumns, refuseGenerated } from './assigned-columns.ts'
+import { checkValueCount, valuesOf } from './inserted-values.ts'
 import { hoistForReplicas, targetOf } from './plan-target.ts'
-import { namedColumns, planAssignments, refuseGenerated } from './plan-update-delete.ts'
+import { planAssignments } from './plan-update-delete.ts'
 import type { ComputedRows, TargetAccess } from './prepared-write.ts'
 import { compileAll, type PlannedRow, type PreparedWrite } from './prepared-write.ts'
 import type { ReadBasis, WriteTarget } from './write-plan.ts'
@@ -33,6 +33,7 @@ import { planReturning, writableTable } from './written-table.ts'
 import { type ZonedDefault, zonedDefaults } from './zoned-defaults.ts'
 
 export function planInsert(syntax: InsertSyntax, context: PlanContext): PreparedWrite {
+  if (syntax.with.length > 0) throw new SqlFailure('NO_WRITE_PLAN', ['WITH before INSERT'], syntax.at)
   const table = writableTable('insert', syntax.table, context, syntax.columns)
   const { dialect } = context.inputs.environment
   const columns =
@@ -63,7 +64,6 @@ export function planInsert(syntax: InsertSyntax, context: PlanContext): Prepared
   }
 }
 
-/** DEFAULT VALUES is one row without values. */
 function sourceOf(
   syntax: InsertSyntax,
   columns: readonly ColumnDefinition[],
@@ -71,27 +71,12 @@ function sourceOf(
   context: PlanContext,
   hoisted: Expression[],
 ): InsertSource {
-  const { source } = syntax
-  const rows = source === 'default' ? [[]] : rowsOf(source)
+  const rows = valuesOf(syntax)
   if (rows === null) return planInsertSelect(syntax, columns, defaults, context, hoisted)
-  if (rows.length > limits.sqlChangedRows) {
-    throw new SqlFailure('TOO_MANY_ROWS', [`${rows.length}`, `${limits.sqlChangedRows}`], syntax.at)
-  }
   checkRowLengths(rows)
   const forms = new Forms(columns, defaults, syntax, context)
   mapRows(rows, (row) => forms.add(row))
   return { ...GIVEN_ROWS, forms: forms.forms, rows: forms.rows }
-}
-
-/** Returns null unless the query is a plain VALUES list. */
-function rowsOf({
-  body,
-  order,
-  limit,
-  offset,
-}: QuerySyntax): readonly (readonly ExpressionSyntax[])[] | null {
-  const isPlain = order.length === 0 && limit === null && offset === null
-  return body.kind === 'values' && isPlain ? body.rows : null
 }
 
 /** A row's form is compared with this many recent forms. If none matches, it is added as a new one. */
@@ -121,11 +106,8 @@ class Forms {
   }
 
   add(row: readonly ExpressionSyntax[]): void {
-    const { columns, source, at } = this.#syntax
-    const isShort = columns.length === 0 || source === 'default'
-    if (row.length > this.#columns.length || (row.length < this.#columns.length && !isShort)) {
-      throw new SqlFailure('VALUE_COUNT', [`${this.#columns.length}`, `${row.length}`], row[0]?.at ?? at)
-    }
+    const { at } = this.#syntax
+    checkValueCount(this.#syntax, this.#columns, row)
     const form: ColumnAssignment[] = []
     const values: Evaluate[] = []
     row.forEach((syntax, i) => {
@@ -297,6 +279,7 @@ function planInsertSelect(
 ): InsertSource {
   const { inputs } = context
   const { query, plan } = planSource(syntax.source as QuerySyntax, named.length, context)
+  if (plan.locked.length > 0) throw new SqlFailure('NO_WRITE_PLAN', ['A locking clause'], query.at)
   const width = plan.columns.length
   const isPostgres = inputs.environment.dialect === 'postgres'
   const isShort = syntax.columns.length === 0 && isPostgres
@@ -361,10 +344,8 @@ function computedRows(
     .concat(defaults)
   // Apply can verify that one table is unchanged (Q10).
   const table = [...tables.keys()].find(({ kind }) => kind !== 'system') ?? null
-  if (table !== null && tables.size > 1) {
-    const hint = 'run the query first, and pass its rows as parameters of INSERT … VALUES'
-    throw new SqlFailure('NOT_SUPPORTED', ['INSERT … SELECT from several tables', hint], query.at)
-  }
+  if (table !== null && tables.size > 1)
+    throw new SqlFailure('NO_WRITE_PLAN', ['INSERT … SELECT from several tables'], query.at)
   return {
     ...GIVEN_ROWS,
     forms: [

@@ -73,11 +73,7 @@ function frozen(expression: Expression, at: number): Expression {
 }
 
 function refused(what: string, at: number): SqlFailure {
-  return new SqlFailure(
-    'NOT_SUPPORTED',
-    [what, 'read the rows with SELECT first, then change them by primary key'],
-    at,
-  )
+  return new SqlFailure('NO_WRITE_PLAN', [what], at)
 }
 
 /** The possible values of each primary key column, or null unless the condition fixes them all. */

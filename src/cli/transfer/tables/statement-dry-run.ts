@@ -3,9 +3,9 @@
  * have changed their outcome. Values for tables that the file itself creates are validated locally.
  */
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import type { ExpressionSyntax, QualifiedName } from '../../../sql/parser/query-syntax.ts'
+import type { ExpressionSyntax, InsertSyntax, QualifiedName } from '../../../sql/parser/query-syntax.ts'
 import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
-import type { CreateTableSyntax, InsertSyntax, ParsedStatement } from '../../../sql/parser/syntax.ts'
+import type { CreateTableSyntax, ParsedStatement } from '../../../sql/parser/syntax.ts'
 import { namedType } from '../../../sql/types/named-type.ts'
 import { BadInput } from '../bad-input.ts'
 import type { ClusterLink } from '../cluster-link.ts'

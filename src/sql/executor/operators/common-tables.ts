@@ -7,7 +7,7 @@ import { sizeOfValue } from '../../types/value-codec.ts'
 import { SeenKeys } from '../pipeline/distinct.ts'
 import { type Batch, copyBatch } from './batch.ts'
 import { type CompileNode, Layout, type Needed } from './layout.ts'
-import type { CompiledNode, Input, OperatorRun, Steps } from './operator-run.ts'
+import type { CompiledNode, Input, OperatorRun, Pauses, Steps } from './operator-run.ts'
 import { compileExactly, rowKey } from './sets.ts'
 import { rowsWhere } from './streaming.ts'
 
@@ -50,6 +50,8 @@ export function compileWith(node: WithNode, needed: Needed, compile: CompileNode
     })
     try {
       yield* owner.open(input, owner.wanted)
+      // As in PostgreSQL, the writes that nothing has read run last, and in reverse order.
+      for (const rows of all.filter((_rows, i) => node.tables[i]?.isWriting).reverse()) yield* finish(rows)
     } finally {
       for (const { producer } of all) producer?.return()
       for (const { table } of tables) owner.execution.state.delete(table)
@@ -76,6 +78,15 @@ export function compileCommonTable(node: NodeOf<'common table'>): CompiledNode {
     }
   }
   return { node, columns, run }
+}
+
+function* finish(rows: SharedRows): Pauses {
+  rows.producer ??= rows.open(Number.POSITIVE_INFINITY)
+  for (;;) {
+    const outcome = pull(rows, rows.producer)
+    if (outcome === 'done') return
+    if (outcome !== 'more') yield outcome
+  }
 }
 
 function pull(rows: SharedRows, producer: OperatorRun): 'more' | 'done' | 'again' | 'waiting' {

@@ -2,6 +2,7 @@
 
 import type { Slice } from '../../../lib/slice.ts'
 import { columnAt, columnNumber } from '../../binder/column-numbers.ts'
+import { SqlFailure } from '../../errors/failure.ts'
 import type { StatementInputs } from '../../expression/inputs.ts'
 import { bytesOfBound, withPlanningLimit } from '../../expression/plan-size.ts'
 import type { PlanNode, QueryPlan } from '../../planner/plan.ts'
@@ -13,12 +14,14 @@ import { compileExpand } from './expand.ts'
 import { compileJoin } from './join.ts'
 import { compileLateral } from './lateral.ts'
 import type { CompileNode, Needed } from './layout.ts'
+import { compileLock } from './lock-rows.ts'
 import { type CompiledNode, type Execution, eachRow, OperatorRun, type PauseReason } from './operator-run.ts'
 import { compileCount, compileScan } from './scan.ts'
 import { compileDistinct, compileExactly, compileSet } from './sets.ts'
 import { compileFilter, compileLimit, compileProject, compileValues } from './streaming.ts'
 import { compileSubquery } from './subqueries.ts'
 import { compileWindow } from './window.ts'
+import { compileWrite } from './write-rows.ts'
 
 /** The cost and the memory of carrying one column through one node. */
 const COLUMN_COST = 400
@@ -56,7 +59,9 @@ export class CompiledPlan {
     options: ExecutionOptions,
     output: Operator<ComputedRow>,
   ): { step(slice: Slice): PauseReason | 'done' } {
-    const { frame, memory, batchMemory, scanMemory, sources, counts } = options
+    const { frame, memory, batchMemory, scanMemory, sources, writer, counts } = options
+    if (this.plan.locked.length > 0 && writer === undefined)
+      throw new SqlFailure('NO_WRITE_PLAN', ['A query that locks or writes rows'])
     const subqueries = this.#subqueries
     const execution: Execution = {
       frame,
@@ -64,6 +69,7 @@ export class CompiledPlan {
       batchMemory,
       scanMemory,
       sources,
+      writer,
       counts,
       subqueries,
       state: new Map(),
@@ -104,6 +110,10 @@ function compileNode(node: PlanNode, needed: Needed, compile: CompileNode): Comp
       return compileProject(node, needed, compile)
     case 'limit':
       return compileLimit(node, needed, compile)
+    case 'lock':
+      return compileLock(node, needed, compile)
+    case 'write':
+      return compileWrite(node, needed, compile)
     case 'join':
       return compileJoin(node, needed, compile)
     case 'lateral':

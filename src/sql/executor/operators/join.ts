@@ -121,12 +121,13 @@ function filtersOf({ node, filtered }: Join, { columns }: HashTable): readonly K
 
 function* hashJoin(operator: OperatorRun, join: Join): Steps {
   const { node, build, probe } = join
-  const { state, memory } = operator.execution
-  let table = state.get(node) as HashTable | undefined
+  const { state, memory, isRecheck } = operator.execution
+  const isReused = node.isReused && isRecheck !== true
+  let table = isReused ? (state.get(node) as HashTable | undefined) : undefined
   // Filters are made only with the table, because a run that reuses it must not take time for all of its rows.
   let filters: readonly KeyFilter[] = []
   if (table === undefined) {
-    table = newTable(join, node.isReused ? memory : operator)
+    table = newTable(join, isReused ? memory : operator)
     for (const batch of operator.open(build.input)) {
       if (typeof batch === 'string') {
         yield batch
@@ -140,7 +141,7 @@ function* hashJoin(operator: OperatorRun, join: Join): Steps {
       }
       yield* addRows(operator, join, table, [batch])
     }
-    if (node.isReused) state.set(node, table)
+    if (isReused) state.set(node, table)
     filters = filtersOf(join, table)
   }
   if (table.count === 0 && !keepsUnmatched(node, 'probe')) return

@@ -20,6 +20,7 @@ import type { MemoryAccount, RunContext } from '../pipeline/operator.ts'
 import { type Batch, type BatchBuilder, type Column, emptyBatch } from './batch.ts'
 import { filtersBelow, type KeyFilter } from './key-filter.ts'
 import type { RowSources } from './row-source.ts'
+import type { RowWriter } from './row-writer.ts'
 
 export type PauseReason = 'again' | 'waiting'
 export type Steps<Result = void> = Generator<Batch | PauseReason, Result, void>
@@ -63,6 +64,10 @@ export interface Execution {
   /** For the stored data that open scans keep reachable. */
   readonly scanMemory?: MemoryAccount | undefined
   readonly sources: RowSources
+  /** For a plan that locks or writes rows. */
+  readonly writer?: RowWriter | undefined
+  /** P15: it evaluates changed rows again, so some of its tables have other rows than in the statement's execution. */
+  readonly isRecheck?: boolean
   readonly subqueries: ReadonlyMap<number, RunSubquery>
   /** What outlives one run of an operator, by the part of the plan that it belongs to. */
   readonly state: Map<unknown, unknown>

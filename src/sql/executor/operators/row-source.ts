@@ -33,7 +33,8 @@ export interface RowSource {
   read(request: ReadRequest, visit: (row: Tuple) => void): RowReader
 }
 
-export type RowSources = (table: TableDefinition) => RowSource
+/** A scan also passes its relation, because a statement may use a table several times. */
+export type RowSources = (table: TableDefinition, relation?: number) => RowSource
 
 export class InMemoryRows<Item> implements RowReader {
   readonly #items: Iterator<Item>

@@ -54,7 +54,7 @@ export function compileScan(node: ScanNode, needed: Needed): CompiledNode {
       memory,
       visitSpan: (span: RowSpan) => scan.visitSpan(span),
     }
-    const reader = execution.sources(table).read(request, (row) => scan.visit(row))
+    const reader = execution.sources(table, node.relation).read(request, (row) => scan.visit(row))
     // The meter holds the key ranges, at twice their size.
     operator.holdInput(Math.floor((frame.context.meter?.heldBytes ?? 0) / 2))
     return batchesOf(operator, scan.out, reader)

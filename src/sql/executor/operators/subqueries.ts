@@ -61,6 +61,7 @@ export function compileSubquery(plan: SubqueryPlan, compile: CompileNode): RunSu
       }
     }
     if (plan.kind === 'exists') return row !== null
+    if (plan.kind === 'fields') return row
     return row === null
       ? null
       : plan.kind === 'scalar'

@@ -1,0 +1,42 @@
+/** RowWriter: how a plan locks and changes rows. Operators know nothing else of the transaction that they run in. */
+
+import type { ByteString } from '../../../lib/bytes.ts'
+import type { RowMark } from '../../binder/bound-query.ts'
+import type { BoundWrite, WrittenCell } from '../../binder/bound-write.ts'
+import type { Tuple, Value } from '../../types/value.ts'
+
+/** Work that may have to wait for the log. The writer wakes the query when it can continue. */
+export type Waits<Result> = Generator<'waiting', Result, void>
+
+export interface NewRowValues {
+  readonly cells: readonly WrittenCell[]
+  readonly values: readonly Value[]
+}
+
+/** A row to update or delete, by its storage key. */
+export interface TargetRow extends NewRowValues {
+  readonly key: ByteString
+}
+
+/** A row that was not inserted, and the locked row that it conflicts with. */
+export interface RowConflict {
+  readonly existing: Tuple
+  readonly excluded: Tuple
+}
+
+/** The tuples that it returns stay valid, and have columns by id. */
+export interface RowWriter {
+  /**
+   * Locks rows by their storage keys, which must be distinct, and returns their newest versions. A row is null if it is
+   * gone, skipped, or already written by this statement. With SKIP LOCKED it may stop after `most` locks, and then
+   * returns fewer rows than it was given keys.
+   */
+  lock(mark: RowMark, keys: readonly ByteString[], most: number): Waits<readonly (Tuple | null)[]>
+  /** Returns the outcome for each row: null if ON CONFLICT DO NOTHING has skipped it. */
+  insert(write: BoundWrite, rows: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict | null)[]>
+  /**
+   * Deletes locked rows if that is the verb, and otherwise updates them. Returns the outcome for each: null if this
+   * statement has already written it.
+   */
+  change(write: BoundWrite, rows: readonly TargetRow[]): Waits<readonly (Tuple | null)[]>
+}
