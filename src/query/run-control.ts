@@ -19,6 +19,8 @@ export class RunControl {
   output: Pick<RunOutput, 'isFull' | 'isSuspended'> | null = null
   /** Resumes the task that is paused, if there is one. */
   wake: (() => void) | null = null
+  /** Set while the statement waits for a lock. */
+  onCancel: (() => void) | null = null
   readonly #client: Pick<RunControl, 'cancel'>
   #failure: SqlFailure | null = null
   #timeout: { readonly clock: Clock; readonly ms: number; timer: Timer | null } | null = null
@@ -44,6 +46,7 @@ export class RunControl {
 
   cancel(failure: SqlFailure): void {
     this.#failure ??= failure
+    this.onCancel?.()
     this.wake?.()
   }
 

@@ -134,7 +134,7 @@ export class LockTable implements LocksView {
 
   release(holder: StoredHolder, command: number, release: LockRelease): void {
     if (release.kind === 'end') return this.end([holder])
-    this.#free([holder], selectorOf(release))
+    this.#free([holder], releasedBy(release))
     this.complete(holder, command)
   }
 
@@ -299,7 +299,9 @@ function shareOf({ isLimited }: HolderClient): number {
   return isLimited ? LIMITED_SHARE : 1
 }
 
-function selectorOf(release: LockRelease): (grant: LockClaim) => boolean {
+/** Which grants a release frees. */
+export function releasedBy(release: LockRelease): (grant: LockClaim) => boolean {
+  if (release.kind === 'end') return () => true
   if (release.kind === 'transaction') {
     return ({ scope, command }) => scope === 'transaction' && command >= release.from
   }

@@ -4,8 +4,9 @@ import type { LiveQueryStatus } from '../../api/live.ts'
 import type { AccountRole } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
+import { errorOfResult } from '../command-error.ts'
 import type { QueryHost } from '../host.ts'
-import { errorOfResult, messageResult, type SchemaRunner, type StatementKind } from '../schema/runner.ts'
+import { messageResult, type SchemaRunner, type StatementKind } from '../schema/runner.ts'
 import { type SystemRow, timestampOf } from '../system/system-row.ts'
 
 /** The id that KILL LIVE QUERY takes. It is unique in the cluster. */

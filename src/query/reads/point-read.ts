@@ -12,8 +12,8 @@ import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
+import { errorOfResult } from '../command-error.ts'
 import type { QueryHost } from '../host.ts'
-import { errorOfResult } from '../schema/runner.ts'
 import { isCurrent, type SqlReadOutcome } from './reads.ts'
 
 /** The most rows that one command reads. */

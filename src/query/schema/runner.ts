@@ -1,13 +1,10 @@
 /** Helpers that the DDL statements share. */
 
-import type { ExecuteResult } from '../../api/execute.ts'
-import type { StatementError, StatementResult } from '../../api/sql.ts'
-import { clusterError } from '../../api/sql.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Command } from '../../protocol/commands.ts'
-import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
-import { integerReply, isErrorReply } from '../../protocol/reply.ts'
+import { integerReply } from '../../protocol/reply.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression/inputs.ts'
@@ -24,6 +21,7 @@ import {
   type TableReplacement,
 } from '../../sql/schema/schema-change.ts'
 import { DdlSideEffects } from '../../sql/schema/side-effects.ts'
+import { errorOfResult } from '../command-error.ts'
 import {
   type FailedOutcome,
   failed,
@@ -222,12 +220,4 @@ export function messageResult(message: string, notice?: ErrorReport): StatementO
   return { kind: 'result', result: { kind: 'done', message, count: 0, ...(notice && { notice }) } }
 }
 
-/** The error that the cluster or the command returned, or null. */
-export function errorOfResult({ reply, error }: ExecuteResult): StatementError | null {
-  if (error !== null) return clusterError(error)
-  if (!isErrorReply(reply)) return null
-  const text = reply.toString('utf8', 1, reply.length - 2)
-  const refusal = { kind: 'cluster', code: errorCodeOf(text) ?? 'INTERNAL', detail: text } as const
-  // The lost reply may have been a refusal, or have named a job that can still fail.
-  return refusal.code === 'REPLY_NOT_KEPT' ? { ...refusal, effect: 'unknown' } : refusal
-}
+export { errorOfResult }

@@ -12,6 +12,7 @@ import type { ErrorFields, SqlErrorSpec } from './error-spec.ts'
 import { expressionErrors } from './expression-errors.ts'
 import { jobErrors } from './job-errors.ts'
 import { keyErrors } from './key-errors.ts'
+import { lockWaitErrors } from './lock-wait-errors.ts'
 import { lockingErrors } from './locking-errors.ts'
 import { migrationErrors } from './migration-errors.ts'
 import { objectErrors } from './object-errors.ts'
@@ -49,6 +50,7 @@ const forms = {
   ...tableErrors,
   ...scalarErrors,
   ...catalogErrors,
+  ...lockWaitErrors,
 } as const
 
 export type SqlErrorName = keyof typeof forms

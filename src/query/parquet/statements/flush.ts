@@ -9,8 +9,9 @@ import type { StatementSyntax } from '../../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { findTable } from '../../../sql/schema/find-table.ts'
 import { lookUpNamespace } from '../../../sql/schema/resolver.ts'
+import { errorOfResult } from '../../command-error.ts'
 import type { StatementCall } from '../../host.ts'
-import { errorOfResult, messageResult, type SchemaRunner, submit } from '../../schema/runner.ts'
+import { messageResult, type SchemaRunner, submit } from '../../schema/runner.ts'
 import { flushCommand } from '../export-job.ts'
 
 type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' }>

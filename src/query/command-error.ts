@@ -1,0 +1,16 @@
+/** The error of a statement whose command has failed. */
+
+import type { ExecuteResult } from '../api/execute.ts'
+import { clusterError, type StatementError } from '../api/sql.ts'
+import { errorCodeOf } from '../protocol/kv-reply.ts'
+import { isErrorReply } from '../protocol/reply.ts'
+
+/** The error that the cluster or the command returned, or null. */
+export function errorOfResult({ reply, error }: ExecuteResult): StatementError | null {
+  if (error !== null) return clusterError(error)
+  if (!isErrorReply(reply)) return null
+  const text = reply.toString('utf8', 1, reply.length - 2)
+  const refusal = { kind: 'cluster', code: errorCodeOf(text) ?? 'INTERNAL', detail: text } as const
+  // The lost reply may have been a refusal, or have named a job that can still fail.
+  return refusal.code === 'REPLY_NOT_KEPT' ? { ...refusal, effect: 'unknown' } : refusal
+}

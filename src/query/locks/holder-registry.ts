@@ -1,0 +1,136 @@
+/**
+ * HolderRegistry: the lock holders of this node (P18). It wakes them when their records change, renews their lease, and
+ * ends those that have no client. Its timer runs only while there are holders.
+ */
+
+import type { EffectsListener, ExecuteResult } from '../../api/execute.ts'
+import type { Group } from '../../api/group.ts'
+import type { Effects } from '../../engine/effects/effects.ts'
+import { RENEW_LEASE, releaseCommand } from '../../engine/locks/command-builders.ts'
+import type { HolderRecord } from '../../engine/locks/lock-view.ts'
+import type { Clock, Timer } from '../../lib/clock.ts'
+import { limits } from '../../protocol/limits.ts'
+
+const TICK_MS = 500
+const RENEW_MS = 1_000
+/** Half of the lease, so that clients learn that their locks are lost before anyone else can get them. */
+const CUT_OFF_MS = limits.sqlHolderLeaseMs / 2
+
+/** A holder as the registry sees it. */
+export interface RegisteredHolder {
+  /** Its record, its client or the node may have changed. */
+  review(): void
+  /** Its locks are gone, or soon will be. */
+  lose(): void
+}
+
+export class HolderRegistry implements EffectsListener {
+  /** The node is shutting down, so no statement may wait for a lock any longer. */
+  isLeaving = false
+  readonly group: Group
+  readonly clock: Clock
+  readonly #holders = new Map<number, RegisteredHolder>()
+  /** The holders for which a command that ends them is unresolved. */
+  readonly #ending = new Set<number>()
+  #lastNumber = 0
+  /** When the newest command that is known to be applied was sent, or else when the first holder was added. */
+  #confirmedMs = 0
+  #isRenewing = false
+  #timer: Timer | null = null
+  #onEnded: (() => void) | null = null
+
+  constructor(group: Group, clock: Clock) {
+    this.group = group
+    this.clock = clock
+  }
+
+  /** Returns the holder's number. */
+  add(holder: RegisteredHolder): number {
+    if (this.#holders.size === 0) this.#confirmedMs = this.clock.monotonicMs()
+    this.#holders.set(++this.#lastNumber, holder)
+    this.watch()
+    return this.#lastNumber
+  }
+
+  recordOf(number: number): HolderRecord | null {
+    return this.group.state.locks.holder(this.group.nodeSession, number)
+  }
+
+  /** For a holder that has no record. */
+  remove(number: number): void {
+    this.#holders.delete(number)
+  }
+
+  /** Ends a holder, even if it has an unresolved command. If this attempt fails, the next tick makes another. */
+  end(number: number, done: () => void = () => {}): void {
+    this.#holders.delete(number)
+    this.#ending.add(number)
+    const sentMs = this.clock.monotonicMs()
+    const onResult = (result: ExecuteResult): void => {
+      this.#ending.delete(number)
+      this.confirm(result, sentMs)
+      if (result.error !== null) this.watch()
+      done()
+      if (this.#ending.size === 0) this.#onEnded?.()
+    }
+    this.group.submit(releaseCommand({ holder: number, command: 0, kind: 'end' }), onResult, true)
+  }
+
+  /** Notes the result of a command. Any command that is applied renews the lease. */
+  confirm({ error }: ExecuteResult, sentMs: number): void {
+    if (error === null) this.#confirmedMs = Math.max(this.#confirmedMs, sentMs)
+  }
+
+  effects({ holders }: Effects): void {
+    if (this.#holders.size === 0) return
+    for (const { session, number } of holders) {
+      const holder = session === this.group.nodeSession ? this.#holders.get(number) : undefined
+      if (holder !== undefined) this.clock.defer(() => holder.review())
+    }
+  }
+
+  /** A snapshot install loses effects. */
+  reset(): void {
+    if (this.#holders.size > 0) this.clock.defer(() => this.#reviewAll())
+  }
+
+  /** R17: calls `done` when all holders have ended, so that nobody has to wait for their lease to expire. */
+  close(done: () => void): void {
+    this.isLeaving = true
+    for (const holder of [...this.#holders.values()]) holder.lose()
+    this.#timer?.cancel()
+    if (this.#ending.size === 0) done()
+    else this.#onEnded = done
+  }
+
+  /** Makes sure that there is another tick. */
+  watch(): void {
+    this.#timer ??= this.clock.setTimer(TICK_MS, () => this.#tick())
+  }
+
+  #reviewAll(): void {
+    for (const holder of [...this.#holders.values()]) holder.review()
+  }
+
+  #tick(): void {
+    this.#timer = null
+    // Unlike in R15, a pause of this process counts, because the lease runs out during it.
+    const silentMs = this.clock.monotonicMs() - this.#confirmedMs
+    if (silentMs >= CUT_OFF_MS) for (const holder of [...this.#holders.values()]) holder.lose()
+    this.#reviewAll()
+    for (const { number } of this.group.state.locks.holders(this.group.nodeSession))
+      if (!this.#holders.has(number) && !this.#ending.has(number)) this.end(number)
+    if (this.#holders.size === 0) return
+    if (silentMs >= RENEW_MS - TICK_MS && !this.#isRenewing) this.#renew()
+    this.watch()
+  }
+
+  #renew(): void {
+    const sentMs = this.clock.monotonicMs()
+    this.#isRenewing = true
+    this.group.submit(RENEW_LEASE, (result) => {
+      this.#isRenewing = false
+      this.confirm(result, sentMs)
+    })
+  }
+}

@@ -1,0 +1,398 @@
+/**
+ * Holder: the gateway's side of the locks of one connection or HTTP request (P18). It has a record in the lock table
+ * only while it holds or wants a lock, and each such record has a new number.
+ *
+ * Operations run one after another, so at most one command is unresolved and the record shows the result of the last.
+ * Nothing is learned from replies or effects that the record can tell, because a snapshot install loses both.
+ */
+
+import type { ExecuteOptions, ExecuteResult } from '../../api/execute.ts'
+import type { StatementError } from '../../api/sql.ts'
+import { clusterError } from '../../api/sql.ts'
+import { heldCommand, lockCommand, releaseCommand } from '../../engine/locks/command-builders.ts'
+import {
+  HOLDER_ENDED,
+  type LockOrder,
+  type LockRelease,
+  NO_ROOM_FOR_HOLDER,
+  readConflicts,
+} from '../../engine/locks/lock-codec.ts'
+import type { LockRequest } from '../../engine/locks/lock-request.ts'
+import { releasedBy } from '../../engine/locks/lock-table.ts'
+import type { HolderRecord, LockScope } from '../../engine/locks/lock-view.ts'
+import type { Command } from '../../protocol/commands.ts'
+import type { ErrorCode } from '../../protocol/errors.ts'
+import { errorCodeReply } from '../../protocol/reply.ts'
+import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import { actorOf } from '../actor.ts'
+import { errorOfResult } from '../command-error.ts'
+import type { RunControl } from '../run-control.ts'
+import { StepLoop } from '../step-loop.ts'
+import type { HolderRegistry, RegisteredHolder } from './holder-registry.ts'
+import { failureOfResult, tooManyHolders } from './lock-failures.ts'
+
+/** After these errors a command was certainly not applied, and the next attempt may succeed. */
+const TRANSIENT: ReadonlySet<ErrorCode> = new Set(['NO_LEADER', 'NO_QUORUM', 'NOT_READY', 'OVERLOADED'])
+const RESEND_MS = 50
+
+/** The parts of a StatementCall that a holder needs. */
+export interface LockCaller {
+  readonly options: ExecuteOptions
+  readonly control: RunControl
+  readonly catalogue: Catalogue
+  readonly session: { readonly lockTimeoutMs: number }
+}
+
+/** The defaults are the transaction, waiting, and all requests. */
+export type LockOptions = Partial<Pick<LockOrder, 'scope' | 'policy' | 'wanted'>>
+export type LockDone = (error: StatementError | null) => void
+/** With a `refusal`, the write did not get or keep its locks, and was certainly not applied. */
+export type WriteDone = (result: ExecuteResult | { readonly refusal: StatementError }) => void
+
+/** The client that a holder stands for. */
+export interface HolderOwner {
+  readonly processId: number
+  terminate(reason: string): void
+  onLockWait(): void
+}
+
+export class Holder implements RegisteredHolder {
+  readonly #registry: HolderRegistry
+  readonly #owner: HolderOwner
+  /** 0 while there is no record and none is being created. */
+  #number = 0
+  /** The record has been seen, so the locks are lost if it is missing. */
+  #isCreated = false
+  /** All locks were taken for a write that met a conflict (P14), so nothing relies on them. */
+  #isOnlyForWrite = false
+  /** It grows across records, so that a savepoint can outlive one. */
+  #lastCommand = 0
+  /** The options of the last statement that took a lock. */
+  #client: ExecuteOptions | null = null
+  /** Why every further operation fails. */
+  #ended: StatementError | null = null
+  /** The operations that have not started. Each calls its argument when it has finished. */
+  readonly #queue: ((finish: () => void) => void)[] = []
+  readonly #operations = new StepLoop(() => this.#startOperation())
+  #isBusy = false
+  #pendingReleases = 0
+  /** Lets the operation that waits for a grant or a reply check whether it still has to. */
+  #wake: (() => void) | null = null
+
+  constructor(registry: HolderRegistry, owner: HolderOwner) {
+    this.#registry = registry
+    this.#owner = owner
+  }
+
+  /** Identifies the locks that are taken from now on, for release(). */
+  get mark(): number {
+    return this.#lastCommand + 1
+  }
+
+  /** The applied state may still show a lock that is being released, so none counts until that is resolved. */
+  holds(request: LockRequest, scope: LockScope = 'transaction'): boolean {
+    const record = scope === 'transaction' && this.#pendingReleases > 0 ? null : this.#record
+    return record !== null && this.#registry.group.state.locks.holds(record, request, scope)
+  }
+
+  /** Whether another holder has a conflicting grant in the applied state. */
+  isBlocked(request: LockRequest): boolean {
+    return this.#registry.group.state.locks.conflicts(request, this.#record)
+  }
+
+  /**
+   * Takes the requests in order. When `done` is called, the applied state is at least as new as the grants. After an
+   * error, or with the policy `skip`, holds() tells which were granted.
+   */
+  lock(call: LockCaller, requests: readonly LockRequest[], options: LockOptions, done: LockDone): void {
+    this.#enqueue(done, (finish) => {
+      this.#isOnlyForWrite = false
+      this.#take(call, requests, options, finish)
+    })
+  }
+
+  /** Releases locks. `done` is called when other sessions can have them, or the holder is lost. */
+  release(release: LockRelease, done: () => void = () => {}): void {
+    if (this.#number === 0 && !this.#isBusy) return done()
+    this.#pendingReleases++
+    this.#enqueue<void>(done, (finish) =>
+      this.#release(release, () => {
+        this.#pendingReleases--
+        finish()
+      }),
+    )
+  }
+
+  /**
+   * Sends a write. If other holders' locks are in its way, it waits for them and is sent again (P14). Success releases
+   * the transaction's locks in the same step, unless `keepsLocks` is set.
+   */
+  write(call: LockCaller, command: Command, done: WriteDone, keepsLocks = false): void {
+    if (this.#number !== 0 || this.#isBusy || this.#ended !== null)
+      return this.#enqueue(done, (finish) => this.#write(call, command, keepsLocks, finish))
+    this.#registry.group.execute(command, call.options, (result) => {
+      const conflicts = readConflicts(result.reply)
+      if (conflicts === null) done(result)
+      else this.#enqueue(done, (finish) => this.#resolve(call, command, keepsLocks, conflicts, finish))
+    })
+  }
+
+  /** The client is gone. */
+  close(): void {
+    this.#end(sqlError('CANCELED'))
+  }
+
+  review(): void {
+    if (this.#client?.session.closed === true) this.close()
+    else if (this.#isBusy) this.#wake?.()
+    else if (this.#isCreated && this.#record === null) this.lose()
+  }
+
+  lose(): void {
+    if (this.#ended !== null) return
+    const { isLeaving } = this.#registry
+    this.#ended = isLeaving ? clusterError('SHUTTING_DOWN') : sqlError('LOCKS_LOST')
+    this.#owner.terminate(
+      isLeaving
+        ? 'because the node is shutting down'
+        : 'because its node lost contact with the cluster, which releases its locks',
+    )
+    this.#end(this.#ended)
+  }
+
+  get #record(): HolderRecord | null {
+    return this.#number === 0 ? null : this.#registry.recordOf(this.#number)
+  }
+
+  #end(reason: StatementError): void {
+    this.#ended ??= reason
+    const number = this.#forget()
+    if (number !== 0) this.#registry.end(number)
+    this.#wake?.()
+  }
+
+  #forget(): number {
+    const number = this.#number
+    this.#registry.remove(number)
+    this.#number = 0
+    this.#isCreated = false
+    return number
+  }
+
+  #enqueue<Result>(
+    done: (result: Result) => void,
+    operation: (finish: (result: Result) => void) => void,
+  ): void {
+    this.#queue.push((next) =>
+      operation((result) => {
+        next()
+        done(result)
+        this.#operations.next()
+      }),
+    )
+    this.#operations.next()
+  }
+
+  #startOperation(): void {
+    const operation = this.#isBusy ? undefined : this.#queue.shift()
+    if (operation === undefined) return
+    this.#isBusy = true
+    operation(() => {
+      this.#isBusy = false
+    })
+  }
+
+  /** Why a statement must not begin or continue to wait. */
+  #interruption({ control, options }: LockCaller): StatementError | null {
+    if (this.#ended !== null) return this.#ended
+    if (control.failure !== null) return { kind: 'sql', failure: control.failure }
+    return this.#registry.clock.monotonicMs() >= options.deadlineMs ? sqlError('QUERY_TIMEOUT') : null
+  }
+
+  #take(call: LockCaller, requests: readonly LockRequest[], options: LockOptions, done: LockDone): void {
+    const interruption = this.#interruption(call)
+    if (interruption !== null || requests.length === 0) return done(interruption)
+    const { scope = 'transaction', policy = 'wait', wanted = requests.length } = options
+    const { group } = this.#registry
+    const { user = '', role = 'user' } = actorOf(call.options.principal) ?? {}
+    const client = this.#isCreated
+      ? null
+      : { processId: this.#owner.processId, account: user, isLimited: role === 'user' }
+    this.#number ||= this.#registry.add(this)
+    this.#client = call.options
+    const command = ++this.#lastCommand
+    const order = lockCommand({ holder: this.#number, command, client, scope, policy, wanted, requests })
+    // The audit note belongs to the statement's change.
+    const { note: _note, ...plain } = call.options
+    const send = (onResult: OnResult): void =>
+      group.execute(order, { ...plain, awaitsOutcome: true }, onResult)
+    this.#send(call, send, (result) => {
+      const record = this.#record
+      const isRefused = result.reply.equals(NO_ROOM_FOR_HOLDER)
+      const error = isRefused ? sqlError(tooManyHolders()) : errorOfResult(result)
+      if (record === null && (this.#isCreated || error === null)) this.lose()
+      if (this.#ended !== null) return done(this.#ended)
+      if (record === null) this.#forget()
+      if (record === null || error !== null) return done(error)
+      this.#isCreated = true
+      const { status, index } = record.result
+      if (status === 'done') return done(null)
+      const request = requests[index] as LockRequest
+      if (status !== 'queued')
+        return done(sqlError(failureOfResult(record.result, request, call.catalogue, role === 'user')))
+      this.#awaitGrant(call, (stopped) => {
+        const rest = { scope, policy, wanted: wanted - index - 1 }
+        if (stopped === null) {
+          return rest.wanted > 0 ? this.#take(call, requests.slice(index + 1), rest, done) : done(null)
+        }
+        // P16: this also undoes a grant that comes first.
+        const release: LockRelease =
+          scope === 'session' ? { kind: 'listed', requests: [request] } : { kind: scope, from: command }
+        this.#release(release, () => done(stopped))
+      })
+    })
+  }
+
+  #awaitGrant(call: LockCaller, done: LockDone): void {
+    const { clock } = this.#registry
+    const { control, options, session } = call
+    const nowMs = clock.monotonicMs()
+    const timeoutMs = session.lockTimeoutMs || Number.POSITIVE_INFINITY
+    const leftMs = Math.max(0, Math.min(timeoutMs, options.deadlineMs - nowMs))
+    const end = (error: StatementError | null): void => {
+      timer?.cancel()
+      this.#wake = null
+      control.onCancel = null
+      done(error)
+    }
+    const onTimeout = (): void => end(sqlError(leftMs === timeoutMs ? 'LOCK_TIMEOUT' : 'QUERY_TIMEOUT'))
+    const timer = Number.isFinite(leftMs) ? clock.setTimer(leftMs, onTimeout) : null
+    const check = (): void => {
+      const record = this.#record
+      if (record === null || this.#registry.isLeaving) {
+        this.#wake = null
+        this.lose()
+        return end(this.#ended)
+      }
+      const interruption = this.#interruption(call)
+      if (interruption !== null || record.waiting === null) end(interruption)
+    }
+    this.#wake = check
+    control.onCancel = () => clock.defer(() => this.review())
+    this.#owner.onLockWait()
+    check()
+  }
+
+  #release(release: LockRelease, done: () => void): void {
+    const { group } = this.#registry
+    const record = this.#record
+    if (record === null) {
+      if (this.#isCreated) this.lose()
+      return done()
+    }
+    const isReleased = releasedBy(release)
+    if (record.grants.every(isReleased)) return this.#registry.end(this.#forget(), done)
+    if (record.waiting === null && !record.grants.some(isReleased)) return done()
+    const order = releaseCommand({ ...release, holder: this.#number, command: ++this.#lastCommand })
+    this.#send(
+      null,
+      (onResult) => group.submit(order, onResult, true),
+      (result) => {
+        // A lock that could not be released must not be mistaken for one that a later statement has taken.
+        if (errorOfResult(result) !== null || this.#record === null) this.lose()
+        done()
+      },
+    )
+  }
+
+  #write(call: LockCaller, command: Command, keepsLocks: boolean, done: WriteDone): void {
+    if (this.#ended !== null) return done({ refusal: this.#ended })
+    const { group } = this.#registry
+    const hasSessionLocks = this.#record?.grants.some(({ scope }) => scope === 'session') === true
+    const after = keepsLocks && !this.#isOnlyForWrite ? 'keep' : hasSessionLocks ? 'release' : 'end'
+    const order = { holder: this.#number, command: ++this.#lastCommand, after } as const
+    const sent = this.#number === 0 ? command : heldCommand(order, command)
+    const options = { ...call.options, awaitsOutcome: this.#number !== 0 }
+    this.#send(
+      call,
+      (onResult) => group.execute(sent, options, onResult),
+      (result) => {
+        const conflicts = readConflicts(result.reply)
+        if (conflicts !== null) return this.#resolve(call, command, keepsLocks, conflicts, done)
+        if (result.reply.equals(HOLDER_ENDED)) {
+          call.control.isWriting = false
+          this.lose()
+          return done({ refusal: this.#ended as StatementError })
+        }
+        if (after === 'end' && this.#record === null) this.#forget()
+        done(result)
+      },
+    )
+  }
+
+  /** P14: locks the names that a write has met, and sends it again. Meanwhile it is not applied, so it can be canceled. */
+  #resolve(
+    call: LockCaller,
+    command: Command,
+    keepsLocks: boolean,
+    conflicts: readonly LockRequest[],
+    done: WriteDone,
+  ): void {
+    const { control } = call
+    const { isWriting } = control
+    control.isWriting = false
+    if (this.#number === 0) this.#isOnlyForWrite = true
+    const resend = (): void => {
+      const interruption = this.#interruption(call)
+      if (interruption !== null) return done({ refusal: interruption })
+      control.isWriting = isWriting
+      this.#write(call, command, keepsLocks, done)
+    }
+    this.#take(call, conflicts, {}, (error) => {
+      if (error === null) return resend()
+      // P16: any other lock could close the same cycle forever.
+      const isRetried = error.kind === 'sql' && error.failure.code === 'DEADLOCK' && this.#isOnlyForWrite
+      if (isRetried) this.#release({ kind: 'end' }, resend)
+      else done({ refusal: error })
+    })
+  }
+
+  /**
+   * Sends a command until it is applied or fails for good. A holder without a record has nothing to lose, so its client
+   * gets the error, as any other does (R15). The registry ends the attempts of the others if the node is cut off.
+   */
+  #send(call: LockCaller | null, send: (onResult: OnResult) => void, done: OnResult): void {
+    const { clock } = this.#registry
+    const number = this.#number
+    const sentMs = clock.monotonicMs()
+    let isAbandoned = false
+    this.#wake = () => {
+      if (this.#ended === null) return
+      isAbandoned = true
+      this.#wake = null
+      done(UNKNOWN)
+    }
+    send((result) => {
+      this.#registry.confirm(result, sentMs)
+      // The command may have created the record after the attempt to end it had failed.
+      if (isAbandoned) return this.#registry.watch()
+      this.#wake = null
+      if (this.#isCreated && result.error !== null && TRANSIENT.has(result.error)) {
+        const isWanted = (): boolean => (call === null ? this.#ended : this.#interruption(call)) === null
+        clock.setTimer(RESEND_MS, () => (isWanted() ? this.#send(call, send, done) : done(result)))
+        return
+      }
+      if (result.error === 'UNKNOWN_OUTCOME' && number !== 0) this.lose()
+      done(result)
+    })
+  }
+}
+
+type OnResult = (result: ExecuteResult) => void
+
+const UNKNOWN: ExecuteResult = { reply: errorCodeReply('UNKNOWN_OUTCOME'), error: 'UNKNOWN_OUTCOME' }
+
+function sqlError(failure: SqlErrorName | SqlFailure): StatementError {
+  return { kind: 'sql', failure: typeof failure === 'string' ? new SqlFailure(failure) : failure }
+}

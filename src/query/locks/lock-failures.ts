@@ -1,0 +1,55 @@
+/** The errors for `lock` commands that did not get what they asked for. They never show a key (P13). */
+
+import { LOCK_KINDS, type LockRequest } from '../../engine/locks/lock-request.ts'
+import type { LockLimit, LockResult } from '../../engine/locks/lock-view.ts'
+import { readBigEndian32 } from '../../lib/big-endian.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { tableAt } from '../../sql/rows/storage-keys.ts'
+import type { Catalogue, NamespaceMember } from '../../sql/schema/definition.ts'
+
+const LIMITS: Readonly<Record<LockLimit, string>> = {
+  holder: `a session may have ${limits.sqlHolderLocks} locks with ${limits.sqlHolderLockBytes} bytes (limits sqlHolderLocks, sqlHolderLockBytes)`,
+  account: `the locks of an account may have ${limits.sqlUserLockBytes} bytes (limit sqlUserLockBytes)`,
+  cluster: `the locks of the cluster may have ${limits.sqlLockTableBytes} bytes (limit sqlLockTableBytes)`,
+  search: 'so many sessions wait for each other that a deadlock cannot be ruled out',
+}
+
+export function tooManyHolders(): SqlFailure {
+  return new SqlFailure('TOO_MANY_LOCKS', [
+    'the lock table has no room for another session (limits sqlLockHolders, sqlLockTableBytes, sqlUserLockBytes)',
+  ])
+}
+
+/** `isLimited` withholds the process ids of a deadlock, which may belong to other users. */
+export function failureOfResult(
+  { status, cycle }: LockResult,
+  request: LockRequest,
+  catalogue: Catalogue,
+  isLimited: boolean,
+): SqlFailure {
+  const target = targetText(request, catalogue)
+  if (status === 'busy') return new SqlFailure('LOCK_BUSY', [target])
+  if (status !== 'deadlock') return new SqlFailure('TOO_MANY_LOCKS', [LIMITS[status as LockLimit]])
+  const waits = cycle.slice(1).map((id, at) => `Process ${cycle[at]} is blocked by process ${id}.`)
+  const detail = [`This session waits for a lock on ${target}.`, ...(isLimited ? [] : waits)]
+  return new SqlFailure('DEADLOCK', [detail.join('\n')])
+}
+
+/** The table of a row lock, or the object of an object lock. Null if it is neither, or not committed yet. */
+export function lockedObject(
+  { name }: LockRequest,
+  catalogue: Catalogue,
+): Pick<NamespaceMember, 'name' | 'oid'> | null {
+  if (name[0] === LOCK_KINDS.row) return catalogue.tableById(tableAt(name.slice(1)))
+  if (name[0] !== LOCK_KINDS.object) return null
+  const oid = readBigEndian32(name, 1)
+  return catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
+}
+
+function targetText(request: LockRequest, catalogue: Catalogue): string {
+  if (request.name[0] === LOCK_KINDS.advisory) return 'an advisory key'
+  const object = lockedObject(request, catalogue)
+  if (object === null) return 'a schema object'
+  return `${request.name[0] === LOCK_KINDS.row ? 'row in ' : ''}relation "${object.name}"`
+}

@@ -1,0 +1,42 @@
+/** SQL errors of statements that take locks: numbers 1270 to 1299. */
+
+import type { SqlErrorSpecs } from './error-spec.ts'
+
+export const lockWaitErrors = {
+  LOCK_TIMEOUT: { number: 1270, state: '55P03', text: 'canceling statement due to lock timeout' },
+  LOCK_BUSY: { number: 1271, state: '55P03', text: 'could not obtain lock on {0}' },
+  DEADLOCK: {
+    number: 1272,
+    state: '40P01',
+    text: 'deadlock detected',
+    hint: 'retry the transaction, and take locks in the same order everywhere',
+    fields: { detail: '{0}' },
+  },
+  TOO_MANY_LOCKS: {
+    number: 1273,
+    state: '53200',
+    text: 'too many locks: {0}',
+    hint: 'use smaller transactions, or end the sessions that pg_locks shows',
+  },
+  LOCKS_LOST: {
+    number: 1274,
+    state: '57P01',
+    text: 'the locks of this session were released because its node lost contact with the cluster',
+  },
+  TOO_MANY_ADVISORY_CALLS: {
+    number: 1275,
+    state: '54000',
+    text: 'a statement may call advisory lock functions at most {0} times',
+  },
+  ADVISORY_LOCKS_CONTENDED: {
+    number: 1276,
+    state: '55P03',
+    text: 'other sessions took or released the advisory locks of this statement in each of {0} attempts',
+  },
+  LOCK_OUTSIDE_BLOCK: {
+    number: 1277,
+    state: '25P01',
+    text: 'LOCK TABLE can only be used in transaction blocks',
+  },
+  NOT_LOCKABLE: { number: 1278, state: '42809', text: 'cannot lock relation "{0}"' },
+} as const satisfies SqlErrorSpecs
