@@ -64,6 +64,8 @@ export class CommandContext {
   readonly effects = new EffectsStage()
   readonly settings = new ReplicatedSettings()
   readonly keyspaceStats = new KeyspaceStats()
+  /** For WriteContext. */
+  readonly replicated = this
   readonly wallTime = new WallTime()
   readonly tables = new Tables()
   readonly returned = new ReturnedRows()

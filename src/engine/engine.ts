@@ -245,7 +245,8 @@ export class KvEngine implements Engine {
   ): ReadOutcome {
     const { code } = command.spec
     const { database, args } = command
-    const row = commandRow(code)
+    // A local run brings its own implementation (write-plans/private-context.ts).
+    const row = 'execute' in command.spec ? (command.spec as CommandRow) : commandRow(code)
     assert(row.kind === 'read', () => `Cannot execute ${row.name} as a read`)
     const now = Math.max(Math.floor(nowMs), this.#stampMs)
     this.#context.scripts.seeds.beginRead(command, now)

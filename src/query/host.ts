@@ -11,6 +11,7 @@ import {
   type StatementError,
   type StatementResult,
 } from '../api/sql.ts'
+import type { TablesView } from '../engine/tables/tables.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
@@ -24,6 +25,7 @@ import type { ParquetExport } from './parquet/parquet-export.ts'
 import type { RunControl } from './run-control.ts'
 import type { ResultType } from './session/result-type.ts'
 import type { SessionState } from './session/session-state.ts'
+import type { Transaction } from './transactions/transaction.ts'
 
 export interface QueryHost {
   readonly group: Group
@@ -44,6 +46,10 @@ export interface StatementCall {
   readonly parsed: ParsedStatement
   readonly parameters: readonly ParameterValue[]
   readonly catalogue: Catalogue
+  /** The newest schema and row counts that the statement may see, with the changes of its transaction. */
+  readonly tables: TablesView
+  /** Null if the statement is a transaction by itself and has no write set. */
+  readonly transaction: Transaction | null
   readonly environment: SqlEnvironment
   /** Resolves unqualified names. */
   readonly namespace: string

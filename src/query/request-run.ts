@@ -8,6 +8,7 @@ import type { ExecuteOptions } from '../api/execute.ts'
 import type { RequestEffect, SqlRequest, SqlRunResult, StatementError, StatementResult } from '../api/sql.ts'
 import { clusterError } from '../api/sql.ts'
 import { encodeNote } from '../engine/accounts/audit.ts'
+import type { TablesView } from '../engine/tables/tables.ts'
 import { assert } from '../lib/assert.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { SqlEnvironment } from '../sql/environment.ts'
@@ -62,6 +63,8 @@ const PLANS_MAX = 32
 const SCHEMA_PLANS_MAX = 1_000
 /** Read-only statements. Their results are withheld if the account's privileges have changed meanwhile. */
 const READS: ReadonlySet<string> = new Set(['select', 'show', 'describe', 'explain'])
+/** The first of these fixes the isolation level and the snapshot of a transaction. */
+const QUERIES: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete', 'explain'])
 const NOBODY: ImpersonatedUsers = new Map()
 
 export type AnswerCallback = (answer: SqlRunResult) => void
@@ -291,8 +294,18 @@ export class RequestRun {
 
   #run(parsed: RequestStatement, onOutcome: OnOutcome): void {
     const { statement } = parsed
+    const { session, describe } = this.#scope
+    const { transaction } = session
+    if (transaction?.isStarted === false && describe === null && QUERIES.has(statement.kind)) {
+      return transaction.start(session.isolation, this.#options, (error) =>
+        error === null ? this.#run(parsed, onOutcome) : onOutcome({ kind: 'error', error }),
+      )
+    }
     this.#attempt((actor, done) => {
       const effective = this.#authorize(parsed, actor, this.#namespace)
+      // A transaction covers the rows of only one owner.
+      if (transaction !== null && effective.note !== null)
+        throw new SqlFailure('NOT_IN_TRANSACTION', ['EXECUTE AS USER'], statement.at)
       const { kind } = effective.parsed.statement
       const run = this.#scope.describe ?? this.#runners.statements.get(kind)
       if (run === undefined) {
@@ -380,7 +393,7 @@ export class RequestRun {
   /** The name as it is stored, or in `postgres` as the database knows the schema. Null if there is none. */
   #namespaceNamed(name: string): string | null {
     const resolution = {
-      catalogue: this.#host.group.state.tables.catalogue,
+      catalogue: this.#tables.catalogue,
       environment: this.#environment(),
     }
     const found = lookUpNamespace(resolution, name)?.name ?? null
@@ -391,7 +404,7 @@ export class RequestRun {
 
   /** Resolves impersonation and authorizes the statement. Throws SqlFailure if it is denied. */
   #authorize(given: ParsedStatement, caller: Actor, namespace: string, isEarly = false): EffectiveStatement {
-    const { catalogue } = this.#host.group.state.tables
+    const { catalogue } = this.#tables
     const effective = effectiveStatement(given, caller, this.#impersonated, this.#request.address ?? '')
     const { statement } = effective.parsed
     const resolution = { catalogue, namespace, environment: this.#environment(namespace) }
@@ -409,7 +422,7 @@ export class RequestRun {
     const { session, control, describe } = this.#scope
     if (session.isReadOnly && describe === null && isChange(parsed))
       throw new SqlFailure('READ_ONLY', [commandOf(parsed)])
-    const { catalogue } = this.#host.group.state.tables
+    const { catalogue } = this.#tables
     const { address = '', isRootOpen = false, isSecure = false } = this.#request
     const environment = this.#environment()
     const about = { actor: actor.user, address, catalogue, environment, namespace: this.#namespace }
@@ -418,6 +431,8 @@ export class RequestRun {
       parsed,
       parameters: values,
       catalogue,
+      tables: this.#tables,
+      transaction: session.transaction,
       environment,
       namespace: this.#namespace,
       actor,
@@ -433,6 +448,10 @@ export class RequestRun {
       },
       rows: this.#record?.rows ?? this.#request.rows,
     }
+  }
+
+  get #tables(): TablesView {
+    return this.#scope.session.transaction?.tables ?? this.#host.group.state.tables
   }
 
   #environment(namespace = this.#namespace): SqlEnvironment {

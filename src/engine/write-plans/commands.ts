@@ -1,9 +1,10 @@
 /** Internal commands that change table rows. Frontends never build them: query/ turns statements into write plans. */
 
-import { POSTGRES_LEVEL } from '../../sql/environment.ts'
+import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { internalCommand } from '../commands/command.ts'
 import { SQL_LEVEL } from '../level.ts'
 import { backfillRows } from './backfill.ts'
+import { commitTransaction } from './commit.ts'
 import { drawValues } from './draw.ts'
 import { reserveIds } from './reserve-ids.ts'
 import { runWritePlans } from './run.ts'
@@ -26,6 +27,16 @@ const deleteRows = internalCommand(31, 'internal|deleterows', {
   level: SQL_LEVEL,
   summary: 'Deletes rows of tables.',
   execute: runWritePlans,
+})
+
+/** It checks for itself whether it needs disk space (R6). */
+const commit = internalCommand(61, 'internal|commit', {
+  runsCommands: true,
+  syntax: 'head:string [section:string]...',
+  does: 'write',
+  level: TRANSACTIONS_LEVEL,
+  summary: 'Stores the changes of a transaction.',
+  execute: commitTransaction,
 })
 
 const reserve = internalCommand(33, 'internal|reserveids', {
@@ -66,6 +77,7 @@ export const writePlanCommands = {
   draw,
   changeRows,
   deleteRows,
+  commit,
   backfillIndexes,
   tombstoneGc,
 }

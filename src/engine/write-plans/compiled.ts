@@ -73,6 +73,15 @@ export function compiledWritePlan(template: Buffer): CompiledWritePlan {
   return plan
 }
 
+const local = new WeakMap<WriteTemplate, CompiledWritePlan>()
+
+/** For a template that runs at the gateway node, and is never encoded. */
+export function compiledTemplate(template: WriteTemplate): CompiledWritePlan {
+  const plan = local.get(template) ?? compileTemplate(template)
+  local.set(template, plan)
+  return plan
+}
+
 function compileTemplate(template: WriteTemplate): CompiledWritePlan {
   switch (template.kind) {
     case 'insert':

@@ -6,9 +6,9 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import type { CommandContext } from '../context.ts'
 import { type IndexEntry, indexEntryOf, isHeld } from './index-entries.ts'
 import type { IndexShape, TableShape } from './table-shape.ts'
+import type { WriteContext } from './write-context.ts'
 
 export interface ExpiredRow {
   readonly key: ByteString
@@ -19,7 +19,7 @@ export interface ExpiredRow {
 
 /** Emits no row event. */
 export function removeExpired(
-  { rows, tables, meter }: CommandContext,
+  { rows, tables, meter, replicated }: WriteContext,
   { table, indexes }: TableShape,
   keyspace: TableKeyspace,
   { key, seq, bytes }: ExpiredRow,
@@ -36,7 +36,7 @@ export function removeExpired(
     }
   }
   rows.put(rowKey, null)
-  rows.putIndex(keyspace.change(seq), null)
+  replicated?.rows.putIndex(keyspace.change(seq), null)
   tables.count(table.id, -1)
 }
 

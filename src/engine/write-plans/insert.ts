@@ -27,6 +27,7 @@ export function insertRows(
   frame: EvalFrame,
 ): StatementEffect {
   const rows = tables.open(plan.table, plan.version)
+  rows.lockTable()
   if (plan.basis !== null) tables.checkUnchanged(plan.basis, inputs)
   const { meter } = rows
   const found = plan.source === null ? [] : tables.find(plan.source, inputs, frame)
@@ -107,8 +108,9 @@ class Upsert {
     this.#rows.needInserted(made, this.#conflict.assignments !== null)
     mapRows(made, (row) => {
       const existing = this.#conflicting(row)
-      if (existing === null) this.#put(null, row)
-      else if (this.#conflict.assignments !== null) this.#update(existing, row, this.#conflict.assignments)
+      if (existing === null) return this.#put(null, row)
+      this.#rows.observe(existing)
+      if (this.#conflict.assignments !== null) this.#update(existing, row, this.#conflict.assignments)
     })
     return { changed: this.#changed, returned: this.#returned }
   }
@@ -133,6 +135,7 @@ class Upsert {
   #update(key: ByteString, excluded: NewRow, assignments: readonly CompiledAssignment[]): void {
     const { shape, keyspace, meter } = this.#rows
     if (this.#taken.has(key)) throw new SqlFailure('SECOND_CHANGE')
+    this.#rows.lock(key, 'no key update')
     const bytes = this.#rows.get(key) as Buffer
     const held = meter.heldBytes
     const existing = new StoredRow(meter).set(shape.table, keyspace.row(key), bytes)

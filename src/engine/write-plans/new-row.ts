@@ -5,10 +5,10 @@ import type { EvalFrame, StatementContext } from '../../sql/expression/expressio
 import { DELETED_COLUMN } from '../../sql/schema/definition.ts'
 import { compareValues } from '../../sql/types/compare.ts'
 import { extentOf, type Tuple, type Value } from '../../sql/types/value.ts'
-import type { CommandContext } from '../context.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import type { CompiledAssignment } from './compiled.ts'
 import type { BoundExpression, TableShape } from './table-shape.ts'
+import type { WriteContext } from './write-context.ts'
 
 export class NewRow implements Tuple {
   readonly #shape: TableShape
@@ -119,7 +119,7 @@ function isEqual(a: Value, b: Value): boolean {
 /** The columns of `row` for encodeRow(). Each is charged first, and a row that is too large is refused unfinished. */
 export function chargedColumns(
   row: Tuple,
-  { meter, isMetered }: CommandContext,
+  { meter, isMetered }: WriteContext,
   budget: WriteBudget,
 ): (column: number) => Value {
   let bytes = 0

@@ -74,7 +74,7 @@ export function runWritePlans(context: CommandContext, args: readonly Buffer[]):
   return reply
 }
 
-function runStatement(
+export function runStatement(
   tables: WritePlanTables,
   plan: CompiledWritePlan,
   inputs: WriteInputs,
@@ -82,9 +82,12 @@ function runStatement(
 ): StatementEffect {
   if (plan.kind === 'insert') return insertRows(tables, plan, inputs, frame)
   const { target } = plan
-  const found = tables.find(target, inputs, frame)
-  if (plan.kind === 'select') return { changed: [], returned: found }
+  if (plan.kind === 'select') return { changed: [], returned: tables.find(target, inputs, frame) }
   const rows = tables.open(target.table, target.version)
+  rows.lockTable()
+  const found = tables.find(target, inputs, frame)
+  // An error that comes from a row counts only if no other transaction is about to replace that row.
+  for (const row of found) rows.lock(row.key, plan.kind === 'update' ? 'no key update' : 'update')
   if (plan.kind !== 'update') {
     return { changed: rows.change(found.map((before) => ({ before, after: null }))), returned: found }
   }

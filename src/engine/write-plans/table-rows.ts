@@ -16,6 +16,7 @@ import { isOwned, primaryKeyName } from '../../sql/schema/definition.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
+import { objectLock, type RowLockMode, rowLock } from '../locks/lock-request.ts'
 import { removalMs, retentionMs, scheduleSweep } from '../owners/retention-queue.ts'
 import { countChanges } from '../tables/parquet/owner-records.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
@@ -33,6 +34,7 @@ import type { ReturnedRow } from './returned-rows.ts'
 import { FIRST_ROWS, sampleOf } from './sample.ts'
 import type { IndexShape, TableShape } from './table-shape.ts'
 import { keyNames, uniqueViolation } from './violations.ts'
+import type { WriteContext } from './write-context.ts'
 
 /** A change of one row: an insert has no `before`, and a delete has no `after`. */
 export interface RowChange {
@@ -64,8 +66,14 @@ const NO_ENTRIES: readonly IndexEntry[] = []
 /** Batches grow by at most this factor, because the next rows may be larger, or may exist where others did not. */
 const MORE_ROWS = 8
 
+/**
+ * A duplicate waits for whoever may be removing the existing value, but not for rows that merely reference it. Unlike a
+ * shared mode, this one cannot deadlock two duplicates that both find the value gone.
+ */
+const CONFLICT_MODE = 'no key update'
+
 export class TableRows {
-  readonly #context: CommandContext
+  readonly #context: WriteContext
   readonly shape: TableShape
   readonly keyspace: TableKeyspace
   /** The flag of the write plan's header. */
@@ -78,9 +86,10 @@ export class TableRows {
   readonly #isWatched: boolean
   /** Q15: rows up to this `_seq` have expired. */
   readonly #expiredSeq: number
+  #isLocked = false
 
   constructor(
-    context: CommandContext,
+    context: WriteContext,
     shape: TableShape,
     keyspace: TableKeyspace,
     budget: WriteBudget,
@@ -90,7 +99,7 @@ export class TableRows {
     this.#context = context
     this.meter = context.meter
     this.#before = new StoredRow(context.meter)
-    this.#isWatched = context.effects.rowTables.has(shape.table.id)
+    this.#isWatched = context.replicated?.effects.rowTables.has(shape.table.id) === true
     this.#expiredSeq = context.tables.expiredSeq(shape.table, context.stampMs)
     this.shape = shape
     this.keyspace = keyspace
@@ -102,6 +111,31 @@ export class TableRows {
   get(key: ByteString): Buffer | null {
     const bytes = this.#stored(key)
     return bytes === null || this.#isExpired(bytes) ? null : bytes
+  }
+
+  /** P13: the shared lock that precedes all row locks. */
+  lockTable(): void {
+    const { locks } = this.#context
+    if (!locks.isChecking || this.#isLocked) return
+    this.#isLocked = true
+    locks.require(objectLock(must(this.shape.table.oid, 'OID of a table'), 'shared'))
+  }
+
+  lock(key: ByteString, mode: RowLockMode): void {
+    if (this.#context.locks.isChecking) this.lockRecord(this.keyspace.row(key), mode)
+  }
+
+  /** Locks a row or a unique value by its storage key. */
+  lockRecord(storageKey: ByteString, mode: RowLockMode): void {
+    const { locks } = this.#context
+    if (!locks.isChecking) return
+    this.lockTable()
+    locks.require(rowLock(storageKey, mode))
+  }
+
+  /** P17: throws SqlFailure if the row has changed since the transaction's snapshot. */
+  observe(key: ByteString): void {
+    this.#context.observe?.(this.keyspace.row(key), this.#stored(key))
   }
 
   #stored(key: ByteString): Buffer | null {
@@ -157,7 +191,8 @@ export class TableRows {
         .filter(({ holder }) => holder !== null),
     )
     const keys = this.shape.hasKey ? mapRows(inserted, (row) => this.keyOf(row)) : []
-    rows.need([...entries.map(({ key }) => key), ...keys.map((key) => this.keyspace.deleted(key))])
+    const tombstones = this.#context.replicated === null ? [] : keys.map((key) => this.keyspace.deleted(key))
+    rows.need([...entries.map(({ key }) => key), ...tombstones])
     const holders = readsOthers ? entries.map(({ key }) => rows.get(key)) : []
     const others = holders.flatMap((holder) => (holder === null ? [] : [toByteString(holder)]))
     this.needSome([...new Set([...keys, ...others])])
@@ -188,14 +223,19 @@ export class TableRows {
     if (this.#expiredSeq > 0) this.#removeExpiredConflicts(steps)
     this.#need(steps)
     const deleted = steps.map((step) => this.#removeOld(step))
-    if (steps.length > 0) this.#scheduleSweep(deleted.some((row) => row !== null))
-    if (this.shape.table.kind === 'user' && changes.length > 0) this.#countChanges(changes)
+    const { replicated } = this.#context
+    if (replicated !== null && steps.length > 0) {
+      this.#scheduleSweep(
+        replicated,
+        deleted.some((row) => row !== null),
+      )
+      if (this.shape.table.kind === 'user') this.#countChanges(replicated, changes)
+    }
     return mapRows(steps, (step, at) => this.#writeNew(step) ?? (deleted[at] as ChangedRow))
   }
 
   /** Schedules the expiry of stream rows, or the GC of an owner's tombstones. */
-  #scheduleSweep(hasDeleted: boolean): void {
-    const { rows, tables, stampMs } = this.#context
+  #scheduleSweep({ rows, tables, stampMs }: CommandContext, hasDeleted: boolean): void {
     const { table } = this.shape
     if (table.kind === 'stream')
       scheduleSweep(rows, this.keyspace, removalMs(table, stampMs, stampMs), tables.seqAt(stampMs))
@@ -219,11 +259,11 @@ export class TableRows {
   }
 
   /** Updates the owner's counters for Parquet export. */
-  #countChanges(changes: readonly RowChange[]): void {
+  #countChanges(context: CommandContext, changes: readonly RowChange[]): void {
     const inserted = changes.filter(({ before }) => before === null).length
     const gone = changes.filter(({ after }) => after === null).length
     const owner = stripTablePrefix(this.keyspace.prefix)
-    countChanges(this.#context, this.shape.table, owner, inserted - gone, changes.length)
+    countChanges(context, this.shape.table, owner, inserted - gone, changes.length)
   }
 
   /** Adds existing rows to an index that is being backfilled. Throws SqlFailure. */
@@ -283,8 +323,9 @@ export class TableRows {
 
   #need(steps: readonly Step[]): void {
     const needed: ByteString[] = []
+    const hasTombstones = this.shape.hasKey && this.#context.replicated !== null
     for (const { before, after, key, left, entered } of steps) {
-      if (this.shape.hasKey && after !== null && before?.key !== key) needed.push(this.keyspace.deleted(key))
+      if (hasTombstones && after !== null && before?.key !== key) needed.push(this.keyspace.deleted(key))
       for (const entry of left) if (isShared(entry)) needed.push(entry.key)
       for (const entry of entered) if (entry.holder !== null) needed.push(entry.key)
     }
@@ -307,26 +348,32 @@ export class TableRows {
       })
       const [first] = taken
       if (first === undefined) continue
-      throw this.#taken(first.after as Tuple).inRow(steps.indexOf(first))
+      throw this.#taken(first.key, first.after as Tuple).inRow(steps.indexOf(first))
     }
   }
 
   /** Removes the row's obsolete entries. Returns the row if it is deleted or moves to another key. */
   #removeOld({ before, after, key, left }: Step): ChangedRow | null {
     if (before === null) return null
-    const { rows, tables, stampMs } = this.#context
+    const { rows, tables, stampMs, replicated, locks } = this.#context
+    if (locks.isChecking) {
+      const keepsKeys = after !== null && key === before.key && left.every(({ holder }) => holder === null)
+      this.lock(before.key, keepsKeys ? 'no key update' : 'update')
+    }
+    this.observe(before.key)
     for (const entry of left) {
       this.#budget.takeBytes(entry.key.length)
+      if (entry.holder !== null) this.lockRecord(entry.key, 'update')
       if (isShared(entry) && !isHeld(rows, entry)) continue
       rows.putIndex(entry.key, null)
     }
-    rows.putIndex(this.keyspace.change(seqOf(before.bytes)), null)
+    replicated?.rows.putIndex(this.keyspace.change(seqOf(before.bytes)), null)
     if (after !== null && key === before.key) return null
     this.#budget.takeBytes(before.key.length + before.bytes.length)
     const seq = tables.takeSeq(stampMs)
     rows.put(this.keyspace.row(before.key), null)
-    rows.putIndex(this.keyspace.deleted(before.key), encodeTombstone(seq, bornOf(before.bytes)))
-    rows.putIndex(this.keyspace.change(seq), encodeChange(true, before.key))
+    replicated?.rows.putIndex(this.keyspace.deleted(before.key), encodeTombstone(seq, bornOf(before.bytes)))
+    replicated?.rows.putIndex(this.keyspace.change(seq), encodeChange(true, before.key))
     if (this.#isWatched) this.#emitRowEvent(before.key, before.bytes, null, seq)
     tables.count(this.#id, -1)
     return { ...before, seq }
@@ -334,10 +381,14 @@ export class TableRows {
 
   #writeNew({ before, after, key, seq: given, entered }: Step): ChangedRow | null {
     if (after === null) return null
-    const { rows, tables, stampMs } = this.#context
+    const { rows, tables, stampMs, replicated } = this.#context
     for (const entry of entered) {
       this.#budget.takeBytes(entry.key.length)
-      if (entry.holder !== null && rows.get(entry.key) !== null) throw this.#takenIn(entry.index, after)
+      if (entry.holder !== null) {
+        const isTaken = rows.get(entry.key) !== null
+        this.lockRecord(entry.key, isTaken ? CONFLICT_MODE : 'update')
+        if (isTaken) throw this.#takenIn(entry.index, after)
+      }
       rows.putIndex(entry.key, fromByteString(entry.value))
     }
     const stays = before?.key === key
@@ -346,7 +397,7 @@ export class TableRows {
     const bytes = encodeRow(this.shape.table, chargedColumns(after, this.#context, this.#budget), seq, born)
     this.#budget.takeBytes(key.length + bytes.length)
     rows.put(this.keyspace.row(key), bytes)
-    rows.putIndex(this.keyspace.change(seq), encodeChange(false, key))
+    replicated?.rows.putIndex(this.keyspace.change(seq), encodeChange(false, key))
     if (this.#isWatched) this.#emitRowEvent(key, stays && before !== null ? before.bytes : null, bytes, seq)
     tables.count(this.#id, stays ? 0 : 1)
     return { key, bytes, seq }
@@ -354,7 +405,7 @@ export class TableRows {
 
   #emitRowEvent(key: ByteString, before: Buffer | null, after: Buffer | null, seq: number): void {
     const { prefix } = this.keyspace
-    this.#context.effects.row({
+    this.#context.replicated?.effects.row({
       table: this.#id,
       prefix,
       storageKey: this.keyspace.row(key),
@@ -368,8 +419,9 @@ export class TableRows {
   #bornOf(key: ByteString, row: Tuple, seq: number): number {
     const { rows } = this.#context
     if (!this.shape.hasKey) return seq
-    if (this.get(key) !== null) throw this.#taken(row)
-    const bytes = rows.get(this.keyspace.deleted(key))
+    if (this.get(key) !== null) throw this.#taken(key, row)
+    this.lock(key, 'update')
+    const bytes = this.#context.replicated === null ? null : rows.get(this.keyspace.deleted(key))
     if (bytes === null) return seq
     const deleted = readTombstone(bytes)
     rows.putIndex(this.keyspace.deleted(key), null)
@@ -411,7 +463,8 @@ export class TableRows {
     )
   }
 
-  #taken(row: Tuple): SqlFailure {
+  #taken(key: ByteString, row: Tuple): SqlFailure {
+    this.lock(key, CONFLICT_MODE)
     const { table, columns, keyTypes } = this.shape
     if (!this.isPostgres) return new SqlFailure('DUPLICATE_KEY', this.valuesIn(table.primaryKey, row))
     const values = table.primaryKey.map((id) => row.at(id))

@@ -17,7 +17,6 @@ import type { WritePlanHeader } from '../../sql/write-plan/codec.ts'
 import { PLAN_AGAIN, SEARCH_AGAIN } from '../../sql/write-plan/outcome.ts'
 import type { ReadBasis, SearchSnapshot, WriteInputs } from '../../sql/write-plan/write-plan.ts'
 import { accountKey, accountOf, isActiveIncarnation } from '../accounts/account.ts'
-import type { CommandContext } from '../context.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import type { CompiledTarget } from './compiled.ts'
@@ -25,10 +24,11 @@ import type { ReturnedRow } from './returned-rows.ts'
 import { TableRows } from './table-rows.ts'
 import { shapeOf } from './table-shape.ts'
 import { floorOf } from './tombstone-gc.ts'
+import type { WriteContext } from './write-context.ts'
 
 /** The tables that a write plan uses, by id. */
 export class WritePlanTables {
-  readonly #context: CommandContext
+  readonly #context: WriteContext
   readonly #owner: string
   readonly #isPostgres: boolean
   readonly #budget: WriteBudget
@@ -37,7 +37,11 @@ export class WritePlanTables {
   readonly #changes = new Map<number, number>()
 
   /** Q12: in tables with owners, the plan reaches only the rows of `owner`. */
-  constructor(context: CommandContext, { owner, isPostgres = false }: WritePlanHeader, budget: WriteBudget) {
+  constructor(
+    context: WriteContext,
+    { owner, isPostgres = false }: Pick<WritePlanHeader, 'owner' | 'isPostgres'>,
+    budget: WriteBudget,
+  ) {
     this.#isPostgres = isPostgres
     this.#context = context
     this.#owner = owner
@@ -88,6 +92,7 @@ export class WritePlanTables {
     meter.charge(COST.foundRow * keys.length)
     meter.hold(OBJECT_BYTES * keys.length)
     rows.needSome(keys)
+    if (this.#context.observe !== undefined) for (const key of keys) rows.observe(key)
     const row = new StoredRow(meter)
     const matches = (key: ByteString, bytes: Buffer): boolean => {
       if (target.condition === null) return true
@@ -128,7 +133,7 @@ export class WritePlanTables {
 }
 
 /** The owner was resolved before the plan was proposed. Nothing may be written for a user who was dropped since. */
-function checkOwner({ rows }: CommandContext, owner: string): void {
+function checkOwner({ rows }: WriteContext, owner: string): void {
   const { name, incarnation } = accountOf(owner)
   const account = rows.get(accountKey(name))
   // Rows may be written for a user who does not exist yet.

@@ -16,7 +16,7 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned, SEQ_COLUMN } from '../../sql/schema/definition.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
-import type { PinnedState, SlicedRead, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import type { SlicedRead, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { lookUp } from '../reads/index-scan.ts'
 import { guardKeyspace, type ReadableState } from '../reads/keyspace-guard.ts'
 import type { QueryExecution } from '../reads/query-task.ts'
@@ -38,7 +38,7 @@ const LOOKUPS_MAX = 1_024
 
 export interface InitialScan {
   /** May be called again if the previous pinned state was lost. */
-  begin(state: PinnedState, ready: () => void): QueryExecution
+  begin(state: ReadableState, ready: () => void): QueryExecution
   /** The rows in `_seq` order, once the scan is done. */
   readonly rows: readonly LiveRow[]
 }

@@ -3,7 +3,6 @@
  * command on the applied state, without a pin. If there turn out to be more rows, the query restarts on a pinned state.
  */
 
-import type { ExecuteOptions } from '../../api/execute.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { decodeRows, keysToRead, rangeToRead } from '../../engine/tables/read-rows.ts'
@@ -13,7 +12,7 @@ import type { TableQuery } from '../../sql/planner/plan.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { errorOfResult } from '../command-error.ts'
-import type { QueryHost } from '../host.ts'
+import type { QueryHost, StatementCall } from '../host.ts'
 import { isCurrent, type SqlReadOutcome } from './reads.ts'
 
 /** The most rows that one command reads. */
@@ -66,14 +65,14 @@ export function pointRead(
   host: QueryHost,
   { table }: TableQuery,
   args: readonly Buffer[],
-  options: ExecuteOptions,
+  { options, tables }: StatementCall,
   done: (outcome: PointReadOutcome) => void,
 ): void {
   const command = { spec: internalCommands.readRows, database: 0, args }
   host.group.execute(command, options, (result) => {
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
-    if (!isCurrent(table, host.group.state.tables.catalogue)) return done({ kind: 'again' })
+    if (!isCurrent(table, tables.catalogue)) return done({ kind: 'again' })
     const rows = decodeRows(result.reply)
     done(rows === null ? { kind: 'many' } : { kind: 'rows', rows })
   })

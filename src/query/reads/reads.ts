@@ -20,10 +20,11 @@ import { testOfValues } from '../../sql/planner/index-matching.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
-import type { PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { Actor } from '../actor.ts'
-import { type QueryHost, refusedWith, type StatementCall } from '../host.ts'
+import { failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import { NodeIds } from '../writes/node-ids.ts'
+import type { ReadableState } from './keyspace-guard.ts'
 import { PausedQueries } from './paused-queries.ts'
 import { QueryMemoryPool } from './query-memory.ts'
 import { FINISHED, metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
@@ -37,7 +38,7 @@ export type SqlReadOutcome =
   | { readonly kind: 'error'; readonly error: StatementError }
 
 /** Creates the execution for a pinned state. `ready` resumes it after 'waiting'. May throw SqlFailure. */
-export type BeginRead = (state: PinnedState, ready: () => void) => QueryExecution
+export type BeginRead = (state: ReadableState, ready: () => void) => QueryExecution
 
 export interface RowSearch {
   readonly call: StatementCall
@@ -154,7 +155,7 @@ export class SqlReads {
     { call, table, condition, from, frame, begin, visit }: RowSearch,
     done: (outcome: SqlReadOutcome, state: SearchedState) => void,
   ): void {
-    const { tables } = this.#host.group.state
+    const { tables } = call
     const memory = this.memory.open()
     const matches = condition === null ? null : compile(condition)
     const row = new StoredRow(frame.context.meter)
@@ -205,8 +206,14 @@ export class SqlReads {
   }
 
   #attempt(read: PinnedRead, wasEvicted: boolean, settled = 0): void {
-    const { caller, tables, begin, done } = read
+    const { caller, tables, done } = read
     const { group } = this.#host
+    const kept = caller.transaction?.snapshot
+    if (kept != null) {
+      const state = wasEvicted ? null : kept.open()
+      if (state === null) return done(failed(new SqlFailure('SNAPSHOT_TOO_OLD')))
+      return this.#start(read, state, () => kept.close(), false)
+    }
     // Each STREAM table has its own barrier, which makes the expiry of its rows final (Q15).
     const streams = tables.filter(({ kind }) => kind === 'stream')
     const stream = streams[settled]
@@ -218,28 +225,39 @@ export class SqlReads {
     }
     group.snapshot(
       { ...caller.options, isProtected: true, barrier, makeRoom: this.paused.freeSnapshot },
-      (snapshot) => {
-        if (typeof snapshot === 'string') return done(refusedWith(snapshot))
-        if (!tables.every((table) => isCurrent(table, group.state.tables.catalogue))) {
-          snapshot.release()
-          return done({ kind: 'again' })
-        }
-        new QueryTask(this.#host, this.paused, caller, true, (failure) => {
-          snapshot.release()
-          if (failure === null) done({ kind: 'done' })
-          else if (errorCode(failure) === 'GONE' && !wasEvicted) this.#attempt(read, true)
-          else done({ kind: 'error', error: this.#errorOf(failure) })
-        }).start((ready) => begin((table) => this.#hideExpired(snapshot, table, caller.options), ready))
-      },
+      (state) =>
+        typeof state === 'string'
+          ? done(refusedWith(state))
+          : this.#start(read, state, () => state.release(), wasEvicted),
     )
+  }
+
+  #start(read: PinnedRead, state: ReadableState, release: () => void, wasEvicted: boolean): void {
+    const { caller, tables, begin, done } = read
+    const { transaction } = caller
+    const { catalogue } = transaction?.tables ?? this.#host.group.state.tables
+    if (!tables.every((table) => isCurrent(table, catalogue))) {
+      release()
+      return done({ kind: 'again' })
+    }
+    const stateOf = (table: TableDefinition | null): ReadableState => {
+      const isOwn = transaction != null && table !== null && table.kind !== 'system'
+      return this.#hideExpired(isOwn ? transaction.viewOf(table.id, state) : state, table, caller.options)
+    }
+    new QueryTask(this.#host, this.paused, caller, true, (failure) => {
+      release()
+      if (failure === null) done({ kind: 'done' })
+      else if (errorCode(failure) === 'GONE' && !wasEvicted) this.#attempt(read, true)
+      else done({ kind: 'error', error: this.#errorOf(failure) })
+    }).start((ready) => begin(stateOf, ready))
   }
 
   /** Q15: rows of a STREAM table expire by the applied log time, as they do for all other commands. */
   #hideExpired(
-    state: PinnedState,
+    state: ReadableState,
     table: TableDefinition | null,
     { consistency }: ExecuteOptions,
-  ): PinnedState {
+  ): ReadableState {
     const { group } = this.#host
     if (table?.kind !== 'stream') return state
     const { stampMs, tables } = group.state
@@ -253,13 +271,14 @@ const AT_ONCE_BYTES = 128 * 1024
 const UNLIMITED: Slice = { shouldContinue: () => true }
 
 /** `actor` determines whose rows are read. */
-export type ReadCaller = QueryCaller & { readonly actor: Pick<Actor, 'owner'> }
+export type ReadCaller = QueryCaller &
+  Partial<Pick<StatementCall, 'transaction'>> & { readonly actor: Pick<Actor, 'owner'> }
 
 interface PinnedRead {
   readonly caller: ReadCaller
   readonly tables: readonly TableDefinition[]
   readonly begin: (
-    stateOf: (table: TableDefinition | null) => PinnedState,
+    stateOf: (table: TableDefinition | null) => ReadableState,
     ready: () => void,
   ) => QueryExecution
   readonly done: (outcome: SqlReadOutcome) => void

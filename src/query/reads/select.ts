@@ -86,7 +86,7 @@ export function executeSelect(
   run: SelectRun,
   done: (outcome: StatementOutcome) => void,
 ): void {
-  if (run.call.environment.dialect === 'postgres') run.schema = host.group.state.tables
+  if (run.call.environment.dialect === 'postgres') run.schema = run.call.tables
   const failure = run.holdPlan()
   if (failure !== null) return done({ kind: 'error', error: { kind: 'sql', failure } })
   if (!run.plan.isVolatile) return readSource(host, reads, run, done)
@@ -117,7 +117,7 @@ function readViews(
   end: (outcome: SqlReadOutcome) => void,
 ): void {
   reads.confirm(run.call.options, (error) => {
-    const { catalogue } = host.group.state.tables
+    const { catalogue } = run.call.tables
     if (error !== null) end({ kind: 'error', error })
     else if (run.plan.views.some((view) => catalogue.objectByOid(view.oid) !== view)) end({ kind: 'again' })
     else readTables(host, reads, run, end)
@@ -143,7 +143,13 @@ function readTables(
       over((table) => {
         const pinned = { state: stateOf(table), ready }
         if (table.kind === 'system') return systemSource(table, host, call, pinned)
-        return storedSource(table, call.actor.owner, host.group.state.tables.rowsOf(table.id), pinned)
+        return storedSource(
+          table,
+          call.actor.owner,
+          call.tables.rowsOf(table.id),
+          pinned,
+          call.transaction?.snapshot?.reads,
+        )
       })
     return reads.pinnedTables(call, stored, begin, end)
   }
@@ -164,7 +170,8 @@ function readOneTable(
 ): void {
   const { call, frame } = run
   const { table } = query
-  const { tables } = host.group.state
+  const { tables, transaction } = call
+  if (transaction?.allowsFastPath(table.id) === false) return readTables(host, reads, run, end)
   const answer = (source: RowSource): void => reads.runAtOnce(call, () => run.over(() => source), end)
   if (query.isCounted) {
     return reads.confirm(call.options, (error) => {
@@ -182,7 +189,7 @@ function readOneTable(
     throw error
   }
   if (pointArgs === null) return readTables(host, reads, run, end)
-  pointRead(host, query, pointArgs, call.options, (outcome) => {
+  pointRead(host, query, pointArgs, call, (outcome) => {
     if (outcome.kind === 'many') readTables(host, reads, run, end)
     else if (outcome.kind !== 'rows') end(outcome)
     else if (outcome.rows.length > 1 || run.counts !== null) answer(fetchedSource(table, outcome.rows))

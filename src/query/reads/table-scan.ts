@@ -8,9 +8,9 @@ import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { LOOKUP_COST } from '../../sql/planner/access-path.ts'
 import type { ScanNode } from '../../sql/planner/plan.ts'
 import { kinds, type StorageKeyRange, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import type { PinnedState, ScanRange, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import type { ScanRange, VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { lookUp, OrderedIndexScan, SortedKeyIndexScan } from './index-scan.ts'
-import { guardKeyspace } from './keyspace-guard.ts'
+import { guardKeyspace, type ReadableState } from './keyspace-guard.ts'
 import type { QueryExecution } from './query-task.ts'
 import { RangeScan } from './range-scan.ts'
 
@@ -29,7 +29,7 @@ export interface AccessRead extends Pick<ScanNode, 'table' | 'access'> {
 /** Scans the tombstones of deleted rows. */
 export function scanDeleted(
   { table, keyspace, access, frame, visit, ranges = keyRanges(table, access, frame) }: AccessRead,
-  state: PinnedState,
+  state: ReadableState,
   ready: () => void,
 ): QueryExecution {
   return new RangeScan(
@@ -43,7 +43,7 @@ export function scanDeleted(
 /** A tentative index scan gives up at this share of the usual limits. */
 const TENTATIVE_SHARE = 0.2
 
-export function scanByAccess(read: AccessRead, pinned: PinnedState, ready: () => void): QueryExecution {
+export function scanByAccess(read: AccessRead, pinned: ReadableState, ready: () => void): QueryExecution {
   const { table, keyspace, access, frame, memory, visit } = read
   const state = guardKeyspace(keyspace, pinned)
   const { index, isReverse } = access

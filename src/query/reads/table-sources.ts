@@ -8,7 +8,7 @@ import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import type { Tuple } from '../../sql/types/value.ts'
-import type { PinnedState, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { type StoredSystemTable, storedTables } from '../accounts/stored-tables.ts'
 import type { Actor } from '../actor.ts'
 import { SYSTEM_SCHEMAS } from '../catalogs/objects.ts'
@@ -16,12 +16,14 @@ import { rolesTable } from '../catalogs/roles.ts'
 import { catalogTuple, catalogTuples } from '../catalogs/rows.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import { systemTuples, tupleOf } from '../system/rows.ts'
+import type { ReadLog } from '../transactions/read-log.ts'
+import type { ReadableState } from './keyspace-guard.ts'
 import { RangeScan } from './range-scan.ts'
 import { scanByAccess, scanDeleted } from './table-scan.ts'
 
 /** A pinned state, and the callback that resumes the query after 'waiting'. */
 export interface PinnedRows {
-  readonly state: PinnedState
+  readonly state: ReadableState
   readonly ready: () => void
 }
 
@@ -31,10 +33,14 @@ export function storedSource(
   owner: string,
   rowCount: number,
   { state, ready }: PinnedRows,
+  log: ReadLog | null = null,
 ): RowSource {
   const keyspace = TableKeyspace.visibleTo(owner, table)
   return {
-    rowCount,
+    get rowCount() {
+      log?.addTable(table.id)
+      return rowCount
+    },
     read: ({ access, ranges, isDeleted, frame, memory, visitSpan }, onRow) => {
       const row = isDeleted ? new DeletedRow() : new StoredRow(frame.context.meter)
       const visit: VisitBorrowedRow = (record) => {
@@ -72,13 +78,13 @@ export function storedSystemTable(table: TableDefinition, actor: Actor): StoredS
 export function systemSource(
   table: TableDefinition,
   host: QueryHost,
-  { actor, environment, session }: StatementCall,
+  { actor, environment, session, tables }: StatementCall,
   pinned: PinnedRows | null,
 ): RowSource {
   const stored = storedSystemTable(table, actor)
   const isCatalog = SYSTEM_SCHEMAS.includes(table.namespace)
   if (stored === undefined || pinned === null) {
-    const { catalogue, sequences } = host.group.state.tables
+    const { catalogue, sequences } = tables
     const tuples = (): Iterable<Tuple> =>
       isCatalog
         ? catalogTuples(table, { catalogue, environment, actor, session }, sequences)

@@ -5,12 +5,13 @@
 
 import { seqOf } from '../../sql/rows/row-codec.ts'
 import { kindAt, kinds } from '../../sql/rows/storage-keys.ts'
-import type { PinnedState, SlicedRead, VisitValue } from '../../storage/lsm/types.ts'
+import type { SlicedRead, VisitValue } from '../../storage/lsm/types.ts'
+import type { ReadableState } from './keyspace-guard.ts'
 
 const NOTHING: SlicedRead = { step: () => 'done' }
 
 /** Rows up to `expiredSeq` have expired. */
-export function withoutExpiredRows(state: PinnedState, expiredSeq: number): PinnedState {
+export function withoutExpiredRows(state: ReadableState, expiredSeq: number): ReadableState {
   const isLive = (bytes: Buffer, start: number): boolean => seqOf(bytes, start) > expiredSeq
   const onlyLive = (visit: VisitValue): VisitValue => {
     return (value, at) => visit(value === null || isLive(value, 0) ? value : null, at)
@@ -23,8 +24,5 @@ export function withoutExpiredRows(state: PinnedState, expiredSeq: number): Pinn
       return state.walk(range, (row) => !isLive(row.bytes, row.start) || visit(row), ready)
     },
     get: (keys, visit, ready) => state.get(keys, onlyLive(visit), ready),
-    scan: (range, visit, done, priority) => state.scan(range, visit, done, priority),
-    lookUp: (keys, visit, done, priority) => state.lookUp(keys, onlyLive(visit), done, priority),
-    release: () => state.release(),
   }
 }

@@ -12,7 +12,7 @@ import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
-import { decodeDrawReply, encodeDraws } from '../../sql/write-plan/draw-request.ts'
+import { decodeDrawReply, encodeDraws, type SequenceDraw } from '../../sql/write-plan/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-plan/outcome.ts'
 import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../host.ts'
 import type { SqlReads } from '../reads/reads.ts'
@@ -38,6 +38,38 @@ export interface DrawingQuery {
 
 export function runDrawingQuery(query: DrawingQuery, done: Done): void {
   new DrawingRun(query, done).attempt()
+}
+
+export type DrawOutcome =
+  /** The counts are 0 if the command was not applied. */
+  | {
+      readonly kind: 'drawn'
+      readonly isApplied: boolean
+      readonly reserved: ReadonlyMap<number, Reservation>
+    }
+  | Exclude<StatementOutcome, { readonly kind: 'result' }>
+
+/** Sends the `draw` command. */
+export function drawValues(
+  host: QueryHost,
+  call: StatementCall,
+  draws: readonly SequenceDraw[],
+  done: (outcome: DrawOutcome) => void,
+): void {
+  const command = { spec: writePlanCommands.draw, database: 0, args: [encodeDraws(draws)] }
+  host.group.execute(command, call.options, (result) => {
+    if (result.reply.equals(PLAN_AGAIN)) return done({ kind: 'again' })
+    const error = errorOfResult(result)
+    if (error !== null) return done({ kind: 'error', error })
+    const { isApplied, counters } = decodeDrawReply(result.reply)
+    const reserved = new Map(
+      draws.map(({ oid, count }, at) => [
+        oid,
+        { start: counters[at] as SequenceCounter, count: isApplied ? count : 0 },
+      ]),
+    )
+    done({ kind: 'drawn', isApplied, reserved })
+  })
 }
 
 class DrawingRun {
@@ -70,12 +102,11 @@ class DrawingRun {
   }
 
   #newSequences(): TentativeSequences {
-    const { host, call } = this.#query
+    const { call } = this.#query
     return new TentativeSequences(
       call.catalogue,
       call.actor.role,
-      (sequence) =>
-        this.#granted.get(sequence.oid)?.start ?? host.group.state.tables.sequences.counterOf(sequence),
+      (sequence) => this.#granted.get(sequence.oid)?.start ?? call.tables.sequences.counterOf(sequence),
     )
   }
 
@@ -106,19 +137,10 @@ class DrawingRun {
     const { draws } = this.#sequences
     if (call.session.isReadOnly && draws.some(({ count, replacement }) => count > 0 || replacement !== null))
       return this.#done(failed(new SqlFailure('READ_ONLY', ['nextval() or setval()'])))
-    const command = { spec: writePlanCommands.draw, database: 0, args: [encodeDraws(draws)] }
-    host.group.execute(command, call.options, (result) => {
-      if (result.reply.equals(PLAN_AGAIN)) return this.#done({ kind: 'again' })
-      const error = errorOfResult(result)
-      if (error !== null) return this.#done({ kind: 'error', error })
-      const { isApplied, counters } = decodeDrawReply(result.reply)
-      this.#granted = new Map(
-        draws.map(({ oid, count }, at) => [
-          oid,
-          { start: counters[at] as SequenceCounter, count: isApplied ? count : 0 },
-        ]),
-      )
-      if (isApplied && this.#sequences.isCoveredBy(this.#granted)) this.#finish(outcome)
+    drawValues(host, call, draws, (drawn) => {
+      if (drawn.kind !== 'drawn') return this.#done(drawn)
+      this.#granted = drawn.reserved
+      if (drawn.isApplied && this.#sequences.isCoveredBy(this.#granted)) this.#finish(outcome)
       else this.attempt()
     })
   }

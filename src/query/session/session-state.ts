@@ -13,6 +13,8 @@ import type { GatewaySession, ListedSetting } from '../../sql/expression/gateway
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import { actorOf } from '../actor.ts'
+import type { Holder } from '../transactions/holder.ts'
+import type { Isolation, Transaction } from '../transactions/transaction.ts'
 import { DEFAULT_PATH, isCustomSetting, readSetting, SETTINGS, type SettingSpec } from './setting-table.ts'
 import { quantityText, readNameList } from './setting-values.ts'
 
@@ -34,7 +36,7 @@ interface CommonSettings {
   readonly timeZone: string
   readonly statementTimeoutMs: number
   readonly isReadOnly: boolean
-  readonly needsOneSnapshot: boolean
+  readonly isolation: Isolation
   readonly consistency: Consistency | undefined
 }
 
@@ -53,6 +55,10 @@ const ENTRY_LENGTH = 64
 export class SessionState implements GatewaySession {
   readonly connection: SessionConnection
   readonly sequenceValues = new Map<number, Integer>()
+  /** The transaction that later statements belong to. */
+  transaction: Transaction | null = null
+  /** Null until the session first needs a lock. */
+  holder: Holder | null = null
   /** The log time for NOW() in a transaction that runs in several steps; otherwise null. */
   transactionMs: number | null = null
   /** The statements of one command are all planned before any runs, so none could see a change of the settings. */
@@ -96,7 +102,11 @@ export class SessionState implements GatewaySession {
 
   /** Whether all statements of the transaction must see one snapshot. */
   get needsOneSnapshot(): boolean {
-    return this.#common.needsOneSnapshot
+    return this.isolation !== 'read committed'
+  }
+
+  get isolation(): Isolation {
+    return this.#common.isolation
   }
 
   /** Whether an UPDATE or DELETE that exceeds the size limit of one write runs in batches. */
@@ -244,7 +254,7 @@ function commonSettings(values: SettingValues, defaults: SettingValues): CommonS
     timeZone: values.get('timezone') ?? 'UTC',
     statementTimeoutMs: Number(values.get('statement_timeout') ?? 0),
     isReadOnly: transactionMode(values, defaults, 'transaction_read_only') === 'on',
-    needsOneSnapshot: isolation === 'repeatable read' || isolation === 'serializable',
+    isolation: isolation === 'repeatable read' || isolation === 'serializable' ? isolation : 'read committed',
     consistency: values.get('read_consistency') as Consistency | undefined,
   }
 }

@@ -64,7 +64,7 @@ export class InsertSelectFinder implements InputFinder {
       }
       // In a table with owners, most changes are to other owners' rows, so the check is left to apply.
       const isOwners = table !== null && isOwned(table)
-      if (!isOwners && this.#changes() !== changes) return this.begin(done)
+      if (!isOwners && call.transaction === null && this.#changes() !== changes) return this.begin(done)
       done({ kind: 'found', inputs: { rows: rows.rows, keys: [], found: { seq, changes } } })
     })
   }

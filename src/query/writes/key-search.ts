@@ -16,9 +16,8 @@ import { keySuffix, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { TargetAccess } from '../../sql/write-plan/prepared-write.ts'
 import type { SearchSnapshot } from '../../sql/write-plan/write-plan.ts'
-import type { PinnedState } from '../../storage/lsm/types.ts'
 import { failed, type StatementCall } from '../host.ts'
-import { guardKeyspace } from '../reads/keyspace-guard.ts'
+import { guardKeyspace, type ReadableState } from '../reads/keyspace-guard.ts'
 import { metered, type QueryExecution } from '../reads/query-task.ts'
 import { RangeScan } from '../reads/range-scan.ts'
 import type { FinderDone, FinderOutcome, InputFinder, WriteDeps } from './statement-part.ts'
@@ -93,7 +92,8 @@ export class TargetKeySearch implements InputFinder {
   #follow(changes: number, done: FinderDone): void {
     const { table } = this.#access
     const { tables } = this.#deps.host.group.state
-    if (changes < limits.sqlChangesSince / 2) {
+    // P15: in a transaction, rows that have come to match since the search are not targets.
+    if (changes < limits.sqlChangesSince / 2 || this.#call.transaction !== null) {
       return done({ kind: 'found', inputs: { rows: [], keys: [...this.#keys].sort(), found: this.#found } })
     }
     if (++this.#rounds > ROUNDS) return done(failed(new SqlFailure('SEARCH_OVERTAKEN', [table.name])))
@@ -140,7 +140,7 @@ class ChangesSinceSearch implements QueryExecution {
 
   /** `seq` is the last one that the search saw. */
   constructor(
-    pinned: PinnedState,
+    pinned: ReadableState,
     table: TableDefinition,
     keyspace: TableKeyspace,
     seq: number,

@@ -19,6 +19,7 @@ import { decodeResultsReply } from '../../sql/write-plan/results-reply.ts'
 import type { WritePlan, WriteTemplate } from '../../sql/write-plan/write-plan.ts'
 import { actorOf } from '../actor.ts'
 import type { QueryHost, StatementCall, StepOutcome } from '../host.ts'
+import { sendWrite } from '../transactions/holder.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
 /** The dedupe table may also have dropped an error. Only a stored answer proves that the write succeeded. */
@@ -65,11 +66,13 @@ function reachesOwned(template: WriteTemplate, catalogue: Catalogue): boolean {
 }
 
 export function sendWritePlans(
-  { group }: QueryHost,
-  { actor, catalogue, options, record, control, environment, session }: StatementCall,
+  host: QueryHost,
+  call: StatementCall,
   { plans, wantsRows, results, nowMs, isKept }: WritePlanBatch,
   done: (outcome: WritePlansOutcome) => void,
 ): void {
+  const { group } = host
+  const { actor, catalogue, options, record, control, environment, session } = call
   // The privileges may have changed since the rows were found. From here on, the authorization stamp covers that.
   if (actorOf(options.principal)?.revision !== actor.revision) return done({ kind: 'plan' })
   const { failure } = control
@@ -102,30 +105,28 @@ export function sendWritePlans(
   // A transaction that is rolled back is safe to repeat.
   const once = isKept ? record : null
   control.isWriting = true
-  group.execute(
-    once === null ? command : onceCommand(once.idempotency, command),
-    options,
-    ({ error, reply }) => {
-      if (isErrorReply(reply) && reply.equals(NOT_KEPT))
-        return done({ kind: 'error', error: REPLY_LOST, statement: 0 })
-      if (error !== null) {
-        return done({ kind: 'error', error: clusterError(error), statement: 0 })
-      }
-      const returned = rowsFor !== 0 ? group.returnedRows.take(rowsFor) : null
-      const end = (outcome: WritePlansOutcome): void => {
-        // If the drawn values are lost, currval() must fail rather than return an older one.
-        if (outcome.kind === 'done' && isPostgres && returned === null) session.sequenceValues.clear()
-        for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
-        control.isWriting = outcome.kind === 'done' && wantsRows
-        done(outcome)
-      }
-      if (once === null) return end(outcomeOf(reply, returned))
-      once.isChecked = true
-      const inner = decodeOnceReply(reply)
-      if (inner.isReplay) done({ kind: 'replayed', outcome: once.replay(inner.reply) })
-      else end(outcomeOf(inner.reply, returned))
-    },
-  )
+  sendWrite(host, call, once === null ? command : onceCommand(once.idempotency, command), (result) => {
+    if ('kind' in result) return done({ kind: 'error', error: result, statement: 0 })
+    const { error, reply } = result
+    if (isErrorReply(reply) && reply.equals(NOT_KEPT))
+      return done({ kind: 'error', error: REPLY_LOST, statement: 0 })
+    if (error !== null) {
+      return done({ kind: 'error', error: clusterError(error), statement: 0 })
+    }
+    const returned = rowsFor !== 0 ? group.returnedRows.take(rowsFor) : null
+    const end = (outcome: WritePlansOutcome): void => {
+      // If the drawn values are lost, currval() must fail rather than return an older one.
+      if (outcome.kind === 'done' && isPostgres && returned === null) session.sequenceValues.clear()
+      for (const [oid, value] of returned?.drawn ?? []) noteDrawn(session.sequenceValues, oid, value)
+      control.isWriting = outcome.kind === 'done' && wantsRows
+      done(outcome)
+    }
+    if (once === null) return end(outcomeOf(reply, returned))
+    once.isChecked = true
+    const inner = decodeOnceReply(reply)
+    if (inner.isReplay) done({ kind: 'replayed', outcome: once.replay(inner.reply) })
+    else end(outcomeOf(inner.reply, returned))
+  })
 }
 
 function outcomeOf(reply: Buffer, returned: Returned | null): WritePlansOutcome {
@@ -141,6 +142,12 @@ function outcomeOf(reply: Buffer, returned: Returned | null): WritePlansOutcome 
   }
   if (outcome.kind !== 'done') return outcome
   return { kind: 'done', counts: outcome.statements.map(({ count }) => count), returned }
+}
+
+/** For the reply of a command that reports its errors as write plans do. */
+export function errorOfReply(reply: Buffer): StatementError {
+  const outcome = readOutcome(reply)
+  return outcome?.kind === 'failed' ? { kind: 'sql', failure: outcome.failure } : refusalOf(reply)
 }
 
 /** An error of the cluster and not of the statement, such as a full disk. */

@@ -104,7 +104,8 @@ function inputsOf(
   const { access, computed } = plan
   const { context } = given
   if (computed !== null) return new InsertSelectFinder(deps, call, computed, context)
-  if (access !== null && access.keys === null)
+  // P17: with one snapshot, a row that is named by its key may still be invisible.
+  if (access !== null && (access.keys === null || call.transaction?.snapshot != null))
     return new TargetKeySearch(deps, call, access, { values, context })
   const rows = mapRows(plan.rows, (row) => ({ form: row.form, values: evaluateAll(row.values, given) }))
   return { rows, keys: access === null ? [] : keysOf(access, { values, context }), found: null }

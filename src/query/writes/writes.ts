@@ -18,6 +18,8 @@ import type { PlanCache } from '../plan-cache.ts'
 import type { SqlReads } from '../reads/reads.ts'
 import type { SelectPlans } from '../reads/select.ts'
 import { memoEntryOf } from '../stored-answer.ts'
+import { inTransaction } from '../transactions/in-transaction.ts'
+import { runPartLocally } from '../transactions/local-write.ts'
 import { retryInBatches } from './batched-write.ts'
 import { explainWriteRunner } from './explain.ts'
 import { GatewayContext } from './gateway-context.ts'
@@ -62,6 +64,14 @@ export class SqlWrites {
   readonly run: RunStatement = (call, done) => {
     const context = new GatewayContext(this.#deps.host, call)
     const planned = this.#plans.get(call, context.meter)
+    if (call.transaction !== null) {
+      return inTransaction(
+        this.#deps,
+        call,
+        (own, end) => runPartLocally(this.#deps, own, writePart(this.#deps, planned, own, context), end),
+        done,
+      )
+    }
     const part = writePart(this.#deps, planned, call, context)
     this.#execute([part], { call, context, isKept: true, messages: null }, (outcome) => {
       if (outcome.kind === 'error') {

@@ -27,6 +27,7 @@ import { typeErrors } from './type-errors.ts'
 import { valueErrors } from './value-errors.ts'
 import { wireErrors } from './wire-errors.ts'
 import { writeErrors } from './write-errors.ts'
+import { writeSetErrors } from './write-set-errors.ts'
 
 const forms = {
   ...syntaxErrors,
@@ -36,6 +37,7 @@ const forms = {
   ...expressionErrors,
   ...schemaErrors,
   ...writeErrors,
+  ...writeSetErrors,
   ...queryErrors,
   ...relationErrors,
   ...lockingErrors,

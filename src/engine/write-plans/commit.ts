@@ -1,0 +1,85 @@
+/**
+ * The `commit` command (P11): stores the write set of a transaction. Its locks guarantee that the rows are unchanged,
+ * but replicas verify that and all constraints anyway. It replies with the constant OK (P20).
+ */
+
+import { AssertionError } from '../../lib/assert.ts'
+import { errorCodeReply, OK_REPLY } from '../../protocol/reply.ts'
+import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
+import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
+import { decodeHeader } from '../../sql/write-plan/codec.ts'
+import {
+  type CommittedTable,
+  readCommittedTable,
+  readTableReads,
+  SECTIONS,
+  sectionReader,
+} from '../../sql/write-plan/commit-request.ts'
+import { failedReply } from '../../sql/write-plan/outcome.ts'
+import type { CommandContext } from '../context.ts'
+import { CommandAborted } from '../state/abort.ts'
+import { ApplyStatementContext } from './apply-statement-context.ts'
+import { COST, OBJECT_BYTES, WriteBudget } from './budget.ts'
+import { checkRow } from './constraints.ts'
+import { checkReads } from './read-validation.ts'
+import type { RowChange } from './table-rows.ts'
+import { WritePlanTables } from './targets.ts'
+
+const DISK_FULL = errorCodeReply('DISK_FULL')
+
+export function commitTransaction(context: CommandContext, [header, ...sections]: readonly Buffer[]): Buffer {
+  const head = decodeHeader(header as Buffer)
+  const budget = new WriteBudget()
+  const tables = new WritePlanTables(context, head, budget)
+  const statement = new ApplyStatementContext(context, head, budget)
+  try {
+    for (const section of sections) {
+      context.meter.charge(COST.statement + COST.inputByte * section.length)
+      const reader = sectionReader(section)
+      switch (section[0]) {
+        case SECTIONS.reads:
+          checkReads(context, head.owner, readTableReads(reader))
+          break
+        case SECTIONS.rows:
+          storeRows(context, tables, readCommittedTable(reader), statement)
+          break
+        default:
+          throw new AssertionError(`Unknown section ${section[0]} in a commit`)
+      }
+    }
+  } catch (thrown) {
+    const error = asSqlFailure(thrown)
+    throw error instanceof SqlFailure ? new CommandAborted(failedReply(error, 0)) : error
+  }
+  return OK_REPLY
+}
+
+/** Any version of the table is accepted, because its lock lets only a backfill change it (P21). */
+function storeRows(
+  context: CommandContext,
+  tables: WritePlanTables,
+  { table: id, rows }: CommittedTable,
+  statement: StatementContext,
+): void {
+  const { meter } = context
+  const table = context.tables.catalogue.tableById(id)
+  if (table === null) throw new SqlFailure('COMMIT_OUTDATED', [`${id}`])
+  if (context.growthRefused && rows.some(({ bytes }) => bytes !== null)) throw new CommandAborted(DISK_FULL)
+  meter.charge(COST.foundRow * rows.length)
+  meter.hold(3 * OBJECT_BYTES * rows.length)
+  const stored = tables.open(id, table.version)
+  stored.needSome(rows.filter(({ replacedSeq }) => replacedSeq > 0).map(({ key }) => key))
+  const changes: RowChange[] = []
+  for (const { key, replacedSeq, bytes } of rows) {
+    const old = replacedSeq === 0 ? null : stored.get(key)
+    const hasExpired = old === null && table.kind === 'stream'
+    if (!hasExpired && replacedSeq !== (old === null ? 0 : seqOf(old)))
+      throw new SqlFailure('COMMIT_OUTDATED', [table.name])
+    const after = bytes && new StoredRow(meter).set(table, stored.keyspace.row(key), bytes)
+    if (after !== null) checkRow(after, stored, statement)
+    if (old !== null || after !== null) changes.push({ before: old && { key, bytes: old }, after })
+  }
+  if (stored.change(changes).length > 0) context.touch()
+}

@@ -1,0 +1,152 @@
+/**
+ * PrivateContext (P11): the WriteContext of a statement in a transaction. It runs inside a read command at the gateway
+ * node, on the write set and, below it, the newest applied state. A row that is not in memory restarts that read (R2).
+ */
+
+import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
+import type { Command } from '../../protocol/commands.ts'
+import { OK_REPLY } from '../../protocol/reply.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { seqOf } from '../../sql/rows/row-codec.ts'
+import { kindAt, kinds } from '../../sql/rows/storage-keys.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import { type CommandRow, internalCommand } from '../commands/command.ts'
+import type { CommandContext } from '../context.ts'
+import type { LockCheck } from '../locks/lock-request.ts'
+import { Rows } from '../state/rows.ts'
+import type { EngineStore, Row } from '../state/store.ts'
+import type { WriteContext } from './write-context.ts'
+import type { WriteSet, WrittenRecord, WrittenRecords } from './write-set.ts'
+
+/** Until the commit, `_seq` and hidden keys count up from here, above all that the cluster will ever assign. */
+export const PROVISIONAL_SEQ = 2 ** 53 - 2 ** 32
+
+const LOCAL_READ = internalCommand(69, 'internal|localread', {
+  syntax: '',
+  does: 'read',
+  level: TRANSACTIONS_LEVEL,
+  summary: 'Runs a statement of a transaction on this node.',
+  execute: () => OK_REPLY,
+})
+
+/** A read command that calls `run`, and calls it again after each miss. `run` must pass a miss on. */
+export function localRead(run: (context: CommandContext) => void): Command {
+  const spec: CommandRow = {
+    ...LOCAL_READ,
+    execute: (context) => {
+      run(context)
+      return OK_REPLY
+    },
+  }
+  return { spec, database: 0, args: [] }
+}
+
+export interface PrivateState extends Pick<WriteContext, 'observe' | 'locks'> {
+  readonly writeSet: WriteSet
+  readonly catalogue: Catalogue
+  /** Returns the next provisional number. */
+  readonly takeNumber: () => number
+}
+
+export class PrivateContext implements WriteContext {
+  readonly rows: Rows
+  readonly meter: WriteContext['meter']
+  readonly work: WriteContext['work']
+  readonly tables: WriteContext['tables']
+  readonly locks: LockCheck
+  readonly observe: WriteContext['observe']
+  readonly stampMs: number
+  readonly isMetered = true
+  readonly replicated = null
+  readonly #store: LayeredStore
+
+  constructor(base: CommandContext, { writeSet, catalogue, locks, observe, takeNumber }: PrivateState) {
+    this.#store = new LayeredStore(base.rows, writeSet)
+    this.rows = new Rows(this.#store, base.work, base.meter)
+    this.rows.begin(true)
+    this.meter = base.meter
+    this.work = base.work
+    this.locks = locks
+    this.observe = observe
+    this.stampMs = base.stampMs
+    this.tables = {
+      catalogue,
+      rowsOf: (id) => base.tables.rowsOf(id) + writeSet.addedRows(id),
+      changesOf: (id) => base.tables.changesOf(id),
+      count: () => {},
+      expiredSeq: (table, ms) => base.tables.expiredSeq(table, ms),
+      takeSeq: takeNumber,
+      takeIds: takeNumber,
+    }
+  }
+
+  /** The keys that were read from the applied state; null if a range was. */
+  get storedReads(): Iterable<ByteString> | null {
+    return this.#store.hasReadRange ? null : this.#store.stored.keys()
+  }
+
+  /** Ends the run, and returns its changes. */
+  finish(): WrittenRecords {
+    this.rows.commit()
+    return this.#store.written
+  }
+}
+
+class LayeredStore implements EngineStore {
+  readonly stored = new Map<ByteString, Buffer | null>()
+  readonly written: [ByteString, WrittenRecord][] = []
+  hasReadRange = false
+  readonly #base: Rows
+  readonly #writeSet: WriteSet
+
+  constructor(base: Rows, writeSet: WriteSet) {
+    this.#base = base
+    this.#writeSet = writeSet
+  }
+
+  get(key: ByteString): Buffer | null {
+    const written = this.#writeSet.get(key)
+    if (written !== undefined) return written.bytes
+    const known = this.stored.get(key)
+    if (known !== undefined) return known
+    const value = this.#base.get(key)
+    this.stored.set(key, value)
+    return value
+  }
+
+  range(from: ByteString, to: ByteString, limit: number, valueBytes: number): readonly Row[] {
+    this.hasReadRange = true
+    const found: Row[] = []
+    const written = this.#writeSet.range(from, to)
+    let next = written.next().value
+    const addWritten = (until: ByteString): void => {
+      for (; next !== undefined && next.key < until && found.length < limit; next = written.next().value)
+        if (next.value.bytes !== null) found.push({ key: next.key, value: next.value.bytes })
+    }
+    for (let cursor = from, size = limit; found.length < limit; size *= 2) {
+      const rows = this.#base.range(cursor, to, size, valueBytes)
+      for (const row of rows) {
+        addWritten(row.key)
+        if (next?.key !== row.key) found.push(row)
+        cursor = `${row.key}\0`
+      }
+      if (rows.length === size) continue
+      addWritten(to)
+      break
+    }
+    return found.slice(0, limit)
+  }
+
+  /** A row is read with get() before it is changed, unless its key is new. */
+  put(key: ByteString, value: Buffer | null): void {
+    const replaced = kindAt(key) === kinds.row ? this.stored.get(key) : null
+    this.written.push([
+      key,
+      { bytes: value && copyToKeep(value, 0, value.length), replacedSeq: replaced ? seqOf(replaced) : 0 },
+    ])
+  }
+
+  dropRange(): never {
+    throw new Error('A local run cannot drop a range')
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * Write set (P11): the rows and index entries that a transaction has changed, by storage key. It is immutable, so a
+ * savepoint or a cursor keeps a version by keeping a reference.
+ */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import { type MapEntry, PersistentMap } from '../../lib/persistent-map.ts'
+import { kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
+
+export interface WrittenRecord {
+  /** Null if it is deleted. */
+  readonly bytes: Buffer | null
+  /** The `_seq` of the committed row that it replaces; 0 if there is none, and for index entries. */
+  readonly replacedSeq: number
+}
+
+export type WrittenRecords = readonly (readonly [ByteString, WrittenRecord])[]
+
+interface TableWrites {
+  readonly records: PersistentMap<WrittenRecord>
+  /** The change of the table's row count. */
+  readonly addedRows: number
+  /** What the commit will count toward the limits of Q8. */
+  readonly changedRows: number
+  readonly changedBytes: number
+  readonly heldBytes: number
+}
+
+const NO_WRITES: TableWrites = {
+  records: new PersistentMap(),
+  addedRows: 0,
+  changedRows: 0,
+  changedBytes: 0,
+  heldBytes: 0,
+}
+/** The memory of a tree node, its record and the objects of its key and buffer. */
+const RECORD_BYTES = 250
+
+export class WriteSet {
+  static readonly EMPTY = new WriteSet(new Map(), 0)
+
+  /** The memory of all records that were ever replaced. Earlier versions of the write set may still hold them. */
+  readonly supersededBytes: number
+  readonly #tables: ReadonlyMap<number, TableWrites>
+
+  private constructor(tables: ReadonlyMap<number, TableWrites>, supersededBytes: number) {
+    this.#tables = tables
+    this.supersededBytes = supersededBytes
+  }
+
+  get tableIds(): Iterable<number> {
+    return this.#tables.keys()
+  }
+
+  has(table: number): boolean {
+    return this.#tables.has(table)
+  }
+
+  addedRows(table: number): number {
+    return this.#tables.get(table)?.addedRows ?? 0
+  }
+
+  total(measure: 'changedRows' | 'changedBytes' | 'heldBytes'): number {
+    let sum = 0
+    for (const writes of this.#tables.values()) sum += writes[measure]
+    return sum
+  }
+
+  get(key: ByteString): WrittenRecord | undefined {
+    return this.#tables.get(tableAt(key))?.records.get(key)
+  }
+
+  /** The range must lie within one table. */
+  range(
+    from: ByteString,
+    to: ByteString | null,
+    isReverse = false,
+  ): Generator<MapEntry<WrittenRecord>, undefined> {
+    return (this.#tables.get(tableAt(from)) ?? NO_WRITES).records.range(from, to, isReverse)
+  }
+
+  /** A key that is already in the write set keeps its `replacedSeq`. */
+  with(records: WrittenRecords): WriteSet {
+    const tables = new Map(this.#tables)
+    let { supersededBytes } = this
+    for (const [key, given] of records) {
+      let writes = tables.get(tableAt(key)) ?? NO_WRITES
+      const old = writes.records.get(key)
+      const record = old === undefined ? given : { bytes: given.bytes, replacedSeq: old.replacedSeq }
+      if (old !== undefined) {
+        supersededBytes += heldBytesOf(key, old)
+        writes = counted(writes, writes.records, key, old, -1)
+      }
+      tables.set(tableAt(key), counted(writes, writes.records.with(key, record), key, record, 1))
+    }
+    return new WriteSet(tables, supersededBytes)
+  }
+
+  /** For a table that the transaction drops, truncates or rewrites. */
+  without(table: number): WriteSet {
+    const tables = new Map(this.#tables)
+    const dropped = tables.get(table)?.heldBytes ?? 0
+    tables.delete(table)
+    return new WriteSet(tables, this.supersededBytes + dropped)
+  }
+}
+
+/** Adds a record to the totals, or with a `sign` of -1 subtracts it. */
+function counted(
+  writes: TableWrites,
+  records: TableWrites['records'],
+  key: ByteString,
+  record: WrittenRecord,
+  sign: 1 | -1,
+): TableWrites {
+  const isRow = kindAt(key) === kinds.row
+  const [exists, existed] = [isRow && record.bytes !== null, record.replacedSeq > 0]
+  return {
+    records,
+    addedRows: writes.addedRows + sign * (Number(exists) - Number(existed)),
+    changedRows: writes.changedRows + sign * Number(exists || existed),
+    changedBytes: writes.changedBytes + sign * (key.length + (isRow ? (record.bytes?.length ?? 0) : 0)),
+    heldBytes: writes.heldBytes + sign * heldBytesOf(key, record),
+  }
+}
+
+function heldBytesOf(key: ByteString, { bytes }: WrittenRecord): number {
+  return RECORD_BYTES + key.length + (bytes?.length ?? 0)
+}

@@ -1,0 +1,82 @@
+/** Persistent ordered map: an AVL tree whose changes return a new map, which shares all untouched nodes. */
+
+export interface MapEntry<V> {
+  readonly key: string
+  readonly value: V
+}
+
+interface TreeNode<V> extends MapEntry<V> {
+  readonly left: Tree<V>
+  readonly right: Tree<V>
+  readonly height: number
+}
+
+type Tree<V> = TreeNode<V> | null
+
+export class PersistentMap<V> {
+  readonly #root: Tree<V>
+
+  constructor(root: Tree<V> = null) {
+    this.#root = root
+  }
+
+  get(key: string): V | undefined {
+    let node = this.#root
+    while (node !== null && node.key !== key) node = key < node.key ? node.left : node.right
+    return node?.value
+  }
+
+  with(key: string, value: V): PersistentMap<V> {
+    return new PersistentMap(inserted(this.#root, key, value))
+  }
+
+  /** The entries with from <= key < to. A null `to` means no bound. */
+  *range(from = '', to: string | null = null, isReverse = false): Generator<MapEntry<V>, undefined> {
+    const path: TreeNode<V>[] = []
+    let node = this.#root
+    while (node !== null || path.length > 0) {
+      if (node === null) {
+        const next = path.pop() as TreeNode<V>
+        yield next
+        node = isReverse ? next.left : next.right
+      } else if (node.key < from) node = node.right
+      else if (to !== null && node.key >= to) node = node.left
+      else {
+        path.push(node)
+        node = isReverse ? node.right : node.left
+      }
+    }
+  }
+}
+
+function inserted<V>(node: Tree<V>, key: string, value: V): TreeNode<V> {
+  if (node === null) return joined(null, { key, value }, null)
+  if (key === node.key) return joined(node.left, { key, value }, node.right)
+  return key < node.key
+    ? balanced(inserted(node.left, key, value), node, node.right)
+    : balanced(node.left, node, inserted(node.right, key, value))
+}
+
+function balanced<V>(left: Tree<V>, entry: MapEntry<V>, right: Tree<V>): TreeNode<V> {
+  if (left !== null && left.height > heightOf(right) + 1) {
+    const inner = left.right
+    if (inner === null || inner.height <= heightOf(left.left))
+      return joined(left.left, left, joined(inner, entry, right))
+    return joined(joined(left.left, left, inner.left), inner, joined(inner.right, entry, right))
+  }
+  if (right !== null && right.height > heightOf(left) + 1) {
+    const inner = right.left
+    if (inner === null || inner.height <= heightOf(right.right))
+      return joined(joined(left, entry, inner), right, right.right)
+    return joined(joined(left, entry, inner.left), inner, joined(inner.right, right, right.right))
+  }
+  return joined(left, entry, right)
+}
+
+function joined<V>(left: Tree<V>, { key, value }: MapEntry<V>, right: Tree<V>): TreeNode<V> {
+  return { key, value, left, right, height: 1 + Math.max(heightOf(left), heightOf(right)) }
+}
+
+function heightOf<V>(node: Tree<V>): number {
+  return node?.height ?? 0
+}

@@ -1,0 +1,47 @@
+/** Runs a statement that needs a write set: in the open transaction, or else in one of its own. */
+
+import { errorOf } from '../effect.ts'
+import type { StatementCall, StatementOutcome } from '../host.ts'
+import type { WriteDeps } from '../writes/statement-part.ts'
+import { Transaction } from './transaction.ts'
+
+export type TransactionCall = StatementCall & { readonly transaction: Transaction }
+
+type Done = (outcome: StatementOutcome) => void
+
+/** If `run` does not succeed, the write set is as before. Its locks remain until the caller rolls back. */
+export function inTransaction(
+  { host, reads }: Pick<WriteDeps, 'host' | 'reads'>,
+  call: StatementCall,
+  run: (call: TransactionCall, done: Done) => void,
+  done: Done,
+): void {
+  // A write must not miss rows, whatever the session has chosen for its reads.
+  const options = { ...call.options, consistency: 'linearizable' } as const
+  const open = call.transaction
+  if (open !== null) {
+    const { state } = open
+    return run({ ...call, options, transaction: open }, (outcome) => {
+      if (outcome.kind !== 'result') open.restore(state)
+      done(outcome)
+    })
+  }
+  const transaction = new Transaction(host, reads, call.session)
+  const own = { ...call, options, transaction, tables: transaction.tables }
+  let isOver = false
+  const end: Done = (outcome) => {
+    isOver = true
+    if (outcome.kind !== 'result') return transaction.rollBack(() => done(outcome))
+    transaction.commit(own, (error) => done(error === null ? outcome : { kind: 'error', error }))
+  }
+  transaction.start(call.session.isolation, options, (error) => {
+    if (error !== null) return end({ kind: 'error', error })
+    if (own.tables.catalogue !== call.catalogue) return end({ kind: 'again' })
+    try {
+      run(own, end)
+    } catch (thrown) {
+      if (isOver) throw thrown
+      end({ kind: 'error', error: errorOf(host, thrown) })
+    }
+  })
+}

@@ -1,0 +1,221 @@
+/**
+ * LocalRun (P11, P15): runs one piece of a transaction's work at the gateway node, through the code that applies write
+ * plans. An attempt only reveals which sequence values and locks the work needs. It is repeated until it has all of
+ * them, and only that last attempt counts, whether it succeeds or fails.
+ */
+
+import type { StatementError } from '../../api/sql.ts'
+import type { CommandContext } from '../../engine/context.ts'
+import {
+  LOCK_KINDS,
+  type LockCheck,
+  type LockRequest,
+  modeCovers,
+  objectLock,
+  rowLock,
+} from '../../engine/locks/lock-request.ts'
+import { CommandAborted } from '../../engine/state/abort.ts'
+import { localRead, PrivateContext, type PrivateState } from '../../engine/write-plans/private-context.ts'
+import type { WriteContext } from '../../engine/write-plans/write-context.ts'
+import type { WrittenRecords } from '../../engine/write-plans/write-set.ts'
+import { must } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
+import { STEP_COST } from '../../sql/functions/costs.ts'
+import { tableAt } from '../../sql/rows/storage-keys.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
+import { errorOf } from '../effect.ts'
+import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
+import type { SqlReads } from '../reads/reads.ts'
+import { errorOfResult } from '../schema/runner.ts'
+import { drawValues } from '../sequences/drawing-query.ts'
+import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
+import { GatewayContext } from '../writes/gateway-context.ts'
+import { type Holder, holderOf } from './holder.ts'
+
+/** May run many times, and must have no effect outside `context`. It throws SqlFailure, and passes all else on. */
+export type LocalWork<T> = (context: WriteContext, statement: StatementContext) => T
+
+/** 'again' means that a table's definition has changed since the statement was planned. */
+export type LocalOutcome<T> =
+  | { readonly kind: 'done'; readonly value: T }
+  | { readonly kind: 'again' }
+  | FailedOutcome
+
+export interface LocalRunOptions<T> {
+  readonly host: QueryHost
+  readonly reads: SqlReads
+  readonly call: StatementCall
+  readonly work: LocalWork<T>
+  /** The state of the transaction at the time of an attempt. */
+  readonly state: () => Omit<PrivateState, 'locks'>
+  /** Adds the changes to the write set. Throws SqlFailure. */
+  readonly keep: (records: WrittenRecords) => void
+  /** The statement has already passed a read barrier. */
+  readonly isFresh: boolean
+}
+
+interface LocalAttempt<T> {
+  readonly outcome: LocalOutcome<T>
+  readonly context: PrivateContext
+  readonly locks: NeededLocks
+  readonly sequences: TentativeSequences
+}
+
+export class LocalRun<T> {
+  readonly #options: LocalRunOptions<T>
+  readonly #done: (outcome: LocalOutcome<T>) => void
+  readonly #holder: Holder
+  readonly #nowMicros: number
+  #isFresh: boolean
+  #reserved: ReadonlyMap<number, Reservation> = new Map()
+  /** Each attempt gets the same generated values, because keys that it has locked may consist of them. */
+  readonly #ids: number[] = []
+  readonly #uniqueBytes: Buffer[] = []
+
+  constructor(options: LocalRunOptions<T>, done: (outcome: LocalOutcome<T>) => void) {
+    const { host, call } = options
+    this.#options = options
+    this.#done = done
+    this.#holder = holderOf(host, call.session)
+    this.#nowMicros = new GatewayContext(host, call).nowMicros
+    this.#isFresh = options.isFresh
+  }
+
+  begin(): void {
+    const { reads, call } = this.#options
+    reads.ids.prepare(call.options, (error) => this.#next(error, false))
+  }
+
+  #next(error: StatementError | null, needsBarrier: boolean): void {
+    const { host, call } = this.#options
+    if (error !== null) return this.#done({ kind: 'error', error })
+    if (call.control.failure !== null) return this.#done(failed(call.control.failure))
+    let attempt: LocalAttempt<T> | null = null
+    const command = localRead((base) => {
+      attempt = this.#attempt(base)
+    })
+    const consistency = needsBarrier ? 'linearizable' : 'stale'
+    host.group.execute(command, { ...call.options, consistency }, (result) => {
+      const refusal = errorOfResult(result)
+      if (refusal !== null) return this.#done({ kind: 'error', error: refusal })
+      this.#isFresh ||= needsBarrier
+      this.#continueAfter(must<LocalAttempt<T>>(attempt, 'attempt of a local run'))
+    })
+  }
+
+  #attempt(base: CommandContext): LocalAttempt<T> {
+    const { host, call, work } = this.#options
+    const state = this.#options.state()
+    const locks = new NeededLocks(this.#holder, state.catalogue)
+    const context = new PrivateContext(base, { ...state, locks })
+    // The statement has been authorized, and a column's default needs no privilege on its sequence.
+    const sequences = new TentativeSequences(
+      state.catalogue,
+      'system',
+      (sequence) => this.#reserved.get(sequence.oid)?.start ?? call.tables.sequences.counterOf(sequence),
+    )
+    let outcome: LocalOutcome<T>
+    try {
+      outcome = { kind: 'done', value: work(context, this.#statementContext(context, sequences)) }
+    } catch (thrown) {
+      if (base.rows.miss !== null) throw thrown
+      outcome =
+        thrown instanceof CommandAborted
+          ? { kind: 'again' }
+          : { kind: 'error', error: errorOf(host, asSqlFailure(thrown)) }
+    }
+    return { outcome, context, locks, sequences }
+  }
+
+  #statementContext({ meter }: WriteContext, sequences: TentativeSequences): StatementContext {
+    const { reads, call } = this.#options
+    return {
+      nowMicros: this.#nowMicros,
+      user: call.actor.user,
+      version: '',
+      isReplicated: true,
+      meter,
+      sequences,
+      snowflakeId: replaying(this.#ids, () => reads.ids.take()),
+      uniqueBytes: replaying(this.#uniqueBytes, () => reads.ids.uniqueBytes()),
+      spend: (steps) => meter.charge(STEP_COST * steps),
+    }
+  }
+
+  #continueAfter({ outcome, context, locks, sequences }: LocalAttempt<T>): void {
+    const { host, call, keep } = this.#options
+    if (outcome.kind === 'again') return this.#done(outcome)
+    if (!sequences.isCoveredBy(this.#reserved)) {
+      return drawValues(host, call, sequences.draws, (drawn) => {
+        if (drawn.kind !== 'drawn') return this.#done(drawn)
+        this.#reserved = drawn.reserved
+        this.#next(null, false)
+      })
+    }
+    if (locks.missing.size > 0) {
+      this.#isFresh = true
+      return this.#holder.lock(call, [...locks.missing.values()], 'wait', (error) => this.#next(error, false))
+    }
+    if (!this.#isFresh && !locks.protect(context.storedReads)) return this.#next(null, true)
+    for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
+    try {
+      if (outcome.kind === 'done') keep(context.finish())
+    } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
+      return this.#done(failed(error))
+    }
+    this.#done(outcome)
+  }
+}
+
+/** Returns the values of `tape` from its start, and then new ones, which it adds. */
+function replaying<T>(tape: T[], make: () => T): () => T {
+  let at = 0
+  return () => {
+    if (at === tape.length) tape.push(make())
+    return tape[at++] as T
+  }
+}
+
+class NeededLocks implements LockCheck {
+  readonly isChecking = true
+  /** By name, in the order in which they were first needed. */
+  readonly missing = new Map<ByteString, LockRequest>()
+  readonly #required = new Set<ByteString>()
+  readonly #holder: Holder
+  readonly #catalogue: Catalogue
+
+  constructor(holder: Holder, catalogue: Catalogue) {
+    this.#holder = holder
+    this.#catalogue = catalogue
+  }
+
+  require(request: LockRequest): void {
+    const { name, mode } = request
+    this.#required.add(name)
+    const known = this.missing.get(name)
+    if (known !== undefined && modeCovers(known.mode, mode)) return
+    if (name.startsWith(LOCK_KINDS.row) && this.#ownsTableOf(name.slice(1))) return
+    if (!this.#holder.holds(request)) this.missing.set(name, request)
+  }
+
+  /** Whether locks keep all these keys from changing, so that a lagging node has read their newest versions. */
+  protect(keys: Iterable<ByteString> | null): boolean {
+    if (keys === null) return false
+    for (const key of keys) {
+      const lock = rowLock(key, 'share')
+      if (!this.#required.has(lock.name) && !this.#holder.holds(lock) && !this.#ownsTableOf(key)) return false
+    }
+    return true
+  }
+
+  /** No other session can lock or change the rows of a table that this one has locked exclusively. */
+  #ownsTableOf(storageKey: ByteString): boolean {
+    const oid = this.#catalogue.tableById(tableAt(storageKey))?.oid
+    return oid !== undefined && this.#holder.holds(objectLock(oid, 'exclusive'))
+  }
+}

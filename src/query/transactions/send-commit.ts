@@ -1,0 +1,72 @@
+/** Builds the `commit` command of a transaction, sends it and decodes the reply (P11, P20). */
+
+import { clusterError, type StatementError } from '../../api/sql.ts'
+import type { TablesView } from '../../engine/tables/tables.ts'
+import { writePlanCommands } from '../../engine/write-plans/commands.ts'
+import { OK_REPLY } from '../../protocol/reply.ts'
+import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { encodeHeader } from '../../sql/write-plan/codec.ts'
+import {
+  type CommittedRow,
+  type CommittedTable,
+  encodeCommittedTable,
+  encodeTableReads,
+  type TableReads,
+} from '../../sql/write-plan/commit-request.ts'
+import type { QueryHost } from '../host.ts'
+import { errorOfReply } from '../writes/send.ts'
+import { type HolderCaller, sendWrite } from './holder.ts'
+import type { TransactionState } from './transaction.ts'
+
+export interface CommitContent {
+  readonly state: TransactionState
+  readonly reads: readonly TableReads[]
+  readonly tables: TablesView
+}
+
+/** 'empty' means that there was nothing to send. */
+export function sendCommit(
+  host: QueryHost,
+  caller: HolderCaller,
+  content: CommitContent,
+  done: (outcome: 'committed' | 'empty' | StatementError) => void,
+): void {
+  const { actor, control, environment } = caller
+  const changes = committedTables(content, actor.owner).map(encodeCommittedTable)
+  // A transaction that only reads is serializable at its snapshot.
+  if (changes.length === 0) return done('empty')
+  if (control.failure !== null) return done({ kind: 'sql', failure: control.failure })
+  const isPostgres = environment.dialect === 'postgres'
+  const header = encodeHeader({
+    rowsFor: 0,
+    nowMs: 0,
+    isKept: true,
+    isPostgres,
+    user: actor.user,
+    owner: actor.owner,
+  })
+  const args = [header, ...content.reads.map(encodeTableReads), ...changes]
+  control.isWriting = true
+  sendWrite(host, caller, { spec: writePlanCommands.commit, database: 0, args }, (result) => {
+    if ('kind' in result) done(result)
+    else if (result.error !== null) done(clusterError(result.error))
+    else done(result.reply.equals(OK_REPLY) ? 'committed' : errorOfReply(result.reply))
+  })
+}
+
+/** The net changes: a row that was inserted and deleted again is left out. */
+export function committedTables(
+  { state: { writeSet }, tables }: Pick<CommitContent, 'state' | 'tables'>,
+  owner: string,
+): CommittedTable[] {
+  return [...writeSet.tableIds].flatMap((id): CommittedTable | [] => {
+    const table = tables.catalogue.tableById(id)
+    // If the table is gone, its lock was lost, and apply must refuse the commit.
+    if (table === null) return { table: id, rows: [] }
+    const { from, to } = TableKeyspace.visibleTo(owner, table).range(kinds.row)
+    const rows: CommittedRow[] = []
+    for (const { key, value } of writeSet.range(from, to))
+      if (value.bytes !== null || value.replacedSeq > 0) rows.push({ key: keySuffix(key), ...value })
+    return rows.length === 0 ? [] : { table: id, rows }
+  })
+}

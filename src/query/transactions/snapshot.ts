@@ -1,0 +1,91 @@
+/**
+ * TransactionSnapshot (P17): the state that all statements of a repeatable read or serializable transaction see.
+ * Between statements it counts as a paused query, so it is released when another query needs the room.
+ */
+
+import type { TablesView } from '../../engine/tables/tables.ts'
+import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import type { Clock, Timer } from '../../lib/clock.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { seqOf } from '../../sql/rows/row-codec.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { PinnedState } from '../../storage/lsm/types.ts'
+import type { PausedQueries, PausedQuery } from '../reads/paused-queries.ts'
+import type { ReadLog } from './read-log.ts'
+
+export class TransactionSnapshot implements PausedQuery {
+  readonly hasSnapshot = true
+  readonly heldBytes = 0
+  readonly catalogue: Catalogue
+  readonly lastSeq: number
+  readonly rowCounts: ReadonlyMap<number, number>
+  /** Null under repeatable read. */
+  readonly reads: ReadLog | null
+  /** Null once it is released. */
+  #state: PinnedState | null
+  readonly #paused: PausedQueries
+  readonly #clock: Clock
+  #readers = 0
+  #idleSinceMs = 0
+  #timer: Timer | null = null
+
+  /** `tables` must be at the same entry as `state`. */
+  constructor(
+    state: PinnedState,
+    tables: TablesView,
+    reads: ReadLog | null,
+    paused: PausedQueries,
+    clock: Clock,
+  ) {
+    this.catalogue = tables.catalogue
+    this.lastSeq = tables.lastSeq
+    this.rowCounts = new Map(tables.catalogue.tables.map(({ id }) => [id, tables.rowsOf(id)]))
+    this.reads = reads
+    this.#state = state
+    this.#paused = paused
+    this.#clock = clock
+    this.#pause()
+  }
+
+  /** Lends the state to one query, which must call close(). Null if it has been released. */
+  open(): PinnedState | null {
+    if (this.#state === null) return null
+    if (this.#readers++ === 0) this.#resume()
+    return this.#state
+  }
+
+  close(): void {
+    if (--this.#readers === 0 && this.#state !== null) this.#pause()
+  }
+
+  /** Throws SqlFailure unless `row`, the newest version, is the transaction's own or is in the snapshot. */
+  readonly observe = (storageKey: ByteString, row: Buffer | null): void => {
+    if (row === null) throw new SqlFailure('CONCURRENT_UPDATE', ['delete'])
+    const seq = seqOf(row)
+    if (seq > this.lastSeq && seq < PROVISIONAL_SEQ) throw new SqlFailure('CONCURRENT_UPDATE', ['update'])
+    this.reads?.addKey(storageKey)
+  }
+
+  pausedMs(nowMs: number): number {
+    return nowMs - this.#idleSinceMs
+  }
+
+  evict(): void {
+    this.#resume()
+    this.#state?.release()
+    this.#state = null
+  }
+
+  #pause(): void {
+    this.#idleSinceMs = this.#clock.monotonicMs()
+    this.#timer = this.#clock.setTimer(limits.sqlPausedMs, () => this.evict())
+    this.#paused.add(this)
+  }
+
+  #resume(): void {
+    this.#timer?.cancel()
+    this.#paused.delete(this)
+  }
+}

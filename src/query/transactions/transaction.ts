@@ -1,0 +1,248 @@
+/**
+ * Transaction (P11): the changes that a session has made but not committed. They stay at the gateway node, protected by
+ * replicated locks, and reach the log as one `commit` command.
+ */
+
+import type { ExecuteOptions } from '../../api/execute.ts'
+import { clusterError, type StatementError } from '../../api/sql.ts'
+import type { TablesView } from '../../engine/tables/tables.ts'
+import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
+import { WriteSet } from '../../engine/write-plans/write-set.ts'
+import { limits } from '../../protocol/limits.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import { failed, type QueryHost, type StatementCall } from '../host.ts'
+import type { ReadableState } from '../reads/keyspace-guard.ts'
+import type { QueryMemory } from '../reads/query-memory.ts'
+import type { SqlReads } from '../reads/reads.ts'
+import type { SessionState } from '../session/session-state.ts'
+import type { HolderCaller } from './holder.ts'
+import { type LocalOutcome, LocalRun, type LocalRunOptions, type LocalWork } from './local-run.ts'
+import { withWriteSet } from './merged-state.ts'
+import { ReadLog } from './read-log.ts'
+import { sendCommit } from './send-commit.ts'
+import { TransactionSnapshot } from './snapshot.ts'
+
+export type Isolation = 'read committed' | 'repeatable read' | 'serializable'
+
+/** All that a savepoint restores. Every part is immutable. */
+export interface TransactionState {
+  readonly writeSet: WriteSet
+}
+
+export interface TransactionSavepoint {
+  readonly state: TransactionState
+  /** The holder's last command. */
+  readonly command: number
+}
+
+const INITIAL: TransactionState = { writeSet: WriteSet.EMPTY }
+
+export class Transaction {
+  /** The schema and the row counts as the transaction's statements see them. */
+  readonly tables: TablesView
+  readonly #host: QueryHost
+  readonly #reads: SqlReads
+  readonly #session: SessionState
+  readonly #memory: QueryMemory
+  readonly #savepoints: TransactionSavepoint[] = []
+  #state = INITIAL
+  #snapshot: TransactionSnapshot | null = null
+  #isStarted = false
+  #isEnded = false
+  #lastNumber = PROVISIONAL_SEQ
+
+  constructor(host: QueryHost, reads: SqlReads, session: SessionState) {
+    this.#host = host
+    this.#reads = reads
+    this.#session = session
+    this.#memory = reads.memory.open()
+    this.tables = this.#tablesView(host.group.state.tables)
+  }
+
+  get state(): TransactionState {
+    return this.#state
+  }
+
+  /** Null under read committed, and before start(). */
+  get snapshot(): TransactionSnapshot | null {
+    return this.#snapshot
+  }
+
+  /** Whether its first query has begun, which fixes the isolation level. */
+  get isStarted(): boolean {
+    return this.#isStarted
+  }
+
+  /** Must precede the planning of its first query or write. */
+  start(isolation: Isolation, options: ExecuteOptions, done: (error: StatementError | null) => void): void {
+    const { group, clock } = this.#host
+    const { paused } = this.#reads
+    this.#isStarted = isolation === 'read committed'
+    if (this.#isStarted) return done(null)
+    group.snapshot({ ...options, isProtected: true, makeRoom: paused.freeSnapshot }, (state) => {
+      if (typeof state === 'string') return done(clusterError(state))
+      const log = isolation === 'serializable' ? new ReadLog() : null
+      this.#isStarted = true
+      this.#snapshot = new TransactionSnapshot(state, group.state.tables, log, paused, clock)
+      if (this.#isEnded) this.#snapshot.evict()
+      done(null)
+    })
+  }
+
+  /** Replaces parts of the state. Throws SqlFailure if it would exceed a limit, and then changes nothing. */
+  update(change: Partial<TransactionState>): void {
+    if (this.#isEnded) throw new SqlFailure('CANCELED')
+    const state = { ...this.#state, ...change }
+    checkSize(state.writeSet)
+    this.#memory.take(this.#heldBytes(state) - this.#memory.bytes, 'The transaction')
+    this.#state = state
+  }
+
+  /** Returns to an earlier state, and keeps all locks. */
+  restore(state: TransactionState): void {
+    if (this.#isEnded) return
+    this.#state = state
+    this.#memory.take(Math.min(0, this.#heldBytes(state) - this.#memory.bytes), 'The transaction')
+  }
+
+  /** Whether a read of the table may skip the snapshot, and use the applied state directly. */
+  allowsFastPath(table: number): boolean {
+    return this.#snapshot === null && !this.#state.writeSet.has(table)
+  }
+
+  /** What a query that starts now sees of a table. Later changes of the transaction do not affect it. */
+  viewOf(table: number, state: ReadableState): ReadableState {
+    const { writeSet } = this.#state
+    const logged = this.#snapshot?.reads?.watch(state) ?? state
+    return writeSet.has(table) ? withWriteSet(logged, writeSet) : logged
+  }
+
+  /** Runs `work` as LocalRun describes, and adds its changes to the write set. See there for `isFresh`. */
+  runLocally<T>(
+    call: StatementCall,
+    work: LocalWork<T>,
+    done: (outcome: LocalOutcome<T>) => void,
+    isFresh = false,
+  ): void {
+    const host = this.#host
+    if (host.group.state.engineLevel < TRANSACTIONS_LEVEL)
+      return done({ kind: 'error', error: clusterError('UPGRADING') })
+    const options: LocalRunOptions<T> = {
+      host,
+      reads: this.#reads,
+      call,
+      work,
+      isFresh,
+      state: () => ({
+        writeSet: this.#state.writeSet,
+        catalogue: this.#catalogueOver(host.group.state.tables.catalogue),
+        observe: this.#snapshot?.observe,
+        takeNumber: () => ++this.#lastNumber,
+      }),
+      keep: (records) => this.update({ writeSet: this.#state.writeSet.with(records) }),
+    }
+    new LocalRun(options, (outcome) => {
+      // Planning again would use the same outdated schema.
+      const isOutdated = outcome.kind === 'again' && this.#snapshot !== null
+      done(isOutdated ? failed(new SqlFailure('CONCURRENT_UPDATE', ['schema change'])) : outcome)
+    }).begin()
+  }
+
+  /** It keeps its version of the state in memory until it is released. */
+  savepoint(): TransactionSavepoint {
+    const savepoint = { state: this.#state, command: this.#session.holder?.lastCommand ?? 0 }
+    this.#savepoints.push(savepoint)
+    return savepoint
+  }
+
+  /** Forgets the savepoint and all later ones. */
+  releaseSavepoint(savepoint: TransactionSavepoint): void {
+    const at = this.#savepoints.lastIndexOf(savepoint)
+    if (at >= 0) this.#savepoints.length = at
+  }
+
+  /** Restores the state and releases the later locks. The savepoint remains, but later ones are forgotten. */
+  rollBackTo(savepoint: TransactionSavepoint, done: () => void): void {
+    this.#savepoints.length = this.#savepoints.lastIndexOf(savepoint) + 1
+    this.restore(savepoint.state)
+    this.#releaseLocks(savepoint.command, done)
+  }
+
+  /** Ends the transaction, also if it fails. The effect of an error may be unknown (P20). */
+  commit(caller: HolderCaller, done: (error: StatementError | null) => void): void {
+    const snapshot = this.#snapshot
+    const logged = snapshot?.reads?.toValidate(snapshot.lastSeq) ?? []
+    // Tables that the transaction has created are not in its snapshot.
+    const reads = logged.filter(({ table }) => snapshot?.catalogue.tableById(table) !== null)
+    snapshot?.evict()
+    sendCommit(this.#host, caller, { state: this.#state, reads, tables: this.tables }, (outcome) => {
+      if (outcome !== 'committed') return this.rollBack(() => done(outcome === 'empty' ? null : outcome))
+      this.#end()
+      done(null)
+    })
+  }
+
+  rollBack(done: () => void): void {
+    this.#end()
+    this.#releaseLocks(0, done)
+  }
+
+  #end(): void {
+    this.#isEnded = true
+    this.#state = INITIAL
+    this.#savepoints.length = 0
+    this.#memory.release()
+    this.#snapshot?.evict()
+  }
+
+  #releaseLocks(command: number, done: () => void): void {
+    const { holder } = this.#session
+    if (holder === null) done()
+    else holder.release(command, done)
+  }
+
+  /** Savepoints may keep every record that was replaced since the oldest of them. */
+  #heldBytes({ writeSet }: TransactionState): number {
+    const oldest = this.#savepoints[0]?.state.writeSet ?? writeSet
+    const own = writeSet.total('heldBytes')
+    const kept = this.#savepoints.length * Math.max(own, oldest.total('heldBytes'))
+    const superseded = writeSet.supersededBytes - oldest.supersededBytes
+    return own + Math.min(kept, superseded) + (this.#snapshot?.reads?.heldBytes ?? 0)
+  }
+
+  /** The schema with the transaction's own changes. */
+  #catalogueOver(committed: Catalogue): Catalogue {
+    return committed
+  }
+
+  #tablesView(applied: TablesView): TablesView {
+    const catalogue = (): Catalogue => this.#catalogueOver((this.#snapshot ?? applied).catalogue)
+    return {
+      get catalogue() {
+        return catalogue()
+      },
+      get lastSeq() {
+        return applied.lastSeq
+      },
+      rowsOf: (id) =>
+        (this.#snapshot === null ? applied.rowsOf(id) : (this.#snapshot.rowCounts.get(id) ?? 0)) +
+        this.#state.writeSet.addedRows(id),
+      changesOf: (id) => applied.changesOf(id),
+      seqAt: (ms) => applied.seqAt(ms),
+      timeOf: (seq) => applied.timeOf(seq),
+      expiredSeq: (table, ms) => applied.expiredSeq(table, ms),
+      sequences: applied.sequences,
+      parquet: applied.parquet,
+    }
+  }
+}
+
+/** Q8: the commit is one command, so the statement that makes it too large is the one that fails. */
+function checkSize(writeSet: WriteSet): void {
+  if (writeSet.total('changedRows') > limits.sqlChangedRows)
+    throw new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedRows}`, 'rows', 'sqlChangedRows'])
+  if (writeSet.total('changedBytes') > limits.sqlChangedBytes)
+    throw new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedBytes}`, 'bytes', 'sqlChangedBytes'])
+}

@@ -1,0 +1,85 @@
+/**
+ * Codec of the `commit` command (P11). The first argument is the header of a write plan. Each further one is a section,
+ * whose first byte is its kind. Sections are applied in the order of the arguments.
+ */
+
+import { ByteReader } from '../../lib/byte-reader.ts'
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import type { StorageKeyRange } from '../rows/storage-keys.ts'
+
+/** These numbers are stored, and must never change. */
+export const SECTIONS = { reads: 1, schema: 2, rows: 3, notifications: 4 } as const
+
+export interface CommittedRow {
+  /** The primary key. That of a new row in a table without one is provisional. */
+  readonly key: ByteString
+  /** The `_seq` of the version that it replaces; 0 for a new row. */
+  readonly replacedSeq: number
+  /** The encoded row, with a provisional `_seq`; null if it is deleted. */
+  readonly bytes: Buffer | null
+}
+
+export interface CommittedTable {
+  readonly table: number
+  readonly rows: readonly CommittedRow[]
+}
+
+/** P17: what a serializable transaction has read of one table. */
+export interface TableReads {
+  readonly table: number
+  /** The last `_seq` of its snapshot. */
+  readonly seq: number
+  /** Ranges of rows and index entries, sorted and disjoint. Null stands for the whole table. */
+  readonly ranges: readonly StorageKeyRange[] | null
+}
+
+const NOTHING = Buffer.alloc(0)
+
+export function encodeSection(kind: keyof typeof SECTIONS, write: (writer: ByteWriter) => void): Buffer {
+  const writer = new ByteWriter()
+  writer.u8(SECTIONS[kind])
+  write(writer)
+  return writer.finish()
+}
+
+export function sectionReader(section: Buffer): ByteReader {
+  return new ByteReader(section.subarray(1))
+}
+
+export function encodeCommittedTable({ table, rows }: CommittedTable): Buffer {
+  return encodeSection('rows', (writer) => {
+    writer.u32(table)
+    writer.list(rows, ({ key, replacedSeq, bytes }) => {
+      writer.byteString(key)
+      writer.u64(replacedSeq)
+      writer.bytes(bytes ?? NOTHING)
+    })
+  })
+}
+
+export function readCommittedTable(reader: ByteReader): CommittedTable {
+  const table = reader.u32()
+  const rows = reader.list(() => {
+    const [key, replacedSeq, bytes] = [reader.byteString(), reader.u64(), reader.bytes()]
+    return { key, replacedSeq, bytes: bytes.length === 0 ? null : bytes }
+  })
+  return { table, rows }
+}
+
+export function encodeTableReads({ table, seq, ranges }: TableReads): Buffer {
+  return encodeSection('reads', (writer) => {
+    writer.u32(table)
+    writer.u64(seq)
+    writer.list(ranges ?? [], ({ from, to }) => {
+      writer.byteString(from)
+      writer.byteString(to)
+    })
+  })
+}
+
+export function readTableReads(reader: ByteReader): TableReads {
+  const [table, seq] = [reader.u32(), reader.u64()]
+  const ranges = reader.list(() => ({ from: reader.byteString(), to: reader.byteString() }))
+  return { table, seq, ranges: ranges.length === 0 ? null : ranges }
+}
