@@ -230,13 +230,16 @@ export class LockTable implements LocksView {
       ahead.set(mode, !ahead.has(mode) || ahead.get(mode) === holder ? holder : null)
     }
     for (const grant of lock.grants) pass(grant)
-    const free = lock.queue.filter((request) => {
-      let isFree = true
-      for (const [mode, holder] of ahead)
-        isFree &&= holder === request.holder || !modesConflict(mode, request.mode)
+    const free: StoredClaim[] = []
+    for (const request of lock.queue) {
+      const isBlocked = [...ahead].some(
+        ([mode, holder]) => holder !== request.holder && modesConflict(mode, request.mode),
+      )
+      if (!isBlocked) free.push(request)
+      // The strongest modes block everything behind them.
+      if (request.mode === 'update' || request.mode === 'exclusive') break
       pass(request)
-      return isFree
-    })
+    }
     if (free.length > 0) this.#wake(lock, free)
   }
 
