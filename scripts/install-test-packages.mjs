@@ -8,7 +8,7 @@
  * cannot be installed, the script reports that, and the affected tests are skipped with a reason.
  *
  * `install-test-packages.mjs kubernetes` instead installs the Kubernetes servers (650 MB) for npm run test:deploy.
- * `programs` installs Celery, RQ, Sidekiq, psycopg and JDBC with Java (1 GB) for npm run test:programs.
+ * `programs` installs Celery, RQ, Sidekiq, psycopg, JDBC with Java, and the ORMs (2 GB) for npm run test:programs.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
@@ -52,6 +52,11 @@ const PYTHON_QUEUES = {
   program: 'celery',
 }
 const PSYCOPG = { package: 'psycopg=3.3.3', folder: join(ROOT, '.tmp', 'psycopg'), program: 'python' }
+const PYTHON_ORMS = {
+  package: 'python=3.12 django=5.2.9 sqlalchemy=2.1.3 alembic=1.18.4 psycopg=3.3.3',
+  folder: join(ROOT, '.tmp', 'python-orms'),
+  program: 'alembic',
+}
 const PROGRAMS_FROM_DEBIAN = [
   { package: 'ruby-sidekiq', file: '/usr/bin/sidekiq' },
   { package: 'libpostgresql-jdbc-java=42.5.5-*', file: '/usr/share/java/postgresql.jar' },
@@ -62,7 +67,11 @@ const PROGRAMS_FROM_DEBIAN = [
 /** For each argument: the Debian packages, the conda-forge packages, and the directories that list npm packages. */
 const SETS = {
   kubernetes: { debian: [], conda: [KUBERNETES], npm: [] },
-  programs: { debian: PROGRAMS_FROM_DEBIAN, conda: [PYTHON_QUEUES, PSYCOPG], npm: ['programs'] },
+  programs: {
+    debian: PROGRAMS_FROM_DEBIAN,
+    conda: [PYTHON_QUEUES, PSYCOPG, PYTHON_ORMS],
+    npm: ['programs', 'programs/orms'],
+  },
 }
 const { debian, conda, npm } = SETS[process.argv[2]] ?? {
   debian: WANTED,

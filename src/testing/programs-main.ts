@@ -3,8 +3,8 @@
  * libraries, each in its documented use cases, on a three-node cluster. With --redis it runs them on redis-server,
  * where they must also pass. It installs what is missing. `-- failover [--jobs N] [--kills N]` runs BullMQ while
  * leaders are killed, and `-- large [--jobs N]` runs the queue libraries' operations on a whole queue. The exit status
- * is 1 on a failure and 2 if something is not installed. `-- postgres [DRIVER…]` runs PostgreSQL's drivers on Kvorum
- * and on PostgreSQL, which is also done if nothing is named.
+ * is 1 on a failure and 2 if something is not installed. `-- postgres [NAME…]` runs PostgreSQL's drivers and the
+ * ORMs on Kvorum and on PostgreSQL, which is also done if nothing is named.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -20,6 +20,8 @@ import {
 } from './programs/applications.ts'
 import { runFailover } from './programs/failover.ts'
 import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from './programs/postgres/drivers.ts'
+import { ORMS, runOrm } from './programs/postgres/orms.ts'
+import { type TestEndpoint, withKvorum, withPostgres } from './programs/postgres/servers.ts'
 import { findRedisServer, startRedisServer } from './redis-server.ts'
 
 const INSTALLER = fileURLToPath(new URL('../../scripts/install-test-packages.mjs', import.meta.url))
@@ -36,19 +38,50 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 })
 const see = (text: string): boolean => process.stdout.write(text)
-if (positionals[0] === POSTGRES) process.exitCode = await runDrivers(positionals.slice(1))
+if (positionals[0] === POSTGRES) process.exitCode = await runPostgresClients(positionals.slice(1))
 else
-  process.exitCode = (await main()) || (positionals.length === 0 && !values.redis ? await runDrivers([]) : 0)
+  process.exitCode =
+    (await main()) || (positionals.length === 0 && !values.redis ? await runPostgresClients([]) : 0)
 
-async function runDrivers(names: readonly string[]): Promise<number> {
-  const drivers = DRIVERS.filter(({ name }) => names.length === 0 || names.includes(name))
-  if (!areInstalled(drivers)) return 2
+async function runPostgresClients(names: readonly string[]): Promise<number> {
+  const unknown = names.find((wanted) => ![...DRIVERS, ...ORMS].some(({ name }) => name === wanted))
+  if (unknown !== undefined) throw new Error(`There is no program ${unknown}`)
+  const isNamed = ({ name }: Application): boolean => names.length === 0 || names.includes(name)
+  const [drivers, orms] = [DRIVERS.filter(isNamed), ORMS.filter(isNamed)]
+  if (!areInstalled([...drivers, ...orms])) return 2
+  if (drivers.length > 0) await runDrivers(drivers)
+  return orms.length === 0 || (await runOrms(orms)) ? 0 : 1
+}
+
+/** Prints the output of each program that fails, and then a table of the results. Returns whether all passed. */
+async function runOrms(orms: readonly Application[]): Promise<boolean> {
+  const rows = ['| ORM | PostgreSQL | Kvorum |', '|---|---|---|']
+  let haveAllPassed = true
+  const cell = async (orm: Application, server: TestEndpoint): Promise<string> => {
+    const { hasPassed, steps, failedSteps, output } = await runOrm(orm, server)
+    if (hasPassed) return `${steps} steps passed`
+    haveAllPassed = false
+    see(output)
+    return `FAILED: ${failedSteps.join('; ') || 'the program ended early'}`
+  }
+  await withPostgres((postgres) =>
+    withKvorum(async (endpoint) => {
+      for (const orm of orms) {
+        console.log(`--- ${orm.name}`)
+        rows.push(`| ${orm.name} | ${await cell(orm, postgres)} | ${await cell(orm, await endpoint(1))} |`)
+      }
+    }),
+  )
+  console.log(rows.join('\n'))
+  return haveAllPassed
+}
+
+async function runDrivers(drivers: readonly Application[]): Promise<void> {
   const shown = drivers.map(({ name }) => name).join(', ')
   await runDriversOnPostgres(drivers)
   console.log(`Passed on PostgreSQL: ${shown}`)
   await runDriversOnKvorum(drivers)
   console.log(`Passed on Kvorum: ${shown}`)
-  return 0
 }
 
 async function main(): Promise<number> {

@@ -11,7 +11,8 @@ const LANGUAGES: Readonly<Record<string, string>> = {
   console: 'commands behind $, each run, its output compared with what is shown; ... stands for anything',
   sh: 'a script, run as a whole; every command of it must succeed',
   ts: 'a program: checked against the types of the package, then run; values in comments are compared',
-  js: 'a test for Jest or Vitest: run by src/testing/runners/runners.process.test.ts',
+  js: 'a test for Jest or Vitest, run by src/testing/runners/runners.process.test.ts, or a file of an ORM quick start',
+  prisma: 'a schema of an ORM quick start: written where its first line says',
   toml: 'a configuration of a node: read by its own parser, and written where its first line says',
   lua: 'a script: written where its first line says',
   yaml: 'a configuration of Prometheus: checked by promtool',
@@ -27,6 +28,7 @@ export const MARKS: Readonly<Record<string, string>> = {
   deploy: 'takes longer: run by npm run test:deploy',
   checkout: 'installs things or takes minutes: that the npm scripts and their arguments exist is checked',
   install: 'installs the package from a checkout in the home folder: run by src/cli/install.process.test.ts',
+  orm: 'part of an ORM quick start: run by src/testing/programs/postgres/orms.ts',
   docker:
     'needs a Docker engine: run by npm run test:docker; that services, containers and files exist is checked',
   systemd:

@@ -67,14 +67,14 @@ export function findApplication(name: string): Application {
  * the environment variables that name another server.
  */
 export function runApplication(
-  { command, args }: Pick<Application, 'command' | 'args'>,
+  { command, args, cwd = PROGRAMS }: Pick<Application, 'command' | 'args'> & { readonly cwd?: string },
   server: number | Readonly<Record<string, string>>,
   onOutput: (text: string) => void = () => {},
 ): Promise<ApplicationRun> {
   const { NODE_TEST_CONTEXT: _, ...env } = process.env
   const named = typeof server === 'number' ? { REDIS_URL: `redis://127.0.0.1:${server}` } : server
   const child = spawn(command, args, {
-    cwd: PROGRAMS,
+    cwd,
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: LIMIT_MS,
     env: { ...env, ...named, PYTHONDONTWRITEBYTECODE: '1' },

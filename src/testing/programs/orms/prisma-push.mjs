@@ -1,0 +1,5 @@
+/** The equivalent of `prisma db push`, for the quick start. */
+import { readFileSync } from 'node:fs'
+import { push } from './prisma-engine.mjs'
+
+await push(readFileSync('schema.prisma', 'utf8'))

@@ -1,0 +1,68 @@
+/** The servers that drivers and ORMs are tested on: Kvorum and PostgreSQL, each with the account `app`. */
+import assert from 'node:assert/strict'
+import { startPostgres } from '../../bench/postgres.ts'
+import { freePorts } from '../../free-ports.ts'
+import { WireClient } from '../../postgres/wire-client.ts'
+import { type TestCluster, withCluster } from '../../processes/cluster.ts'
+
+const HOST = '127.0.0.1'
+const PASSWORD = 'a-password-for-tests'
+
+export interface TestEndpoint {
+  readonly port: number
+  /** An account that needs no password. */
+  readonly admin: string
+}
+
+/** Starts three nodes. `endpoint(0)` is the current leader, and `endpoint(1)` is a follower. */
+export async function withKvorum(
+  use: (endpoint: (afterLeader: number) => Promise<TestEndpoint>, cluster: TestCluster) => Promise<void>,
+): Promise<void> {
+  const first = await freePorts(3)
+  const nodeFlags = [0, 1, 2].map((at) => ({ 'postgres-port': first + at }))
+  await withCluster({ nodeFlags }, async (cluster) => {
+    const endpoint = async (afterLeader: number): Promise<TestEndpoint> => {
+      const leader = cluster.nodes.indexOf(await cluster.leader())
+      return { port: first + ((leader + afterLeader) % 3), admin: 'root' }
+    }
+    await runOnce(await endpoint(0), 'postgres', `CREATE USER app WITH PASSWORD '${PASSWORD}' ROLE dba`)
+    await use(endpoint, cluster)
+  })
+}
+
+export async function withPostgres(use: (endpoint: TestEndpoint) => Promise<void>): Promise<void> {
+  const server = await startPostgres(['fsync=off', 'timezone=UTC'])
+  assert.ok(server !== null, 'PostgreSQL is not installed')
+  try {
+    server.sql('CREATE ROLE app SUPERUSER LOGIN')
+    await use({ port: server.port, admin: 'postgres' })
+  } finally {
+    server.stop()
+  }
+}
+
+let databases = 0
+
+/** Creates an empty database and returns its name. */
+export async function createDatabase(server: TestEndpoint): Promise<string> {
+  const database = `app_${++databases}`
+  await runOnce(server, 'postgres', `CREATE DATABASE ${database}`)
+  return database
+}
+
+export function databaseUrl(port: number, database: string): string {
+  return `postgres://app:${PASSWORD}@${HOST}:${port}/${database}`
+}
+
+/** Returns the first value of the result, if there is one. */
+export async function runOnce(
+  { port, admin }: TestEndpoint,
+  database: string,
+  text: string,
+): Promise<string> {
+  const client = await WireClient.open({ host: HOST, port }, { user: admin, database })
+  const answer = await client.query(text)
+  client.close()
+  assert.ok('rows' in answer, `${text}: ${JSON.stringify(answer)}`)
+  return answer.rows[0]?.[0] ?? ''
+}
