@@ -1,4 +1,5 @@
 /** The services that a node runs on top of one group. They know the group only through its interface. */
+import type { Backends } from '../api/backends.ts'
 import type { NodeStatus } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { Clock } from '../lib/clock.ts'
@@ -6,6 +7,7 @@ import type { Random } from '../lib/random.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import type { QueryHost } from '../query/host.ts'
 import { LiveHub } from '../query/live/live-hub.ts'
+import { HolderRegistry } from '../query/locks/holder-registry.ts'
 import type { ParquetExport } from '../query/parquet/parquet-export.ts'
 import { QueryService } from '../query/query-service.ts'
 import { AccountService } from '../services/accounts/account-service.ts'
@@ -26,6 +28,7 @@ export interface GroupServicesOptions {
   readonly random: Random
   readonly passwordWork: PasswordHasher
   readonly watchHistoryBytes: number
+  readonly backends: Backends
   readonly status: () => NodeStatus
   /** The Parquet export; null until the cluster is bootstrapped. */
   readonly files: () => ParquetExport | null
@@ -40,19 +43,34 @@ export class GroupServices {
   readonly sql: QueryService
   readonly live: LiveHub
   readonly waiting: BlockedClients
+  readonly holders: HolderRegistry
 
   constructor(group: Group, options: GroupServicesOptions) {
-    const { clock, blockingClock = clock, scheduler, random, status, files, onBug } = options
+    const { clock, blockingClock = clock, scheduler, random, backends, status, files, onBug } = options
     const history = new WatchHistory(options.watchHistoryBytes)
     this.watches = new WatchHub({ scheduler, history, engine: group.state })
     this.listings = new Listings(group, scheduler)
     this.accounts = new AccountService({ group, clock, scheduler, random, work: options.passwordWork })
     const live = (): ReturnType<LiveHub['list']> => this.live.list()
-    const host: QueryHost = { group, clock, scheduler, accounts: this.accounts, status, files, live, onBug }
+    this.holders = new HolderRegistry(group, clock)
+    const { accounts, holders } = this
+    const host: QueryHost = {
+      group,
+      clock,
+      scheduler,
+      accounts,
+      holders,
+      backends,
+      status,
+      files,
+      live,
+      onBug,
+    }
     this.sql = new QueryService(host)
     this.live = new LiveHub(host)
     this.waiting = new BlockedClients(blockingHost(group, blockingClock))
-    for (const listener of [this.watches, this.accounts, this.live, this.waiting]) group.listen(listener)
+    for (const listener of [this.watches, this.accounts, this.live, this.waiting, holders])
+      group.listen(listener)
     for (const job of leaderJobs(group.state)) group.addLeaderJob(job)
   }
 }

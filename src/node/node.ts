@@ -105,12 +105,21 @@ export class Node implements Executor {
     const ids = new CollectionIds(settings.collectionShape)
     this.engine = new KvEngine(storage.store, () => clock.monotonicMs(), settings.engineLevel, ids)
     this.group = this.#makeGroup()
+    this.backends = new BackendRegistry({
+      clock,
+      random: seams.random,
+      self: resources.self.peerId,
+      nodeName: resources.self.name,
+      peers: () => this.#transport.peers().map(({ info }) => info.peerId),
+      send: (to, lane, chunks) => this.#transport.send(to, lane, FrameType.backends, DEFAULT_GROUP, chunks),
+    })
     this.#services = new GroupServices(this.group, {
       clock,
       scheduler,
       random: seams.random.fork('accounts'),
       passwordWork: seams.passwordWork,
       watchHistoryBytes: settings.watchHistoryBytes,
+      backends: this.backends,
       status: () => this.status(),
       files: () => this.files,
       onBug: (error) =>
@@ -123,14 +132,6 @@ export class Node implements Executor {
     this.accounts = this.#services.accounts
     this.live = this.#services.live
     this.waiting = this.#services.waiting
-    this.backends = new BackendRegistry({
-      clock,
-      random: seams.random,
-      self: resources.self.peerId,
-      nodeName: resources.self.name,
-      peers: () => this.#transport.peers().map(({ info }) => info.peerId),
-      send: (to, lane, chunks) => this.#transport.send(to, lane, FrameType.backends, DEFAULT_GROUP, chunks),
-    })
     this.backups = new BackupSources({
       clock,
       group: this.group,
@@ -309,6 +310,7 @@ export class Node implements Executor {
   /** R17, first step: transfers leadership if another node can take it within `waitMs`. */
   leave(waitMs: number, done: () => void): void {
     this.#schedule?.leave()
+    this.#services.holders.isLeaving = true
     this.group.leave(waitMs, done)
   }
 
@@ -320,18 +322,18 @@ export class Node implements Executor {
       this.group.stop()
       this.#transport.close(() => this.storage.close(done))
     }
-    this.#settleBlocked(() => (this.#schedule === null ? close() : this.#schedule.stop(close)))
+    this.#settleClients(() => (this.#schedule === null ? close() : this.#schedule.stop(close)))
   }
 
-  /** Waits briefly until the commands in flight for blocked clients are answered or their elements are put back. */
-  #settleBlocked(done: () => void): void {
+  /** Waits briefly until the commands in flight for blocked clients are settled, and the SQL locks are released. */
+  #settleClients(done: () => void): void {
     let isOver = false
     const proceed = (): void => {
       if (isOver) return
       isOver = true
       done()
     }
-    this.#services.waiting.close(proceed)
+    this.#services.holders.close(() => this.#services.waiting.close(proceed))
     if (!isOver) this.#options.seams.clock.setTimer(SETTLE_MS, proceed)
   }
 

@@ -1,6 +1,7 @@
 /** QueryHost: what statement execution needs from its node, and the types of a call and its outcome. */
 
 import type { Accounts } from '../api/accounts.ts'
+import type { Backends } from '../api/backends.ts'
 import type { ExecuteOptions, NodeStatus } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
 import type { LiveQueryStatus } from '../api/live.ts'
@@ -21,6 +22,7 @@ import type { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import type { Catalogue } from '../sql/schema/definition.ts'
 import type { Actor } from './actor.ts'
+import type { HolderRegistry } from './locks/holder-registry.ts'
 import type { ParquetExport } from './parquet/parquet-export.ts'
 import type { RunControl } from './run-control.ts'
 import type { ResultType } from './session/result-type.ts'
@@ -32,6 +34,8 @@ export interface QueryHost {
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly accounts: Accounts
+  readonly holders: HolderRegistry
+  readonly backends: Backends
   readonly status: () => NodeStatus
   /** Logs an unexpected error. The statement fails with INTERNAL. */
   readonly onBug: (error: Error) => void

@@ -479,8 +479,15 @@ export class RequestRun {
       workMs: this.#workMs,
     }
     const denial = denialNoteOf(error, this.#options, this.#request.address ?? '')
-    if (denial === null) this.#done(answer)
-    else this.#host.accounts.audit(denial, this.#options, () => this.#done(answer))
+    if (denial === null) this.#answer(answer)
+    else this.#host.accounts.audit(denial, this.#options, () => this.#answer(answer))
+  }
+
+  /** A request that is a session by itself may have taken advisory locks, which end with it. */
+  #answer(answer: SqlRunResult): void {
+    const { holder } = this.#scope.session
+    if (holder === null || !this.#ownsSession) this.#done(answer)
+    else holder.unlockAll(() => this.#done(answer))
   }
 
   /** `at` is where the failed step begins. */

@@ -12,7 +12,6 @@ import { clusterError } from '../../api/sql.ts'
 import { heldCommand, lockCommand, releaseCommand } from '../../engine/locks/command-builders.ts'
 import {
   HOLDER_ENDED,
-  type LockOrder,
   type LockRelease,
   NO_ROOM_FOR_HOLDER,
   readConflicts,
@@ -24,7 +23,6 @@ import type { Command } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
 import { actorOf } from '../actor.ts'
 import { errorOfResult } from '../command-error.ts'
 import type { RunControl } from '../run-control.ts'
@@ -40,24 +38,26 @@ const RESEND_MS = 50
 export interface LockCaller {
   readonly options: ExecuteOptions
   readonly control: RunControl
-  readonly catalogue: Catalogue
-  readonly session: { readonly lockTimeoutMs: number }
 }
 
-/** The defaults are the transaction, waiting, and all requests. */
-export type LockOptions = Partial<Pick<LockOrder, 'scope' | 'policy' | 'wanted'>>
+/** `nowait` fails with 55P03 instead of waiting. With `skip`, the first so many free requests are granted. */
+export type LockWait = 'wait' | 'nowait' | { readonly skip: number }
 export type LockDone = (error: StatementError | null) => void
-/** With a `refusal`, the write did not get or keep its locks, and was certainly not applied. */
-export type WriteDone = (result: ExecuteResult | { readonly refusal: StatementError }) => void
+/** An error means that the write had no effect, because it did not get or keep its locks. */
+export type HeldWriteDone = (result: ExecuteResult | StatementError) => void
 
 /** The client that a holder stands for. */
 export interface HolderOwner {
   readonly processId: number
+  /** 0 means no limit. */
+  lockTimeoutMs(): number
   terminate(reason: string): void
   onLockWait(): void
 }
 
 export class Holder implements RegisteredHolder {
+  /** How often the session has taken each of its session locks. The lock table has each of them once. */
+  readonly sessionLocks = new Map<string, number>()
   readonly #registry: HolderRegistry
   readonly #owner: HolderOwner
   /** 0 while there is no record and none is being created. */
@@ -85,9 +85,14 @@ export class Holder implements RegisteredHolder {
     this.#owner = owner
   }
 
-  /** Identifies the locks that are taken from now on, for release(). */
-  get mark(): number {
-    return this.#lastCommand + 1
+  /** A savepoint records it, for release(). */
+  get lastCommand(): number {
+    return this.#lastCommand
+  }
+
+  /** Whether a write may be sent without naming the holder. One that has lost its locks must not write at all. */
+  get isIdle(): boolean {
+    return this.#number === 0 && !this.#isBusy && this.#ended === null
   }
 
   /** The applied state may still show a lock that is being released, so none counts until that is resolved. */
@@ -105,36 +110,48 @@ export class Holder implements RegisteredHolder {
    * Takes the requests in order. When `done` is called, the applied state is at least as new as the grants. After an
    * error, or with the policy `skip`, holds() tells which were granted.
    */
-  lock(call: LockCaller, requests: readonly LockRequest[], options: LockOptions, done: LockDone): void {
+  lock(
+    call: LockCaller,
+    requests: readonly LockRequest[],
+    wait: LockWait,
+    done: LockDone,
+    scope: LockScope = 'transaction',
+  ): void {
     this.#enqueue(done, (finish) => {
       this.#isOnlyForWrite = false
-      this.#take(call, requests, options, finish)
+      this.#take(call, requests, wait, scope, finish)
     })
   }
 
-  /** Releases locks. `done` is called when other sessions can have them, or the holder is lost. */
-  release(release: LockRelease, done: () => void = () => {}): void {
-    if (this.#number === 0 && !this.#isBusy) return done()
-    this.#pendingReleases++
-    this.#enqueue<void>(done, (finish) =>
-      this.#release(release, () => {
-        this.#pendingReleases--
-        finish()
-      }),
-    )
+  /**
+   * Releases the transaction locks that commands after `command` took; all of them for 0. It cannot fail: `done` is
+   * called when other sessions can have the locks, or the holder is lost.
+   */
+  release(command: number, done: () => void): void {
+    this.#enqueueRelease({ kind: 'transaction', from: command + 1 }, done)
+  }
+
+  /** Releases session locks that `sessionLocks` no longer has. */
+  unlock(requests: readonly LockRequest[], done: () => void): void {
+    this.#enqueueRelease({ kind: 'listed', requests }, done)
+  }
+
+  unlockAll(done: () => void): void {
+    this.sessionLocks.clear()
+    this.#enqueueRelease({ kind: 'session' }, done)
   }
 
   /**
-   * Sends a write. If other holders' locks are in its way, it waits for them and is sent again (P14). Success releases
-   * the transaction's locks in the same step, unless `keepsLocks` is set.
+   * Sends a write plan, schema change or commit. If other holders' locks are in its way, it waits for them and is sent
+   * again (P14); `conflicts` are those of an attempt without a holder. Afterward all transaction locks are released.
    */
-  write(call: LockCaller, command: Command, done: WriteDone, keepsLocks = false): void {
-    if (this.#number !== 0 || this.#isBusy || this.#ended !== null)
-      return this.#enqueue(done, (finish) => this.#write(call, command, keepsLocks, finish))
-    this.#registry.group.execute(command, call.options, (result) => {
-      const conflicts = readConflicts(result.reply)
-      if (conflicts === null) done(result)
-      else this.#enqueue(done, (finish) => this.#resolve(call, command, keepsLocks, conflicts, finish))
+  write(call: LockCaller, command: Command, done: HeldWriteDone, conflicts?: readonly LockRequest[]): void {
+    this.#enqueue(done, (finish) => {
+      // After a success, the write itself has released them.
+      const end: HeldWriteDone = (result) =>
+        this.#release({ kind: 'transaction', from: 0 }, () => finish(result))
+      if (conflicts === undefined) this.#write(call, command, end)
+      else this.#resolve(call, command, conflicts, end)
     })
   }
 
@@ -194,6 +211,17 @@ export class Holder implements RegisteredHolder {
     this.#operations.next()
   }
 
+  #enqueueRelease(release: LockRelease, done: () => void): void {
+    if (this.isIdle) return done()
+    this.#pendingReleases++
+    this.#enqueue<void>(done, (finish) =>
+      this.#release(release, () => {
+        this.#pendingReleases--
+        finish()
+      }),
+    )
+  }
+
   #startOperation(): void {
     const operation = this.#isBusy ? undefined : this.#queue.shift()
     if (operation === undefined) return
@@ -210,10 +238,17 @@ export class Holder implements RegisteredHolder {
     return this.#registry.clock.monotonicMs() >= options.deadlineMs ? sqlError('QUERY_TIMEOUT') : null
   }
 
-  #take(call: LockCaller, requests: readonly LockRequest[], options: LockOptions, done: LockDone): void {
+  #take(
+    call: LockCaller,
+    requests: readonly LockRequest[],
+    wait: LockWait,
+    scope: LockScope,
+    done: LockDone,
+  ): void {
     const interruption = this.#interruption(call)
     if (interruption !== null || requests.length === 0) return done(interruption)
-    const { scope = 'transaction', policy = 'wait', wanted = requests.length } = options
+    const [policy, wanted] =
+      typeof wait === 'string' ? [wait, requests.length] : (['skip', wait.skip] as const)
     const { group } = this.#registry
     const { user = '', role = 'user' } = actorOf(call.options.principal) ?? {}
     const client = this.#isCreated
@@ -240,12 +275,11 @@ export class Holder implements RegisteredHolder {
       if (status === 'done') return done(null)
       const request = requests[index] as LockRequest
       if (status !== 'queued')
-        return done(sqlError(failureOfResult(record.result, request, call.catalogue, role === 'user')))
+        return done(
+          sqlError(failureOfResult(record.result, request, group.state.tables.catalogue, role === 'user')),
+        )
       this.#awaitGrant(call, (stopped) => {
-        const rest = { scope, policy, wanted: wanted - index - 1 }
-        if (stopped === null) {
-          return rest.wanted > 0 ? this.#take(call, requests.slice(index + 1), rest, done) : done(null)
-        }
+        if (stopped === null) return this.#take(call, requests.slice(index + 1), wait, scope, done)
         // P16: this also undoes a grant that comes first.
         const release: LockRelease =
           scope === 'session' ? { kind: 'listed', requests: [request] } : { kind: scope, from: command }
@@ -256,9 +290,9 @@ export class Holder implements RegisteredHolder {
 
   #awaitGrant(call: LockCaller, done: LockDone): void {
     const { clock } = this.#registry
-    const { control, options, session } = call
+    const { control, options } = call
     const nowMs = clock.monotonicMs()
-    const timeoutMs = session.lockTimeoutMs || Number.POSITIVE_INFINITY
+    const timeoutMs = this.#owner.lockTimeoutMs() || Number.POSITIVE_INFINITY
     const leftMs = Math.max(0, Math.min(timeoutMs, options.deadlineMs - nowMs))
     const end = (error: StatementError | null): void => {
       timer?.cancel()
@@ -306,11 +340,11 @@ export class Holder implements RegisteredHolder {
     )
   }
 
-  #write(call: LockCaller, command: Command, keepsLocks: boolean, done: WriteDone): void {
-    if (this.#ended !== null) return done({ refusal: this.#ended })
+  #write(call: LockCaller, command: Command, done: HeldWriteDone): void {
+    if (this.#ended !== null) return done(this.#ended)
     const { group } = this.#registry
     const hasSessionLocks = this.#record?.grants.some(({ scope }) => scope === 'session') === true
-    const after = keepsLocks && !this.#isOnlyForWrite ? 'keep' : hasSessionLocks ? 'release' : 'end'
+    const after = hasSessionLocks ? 'release' : 'end'
     const order = { holder: this.#number, command: ++this.#lastCommand, after } as const
     const sent = this.#number === 0 ? command : heldCommand(order, command)
     const options = { ...call.options, awaitsOutcome: this.#number !== 0 }
@@ -319,11 +353,11 @@ export class Holder implements RegisteredHolder {
       (onResult) => group.execute(sent, options, onResult),
       (result) => {
         const conflicts = readConflicts(result.reply)
-        if (conflicts !== null) return this.#resolve(call, command, keepsLocks, conflicts, done)
+        if (conflicts !== null) return this.#resolve(call, command, conflicts, done)
         if (result.reply.equals(HOLDER_ENDED)) {
           call.control.isWriting = false
           this.lose()
-          return done({ refusal: this.#ended as StatementError })
+          return done(this.#ended as StatementError)
         }
         if (after === 'end' && this.#record === null) this.#forget()
         done(result)
@@ -335,9 +369,9 @@ export class Holder implements RegisteredHolder {
   #resolve(
     call: LockCaller,
     command: Command,
-    keepsLocks: boolean,
+
     conflicts: readonly LockRequest[],
-    done: WriteDone,
+    done: HeldWriteDone,
   ): void {
     const { control } = call
     const { isWriting } = control
@@ -345,16 +379,16 @@ export class Holder implements RegisteredHolder {
     if (this.#number === 0) this.#isOnlyForWrite = true
     const resend = (): void => {
       const interruption = this.#interruption(call)
-      if (interruption !== null) return done({ refusal: interruption })
+      if (interruption !== null) return done(interruption)
       control.isWriting = isWriting
-      this.#write(call, command, keepsLocks, done)
+      this.#write(call, command, done)
     }
-    this.#take(call, conflicts, {}, (error) => {
+    this.#take(call, conflicts, 'wait', 'transaction', (error) => {
       if (error === null) return resend()
       // P16: any other lock could close the same cycle forever.
       const isRetried = error.kind === 'sql' && error.failure.code === 'DEADLOCK' && this.#isOnlyForWrite
       if (isRetried) this.#release({ kind: 'end' }, resend)
-      else done({ refusal: error })
+      else done(error)
     })
   }
 

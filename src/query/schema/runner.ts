@@ -31,6 +31,7 @@ import {
   type StatementCall,
   type StatementOutcome,
 } from '../host.ts'
+import { sendWrite } from '../transactions/holder.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
 
 export type StatementKind = StatementSyntax['kind']
@@ -71,7 +72,8 @@ export function changeSchema(
   const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change, ...(nextOid > 0 && { epoch }) })]
   const record = call.record?.isStoredBySchemaChange ? call.record : null
   if (record !== null) args.push(encodeIdempotency(record.idempotency))
-  host.group.execute({ spec: internalCommands.changeSchema, database: 0, args }, call.options, (result) => {
+  sendWrite(host, call, { spec: internalCommands.changeSchema, database: 0, args }, (result) => {
+    if ('kind' in result) return done({ kind: 'error', error: result })
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
     const { reply } = result
@@ -104,12 +106,13 @@ export function jobOf(reply: Buffer): string | null {
 /** Submits a command that replies 1 on success, or 0 if it lost a race. On 0 the statement is planned again. */
 export function submit(
   host: QueryHost,
-  { options }: StatementCall,
+  call: StatementCall,
   command: Command,
   outcome: StatementOutcome,
   done: StatementCallback,
 ): void {
-  host.group.execute(command, options, (result) => {
+  sendWrite(host, call, command, (result) => {
+    if ('kind' in result) return done({ kind: 'error', error: result })
     const error = errorOfResult(result)
     if (error !== null) done({ kind: 'error', error })
     else done(result.reply[1] === ZERO + 1 ? outcome : { kind: 'again' })

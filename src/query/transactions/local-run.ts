@@ -29,12 +29,13 @@ import type { Catalogue } from '../../sql/schema/definition.ts'
 import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import { errorOf } from '../effect.ts'
 import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
+import type { Holder } from '../locks/holder.ts'
 import type { SqlReads } from '../reads/reads.ts'
 import { errorOfResult } from '../schema/runner.ts'
 import { drawValues } from '../sequences/drawing-query.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
-import { type Holder, holderOf } from './holder.ts'
+import { holderOf } from './holder.ts'
 
 /** May run many times, and must have no effect outside `context`. It throws SqlFailure, and passes all else on. */
 export type LocalWork<T> = (context: WriteContext, statement: StatementContext) => T

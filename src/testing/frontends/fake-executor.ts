@@ -123,6 +123,7 @@ export class FakeExecutor implements Executor {
       random: new SeededRandom(1),
       passwordWork: quickPasswords(clock),
       watchHistoryBytes: options.watchHistoryBytes ?? limits.watchHistoryBytes,
+      backends: this.backends,
       status: () => this.status(),
       files: () => null,
       onBug: (error) => {
