@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ExecuteResult } from '../../api/execute.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
 import { kvCommand } from '../../engine/kv/kv-command.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
@@ -10,9 +11,11 @@ import type { Command } from '../../protocol/commands.ts'
 import { decodeKvReply, isKvFailure } from '../../protocol/kv-reply.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
 import { kvIdempotency, kvPut, kvRequest } from '../../testing/engine/kv-requests.ts'
+import { held, LockingEngine, lock } from '../../testing/engine/locking-engine.ts'
 import { command } from '../../testing/node-sim/commands.ts'
 import { LOW_SPACE_BYTES, type Machine } from '../../testing/node-sim/machine.ts'
 import { optionsOf, SmallCluster } from '../../testing/node-sim/small-cluster.ts'
+import { refusalForSpace } from './refused-growth.ts'
 
 test('R6: growth that takes effect once, or in a transaction, is refused before it is logged', () => {
   const cluster = new SmallCluster()
@@ -50,4 +53,14 @@ test('R6: growth that takes effect once, or in a transaction, is refused before 
   assert.match(put('q'), /^OOM the disk of this node /)
   assert.equal(once('c', 'del', 'n'), 'again :1\r\n')
   assert.equal(put('p'), 'again')
+})
+
+test('R6: a held write is refused like its inner command, and a lock is not refused', () => {
+  const key = { key: Buffer.from('key'), fingerprint: Buffer.from('request') }
+  const insert = onceCommand(key, new LockingEngine().plan('INSERT INTO t VALUES (1, 1)'))
+  assert.equal(
+    refusalForSpace(held(1, 'end', insert), 'ok', true)?.repeat?.spec,
+    internalCommands.onceRefused,
+  )
+  assert.equal(refusalForSpace(lock(1, []), 'ok', true), null)
 })

@@ -11,7 +11,7 @@ import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { CostMeter } from '../../protocol/cost-meter.ts'
 
-export type LockOptions = Partial<Pick<LockOrder, 'scope' | 'policy' | 'wanted'> & HolderClient>
+type DriverOptions = Partial<Pick<LockOrder, 'scope' | 'policy' | 'wanted'> & HolderClient>
 
 /** A holder's number is also its process id. Holders belong to three node sessions. */
 export class LockTableDriver {
@@ -29,7 +29,7 @@ export class LockTableDriver {
   }
 
   /** Creates the holder if necessary. Returns null if there is no room for it. */
-  lock(number: number, requests: readonly LockRequest[], options: LockOptions = {}): LockResult | null {
+  lock(number: number, requests: readonly LockRequest[], options: DriverOptions = {}): LockResult | null {
     const { scope = 'transaction', policy = 'wait', wanted = requests.length } = options
     const client = {
       processId: number,
