@@ -10,7 +10,12 @@ import { CLASSIC, type Dialect, type SqlEnvironment } from '../sql/environment.t
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { SequenceOptions } from '../sql/parser/object-syntax.ts'
 import type { QualifiedName } from '../sql/parser/query-syntax.ts'
-import type { CreateTableSyntax, StatementSyntax, TableChange } from '../sql/parser/syntax.ts'
+import type {
+  ConstraintSyntax,
+  CreateTableSyntax,
+  StatementSyntax,
+  TableChange,
+} from '../sql/parser/syntax.ts'
 import { callsFunction, tablesInFrom, writesInWith } from '../sql/parser/walk.ts'
 import {
   type AccessLevel,
@@ -112,7 +117,7 @@ const WRITER = 'service'
 interface TableUse {
   readonly name: QualifiedName
   /** 'extend' is a change that cannot harm other users with rows in the table (isExtension). */
-  readonly use: 'read' | 'write to' | 'extend' | 'alter'
+  readonly use: 'read' | 'write to' | 'extend' | 'alter' | 'reference'
 }
 
 /** Names must resolve exactly as they will for the statement. The default environment is that of `classic`. */
@@ -317,6 +322,8 @@ function authorizeTableUse(
     const what = use === 'extend' ? 'alter' : use
     throw new SqlFailure('NOT_PERMITTED', [`${what} shared table '${namespace}.${name}'`], at)
   }
+  if (use === 'reference')
+    throw new SqlFailure('NOT_PERMITTED', [`reference table '${namespace}.${name}'`], at)
   // Columns and indexes are shared by all users with rows in the table.
   if (use !== 'alter') return
   const extension = 'ADD COLUMN name type [DEFAULT constant]'
@@ -343,8 +350,18 @@ function ownUses(statement: StatementSyntax): TableUse[] {
     case 'update':
     case 'delete':
       return [statement, ...writesInWith(statement)].map(({ table }) => ({ name: table, use: 'write to' }))
+    case 'create table':
+      return referenceUses([...statement.columns.flatMap(({ checks }) => checks), ...statement.constraints])
     case 'alter table': {
-      return [{ name: statement.table, use: statement.changes.every(isExtension) ? 'extend' : 'alter' }]
+      const { table: name, changes } = statement
+      const added = changes.flatMap((change) =>
+        change.kind === 'add column'
+          ? change.column.checks
+          : change.kind === 'add constraint'
+            ? [change.constraint]
+            : [],
+      )
+      return [{ name, use: changes.every(isExtension) ? 'extend' : 'alter' }, ...referenceUses(added)]
     }
     case 'create view':
       return statement.isReplace ? [{ name: statement.view, use: 'alter' }] : []
@@ -363,6 +380,13 @@ function ownUses(statement: StatementSyntax): TableUse[] {
     default:
       return []
   }
+}
+
+/** P12: a foreign key restricts every writer of the table that it references. */
+function referenceUses(constraints: readonly ConstraintSyntax[]): TableUse[] {
+  return constraints.flatMap((each) =>
+    each.kind === 'foreign key' ? { name: each.references.table, use: 'reference' } : [],
+  )
 }
 
 function ownerUses({ owner }: SequenceOptions): TableUse[] {

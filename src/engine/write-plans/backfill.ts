@@ -1,7 +1,7 @@
 /**
  * Index backfill and constraint validation at apply. The leader names a batch of existing rows; the command adds them
- * to a new index, tests them against a new check, or removes entries of a dropped index. Writes maintain the rows that
- * they change meanwhile. A batch that would read too much is refused, and the leader names fewer rows.
+ * to a new index, tests them against a new constraint, or removes entries of a dropped index. Writes maintain the rows
+ * that they change meanwhile. A batch that would read too much is refused, and the leader names fewer rows.
  */
 
 import { ByteReader } from '../../lib/byte-reader.ts'
@@ -17,7 +17,7 @@ import {
   TableKeyspace,
   withTablePrefix,
 } from '../../sql/rows/storage-keys.ts'
-import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isOwned, keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import { failedReply, PLAN_AGAIN } from '../../sql/write-plan/outcome.ts'
 import type { CommandContext } from '../context.ts'
@@ -25,18 +25,21 @@ import { CommandAborted } from '../state/abort.ts'
 import { ApplyStatementContext } from './apply-statement-context.ts'
 import { WriteBudget } from './budget.ts'
 import { passesCheck } from './constraints.ts'
+import { linksOf } from './key-link.ts'
+import { KeyLookups } from './key-lookups.ts'
 import { TableRows } from './table-rows.ts'
 import { shapeOf } from './table-shape.ts'
 
 /**
- * One pass over a table. `position` is the position of the index or check, in the pending definition if there is one.
+ * One pass over a table. `position` is the position of the index, check or foreign key, in the pending definition if
+ * there is one.
  */
 export interface TableWork {
-  readonly kind: 'fill' | 'check' | 'drop'
+  readonly kind: 'fill' | 'check' | 'drop' | 'key'
   readonly position: number
 }
 
-const KINDS = ['fill', 'check', 'drop'] as const
+const KINDS = ['fill', 'check', 'drop', 'key'] as const
 /** The user and time that constraints see. */
 const HEAD = { isKept: true, rowsFor: 0, nowMs: 0, user: 'root', owner: '' }
 
@@ -50,8 +53,11 @@ const INDEX_COLUMN_COST = 1_000
 
 /** The passes that must succeed before the table's definition is next replaced; none if it is complete. */
 export function workOf(table: TableDefinition): readonly TableWork[] {
-  const { indexes, checks } = table.pending ?? table
+  const { indexes, checks, foreignKeys = [] } = table.pending ?? table
   const validations = [
+    ...foreignKeys.flatMap((key, position) =>
+      isUnvalidated(key) ? [{ kind: 'key', position } as const] : [],
+    ),
     ...indexes.flatMap((index, position) =>
       isUnvalidated(index) ? [{ kind: 'fill', position } as const] : [],
     ),
@@ -92,7 +98,7 @@ export function backfillRows(context: CommandContext, [head, ...args]: readonly 
     const keys = args.map(toByteString)
     const count = isOwned(table)
       ? runForOwners(context, table, work, keys)
-      : run(context, table, TableKeyspace.of(table, ''), work, keys)
+      : run(context, table, '', work, keys)
     return count === keys.length ? OK_REPLY : integerReply(count)
   } catch (error) {
     if (error instanceof SqlFailure) throw new CommandAborted(failedReply(error, 0))
@@ -119,7 +125,7 @@ function runForOwners(
   try {
     let count = 0
     for (const [owner, keys] of [...owners].slice(0, context.isMetered ? BATCH_OWNERS : owners.size)) {
-      count += run(context, table, TableKeyspace.of(table, owner), work, keys)
+      count += run(context, table, owner, work, keys)
       if (isBatchFull(context)) break
     }
     return count
@@ -137,12 +143,13 @@ function isBatchFull({ isMetered, meter }: CommandContext): boolean {
 function run(
   context: CommandContext,
   table: TableDefinition,
-  keyspace: TableKeyspace,
+  owner: string,
   { kind, position }: TableWork,
   keys: readonly ByteString[],
 ): number {
   const { rows, meter } = context
   const shape = shapeOf(table)
+  const keyspace = TableKeyspace.of(table, owner)
   if (kind === 'drop') {
     const index = keyspace.index(table.indexes[position]?.id ?? 0)
     for (const key of keys) rows.putIndex(index + key, null)
@@ -162,6 +169,14 @@ function run(
     if (index === undefined) return keys.length
     meter.charge(found.length * index.types.length * INDEX_COLUMN_COST)
     own.backfillIndex(index, found)
+    return keys.length
+  }
+  if (kind === 'key') {
+    const key = keysOf(table.pending ?? table)[position]
+    const links = linksOf(context.tables.catalogue, table).outgoing.filter((link) => link.key === key)
+    const referencing = links.flatMap((link) => found.map(({ row }) => ({ link, row })))
+    const orphan = new KeyLookups(context, owner).firstOrphan(referencing, false)
+    if (orphan !== null) throw orphan.link.orphanFailure(orphan.row)
     return keys.length
   }
   // The checks of a pending change come last, and one may have the name of a check that it replaces.

@@ -49,6 +49,7 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
           throw new AssertionError(`Unknown section ${section[0]} in a commit`)
       }
     }
+    tables.keys?.verify(() => true)
   } catch (thrown) {
     const error = asSqlFailure(thrown)
     throw error instanceof SqlFailure ? new CommandAborted(failedReply(error, 0)) : error

@@ -41,7 +41,7 @@ export function localRead(run: (context: CommandContext) => void): Command {
   return { spec, database: 0, args: [] }
 }
 
-export interface PrivateState extends Pick<WriteContext, 'observe' | 'locks'> {
+export interface PrivateState extends Pick<WriteContext, 'observe' | 'locks' | 'isDeferred'> {
   readonly writeSet: WriteSet
   readonly catalogue: Catalogue
   /** Returns the next provisional number. */
@@ -55,12 +55,18 @@ export class PrivateContext implements WriteContext {
   readonly tables: WriteContext['tables']
   readonly locks: LockCheck
   readonly observe: WriteContext['observe']
+  readonly isDeferred: WriteContext['isDeferred']
+  /** The committed rows, without the write set. */
+  readonly committed: Pick<Rows, 'get' | 'need'>
   readonly stampMs: number
   readonly isMetered = true
   readonly replicated = null
   readonly #store: LayeredStore
 
-  constructor(base: CommandContext, { writeSet, catalogue, locks, observe, takeNumber }: PrivateState) {
+  constructor(
+    base: CommandContext,
+    { writeSet, catalogue, locks, observe, isDeferred, takeNumber }: PrivateState,
+  ) {
     this.#store = new LayeredStore(base.rows, writeSet)
     this.rows = new Rows(this.#store, base.work, base.meter)
     this.rows.begin(true)
@@ -68,6 +74,8 @@ export class PrivateContext implements WriteContext {
     this.work = base.work
     this.locks = locks
     this.observe = observe
+    this.isDeferred = isDeferred
+    this.committed = base.rows
     this.stampMs = base.stampMs
     this.tables = {
       catalogue,

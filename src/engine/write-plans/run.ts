@@ -45,6 +45,7 @@ export function runWritePlans(context: CommandContext, args: readonly Buffer[]):
         const { table, version } = plan.kind === 'insert' ? plan : plan.target
         results.add(query, tables.open(table, version), effect.returned)
       }
+      if (head.isKept && at + 2 === args.length) tables.keys?.endCommand()
       done.push(changedOf(effect.changed))
       returned.push(effect.returned)
     } catch (thrown) {
@@ -74,7 +75,20 @@ export function runWritePlans(context: CommandContext, args: readonly Buffer[]):
   return reply
 }
 
+/** The effect leaves out what foreign keys have changed. */
 export function runStatement(
+  tables: WritePlanTables,
+  plan: CompiledWritePlan,
+  inputs: WriteInputs,
+  frame: EvalFrame,
+): StatementEffect {
+  const effect = changeRows(tables, plan, inputs, frame)
+  tables.keys?.endStatement(frame.context)
+  return effect
+}
+
+/** Leaves the foreign keys to the caller. */
+export function changeRows(
   tables: WritePlanTables,
   plan: CompiledWritePlan,
   inputs: WriteInputs,

@@ -42,6 +42,11 @@ export interface RowChange {
   readonly after: Tuple | null
 }
 
+export interface KeyedChange extends RowChange {
+  /** The primary key of `after`. */
+  readonly key: ByteString
+}
+
 /** The new version of a row. For a deleted row, its last version. */
 export interface ChangedRow extends ReturnedRow {
   readonly seq: number
@@ -54,8 +59,7 @@ export interface StatementEffect {
 }
 
 /** A change with the index entries that it removes (`left`) and adds (`entered`). */
-interface Step extends RowChange {
-  readonly key: ByteString
+interface Step extends KeyedChange {
   /** The `_seq` of a row that uses it as its key; otherwise 0. */
   readonly seq: number
   readonly left: readonly IndexEntry[]
@@ -87,6 +91,8 @@ export class TableRows {
   /** Q15: rows up to this `_seq` have expired. */
   readonly #expiredSeq: number
   #isLocked = false
+  /** P12: set if the table has foreign keys, or is referenced by some. */
+  onChange: ((changes: readonly KeyedChange[]) => void) | null = null
 
   constructor(
     context: WriteContext,
@@ -231,7 +237,9 @@ export class TableRows {
       )
       if (this.shape.table.kind === 'user') this.#countChanges(replicated, changes)
     }
-    return mapRows(steps, (step, at) => this.#writeNew(step) ?? (deleted[at] as ChangedRow))
+    const changed = mapRows(steps, (step, at) => this.#writeNew(step) ?? (deleted[at] as ChangedRow))
+    this.onChange?.(steps)
+    return changed
   }
 
   /** Schedules the expiry of stream rows, or the GC of an owner's tombstones. */

@@ -20,6 +20,8 @@ import { accountKey, accountOf, isActiveIncarnation } from '../accounts/account.
 import { CommandAborted } from '../state/abort.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import type { CompiledTarget } from './compiled.ts'
+import { ForeignKeys } from './foreign-keys.ts'
+import { hasLinks } from './key-link.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 import { TableRows } from './table-rows.ts'
 import { shapeOf } from './table-shape.ts'
@@ -35,6 +37,7 @@ export class WritePlanTables {
   readonly #rows = new Map<number, TableRows>()
   /** The change counters when the write plan opened each table, which exclude its own changes. */
   readonly #changes = new Map<number, number>()
+  #keys: ForeignKeys | null = null
 
   /** Q12: in tables with owners, the plan reaches only the rows of `owner`. */
   constructor(
@@ -48,10 +51,15 @@ export class WritePlanTables {
     this.#budget = budget
   }
 
+  /** Null until a table is opened that has foreign keys, or is referenced by some. */
+  get keys(): ForeignKeys | null {
+    return this.#keys
+  }
+
   /** Q5: the write plan must have been made for the table's current schema version. */
   open(id: number, version: number): TableRows {
     const known = this.#rows.get(id)
-    if (known !== undefined) return known
+    if (known?.shape.table.version === version) return known
     const { tables } = this.#context
     const table = tables.catalogue.tableById(id)
     if (table === null || table.version !== version) throw new CommandAborted(PLAN_AGAIN)
@@ -64,6 +72,12 @@ export class WritePlanTables {
       this.#budget,
       this.#isPostgres,
     )
+    if (hasLinks(tables.catalogue, table)) {
+      this.#keys ??= new ForeignKeys(this.#context, this.#owner, (other) =>
+        this.open(other.id, other.version),
+      )
+      rows.onChange = (changes) => this.#keys?.note(rows, changes)
+    }
     this.#rows.set(id, rows)
     this.#changes.set(id, tables.changesOf(id))
     return rows

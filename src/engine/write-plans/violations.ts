@@ -59,7 +59,7 @@ export function rowViolation(
   return new SqlFailure(code, [schemaOf(table.namespace), table.name, name, shown])
 }
 
-function valueText(value: Value, type: SqlType, most: number): string {
+export function valueText(value: Value, type: SqlType, most: number): string {
   if (value === null) return 'null'
   if (typeof value !== 'string' && extentOf(value) > LONGEST_SHORT_TEXT) return '...'
   const text = postgresText(value, type, 'UTC')

@@ -175,7 +175,8 @@ function scanOf(table: TableDefinition, work: TableWork): Scan {
 /** Commits or rolls back a pending change. The message of a failure starts with its SQLSTATE. */
 function endOfJob(job: number, { kind }: TableWork, problem: string): OwnCommand {
   const state = problem === '' ? 'completed' : 'failed'
-  const message = problem === '' ? '' : `${kind === 'fill' ? '23505' : '23514'}: ${problem}`
+  const message =
+    problem === '' ? '' : `${kind === 'fill' ? '23505' : kind === 'key' ? '23503' : '23514'}: ${problem}`
   const step = encodeStep({ kind: 'end', job, file: -1, state, message })
   return { code: internalCommands.stepJob.code, args: [step] }
 }

@@ -67,4 +67,11 @@ export const keyErrors = {
     state: '23000',
     text: 'a foreign key action violates a constraint of a table that only administrators may read',
   },
+  CASCADE_TOO_LARGE: {
+    number: 1313,
+    state: '54000',
+    text: 'foreign key "{0}" would change more than {1} rows (limit sqlChangedRows): nothing was changed',
+    hint: 'delete or update the referencing rows in batches first',
+    isStatementLevel: true,
+  },
 } as const satisfies SqlErrorSpecs

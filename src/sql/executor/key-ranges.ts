@@ -207,7 +207,7 @@ function rangeForPoints(
 }
 
 /** The lowest key above all keys that start with `prefix`, or null if there is none. */
-function endOfPrefix(prefix: ByteString): ByteString | null {
+export function endOfPrefix(prefix: ByteString): ByteString | null {
   let length = prefix.length
   while (length > 0 && prefix.charCodeAt(length - 1) === 0xff) length--
   if (length === 0) return null

@@ -43,10 +43,15 @@ const SIGN = 0x8000_0000
 
 /** Encodes the primary key of a row. No value may be NULL. */
 export function encodeKey(types: readonly SqlType[], values: readonly Value[]): ByteString {
+  return checkKeySize(encodeUncheckedKey(types, values))
+}
+
+/** For a lookup, which finds nothing if the key is too long. */
+export function encodeUncheckedKey(types: readonly SqlType[], values: readonly Value[]): ByteString {
   const last = types.length - 1
   let key = ''
   for (let i = 0; i <= last; i++) key += encodePart(types[i] as SqlType, values[i] as Value, i === last)
-  return checkKeySize(key)
+  return key
 }
 
 /** The prefix of the keys whose leading columns are `values`. The key must have more columns. */

@@ -1,0 +1,315 @@
+/**
+ * Foreign key enforcement (P12). Row changes are noted as they happen. At the end of a statement, the keys that parents
+ * have lost are processed in a queue, to which the cascades add their own. Then the new references are checked.
+ *
+ * A child locks its parent's key FOR KEY SHARE, which conflicts with deleting or changing it. A parent locks each child
+ * that it acts on or fails for, and so waits for a transaction that is deleting that child.
+ */
+
+import type { ByteString } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
+import type { KeyAction } from '../../sql/parser/foreign-keys.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import type { ForeignKeyDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import { postgresCast } from '../../sql/types/postgres/cast-value.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import type { Tuple, Value } from '../../sql/types/value.ts'
+import { objectLock, rowLock } from '../locks/lock-request.ts'
+import { OBJECT_BYTES } from './budget.ts'
+import type { CompiledAssignment } from './compiled.ts'
+import { checkRow } from './constraints.ts'
+import { type KeyLink, linksOf } from './key-link.ts'
+import { KeyLookups, type ReferencingRow } from './key-lookups.ts'
+import { isSame, NewRow } from './new-row.ts'
+import type { KeyedChange, RowChange, TableRows } from './table-rows.ts'
+import type { WriteContext } from './write-context.ts'
+
+/** A parent row that was deleted, or whose referenced columns have changed. */
+interface LostKey {
+  readonly before: Tuple
+  readonly after: Tuple | null
+}
+
+/** What one change of a table has taken from the keys that reference it. */
+interface Losses {
+  readonly links: readonly KeyLink[]
+  /** By the id of the referenced index. */
+  readonly byIndex: Map<number, LostKey[]>
+}
+
+type KeyFilter = (key: ForeignKeyDefinition) => boolean
+
+/** Meter charges: for resolving a link, whether or not it is cached, and for considering it for a change. */
+const RESOLVE_COST = 5_000
+const LINK_COST = 200
+const ASSIGNMENT = { timeZone: 'UTC', isExplicit: false }
+
+export class ForeignKeys {
+  readonly #context: WriteContext
+  readonly #owner: string
+  readonly #open: (table: TableDefinition) => TableRows
+  readonly #lookups: KeyLookups
+  readonly #resolved = new Set<TableDefinition>()
+  readonly #queue: Losses[] = []
+  /** The primary keys of the rows whose parents have yet to be checked. */
+  readonly #unchecked = new Map<KeyLink, Set<ByteString>>()
+  /** The lost keys that wait for a deferred check. */
+  readonly #deferred = new Map<KeyLink, LostKey[]>()
+  /** The most rows that a search for children may scan. A write plan rather waits for the index. */
+  #scanLimit: number
+  #isCascading = false
+  /** A statement has changed a table that only administrators may use. */
+  #isAdministrator = false
+
+  constructor(context: WriteContext, owner: string, open: (table: TableDefinition) => TableRows) {
+    this.#context = context
+    this.#owner = owner
+    this.#open = open
+    this.#scanLimit = context.replicated === null ? limits.sqlKeyScanRows : limits.sqlChangedRows
+    this.#lookups = new KeyLookups(context, owner)
+  }
+
+  note({ shape: { table }, keyspace }: TableRows, changes: readonly KeyedChange[]): void {
+    const { meter, tables } = this.#context
+    const { outgoing, incoming } = linksOf(tables.catalogue, table)
+    if (!this.#resolved.has(table)) meter.charge(RESOLVE_COST * (outgoing.length + incoming.length))
+    this.#resolved.add(table)
+    this.#isAdministrator ||= !this.#isCascading && isRestricted(table)
+    meter.hold(OBJECT_BYTES * changes.length)
+    const befores = changes.map(
+      ({ before }) => before && new StoredRow(meter).set(table, keyspace.row(before.key), before.bytes),
+    )
+    for (const link of outgoing) this.#noteReferences(link, changes, befores)
+    if (incoming.length === 0 || befores.every((before) => before === null)) return
+    // The changes of one statement form a set, even if it makes them row by row.
+    const last = this.#queue.at(-1)
+    const losses =
+      last?.links === incoming && !this.#isCascading ? last : { links: incoming, byIndex: new Map() }
+    if (losses !== last) this.#queue.push(losses)
+    meter.charge(LINK_COST * incoming.length)
+    for (const [index, columns] of new Map(incoming.map(({ key }) => [key.parentIndex, key.parentColumns]))) {
+      const lost: LostKey[] = losses.byIndex.get(index) ?? []
+      losses.byIndex.set(index, lost)
+      for (const [at, { after }] of changes.entries()) {
+        const before = befores[at]
+        if (before && (after === null || !this.#isSame(before, after, columns))) lost.push({ before, after })
+      }
+    }
+  }
+
+  #noteReferences(link: KeyLink, changes: readonly KeyedChange[], befores: readonly (Tuple | null)[]): void {
+    const { meter } = this.#context
+    const keys = this.#unchecked.get(link) ?? new Set()
+    this.#unchecked.set(link, keys)
+    meter.charge(LINK_COST * changes.length)
+    const entered = changes.filter(({ before, after, key }, at) => {
+      const wasUnchecked = before !== null && keys.delete(before.key)
+      if (after === null) return false
+      // A row that moves could escape a validation scan, and is a new row to the commit.
+      if (before === null || wasUnchecked || (before.key !== key && link.key.state !== 'not valid'))
+        return true
+      return !this.#isSame(link.view(befores[at] as Tuple), link.view(after), link.key.columns)
+    })
+    meter.hold(OBJECT_BYTES * entered.length)
+    for (const { key } of entered) keys.add(key)
+  }
+
+  #isSame(before: Tuple, after: Tuple, columns: readonly number[]): boolean {
+    return isSame(
+      before,
+      after,
+      columns.map((column) => ({ column, value: null })),
+      this.#context.meter,
+    )
+  }
+
+  /** Runs the actions, and the checks that are not deferred. Throws SqlFailure. */
+  endStatement(statement: StatementContext): void {
+    this.#isCascading = true
+    this.#drain((link, lost) => {
+      const deleted = lost.filter(({ after }) => after === null)
+      const updated = deleted.length === lost.length ? [] : lost.filter(({ after }) => after !== null)
+      this.#act(link, link.key.onDelete, deleted, statement)
+      this.#act(link, link.key.onUpdate, updated, statement)
+    })
+    this.#isCascading = false
+    this.#checkReferences(({ key }) => !this.#isDeferred(key))
+  }
+
+  /** Runs the deferred checks. Throws SqlFailure. */
+  endCommand(): void {
+    for (const [link, lost] of this.#deferred) this.#restrict(link, lost, true)
+    this.#checkReferences(() => true)
+  }
+
+  /**
+   * Checks the noted changes against the keys that `isDue` selects, and runs no actions. They are the net changes of a
+   * transaction, whose statements have enforced every key that cannot be deferred. Such a key is therefore skipped
+   * where it would need a scan, or where old rows may violate it. Throws SqlFailure.
+   */
+  verify(isDue: KeyFilter): void {
+    this.#scanLimit = limits.sqlKeyScanRows
+    const isChecked = ({ key }: KeyLink): boolean =>
+      isDue(key) && (key.timing !== 'immediate' || key.state !== 'not valid')
+    this.#drain((link, lost) => {
+      const isCheap = link.children !== null || link.key.timing !== 'immediate'
+      if (isChecked(link) && isCheap && !link.isPending) this.#restrict(link, lost, true)
+    })
+    this.#checkReferences(isChecked)
+  }
+
+  #isDeferred(key: ForeignKeyDefinition): boolean {
+    return this.#context.isDeferred?.(key) ?? key.timing === 'deferred'
+  }
+
+  #drain(process: (link: KeyLink, lost: readonly LostKey[]) => void): void {
+    const { meter } = this.#context
+    for (const { links, byIndex } of this.#queue) {
+      meter.charge(LINK_COST * links.length)
+      for (const link of links) {
+        const lost = byIndex.get(link.key.parentIndex) ?? []
+        meter.charge(LINK_COST * lost.length)
+        if (lost.length > 0) process(link, lost)
+      }
+    }
+    this.#queue.length = 0
+  }
+
+  #act(link: KeyLink, action: KeyAction, lost: readonly LostKey[], statement: StatementContext): void {
+    if (lost.length === 0) return
+    if (link.isPending || action === 'restrict') return this.#restrict(link, lost, false)
+    if (action === 'no action' && this.#isDeferred(link.key)) {
+      // The statement can wait for the index, but a commit cannot.
+      if (link.children === null) this.#lookups.checkScan(link, this.#scanLimit)
+      this.#context.meter.hold(8 * lost.length)
+      const deferred = this.#deferred.get(link) ?? []
+      for (const each of lost) deferred.push(each)
+      this.#deferred.set(link, deferred)
+      return
+    }
+    if (action !== 'no action')
+      this.#concealing(link.table, () => this.#cascade(link, action, lost, statement))
+    // The default may be the very key that was lost.
+    if (action === 'no action' || action === 'set default') this.#restrict(link, lost, true)
+  }
+
+  /** Throws SqlFailure if a row references a lost key. With `allowsOthers`, another parent may have taken that key. */
+  #restrict(link: KeyLink, lost: readonly LostKey[], allowsOthers: boolean): void {
+    if (!this.#hasRows(link)) return
+    const all = lost.map(({ before }) => valuesOf(link, before))
+    const keys = allowsOthers ? this.#lookups.absent(link, all) : all
+    const [first] = this.#children(link, keys, 0)
+    if (first === undefined) return
+    // An action of a key that may never exist must not run, and neither may the change leave an orphan.
+    if (link.isPending) throw link.notReadyFailure()
+    const [child, position] = first
+    const keyspace = TableKeyspace.visibleTo(this.#owner, link.table)
+    this.#context.locks.require(rowLock(keyspace.row(child), 'key share'))
+    this.#concealing(link.parent, () => {
+      throw link.referencedFailure(keys[position] as readonly Value[])
+    })
+  }
+
+  #cascade(link: KeyLink, action: KeyAction, lost: readonly LostKey[], context: StatementContext): void {
+    if (!this.#hasRows(link)) return
+    const keys = lost.map(({ before }) => valuesOf(link, before))
+    const found = this.#children(link, keys, limits.sqlChangedRows)
+    if (found.size === 0) return
+    if (found.size > limits.sqlChangedRows)
+      throw new SqlFailure('CASCADE_TOO_LARGE', [link.key.name, `${limits.sqlChangedRows}`])
+    const rows = this.#open(link.table)
+    rows.needSome([...found.keys()])
+    const row = new StoredRow(rows.meter)
+    const changes = [...found].map(([key, position]): RowChange => {
+      const before = { key, bytes: rows.get(key) as Buffer }
+      const parent = (lost[position] as LostKey).after
+      if (action === 'cascade' && parent === null) return { before, after: null }
+      row.set(link.table, rows.keyspace.row(key), before.bytes)
+      const after = NewRow.updated(rows.shape, row, assignmentsOf(link, action, parent), row, {
+        values: [],
+        context,
+      })
+      checkRow(after, rows, context)
+      return { before, after }
+    })
+    rows.change(changes)
+  }
+
+  #hasRows({ table }: KeyLink): boolean {
+    return this.#context.tables.rowsOf(table.id) > 0
+  }
+
+  #children(
+    link: KeyLink,
+    keys: readonly (readonly Value[])[],
+    most: number,
+  ): ReadonlyMap<ByteString, number> {
+    const { locks } = this.#context
+    if (keys.length === 0) return new Map()
+    if (locks.isChecking) locks.require(objectLock(link.table.oid ?? 0, 'shared'))
+    if (link.children !== null) return this.#lookups.children(link, keys, most)
+    return this.#lookups.scan(link, keys, this.#open(link.table), this.#scanLimit)
+  }
+
+  /** A row is checked as it is now, because an action or a later statement may have changed it again. */
+  #checkReferences(isDue: (link: KeyLink) => boolean): void {
+    const { meter } = this.#context
+    const referencing: ReferencingRow[] = []
+    meter.charge(LINK_COST * this.#unchecked.size)
+    for (const [link, keys] of this.#unchecked) {
+      if (!isDue(link)) continue
+      this.#unchecked.delete(link)
+      const rows = this.#open(link.table)
+      for (const key of keys) {
+        const row = new StoredRow(meter).set(link.table, rows.keyspace.row(key), rows.get(key) as Buffer)
+        referencing.push({ link, row })
+      }
+    }
+    const orphan = this.#lookups.firstOrphan(referencing, true)
+    if (orphan === null) return
+    this.#concealing(orphan.link.table, () => {
+      throw orphan.link.orphanFailure(orphan.row)
+    })
+  }
+
+  /** Q12: an action may reach a table that the writer may not read. Errors must not show its rows. */
+  #concealing(table: TableDefinition, work: () => void): void {
+    try {
+      work()
+    } catch (error) {
+      const showsRow = error instanceof SqlFailure && error.form.isStatementLevel !== true
+      throw showsRow && isRestricted(table) && !this.#isAdministrator
+        ? new SqlFailure('HIDDEN_CASCADE')
+        : error
+    }
+  }
+}
+
+/** Whoever may write to a shared table may read all others, except these. */
+function isRestricted({ kind, options }: TableDefinition): boolean {
+  return kind === 'shared' && options.accessLevel === 'dba'
+}
+
+function valuesOf({ key }: KeyLink, parent: Tuple): readonly Value[] {
+  return key.parentColumns.map((id) => parent.at(id))
+}
+
+/** `parent` is the new version of the referenced row, or null if it was deleted. */
+function assignmentsOf(
+  link: KeyLink,
+  action: KeyAction,
+  parent: Tuple | null,
+): readonly CompiledAssignment[] {
+  const { key, columns, parentColumns } = link
+  if (action !== 'cascade' || parent === null) {
+    const assigned = (parent === null && key.deleteColumns) || key.columns
+    return assigned.map((column) => ({ column, value: action === 'set null' ? () => null : null }))
+  }
+  return parentColumns.map(({ id, type }, at) => ({
+    column: key.columns[at] as number,
+    value: () => postgresCast(parent.at(id), type, columns[at]?.type as SqlType, ASSIGNMENT),
+  }))
+}
