@@ -31,20 +31,52 @@ export interface SqlConnectionOptions {
   readonly terminate: (reason: string) => void
   /** The statement in progress has begun to wait for a lock, and may do so for as long as another client likes. */
   readonly onLockWait: () => void
+  /** takeNotification() may have something new. */
+  readonly onNotification: () => void
 }
 
 export interface PreparedStatement {
   readonly text: string
   /** The text has no statement. It must not be executed. */
   readonly isEmpty: boolean
+  /** Whether it may send something to the log, for the gate. */
+  readonly isWrite: boolean
   readonly parameters: readonly SqlType[]
   /** Null if it returns no rows. */
   readonly columns: readonly DescribedColumn[] | null
-  /**
-   * It changes data or begins a transaction, so it cannot run before the rest of its transaction is known. The frontend
-   * collects it and all later statements up to the next Sync or Flush. Other statements can run at once.
-   */
-  readonly isDeferred: boolean
+}
+
+/**
+ * What the frontend does with an Execute. A write that may be its whole transaction, or part of one that fits one
+ * command, is faster if it waits until that is known. run: run the statements that wait, and then this one. collect: let
+ * it wait with them, up to the next Sync or Flush. last: the same, but only up to the next message.
+ */
+export type ExecuteDeferral = 'run' | 'collect' | 'last'
+
+/** A portal of the protocol, or a cursor. */
+export interface OpenPortal {
+  readonly text: string
+  readonly columns: readonly DescribedColumn[] | null
+  readonly isHoldable?: boolean
+  /** Called once, when it is removed from its table. */
+  close(): void
+}
+
+/** The portals and cursors of a connection by name. The session closes them when their transaction ends. */
+export interface PortalTable {
+  get(name: string): OpenPortal | null
+  /** Must precede add(). It closes the unnamed portal, and throws SqlFailure if any other name cannot be added. */
+  makeRoom(name: string): void
+  add(name: string, portal: OpenPortal): void
+  /** Returns false if there is no such portal. */
+  close(name: string): boolean
+}
+
+export interface ChannelNotification {
+  /** That of the sender. */
+  readonly processId: number
+  readonly channel: string
+  readonly payload: string
 }
 
 export interface BoundPrepared {
@@ -59,6 +91,10 @@ export interface RunOutput {
   readonly isFull: boolean
   /** It is full because its portal has reached the row limit of an Execute, so no statement is in progress. */
   readonly isSuspended?: boolean
+  /** It is a cursor that survives the commit. */
+  readonly isHoldable?: boolean
+  /** A query has its snapshot. This is the only call that may come while `isFull`, apart from end(). */
+  started?(columns: readonly DescribedColumn[]): void
   /** Called once for a statement that returns rows, before the first of them. */
   begin(columns: readonly DescribedColumn[], index: number): void
   /** `row` is reused, and may be longer than the columns. Returns its size in bytes. May throw SqlFailure. */
@@ -72,19 +108,24 @@ export interface RunOutput {
 
 export interface StatementRun {
   resume(): void
-  /** Drops the remaining rows and the tag of the paused statement, as when its portal is closed, and continues. */
-  skip(): void
+  /** Ends the run without another call of its output. */
+  drop(): void
 }
 
 /** One call may be in progress at a time, apart from runs that are paused. */
 export interface SqlConnection {
-  /** For ReadyForQuery. `failed` lasts from a refused BEGIN until ROLLBACK or COMMIT. */
-  readonly status: 'idle' | 'failed'
+  /** For ReadyForQuery: outside a transaction block, in one, or in one that has failed. */
+  readonly status: 'idle' | 'open' | 'failed'
+  readonly portals: PortalTable
+  /** How long the client may take to send a message after ReadyForQuery; 0 if there is no limit. */
+  readonly idleTimeoutMs: number
   /** For reading and printing values. Any statement may change it. */
   readonly timeZone: string
   readonly applicationName: string
   /** The settings to send as ParameterStatus: all of them at first, then those that have changed. */
   takeChangedSettings(): readonly (readonly [name: string, value: string])[]
+  /** The next notification to send. Call it only between transactions: before ReadyForQuery, or while idle after it. */
+  takeNotification(): ChannelNotification | null
 
   /** Runs a Query message. It needs no sync(). */
   query(text: string, output: RunOutput): StatementRun
@@ -99,24 +140,21 @@ export interface SqlConnection {
   deallocate(name: string): void
   /** Checks before Bind or Describe that the statement can still run and has the same result type (P7). */
   validate(statement: PreparedStatement, done: (error: ErrorReport | null) => void): void
-  /**
-   * `isLast` says that Sync follows. Without it, deferred statements are refused unless they end with COMMIT.
-   * `lateError` is the error of a later message: the run ends with it, and rolls back the transaction that is open.
-   */
-  execute(
-    statements: readonly BoundPrepared[],
-    isLast: boolean,
-    output: RunOutput,
-    lateError?: ErrorReport,
-  ): StatementRun
-  /** Ends the implicit transaction, and drops the paused runs. `hasFailed` says that an error was sent in it. */
-  sync(hasFailed: boolean): void
+  /** `isAfterDeferred` says that other statements are waiting. */
+  deferral(statement: PreparedStatement, isAfterDeferred: boolean): ExecuteDeferral
+  /** `isLast` says that Sync follows. */
+  execute(statements: readonly BoundPrepared[], isLast: boolean, output: RunOutput): StatementRun
+  /** Fails the transaction, because the client is sent an error that is not that of a run. */
+  fail(): void
+  /** Ends the implicit transaction, if there is one. Returns false if that takes a call of commit(). */
+  sync(): boolean
+  commit(output: RunOutput): StatementRun
 
   /** Cancels the statement in progress with 57014, unless it is a write that may already have been applied. */
   cancel(): void
   /** Whether a write may be applied although its run has not ended. Closing the connection then needs 08007 (P20). */
   readonly hasUnresolvedWrite: boolean
-  /** Ends all runs without calling their outputs. */
+  /** Ends all runs without calling their outputs, and rolls the transaction back. */
   close(): void
 }
 

@@ -16,9 +16,10 @@ import type { QueryHost } from './host.ts'
 import { parseRequest, type RequestStatement } from './parse-request.ts'
 import { type AnswerCallback, RequestRun } from './request-run.ts'
 import { makeRunners, type Runners } from './runners.ts'
-import { type ConnectionDeps, ConnectionSession } from './session/connection.ts'
-import { executeOptionsOf } from './session/connection-state.ts'
+import { ConnectionSession } from './session/connection.ts'
+import { type ConnectionDeps, executeOptionsOf } from './session/connection-state.ts'
 import { Describer } from './session/describe.ts'
+import { NotificationHub } from './session/notification-hub.ts'
 import { reportOf } from './session/reports.ts'
 
 /** How long a request waits for a newly bootstrapped or upgraded cluster to support SQL. */
@@ -35,7 +36,14 @@ export class QueryService implements SqlExecutor {
     const runners = makeRunners(host)
     this.#runners = runners
     const prepared = { bytes: 0, keptLength: 0 }
-    this.#connections = { host, runners, describer: new Describer(host, runners), prepared }
+    this.#connections = {
+      host,
+      runners,
+      describer: new Describer(runners),
+      prepared,
+      open: { count: 0, byOwner: new Map() },
+      hub: new NotificationHub(host),
+    }
   }
 
   run(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {

@@ -7,6 +7,7 @@
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import { StringMap } from '../../lib/string-map.ts'
 import { type NotificationClass, notificationClasses } from '../../protocol/notification-classes.ts'
+import type { CommittedNotifications } from '../../sql/write-plan/committed-notifications.ts'
 import type { HolderId } from '../locks/lock-view.ts'
 import type { Unpool } from '../state/unpool.ts'
 
@@ -96,6 +97,8 @@ export interface Effects {
   readonly accounts: readonly AccountEvent[]
   /** The lock holders of any node that have ended, or whose waiting request was granted. */
   readonly holders: readonly HolderId[]
+  /** What a SQL transaction has sent with NOTIFY. Subscribers of pub/sub do not see it. */
+  readonly notified: CommittedNotifications | null
   /** A replicated setting (settings.ts) was set. */
   readonly settingsChanged: boolean
   /** The definition of a table or namespace changed. */
@@ -149,6 +152,7 @@ export class EffectsStage {
     rows: NOTHING,
     accounts: NOTHING,
     holders: NOTHING,
+    notified: null,
     settingsChanged: false,
     schemaChanged: false,
     killed: '',
@@ -159,6 +163,7 @@ export class EffectsStage {
   #rows: RowEvent[] = []
   #accounts: AccountEvent[] = []
   #holders: HolderId[] = []
+  #notified: CommittedNotifications | null = null
   #settingsChanged = false
   #schemaChanged = false
   #killed = ''
@@ -267,6 +272,12 @@ export class EffectsStage {
     this.#holders.push(holder)
   }
 
+  notified(notifications: CommittedNotifications): void {
+    if (!this.isOn) return
+    this.#isEmpty = false
+    this.#notified = notifications
+  }
+
   settings(): void {
     if (!this.isOn) return
     this.#isEmpty = false
@@ -297,6 +308,7 @@ export class EffectsStage {
     emitted.rows = this.#rows.length === 0 ? NOTHING : this.#rows
     emitted.accounts = this.#accounts.length === 0 ? NOTHING : this.#accounts
     emitted.holders = this.#holders.length === 0 ? NOTHING : this.#holders
+    emitted.notified = this.#notified
     emitted.settingsChanged = this.#settingsChanged
     emitted.schemaChanged = this.#schemaChanged
     emitted.killed = this.#killed
@@ -317,6 +329,7 @@ export class EffectsStage {
     if (this.#rows.length > 0) this.#rows = []
     if (this.#accounts.length > 0) this.#accounts = []
     if (this.#holders.length > 0) this.#holders = []
+    this.#notified = null
     this.#settingsChanged = false
     this.#schemaChanged = false
     this.#killed = ''

@@ -7,6 +7,7 @@ import type { Backend, BackendActivity, BackendKey, BackendSignal } from '../../
 import type { Principal, Session } from '../../api/execute.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
+import type { Timer } from '../../lib/clock.ts'
 import type { Task } from '../../lib/scheduler.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -75,6 +76,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   /** When the running statement was received, or -1. */
   #startedAtMs = -1
   #isWrite = false
+  #idleTimer: Timer | null = null
 
   constructor(frontend: FrontendContext, login: LoggedIn, onClosed: () => void) {
     const { socket, identity } = login
@@ -141,6 +143,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       },
       terminate: (reason: string) => this.#terminate(reason),
       onLockWait: () => this.#onLockWait(),
+      onNotification: () => this.#schedule(),
     }
     this.#backpressure.stop()
     this.#socket.resume()
@@ -193,6 +196,8 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
 
   admit(text: string, isWrite: boolean | null, bytes: number, start: () => void): void {
     const { gate, stats } = this.#frontend
+    // The commit at a Sync follows a deferred batch without a call of idle().
+    this.#leaveFlight()
     stats.commands++
     stats.postgres.requests++
     this.lastCommand = isWrite === null ? 'query' : 'execute'
@@ -223,6 +228,15 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       },
     }
     this.#frontend.executor.scheduler.wake(task, 'low')
+  }
+
+  limitIdleTime(ms: number, error: 'IDLE_SESSION' | 'IDLE_IN_TRANSACTION'): void {
+    this.#idleTimer = this.#frontend.clock.setTimer(ms, () => {
+      // The client is not to blame if its next message has arrived and waits for this node.
+      const isHeldUp = this.#backpressure.isCongested && !this.#output.isFull
+      if (isHeldUp) this.limitIdleTime(ms, error)
+      else this.#endWith(new SqlFailure(error))
+    })
   }
 
   idle(): void {
@@ -295,6 +309,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.#isPumping = true
     this.lastActiveMs = this.#frontend.clock.monotonicMs()
     try {
+      protocol.notify()
       this.#handleMessages(protocol)
     } catch (error) {
       this.report(fatalReport(this.#frontend, error))
@@ -326,6 +341,8 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
         break
       }
       if (type === ClientMessage.terminate) return this.#closeAfterOutput()
+      this.#idleTimer?.cancel()
+      this.#idleTimer = null
       protocol.handle(input)
       this.#output.sendIfLarge()
       if (!protocol.isBusy && input.pendingBytes > SYNC_BYTES) this.#yieldIfDue()
@@ -390,7 +407,11 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   #terminate(reason: string): void {
     if (this.#stage !== 'open') return
     const code = this.#sql?.hasUnresolvedWrite === true ? 'TERMINATED_DURING_WRITE' : 'CONNECTION_TERMINATED'
-    this.report({ ...reportOfFailure(new SqlFailure(code, [reason])), severity: 'FATAL' })
+    this.#endWith(new SqlFailure(code, [reason]))
+  }
+
+  #endWith(failure: SqlFailure): void {
+    this.report({ ...reportOfFailure(failure), severity: 'FATAL' })
     if (this.#output.isFull) this.destroy()
   }
 
@@ -406,6 +427,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.#stage = 'finishing'
     const { executor, gate } = this.#frontend
     this.#unwatch()
+    this.#idleTimer?.cancel()
     this.#sql?.close()
     this.#protocol = null
     this.#input.discard()

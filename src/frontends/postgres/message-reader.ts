@@ -95,6 +95,11 @@ export class MessageReader {
     return true
   }
 
+  /** Makes next() return the current message again. No push() or keep() may have come between. */
+  unread(): void {
+    this.#stop -= 1 + this.size
+  }
+
   /** Like next(), for the first packets of a connection, which have no type. */
   nextPacket(maxBytes: number): boolean {
     return this.#advance(0, maxBytes)

@@ -70,19 +70,19 @@ test('a Flush delivers the rows of a cursor without a Sync', async (t) => {
 
 test('P24: the writes before a Sync take effect together or not at all', async (t) => {
   const { client, root, frontend } = await withTable(t)
-  assert.equal(await exchange(client, run(INSERT, '1'), COUNT), '1 2 C(INSERT 0 1) E(0A000) Z')
-  assert.equal(await exchange(client, run('DROP TABLE t'), run('SELEC'), SYNC), '1 2 E(42601) Z')
-  assert.equal(await replies(client, 3, run(INSERT, '1'), FLUSH), '1 2 E(0A000)')
-  assert.equal(await exchange(client, SYNC), 'Z')
-  client.socket.end(run(INSERT, '1'))
-  await eventually(() => frontend.stats.postgres.connections === 0)
+  assert.equal(await replies(client, 3, run(INSERT, '1'), FLUSH), '1 2 C(INSERT 0 1)')
+  assert.equal(await exchange(await root(), COUNT), EMPTY)
+  assert.equal(await exchange(client, run('SELEC'), SYNC), 'E(42601) Z')
+  assert.equal(await replies(client, 3, run(INSERT, '1'), FLUSH), '1 2 C(INSERT 0 1)')
+  client.socket.end(run(INSERT, '2'))
+  await eventually(() => frontend.stats.postgres.connections === 1)
   assert.equal(await exchange(await root(), COUNT), EMPTY)
 })
 
 test('a parameter is never read in a time zone that its pipeline has replaced', async (t) => {
   const { client } = await withTable(t)
   const sent = [run('BEGIN'), run("SET TIME ZONE 'Asia/Tokyo'"), run('SELECT $1::timestamptz', '2020-01-01')]
-  assert.match(await exchange(client, ...sent, run('COMMIT'), SYNC), /C\(SET\) 1 2 E\(0A000\) Z\(E\)$/)
+  assert.match(await exchange(client, ...sent, run('COMMIT'), SYNC), /D\(2020-01-01 00:00:00\+09\)/)
 })
 
 test('others are served during a long Query or pipeline of statements that never wait', async (t) => {
@@ -150,7 +150,8 @@ test('R20: portals and waiting statements are bounded, and their memory is relea
   )
   assert.match(await exchange(client, parse('', 'SELECT 1'), ...portals, SYNC), /2 E\(54000\) Z$/)
   const writes = Array.from({ length: limits.sqlStatements + 1 }, () => [bind('', ['1']), execute()])
-  assert.equal(await exchange(client, parse('', INSERT), ...writes.flat(), SYNC), '1 2 E(54000) Z')
+  const updated = await exchange(client, parse('', 'DELETE FROM t WHERE id = $1'), ...writes.flat(), SYNC)
+  assert.equal(updated, `1 ${'2 C(DELETE 0) '.repeat(writes.length)}Z`)
   const large = (portal: string): Buffer => bind('', [Buffer.alloc(14 << 20, 'x')], { portal })
   assert.equal(await replies(client, 2, parse('', 'SELECT $1::text'), large('a'), FLUSH), '1 2')
   assert.ok(frontend.gate.lines.bytes > 14 << 20)

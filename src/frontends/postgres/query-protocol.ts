@@ -1,9 +1,9 @@
 /**
  * The simple and extended query protocols (P24), from the first ReadyForQuery on. One message is handled at a time, and
- * the connection passes the next one only when `isBusy` is false. Reads run as they arrive. A write and everything
- * after it wait for the Sync (results.ts), because until then it is unknown what belongs to its transaction.
+ * the connection passes the next one only when `isBusy` is false. Statements run as they arrive, except
+ * for the first writes of a transaction, which wait to see whether they are all of it (results.ts).
  */
-import type { PreparedStatement, SqlConnection, StatementRun } from '../../api/sql-connection.ts'
+import type { OpenPortal, PreparedStatement, SqlConnection, StatementRun } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report.ts'
@@ -26,7 +26,7 @@ import { ALL_TEXT, RowFormat } from './row-format.ts'
 /** The targets of Describe and Close. */
 const STATEMENT = 0x53
 const PORTAL = 0x50
-const STATUS_BYTES = { idle: 0x49, failed: 0x45 } as const
+const STATUS_BYTES = { idle: 0x49, open: 0x54, failed: 0x45 } as const
 /** Estimates of memory: a portal, and each character of a statement that only it may keep alive. */
 const PORTAL_BYTES = 256
 const SYNTAX_BYTES = 16
@@ -43,6 +43,8 @@ export interface ProtocolHost extends Pick<ResultHost, 'out' | 'isFull' | 'worke
   admit(text: string, isWrite: boolean | null, bytes: number, start: () => void): void
   /** Calls `step` in time slices until it returns false or the connection ends. */
   runInSteps(step: () => boolean): void
+  /** Ends the connection with this error unless a message is handled within `ms`. */
+  limitIdleTime(ms: number, error: 'IDLE_SESSION' | 'IDLE_IN_TRANSACTION'): void
   /** The work that made the protocol busy has ended. */
   idle(): void
   /** Writes an error. A fatal one ends the connection. */
@@ -56,10 +58,11 @@ export class QueryProtocol implements ResultHost {
   isFlushDue = false
   readonly #host: ProtocolHost
   readonly #sql: SqlConnection
-  readonly #portals = new Map<string, Portal>()
-  /** Most clients use only this portal. */
-  #unnamed: Portal | null = null
   #portalBytes = 0
+  /** The memory of the portal that is being bound. */
+  #bindBytes = 0
+  /** No message has arrived since the last ReadyForQuery. */
+  #isReady = false
   #lastBound: PreparedStatement | null = null
   #batch: DeferredBatch | null = null
   /** What is answering the current message. */
@@ -82,7 +85,7 @@ export class QueryProtocol implements ResultHost {
   /** The memory of the portals and of the deferred batch. */
   get heldBytes(): number {
     const batch = this.#batch
-    return this.#portalBytes + (batch === null ? 0 : batch.bytes + batch.replies.length)
+    return this.#portalBytes + this.#bindBytes + (batch === null ? 0 : batch.bytes + batch.replies.length)
   }
 
   get pendingStatements(): number {
@@ -92,7 +95,11 @@ export class QueryProtocol implements ResultHost {
   /** Handles the current message. Throws only errors that are bugs. */
   handle(input: MessageReader): void {
     const { type } = input
+    this.#isReady = false
     if (this.#hasFailed && type !== ClientMessage.sync) return
+    const batch = this.#batch
+    if (batch !== null && type !== ClientMessage.sync && type !== ClientMessage.flush)
+      if (batch.isComplete || type === ClientMessage.query) return this.#runBatchBefore(batch, input)
     this.#endsWithReady =
       type === ClientMessage.sync || type === ClientMessage.query || type === ClientMessage.functionCall
     try {
@@ -107,13 +114,34 @@ export class QueryProtocol implements ResultHost {
     this.#results?.run?.resume()
   }
 
-  /** Writes the settings that have changed, and ReadyForQuery. */
+  /** Writes the notifications, the settings that have changed, and ReadyForQuery. */
   ready(): void {
+    const { status, idleTimeoutMs } = this.#sql
+    this.#isReady = true
+    this.notify()
     this.reportSettings()
     const at = this.out.begin(ServerMessage.ready)
-    this.out.byte(STATUS_BYTES[this.#sql.status])
+    this.out.byte(STATUS_BYTES[status])
     this.out.end(at)
     this.isFlushDue = true
+    if (idleTimeoutMs > 0)
+      this.#host.limitIdleTime(idleTimeoutMs, status === 'idle' ? 'IDLE_SESSION' : 'IDLE_IN_TRANSACTION')
+  }
+
+  /** P19: writes the waiting notifications, if the client is between transactions and reads them. */
+  notify(): void {
+    const { out } = this
+    while (this.#isReady && !this.isFull) {
+      const notification = this.#sql.takeNotification()
+      if (notification === null) return
+      const at = out.begin(ServerMessage.notification)
+      out.int32(notification.processId)
+      out.string(notification.channel)
+      out.string(notification.payload)
+      out.end(at)
+      this.isFlushDue = true
+      this.#host.wrote()
+    }
   }
 
   reportSettings(): void {
@@ -136,15 +164,25 @@ export class QueryProtocol implements ResultHost {
     this.#host.worked(text, workMs)
   }
 
-  answered(error: ErrorReport | null): void {
+  released(bytes: number): void {
+    this.#portalBytes -= bytes
+  }
+
+  answered(given: ErrorReport | null): void {
     const batch = this.#batch
+    let error = given
     if (batch !== null && this.#results === batch) {
-      if (error === null) this.#endBatch(batch)
-    } else if (batch !== null && error?.severity === 'ERROR') return this.#runBatch(batch, true, error)
+      this.#batch = null
+      if (error === null) error = batch.lateError
+      else for (const name of batch.skippedStatements) this.#sql.deallocate(name)
+    } else if (batch !== null && error?.severity === 'ERROR') {
+      batch.lateError = error
+      return this.#runBatch(batch, false)
+    }
     this.#results = null
     if (error !== null) this.#fail(error)
     if (error?.severity === 'FATAL') return
-    if (this.#endsWithReady) this.#endTransaction()
+    if (this.#endsWithReady && !this.#sync()) return
     this.isBusy = false
     this.#host.idle()
   }
@@ -165,7 +203,9 @@ export class QueryProtocol implements ResultHost {
         return this.#execute(input)
       case ClientMessage.sync:
         input.finish()
-        return this.#batch === null ? this.#endTransaction() : this.#runBatch(this.#batch, true)
+        if (this.#batch === null) this.#sync()
+        else this.#runBatch(this.#batch, true)
+        return
       case ClientMessage.parse:
         return this.#parse(input)
       case ClientMessage.query:
@@ -182,8 +222,6 @@ export class QueryProtocol implements ResultHost {
   #query(input: MessageReader): void {
     const text = input.string()
     input.finish()
-    if (this.#batch !== null)
-      throw new SqlFailure('NOT_SUPPORTED', ['a Query between a write and its Sync', ''])
     const results = new QueryResults(this, text)
     this.#start(results, text, null, input.size, () => this.#sql.query(text, results))
   }
@@ -209,28 +247,25 @@ export class QueryProtocol implements ResultHost {
     const portalName = input.name()
     const name = input.name()
     const statement = this.#statement(name)
-    if (portalName === '') this.#closePortal('')
-    else if (this.#portals.has(portalName)) throw new SqlFailure('DUPLICATE_PORTAL', [portalName])
-    else if (this.#portals.size >= limits.postgresPortals)
-      throw new SqlFailure('PORTALS_TOO_LARGE', [`${limits.postgresPortals} portals`])
+    this.#sql.portals.makeRoom(portalName)
     const syntaxBytes = statement === this.#lastBound ? 0 : SYNTAX_BYTES * statement.text.length
     const bytes = PORTAL_BYTES + input.size + syntaxBytes
     this.#reserve(bytes)
-    this.#portalBytes += bytes
+    this.#bindBytes = bytes
     this.#lastBound = statement
     this.isBusy = true
     const isLarge = input.size > INLINE_BIND_BYTES
     const reader = new BindReader(isLarge ? input.copyOfRest() : input, statement, name, this.#sql.timeZone)
-    if (isLarge) return this.#host.runInSteps(() => this.#bindStep(reader, portalName, bytes))
+    if (isLarge) return this.#host.runInSteps(() => this.#bindStep(reader, portalName))
     while (this.#readParameter(reader));
-    this.#openPortal(reader, portalName, bytes)
+    this.#openPortal(reader, portalName)
   }
 
   /** Returns false when the message has been handled. */
-  #bindStep(reader: BindReader, portalName: string, bytes: number): boolean {
+  #bindStep(reader: BindReader, portalName: string): boolean {
     try {
       if (this.#readParameter(reader)) return true
-      this.#openPortal(reader, portalName, bytes)
+      this.#openPortal(reader, portalName)
     } catch (error) {
       this.#refuse(error)
     }
@@ -240,15 +275,16 @@ export class QueryProtocol implements ResultHost {
   #readParameter(reader: BindReader): boolean {
     const before = reader.valueBytes
     if (!reader.step()) return false
-    this.#portalBytes += reader.valueBytes - before
+    this.#bindBytes += reader.valueBytes - before
     this.#reserve(0)
     return true
   }
 
-  #openPortal(reader: BindReader, name: string, bytes: number): void {
-    const portal = new Portal(this, reader.finish(), bytes + reader.valueBytes)
-    if (name === '') this.#unnamed = portal
-    else this.#portals.set(name, portal)
+  #openPortal(reader: BindReader, name: string): void {
+    const portal = new Portal(this, reader.finish(), this.#bindBytes)
+    this.#portalBytes += portal.bytes
+    this.#bindBytes = 0
+    this.#sql.portals.add(name, portal)
     this.#sql.validate(portal.binding.statement, this.#bound)
   }
 
@@ -262,7 +298,7 @@ export class QueryProtocol implements ResultHost {
     const name = input.name()
     input.finish()
     this.#reserve(0)
-    if (target === PORTAL) return this.#describeRows(this.#portal(name).binding.format)
+    if (target === PORTAL) return this.#describePortal(this.#portal(name))
     if (target !== STATEMENT) throw protocolViolation(`invalid DESCRIBE message subtype ${target}`)
     const statement = this.#statement(name)
     this.isBusy = true
@@ -281,6 +317,13 @@ export class QueryProtocol implements ResultHost {
     this.#describeRows(columns === null ? null : RowFormat.cached(columns, ALL_TEXT))
   }
 
+  #describePortal(portal: OpenPortal): void {
+    const { columns } = portal
+    if (columns !== null && this.#sql.status === 'failed') throw new SqlFailure('TRANSACTION_FAILED')
+    if (portal instanceof Portal) this.#describeRows(portal.binding.format)
+    else this.#describeRows(columns && RowFormat.cached(columns, ALL_TEXT))
+  }
+
   #describeRows(format: RowFormat | null): void {
     if (format === null) this.#replies.message(ServerMessage.noData)
     else this.#replies.raw(format.description)
@@ -291,40 +334,43 @@ export class QueryProtocol implements ResultHost {
     const limit = Math.max(input.int32(), 0)
     input.finish()
     const portal = this.#portal(name)
+    if (!(portal instanceof Portal))
+      throw new SqlFailure('NOT_SUPPORTED', ['an Execute message for a cursor', 'use FETCH'])
     const { binding } = portal
     const { statement } = binding
-    if (statement.isEmpty || portal.state !== 'bound') return this.#executeAgain(portal, name, limit)
-    if (statement.isDeferred || this.#batch !== null) return this.#defer(portal, limit)
+    const batch = this.#batch
+    const isNew = portal.state === 'bound' && !statement.isEmpty
+    // Only a portal that runs by itself can be suspended.
+    const mayWait = isNew && (limit === 0 || binding.format === null)
+    const deferral = mayWait ? this.#sql.deferral(statement, batch !== null) : 'run'
+    if (deferral !== 'run') return this.#defer(portal, deferral === 'last')
+    if (batch !== null) return this.#runBatchBefore(batch, input)
+    if (!isNew) return this.#executeAgain(portal, name, limit)
     const isLast = input.nextType === ClientMessage.sync
     portal.fetch(limit)
-    this.#start(portal, statement.text, false, portal.bytes, () =>
+    this.#start(portal, statement.text, statement.isWrite, portal.bytes, () =>
       this.#sql.execute([binding], isLast, portal),
     )
   }
 
   /** Answers an Execute that starts no new run. */
   #executeAgain(portal: Portal, name: string, limit: number): void {
-    this.#reserve(0)
-    if (portal.binding.statement.isEmpty) return this.#replies.message(ServerMessage.emptyQuery)
-    if (portal.state !== 'suspended' && portal.binding.format === null)
-      throw new SqlFailure('PORTAL_FINISHED', [name])
-    if (portal.state === 'done')
-      return this.#replies.message(ServerMessage.commandComplete, withRowCount(portal.tag, 0))
-    if (portal.state === 'deferred' || this.#batch !== null)
-      throw new SqlFailure('NOT_SUPPORTED', ['fetching more rows of a portal after a write', ''])
+    if (portal.binding.statement.isEmpty) return this.out.message(ServerMessage.emptyQuery)
+    if (this.#sql.status === 'failed') throw new SqlFailure('TRANSACTION_FAILED')
+    if (portal.state === 'done' && portal.binding.format !== null)
+      return this.out.message(ServerMessage.commandComplete, withRowCount(portal.tag, 0))
+    if (portal.state !== 'suspended') throw new SqlFailure('PORTAL_FINISHED', [name])
     portal.fetch(limit)
     this.isBusy = true
     this.#results = portal
     this.resume()
   }
 
-  #defer(portal: Portal, limit: number): void {
+  #defer(portal: Portal, isLast: boolean): void {
     this.#batch ??= new DeferredBatch(this)
-    if (this.#batch.size >= limits.sqlStatements)
-      throw new SqlFailure('PORTALS_TOO_LARGE', [`${limits.sqlStatements} statements`])
-    // The batch now holds its memory, also after the portal is closed or replaced.
-    this.#portalBytes -= portal.bytes
-    this.#batch.add(portal, limit)
+    const batch = this.#batch
+    batch.add(portal)
+    batch.isComplete = isLast || batch.size >= limits.sqlStatements || batch.bytes > limits.requestBytes
   }
 
   #close(input: MessageReader): void {
@@ -333,33 +379,29 @@ export class QueryProtocol implements ResultHost {
     input.finish()
     this.#reserve(0)
     if (target === STATEMENT) this.#sql.deallocate(name)
-    else if (target === PORTAL) this.#closePortal(name)
+    else if (target === PORTAL) this.#sql.portals.close(name)
     else throw protocolViolation(`invalid CLOSE message subtype ${target}`)
     this.#replies.message(ServerMessage.closeComplete)
   }
 
-  /**
-   * A client that sends Flush after a write expects its result while the transaction is still open. The session refuses
-   * that unless the batch ends with COMMIT: a commit now could not be undone by an error before the Sync.
-   */
   #flush(input: MessageReader): void {
     input.finish()
     if (input.nextType === ClientMessage.sync) return
     if (this.#batch === null) this.isFlushDue = true
-    else this.#runBatch(this.#batch, false)
+    else this.#runBatchBefore(this.#batch, input)
   }
 
-  #runBatch(batch: DeferredBatch, isLast: boolean, lateError?: ErrorReport): void {
-    this.#start(batch, '', true, batch.bytes, () =>
-      this.#sql.execute(batch.statements, isLast, batch, lateError),
-    )
+  /** The current message is handled again when the batch has run. */
+  #runBatchBefore(batch: DeferredBatch, input: MessageReader): void {
+    input.unread()
+    this.#endsWithReady = false
+    this.#runBatch(batch, false)
   }
 
-  /** After a Flush, its portals last until the Sync, and so does their memory. */
-  #endBatch(batch: DeferredBatch): void {
-    this.#portalBytes += batch.bytes
-    this.#batch = null
-    this.isFlushDue = true
+  #runBatch(batch: DeferredBatch, isLast: boolean): void {
+    const { statements } = batch
+    const text = statements.at(-1)?.statement.text ?? ''
+    this.#start(batch, text, true, batch.bytes, () => this.#sql.execute(statements, isLast, batch))
   }
 
   #start(
@@ -388,19 +430,10 @@ export class QueryProtocol implements ResultHost {
     throw new SqlFailure('UNKNOWN_WIRE_STATEMENT', [what])
   }
 
-  #portal(name: string): Portal {
-    const portal = name === '' ? this.#unnamed : (this.#portals.get(name) ?? null)
+  #portal(name: string): OpenPortal {
+    const portal = this.#sql.portals.get(name)
     if (portal === null) throw new SqlFailure('UNKNOWN_PORTAL', [name])
     return portal
-  }
-
-  #closePortal(name: string): void {
-    const portal = name === '' ? this.#unnamed : (this.#portals.get(name) ?? null)
-    if (portal === null) return
-    if (name === '') this.#unnamed = null
-    else this.#portals.delete(name)
-    if (!portal.isInBatch) this.#portalBytes -= portal.bytes
-    portal.close()
   }
 
   /** R20: checks that the connection may hold `bytes` more. */
@@ -410,22 +443,24 @@ export class QueryProtocol implements ResultHost {
     if (!this.#host.hasRoom(bytes)) throw new SqlFailure('NO_INPUT_MEMORY')
   }
 
-  /** Deferred statements that have not run never will. */
   #fail(error: ErrorReport): void {
-    for (const name of this.#batch?.skippedStatements ?? []) this.#sql.deallocate(name)
-    this.#batch = null
+    this.#bindBytes = 0
     this.#hasFailed = true
     this.isFlushDue = true
+    this.#sql.fail()
     this.#host.report(error)
   }
 
-  #endTransaction(): void {
-    this.#sql.sync(this.#hasFailed)
+  /** Ends the implicit transaction. Returns false if that needs a commit, after which answered() calls this again. */
+  #sync(): boolean {
+    if (!this.#sql.sync()) {
+      const results = new QueryResults(this, null)
+      this.#start(results, 'COMMIT', true, 0, () => this.#sql.commit(results))
+      return false
+    }
     this.#hasFailed = false
-    if (this.#portals.size > 0) this.#portals.clear()
-    this.#unnamed = null
     this.#lastBound = null
-    this.#portalBytes = 0
     this.ready()
+    return true
   }
 }

@@ -1,5 +1,5 @@
 /** Result writers: turn what a run produces into messages, for a Query, for one portal, or for a deferred batch. */
-import type { DescribedColumn, RunOutput, StatementRun } from '../../api/sql-connection.ts'
+import type { DescribedColumn, OpenPortal, RunOutput, StatementRun } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import type { Value } from '../../sql/types/value.ts'
@@ -22,6 +22,8 @@ export interface ResultHost {
   answered(error: ErrorReport | null): void
   /** The run has ended after this much execution time. */
   worked(text: string, workMs: number): void
+  /** A portal with this much memory was closed. */
+  released(bytes: number): void
 }
 
 export interface ResultWriter extends RunOutput {
@@ -35,11 +37,13 @@ export class QueryResults implements ResultWriter {
   readonly #text: string
   readonly #host: ResultHost
   #format: RowFormat | null = null
-  #isEmpty = true
+  #isEmpty: boolean
 
-  constructor(host: ResultHost, text: string) {
+  /** A null text stands for the commit at a Sync, which has no results. */
+  constructor(host: ResultHost, text: string | null) {
+    this.#isEmpty = text !== null
     this.#host = host
-    this.#text = text
+    this.#text = text ?? 'COMMIT'
   }
 
   get isFull(): boolean {
@@ -72,15 +76,13 @@ export class QueryResults implements ResultWriter {
 }
 
 /** A portal: a bound statement and the state of its run. Each Execute message fetches some or all of its rows. */
-export class Portal implements ResultWriter {
+export class Portal implements ResultWriter, OpenPortal {
   run: StatementRun | null = null
   readonly binding: PortalBinding
   /** The memory that it is charged for. */
   readonly bytes: number
   /** `deferred`: it is part of a batch. `suspended`: it has reached the row limit of its last Execute. */
-  state: 'bound' | 'deferred' | 'running' | 'suspended' | 'done' | 'closed' = 'bound'
-  /** Its memory is charged to a batch. */
-  isInBatch = false
+  state: 'bound' | 'deferred' | 'running' | 'suspended' | 'done' | 'failed' = 'bound'
   /** The command tag once it is done. */
   tag = ''
   readonly #host: ResultHost
@@ -93,6 +95,14 @@ export class Portal implements ResultWriter {
     this.#host = host
     this.binding = binding
     this.bytes = bytes
+  }
+
+  get text(): string {
+    return this.binding.statement.text
+  }
+
+  get columns(): readonly DescribedColumn[] | null {
+    return this.binding.format?.columns ?? null
   }
 
   get isFull(): boolean {
@@ -111,10 +121,10 @@ export class Portal implements ResultWriter {
     this.#fetched = 0
   }
 
+  /** A running portal is closed by its own statement, such as COMMIT, which is still answered. */
   close(): void {
-    const isPaused = this.state === 'suspended'
-    this.state = 'closed'
-    if (isPaused) this.run?.skip()
+    this.#host.released(this.bytes)
+    if (this.state === 'suspended') this.run?.drop()
   }
 
   begin(columns: readonly DescribedColumn[]): void {
@@ -143,7 +153,7 @@ export class Portal implements ResultWriter {
   end(error: ErrorReport | null, workMs: number): void {
     this.#host.worked(this.binding.statement.text, workMs)
     if (this.state !== 'running') return
-    this.state = 'done'
+    this.state = error === null ? 'done' : 'failed'
     this.#host.answered(error)
   }
 }
@@ -155,14 +165,13 @@ export function withRowCount(tag: string, count: number): string {
 
 interface DeferredExecute {
   readonly portal: Portal
-  readonly limit: number
   /** How many bytes of `replies` and prepared statements came before it. */
   readonly repliesBefore: number
   readonly parsedBefore: number
 }
 
 /**
- * P24: the Execute messages from the first write up to a Sync, which run as one transaction. The messages between them
+ * P24: Execute messages that wait until more of their transaction is known (ExecuteDeferral). The messages between them
  * are handled as they arrive, but their replies wait here, and are sent in order among the results. After an error the
  * client must see the remaining messages as skipped, so their replies are dropped.
  */
@@ -173,13 +182,16 @@ export class DeferredBatch implements ResultWriter {
   readonly #parsed: string[] = []
   /** The memory of its portals and names. */
   bytes = 0
+  /** It must run before any further message is handled. */
+  isComplete = false
+  /** The error of a message after it, which is sent if the batch itself succeeds. */
+  lateError: ErrorReport | null = null
   readonly #executes: DeferredExecute[] = []
   readonly #host: ResultHost
   #format: RowFormat | null = null
   /** The index of the first statement that has not completed. */
   #next = 0
   #repliesSent = 0
-  #rowsLeft = Number.POSITIVE_INFINITY
 
   constructor(host: ResultHost) {
     this.#host = host
@@ -207,39 +219,32 @@ export class DeferredBatch implements ResultWriter {
     this.bytes += NAME_BYTES
   }
 
-  add(portal: Portal, limit: number): void {
+  add(portal: Portal): void {
     portal.state = 'deferred'
-    portal.isInBatch = true
     this.bytes += portal.bytes
     this.#executes.push({
       portal,
-      limit,
       repliesBefore: this.replies.length,
       parsedBefore: this.#parsed.length,
     })
   }
 
   begin(columns: readonly DescribedColumn[], index: number): void {
-    const { portal, limit } = must(this.#executes[index], 'deferred statement')
+    const { portal } = must(this.#executes[index], 'deferred statement')
     this.#sendRepliesBefore(index)
     this.#format = portal.binding.format?.forColumns(columns) ?? null
-    if (limit > 0) this.#rowsLeft = limit
   }
 
-  /** Rows beyond a limit are dropped, because the portal ends with the transaction. */
   row(row: readonly Value[]): number {
-    return this.#rowsLeft-- > 0 ? this.#host.writeRow(this.#format, row) : 0
+    return this.#host.writeRow(this.#format, row)
   }
 
   complete(tag: string, index: number): void {
     const { portal } = must(this.#executes[index], 'deferred statement')
     this.#sendRepliesBefore(index)
-    if (this.#rowsLeft > 0) {
-      this.#host.writeTag(tag)
-      portal.tag = tag
-      portal.state = 'done'
-    } else this.#host.out.message(ServerMessage.portalSuspended)
-    this.#rowsLeft = Number.POSITIVE_INFINITY
+    this.#host.writeTag(tag)
+    portal.tag = tag
+    portal.state = 'done'
     this.#next = index + 1
   }
 
@@ -249,6 +254,8 @@ export class DeferredBatch implements ResultWriter {
 
   end(error: ErrorReport | null, workMs: number): void {
     this.#sendRepliesBefore(this.#next)
+    const failed = this.#executes[this.#next]
+    if (failed !== undefined) failed.portal.state = 'failed'
     this.#host.worked(this.#executes[0]?.portal.binding.statement.text ?? '', workMs)
     this.#host.answered(error)
   }

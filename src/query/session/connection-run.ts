@@ -1,61 +1,63 @@
 /**
- * ConnectionRun: executes the statements of one Query message, or of the Execute messages up to a Sync. Each step is a
- * RequestRun. The next step starts only when the client has taken the results of the last.
+ * ConnectionRun: executes the statements of one Query message, of one portal or cursor, or of deferred Execute
+ * messages. The next step starts only when the client has taken the results of the last.
  */
 
-import type { ResultColumn, RowSink, SqlRunResult, StatementError, StatementResult } from '../../api/sql.ts'
+import type { ResultColumn, RowSink, SqlRunResult, StatementResult } from '../../api/sql.ts'
+import { clusterError } from '../../api/sql.ts'
 import type { RunOutput, StatementRun } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+import type { SessionSyntax, SettingChange } from '../../sql/parser/session-syntax.ts'
+import { extentOf } from '../../sql/types/value.ts'
 import { actorOf } from '../actor.ts'
-import { errorOf, isChange } from '../effect.ts'
-import type { RequestStatement } from '../parse-request.ts'
+import { isChange } from '../effect.ts'
+import { ENDS, type RequestStatement } from '../parse-request.ts'
 import { RunControl } from '../run-control.ts'
 import { StepLoop } from '../step-loop.ts'
 import { commandOf, tagOf } from './command-tags.ts'
-import type { ConnectionState } from './connection-state.ts'
+import { type ActionCall, performAction } from './connection-actions.ts'
+import type { ConnectionState, ConnectionStatement } from './connection-state.ts'
 import { HeldResults } from './held-results.ts'
-import { reportOf, unresolvedReport, warning } from './reports.ts'
+import { reportOf, reportOfWrite, warning } from './reports.ts'
 import { ResultBuffer } from './result-buffer.ts'
-import { changeSettings } from './statements.ts'
 import {
-  checkNoZonedValues,
-  checkOneCommand,
-  checkTransactions,
-  endOfTransaction,
-  leavesBlockOpen,
-  runsAlone,
-  secondSnapshotFailure,
-} from './transactions.ts'
+  isImmediate,
+  isOutsideTransaction,
+  isPlainQuery,
+  routeBeforeUpgrade,
+  routeOf,
+  type TransactionOutline,
+} from './statement-routes.ts'
 
-export interface ConnectionStatement extends RequestStatement {
-  /** The text of its message, which positions refer to. */
-  readonly source: string
+/**
+ * query: a Query message, which ends an implicit transaction. sync: Execute messages that Sync follows. open: the
+ * transaction may continue. cursor: the query of a cursor, whose DECLARE and FETCH take care of the transaction.
+ */
+export type RunKind = 'query' | 'sync' | 'open' | 'cursor'
+
+function control(statement: RequestStatement['statement']): RequestStatement {
+  return { statement, text: '', literals: [], parameters: 0, values: [] }
 }
 
-/** query: a Query message. sync: Execute messages that Sync follows. open: the transaction may continue. */
-export type RunKind = 'query' | 'sync' | 'open'
-
-function control(kind: 'begin' | 'commit' | 'rollback'): RequestStatement {
-  return { statement: { kind, at: -1 }, text: kind, literals: [], parameters: 0, values: [] }
-}
-
-const BEGIN = control('begin')
-const COMMIT = control('commit')
-const ROLLBACK = control('rollback')
+const BEGIN = control({ kind: 'begin', at: -1 })
+const COMMIT = control({ kind: 'commit', at: -1 })
+const ROLLBACK = control({ kind: 'rollback', at: -1 })
 /** How long statements may follow each other before other work runs. */
 const SLICE_MS = 5
-/** The memory of a syntax tree for each character, and the length of a Query from which it is counted. */
+/** The memory of a syntax tree for each character, and the length of a text from which it is counted. */
 const SYNTAX_BYTES = 32
 const COUNTED_LENGTH = 8 * 1024
-const QUERY_CANCELED = '57014'
+/** Cancellations, timeouts and deadlocks: errors of a wait, which a second attempt must not begin again. */
+const ENDED_WAIT = /^(57|55P03|40)/
+/** The modes of a transaction can still be set after these. */
+const NOT_QUERIES: ReadonlySet<string> = new Set(['session', 'lock table'])
 const OUTSIDE_BLOCKS: ReadonlySet<string> = new Set(['DISCARD ALL', 'VACUUM'])
 
 export class ConnectionRun implements StatementRun {
   readonly #state: ConnectionState
-  #statements: readonly ConnectionStatement[]
+  readonly #statements: ConnectionStatement[]
   readonly #kind: RunKind
   readonly #output: RunOutput
   readonly #control = new RunControl(this)
@@ -66,20 +68,12 @@ export class ConnectionRun implements StatementRun {
   #at = 0
   /** The number of statements in the step that is running; 0 between steps. */
   #running = 0
-  /** The index of the end of the current transaction; less than #at if that is not yet known. */
-  #end = -1
-  /** Between BEGIN and its end. */
-  #isBlock = false
-  /** The last step changes something. It is committed if it is no longer running. */
+  /** The last step commits something. It has done so if it is no longer running. */
   #isChange = false
-  /** The rows of the running statement are no longer wanted. */
-  #isSkipping = false
+  /** The statements before this one failed as one command. They run one by one, to fail as in PostgreSQL. */
+  #stepwiseUntil = 0
   #isEnded = false
   #error: ErrorReport | null = null
-  /** The error that follows the client's last statement. A ROLLBACK has been added in its place. */
-  #lateError: ErrorReport | null = null
-  /** The time zone in which the parameters were read. */
-  readonly #boundZone: string
   /** Null until the second statement of a time slice. */
   #sliceEndMs: number | null = null
   /** The revision of the account that was allowed to read the waiting results. */
@@ -88,37 +82,24 @@ export class ConnectionRun implements StatementRun {
   #heldSyntax: HeldResults | null = null
   #workMs = 0
 
-  constructor(
-    state: ConnectionState,
-    statements: readonly ConnectionStatement[],
-    kind: RunKind,
-    output: RunOutput,
-  ) {
+  constructor(state: ConnectionState, statements: ConnectionStatement[], kind: RunKind, output: RunOutput) {
     this.#state = state
     this.#statements = statements
     this.#kind = kind
     this.#output = output
-    this.#boundZone = state.session.timeZone
   }
 
   get hasUnresolvedWrite(): boolean {
-    return this.#isChange && !this.#isEnded
+    // A write that waits for a lock has not been applied.
+    return this.#isChange && !this.#isEnded && this.#control.onCancel === null
   }
 
-  /** `lateError` is that of a message after the statements. */
-  start(lateError: ErrorReport | null = null): this {
-    const statements = this.#statements
-    this.#state.runs.push(this)
-    if (lateError !== null) this.#failAt(statements.length, lateError)
-    try {
-      this.#state.checkUsable(statements[0])
-      checkTransactions(this.#statements, this.#kind !== 'open')
-    } catch (error) {
-      // The client may ignore the error, and its next statements must then not be committed one by one.
-      this.#isBlock = leavesBlockOpen(statements)
-      const hasOneText = this.#kind === 'query' || statements.length === 1
-      const text = hasOneText ? statements[0]?.source : ''
-      this.#failWith(lateError ?? reportOf(errorOf(this.#state.host, error), text))
+  start(): this {
+    const state = this.#state
+    state.runs.push(this)
+    if (this.#kind !== 'cursor') {
+      state.output = this.#output
+      state.session.statementMs = null
     }
     this.#steps.next()
     return this
@@ -133,26 +114,14 @@ export class ConnectionRun implements StatementRun {
     this.#steps.next()
   }
 
-  skip(): void {
-    if (this.#isEnded) return
-    const skipped = this.#results.pop()
-    if (skipped !== undefined) skipped.isDropped = true
-    if (this.#running > 0 && this.#control.output !== null) {
-      this.#isSkipping = true
-      this.#control.cancel(new SqlFailure('CANCELED'))
-    }
-    this.#steps.next()
-  }
-
-  /** A portal that waits for its next Execute is not in progress, and cannot be canceled. */
+  /** A portal that waits for its next Execute is not in progress. A cursor is canceled through its FETCH. */
   cancel(failure = new SqlFailure('CANCELED')): void {
-    if (this.#output.isSuspended === true) return
+    if (this.#output.isSuspended === true || this.#kind === 'cursor') return
     if (this.#isChange) return this.#control.cancel(failure)
     this.#abandon(failure)
     this.#steps.next()
   }
 
-  /** Ends the run without another call of its output. */
   drop(): void {
     this.#isEnded = true
     this.#state.removeRun(this)
@@ -164,11 +133,14 @@ export class ConnectionRun implements StatementRun {
   /** Fails a read at once, whatever it is waiting for. */
   #abandon(failure: SqlFailure): void {
     this.#control.cancel(failure)
-    this.#fail({ kind: 'sql', failure })
+    this.#fail(this.#state.reportOf(failure))
   }
 
   #advance(): void {
     if (this.#isEnded) return
+    const parsed = this.#statements[this.#at]
+    const isDone = parsed === undefined && this.#running === 0 && this.#error === null
+    if (isDone && this.#kind === 'query' && this.#state.block.needsCommit) return this.#commitImplicit()
     try {
       while (this.#results.at(-1)?.flush() === true) this.#results.pop()
       if (this.#results.length === 0) this.#release()
@@ -177,20 +149,27 @@ export class ConnectionRun implements StatementRun {
       this.#loseResults(error)
     }
     if (this.#isEnded) return
-    if (this.#error !== null) {
-      if (!this.#output.isFull) this.#finish()
-      return
-    }
+    if (this.#error !== null) return this.#reportError()
     if (this.#running > 0 || this.#results.length > 0) return
-    const parsed = this.#statements[this.#at]
     if (parsed === undefined) return this.#finish()
     if (this.#output.isFull || (this.#at > 0 && this.#yields())) return
     try {
       this.#step(parsed)
     } catch (error) {
-      this.#fail(errorOf(this.#state.host, error), parsed.source)
+      this.#running = 0
+      this.#control.endStatement()
+      this.#fail(this.#state.reportOf(error, parsed.source))
       this.#steps.next()
     }
+  }
+
+  #reportError(): void {
+    const { session, block } = this.#state
+    // A statement that may have changes or locks to undo must stop before its transaction is rolled back.
+    if (this.#running > 0 && (session.transaction !== null || session.holder !== null)) return
+    if (!this.#output.isFull) this.#finish()
+    // A client that does not read must not keep the locks of a failed transaction.
+    else if (this.#kind !== 'cursor' && this.#output.isSuspended !== true) block.fail()
   }
 
   /** Q11: rows that outlast their statement count as the memory of a paused query. Throws SqlFailure. */
@@ -202,9 +181,14 @@ export class ConnectionRun implements StatementRun {
     )
   }
 
-  /** Q11: a query can sleep or wait for its client, and keeps its whole message meanwhile. Throws SqlFailure. */
-  #holdSyntax({ length }: string): void {
-    if (this.#kind !== 'query' || length < COUNTED_LENGTH) return
+  /** Q11: a statement can wait for its client or a lock, and keeps its whole message meanwhile. Throws SqlFailure. */
+  #holdSyntax({ source, text, values }: ConnectionStatement): void {
+    if (this.#kind !== 'query' && this.#kind !== 'cursor') return
+    let length = source.length || text.length
+    for (const value of values)
+      if (typeof value === 'object' && value !== null && 'value' in value)
+        length += Math.ceil(extentOf(value.value) / SYNTAX_BYTES)
+    if (length < COUNTED_LENGTH) return
     const { host, runners } = this.#state
     this.#heldSyntax ??= new HeldResults(
       runners.reads,
@@ -213,7 +197,12 @@ export class ConnectionRun implements StatementRun {
       () => {
         this.#heldSyntax?.release()
         // The caller may be this run's own query, which must not end in the middle of a step.
-        host.clock.defer(() => this.cancel(new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`])))
+        host.clock.defer(() => {
+          const failure = new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`])
+          if (this.#kind !== 'cursor') return this.cancel(failure)
+          this.#abandon(failure)
+          this.#steps.next()
+        })
       },
     )
   }
@@ -224,9 +213,9 @@ export class ConnectionRun implements StatementRun {
   }
 
   #loseResults(thrown: unknown): void {
-    const report = reportOf(errorOf(this.#state.host, thrown))
+    const report = this.#state.reportOf(thrown)
     this.#control.cancel(new SqlFailure('CANCELED'))
-    this.#failWith(this.#isChange ? unresolvedReport(report, true) : report)
+    this.#fail(this.#isChange ? reportOfWrite(report, this.#running === 0 ? 'applied' : 'unknown') : report)
   }
 
   /** Returns true if the time slice is over. The run then continues in the next one. */
@@ -244,84 +233,174 @@ export class ConnectionRun implements StatementRun {
     return true
   }
 
-  /** The statements before `index` are answered, and then their open transaction is rolled back with this error. */
-  #failAt(index: number, report: ErrorReport): void {
-    this.#statements = [...this.#statements.slice(0, index), { ...ROLLBACK, source: '' }]
-    this.#end = -1
-    this.#lateError = report
-  }
-
   #step(parsed: ConnectionStatement): void {
     const { statement } = parsed
-    const statements = this.#statements
-    const { session, host } = this.#state
-    if (this.#lateError !== null && this.#at === statements.length - 1) {
-      this.#failWith(this.#lateError)
-      return this.#steps.next()
+    const state = this.#state
+    const { session, block } = state
+    this.#holdSyntax(parsed)
+    if (this.#kind === 'cursor') return this.#run([parsed], 1)
+    state.checkUsable(parsed)
+    if (ENDS.has(statement.kind)) return this.#endTransaction(statement.kind === 'commit', null)
+    if (statement.kind === 'session' && statement.action.kind === 'chain') {
+      if (block.status === 'idle') throw new SqlFailure('BLOCK_REQUIRED', [`${statement.tag} AND CHAIN`])
+      return this.#endTransaction(statement.action.isCommit, block.modes())
     }
-    if (statement.kind === 'commit' || statement.kind === 'rollback')
-      return this.#endTransaction(statement.kind === 'commit')
     this.#isChange = false
-    if (this.#end < this.#at) this.#end = endOfTransaction(statements, this.#at)
-    if (this.#end > this.#at + 1 || this.#kind === 'open') session.transactionMs ??= host.group.logTimeMs()
+    const isInBlock = block.status !== 'idle' || this.#statements.length > 1 || session.transaction !== null
+    if (isInBlock || this.#kind === 'open' || statement.kind === 'begin') {
+      session.statementMs ??= state.host.group.logTimeMs()
+      session.transactionMs ??= session.statementMs
+    }
     if (statement.kind === 'begin') {
-      if (this.#isBlock) this.#warn('25001', 'there is already a transaction in progress')
-      this.#isBlock = true
-      changeSettings(session, statement.modes ?? [])
+      if (block.status !== 'idle')
+        state.notice(warning('25001', 'there is already a transaction in progress'))
+      block.begin(statement.modes ?? [])
       return this.#complete(commandOf(parsed))
     }
-    if (statement.kind === 'session') this.#checkPlace(statement)
-    if (statement.kind === 'select') this.#holdSyntax(parsed.source)
-    const needsSnapshot = statement.kind === 'select' && session.needsOneSnapshot
-    if (!needsSnapshot && !isChange(parsed)) return this.#run([parsed], 1)
-    if (this.#state.hasSnapshot) throw secondSnapshotFailure()
-    this.#state.hasSnapshot = needsSnapshot
-    const isAlone = needsSnapshot ? this.#end === this.#at + 1 : runsAlone(statements, this.#at, this.#end)
-    if (isAlone) return this.#run([parsed], 1)
-    const inner = statements.slice(this.#at, this.#end)
-    checkOneCommand(inner)
-    const isKept = statements[this.#end]?.statement.kind !== 'rollback'
-    this.#run([BEGIN, ...inner, isKept ? COMMIT : ROLLBACK], inner.length)
+    if (statement.kind === 'session') this.#checkPlace(statement, isInBlock)
+    if (!isOutsideTransaction(statement) && !this.#route(parsed, isInBlock)) return
+    if (statement.kind !== 'session' || !this.#perform(parsed, statement, isInBlock)) this.#run([parsed], 1)
   }
 
-  #checkPlace({ tag, action }: Extract<StatementSyntax, { readonly kind: 'session' }>): void {
-    const isInside = this.#isBlock || this.#statements.length > 1
-    if (isInside && OUTSIDE_BLOCKS.has(tag)) throw new SqlFailure('BLOCK_FORBIDDEN', [tag])
+  /** Opens the transaction if the statement needs it. Returns false if it has dealt with the statement in another way. */
+  #route(parsed: ConnectionStatement, isInBlock: boolean): boolean {
+    const { session, block, options, hasTransactions } = this.#state
+    const { statement } = parsed
+    const { hasQueried } = session
+    if (!NOT_QUERIES.has(statement.kind)) session.hasQueried = true
+    if (session.transaction === null && (isInBlock || this.#kind === 'open')) {
+      const outline = this.#outline()
+      const route = hasTransactions
+        ? routeOf(outline)
+        : routeBeforeUpgrade(outline, session.needsOneSnapshot, hasQueried)
+      if (route === 'alone') return true
+      if (route === 'command') {
+        const rest = this.#statements.slice(this.#at, this.#at + outline.rest.length)
+        this.#run([BEGIN, ...rest, outline.end === 'commit' ? COMMIT : ROLLBACK], rest.length)
+        return false
+      }
+      if (!hasTransactions) {
+        this.#answer(reportOf(clusterError('UPGRADING', 'send the whole transaction in one message')))
+        return false
+      }
+      block.openTransaction(actorOf(options.principal))
+    }
+    if (session.transaction !== null && isImmediate(statement))
+      throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
+    return true
+  }
+
+  #outline(): TransactionOutline {
+    const statements = this.#statements
+    let end = this.#at
+    while (end < statements.length && !ENDS.has((statements[end] as ConnectionStatement).statement.kind))
+      end++
+    const rest = statements.slice(this.#at, end)
+    if (this.#at < this.#stepwiseUntil) return { rest, end: null }
+    const ending = statements[end]?.statement.kind
+    if (ending !== undefined) return { rest, end: ending === 'commit' ? 'commit' : 'rollback' }
+    return { rest, end: this.#kind !== 'open' && this.#state.block.status === 'idle' ? 'commit' : null }
+  }
+
+  #checkPlace({ tag, action }: SessionSyntax, isInBlock: boolean): void {
+    if (isInBlock && OUTSIDE_BLOCKS.has(tag)) throw new SqlFailure('BLOCK_FORBIDDEN', [tag])
     const change = action.kind === 'set' ? action.changes[0] : undefined
-    if (isInside || change?.isLocal !== true) return
+    if (isInBlock || change?.isLocal !== true) return
     const what = change.name.startsWith('transaction_') ? 'TRANSACTION' : 'LOCAL'
-    this.#warn('25P01', `SET ${what} can only be used in transaction blocks`)
+    this.#state.notice(warning('25P01', `SET ${what} can only be used in transaction blocks`))
   }
 
-  #endTransaction(isCommit: boolean): void {
+  /** `chained` has the modes of the transaction that is to follow. */
+  #endTransaction(isCommit: boolean, chained: readonly SettingChange[] | null): void {
     const state = this.#state
-    const isKept = isCommit && state.status === 'idle'
-    if (!this.#isBlock && state.status === 'idle') this.#warn('25P01', 'there is no transaction in progress')
-    this.#isBlock = false
-    state.status = 'idle'
-    state.endTransaction(isKept)
-    this.#complete(isKept ? 'COMMIT' : 'ROLLBACK')
+    const { block } = state
+    const isKept = isCommit && block.status !== 'failed'
+    if (block.status === 'idle') state.notice(warning('25P01', 'there is no transaction in progress'))
+    const complete = (): void => {
+      if (chained !== null) block.begin(chained)
+      this.#complete(isKept ? 'COMMIT' : 'ROLLBACK')
+    }
+    if (isKept && state.session.transaction !== null) return this.#commit(complete)
+    block.end(isKept)
+    complete()
   }
 
-  #warn(code: string, message: string): void {
-    if (this.#state.session.wants('WARNING')) this.#output.notice(warning(code, message))
+  /** As in PostgreSQL, the last statement of a Query completes only when its transaction has committed. */
+  #commitImplicit(): void {
+    const last = this.#results[0]
+    const tag = last?.tag ?? null
+    if (last !== undefined) last.tag = null
+    this.#commit(() => {
+      if (last !== undefined) last.tag = tag
+      this.#steps.next()
+    })
+  }
+
+  #commit(then: () => void): void {
+    this.#running = 1
+    this.#isChange = true
+    this.#control.output = null
+    this.#state.commit(this.#control, (error) => {
+      this.#running = 0
+      if (error === null) then()
+      else this.#answer(error)
+    })
+  }
+
+  /** Returns false unless the statement is one that only a connection has. */
+  #perform(parsed: ConnectionStatement, { tag, action }: SessionSyntax, isInBlock: boolean): boolean {
+    const state = this.#state
+    const control = this.#control
+    const end = (then: () => void): void => {
+      this.#running = 0
+      control.endStatement()
+      if (this.#isEnded || this.#error !== null) this.#steps.next()
+      else then()
+    }
+    const call: ActionCall = {
+      state,
+      parsed,
+      tag,
+      control,
+      isInBlock,
+      rows: this.#openSink,
+      startCursor: (query, output) => new ConnectionRun(state, [query], 'cursor', output).start(),
+      complete: (own) => end(() => this.#complete(own)),
+      replace: (other) =>
+        end(() => {
+          this.#statements[this.#at] = other
+          this.#steps.next()
+        }),
+      fail: (error) =>
+        end(() => this.#answer(control.failure === null ? error : state.reportOf(control.failure))),
+    }
+    this.#running = 1
+    control.output = action.kind === 'fetch' && !action.isMove ? this.#output : null
+    control.beginStatement(state.host.clock, state.session.statementTimeoutMs)
+    if (performAction(action, call)) return true
+    control.endStatement()
+    return false
   }
 
   #complete(tag: string): void {
-    const result = new ResultBuffer(this.#output, null, this.#at++, false)
+    const result = this.#results[0] ?? new ResultBuffer(this.#output, null, this.#at, false)
     result.tag = tag
     this.#results = [result]
+    this.#at++
     this.#steps.next()
   }
 
   /** `count` is the number of the client's statements among `statements`. */
   #run(statements: readonly RequestStatement[], count: number): void {
-    const { kind } = (statements[0] as RequestStatement).statement
-    if (this.#state.session.timeZone !== this.#boundZone) checkNoZonedValues(statements)
+    const { session, options } = this.#state
     this.#running = count
-    this.#isChange = statements.at(-1) !== ROLLBACK && statements.some(isChange)
-    this.#control.output = kind === 'select' ? this.#output : null
-    this.#revision = actorOf(this.#state.options.principal)?.revision
+    this.#isChange =
+      session.transaction === null && statements.at(-1) !== ROLLBACK && statements.some(isChange)
+    // P17: the snapshot of a transaction ends with it.
+    const outlivesSnapshot = this.#output.isHoldable === true && session.needsOneSnapshot
+    const isStreamed = isPlainQuery(statements[0] as RequestStatement) && !outlivesSnapshot
+    this.#control.output = isStreamed ? this.#output : null
+    this.#revision = actorOf(options.principal)?.revision
     this.#state.run(statements, this.#control, this.#openSink, this.#onAnswer)
   }
 
@@ -329,10 +408,13 @@ export class ConnectionRun implements StatementRun {
     if (this.#control.output === null) return new ResultBuffer(this.#output, columns, -1, false)
     const sink = new ResultBuffer(this.#output, columns, this.#at, true)
     // The query has started again, on a new snapshot or with a new plan, and must not repeat its rows.
-    if (this.#results[0]?.hasBegun === true) this.#abandon(new SqlFailure('SNAPSHOT_TOO_OLD'))
-    sink.isDropped = this.#error !== null || this.#isSkipping || this.#isEnded
+    const earlier = this.#results[0]
+    if (earlier !== undefined && (earlier.hasBegun || this.#kind === 'cursor'))
+      this.#abandon(new SqlFailure('SNAPSHOT_TOO_OLD'))
+    sink.isDropped = this.#error !== null || this.#isEnded
     if (!sink.isDropped) this.#results = [sink]
     this.#revision = actorOf(this.#state.options.principal)?.revision
+    this.#output.started?.(columns)
     return sink
   }
 
@@ -343,35 +425,25 @@ export class ConnectionRun implements StatementRun {
     this.#at += count
     this.#workMs += workMs
     if (this.#isEnded || this.#error !== null) return this.#steps.next()
-    if (this.#isSkipping) {
-      this.#isSkipping = false
-      this.#control.reset()
-    } else if (error !== null) {
-      const text = this.#kind === 'query' || count === 1 ? this.#statements[first]?.source : undefined
-      const report = reportOf(error, text ?? (failed > 0 ? this.#statements[first + failed - 1]?.source : ''))
-      const isOpen = effect === 'unknown' || effect === 'applied'
-      if (isOpen) this.#failWith(unresolvedReport(report, effect === 'applied'))
-      else if (error.kind === 'sql' && report.code !== QUERY_CANCELED && failed > 1 && failed <= count) {
-        // Clients find the failed statement by counting results, but a failed command has none. So the statements
-        // before it run again, and are rolled back.
-        this.#at = first
-        this.#state.hasSnapshot = false
-        this.#failAt(first + failed - 1, report)
-      } else this.#failWith(report)
+    if (error !== null) {
+      const report = reportOf(error, this.#statements[first + Math.max(failed - 1, 0)]?.source)
+      const isRepeated =
+        count > 1 && error.kind === 'sql' && effect === 'none' && !ENDED_WAIT.test(report.code)
+      if (!isRepeated || !this.#state.hasTransactions)
+        return this.#answer(this.#isChange ? reportOfWrite(report, effect) : report)
+      this.#at = first
+      this.#stepwiseUntil = first + count
     } else {
       // A transaction also has results for the BEGIN and the end that were added to it.
       const skipped = results.length > count ? 1 : 0
       this.#results = []
       for (let at = count - 1; at >= 0; at--)
         this.#results.push(this.#bufferOf(results[at + skipped] as StatementResult, first + at))
-      this.#notify(results[0] as StatementResult)
+      const [result] = results
+      if (result?.kind === 'rows') this.#output.started?.(result.columns)
+      if (result?.kind === 'done' && result.notice !== undefined) this.#state.notice(result.notice)
     }
     this.#steps.next()
-  }
-
-  #notify(result: StatementResult): void {
-    const notice = result.kind === 'done' ? result.notice : undefined
-    if (notice !== undefined && this.#state.session.wants(notice.severity)) this.#output.notice(notice)
   }
 
   #bufferOf(result: StatementResult, index: number): ResultBuffer {
@@ -383,11 +455,12 @@ export class ConnectionRun implements StatementRun {
     return buffer
   }
 
-  #fail(error: StatementError, text = ''): void {
-    this.#failWith(reportOf(error, text))
+  #answer(error: ErrorReport): void {
+    this.#fail(error)
+    this.#steps.next()
   }
 
-  #failWith(report: ErrorReport): void {
+  #fail(report: ErrorReport): void {
     this.#error ??= report
     this.#dropResults()
   }
@@ -403,8 +476,10 @@ export class ConnectionRun implements StatementRun {
     this.#isEnded = true
     state.removeRun(this)
     this.#heldSyntax?.release()
-    if (this.#error !== null && this.#isBlock) state.status = 'failed'
-    if (this.#kind === 'query' || this.#error !== null) state.endTransaction(this.#error === null)
-    this.#output.end(this.#error, this.#workMs)
+    if (this.#error !== null && this.#kind !== 'cursor') state.block.fail()
+    else if (this.#kind === 'query' && state.block.status === 'idle') state.block.end(true)
+    state.block.afterReleases(() => {
+      if (!state.isClosed) this.#output.end(this.#error, this.#workMs)
+    })
   }
 }

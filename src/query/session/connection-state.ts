@@ -2,15 +2,43 @@
 
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { SqlRequest } from '../../api/sql.ts'
-import type { SqlConnection, SqlConnectionOptions } from '../../api/sql-connection.ts'
+import type { RunOutput, SqlConnectionOptions } from '../../api/sql-connection.ts'
+import { must } from '../../lib/assert.ts'
+import { type SqlEnvironment, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { ParsedStatement } from '../../sql/parser/syntax.ts'
-import type { QueryHost, RunStatement } from '../host.ts'
-import { ENDS, type RequestStatement } from '../parse-request.ts'
+import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import { isUnchanged } from '../actor.ts'
+import { effectOfError, errorOf } from '../effect.ts'
+import { failed, type QueryHost, type RunStatement } from '../host.ts'
+import { ENDS, parseMessage, type RequestStatement } from '../parse-request.ts'
 import { type AnswerCallback, RequestRun } from '../request-run.ts'
 import type { RunControl } from '../run-control.ts'
 import type { Runners } from '../runners.ts'
-import type { SessionState } from './session-state.ts'
+import { messageResult } from '../schema/runner.ts'
+import { ChannelListener } from './channel-listener.ts'
+import type { Describer } from './describe.ts'
+import type { NotificationHub } from './notification-hub.ts'
+import { PreparedStatements, type PreparedTotals } from './prepared-statements.ts'
+import { reportOf, reportOfWrite } from './reports.ts'
+import { SessionState } from './session-state.ts'
+import { type OpenTransactions, TransactionBlock } from './transaction-block.ts'
+
+/** What all connections of a node share. */
+export interface ConnectionDeps {
+  readonly host: QueryHost
+  readonly runners: Runners
+  readonly describer: Describer
+  readonly prepared: PreparedTotals
+  readonly open: OpenTransactions
+  readonly hub: NotificationHub
+}
+
+export interface ConnectionStatement extends RequestStatement {
+  /** The text of its message, which positions refer to; '' if they would mean nothing to the client. */
+  readonly source: string
+}
 
 export interface OpenRun {
   readonly hasUnresolvedWrite: boolean
@@ -19,31 +47,86 @@ export interface OpenRun {
 }
 
 const NO_PARAMETERS: SqlRequest['parameters'] = []
+/** A commit needs a StatementCall as any other write does, so it is run in place of this statement. */
+const COMMIT: RequestStatement = {
+  statement: { kind: 'session', tag: 'COMMIT', action: { kind: 'nothing', tables: [] }, at: -1 },
+  text: 'COMMIT',
+  literals: [],
+  parameters: 0,
+  values: [],
+}
 
 export class ConnectionState {
   readonly host: QueryHost
+  readonly runners: Runners
+  readonly describer: Describer
   readonly session: SessionState
+  readonly block: TransactionBlock
+  readonly statements: PreparedStatements
+  readonly listener: ChannelListener
   readonly options: ExecuteOptions
   /** The run in progress, and those that are paused. A Set would reallocate its table for nearly every run. */
   readonly runs: OpenRun[] = []
-  status: SqlConnection['status'] = 'idle'
-  /** The transaction must see one snapshot, and has already used it. */
-  hasSnapshot = false
-  readonly runners: Runners
+  /** The output of the message that is being answered, for notices. */
+  output: Pick<RunOutput, 'notice'> | null = null
+  isClosed = false
   readonly #client: SqlConnectionOptions
 
-  constructor(host: QueryHost, runners: Runners, client: SqlConnectionOptions, session: SessionState) {
+  /** Throws SqlFailure if a setting is invalid. */
+  constructor(
+    { host, runners, describer, prepared, open, hub }: ConnectionDeps,
+    client: SqlConnectionOptions,
+  ) {
     this.host = host
-    this.session = session
-    this.options = executeOptionsOf(client)
     this.runners = runners
+    this.describer = describer
+    this.options = executeOptionsOf(client)
     this.#client = client
+    this.statements = new PreparedStatements(prepared)
+    const session = new SessionState(client.principal, {
+      processId: client.processId,
+      signal: client.signal,
+      terminate: client.terminate,
+      onLockWait: client.onLockWait,
+      deallocate: (name) => this.statements.remove(name),
+      discard: () => this.#discard(),
+      notice: (report) => this.notice(report),
+      channels: () => [...this.listener.channels],
+      cursors: () => this.block.portals.named,
+    })
+    for (const [name, value] of client.settings) session.set(name, value, false)
+    session.keepAsDefaults()
+    this.session = session
+    this.listener = new ChannelListener(hub, client, this.environment.database)
+    this.block = new TransactionBlock({ host, session, listener: this.listener, reads: runners.reads, open })
   }
 
-  /** Throws SqlFailure in a failed transaction, unless the statement ends it. */
+  /** Whether the cluster version allows a transaction to be open across commands. */
+  get hasTransactions(): boolean {
+    return this.host.group.state.engineLevel >= TRANSACTIONS_LEVEL
+  }
+
+  get catalogue(): Catalogue {
+    return (this.session.transaction?.tables ?? this.host.group.state.tables).catalogue
+  }
+
+  get environment(): SqlEnvironment {
+    const { engineLevel } = this.host.group.state
+    return this.session.environment('postgres', this.#client.database, 'default', engineLevel)
+  }
+
+  /** Throws SqlFailure in a failed transaction, unless the statement ends the failure. */
   checkUsable(parsed: ParsedStatement | undefined): void {
-    if (this.status === 'failed' && parsed !== undefined && !ENDS.has(parsed.statement.kind))
+    if (this.block.status === 'failed' && parsed !== undefined && !endsFailure(parsed.statement))
       throw new SqlFailure('TRANSACTION_FAILED')
+  }
+
+  notice(report: ErrorReport): void {
+    if (this.session.wants(report.severity)) this.output?.notice(report)
+  }
+
+  reportOf(thrown: unknown, text = ''): ErrorReport {
+    return reportOf(errorOf(this.host, thrown), text)
   }
 
   removeRun(run: OpenRun): void {
@@ -52,11 +135,6 @@ export class ConnectionState {
     if (at < 0) return
     runs[at] = runs.at(-1) as OpenRun
     runs.pop()
-  }
-
-  endTransaction(isCommitted: boolean): void {
-    this.hasSnapshot = false
-    this.session.endTransaction(isCommitted)
   }
 
   /** Runs a statement or a transaction. With `describe`, that is called in place of the statement's runner. */
@@ -83,6 +161,48 @@ export class ConnectionState {
     const scope = { session: this.session, control, describe }
     new RequestRun(this.host, this.runners, request, this.options, statements, done, scope).begin()
   }
+
+  /** Commits `session.transaction`. The transaction block ends even if that fails. */
+  commit(control: RunControl, done: (error: ErrorReport | null) => void): void {
+    const { block, session } = this
+    const transaction = must(session.transaction, 'open transaction')
+    const commit: RunStatement = (call, onOutcome) => {
+      const outdated = failed(new SqlFailure('PRIVILEGES_CHANGED'))
+      if (block.actor === null || !isUnchanged(block.actor, call.options.principal))
+        return onOutcome(outdated)
+      transaction.commit(call, (error) => {
+        if (error === null) onOutcome(messageResult('COMMIT'))
+        // The request would try again, but the transaction has ended.
+        else if (error.kind === 'cluster' && error.code === 'ACCOUNT_CHANGED') onOutcome(outdated)
+        else onOutcome({ kind: 'error', error })
+      })
+    }
+    const onAnswer: AnswerCallback = ({ error }) => {
+      if (this.isClosed) return
+      block.end(error === null)
+      done(error && reportOfWrite(reportOf(error), effectOfError(error)))
+    }
+    this.listener.beforeCommit()
+    this.run([COMMIT], control, () => ({ add: () => 0 }), onAnswer, commit)
+  }
+
+  #discard(): void {
+    this.statements.remove(null)
+    this.block.portals.closeSince(0)
+    this.listener.unlisten(null)
+  }
+}
+
+function endsFailure(statement: StatementSyntax): boolean {
+  if (statement.kind !== 'session') return ENDS.has(statement.kind)
+  return statement.action.kind === 'rollback to' || statement.action.kind === 'chain'
+}
+
+/** Parses a statement that is part of another. Throws SqlFailure. */
+export function innerStatement(text: string, values: RequestStatement['values']): ConnectionStatement {
+  const parsed = must(parseMessage(text)[0], 'inner statement')
+  if (parsed.parameters > values.length) throw new SqlFailure('NO_PARAMETER', [`$${parsed.parameters}`])
+  return { ...parsed, values, source: '' }
 }
 
 /** Statements have no deadline but statement_timeout. Each wait for the cluster still ends at the hold limit (R15). */

@@ -55,7 +55,11 @@ async function execute(connection: SqlConnection, bound: BoundPrepared[], isLast
   const output = new RecordedOutput(connection)
   connection.execute(bound, isLast, output)
   const error = await output.ended
-  if (isLast) connection.sync(error !== null)
+  if (isLast && error === null && !connection.sync()) {
+    const commit = new RecordedOutput(connection)
+    connection.commit(commit)
+    assert.equal(await commit.ended, null)
+  }
   return outcomeOf(output)
 }
 
@@ -144,23 +148,24 @@ test('Q11: long texts that connections keep are bounded for the node', async () 
   assert.equal(await run(last, text.replace('1000000', '1')), '1; SELECT 1')
 })
 
-test('P24: the statements up to a Sync are one transaction, and a write cannot be left open', async () => {
-  const { connection } = await open()
+test('P24: the statements up to a Sync are one transaction', async () => {
+  const { node, connection } = await open()
   const insert = await prepare(connection, 'INSERT INTO t VALUES ($1, $2)')
   const count = await prepare(connection, 'SELECT count(*) FROM t WHERE id > $1')
   assert.equal(await execute(connection, [bind(insert, 1001, 'a'), bind(insert, 1, 'b')]), '23505')
-  assert.equal(await execute(connection, [bind(insert, 1001, 'a')], false), '0A000')
-  connection.sync(true)
+  assert.equal(await execute(connection, [bind(insert, 1001, 'a')], false), 'INSERT 0 1')
+  connection.fail()
   const batch = [bind(insert, 1002, 'a'), bind(insert, 1003, 'b'), bind(count, 1000)]
   assert.equal(await execute(connection, batch), '2; INSERT 0 1; INSERT 0 1; SELECT 1')
   await run(connection, "SET default_transaction_isolation = 'serializable'")
   assert.equal(await execute(connection, [bind(count, 0)], false), '1002; SELECT 1')
-  assert.equal(await execute(connection, [bind(count, 0)]), '0A000')
+  await run(await new LocalSession(node).connection(), 'DELETE FROM t')
+  assert.equal(await execute(connection, [bind(count, 0)]), '1002; SELECT 1')
 })
 
-test('after a refused BEGIN, nothing runs until the transaction is ended', async () => {
+test('P19: after an error in a block, nothing runs until the transaction is ended', async () => {
   const { connection } = await open()
-  assert.equal(await run(connection, 'BEGIN; DELETE FROM t'), '0A000')
+  assert.equal(await run(connection, 'BEGIN; DELETE FROM t; SELECT 1 / 0'), '22012')
   assert.equal(connection.status, 'failed')
   assert.equal(await run(connection, 'DELETE FROM t'), '25P02')
   assert.equal((await tryPrepare(connection, '', 'DELETE FROM t'))?.code, '25P02')
@@ -204,9 +209,8 @@ test('P24: a query computes no rows ahead of its client, and other statements ru
     scan.output.rows,
     Array.from({ length: 1000 }, (_, at) => [`${at + 1}`]),
   )
-  endless.output.limit = Number.POSITIVE_INFINITY
-  endless.handle.skip()
-  assert.equal(await outcomeOf(endless.output), '1; 2; 3')
+  assert.equal(endless.output.rows.length, 3)
+  endless.handle.drop()
 })
 
 test('a streamed result may exceed the memory limit of a query', async () => {

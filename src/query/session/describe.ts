@@ -12,7 +12,7 @@ import type { Catalogue } from '../../sql/schema/definition.ts'
 import { enumTypeOf } from '../../sql/schema/enums.ts'
 import { typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
-import type { QueryHost, StatementCall, StatementOutcome } from '../host.ts'
+import type { StatementCall, StatementOutcome } from '../host.ts'
 import { POSTGRES_PLAN_COLUMN } from '../reads/explain.ts'
 import type { Runners } from '../runners.ts'
 import { messageResult } from '../schema/runner.ts'
@@ -34,15 +34,13 @@ const UNKNOWN_OID = 705
 const CACHED_TYPES = 100_000
 
 export class Describer {
-  readonly #host: QueryHost
   readonly #runners: Runners
   /** By declared types and text. Some drivers parse a statement each time that they run it. */
   readonly #cache = new Map<string, Description>()
   #cachedTypes = 0
   #catalogue: Catalogue | null = null
 
-  constructor(host: QueryHost, runners: Runners) {
-    this.#host = host
+  constructor(runners: Runners) {
     this.#runners = runners
   }
 
@@ -95,7 +93,7 @@ export class Describer {
   #plan(call: StatementCall, oids: readonly number[]): Description {
     const { parsed, catalogue, namespace, environment } = call
     const statement = parsed.statement.kind === 'explain' ? parsed.statement.statement : parsed.statement
-    const rowsOf = (table: number): number => this.#host.group.state.tables.rowsOf(table)
+    const rowsOf = (table: number): number => call.tables.rowsOf(table)
     const columnsOf = (inputs: StatementInputs): readonly DescribedColumn[] | null => {
       const context = { catalogue, namespace, inputs, rowsOf }
       if (statement.kind === 'select') return bindStatement(statement.query, context).query.columns

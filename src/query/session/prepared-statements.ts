@@ -7,9 +7,11 @@ import { parse } from '../../sql/parser/parse.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import { isChange } from '../effect.ts'
+import { commandOf } from './command-tags.ts'
 import type { Description } from './describe.ts'
 import { ResultType } from './result-type.ts'
 
+const WRITING: ReadonlySet<string> = new Set(['COMMIT', 'EXECUTE', 'NOTIFY'])
 const STATEMENT_BYTES = 512
 const TYPE_BYTES = 64
 const UNNAMED_BYTES = 32 * 1024
@@ -25,17 +27,25 @@ export interface PreparedTotals {
 export class Prepared implements PreparedStatement {
   readonly text: string
   readonly isEmpty: boolean
-  readonly isDeferred: boolean
+  readonly isWrite: boolean
   readonly resultType: ResultType | undefined
   /** It is replaced by an equivalent one when the schema or the settings have changed. */
   description: Description
   /** Null if the node has no room for it. The text then goes through the parse cache each time. */
   tree: ParsedStatement | null
+  readonly #borrowedColumns: (() => readonly DescribedColumn[] | null) | null
 
-  constructor(text: string, parsed: ParsedStatement | undefined, description: Description) {
+  /** `borrowedColumns` is for a statement that returns the rows of another. */
+  constructor(
+    text: string,
+    parsed: ParsedStatement | undefined,
+    description: Description,
+    borrowedColumns: (() => readonly DescribedColumn[] | null) | null,
+  ) {
+    this.#borrowedColumns = borrowedColumns
     this.text = text
     this.isEmpty = parsed === undefined
-    this.isDeferred = parsed !== undefined && (parsed.statement.kind === 'begin' || isChange(parsed))
+    this.isWrite = parsed !== undefined && (isChange(parsed) || WRITING.has(commandOf(parsed)))
     this.resultType = description.columns === null ? undefined : new ResultType(description.columns)
     this.description = description
     this.tree = parsed ?? null
@@ -46,7 +56,7 @@ export class Prepared implements PreparedStatement {
   }
 
   get columns(): readonly DescribedColumn[] | null {
-    return this.description.columns
+    return this.#borrowedColumns?.() ?? this.description.columns
   }
 
   /** Undefined if it is empty. */
@@ -111,7 +121,7 @@ export class PreparedStatements {
   }
 }
 
-function bytesOf(name: string, { text, parameters, columns }: Prepared): number {
+function bytesOf(name: string, { text, description: { parameters, columns } }: Prepared): number {
   return (
     STATEMENT_BYTES +
     2 * (name.length + text.length) +

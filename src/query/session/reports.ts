@@ -1,6 +1,6 @@
 /** The report that a connection sends for a statement that failed in SQL or in the cluster. */
 
-import type { StatementError } from '../../api/sql.ts'
+import type { RequestEffect, StatementError } from '../../api/sql.ts'
 import { type ErrorCode, errorMeaning } from '../../protocol/errors.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report.ts'
 
@@ -40,8 +40,11 @@ export function reportOf(error: StatementError, text = ''): ErrorReport {
 }
 
 /** P20: after an ERROR, a client assumes that its transaction was rolled back. A FATAL error claims less. */
-export function unresolvedReport({ message }: ErrorReport, isApplied: boolean): ErrorReport {
-  const outcome = isApplied ? 'was committed, but its result was lost' : 'may or may not have been committed'
+export function reportOfWrite(report: ErrorReport, effect: RequestEffect): ErrorReport {
+  if (effect !== 'unknown' && effect !== 'applied') return report
+  const { message } = report
+  const outcome =
+    effect === 'applied' ? 'was committed, but its result was lost' : 'may or may not have been committed'
   return { severity: 'FATAL', code: '08007', message: `the transaction ${outcome}`, detail: message }
 }
 

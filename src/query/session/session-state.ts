@@ -15,7 +15,15 @@ import type { Integer } from '../../sql/types/value.ts'
 import { actorOf } from '../actor.ts'
 import type { Holder } from '../transactions/holder.ts'
 import type { Isolation, Transaction } from '../transactions/transaction.ts'
-import { DEFAULT_PATH, isCustomSetting, readSetting, SETTINGS, type SettingSpec } from './setting-table.ts'
+import type { NamedPortal } from './portals.ts'
+import {
+  DEFAULT_PATH,
+  IDLE_IN_TRANSACTION_MS,
+  isCustomSetting,
+  readSetting,
+  SETTINGS,
+  type SettingSpec,
+} from './setting-table.ts'
 import { quantityText, readNameList } from './setting-values.ts'
 
 /** The settings that differ from their defaults, by name in lower case. */
@@ -25,8 +33,22 @@ type SettingValues = ReadonlyMap<string, string>
 export interface SessionConnection {
   readonly processId: number
   readonly signal: GatewaySession['signal']
+  readonly terminate: (reason: string) => void
+  readonly onLockWait: () => void
   /** Null stands for all statements. Returns false if there is no such statement. */
   readonly deallocate: (name: string | null) => boolean
+  /** For DISCARD ALL: forgets the prepared statements, cursors and channels. */
+  readonly discard: () => void
+  /** Sends a notice or warning, unless client_min_messages hides it. */
+  readonly notice: (report: ErrorReport) => void
+  readonly channels: () => readonly string[]
+  readonly cursors: () => ReadonlyMap<string, NamedPortal>
+}
+
+/** The settings at a savepoint. */
+export interface SavedSettings {
+  readonly values: SettingValues
+  readonly afterCommit: SettingValues
 }
 
 /** The settings that every statement asks for, and the maps that they were read from. */
@@ -48,6 +70,12 @@ const NO_CONNECTION: SessionConnection = {
     throw new SqlFailure('NOT_SUPPORTED', ['Signalling a connection from an HTTP request', ''])
   },
   deallocate: (name) => name === null,
+  terminate: () => {},
+  onLockWait: () => {},
+  discard: () => {},
+  notice: () => {},
+  channels: () => [],
+  cursors: () => new Map(),
 }
 /** Each entry counts as this many characters, in addition to its name and value. */
 const ENTRY_LENGTH = 64
@@ -61,6 +89,11 @@ export class SessionState implements GatewaySession {
   holder: Holder | null = null
   /** The log time for NOW() in a transaction that runs in several steps; otherwise null. */
   transactionMs: number | null = null
+  /** Likewise for statement_timestamp(): when the current message began to run. */
+  statementMs: number | null = null
+  /** Each of these fixes the modes of the transaction. */
+  hasQueried = false
+  hasSavepoints = false
   /** The statements of one command are all planned before any runs, so none could see a change of the settings. */
   isInCommand = false
   readonly #principal: Principal
@@ -96,6 +129,11 @@ export class SessionState implements GatewaySession {
     return this.#common.statementTimeoutMs
   }
 
+  /** 0 if there is none. */
+  get lockTimeoutMs(): number {
+    return Number(this.#values.get('lock_timeout') ?? 0)
+  }
+
   get isReadOnly(): boolean {
     return this.#common.isReadOnly
   }
@@ -117,6 +155,12 @@ export class SessionState implements GatewaySession {
   /** Undefined unless the session has chosen one. */
   get consistency(): Consistency | undefined {
     return this.#common.consistency
+  }
+
+  /** 0 if there is none. */
+  idleTimeoutMs(isInBlock: boolean): number {
+    if (!isInBlock) return Number(this.#values.get('idle_session_timeout') ?? 0)
+    return Number(this.#values.get('idle_in_transaction_session_timeout') ?? IDLE_IN_TRANSACTION_MS)
   }
 
   /** Whether client_min_messages lets a notice through. */
@@ -187,6 +231,8 @@ export class SessionState implements GatewaySession {
     let canonical: string | undefined
     if (value === null) canonical = this.#afterReset.get(key) ?? (spec === undefined ? '' : undefined)
     else canonical = spec === undefined ? value : readSetting(spec, value, this.#valueOf(key, spec))
+    if (spec !== undefined && isTransactionMode(key))
+      this.#checkMode(key, canonical ?? this.#afterRollback.get(`default_${key}`) ?? spec.initial)
     const values = withValue(this.#values, key, canonical)
     if (!isLocal && !isTransactionMode(key)) this.#afterCommit = withValue(this.#afterCommit, key, canonical)
     // As in PostgreSQL, a custom setting exists from its first use on, and is empty when it has no value.
@@ -214,12 +260,43 @@ export class SessionState implements GatewaySession {
     ])
   }
 
+  saveSettings(): SavedSettings {
+    return { values: this.#values, afterCommit: this.#afterCommit }
+  }
+
+  restoreSettings({ values, afterCommit }: SavedSettings): void {
+    this.#values = values
+    this.#afterCommit = afterCommit
+  }
+
+  /** As in PostgreSQL, READ ONLY ends with the savepoint under which it was set, even if that is released. */
+  restoreModes({ values }: SavedSettings): void {
+    this.#values = withValue(this.#values, 'transaction_read_only', values.get('transaction_read_only'))
+  }
+
   endTransaction(isCommitted: boolean): void {
     this.#values = isCommitted ? this.#afterCommit : this.#afterRollback
     this.#afterCommit = this.#values
     this.#afterRollback = this.#values
     this.transactionMs = null
+    this.hasQueried = false
     this.isInCommand = false
+  }
+
+  #checkMode(key: string, value: string): void {
+    if (!this.hasQueried && !this.hasSavepoints) return
+    const isKept = value === this.setting(key)
+    let text = ''
+    if (key === 'transaction_read_only' && value === 'off' && !isKept) {
+      text = this.hasSavepoints
+        ? 'cannot set transaction read-write mode inside a read-only transaction'
+        : 'transaction read-write mode must be set before any query'
+    } else if (key === 'transaction_deferrable' || (key === 'transaction_isolation' && !isKept)) {
+      const mode = key === 'transaction_isolation' ? 'ISOLATION LEVEL' : '[NOT] DEFERRABLE'
+      const rule = this.hasQueried ? 'be called before any query' : 'not be called in a subtransaction'
+      text = `SET TRANSACTION ${mode} must ${rule}`
+    }
+    if (text !== '') throw new SqlFailure('TRANSACTION_MODE_FIXED', [text])
   }
 
   get #common(): CommonSettings {

@@ -29,6 +29,7 @@ type Kind = Omit<SettingSpec, 'name' | 'description'>
 
 export const DEFAULT_PATH = '"$user", public'
 export const WIDE_STATEMENTS = 'wide_statements'
+export const IDLE_IN_TRANSACTION_MS = 600_000
 const INT_MAX = 0x7fff_ffff
 const BOOLEANS: ReadonlyMap<string, string> = new Map([
   ...['on', 't', 'tr', 'tru', 'true', 'y', 'ye', 'yes', '1'].map((word) => [word, 'on'] as const),
@@ -122,8 +123,12 @@ const ROWS: readonly (readonly [name: string, kind: Kind, description: string])[
   ...PLANNER_SWITCHES.split(' ').map((name) => [`enable_${name}`, flag('on'), NO_EFFECT] as const),
   ['escape_string_warning', flag('on'), NO_EFFECT],
   ['extra_float_digits', only(integer(1, -15, 3), '2', '3'), 'Above 0, floats are printed exactly.'],
-  ['idle_in_transaction_session_timeout', timeout, 'No effect, because no transaction waits for its client.'],
-  ['idle_session_timeout', only(timeout), 'The longest that a connection may be idle.'],
+  [
+    'idle_in_transaction_session_timeout',
+    integer(IDLE_IN_TRANSACTION_MS, 0, INT_MAX, 'ms'),
+    'The longest that a transaction may wait for its client; 0 means no limit.',
+  ],
+  ['idle_session_timeout', timeout, 'The longest that a connection may be idle; 0 means no limit.'],
   ['in_hot_standby', reported(fixed('off', 'bool')), 'Every node accepts writes.'],
   ['integer_datetimes', reported(fixed('on', 'bool')), 'Times are stored as integers.'],
   [
@@ -139,7 +144,7 @@ const ROWS: readonly (readonly [name: string, kind: Kind, description: string])[
   ['lc_monetary', locale, 'The locale for formatting amounts of money.'],
   ['lc_numeric', locale, 'The locale for formatting numbers.'],
   ['lc_time', locale, 'The locale for formatting dates and times.'],
-  ['lock_timeout', timeout, 'No effect, because no statement waits for a lock.'],
+  ['lock_timeout', timeout, 'The longest that a statement may wait for one lock; 0 means no limit.'],
   ['maintenance_work_mem', integer(65_536, 1024, INT_MAX, 'kB'), NO_EFFECT],
   ['max_identifier_length', fixed('63', 'integer'), 'The longest name, in bytes.'],
   ['max_index_keys', fixed('32', 'integer'), "The most columns in one of PostgreSQL's indexes."],

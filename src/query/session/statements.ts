@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
-import type { SessionAction, SettingChange } from '../../sql/parser/session-syntax.ts'
+import type { SessionSyntax, SettingChange } from '../../sql/parser/session-syntax.ts'
 import { readPostgresInterval } from '../../sql/types/postgres/interval-input.ts'
 import { offsetZoneName } from '../../sql/types/postgres/time-zone.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
@@ -11,11 +11,11 @@ import { answerOf } from '../system/small-answer.ts'
 import type { SessionState } from './session-state.ts'
 import { SETTINGS } from './setting-table.ts'
 
-export const runSessionStatement: SchemaRunner<'session'> = (_host, call, { tag, action }, done) =>
-  done(perform(call, action) ?? messageResult(tag))
+export const runSessionStatement: SchemaRunner<'session'> = (_host, call, statement, done) =>
+  done(perform(call, statement) ?? messageResult(statement.tag))
 
 /** Returns null if the statement has no rows. */
-function perform(call: StatementCall, action: SessionAction): StatementOutcome | null {
+function perform(call: StatementCall, { tag, action }: SessionSyntax): StatementOutcome | null {
   const { session } = call
   switch (action.kind) {
     case 'show':
@@ -36,7 +36,7 @@ function perform(call: StatementCall, action: SessionAction): StatementOutcome |
     case 'discard all':
       session.resetAll()
       session.sequenceValues.clear()
-      session.connection.deallocate(null)
+      session.connection.discard()
       break
     case 'discard sequences':
       session.sequenceValues.clear()
@@ -47,6 +47,14 @@ function perform(call: StatementCall, action: SessionAction): StatementOutcome |
       break
     case 'nothing':
       for (const name of action.tables) tableOf(call, name)
+      break
+    default:
+      // A connection performs the others itself. A request has no channels, and no cursors to close.
+      if (action.kind === 'unlisten' || (action.kind === 'close' && action.name === null)) break
+      throw new SqlFailure('NOT_SUPPORTED', [
+        `${action.kind === 'chain' ? 'AND CHAIN' : action.kind === 'rollback to' ? 'ROLLBACK TO' : tag} in a request`,
+        "connect with PostgreSQL's protocol",
+      ])
   }
   return null
 }

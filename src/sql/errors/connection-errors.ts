@@ -33,9 +33,4 @@ export const connectionErrors = {
     state: '54000',
     text: 'the notifications of a transaction may total at most {0} bytes (limit sqlNotifyBytes)',
   },
-  NOTIFICATIONS_LOST: {
-    number: 1462,
-    state: '57P01',
-    text: 'terminating connection because it may have missed a notification: {0}',
-  },
 } as const satisfies SqlErrorSpecs

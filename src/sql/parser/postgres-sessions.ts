@@ -1,14 +1,13 @@
 /** Grammar of the session statements of the `postgres` dialect: BEGIN, SET, RESET, SHOW, DISCARD and the like. */
 
+import { parseConnectionAction } from './connection-statements.ts'
 import { TEXT } from './lexer.ts'
 import { parseDotted, parseOptions, parseValue } from './options.ts'
 import type { QualifiedName } from './query-syntax.ts'
-import type { SessionAction, SessionSyntax, SettingChange } from './session-syntax.ts'
+import type { SessionAction, SessionSyntax, SettingChange, TaggedAction } from './session-syntax.ts'
 import { isListShown } from './sessions.ts'
 import type { StatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
-
-type Parsed = readonly [tag: string, action: SessionAction]
 
 const NOTHING: SessionAction = { kind: 'nothing', tables: [] }
 const UNITS = ['year', 'month', 'day', 'hour', 'minute', 'second']
@@ -34,7 +33,7 @@ export function parseSessionStatement(reader: TokenReader): StatementSyntax | nu
   return parsed && ({ kind: 'session', tag: parsed[0], action: parsed[1], at } satisfies SessionSyntax)
 }
 
-function parseAction(reader: TokenReader): Parsed | null {
+function parseAction(reader: TokenReader): TaggedAction | null {
   switch (reader.word) {
     case 'set':
       return ['constraints', 'namespace'].includes(reader.peek()) ? null : ['SET', parseSet(reader)]
@@ -53,13 +52,8 @@ function parseAction(reader: TokenReader): Parsed | null {
     case 'analyze':
     case 'analyse':
       return parseMaintenance(reader)
-    // Connection pools send these two to reset a session, which can have no cursors and no channels.
-    case 'close':
-      return reader.takeAll('close all') ? ['CLOSE CURSOR ALL', NOTHING] : null
-    case 'unlisten':
-      return reader.takeAll('unlisten *') ? ['UNLISTEN', NOTHING] : null
     default:
-      return null
+      return parseConnectionAction(reader)
   }
 }
 
@@ -141,7 +135,7 @@ function parseShow(reader: TokenReader): SessionAction {
   return reader.take('all') ? { kind: 'show all' } : { kind: 'show', name: parseName(reader) }
 }
 
-function parseDiscard(reader: TokenReader): Parsed {
+function parseDiscard(reader: TokenReader): TaggedAction {
   reader.advance()
   const what = reader.expectOne(['all', 'plans', 'sequences', 'temp', 'temporary'])
   const tag = `DISCARD ${what === 'temporary' ? 'TEMP' : what.toUpperCase()}`
@@ -149,7 +143,7 @@ function parseDiscard(reader: TokenReader): Parsed {
 }
 
 /** P26: VACUUM and ANALYZE are accepted without effect. */
-function parseMaintenance(reader: TokenReader): Parsed {
+function parseMaintenance(reader: TokenReader): TaggedAction {
   const tag = reader.word === 'vacuum' ? 'VACUUM' : 'ANALYZE'
   reader.advance()
   if (reader.is('(')) {

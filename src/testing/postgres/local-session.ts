@@ -75,6 +75,7 @@ export function connectionOptions(session: Session, principal: Principal): SqlCo
     ...client,
     terminate() {},
     onLockWait() {},
+    onNotification() {},
   }
 }
 

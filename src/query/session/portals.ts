@@ -1,0 +1,70 @@
+/**
+ * Portals: the open portals and cursors of a connection, which share their names. Each lasts until its transaction
+ * ends, or is rolled back to an earlier savepoint. A holdable cursor survives a commit.
+ */
+
+import type { OpenPortal, PortalTable } from '../../api/sql-connection.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+
+export interface NamedPortal {
+  readonly portal: OpenPortal
+  /** Portals are numbered as they are opened. One that has outlived its transaction has 0. */
+  number: number
+  readonly openedMs: number
+}
+
+export class Portals implements PortalTable {
+  readonly named = new Map<string, NamedPortal>()
+  /** The number of the next portal. */
+  mark = 1
+  /** Most clients use only this portal. */
+  #unnamed: OpenPortal | null = null
+  #unnamedNumber = 0
+  readonly #logTimeMs: () => number
+
+  constructor(logTimeMs: () => number) {
+    this.#logTimeMs = logTimeMs
+  }
+
+  get(name: string): OpenPortal | null {
+    return name === '' ? this.#unnamed : (this.named.get(name)?.portal ?? null)
+  }
+
+  makeRoom(name: string): void {
+    if (name === '') this.close(name)
+    else if (this.named.has(name)) throw new SqlFailure('DUPLICATE_PORTAL', [name])
+    else if (this.named.size >= limits.postgresPortals)
+      throw new SqlFailure('PORTALS_TOO_LARGE', [`${limits.postgresPortals} portals`])
+  }
+
+  add(name: string, portal: OpenPortal): void {
+    const number = this.mark++
+    if (name !== '') this.named.set(name, { portal, number, openedMs: this.#logTimeMs() })
+    else {
+      this.#unnamed = portal
+      this.#unnamedNumber = number
+    }
+  }
+
+  close(name: string): boolean {
+    const portal = this.get(name)
+    if (name === '') this.#unnamed = null
+    else this.named.delete(name)
+    portal?.close()
+    return portal !== null
+  }
+
+  /** Closes those that were opened since `mark`. A mark of 0 closes all. */
+  closeSince(mark: number): void {
+    if (this.#unnamed !== null && this.#unnamedNumber >= mark) this.close('')
+    if (this.named.size === 0) return
+    for (const [name, { number }] of this.named) if (number >= mark) this.close(name)
+  }
+
+  endTransaction(isCommitted: boolean): void {
+    if (isCommitted && this.named.size > 0)
+      for (const named of this.named.values()) if (named.portal.isHoldable === true) named.number = 0
+    this.closeSince(1)
+  }
+}

@@ -1,0 +1,84 @@
+/**
+ * Statement routes (P24): how the next statements of a connection run. The general way is one by one, in the session's
+ * transaction. If that has not been opened and the rest of the transaction is at hand, one command may do, which needs
+ * no locks and one round trip. Below TRANSACTIONS_LEVEL that is the only way to write.
+ */
+
+import type { ExecuteDeferral } from '../../api/sql-connection.ts'
+import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
+import { isChange } from '../effect.ts'
+import { ENDS } from '../parse-request.ts'
+
+/**
+ * alone: the statement runs outside `session.transaction`. command: so do all up to the end of the transaction, as one
+ * command. transaction: it runs in `session.transaction`.
+ */
+export type StatementRoute = 'alone' | 'command' | 'transaction'
+
+/** What is known of a transaction of several statements that has not opened `session.transaction`. */
+export interface TransactionOutline {
+  /** Its statements from the next one on, as far as they are at hand, without COMMIT or ROLLBACK. */
+  readonly rest: readonly ParsedStatement[]
+  /** Null if later messages continue it. */
+  readonly end: 'commit' | 'rollback' | null
+}
+
+const WRITES: ReadonlySet<string> = new Set(['insert', 'update', 'delete'])
+const READS: ReadonlySet<string> = new Set(['select', 'explain', 'show', 'describe'])
+/** These session statements leave nothing that `session.transaction` would have to undo. */
+const OUTSIDE_TRANSACTION =
+  /^(SET|RESET|SHOW|DISCARD .*|DEALLOCATE.*|VACUUM|ANALYZE|SAVEPOINT|RELEASE|ROLLBACK|(UN)?LISTEN|PREPARE|EXECUTE|FETCH|MOVE|CLOSE .*)$/
+/** Their effects cannot wait for a commit. */
+const IMMEDIATE = /^((create|alter|drop) (user|storage|database)|flush|kill .*)$/
+
+export function isOutsideTransaction(statement: StatementSyntax): boolean {
+  return statement.kind === 'session'
+    ? OUTSIDE_TRANSACTION.test(statement.tag)
+    : statement.kind === 'use namespace'
+}
+
+/** Only such a statement may pause for its client: any other must be over before the next one begins. */
+export function isPlainQuery(parsed: ParsedStatement): boolean {
+  return parsed.statement.kind === 'select' && !isChange(parsed)
+}
+
+export function isImmediate({ kind }: StatementSyntax): boolean {
+  return IMMEDIATE.test(kind)
+}
+
+export function routeOf({ rest, end }: TransactionOutline): StatementRoute {
+  if (end !== 'commit') return 'transaction'
+  if (rest.length === 1) return isChange(rest[0] as ParsedStatement) ? 'alone' : 'transaction'
+  return rest.every(({ statement }) => WRITES.has(statement.kind)) ? 'command' : 'transaction'
+}
+
+/** The route below TRANSACTIONS_LEVEL, where 'transaction' means that the statement must wait for the upgrade. */
+export function routeBeforeUpgrade(
+  { rest, end }: TransactionOutline,
+  needsOneSnapshot: boolean,
+  hasQueried: boolean,
+): StatementRoute {
+  const first = rest[0] as ParsedStatement
+  if (needsOneSnapshot && hasQueried) return 'transaction'
+  if (READS.has(first.statement.kind) && (!needsOneSnapshot || rest.length === 1)) return 'alone'
+  if (rest.length === 1 && end === 'commit' && isChange(first)) return 'alone'
+  const isPlain = rest.every(({ statement: { kind } }) => kind === 'select' || WRITES.has(kind))
+  return isPlain && end !== null ? 'command' : 'transaction'
+}
+
+/** For an Execute in a transaction that has not opened `session.transaction`. */
+export function deferralOf(parsed: ParsedStatement, isAfterDeferred: boolean): ExecuteDeferral {
+  const { kind } = parsed.statement
+  if (WRITES.has(kind)) return 'collect'
+  return (isAfterDeferred ? ENDS.has(kind) : isChange(parsed)) ? 'last' : 'run'
+}
+
+export function deferralBeforeUpgrade(
+  parsed: ParsedStatement,
+  isAfterDeferred: boolean,
+  needsOneSnapshot: boolean,
+): ExecuteDeferral {
+  const { kind } = parsed.statement
+  if (kind === 'select' ? isAfterDeferred || needsOneSnapshot : isChange(parsed)) return 'collect'
+  return deferralOf(parsed, isAfterDeferred)
+}

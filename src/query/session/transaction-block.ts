@@ -1,0 +1,210 @@
+/**
+ * TransactionBlock: the transaction state of a connection, with its savepoints (P19, P24). It decides what becomes of
+ * the settings, portals and channels, and owns `session.transaction`. That is opened only for the first statement that
+ * needs it, so a statement that is a transaction by itself never pays for it.
+ */
+
+import type { SqlConnection } from '../../api/sql-connection.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { SettingChange } from '../../sql/parser/session-syntax.ts'
+import type { Actor } from '../actor.ts'
+import type { QueryHost } from '../host.ts'
+import type { QueryMemory } from '../reads/query-memory.ts'
+import type { SqlReads } from '../reads/reads.ts'
+import { Transaction, type TransactionSavepoint } from '../transactions/transaction.ts'
+import type { ChannelListener } from './channel-listener.ts'
+import { Portals } from './portals.ts'
+import type { SavedSettings, SessionState } from './session-state.ts'
+import { changeSettings } from './statements.ts'
+
+/** The number of transactions that the connections of a node have open. */
+export interface OpenTransactions {
+  count: number
+  /** For the accounts with the role `user`. */
+  readonly byOwner: Map<string, number>
+}
+
+export interface BlockDeps {
+  readonly host: QueryHost
+  readonly session: SessionState
+  readonly listener: ChannelListener
+  readonly reads: SqlReads
+  readonly open: OpenTransactions
+}
+
+interface NamedSavepoint {
+  readonly name: string
+  /** Null until the transaction is opened. */
+  work: TransactionSavepoint | null
+  readonly settings: SavedSettings
+  readonly channels: ReadonlySet<string>
+  readonly portalMark: number
+  readonly bytes: number
+}
+
+/** Estimates of memory: a savepoint, and each setting or channel of a version that only it may keep alive. */
+const SAVEPOINT_BYTES = 512
+const ENTRY_BYTES = 128
+const SAVEPOINTS_BYTES = 16 * 1024 * 1024
+const MODES = ['transaction_isolation', 'transaction_read_only', 'transaction_deferrable']
+
+export class TransactionBlock {
+  /** It is `idle` in an implicit transaction too. */
+  status: SqlConnection['status'] = 'idle'
+  readonly portals: Portals
+  /** The account as it was when the transaction was opened. */
+  actor: Actor | null = null
+  readonly #deps: BlockDeps
+  readonly #savepoints: NamedSavepoint[] = []
+  readonly #memory: QueryMemory
+  /** The owner whose share the open transaction counts toward; '' if none. */
+  #owner = ''
+  /** The number of rollbacks whose locks are still being released, and what waits for them. */
+  #releases = 0
+  #afterReleases: (() => void)[] = []
+
+  constructor(deps: BlockDeps) {
+    this.#deps = deps
+    this.portals = new Portals(() => deps.host.group.logTimeMs())
+    this.#memory = deps.reads.memory.open(SAVEPOINTS_BYTES)
+  }
+
+  /** Whether an implicit transaction has work that the end of its message must commit. */
+  get needsCommit(): boolean {
+    return this.status === 'idle' && this.#deps.session.transaction !== null
+  }
+
+  /** BEGIN also takes over the implicit transaction that it is part of. Throws SqlFailure. */
+  begin(modes: readonly SettingChange[]): void {
+    const { host, session } = this.#deps
+    changeSettings(session, modes)
+    session.transactionMs ??= session.statementMs ?? host.group.logTimeMs()
+    this.status = 'open'
+  }
+
+  /** The modes that AND CHAIN gives to the next transaction. */
+  modes(): SettingChange[] {
+    return MODES.map((name) => ({ name, values: [this.#deps.session.setting(name) ?? ''], isLocal: true }))
+  }
+
+  /** Opens `session.transaction` unless it is open. Throws SqlFailure. */
+  openTransaction(actor: Actor | null): void {
+    const { host, reads, session, open } = this.#deps
+    const owner = actor?.role === 'user' ? actor.owner : ''
+    if (session.transaction !== null) return
+    const owned = open.byOwner.get(owner) ?? 0
+    if (open.count >= limits.sqlOpenTransactions || owned >= limits.sqlOpenTransactions / 10)
+      throw new SqlFailure('TOO_MANY_TRANSACTIONS', [`${limits.sqlOpenTransactions}`])
+    const transaction = new Transaction(host, reads, session)
+    session.transaction = transaction
+    open.count++
+    if (owner !== '') open.byOwner.set(owner, owned + 1)
+    this.#owner = owner
+    this.actor = actor
+    for (const savepoint of this.#savepoints) savepoint.work = transaction.savepoint()
+  }
+
+  /** Throws SqlFailure. */
+  savepoint(name: string): void {
+    const { session, listener } = this.#deps
+    const savepoints = this.#savepoints
+    if (savepoints.length >= limits.sqlSavepoints)
+      throw new SqlFailure('CONNECTION_LIMIT', [`${limits.sqlSavepoints} savepoints`, 'sqlSavepoints'])
+    const settings = session.saveSettings()
+    const channels = listener.wanted
+    const last = savepoints.at(-1)
+    const isSame =
+      settings.values === last?.settings.values && settings.afterCommit === last.settings.afterCommit
+    const entries = (isSame ? 0 : settings.values.size) + (channels === last?.channels ? 0 : channels.size)
+    const bytes = SAVEPOINT_BYTES + ENTRY_BYTES * entries
+    this.#memory.take(bytes, 'The list of savepoints')
+    const work = session.transaction?.savepoint() ?? null
+    savepoints.push({ name, work, settings, channels, portalMark: this.portals.mark, bytes })
+    session.hasSavepoints = true
+  }
+
+  /** Throws SqlFailure. */
+  release(name: string): void {
+    const at = this.#indexOf(name)
+    const { work, settings } = this.#savepoints[at] as NamedSavepoint
+    const { session } = this.#deps
+    session.restoreModes(settings)
+    if (work !== null) session.transaction?.releaseSavepoint(work)
+    this.#keepSavepoints(at)
+  }
+
+  /** Throws SqlFailure. */
+  rollBackTo(name: string): void {
+    const at = this.#indexOf(name)
+    const savepoint = this.#savepoints[at] as NamedSavepoint
+    this.#keepSavepoints(at + 1)
+    this.portals.closeSince(savepoint.portalMark)
+    this.#restore(savepoint)
+    this.status = 'open'
+  }
+
+  /** After an error. As in PostgreSQL, the work since the last savepoint is undone at once, which frees its locks. */
+  fail(): void {
+    if (this.status === 'idle') return this.end(false)
+    if (this.status === 'failed') return
+    this.status = 'failed'
+    const last = this.#savepoints.at(-1)
+    if (last === undefined) this.#closeTransaction(false)
+    else this.#restore(last)
+  }
+
+  /** With `isCommitted`, an open `session.transaction` must have been committed. */
+  end(isCommitted: boolean): void {
+    const { session, listener } = this.#deps
+    this.portals.endTransaction(isCommitted)
+    this.#closeTransaction(isCommitted)
+    if (this.#savepoints.length > 0) this.#keepSavepoints(0)
+    session.endTransaction(isCommitted)
+    listener.endTransaction(isCommitted)
+    this.status = 'idle'
+  }
+
+  /** A client that is told of a rollback may expect at once, on another connection, that its locks are free. */
+  afterReleases(then: () => void): void {
+    if (this.#releases === 0) then()
+    else this.#afterReleases.push(then)
+  }
+
+  #beginRelease(): () => void {
+    this.#releases++
+    return () => {
+      if (--this.#releases === 0) for (const then of this.#afterReleases.splice(0)) then()
+    }
+  }
+
+  #closeTransaction(isCommitted: boolean): void {
+    const { session, open } = this.#deps
+    const { transaction } = session
+    if (transaction === null) return
+    session.transaction = null
+    if (!isCommitted) transaction.rollBack(this.#beginRelease())
+    open.count--
+    const owned = open.byOwner.get(this.#owner) ?? 0
+    if (owned > 1) open.byOwner.set(this.#owner, owned - 1)
+    else open.byOwner.delete(this.#owner)
+  }
+
+  #restore({ work, settings, channels }: NamedSavepoint): void {
+    const { session, listener } = this.#deps
+    if (work !== null) session.transaction?.rollBackTo(work, this.#beginRelease())
+    session.restoreSettings(settings)
+    listener.wanted = channels
+  }
+
+  #indexOf(name: string): number {
+    const at = this.#savepoints.findLastIndex((savepoint) => savepoint.name === name)
+    if (at < 0) throw new SqlFailure('UNKNOWN_SAVEPOINT', [name])
+    return at
+  }
+
+  #keepSavepoints(count: number): void {
+    for (const { bytes } of this.#savepoints.splice(count)) this.#memory.take(-bytes, '')
+    this.#deps.session.hasSavepoints = count > 0
+  }
+}
