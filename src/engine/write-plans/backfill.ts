@@ -21,6 +21,7 @@ import { isOwned, keysOf, type TableDefinition } from '../../sql/schema/definiti
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import { failedReply, PLAN_AGAIN } from '../../sql/write-plan/outcome.ts'
 import type { CommandContext } from '../context.ts'
+import { objectLock } from '../locks/lock-request.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { ApplyStatementContext } from './apply-statement-context.ts'
 import { WriteBudget } from './budget.ts'
@@ -94,6 +95,9 @@ export function backfillRows(context: CommandContext, [head, ...args]: readonly 
   const work = { kind: KINDS[reader.u8()] ?? 'fill', position: reader.u32() }
   const table = context.tables.catalogue.tableById(id)
   if (table?.version !== version) return PLAN_AGAIN
+  // P21: a transaction that has locked the table may be filling a dropped index. It waits for a pending change.
+  if (table.oid !== undefined && table.pending === undefined)
+    context.locks.require(objectLock(table.oid, 'shared'))
   try {
     const keys = args.map(toByteString)
     const count = isOwned(table)
