@@ -3,3 +3,5 @@ import { readFileSync } from 'node:fs'
 import { push } from './prisma-engine.mjs'
 
 await push(readFileSync('schema.prisma', 'utf8'))
+// The schema engine leaves timers running.
+process.exit()

@@ -192,3 +192,6 @@ await step('reset', async () => {
   await push(third)
   assert.equal(await db.user.count(), 0)
 })
+
+// The schema engine leaves timers running.
+process.exit()
