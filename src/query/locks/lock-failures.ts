@@ -40,11 +40,12 @@ export function failureOfResult(
 export function lockedObject(
   { name }: LockRequest,
   catalogue: Catalogue,
-): Pick<NamespaceMember, 'name' | 'oid'> | null {
+): Pick<NamespaceMember, 'namespace' | 'name' | 'oid'> | null {
   if (name[0] === LOCK_KINDS.row) return catalogue.tableById(tableAt(name.slice(1)))
   if (name[0] !== LOCK_KINDS.object) return null
   const oid = readBigEndian32(name, 1)
-  return catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
+  const object = catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
+  return object?.kind === 'database' ? null : object
 }
 
 function targetText(request: LockRequest, catalogue: Catalogue): string {

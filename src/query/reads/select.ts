@@ -12,6 +12,8 @@ import { planSelect } from '../../sql/planner/select.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
+import { activitySource, ClusterActivity } from '../locks/activity.ts'
+import { runAdvisoryQuery } from '../locks/advisory-query.ts'
 import { PlanCache } from '../plan-cache.ts'
 import { runDrawingQuery } from '../sequences/drawing-query.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
@@ -76,8 +78,11 @@ export function runSelect(
 ): void {
   const run: RunStatement = (own, end) =>
     executeSelect(host, reads, new SelectRun(own, prepared, frame, reads.memory), end)
-  if (prepared.plan.usesSequences) runDrawingQuery({ host, reads, call, context: frame.context, run }, done)
-  else run(call, done)
+  const { usesSequences, usesAdvisoryLocks } = prepared.plan
+  if (!usesSequences && !usesAdvisoryLocks) return run(call, done)
+  const query = { host, reads, call, context: frame.context, run }
+  if (usesAdvisoryLocks) runAdvisoryQuery(query, usesSequences, done)
+  else runDrawingQuery(query, done)
 }
 
 export function executeSelect(
@@ -103,8 +108,15 @@ function readSource(
   done: (outcome: StatementOutcome) => void,
 ): void {
   const end = (outcome: SqlReadOutcome): void => done(run.end(outcome))
-  const { tableQuery, views } = run.plan
-  if (views.length > 0) readViews(host, reads, run, end)
+  const { tableQuery, views, usesBackends } = run.plan
+  const { context } = run.frame
+  if (usesBackends && context.backends === undefined) {
+    ClusterActivity.gather(host, run.call, (activity) => {
+      if (!(activity instanceof ClusterActivity)) return end(activity)
+      context.backends = activity
+      readSource(host, reads, run, done)
+    })
+  } else if (views.length > 0) readViews(host, reads, run, end)
   else if (tableQuery === null) readTables(host, reads, run, end)
   else readOneTable(host, reads, run, tableQuery, end)
 }
@@ -142,7 +154,8 @@ function readTables(
     const begin: Parameters<SqlReads['pinnedTables']>[2] = (stateOf, ready) =>
       over((table) => {
         const pinned = { state: stateOf(table), ready }
-        if (table.kind === 'system') return systemSource(table, host, call, pinned)
+        if (table.kind === 'system')
+          return activitySource(table, host, run) ?? systemSource(table, host, call, pinned)
         return storedSource(
           table,
           call.actor.owner,
@@ -153,7 +166,12 @@ function readTables(
       })
     return reads.pinnedTables(call, stored, begin, end)
   }
-  const begin = (): void => reads.run(call, () => over((table) => systemSource(table, host, call, null)), end)
+  const begin = (): void =>
+    reads.run(
+      call,
+      () => over((table) => activitySource(table, host, run) ?? systemSource(table, host, call, null)),
+      end,
+    )
   // The functions that only the gateway has may read the schema.
   const readsSchema = run.schema !== null && !run.plan.taken.every(isFrozen)
   if (tables.length === 0 && !readsSchema) begin()

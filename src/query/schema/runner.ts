@@ -222,5 +222,3 @@ export function unknownOutcome(detail: string): FailedOutcome {
 export function messageResult(message: string, notice?: ErrorReport): StatementOutcome {
   return { kind: 'result', result: { kind: 'done', message, count: 0, ...(notice && { notice }) } }
 }
-
-export { errorOfResult }

@@ -7,36 +7,20 @@
 import type { RowSink } from '../../api/sql.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
-import type { Value } from '../../sql/types/value.ts'
-import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import { decodeDrawReply, encodeDraws, type SequenceDraw } from '../../sql/write-plan/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-plan/outcome.ts'
+import { errorOfResult } from '../command-error.ts'
 import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../host.ts'
-import type { SqlReads } from '../reads/reads.ts'
-import { errorOfResult } from '../schema/runner.ts'
-import { deliverResult } from '../writes/results.ts'
+import { type HeldQuery, HeldRows } from '../reads/held-rows.ts'
 import { type Reservation, TentativeSequences } from './tentative-sequences.ts'
 
 const ROUNDS = 20
-/** A result waits for the log outside the memory of queries, so it must be small. */
-const HELD_BYTES = 16 * 1024 * 1024
-const ROW_BYTES = 64
 
 type Done = (outcome: StatementOutcome) => void
 
-export interface DrawingQuery {
-  readonly host: QueryHost
-  readonly reads: SqlReads
-  readonly call: StatementCall
-  readonly context: StatementContext
-  /** Runs the query once. */
-  readonly run: (call: StatementCall, done: Done) => void
-}
-
-export function runDrawingQuery(query: DrawingQuery, done: Done): void {
+export function runDrawingQuery(query: HeldQuery, done: Done): void {
   new DrawingRun(query, done).attempt()
 }
 
@@ -73,15 +57,15 @@ export function drawValues(
 }
 
 class DrawingRun {
-  readonly #query: DrawingQuery
+  readonly #query: HeldQuery
   readonly #done: Done
   /** From the last reply. Its counts are 0 if the command was not applied. */
   #granted: ReadonlyMap<number, Reservation> = new Map()
   #sequences: TentativeSequences
-  #rows: (readonly Value[])[] = []
+  #rows = new HeldRows('sequences')
   #rounds = 0
 
-  constructor(query: DrawingQuery, done: Done) {
+  constructor(query: HeldQuery, done: Done) {
     this.#query = query
     this.#done = done
     this.#sequences = this.#newSequences()
@@ -114,21 +98,8 @@ class DrawingRun {
   #begin(): RowSink {
     this.#sequences = this.#newSequences()
     this.#query.context.sequences = this.#sequences
-    this.#rows = []
-    let held = 0
-    return {
-      add: (row) => {
-        const bytes = row.reduce<number>((sum, value) => sum + sizeOfValue(value), ROW_BYTES)
-        held += bytes
-        if (held > HELD_BYTES)
-          throw new SqlFailure('QUERY_TOO_LARGE', [
-            'The result of a query that uses sequences',
-            `${HELD_BYTES}`,
-          ])
-        this.#rows.push([...row])
-        return bytes
-      },
-    }
+    this.#rows = new HeldRows('sequences')
+    return this.#rows
   }
 
   /** As in PostgreSQL, a query that fails keeps what it did to sequences. */
@@ -146,14 +117,8 @@ class DrawingRun {
   }
 
   #finish(outcome: StatementOutcome): void {
-    const { reads, call } = this.#query
+    const { call } = this.#query
     for (const [oid, value] of this.#sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
-    if (outcome.kind !== 'result' || outcome.result.kind !== 'rows') return this.#done(outcome)
-    deliverResult(
-      reads,
-      call,
-      { kind: 'select', columns: outcome.result.columns, count: 0, rows: this.#rows },
-      this.#done,
-    )
+    this.#rows.deliver(this.#query, outcome, this.#done)
   }
 }

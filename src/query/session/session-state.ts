@@ -13,7 +13,7 @@ import type { GatewaySession, ListedSetting } from '../../sql/expression/gateway
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import { actorOf } from '../actor.ts'
-import type { Holder } from '../transactions/holder.ts'
+import type { Holder } from '../locks/holder.ts'
 import type { Isolation, Transaction } from '../transactions/transaction.ts'
 import type { NamedPortal } from './portals.ts'
 import {

@@ -6,15 +6,14 @@ import type { QueryHost, StatementCall } from '../host.ts'
 import { type HeldWriteDone, Holder } from '../locks/holder.ts'
 import type { SessionState } from '../session/session-state.ts'
 
-export type { Holder }
 export type HolderCaller = Pick<StatementCall, 'options' | 'control' | 'session' | 'actor' | 'environment'>
 
 export function holderOf(host: QueryHost, session: SessionState): Holder {
   session.holder ??= new Holder(host.holders, {
     processId: session.processId,
-    lockTimeoutMs: () => Number(session.listSettings().find(({ name }) => name === 'lock_timeout')?.value),
-    terminate: () => {},
-    onLockWait: () => {},
+    lockTimeoutMs: () => session.lockTimeoutMs,
+    terminate: session.connection.terminate,
+    onLockWait: session.connection.onLockWait,
   })
   return session.holder
 }

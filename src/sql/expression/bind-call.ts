@@ -7,6 +7,7 @@ import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/
 import { groupingFunction } from '../functions/aggregates.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
+import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS } from '../functions/postgres/locks.ts'
 import { CHANGED_SETTING } from '../functions/postgres/session.ts'
 import { resolve } from '../functions/resolve.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
@@ -86,6 +87,8 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
     castByName(name, bound, at, inputs) ??
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
+  if (ADVISORY_FUNCTIONS.has(name)) Object.assign(inputs.bound, { usesAdvisoryLocks: true })
+  if (BACKEND_FUNCTIONS.has(name)) Object.assign(inputs.bound, { usesBackends: true })
   if (name === 'set_config') inputs.bound.changesSettings = true
   if (name === 'current_setting' && inputs.bound.changesSettings === true && call.kind === 'call')
     return { ...call, function: CHANGED_SETTING }

@@ -8,6 +8,7 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Tuple, Value } from '../types/value.ts'
 import type { CatalogLookup } from './catalog-lookup.ts'
+import type { AdvisoryAccess, BackendAccess } from './lock-access.ts'
 import type { SequenceAccess } from './sequence-access.ts'
 
 export type Expression =
@@ -60,6 +61,9 @@ export interface StatementContext {
   readonly gateway?: object | undefined
   /** Present only on the gateway node. */
   readonly catalogs?: CatalogLookup | undefined
+  /** Present only while a query that calls their functions runs. */
+  advisoryLocks?: AdvisoryAccess | undefined
+  backends?: BackendAccess | undefined
   /** Returns the next id for SNOWFLAKE_ID(). */
   snowflakeId(): Integer
   /**

@@ -31,7 +31,7 @@ const calls: ReadonlyMap<string, string> = new Map([
     'pg_advisory_unlock',
   ]
     .flatMap((name) => [name, `${name}_shared`])
-    .map((name) => [name, 'use a lock of the TypeScript client, or a row in a table'] as const),
+    .map((name) => [name, 'use the dialect postgres, or a lock of the TypeScript client'] as const),
   ['pg_notify', 'use Redis pub/sub channels, or a live query'],
   ...'bit_count convert is_normalized normalize parse_ident timeofday to_ascii unistr'
     .split(' ')

@@ -18,6 +18,7 @@ import { arraySet } from './postgres/arrays.ts'
 import { catalogSet } from './postgres/catalog.ts'
 import type { FunctionSet } from './postgres/function-set.ts'
 import { jsonSet } from './postgres/json.ts'
+import { advisorySet, backendSet } from './postgres/locks.ts'
 import { numberSet } from './postgres/numbers.ts'
 import { sequenceSet } from './postgres/sequences.ts'
 import { sessionSet } from './postgres/session.ts'
@@ -58,6 +59,8 @@ export const postgresSets: readonly FunctionSet[] = [
   jsonSet,
   arraySet,
   sessionSet,
+  advisorySet,
+  backendSet,
   sequenceSet,
   catalogSet,
 ]

@@ -52,6 +52,9 @@ export interface QueryPlan {
   /** The limit sqlPlanningCost does not apply. */
   readonly isSimple: boolean
   readonly usesSequences: boolean
+  readonly usesAdvisoryLocks: boolean
+  /** It reads pg_stat_activity, or calls a function on another connection. */
+  readonly usesBackends: boolean
 }
 
 /** The form of a query that write plans and live queries use. Its expressions refer to columns by id. */

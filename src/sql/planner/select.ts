@@ -43,6 +43,10 @@ export function planSelect(syntax: QuerySyntax | WriteSyntax, context: PlanConte
     labels: statement.labels,
     isSimple: statement.isSimple,
     usesSequences: context.inputs.bound.usesSequences === true,
+    usesAdvisoryLocks: 'usesAdvisoryLocks' in context.inputs.bound,
+    usesBackends:
+      'usesBackends' in context.inputs.bound ||
+      [...statement.tables].some(({ kind, name }) => kind === 'system' && name === 'pg_stat_activity'),
   }
 }
 

@@ -5,6 +5,7 @@
 
 import { DEFAULT_DATABASE } from '../environment.ts'
 import type { Catalogue } from './definition.ts'
+import { DEFAULT_DATABASE_OID } from './oids.ts'
 
 /** The namespace that `public` stands for in the default database, unless one is named `public`. */
 export const DEFAULT_NAMESPACE = 'default'
@@ -21,6 +22,12 @@ export function canonicalDatabase(database: string): string {
 
 export function hasDatabase(catalogue: Catalogue, database: string): boolean {
   return canonicalDatabase(database) === DEFAULT_DATABASE || catalogue.database(database) !== null
+}
+
+/** 0 if there is no such database. */
+export function databaseOid(catalogue: Catalogue, database: string): number {
+  if (canonicalDatabase(database) === DEFAULT_DATABASE) return DEFAULT_DATABASE_OID
+  return catalogue.database(database)?.oid ?? 0
 }
 
 /** The first dot ends the database, so dots in its name are escaped. Different pairs never give the same name. */

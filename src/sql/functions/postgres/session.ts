@@ -11,7 +11,7 @@ import type { FunctionSet } from './function-set.ts'
 
 type Evaluation = (gateway: GatewayState, args: readonly Value[], context: StatementContext) => Value
 
-function onGateway(
+export function onGateway(
   number: number,
   names: string,
   signatures: string,
@@ -61,10 +61,6 @@ const sleep: Evaluation = ({ control }, [seconds]) => {
   return ''
 }
 
-function signal(action: 'cancel' | 'terminate'): Evaluation {
-  return ({ session }, [id]) => (id === null ? null : session.signal(id as number, action))
-}
-
 export const sessionSet: FunctionSet = {
   title: 'Session',
   functions: [
@@ -106,22 +102,12 @@ export const sessionSet: FunctionSet = {
     onGateway(1906, 'set_config', 'text text boolean -> text', 'never', setConfig),
     onGateway(1907, 'pg_backend_pid', '-> int', 'statement', ({ session }) => session.processId),
     onGateway(1908, 'pg_sleep', 'double -> void', 'never', sleep),
-    onGateway(1909, 'pg_cancel_backend', 'int -> boolean', 'never', signal('cancel')),
-    onGateway(1910, 'pg_terminate_backend', 'int -> boolean', 'never', signal('terminate')),
     // Every node accepts writes.
     define(
       1911,
       'pg_is_in_recovery',
       '-> boolean',
       strict(() => false),
-      { isFrozen: false },
-    ),
-    // Connection pools call it to reset a session, which can hold no advisory locks.
-    define(
-      1912,
-      'pg_advisory_unlock_all',
-      '-> void',
-      strict(() => ''),
       { isFrozen: false },
     ),
     onGateway(1913, 'pg_client_encoding', '-> name', 'statement', ({ session }) =>

@@ -1,0 +1,26 @@
+/** How functions reach the advisory locks of their session (P13), and the other connections of the cluster. */
+
+export interface AdvisoryKey {
+  /** One bigint, or two integers in its halves. The two forms never conflict. */
+  readonly value: bigint
+  readonly isPair: boolean
+}
+
+export interface AdvisoryCall {
+  readonly action: 'lock' | 'try' | 'unlock'
+  readonly scope: 'session' | 'transaction'
+  readonly mode: 'exclusive' | 'shared'
+}
+
+export interface AdvisoryAccess {
+  /** Returns whether the lock was taken or released. Throws SqlFailure. */
+  call(call: AdvisoryCall, key: AdvisoryKey): boolean
+  unlockAll(): void
+}
+
+export interface BackendAccess {
+  /** Returns false if there is no such connection. Throws SqlFailure. */
+  signal(processId: number, action: 'cancel' | 'terminate'): boolean
+  /** The process ids of the connections that this one waits for. */
+  blockers(processId: number): number[]
+}

@@ -1,0 +1,83 @@
+/** Advisory locks, and the functions that find and end a blocker. They run only on the gateway node (P5). */
+
+import { SqlFailure } from '../../errors/failure.ts'
+import type { AdvisoryCall, AdvisoryKey, BackendAccess } from '../../expression/lock-access.ts'
+import type { Integer, Value } from '../../types/value.ts'
+import type { SqlFunction } from '../function.ts'
+import type { FunctionSet } from './function-set.ts'
+import { onGateway } from './session.ts'
+
+const FIRST_NUMBER = 2100
+const CALLS = [
+  ['pg_advisory_lock', 'lock', 'session'],
+  ['pg_advisory_xact_lock', 'lock', 'transaction'],
+  ['pg_try_advisory_lock', 'try', 'session'],
+  ['pg_try_advisory_xact_lock', 'try', 'transaction'],
+  ['pg_advisory_unlock', 'unlock', 'session'],
+] as const
+
+function required<Access>(access: Access | undefined, name: string): Access {
+  if (access !== undefined) return access
+  throw new SqlFailure('NOT_SUPPORTED', [`${name}() in this statement`, 'call it in a SELECT'])
+}
+
+function keyOf([first = 0, second]: readonly Integer[]): AdvisoryKey {
+  if (second === undefined) return { value: BigInt.asUintN(64, BigInt(first)), isPair: false }
+  const half = (value: Integer): bigint => BigInt.asUintN(32, BigInt(value))
+  return { value: (half(first) << 32n) | half(second), isPair: true }
+}
+
+function advisoryFunction(number: number, name: string, call: AdvisoryCall): SqlFunction {
+  const result = call.action === 'lock' ? 'void' : 'boolean'
+  const signatures = `bigint -> ${result}, int int -> ${result}`
+  return onGateway(number, name, signatures, 'never', (_gateway, args, context) => {
+    if (args.includes(null)) return null
+    const isDone = required(context.advisoryLocks, name).call(call, keyOf(args as readonly Integer[]))
+    return result === 'void' ? '' : isDone
+  })
+}
+
+export const advisorySet: FunctionSet = {
+  title: 'Advisory locks',
+  functions: [
+    ...CALLS.flatMap(([name, action, scope], at) => [
+      advisoryFunction(FIRST_NUMBER + 2 * at, name, { action, scope, mode: 'exclusive' }),
+      advisoryFunction(FIRST_NUMBER + 2 * at + 1, `${name}_shared`, { action, scope, mode: 'shared' }),
+    ]),
+    onGateway(1912, 'pg_advisory_unlock_all', '-> void', 'never', (_gateway, _args, context) => {
+      required(context.advisoryLocks, 'pg_advisory_unlock_all').unlockAll()
+      return ''
+    }),
+  ],
+  hides: [],
+}
+
+function backendFunction(
+  number: number,
+  name: string,
+  result: string,
+  evaluate: (backends: BackendAccess, processId: number) => Value,
+): SqlFunction {
+  return onGateway(number, name, `int -> ${result}`, 'never', (_gateway, [id], { backends }) =>
+    id === null ? null : evaluate(required(backends, name), id as number),
+  )
+}
+
+export const backendSet: FunctionSet = {
+  title: 'Other connections',
+  functions: [
+    backendFunction(2120, 'pg_blocking_pids', 'int[]', (backends, id) => backends.blockers(id)),
+    backendFunction(1909, 'pg_cancel_backend', 'boolean', (backends, id) => backends.signal(id, 'cancel')),
+    backendFunction(1910, 'pg_terminate_backend', 'boolean', (backends, id) =>
+      backends.signal(id, 'terminate'),
+    ),
+  ],
+  hides: [],
+}
+
+export const ADVISORY_FUNCTIONS = namesOf(advisorySet)
+export const BACKEND_FUNCTIONS = namesOf(backendSet)
+
+function namesOf({ functions }: FunctionSet): ReadonlySet<string> {
+  return new Set(functions.flatMap(({ names }) => names))
+}
