@@ -24,6 +24,7 @@ import {
   effectOfError,
   effectOfRequest,
   hasChanged,
+  hasWritingWith,
   isChange,
   isDdl,
   isSchemaChange,
@@ -138,7 +139,7 @@ export class RequestRun {
     this.#namespace = request.namespace
     this.#actor = actorOf(options.principal)
     const usesKey = (parsed: ParsedStatement): boolean =>
-      writeOf(parsed) !== null || parsed.statement.kind === 'begin' || isDdl(parsed)
+      writeOf(parsed) !== null || hasWritingWith(parsed) || parsed.statement.kind === 'begin' || isDdl(parsed)
     this.#idempotency = request.idempotency !== null && statements.some(usesKey) ? request.idempotency : null
   }
 
@@ -314,7 +315,7 @@ export class RequestRun {
       run(this.#call(effective, parsed), (outcome) => {
         if (outcome.kind !== 'result') return done(outcome)
         const results = { kind: 'results', results: [outcome.result] } as const
-        if (!READS.has(kind) || this.#scope.describe !== null) return done(results)
+        if (!READS.has(kind) || hasWritingWith(parsed) || this.#scope.describe !== null) return done(results)
         if (!isUnchanged(actor, this.#options.principal)) return done({ kind: 'again' })
         if (effective.note === null) return done(results)
         // If the impersonated user was dropped meanwhile, the purge may have removed rows before the read.

@@ -83,7 +83,7 @@ export function makeRunners(host: QueryHost): Runners {
   return {
     statements: new Map([
       ['unsupported', refuse],
-      ['select', selectRunner(host, reads, selects)],
+      ['select', writes.select(selectRunner(host, reads, selects))],
       ['insert', writes.run],
       ['update', writes.run],
       ['delete', writes.run],

@@ -5,6 +5,7 @@
 
 import { toByteString } from '../../lib/bytes.ts'
 import type { Evaluate, Expression } from '../../sql/expression/expression.ts'
+import type { Tuple } from '../../sql/types/value.ts'
 import { decodeTemplate } from '../../sql/write-plan/codec.ts'
 import type {
   ColumnAssignment,
@@ -13,6 +14,7 @@ import type {
   WriteTemplate,
 } from '../../sql/write-plan/write-plan.ts'
 import { compileGuarded } from './guarded.ts'
+import type { ReturnedRow } from './returned-rows.ts'
 
 const CACHE_SIZE = 2_000
 /** Counts the encoded templates. Their closures take about twenty times as much. */
@@ -34,6 +36,15 @@ export interface CompiledConflict {
   readonly arbiter: number
   readonly assignments: readonly CompiledAssignment[] | null
   readonly condition: Evaluate | null
+  /** Only in a local run: conflicting rows are locked and passed to this function, whose owner updates them later. */
+  readonly defer?: (conflict: DeferredConflict) => void
+}
+
+export interface DeferredConflict {
+  readonly existing: ReturnedRow
+  readonly excluded: Tuple
+  /** The number of rows that the statement has inserted before it. */
+  readonly position: number
 }
 
 export type CompiledInsert = {

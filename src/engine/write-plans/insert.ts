@@ -105,12 +105,13 @@ class Upsert {
   }
 
   run(made: readonly NewRow[]): StatementEffect {
-    this.#rows.needInserted(made, this.#conflict.assignments !== null)
+    const { assignments } = this.#conflict
+    this.#rows.needInserted(made, assignments !== null)
     mapRows(made, (row) => {
       const existing = this.#conflicting(row)
       if (existing === null) return this.#put(null, row)
       this.#rows.observe(existing)
-      if (this.#conflict.assignments !== null) this.#update(existing, row, this.#conflict.assignments)
+      if (assignments !== null) this.#update(existing, row, assignments)
     })
     return { changed: this.#changed, returned: this.#returned }
   }
@@ -137,10 +138,12 @@ class Upsert {
     if (this.#taken.has(key)) throw new SqlFailure('SECOND_CHANGE')
     this.#rows.lock(key, 'no key update')
     const bytes = this.#rows.get(key) as Buffer
+    const { condition, defer } = this.#conflict
+    if (defer !== undefined)
+      return defer({ existing: { key, bytes }, excluded, position: this.#returned.length })
     const held = meter.heldBytes
     const existing = new StoredRow(meter).set(shape.table, keyspace.row(key), bytes)
     const both = new ConflictingRows(existing, excluded)
-    const { condition } = this.#conflict
     if (condition !== null && condition(both, this.#frame) !== true)
       return meter.release(meter.heldBytes - held)
     this.#taken.add(key)

@@ -249,7 +249,7 @@ export class SqlReads {
       if (failure === null) done({ kind: 'done' })
       else if (errorCode(failure) === 'GONE' && !wasEvicted) this.#attempt(read, true)
       else done({ kind: 'error', error: this.#errorOf(failure) })
-    }).start((ready) => begin(stateOf, ready))
+    }).start((ready) => begin(stateOf, ready, release))
   }
 
   /** Q15: rows of a STREAM table expire by the applied log time, as they do for all other commands. */
@@ -280,6 +280,7 @@ interface PinnedRead {
   readonly begin: (
     stateOf: (table: TableDefinition | null) => ReadableState,
     ready: () => void,
+    releaseSnapshot: () => void,
   ) => QueryExecution
   readonly done: (outcome: SqlReadOutcome) => void
 }

@@ -8,6 +8,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { Execution } from '../../sql/executor/operators/operator-run.ts'
 import type { RowSources } from '../../sql/executor/operators/row-source.ts'
+import type { RowWriter } from '../../sql/executor/operators/row-writer.ts'
 import { QueryPipeline } from '../../sql/executor/pipeline/pipeline.ts'
 import { ResultSink } from '../../sql/executor/pipeline/result-sink.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
@@ -29,6 +30,16 @@ const SMALL_PLAN_BYTES = 256 * 1024
 /** Any plan must fit on an idle node, together with the rows and batches of its query. */
 const MAX_PLAN_BYTES = limits.queriesBytes - 2 * limits.queryBytes
 
+/** What a query that waits for a lock lets its writer do. */
+export interface WaitingQuery {
+  readonly ready: () => void
+  /** If the query reads again after this, it starts over on a new snapshot. */
+  readonly releaseSnapshot: () => void
+}
+
+/** Called for each attempt of a plan that locks or writes rows, before it reads any. */
+export type OpenWriter = (query: WaitingQuery) => RowWriter
+
 export class SelectRun {
   readonly call: StatementCall
   readonly frame: EvalFrame
@@ -39,6 +50,7 @@ export class SelectRun {
    * search path does. The query is then planned again if the read barrier has brought a newer schema.
    */
   schema: { readonly catalogue: Catalogue } | null = null
+  openWriter: OpenWriter | undefined
   readonly #compiled: CompiledPlan
   readonly #memory: QueryMemory
   readonly #batchMemory: QueryMemory
@@ -88,7 +100,7 @@ export class SelectRun {
   }
 
   /** Runs the plan on the rows of `sources`. */
-  over(sources: RowSources): QueryExecution {
+  over(sources: RowSources, writer?: RowWriter): QueryExecution {
     const { counts } = this
     const frame = this.frame as Execution['frame']
     const scanMemory = this.plan.tableQuery === null ? this.#scanMemory : undefined
@@ -98,6 +110,7 @@ export class SelectRun {
       batchMemory: this.#batchMemory,
       scanMemory,
       sources,
+      writer,
       counts,
     }
     const result = this.#begin()

@@ -1,11 +1,13 @@
 /** Planning and execution of SELECT and VALUES. */
 
-import { assert, must } from '../../lib/assert.ts'
+import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { RowSource } from '../../sql/executor/operators/row-source.ts'
+import type { RowWriter } from '../../sql/executor/operators/row-writer.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { evaluateHoisted, isFrozen } from '../../sql/expression/hoist.ts'
+import { queryOf } from '../../sql/parser/walk.ts'
 import { fitsTableSize } from '../../sql/planner/access-path.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
 import { planSelect } from '../../sql/planner/select.ts'
@@ -20,20 +22,19 @@ import { GatewayContext } from '../writes/gateway-context.ts'
 import { pointRead, pointReadArgs } from './point-read.ts'
 import type { QueryExecution } from './query-task.ts'
 import { isCurrent, type SqlReadOutcome, type SqlReads } from './reads.ts'
-import { SelectRun } from './select-run.ts'
+import { type OpenWriter, SelectRun } from './select-run.ts'
 import { fetchedSource, storedSource, storedSystemTable, systemSource } from './table-sources.ts'
 
 export type SelectPlans = PlanCache<CompiledPlan>
 
-/** Creates the plan cache for SELECT statements. */
+/** Creates the plan cache for SELECT, and for the writes that run as queries. */
 export function selectPlans(host: QueryHost): SelectPlans {
   const rowsOf = (table: number): number => host.group.state.tables.rowsOf(table)
   return new PlanCache(
     ({ parsed: { statement }, catalogue, namespace }, inputs) => {
-      assert(statement.kind === 'select', () => `Expected SELECT, got ${statement.kind}`)
       const held = inputs.meter.heldBytes
       return new CompiledPlan(
-        planSelect(statement.query, { catalogue, namespace, inputs, rowsOf }),
+        planSelect(queryOf(statement), { catalogue, namespace, inputs, rowsOf }),
         inputs,
         held,
       )
@@ -75,9 +76,13 @@ export function runSelect(
   prepared: CompiledPlan,
   frame: EvalFrame,
   done: (outcome: StatementOutcome) => void,
+  openWriter?: OpenWriter,
 ): void {
-  const run: RunStatement = (own, end) =>
-    executeSelect(host, reads, new SelectRun(own, prepared, frame, reads.memory), end)
+  const run: RunStatement = (own, end) => {
+    const select = new SelectRun(own, prepared, frame, reads.memory)
+    select.openWriter = openWriter
+    executeSelect(host, reads, select, end)
+  }
   const { usesSequences, usesAdvisoryLocks } = prepared.plan
   if (!usesSequences && !usesAdvisoryLocks) return run(call, done)
   const query = { host, reads, call, context: frame.context, run }
@@ -146,13 +151,14 @@ function readTables(
   const { call } = run
   const tables = [...run.plan.tables.keys()]
   const stored = tables.filter(({ kind }) => kind !== 'system')
-  const over = (sourceOf: (table: TableDefinition) => RowSource): QueryExecution => {
+  const over = (sourceOf: (table: TableDefinition) => RowSource, writer?: RowWriter): QueryExecution => {
     const sources = new Map(tables.map((table) => [table, sourceOf(table)]))
-    return run.over((table) => must(sources.get(table), 'source of a table'))
+    return run.over((table) => must(sources.get(table), 'source of a table'), writer)
   }
   if (stored.length > 0 || tables.some((table) => storedSystemTable(table, call.actor))) {
-    const begin: Parameters<SqlReads['pinnedTables']>[2] = (stateOf, ready) =>
-      over((table) => {
+    const begin: Parameters<SqlReads['pinnedTables']>[2] = (stateOf, ready, releaseSnapshot) => {
+      const writer = run.openWriter?.({ ready, releaseSnapshot })
+      return over((table) => {
         const pinned = { state: stateOf(table), ready }
         if (table.kind === 'system')
           return activitySource(table, host, run) ?? systemSource(table, host, call, pinned)
@@ -163,7 +169,8 @@ function readTables(
           pinned,
           call.transaction?.snapshot?.reads,
         )
-      })
+      }, writer)
+    }
     return reads.pinnedTables(call, stored, begin, end)
   }
   const begin = (): void =>

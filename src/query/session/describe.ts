@@ -8,6 +8,7 @@ import { isSameEnvironment, type SqlEnvironment } from '../../sql/environment.ts
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { TEXT } from '../../sql/expression/coerce.ts'
 import type { StatementInputs } from '../../sql/expression/inputs.ts'
+import { queryOf } from '../../sql/parser/walk.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import { enumTypeOf } from '../../sql/schema/enums.ts'
 import { typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
@@ -16,7 +17,7 @@ import type { StatementCall, StatementOutcome } from '../host.ts'
 import { POSTGRES_PLAN_COLUMN } from '../reads/explain.ts'
 import type { Runners } from '../runners.ts'
 import { messageResult } from '../schema/runner.ts'
-import { planWrite } from '../writes/write-part.ts'
+import { planWrite } from '../writes/write-plans.ts'
 
 export interface Description {
   readonly parameters: readonly SqlType[]
@@ -97,8 +98,10 @@ export class Describer {
     const columnsOf = (inputs: StatementInputs): readonly DescribedColumn[] | null => {
       const context = { catalogue, namespace, inputs, rowsOf }
       if (statement.kind === 'select') return bindStatement(statement.query, context).query.columns
-      const { returning } = planWrite(statement, context)
-      return returning.length === 0 ? null : returning.map(({ shown }) => shown)
+      const returned =
+        planWrite(statement, context)?.returning.map(({ shown }) => shown) ??
+        bindStatement(queryOf(statement), context).query.columns
+      return returned.length === 0 ? null : returned
     }
     const declared = declaredTypes(call, oids)
     const generic = planGeneric({ ...parsed, parameters: declared.length }, columnsOf, call, declared)

@@ -6,6 +6,7 @@ import { evaluateOnce } from '../../sql/expression/compile.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
 import type { StatementInputs } from '../../sql/expression/inputs.ts'
 import { Placeholder, type PrintedValue, printOver } from '../../sql/expression/print.ts'
+import { queryOf } from '../../sql/parser/walk.ts'
 import { explainSelect } from '../../sql/planner/explain.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
 import { planSelect } from '../../sql/planner/select.ts'
@@ -13,7 +14,7 @@ import { typeText } from '../../sql/types/print.ts'
 import { explainWrite } from '../../sql/write-plan/explain.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import { GatewayContext } from './gateway-context.ts'
-import { planWrite } from './write-part.ts'
+import { planWrite } from './write-plans.ts'
 
 /** `call` has the explained statement. Throws SqlFailure. */
 export function explainGeneric(host: QueryHost, call: StatementCall): readonly string[] {
@@ -36,12 +37,14 @@ export function explainGeneric(host: QueryHost, call: StatementCall): readonly s
   }
   const queryLines = (plan: QueryPlan, generic: GenericPlan<unknown>): readonly string[] =>
     explainSelect(plan, valuesOf(plan.taken, generic))
-  if (statement.kind === 'select') {
-    const generic = planGeneric(parsed, (inputs) => planSelect(statement.query, contextOf(inputs)))
-    return [...queryLines(generic.plan, generic), parametersLine(generic.parameters)]
-  }
-  const generic = planGeneric(parsed, (inputs) => planWrite(statement, contextOf(inputs)))
+  const generic = planGeneric(
+    parsed,
+    (inputs) =>
+      (statement.kind === 'select' ? null : planWrite(statement, contextOf(inputs))) ??
+      planSelect(queryOf(statement), contextOf(inputs)),
+  )
   const { plan, inputs } = generic
+  if ('root' in plan) return [...queryLines(plan, generic), parametersLine(generic.parameters)]
   const select = plan.computed && planSelect(plan.computed.select.query, contextOf(inputs))
   const query = select === null ? [] : queryLines(select, generic)
   return [

@@ -4,19 +4,20 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { explainSelect } from '../../sql/planner/explain.ts'
 import { explainWrite } from '../../sql/write-plan/explain.ts'
-import { evaluateAll, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
+import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
+import { isChange } from '../effect.ts'
 import type { RunStatement, StatementCall } from '../host.ts'
-import type { PlanCache } from '../plan-cache.ts'
 import { explainResult } from '../reads/explain.ts'
 import { prepare } from '../reads/select.ts'
 import { explainGeneric } from './explain-generic.ts'
 import { GatewayContext } from './gateway-context.ts'
 import type { WriteDeps } from './statement-part.ts'
+import type { WritePlans } from './write-plans.ts'
 
-/** SELECT is delegated to `explainQuery`. */
+/** A SELECT that only reads is delegated to `explainQuery`. */
 export function explainWriteRunner(
   deps: WriteDeps,
-  plans: PlanCache<PreparedWrite>,
+  plans: WritePlans,
   explainQuery: RunStatement,
 ): RunStatement {
   return (call, done) => {
@@ -27,14 +28,12 @@ export function explainWriteRunner(
     const explained = { ...call, parsed: { ...call.parsed, statement } }
     if (call.parsed.parameters > call.parameters.length)
       return done(explainResult(call, explainGeneric(deps.host, explained)))
-    if (statement.kind === 'select') return explainQuery(call, done)
+    if (!isChange(explained.parsed)) return explainQuery(call, done)
     if (isAnalyze) {
+      const what =
+        statement.kind === 'select' ? 'of a query that locks or writes rows' : statement.kind.toUpperCase()
       const hint = 'use EXPLAIN without ANALYZE, or test the statement with BEGIN; …; ROLLBACK'
-      throw new SqlFailure(
-        'NOT_SUPPORTED',
-        [`EXPLAIN ANALYZE ${statement.kind.toUpperCase()}`, hint],
-        call.parsed.statement.at,
-      )
+      throw new SqlFailure('NOT_SUPPORTED', [`EXPLAIN ANALYZE ${what}`, hint], call.parsed.statement.at)
     }
     done(explainResult(call, linesOf(deps, plans, explained)))
   }
@@ -42,18 +41,22 @@ export function explainWriteRunner(
 
 function linesOf(
   { host, reads, selects }: WriteDeps,
-  plans: PlanCache<PreparedWrite>,
+  plans: WritePlans,
   call: StatementCall,
 ): readonly string[] {
-  const { plan, inputs } = plans.get(call)
-  const context = new GatewayContext(host, call)
-  const { computed } = plan
-  let query: readonly string[] = []
-  if (computed !== null) {
-    const parsed = { ...call.parsed, statement: computed.select }
-    const { prepared, frame } = prepare(host, reads, selects, { ...call, parsed })
-    query = explainSelect(prepared.plan, frame.values)
+  const queryLines = (statement: StatementSyntax): readonly string[] => {
+    const { prepared, frame } = prepare(host, reads, selects, {
+      ...call,
+      parsed: { ...call.parsed, statement },
+    })
+    return explainSelect(prepared.plan, frame.values)
   }
+  const { statement } = call.parsed
+  const planned = statement.kind === 'select' ? null : plans.get(call)
+  if (planned === null) return queryLines(statement)
+  const { plan, inputs } = planned
+  const context = new GatewayContext(host, call)
+  const query = plan.computed === null ? [] : queryLines(plan.computed.select)
   return explainWrite({
     plan,
     values: evaluateAll(plan.values, { values: inputs.values, context }),

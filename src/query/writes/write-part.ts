@@ -1,43 +1,19 @@
 /** Turns INSERT, UPDATE and DELETE into the StatementParts of a write. */
 
 import { must } from '../../lib/assert.ts'
-import type { PlanContext } from '../../sql/binder/statement.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
-import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { planInsert } from '../../sql/write-plan/plan-insert.ts'
-import { planDelete, planUpdate } from '../../sql/write-plan/plan-update-delete.ts'
 import { evaluateAll, keysOf, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { projection } from '../../sql/write-plan/result-query.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
-import { type BoundPlan, PlanCache } from '../plan-cache.ts'
+import type { StatementCall } from '../host.ts'
+import type { BoundPlan } from '../plan-cache.ts'
 import type { SqlReadOutcome } from '../reads/reads.ts'
 import { InsertSelectFinder } from './insert-select.ts'
 import { TargetKeySearch } from './key-search.ts'
 import { Returning } from './returning.ts'
 import type { StatementOutput, StatementPart, WriteDeps, WriteStep } from './statement-part.ts'
-
-export function writePlans({ group }: QueryHost): PlanCache<PreparedWrite> {
-  const rowsOf = (table: number): number => group.state.tables.rowsOf(table)
-  return new PlanCache(({ parsed: { statement }, catalogue, namespace }, inputs) =>
-    planWrite(statement, { catalogue, namespace, inputs, rowsOf }),
-  )
-}
-
-export function planWrite(statement: StatementSyntax, context: PlanContext): PreparedWrite {
-  switch (statement.kind) {
-    case 'insert':
-      return planInsert(statement, context)
-    case 'update':
-      return planUpdate(statement, context)
-    case 'delete':
-      return planDelete(statement, context)
-    default:
-      throw new SqlFailure('NOT_IN_TRANSACTION', [statement.kind.toUpperCase()], statement.at)
-  }
-}
 
 export function writePart(
   deps: WriteDeps,

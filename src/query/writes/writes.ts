@@ -8,13 +8,12 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { LONG_KINDS } from '../../sql/types/sql-type.ts'
 import { checkEncodedSize } from '../../sql/types/type-codec.ts'
 import type { ResultsSection } from '../../sql/write-plan/codec.ts'
-import { failureOfRow, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
+import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import { encodeResultQuery } from '../../sql/write-plan/result-query.ts'
 import { NO_MEMO } from '../../sql/write-plan/results-reply.ts'
-import { atStatement, errorOf } from '../effect.ts'
+import { atStatement, errorOf, queryEffectsOf } from '../effect.ts'
 import type { QueryHost, RunStatement, RunTransaction, StatementCall, TransactionOutcome } from '../host.ts'
 import { encodeMemo, type MemoEntry } from '../memo.ts'
-import type { PlanCache } from '../plan-cache.ts'
 import type { SqlReads } from '../reads/reads.ts'
 import type { SelectPlans } from '../reads/select.ts'
 import { memoEntryOf } from '../stored-answer.ts'
@@ -23,6 +22,7 @@ import { runPartLocally } from '../transactions/local-write.ts'
 import { retryInBatches } from './batched-write.ts'
 import { explainWriteRunner } from './explain.ts'
 import { GatewayContext } from './gateway-context.ts'
+import { runQueryWrite } from './query-write.ts'
 import { deliverResult, type MakeResult, makeResults } from './results.ts'
 import { selectPart } from './select-part.ts'
 import type { AppliedWritePlans } from './send.ts'
@@ -33,8 +33,9 @@ import {
   type WriteDeps,
   type WriteStep,
 } from './statement-part.ts'
-import { writePart, writePlans } from './write-part.ts'
+import { writePart } from './write-part.ts'
 import { WritePlanRequest } from './write-plan-request.ts'
+import { WritePlans } from './write-plans.ts'
 
 type PartOrResult = StatementPart | StatementResult
 
@@ -49,7 +50,7 @@ interface Execution {
 
 export class SqlWrites {
   readonly #deps: WriteDeps
-  readonly #plans: PlanCache<PreparedWrite>
+  readonly #plans: WritePlans
   /** The memos of single statements, by the result columns of their cached plans. */
   readonly #memos = new WeakMap<StatementOutput['columns'], Buffer>()
   #bootId = ''
@@ -58,12 +59,13 @@ export class SqlWrites {
 
   constructor(host: QueryHost, reads: SqlReads, selects: SelectPlans) {
     this.#deps = { host, reads, selects }
-    this.#plans = writePlans(host)
+    this.#plans = new WritePlans(host)
   }
 
   readonly run: RunStatement = (call, done) => {
     const context = new GatewayContext(this.#deps.host, call)
     const planned = this.#plans.get(call, context.meter)
+    if (planned === null) return runQueryWrite(this.#deps, call, done)
     if (call.transaction !== null) {
       return inTransaction(
         this.#deps,
@@ -81,6 +83,12 @@ export class SqlWrites {
       if (outcome.kind !== 'results') return done(outcome)
       done({ kind: 'result', result: outcome.results[0] as StatementResult })
     })
+  }
+
+  /** SELECT. One that neither locks nor writes rows is delegated to `read`. */
+  select(read: RunStatement): RunStatement {
+    return (call, done) =>
+      queryEffectsOf(call.parsed) === null ? read(call, done) : runQueryWrite(this.#deps, call, done)
   }
 
   /** EXPLAIN. SELECT is delegated to `explainQuery`. */
@@ -130,8 +138,11 @@ export class SqlWrites {
 
   /** `written` has the ids of the tables that earlier statements change. */
   #partOf(call: StatementCall, context: GatewayContext, written: Set<number>): StatementPart {
-    if (call.parsed.statement.kind !== 'select') {
+    const { kind } = call.parsed.statement
+    if (queryEffectsOf(call.parsed) !== null) throw new SqlFailure('NO_WRITE_PLAN', ['SELECT'])
+    if (kind !== 'select') {
       const planned = this.#plans.get(call, context.meter)
+      if (planned === null) throw new SqlFailure('NO_WRITE_PLAN', [kind.toUpperCase()])
       const { table, computed } = planned.plan
       if (computed !== null && computed.table !== null && written.has(computed.table.id)) {
         // The rows are computed before the transaction runs, so they would miss its own changes.

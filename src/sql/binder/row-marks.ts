@@ -99,7 +99,7 @@ function isFunction(leaf: Leaf): boolean {
 /** Each row of the result must stand for one row of each table. */
 function checkLockable(block: QueryBlock, locking: Locking): void {
   const refuse = (what: string): never => {
-    throw new SqlFailure('NOT_LOCKABLE', [clauseText(locking), what], locking.at)
+    throw new SqlFailure('LOCKING_CONFLICTS', [clauseText(locking), what], locking.at)
   }
   const { from, distinct, grouping } = block
   if (from.kind === 'set' || from.kind === 'recursive') refuse('UNION/INTERSECT/EXCEPT')

@@ -3,7 +3,7 @@
 import type { SqlErrorSpecs } from './error-spec.ts'
 
 export const lockingErrors = {
-  NOT_LOCKABLE: { number: 1350, state: '0A000', text: '{0} is not allowed with {1}' },
+  LOCKING_CONFLICTS: { number: 1350, state: '0A000', text: '{0} is not allowed with {1}' },
   LOCKED_SOURCE: { number: 1351, state: '0A000', text: '{0} cannot be applied to {1}' },
   LOCKED_UNKNOWN: {
     number: 1352,
@@ -20,7 +20,7 @@ export const lockingErrors = {
   NO_WRITE_PLAN: {
     number: 1356,
     state: '0A000',
-    text: '{0} is not supported in a transaction that runs as one command',
+    text: 'this {0} needs a write set, which a transaction that runs as one command does not have',
     hint: 'send the statement by itself',
   },
 } as const satisfies SqlErrorSpecs

@@ -1,5 +1,6 @@
 /** Syntax tree traversal, and the facts about a statement that it finds without the schema. */
 
+import { assert } from '../../lib/assert.ts'
 import type { Dialect } from '../environment.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
 import { localName } from '../schema/name-match.ts'
@@ -95,6 +96,14 @@ function isInScope(
     if ((scope.byName.get(key) ?? scope.visible) < scope.visible) return true
   }
   return false
+}
+
+/** What the query planner is given for a SELECT, INSERT, UPDATE or DELETE. */
+export function queryOf(statement: StatementSyntax): QuerySyntax | WriteSyntax {
+  const { kind } = statement
+  if (kind === 'insert' || kind === 'update' || kind === 'delete') return statement
+  assert(kind === 'select', () => `Expected a query, got ${kind}`)
+  return statement.query
 }
 
 /** What a query does besides reading. */

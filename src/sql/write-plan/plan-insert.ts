@@ -33,7 +33,7 @@ import { planReturning, writableTable } from './written-table.ts'
 import { type ZonedDefault, zonedDefaults } from './zoned-defaults.ts'
 
 export function planInsert(syntax: InsertSyntax, context: PlanContext): PreparedWrite {
-  if (syntax.with.length > 0) throw new SqlFailure('NO_WRITE_PLAN', ['WITH before INSERT'], syntax.at)
+  if (syntax.with.length > 0) throw new SqlFailure('NOT_SUPPORTED', ['WITH before INSERT', ''], syntax.at)
   const table = writableTable('insert', syntax.table, context, syntax.columns)
   const { dialect } = context.inputs.environment
   const columns =
@@ -279,7 +279,7 @@ function planInsertSelect(
 ): InsertSource {
   const { inputs } = context
   const { query, plan } = planSource(syntax.source as QuerySyntax, named.length, context)
-  if (plan.locked.length > 0) throw new SqlFailure('NO_WRITE_PLAN', ['A locking clause'], query.at)
+  if (plan.locked.length > 0) throw new SqlFailure('NOT_SUPPORTED', ['A locking clause', ''], query.at)
   const width = plan.columns.length
   const isPostgres = inputs.environment.dialect === 'postgres'
   const isShort = syntax.columns.length === 0 && isPostgres
@@ -345,7 +345,7 @@ function computedRows(
   // Apply can verify that one table is unchanged (Q10).
   const table = [...tables.keys()].find(({ kind }) => kind !== 'system') ?? null
   if (table !== null && tables.size > 1)
-    throw new SqlFailure('NO_WRITE_PLAN', ['INSERT … SELECT from several tables'], query.at)
+    throw new SqlFailure('NOT_SUPPORTED', ['INSERT … SELECT from several tables', ''], query.at)
   return {
     ...GIVEN_ROWS,
     forms: [

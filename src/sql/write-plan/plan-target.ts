@@ -73,7 +73,7 @@ function frozen(expression: Expression, at: number): Expression {
 }
 
 function refused(what: string, at: number): SqlFailure {
-  return new SqlFailure('NO_WRITE_PLAN', [what], at)
+  return new SqlFailure('NOT_SUPPORTED', [what, ''], at)
 }
 
 /** The possible values of each primary key column, or null unless the condition fixes them all. */

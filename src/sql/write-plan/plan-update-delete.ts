@@ -16,8 +16,8 @@ import { planReturning, writableTable } from './written-table.ts'
 import { zonedDefault } from './zoned-defaults.ts'
 
 export function planUpdate(syntax: UpdateSyntax, context: PlanContext): PreparedWrite {
-  if (syntax.with.length > 0) throw new SqlFailure('NO_WRITE_PLAN', ['WITH before UPDATE'], syntax.at)
-  if (syntax.from !== null) throw new SqlFailure('NO_WRITE_PLAN', ['UPDATE … FROM'], syntax.from.at)
+  if (syntax.with.length > 0) throw new SqlFailure('NOT_SUPPORTED', ['WITH before UPDATE', ''], syntax.at)
+  if (syntax.from !== null) throw new SqlFailure('NOT_SUPPORTED', ['UPDATE … FROM', ''], syntax.from.at)
   const table = writableTable('update', syntax.table, context)
   if (table.kind === 'stream') throw new SqlFailure('STREAM_CHANGE', ['UPDATE'], syntax.at)
   const scope = tableScope(table, syntax.alias, context.inputs)
@@ -38,8 +38,8 @@ export function planUpdate(syntax: UpdateSyntax, context: PlanContext): Prepared
 }
 
 export function planDelete(syntax: DeleteSyntax, context: PlanContext): PreparedWrite {
-  if (syntax.with.length > 0) throw new SqlFailure('NO_WRITE_PLAN', ['WITH before DELETE'], syntax.at)
-  if (syntax.using !== null) throw new SqlFailure('NO_WRITE_PLAN', ['DELETE … USING'], syntax.using.at)
+  if (syntax.with.length > 0) throw new SqlFailure('NOT_SUPPORTED', ['WITH before DELETE', ''], syntax.at)
+  if (syntax.using !== null) throw new SqlFailure('NOT_SUPPORTED', ['DELETE … USING', ''], syntax.using.at)
   const table = writableTable('delete', syntax.table, context)
   const hoisted: Expression[] = []
   const scope = tableScope(table, syntax.alias, context.inputs)

@@ -126,8 +126,7 @@ class QueryEncoder {
   readonly #take = (part: Expression): Expression | null => {
     const { type } = part
     const add = (): Expression => ({ kind: 'value', type, index: this.taken.push(part) - 1 })
-    if (part.kind === 'call')
-      return !isFrozen(part) && !isVolatile(part) && columnsOf(part).size === 0 ? add() : null
+    if (part.kind === 'call') return isComputedAhead(part) ? add() : null
     if (part.kind !== 'value') return null
     // A parameter is sent once, however often the query names it.
     const input = this.#inputs.get(part.index) ?? add()
@@ -191,4 +190,16 @@ function readSortKey(reader: ByteReader): SortKey {
     isDescending: reader.u8() === 1,
     nullsFirst: reader.u8() === 1,
   }
+}
+
+/** Replicas cannot evaluate it, but it has one value for the whole statement. */
+function isComputedAhead(part: Expression): boolean {
+  return !isFrozen(part) && !isVolatile(part) && columnsOf(part).size === 0
+}
+
+/** Whether the expression may appear in a result query. */
+export function fitsResultQuery(expression: Expression): boolean {
+  const sent = (part: Expression): Expression | null =>
+    isComputedAhead(part) ? { kind: 'value', type: part.type, index: 0 } : null
+  return isFrozen(rewriteExpression(expression, sent))
 }

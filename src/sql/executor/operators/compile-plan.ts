@@ -2,7 +2,6 @@
 
 import type { Slice } from '../../../lib/slice.ts'
 import { columnAt, columnNumber } from '../../binder/column-numbers.ts'
-import { SqlFailure } from '../../errors/failure.ts'
 import type { StatementInputs } from '../../expression/inputs.ts'
 import { bytesOfBound, withPlanningLimit } from '../../expression/plan-size.ts'
 import type { PlanNode, QueryPlan } from '../../planner/plan.ts'
@@ -60,8 +59,6 @@ export class CompiledPlan {
     output: Operator<ComputedRow>,
   ): { step(slice: Slice): PauseReason | 'done' } {
     const { frame, memory, batchMemory, scanMemory, sources, writer, counts } = options
-    if (this.plan.locked.length > 0 && writer === undefined)
-      throw new SqlFailure('NO_WRITE_PLAN', ['A query that locks or writes rows'])
     const subqueries = this.#subqueries
     const execution: Execution = {
       frame,

@@ -32,8 +32,8 @@ export interface RowWriter {
    * returns fewer rows than it was given keys.
    */
   lock(mark: RowMark, keys: readonly ByteString[], most: number): Waits<readonly (Tuple | null)[]>
-  /** Returns the outcome for each row: null if ON CONFLICT DO NOTHING has skipped it. */
-  insert(write: BoundWrite, rows: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict | null)[]>
+  /** Returns the inserted rows and the conflicts for DO UPDATE, in the order given. */
+  insert(write: BoundWrite, rows: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]>
   /**
    * Deletes locked rows if that is the verb, and otherwise updates them. Returns the outcome for each: null if this
    * statement has already written it.

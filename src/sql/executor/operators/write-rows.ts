@@ -28,7 +28,7 @@ import type { NewRowValues, RowConflict, TargetRow } from './row-writer.ts'
 
 const OPERATOR = 'The rows to write'
 
-/** `kept` has the columns of other tables that RETURNING uses. An inserted row has no key yet. */
+/** `kept` has the columns of other tables that RETURNING uses. An inserted row has neither those nor a key. */
 type InputRow = TargetRow & { readonly kept: readonly Value[] }
 type Written = readonly (Tuple | null)[]
 
@@ -92,8 +92,8 @@ export function compileWrite(node: WriteNode, needed: Needed, compile: CompileNo
   return { node, columns: [...kept.columns, ...own], run }
 }
 
-function isConflict(outcome: Tuple | RowConflict | null): outcome is RowConflict {
-  return outcome !== null && 'excluded' in outcome
+function isConflict(outcome: Tuple | RowConflict): outcome is RowConflict {
+  return 'excluded' in outcome
 }
 
 function compileNewValues(

@@ -1,0 +1,83 @@
+/**
+ * Query writes (P11, P15): statements whose query plan locks or writes rows. These are the writes that cannot be write
+ * plans, and SELECT with a locking clause or a writing WITH query. They run in a transaction, on one snapshot.
+ */
+
+import type { StatementResult } from '../../api/sql.ts'
+import type { BoundWrite } from '../../sql/binder/bound-write.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import type { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
+import type { EvalFrame } from '../../sql/expression/expression.ts'
+import { authorizeRowLocks } from '../authorization.ts'
+import { refusedWith, type StatementCall, type StatementOutcome } from '../host.ts'
+import { prepare, runSelect } from '../reads/select.ts'
+import type { OpenWriter } from '../reads/select-run.ts'
+import { inTransaction, type TransactionCall } from '../transactions/in-transaction.ts'
+import type { WriteDeps } from './statement-part.ts'
+import { runOnTables, TransactionWriter } from './transaction-writer.ts'
+
+type Done = (outcome: StatementOutcome) => void
+type QueryResult = Extract<StatementResult, { readonly kind: 'rows' }>
+
+interface PreparedQuery {
+  readonly prepared: CompiledPlan
+  readonly frame: EvalFrame
+}
+
+/** Throws SqlFailure if the statement cannot be planned. */
+export function runQueryWrite(deps: WriteDeps, call: StatementCall, done: Done): void {
+  const query = prepare(deps.host, deps.reads, deps.selects, call)
+  const { locked, write, columns } = query.prepared.plan
+  authorizeRowLocks(call.actor, locked, call.parsed.statement.at)
+  if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
+  const returnsRows = write === null || columns.length > 0
+  if (returnsRows) call.resultType?.check(columns)
+  const own = returnsRows ? call : { ...call, rows: () => ({ add: () => 0 }) }
+  inTransaction(deps, own, (inner, end) => lockTables(deps, inner, query, end), done)
+}
+
+/** P15: the snapshot must be taken after the table locks, so that it shows what their exclusive holder did. */
+function lockTables(deps: WriteDeps, call: TransactionCall, query: PreparedQuery, done: Done): void {
+  runOnTables(
+    call,
+    query.frame.context.nowMicros,
+    (tables) => {
+      for (const { id, version } of query.prepared.plan.locked) tables.open(id, version).lockTable()
+    },
+    (outcome) => (outcome.kind === 'done' ? execute(deps, call, query, done) : done(outcome)),
+  )
+}
+
+/** A query starts again if its snapshot is evicted or its sequence values were taken. It keeps only its locks. */
+function execute(
+  deps: WriteDeps,
+  call: TransactionCall,
+  { prepared, frame }: PreparedQuery,
+  done: Done,
+): void {
+  const { transaction } = call
+  const { state } = transaction
+  let current: TransactionWriter | null = null
+  const openWriter: OpenWriter = (query) => {
+    current?.close(() => {})
+    transaction.restore(state)
+    current = new TransactionWriter(deps, call, frame.context.nowMicros, query)
+    return current
+  }
+  const end: Done = (outcome) => {
+    const writer = current
+    if (writer === null) return done(outcome)
+    const close: Done = (last) => writer.close(() => done(last))
+    if (writer.failure !== null || outcome.kind !== 'result') return close(writer.failure ?? outcome)
+    const result = resultOf(outcome.result as QueryResult, prepared.plan.write, writer)
+    writer.finish((checked) => close(checked.kind === 'done' ? { kind: 'result', result } : checked))
+  }
+  runSelect(deps.host, deps.reads, call, prepared, frame, end, openWriter)
+}
+
+function resultOf(rows: QueryResult, write: BoundWrite | null, writer: TransactionWriter): StatementResult {
+  if (write === null) return rows
+  const { columns, sink, count } = rows
+  const returned = columns.length === 0 ? null : { columns, sink, count }
+  return { kind: 'changed', verb: write.verb, count: writer.countOf(write), returned }
+}

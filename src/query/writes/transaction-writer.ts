@@ -1,0 +1,319 @@
+/**
+ * TransactionWriter: locks and writes the rows of one attempt of a query, through local runs of its transaction. The
+ * query's task waits meanwhile.
+ */
+
+import { rowLock } from '../../engine/locks/lock-request.ts'
+import { WriteBudget } from '../../engine/write-plans/budget.ts'
+import type {
+  CompiledAssignment,
+  CompiledInsert,
+  DeferredConflict,
+} from '../../engine/write-plans/compiled.ts'
+import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
+import { changeRows } from '../../engine/write-plans/run.ts'
+import type { KeyedChange } from '../../engine/write-plans/table-rows.ts'
+import { WritePlanTables } from '../../engine/write-plans/targets.ts'
+import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
+import type { RowMark } from '../../sql/binder/bound-query.ts'
+import type { BoundWrite, WrittenCell } from '../../sql/binder/bound-write.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type {
+  NewRowValues,
+  RowConflict,
+  RowWriter,
+  TargetRow,
+  Waits,
+} from '../../sql/executor/operators/row-writer.ts'
+import type { EvalFrame } from '../../sql/expression/expression.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { ROW_KEY_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { Tuple, Value } from '../../sql/types/value.ts'
+import type { QueryMemory } from '../reads/query-memory.ts'
+import type { WaitingQuery } from '../reads/select-run.ts'
+import { holderOf } from '../transactions/holder.ts'
+import type { TransactionCall } from '../transactions/in-transaction.ts'
+import type { LocalOutcome } from '../transactions/local-run.ts'
+import type { WriteDeps } from './statement-part.ts'
+
+const OPERATOR = 'The locked and written rows'
+/** The memory of a row that is kept, apart from its key and bytes. */
+const ROW_BYTES = 200
+const NO_INPUTS = { values: [], rows: [], keys: [], found: null }
+
+type Work<T> = (tables: WritePlanTables, frame: EvalFrame) => T
+
+/** Runs `work` locally, with the clock of the statement, which has passed a read barrier or is about to. */
+export function runOnTables<T>(
+  call: TransactionCall,
+  nowMicros: number,
+  work: Work<T>,
+  done: (outcome: LocalOutcome<T>) => void,
+): void {
+  const header = { owner: call.actor.owner, isPostgres: call.environment.dialect === 'postgres' }
+  call.transaction.runLocally(
+    call,
+    (context, statement) =>
+      work(new WritePlanTables(context, header, new WriteBudget()), {
+        values: [],
+        context: { ...statement, nowMicros },
+      }),
+    done,
+    true,
+  )
+}
+
+export class TransactionWriter implements RowWriter {
+  /** Why a lock or a write has failed. It replaces the outcome of the query, which only learns that it must stop. */
+  failure: Exclude<LocalOutcome<never>, { readonly kind: 'done' }> | null = null
+  readonly #deps: WriteDeps
+  readonly #call: TransactionCall
+  readonly #nowMicros: number
+  readonly #query: WaitingQuery
+  readonly #memory: QueryMemory
+  readonly #counts = new Map<BoundWrite, number>()
+  /** By storage key. As in PostgreSQL, one statement writes a row only once. */
+  readonly #written = new Set<ByteString>()
+  readonly #unchecked: { readonly table: TableDefinition; readonly changes: readonly KeyedChange[] }[] = []
+  /** The memory of the rows that lock() has last returned. */
+  #lockedBytes = 0
+  /** Set while a request is unanswered: what to call after it. */
+  #afterRequest: (() => void) | null = null
+
+  constructor(deps: WriteDeps, call: TransactionCall, nowMicros: number, query: WaitingQuery) {
+    this.#deps = deps
+    this.#call = call
+    this.#nowMicros = nowMicros
+    this.#query = query
+    this.#memory = deps.reads.memory.open()
+  }
+
+  countOf(write: BoundWrite): number {
+    return this.#counts.get(write) ?? 0
+  }
+
+  /** P12: enforces the foreign keys, which must hold only after all writes of the statement. */
+  finish(done: (outcome: LocalOutcome<void>) => void): void {
+    if (this.#unchecked.length === 0) return done({ kind: 'done', value: undefined })
+    const enforce: Work<void> = (tables, { context }) => {
+      for (const { table, changes } of this.#unchecked)
+        tables.open(table.id, table.version).onChange?.(changes)
+      tables.keys?.endStatement(context)
+    }
+    runOnTables(this.#call, this.#nowMicros, enforce, done)
+  }
+
+  /** A canceled query can end while a request is unanswered. `done` is called once nothing can change the write set. */
+  close(done: () => void): void {
+    this.#memory.release()
+    if (this.#afterRequest === null) done()
+    else this.#afterRequest = done
+  }
+
+  *lock(mark: RowMark, keys: readonly ByteString[], most: number): Waits<readonly (Tuple | null)[]> {
+    const { table, strength, wait } = mark
+    const tried = wait === 'wait' ? keys : yield* this.#tryLocks(mark, keys, most)
+    const wanted = tried.filter((key): key is ByteString => key !== null && !this.#written.has(key))
+    const keyspace = this.#keyspaceOf(table)
+    const own = wanted.map((key) => key.slice(keyspace.row('').length))
+    const found = yield* this.#run((tables) => {
+      const rows = tables.open(table.id, table.version)
+      for (const key of own) rows.lock(key, strength)
+      rows.needSome(own)
+      return own.flatMap((key) => {
+        rows.observe(key)
+        const bytes = rows.get(key)
+        return bytes === null ? [] : [{ key, bytes }]
+      })
+    })
+    this.#memory.take(-this.#lockedBytes, OPERATOR)
+    const before = this.#memory.bytes
+    const newest = new Map(found.map((row) => [keyspace.row(row.key), this.#kept(table, row)]))
+    this.#lockedBytes = this.#memory.bytes - before
+    return tried.map((key) => newest.get(key ?? '') ?? null)
+  }
+
+  /** NOWAIT and SKIP LOCKED. Returns the keys up to the last one that was tried, with null for each that is skipped. */
+  *#tryLocks(
+    { strength, wait }: RowMark,
+    keys: readonly ByteString[],
+    most: number,
+  ): Waits<readonly (ByteString | null)[]> {
+    const call = this.#call
+    const holder = holderOf(this.#deps.host, call.session)
+    const isSkipping = wait === 'skip locked'
+    // A row that is locked now may be finished by the time the request is applied, and locking it would be in vain.
+    const requests = keys
+      .map((key) => rowLock(key, strength))
+      .filter((request) => !isSkipping || !holder.isBlocked(request))
+    const wanted = isSkipping ? Math.min(most, requests.length) : requests.length
+    if (!requests.slice(0, wanted).every((request) => holder.holds(request))) {
+      yield* this.#request<null>((done) =>
+        holder.lock(call, requests, isSkipping ? { skip: wanted } : 'nowait', (error) =>
+          done(error === null ? { kind: 'done', value: null } : { kind: 'error', error }),
+        ),
+      )
+    }
+    const tried: (ByteString | null)[] = []
+    let left = isSkipping ? most : keys.length
+    for (const key of keys) {
+      const isHeld = holder.holds(rowLock(key, strength))
+      tried.push(isHeld ? key : null)
+      if (isHeld && --left === 0) break
+    }
+    return tried
+  }
+
+  *insert(write: BoundWrite, given: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
+    const { table, forms, conflict } = write
+    const numbers = new Map(forms.map((cells, form) => [cells, form]))
+    const rows = given.map(({ cells, values }) => ({ form: numbers.get(cells) as number, values }))
+    const plan: CompiledInsert = {
+      kind: 'insert',
+      table: table.id,
+      version: table.version,
+      forms: forms.map((cells) => assignmentsOf(cells, (_row, { values }) => values)),
+      conflict: conflict && {
+        arbiter: conflict.arbiter,
+        assignments: conflict.update && [],
+        condition: null,
+      },
+      source: null,
+      basis: null,
+    }
+    const { returned, conflicts } = yield* this.#write(table, (tables, frame) => {
+      const conflicts: DeferredConflict[] = []
+      const defer = (found: DeferredConflict): void => void conflicts.push(found)
+      const deferring = { ...plan, conflict: plan.conflict && { ...plan.conflict, defer } }
+      return { ...changeRows(tables, deferring, { ...NO_INPUTS, rows }, frame), conflicts }
+    })
+    this.#count(write, returned.length)
+    const outcomes: (Tuple | RowConflict)[] = returned.map((row) => this.#noteWritten(table, row))
+    for (const { existing, excluded, position } of conflicts.toReversed()) {
+      if (this.#written.has(this.#keyspaceOf(table).row(existing.key))) throw new SqlFailure('SECOND_CHANGE')
+      outcomes.splice(position, 0, { existing: this.#kept(table, existing), excluded })
+    }
+    return outcomes
+  }
+
+  *change(write: BoundWrite, given: readonly TargetRow[]): Waits<readonly (Tuple | null)[]> {
+    const { table } = write
+    const targets = new Map(given.filter(({ key }) => !this.#written.has(key)).map((row) => [row.key, row]))
+    if (targets.size === 0) return given.map(() => null)
+    const keyOf = (row: Tuple): ByteString => row.at(ROW_KEY_COLUMN) as ByteString
+    const { cells } = given[0] as TargetRow
+    const assignments = assignmentsOf(cells, (row) => (targets.get(keyOf(row)) as TargetRow).values)
+    const prefix = this.#keyspaceOf(table).row('')
+    const keys = [...targets.keys()].map((key) => key.slice(prefix.length))
+    const { changed, returned, found } = yield* this.#write(table, (tables, frame) => {
+      // A locked row can still be gone, because it may have expired.
+      const found: ByteString[] = []
+      const target = {
+        table: table.id,
+        version: table.version,
+        condition: (row: Tuple) => found.push(keyOf(row)) > 0,
+      }
+      const plan =
+        write.verb === 'delete'
+          ? ({ kind: 'delete', target } as const)
+          : ({ kind: 'update', target, assignments } as const)
+      return { ...changeRows(tables, plan, { ...NO_INPUTS, keys }, frame), found }
+    })
+    this.#count(write, changed.length)
+    const written = new Map(
+      found.map((key, i) => [key, this.#noteWritten(table, returned[i] as ReturnedRow)]),
+    )
+    for (const key of found) this.#written.add(key)
+    return given.map(({ key }) => written.get(key) ?? null)
+  }
+
+  #count(write: BoundWrite, rows: number): void {
+    this.#counts.set(write, this.countOf(write) + rows)
+  }
+
+  #keyspaceOf(table: TableDefinition): TableKeyspace {
+    return TableKeyspace.visibleTo(this.#call.actor.owner, table)
+  }
+
+  #noteWritten(table: TableDefinition, row: ReturnedRow): Tuple {
+    const kept = this.#kept(table, row)
+    this.#written.add(kept.at(ROW_KEY_COLUMN) as ByteString)
+    return kept
+  }
+
+  #kept(table: TableDefinition, { key, bytes }: ReturnedRow): Tuple {
+    this.#memory.take(ROW_BYTES + key.length + bytes.length, OPERATOR)
+    return new StoredRow().set(table, this.#keyspaceOf(table).row(key), copyToKeep(bytes, 0, bytes.length))
+  }
+
+  /** Notes the changes for finish(), instead of enforcing their foreign keys. */
+  *#write<T>(table: TableDefinition, work: Work<T>): Waits<T> {
+    const { value, changes } = yield* this.#run((tables, frame) => {
+      const rows = tables.open(table.id, table.version)
+      const changes: KeyedChange[] = []
+      if (rows.onChange !== null) rows.onChange = (more) => void changes.push(...more)
+      return { value: work(tables, frame), changes }
+    })
+    if (changes.length === 0) return value
+    this.#memory.take(
+      changes.reduce((sum, { before }) => sum + ROW_BYTES + (before?.bytes.length ?? 0), 0),
+      OPERATOR,
+    )
+    this.#unchecked.push({ table, changes })
+    return value
+  }
+
+  #run<T>(work: Work<T>): Waits<T> {
+    return this.#request((done) => runOnTables(this.#call, this.#nowMicros, work, done))
+  }
+
+  /** The holder of a lock may need a snapshot to finish, so the query gives up its own if there is no other room. */
+  *#request<T>(send: (done: (outcome: LocalOutcome<T>) => void) => void): Waits<T> {
+    const { host, reads } = this.#deps
+    const sentMs = host.clock.monotonicMs()
+    const paused = {
+      hasSnapshot: true,
+      heldBytes: 0,
+      pausedMs: (nowMs: number) => nowMs - sentMs,
+      evict: () => {
+        reads.paused.delete(paused)
+        this.#query.releaseSnapshot()
+      },
+    }
+    let outcome = null as LocalOutcome<T> | null
+    send((answer) => {
+      const then = this.#afterRequest
+      outcome = answer
+      this.#afterRequest = null
+      reads.paused.delete(paused)
+      then?.()
+    })
+    if (outcome === null) {
+      this.#afterRequest = this.#query.ready
+      if (this.#call.transaction.snapshot === null) reads.paused.add(paused)
+    }
+    while (outcome === null) yield 'waiting'
+    const answer: LocalOutcome<T> = outcome
+    if (answer.kind === 'done') return answer.value
+    this.failure ??= answer
+    throw new SqlFailure('CANCELED')
+  }
+}
+
+/** `valuesOf` finds the values that the query has computed for the row that is being written. */
+function assignmentsOf(
+  cells: readonly WrittenCell[],
+  valuesOf: (row: Tuple, frame: EvalFrame) => readonly Value[],
+): readonly CompiledAssignment[] {
+  return cells.map(({ column, index, field }) => ({
+    column,
+    value:
+      index === null
+        ? null
+        : (row, frame) => {
+            const value = valuesOf(row, frame)[index] as Value
+            return field === undefined ? value : ((value as readonly Value[] | null)?.[field] ?? null)
+          },
+  }))
+}
