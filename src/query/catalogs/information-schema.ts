@@ -1,5 +1,6 @@
 /** The rows of information_schema in the `postgres` dialect. They cover one database, with PostgreSQL's names. */
 
+import { columnOf } from '../../sql/rows/layout.ts'
 import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isTable, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
@@ -20,10 +21,10 @@ import { type CatalogRows, hasDefault } from './pg-catalog.ts'
 export const informationSchemaRows: Readonly<Record<keyof typeof INFORMATION_SCHEMA_COLUMNS, CatalogRows>> = {
   check_constraints: checks,
   columns,
-  constraint_column_usage: (objects) => constraintColumns(objects, ['p', 'u', 'c']),
+  constraint_column_usage: usedColumns,
   constraint_table_usage: constraintTables,
-  key_column_usage: (objects) => constraintColumns(objects, ['p', 'u']),
-  referential_constraints: () => [],
+  key_column_usage: keyColumns,
+  referential_constraints: foreignKeys,
   schemata,
   sequences,
   table_constraints: constraints,
@@ -47,7 +48,7 @@ const TIME_DIGITS: Readonly<Partial<Record<TypeKind, number>>> = {
   datetime: 6,
   interval: 6,
 }
-const CONSTRAINT_TYPES = { p: 'PRIMARY KEY', u: 'UNIQUE', c: 'CHECK' } as const
+const CONSTRAINT_TYPES = { p: 'PRIMARY KEY', u: 'UNIQUE', c: 'CHECK', f: 'FOREIGN KEY' } as const
 
 /** The three columns that name an object, such as table_catalog, table_schema and table_name. */
 function named(objects: CatalogObjects, prefix: string, namespace: string, name: string): SystemRow {
@@ -84,7 +85,11 @@ function* views(objects: CatalogObjects): Generator<SystemRow> {
   const fixed = { check_option: 'NONE', is_updatable: 'NO', is_insertable_into: 'NO' }
   for (const { oid, kind, namespace, name } of objects.relations())
     if (kind === 'v')
-      yield { ...named(objects, 'table', namespace, name), view_definition: lookup.viewText(oid), ...fixed }
+      yield {
+        ...named(objects, 'table', namespace, name),
+        view_definition: lookup.viewText(oid, false),
+        ...fixed,
+      }
 }
 
 function typeFacts(objects: CatalogObjects, type: SqlType): SystemRow {
@@ -131,7 +136,7 @@ function* columns(objects: CatalogObjects): Generator<SystemRow> {
     for (const column of kind === 'r' || kind === 'v' ? columnsOf(relation) : []) {
       const { generated, identity } = column
       const stored = hasDefault(column) ? (generated ?? column.default) : null
-      const text = stored ? lookup.storedText(stored, member, false) : null
+      const text = stored && isTable(member) ? lookup.storedText(stored, member, false) : null
       yield {
         ...named(objects, 'table', namespace, name),
         ...typeFacts(objects, column.type),
@@ -187,6 +192,10 @@ function* constraints(objects: CatalogObjects): Generator<SystemRow> {
       ...constraintNames(objects, constraint),
       constraint_type: CONSTRAINT_TYPES[constraint.kind],
       ...fixed,
+      ...(constraint.kind === 'f' && {
+        is_deferrable: yesOrNo(constraint.key.timing !== 'immediate'),
+        initially_deferred: yesOrNo(constraint.key.timing === 'deferred'),
+      }),
       nulls_distinct: constraint.kind === 'u' ? 'YES' : null,
     }
   for (const check of notNullChecks(objects))
@@ -216,17 +225,62 @@ function* checks(objects: CatalogObjects): Generator<SystemRow> {
     yield { ...constraintNames(objects, check), check_clause: check.clause }
 }
 
-function* constraintTables(objects: CatalogObjects): Generator<SystemRow> {
-  for (const constraint of objects.constraints())
-    if (constraint.kind !== 'c') yield constraintNames(objects, constraint)
+/** A foreign key counts as a use of the table that it refers to. */
+function usage(
+  objects: CatalogObjects,
+  constraint: CatalogConstraint,
+): { names: SystemRow; columns: string[] } {
+  const isForeign = constraint.kind === 'f'
+  const { table } = isForeign ? objects.referencedIndex(constraint.key) : constraint
+  const ids = isForeign ? constraint.key.parentColumns : constrainedColumns(constraint)
+  return {
+    names: {
+      ...constraintNames(objects, constraint),
+      ...named(objects, 'table', table.namespace, table.name),
+    },
+    columns: ids.map((id) => columnOf(table, id).name),
+  }
 }
 
-function* constraintColumns(objects: CatalogObjects, kinds: readonly string[]): Generator<SystemRow> {
+function* constraintTables(objects: CatalogObjects): Generator<SystemRow> {
+  for (const constraint of objects.constraints())
+    if (constraint.kind !== 'c') yield usage(objects, constraint).names
+}
+
+function* usedColumns(objects: CatalogObjects): Generator<SystemRow> {
   for (const constraint of objects.constraints()) {
-    if (!kinds.includes(constraint.kind)) continue
+    const { names, columns } = usage(objects, constraint)
+    for (const column_name of columns) yield { ...names, column_name }
+  }
+}
+
+function* keyColumns(objects: CatalogObjects): Generator<SystemRow> {
+  for (const constraint of objects.constraints()) {
+    if (constraint.kind === 'c') continue
+    const key = constraint.kind === 'f' ? constraint.key : null
+    const positions = key?.parentColumns.map((id) => objects.referencedIndex(key).columns.indexOf(id) + 1)
     for (const [at, id] of constrainedColumns(constraint).entries()) {
-      const column_name = constraint.table.columns.find((column) => column.id === id)?.name ?? null
-      yield { ...constraintNames(objects, constraint), column_name, ordinal_position: at + 1 }
+      yield {
+        ...constraintNames(objects, constraint),
+        column_name: columnOf(constraint.table, id).name,
+        ordinal_position: at + 1,
+        position_in_unique_constraint: positions?.[at] ?? null,
+      }
+    }
+  }
+}
+
+function* foreignKeys(objects: CatalogObjects): Generator<SystemRow> {
+  for (const constraint of objects.constraints()) {
+    if (constraint.kind !== 'f') continue
+    const { key } = constraint
+    const { isPrimary, isConstraint, table, name } = objects.referencedIndex(key)
+    yield {
+      ...constraintNames(objects, constraint),
+      ...((isPrimary || isConstraint) && named(objects, 'unique_constraint', table.namespace, name)),
+      match_option: key.isMatchFull ? 'FULL' : 'NONE',
+      update_rule: key.onUpdate.toUpperCase(),
+      delete_rule: key.onDelete.toUpperCase(),
     }
   }
 }

@@ -1,12 +1,19 @@
 /** SchemaLookup: names, comments and definitions as PostgreSQL's catalog functions print them. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { CatalogLookup, PrivilegeQuestion } from '../../sql/expression/catalog-lookup.ts'
+import type { CatalogLookup, PrivilegeQuestion, SizePart } from '../../sql/expression/catalog-lookup.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { parseTypeName } from '../../sql/parser/name-text.ts'
 import { parseObjectName } from '../../sql/parser/object-name.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
-import { isTable, type NamespaceMember, type StoredExpression } from '../../sql/schema/definition.ts'
+import { columnOf } from '../../sql/rows/layout.ts'
+import {
+  isTable,
+  type NamespaceMember,
+  type StoredExpression,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
+import { foreignKeyText } from '../../sql/schema/foreign-key-text.ts'
 import { TABLE_OIDS } from '../../sql/schema/oids.ts'
 import {
   isVisible,
@@ -15,7 +22,6 @@ import {
   lookUpPrimaryKey,
   lookUpRelation,
 } from '../../sql/schema/resolver.ts'
-import { viewText } from '../../sql/schema/views.ts'
 import { namedType } from '../../sql/types/named-type.ts'
 import {
   modifierOf,
@@ -25,17 +31,13 @@ import {
   withModifier,
 } from '../../sql/types/postgres/builtin-types.ts'
 import type { TypeVariant } from '../../sql/types/sql-type.ts'
+import { direction } from './deparse/calls.ts'
+import { printStored } from './deparse/stored-text.ts'
+import { printView, type ViewStyle } from './deparse/view-text.ts'
 import { descriptionsOf } from './descriptions.ts'
-import { expressionText } from './expression-text.ts'
-import {
-  type CatalogIndex,
-  type CatalogObjects,
-  columnsOf,
-  constraintsOf,
-  indexesOf,
-  ROOT_OID,
-} from './objects.ts'
+import { type CatalogIndex, type CatalogObjects, indexesOf, ROOT_OID } from './objects.ts'
 import { hasPrivilege } from './privileges.ts'
+import { estimatedSize } from './sizes.ts'
 import { procedureName, procedureOid } from './type-rows.ts'
 
 type Placed = Pick<NamespaceMember, 'namespace' | 'name'>
@@ -175,26 +177,26 @@ export class SchemaLookup implements CatalogLookup {
     return texts.length === 0 ? null : texts.join(', ')
   }
 
-  storedText(stored: StoredExpression, member: NamespaceMember, isPretty: boolean): string {
-    const columns = new Map(columnsOf({ member }).map((column) => [column.id, column]))
-    return expressionText(stored, {
-      column: (id) => {
-        const { name = '', type = { kind: 'text' } } = columns.get(id) ?? {}
-        return { text: quoteIdentifier(name), type }
-      },
+  #style(isPretty: boolean): ViewStyle {
+    return {
+      isPretty,
       type: (type) => this.typeText(oidOfType(type), modifierOf(type)) ?? postgresTypeText(type),
       relation: (oid) => this.nameOf('regclass', oid) ?? `${oid}`,
-      timeZone: this.#objects.reader.environment.timeZone,
-      isPretty,
-    })
+      input: (input) => this.#qualified(input),
+    }
   }
 
-  #keyTexts(index: CatalogIndex, isPretty: boolean): string[] {
-    return columnsOf({ member: index.table, index }).map(({ name }, at) => {
-      const expression = index.keys?.[at]?.expression
-      if (expression === undefined) return quoteIdentifier(name)
-      const text = this.storedText(expression, index.table, isPretty)
-      return /^\w+\(.*\)$/s.test(text) ? text : `(${text})`
+  storedText(stored: StoredExpression, table: TableDefinition, isPretty: boolean): string {
+    return printStored(stored, table, this.#objects.reader, this.#style(isPretty)).text
+  }
+
+  /** The keys, followed by the included columns. */
+  #keyTexts({ table, columns, included = [], keys }: CatalogIndex, isPretty: boolean): string[] {
+    return [...columns, ...included].map((id, at) => {
+      const stored = keys?.[at]?.expression
+      if (stored === undefined) return quoteIdentifier(columnOf(table, id).name)
+      const { text, kind } = printStored(stored, table, this.#objects.reader, this.#style(isPretty))
+      return kind === 'call' ? text : `(${text})`
     })
   }
 
@@ -204,9 +206,8 @@ export class SchemaLookup implements CatalogLookup {
     const texts = this.#keyTexts(index, isPretty)
     if (key !== 0) return texts[key - 1] ?? ''
     const keys = texts.slice(0, index.columns.length).map((text, at) => {
-      const { isDescending = false, isNullsFirst = false } = index.keys?.[at] ?? {}
-      const nulls = isNullsFirst === isDescending ? '' : ` NULLS ${isNullsFirst ? 'FIRST' : 'LAST'}`
-      return `${text}${isDescending ? ' DESC' : ''}${nulls}`
+      const { isDescending = false, isNullsFirst: nullsFirst = false } = index.keys?.[at] ?? {}
+      return `${text}${` ${index.operatorClasses?.[at] ?? ''}`.trimEnd()}${direction({ isDescending, nullsFirst })}`
     })
     const { name, table, isUnique, predicate } = index
     const on = this.#qualified(table, !isPretty)
@@ -217,9 +218,20 @@ export class SchemaLookup implements CatalogLookup {
 
   constraintText(oid: number, isPretty: boolean): string | null {
     const owner = this.#objects.owner(oid)
-    const found = owner === null ? undefined : constraintsOf(owner).find((each) => each.oid === oid)
+    const found =
+      owner === null ? undefined : this.#objects.constraintsOf(owner).find((each) => each.oid === oid)
     if (found === undefined) return null
     if (found.kind === 'c') return `CHECK (${this.storedText(found.check.condition, found.table, isPretty)})`
+    if (found.kind === 'f') {
+      const { catalogue } = this.#objects.reader
+      return foreignKeyText(
+        found.key,
+        found.table,
+        catalogue,
+        (parent) => this.#qualified(parent),
+        quoteIdentifier,
+      )
+    }
     const texts = this.#keyTexts(found.index, isPretty)
     const keys = texts.slice(0, found.index.columns.length)
     return `${found.kind === 'p' ? 'PRIMARY KEY' : 'UNIQUE'} ${keyList(keys, texts)}`
@@ -229,9 +241,13 @@ export class SchemaLookup implements CatalogLookup {
     return hasPrivilege(question, this.#objects, this)
   }
 
-  viewText(oid: number): string | null {
+  viewText(oid: number, isPretty: boolean): string | null {
     const view = this.#objects.owner(oid)
-    return view?.kind === 'view' ? ` ${viewText(this.#objects.reader.catalogue, view)};` : null
+    return view?.kind === 'view' ? printView(view, this.#objects.reader, this.#style(isPretty)) : null
+  }
+
+  size(oid: number, part: SizePart): number | null {
+    return estimatedSize(this.#objects, oid, part)
   }
 }
 

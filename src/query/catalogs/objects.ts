@@ -1,13 +1,19 @@
 /** CatalogObjects: the relations, types and constraints of one database that a user may see, in PostgreSQL's terms. */
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
+import { must } from '../../lib/assert.ts'
 import { columnsOf as columnsUsedBy } from '../../sql/expression/conditions.ts'
+import { parseExpressionText } from '../../sql/parser/name-text.ts'
+import { columnOf } from '../../sql/rows/layout.ts'
 import { FIRST_VIEW_OID } from '../../sql/schema/catalog-columns.ts'
+import { keyName, numbered } from '../../sql/schema/constraints.ts'
 import {
   type CheckDefinition,
   type ColumnDefinition,
+  type ForeignKeyDefinition,
   type IndexDefinition,
   isTable,
+  keysOf,
   liveColumns,
   type NamespaceMember,
   primaryKeyName,
@@ -27,7 +33,7 @@ import type { SqlType } from '../../sql/types/sql-type.ts'
 import { mayRead, mayReadView } from '../authorization.ts'
 import type { StatementCall } from '../host.ts'
 
-export type CatalogReader = Pick<StatementCall, 'catalogue' | 'environment' | 'actor' | 'session'>
+export type CatalogReader = Pick<StatementCall, 'catalogue' | 'environment' | 'actor' | 'session' | 'tables'>
 
 /** Root owns every object. */
 export const ROOT_OID = 10
@@ -66,6 +72,7 @@ export type CatalogConstraint = {
 } & (
   | { readonly kind: 'p' | 'u'; readonly index: CatalogIndex }
   | { readonly kind: 'c'; readonly check: CheckDefinition }
+  | { readonly kind: 'f'; readonly key: ForeignKeyDefinition }
 )
 
 export class CatalogObjects {
@@ -133,7 +140,34 @@ export class CatalogObjects {
   }
 
   *constraints(): Generator<CatalogConstraint> {
-    for (const member of this.members()) yield* constraintsOf(member)
+    for (const member of this.members()) yield* this.constraintsOf(member)
+  }
+
+  /** Without the foreign keys to tables that the user may not see. */
+  constraintsOf(member: NamespaceMember): readonly CatalogConstraint[] {
+    return constraintsOf(member).filter((each) => each.kind !== 'f' || this.owner(each.key.parent) !== null)
+  }
+
+  /** Null if the count would tell the user about the rows of others. */
+  rowCount(table: TableDefinition): number | null {
+    const { actor, tables } = this.reader
+    if (table.kind === 'system') return 0
+    return table.kind === 'shared' || isAtLeast(actor.role, 'dba') ? tables.rowsOf(table.id) : null
+  }
+
+  /** The unique index that a foreign key refers to. */
+  referencedIndex({ parent, parentIndex }: ForeignKeyDefinition): CatalogIndex {
+    const table = must(this.reader.catalogue.tableByOid(parent), 'referenced table')
+    return must(
+      indexesOf(table).find(({ id }) => id === parentIndex),
+      'referenced index',
+    )
+  }
+
+  /** PostgreSQL enforces foreign keys with triggers on both tables, and psql lists keys only for tables with triggers. */
+  hasTriggers(table: TableDefinition): boolean {
+    const children = this.reader.catalogue.tablesReferencing(table.oid ?? 0)
+    return keysOf(table).length > 0 || children.some((child) => this.maySee(child))
   }
 }
 
@@ -141,7 +175,7 @@ export function indexesOf(member: NamespaceMember): CatalogIndex[] {
   if (!isTable(member)) return []
   const table = member
   const declared = table.indexes
-    .filter(({ state }) => state !== 'dropped')
+    .filter(({ state, isHidden }) => state !== 'dropped' && isHidden !== true)
     .map((index) => ({ ...index, oid: index.oid ?? 0, table, isPrimary: false }))
   if (table.primaryKey.length === 0) return declared
   const { primaryKeyIndexComment: comment, primaryKey: columns } = table
@@ -180,14 +214,16 @@ export function constraintsOf(member: NamespaceMember): CatalogConstraint[] {
   const checks = table.checks.map(
     (check): CatalogConstraint => ({ ...check, oid: check.oid ?? 0, table, kind: 'c', check }),
   )
-  return [...keys, ...checks]
+  const foreignKeys = keysOf(table).map(
+    (key): CatalogConstraint => ({ ...key, oid: key.oid ?? 0, table, kind: 'f', key }),
+  )
+  return [...keys, ...checks, ...foreignKeys]
 }
 
 /** The column ids of a key, or those that a check reads, in the order of their first use. */
 export function constrainedColumns(constraint: CatalogConstraint): readonly number[] {
-  return constraint.kind === 'c'
-    ? [...columnsUsedBy(constraint.check.condition.expression)]
-    : constraint.index.columns
+  if (constraint.kind === 'c') return [...columnsUsedBy(constraint.check.condition.expression)]
+  return constraint.kind === 'f' ? constraint.key.columns : constraint.index.columns
 }
 
 const SEQUENCE_COLUMNS: readonly CatalogColumn[] = [
@@ -204,15 +240,18 @@ export function columnsOf({
   if (!isTable(member)) return SEQUENCE_COLUMNS
   if (index === undefined)
     return liveColumns(member).map((column) => ({ ...column, type: declaredType(column) }))
-  return [...index.columns, ...(index.included ?? [])].map((id, at) => {
-    const column = member.columns.find((each) => each.id === id)
-    const computed = index.keys?.[at]?.expression?.expression.type ?? { kind: 'text' }
-    return {
-      id: at + 1,
-      name: column?.name ?? 'expr',
-      type: column === undefined ? computed : declaredType(column),
+  const columns = [...index.columns, ...(index.included ?? [])].map((id, at) => {
+    const computed = index.keys?.[at]?.expression
+    if (computed === undefined) {
+      const column = columnOf(member, id)
+      return { name: column.name, type: declaredType(column) }
     }
+    const name =
+      computed.source === undefined ? 'expr' : keyName(parseExpressionText(computed.source).expression)
+    return { name, type: computed.expression.type }
   })
+  const names = numbered(columns.map(({ name }) => name))
+  return columns.map(({ type }, at) => ({ id: at + 1, name: names[at] as string, type }))
 }
 
 function declaredType({ type, maxLength }: ColumnDefinition): SqlType {

@@ -1,6 +1,5 @@
 /** The rows of the tables in pg_catalog (P25). A column that a row omits is false, 0 or NULL, according to its type. */
 
-import type { SequenceCounters } from '../../engine/tables/sequence-counters.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isTable } from '../../sql/schema/definition.ts'
@@ -14,6 +13,7 @@ import { descriptionsOf } from './descriptions.ts'
 import { nodeTree, SchemaLookup } from './lookup.ts'
 import {
   type CatalogColumn,
+  type CatalogConstraint,
   type CatalogObjects,
   columnsOf,
   constrainedColumns,
@@ -28,9 +28,7 @@ import {
 } from './operator-classes.ts'
 import { COLLATIONS, collationOf, enumRows, procedureRows, storageOf, typeRows } from './type-rows.ts'
 
-export type CatalogCounters = Pick<SequenceCounters, 'counterOf'>
-
-export type CatalogRows = (objects: CatalogObjects, counters: CatalogCounters) => Iterable<SystemRow>
+export type CatalogRows = (objects: CatalogObjects) => Iterable<SystemRow>
 
 const { heap: HEAP, btree: BTREE, hash: HASH } = ACCESS_METHODS
 const DEFAULT_TABLESPACE = 1_663
@@ -125,6 +123,8 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
       relkind: kind,
       relnatts: table?.columns.length ?? columnsOf(relation).length,
       relchecks: table?.checks.length ?? 0,
+      relhasrules: kind === 'v',
+      relhastriggers: table !== null && objects.hasTriggers(table),
       relispopulated: true,
       relreplident: table === null ? 'n' : 'd',
     }
@@ -189,12 +189,15 @@ function* indexes(objects: CatalogObjects): Generator<SystemRow> {
       indisunique: index.isUnique,
       indisprimary: index.isPrimary,
       indimmediate: true,
-      indisvalid: state === 'ready',
+      // An index that is still being backfilled was validated by its transaction (P22).
+      indisvalid: state !== 'failed',
       indisready: true,
       indislive: true,
       indkey: [...columns, ...included],
       indcollation: types.map(collationOf),
-      indclass: types.map((type) => operatorClassOid(defaultOperatorClass(type), isHash)),
+      indclass: types.map((type, at) =>
+        operatorClassOid(index.operatorClasses?.[at] || defaultOperatorClass(type), isHash),
+      ),
       indoption: columns.map(
         (_, at) => (keys?.[at]?.isDescending ? 1 : 0) | (keys?.[at]?.isNullsFirst ? 2 : 0),
       ),
@@ -207,24 +210,53 @@ function* indexes(objects: CatalogObjects): Generator<SystemRow> {
 function* constraints(objects: CatalogObjects): Generator<SystemRow> {
   for (const constraint of objects.constraints()) {
     const { oid, name, kind, table } = constraint
-    const own =
-      constraint.kind === 'c'
-        ? { conbin: nodeTree('check', oid) }
-        : { conindid: constraint.index.oid, connoinherit: true }
     yield {
       oid,
       conname: name,
       connamespace: objects.namespaceOid(table.namespace),
       contype: kind,
-      convalidated: (constraint.kind === 'c' ? constraint.check : constraint.index).state === 'ready',
       conrelid: table.oid ?? 0,
       confupdtype: ' ',
       confdeltype: ' ',
       confmatchtype: ' ',
       conislocal: true,
       conkey: constrainedColumns(constraint),
-      ...own,
+      ...ownColumns(objects, constraint),
     }
+  }
+}
+
+const ACTIONS = {
+  'no action': 'a',
+  restrict: 'r',
+  cascade: 'c',
+  'set null': 'n',
+  'set default': 'd',
+} as const
+
+/** The columns of pg_constraint that depend on the kind. */
+function ownColumns(objects: CatalogObjects, constraint: CatalogConstraint): SystemRow {
+  if (constraint.kind === 'c')
+    return { convalidated: constraint.check.state === 'ready', conbin: nodeTree('check', constraint.oid) }
+  if (constraint.kind !== 'f')
+    return {
+      convalidated: constraint.index.state !== 'failed',
+      conindid: constraint.index.oid,
+      connoinherit: true,
+    }
+  const { key } = constraint
+  return {
+    condeferrable: key.timing !== 'immediate',
+    condeferred: key.timing === 'deferred',
+    convalidated: key.state === 'ready',
+    conindid: objects.referencedIndex(key).oid,
+    confrelid: key.parent,
+    confupdtype: ACTIONS[key.onUpdate],
+    confdeltype: ACTIONS[key.onDelete],
+    confmatchtype: key.isMatchFull ? 'f' : 's',
+    connoinherit: true,
+    confkey: key.parentColumns,
+    confdelsetcols: key.deleteColumns ?? null,
   }
 }
 
@@ -245,11 +277,11 @@ function* sequences(objects: CatalogObjects): Generator<SystemRow> {
 }
 
 /** As in PostgreSQL, last_value is NULL before the first draw, and for a user who may not read the sequence. */
-function* sequenceView(objects: CatalogObjects, counters: CatalogCounters): Generator<SystemRow> {
-  const { actor, catalogue } = objects.reader
+function* sequenceView(objects: CatalogObjects): Generator<SystemRow> {
+  const { actor, catalogue, tables } = objects.reader
   for (const member of objects.members()) {
     if (member.kind !== 'sequence') continue
-    const { value, isCalled } = counters.counterOf(member)
+    const { value, isCalled } = tables.sequences.counterOf(member)
     yield {
       schemaname: objects.schemaName(member.namespace),
       sequencename: member.name,
@@ -309,7 +341,8 @@ function extensions(objects: CatalogObjects): SystemRow[] {
 function* tableStatistics(objects: CatalogObjects): Generator<SystemRow> {
   for (const member of objects.members()) {
     if (!isTable(member) || member.kind === 'system') continue
-    yield { relid: member.oid ?? 0, schemaname: objects.schemaName(member.namespace), relname: member.name }
+    const names = { schemaname: objects.schemaName(member.namespace), relname: member.name }
+    yield { relid: member.oid ?? 0, ...names, n_live_tup: objects.rowCount(member) }
   }
 }
 
@@ -348,7 +381,14 @@ function* tableView(objects: CatalogObjects): Generator<SystemRow> {
   for (const { kind, namespace, name, member } of objects.relations()) {
     if (kind !== 'r') continue
     const hasindexes = indexesOf(member).length > 0
-    yield { schemaname: objects.schemaName(namespace), tablename: name, tableowner: 'root', hasindexes }
+    const hastriggers = isTable(member) && objects.hasTriggers(member)
+    yield {
+      schemaname: objects.schemaName(namespace),
+      tablename: name,
+      tableowner: 'root',
+      hasindexes,
+      hastriggers,
+    }
   }
 }
 
@@ -356,7 +396,7 @@ function* viewView(objects: CatalogObjects): Generator<SystemRow> {
   const lookup = new SchemaLookup(objects)
   for (const { oid, kind, namespace, name } of objects.relations()) {
     if (kind !== 'v') continue
-    const definition = lookup.viewText(oid)
+    const definition = lookup.viewText(oid, false)
     yield { schemaname: objects.schemaName(namespace), viewname: name, viewowner: 'root', definition }
   }
 }

@@ -44,7 +44,7 @@ function userRow(usesysid: number, usename: string, role: AccountRole): SystemRo
 }
 
 /** Returns undefined for the other tables of pg_catalog. */
-export function rolesTable(reader: Actor, table = 'pg_roles'): StoredSystemTable | undefined {
+export function rolesTable(reader: Actor, table: string): StoredSystemTable | undefined {
   if (table !== 'pg_roles' && table !== 'pg_user') return undefined
   const rowOf = table === 'pg_roles' ? roleRow : userRow
   return {

@@ -11,17 +11,12 @@ import type { SystemRow } from '../system/system-row.ts'
 import { informationSchemaRows } from './information-schema.ts'
 import { SchemaLookup } from './lookup.ts'
 import { CatalogObjects, type CatalogReader } from './objects.ts'
-import { type CatalogCounters, type CatalogRows, pgCatalogRows } from './pg-catalog.ts'
+import { type CatalogRows, pgCatalogRows } from './pg-catalog.ts'
 
-export function* catalogTuples(
-  table: TableDefinition,
-  reader: CatalogReader,
-  counters: CatalogCounters,
-): Generator<Tuple> {
+export function* catalogTuples(table: TableDefinition, reader: CatalogReader): Generator<Tuple> {
   const sources: Readonly<Record<string, CatalogRows>> =
     table.namespace === PG_CATALOG ? pgCatalogRows : informationSchemaRows
-  for (const row of sources[table.name]?.(new CatalogObjects(reader), counters) ?? [])
-    yield catalogTuple(table, row)
+  for (const row of sources[table.name]?.(new CatalogObjects(reader)) ?? []) yield catalogTuple(table, row)
 }
 
 export function catalogTuple({ namespace, columns }: TableDefinition, row: SystemRow): Tuple {

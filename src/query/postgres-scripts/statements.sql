@@ -31,9 +31,9 @@ SELECT k[0], array_lower(k, 1) FROM (SELECT indkey::int2[] AS k FROM pg_index WH
 
 SELECT to_tsvector('a') @@ plainto_tsquery('a');
 --> refused
-SELECT pg_total_relation_size('t');
+SELECT pg_relation_filepath('t');
 --> refused
-SELECT * FROM pg_get_keywords();
+SELECT * FROM pg_ls_dir('.');
 --> refused
 SELECT tstzrange(at, NULL) FROM t;
 --> refused

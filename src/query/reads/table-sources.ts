@@ -70,7 +70,7 @@ export function fetchedSource(table: TableDefinition, rows: readonly Row[], rowC
 export function storedSystemTable(table: TableDefinition, actor: Actor): StoredSystemTable | undefined {
   const { kind, namespace, name } = table
   if (kind !== 'system') return undefined
-  if (namespace === PG_CATALOG) return name === 'pg_roles' ? rolesTable(actor) : undefined
+  if (namespace === PG_CATALOG) return rolesTable(actor, name)
   return namespace === 'system' ? storedTables[name as keyof typeof storedTables] : undefined
 }
 
@@ -84,10 +84,10 @@ export function systemSource(
   const stored = storedSystemTable(table, actor)
   const isCatalog = SYSTEM_SCHEMAS.includes(table.namespace)
   if (stored === undefined || pinned === null) {
-    const { catalogue, sequences } = tables
+    const { catalogue } = tables
     const tuples = (): Iterable<Tuple> =>
       isCatalog
-        ? catalogTuples(table, { catalogue, environment, actor, session }, sequences)
+        ? catalogTuples(table, { catalogue, environment, actor, session, tables })
         : systemTuples(table, host, actor, catalogue)
     return { rowCount: 0, read: (_request, visit) => new InMemoryRows(tuples(), visit) }
   }

@@ -20,13 +20,23 @@ export interface BoundStatement {
   readonly untyped: readonly (SqlType | null)[]
 }
 
-/** Throws SqlFailure. */
-export function bindStatement(syntax: QuerySyntax | WriteSyntax, context: PlanContext): BoundStatement {
+/** `viewSource` is for the stored text of a view. Throws SqlFailure. */
+export function bindStatement(
+  syntax: QuerySyntax | WriteSyntax,
+  context: PlanContext,
+  viewSource?: Environment['viewSource'],
+): BoundStatement {
   const meter = withPlanningLimit(context.inputs, () => statement.isSimple)
   const inputs = { ...context.inputs, meter, namespace: context.namespace }
   const statement: StatementBinding = new StatementBinding({ ...context, inputs }, bindQuery)
   const omitsSystemColumns = syntax.kind === 'query' && syntax.omitsSystemColumns === true
-  const environment = { statement, outer: null, commonTable: () => null, omitsSystemColumns }
+  const environment = {
+    statement,
+    outer: null,
+    commonTable: () => null,
+    omitsSystemColumns,
+    ...(viewSource && { viewSource }),
+  }
   const { query, items } = bindQuery(syntax, environment)
   const isKalam = (table: TableDefinition): boolean =>
     table.kind !== 'system' && !isPostgresCompatible(table, context)

@@ -76,6 +76,12 @@ class FromBinder {
 
   /** A LATERAL source can refer to the names in `preceding`. */
   bind(syntax: SourceSyntax, preceding: SourceNames): BoundSource {
+    const bound = this.#source(syntax, preceding)
+    this.#environment.statement.context.onSource?.(syntax, bound.names)
+    return bound
+  }
+
+  #source(syntax: SourceSyntax, preceding: SourceNames): BoundSource {
     if (syntax.kind === 'join') return this.#join(syntax, preceding)
     if (++this.#sources > limits.sqlJoinedTables) {
       throw new SqlFailure('TOO_MANY_JOINS', [`${limits.sqlJoinedTables}`], syntax.at)

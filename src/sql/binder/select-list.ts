@@ -167,7 +167,7 @@ function plannedItem(item: SelectItem, names: SourceNames, scope: NameScope): Pl
 }
 
 /** The alias of a result column, or else the default name that PostgreSQL chooses. */
-function outputName({ alias, expression }: SelectItem, dialect: Dialect): string {
+export function outputName({ alias, expression }: SelectItem, dialect: Dialect): string {
   return alias === '' ? (nameOf(expression, dialect) ?? UNNAMED) : alias
 }
 

@@ -8,7 +8,7 @@ import type { StatementInputs } from '../expression/inputs.ts'
 import { chargeNodes } from '../expression/plan-size.ts'
 import type { NameScope } from '../expression/scope.ts'
 import { functionOf } from '../functions/function-table.ts'
-import type { QualifiedName, QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
+import type { QualifiedName, QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { Catalogue, TableDefinition } from '../schema/definition.ts'
 import type { ViewDefinition, ViewSource } from '../schema/objects.ts'
 import type { ViewInput } from '../schema/views.ts'
@@ -23,7 +23,7 @@ import {
 } from './bound-query.ts'
 import { type ColumnExpression, relationOf } from './column-numbers.ts'
 import type { PlannedItem } from './select-list.ts'
-import type { NamedColumn } from './source-names.ts'
+import type { NamedColumn, SourceNames } from './source-names.ts'
 
 export interface PlanContext {
   readonly catalogue: Catalogue
@@ -37,6 +37,8 @@ export interface PlanContext {
   /** The query is that of a view. Its `*` has no system columns, whatever the namespaces' options are. */
   readonly isInView?: boolean
   readonly observer?: BindingObserver
+  /** Is told the names that each part of a FROM clause provides. */
+  readonly onSource?: (syntax: SourceSyntax, names: SourceNames) => void
 }
 
 /** Learns what a query uses, for the dependencies of a view. It is not told what the views in that query use. */

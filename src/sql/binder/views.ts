@@ -4,6 +4,7 @@
  */
 
 import { must } from '../../lib/assert.ts'
+import type { SqlEnvironment } from '../environment.ts'
 import { addInputs, inputsOf, isLiteral } from '../expression/inputs.ts'
 import { chargeNodes } from '../expression/plan-size.ts'
 import { parseViewQuery } from '../parser/parse.ts'
@@ -15,19 +16,24 @@ import type { BoundSelect, Environment } from './statement.ts'
 /** Units of the cost meter for parsing one character of a view. */
 const CHARACTER_COST = 200
 
+/** The environment in which the text of a view is read, in a session that has `around`. */
+export function viewEnvironment(view: ViewDefinition, around: SqlEnvironment): SqlEnvironment {
+  return {
+    ...around,
+    dialect: view.queryDialect,
+    database: databaseOf(view.namespace),
+    searchPath: view.searchPath,
+    literalZone: view.timeZone ?? 'UTC',
+  }
+}
+
 /** `at` is where the statement names the view. All errors in the view point there. */
 export function bindView(view: ViewDefinition, { statement }: Environment, at: number): BoundSelect {
   const around = statement.context
   const { meter } = around.inputs
   meter.charge(CHARACTER_COST * view.text.length)
   const { query, literals } = parseViewQuery(view.text, view.queryDialect)
-  const environment = {
-    ...around.inputs.environment,
-    dialect: view.queryDialect,
-    database: databaseOf(view.namespace),
-    searchPath: view.searchPath,
-    literalZone: view.timeZone ?? 'UTC',
-  }
+  const environment = viewEnvironment(view, around.inputs.environment)
   const { types, values } = inputsOf(literals, [], meter, environment)
   const firstLiteral = addInputs(around.inputs, types, values)
   const written = new Map(view.sources.map((source) => [source.at, source]))

@@ -93,6 +93,7 @@ class ExpressionBinder implements Binder {
     if (!LEAVES.has(syntax.kind)) inputs.bound.calls++
     const expression = this.#node(syntax)
     chargeFields(inputs, expression.type)
+    inputs.onBound?.(syntax, expression)
     return expression
   }
 

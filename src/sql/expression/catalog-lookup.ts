@@ -19,10 +19,15 @@ export interface CatalogLookup {
   /** The whole definition, or only a key if `key` is not 0. */
   indexText(oid: number, key: number, isPretty: boolean): string | null
   constraintText(oid: number, isPretty: boolean): string | null
-  viewText(oid: number): string | null
+  viewText(oid: number, isPretty: boolean): string | null
+  /** An estimate in bytes. */
+  size(oid: number, part: SizePart): number | null
   /** Whether the user has any of the privileges. Throws SqlFailure if a name is unknown. */
   hasPrivilege(question: PrivilegeQuestion): boolean | null
 }
+
+/** A relation itself, its indexes, or both. */
+export type SizePart = 'own' | 'indexes' | 'total'
 
 export type PrivilegeKind = 'table' | 'sequence' | 'any_column' | 'column' | 'schema' | 'database'
 

@@ -36,6 +36,8 @@ export interface StatementInputs {
   readonly listParameters?: Set<number>
   /** Is charged for planning work that can exceed what the length of the text suggests. */
   readonly meter: Meter
+  /** Is told what each part of an expression has become. The catalogs print definitions with it. */
+  readonly onBound?: (syntax: ExpressionSyntax, expression: Expression) => void
 }
 
 interface Assumption {

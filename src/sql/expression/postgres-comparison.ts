@@ -56,7 +56,7 @@ export function comparedLists(
   return lists.size === 0 ? [items] : [...lists.values()]
 }
 
-function operandType(types: readonly SqlType[]): SqlType | null {
+export function operandType(types: readonly SqlType[]): SqlType | null {
   const common = postgresCommonType(types, isSameType)
   if (common === null || !isComparable(common) || !types.every((type) => canCast(type, common, 'implicit'))) {
     // "char" and time are cast implicitly to a type of another category.

@@ -49,8 +49,9 @@ export function parseIndexKeys(reader: TokenReader): readonly IndexKeySyntax[] {
   do {
     const { expression, text } = parseWritten(reader)
     // P26: an operator class has no effect, because the only collation is C.
-    if (reader.dialect === 'postgres' && reader.isName() && !reader.is('nulls')) reader.qualified()
-    keys.push({ ...parseOrderItem(reader, expression), text })
+    const hasClass = reader.dialect === 'postgres' && reader.isName() && !reader.is('nulls')
+    const named = hasClass && { operatorClass: reader.qualified().name }
+    keys.push({ ...parseOrderItem(reader, expression), text, ...named })
   } while (reader.take(','))
   reader.expect(')')
   return keys

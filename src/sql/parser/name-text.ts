@@ -1,8 +1,8 @@
-/** Parser for the type names that regtype and catalog functions take as text. */
+/** Parsers for parts of statements: the type names that catalog functions take, and stored expressions. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import { SqlTokens } from './lexer.ts'
-import type { TypeSyntax } from './query-syntax.ts'
+import type { ExpressionSyntax, Literal, TypeSyntax } from './query-syntax.ts'
 import { grammar } from './statements.ts'
 import { TokenReader } from './token-reader.ts'
 import { parseType } from './types.ts'
@@ -18,4 +18,16 @@ export function parseTypeName(text: string): TypeSyntax {
   const type = parseType(reader)
   if (reader.at < tokens.count) reader.fail()
   return type
+}
+
+/** Token numbers start at 0. Throws SqlFailure. */
+export function parseExpressionText(text: string): {
+  readonly expression: ExpressionSyntax
+  readonly literals: readonly Literal[]
+} {
+  tokens.read(text, 'postgres')
+  const reader = new TokenReader(tokens, grammar, 'postgres')
+  const expression = reader.expression()
+  if (reader.at < tokens.count) reader.fail()
+  return { expression, literals: reader.startStatement().literals }
 }

@@ -25,7 +25,9 @@ export interface WrittenExpression {
   readonly text: string
 }
 
-export interface IndexKeySyntax extends OrderSyntax, WrittenExpression {}
+export interface IndexKeySyntax extends OrderSyntax, WrittenExpression {
+  readonly operatorClass?: string
+}
 
 /** An option of a table, namespace or storage: its name in lower case, and its value as text. */
 export interface OptionSyntax extends Positioned {

@@ -1,6 +1,5 @@
 /** ALTER COLUMN … TYPE by PostgreSQL's rules. Anything but widening rewrites the table (P22). */
 
-import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { bind } from '../expression/bind.ts'
 import { coerce, isSameType } from '../expression/coerce.ts'
@@ -10,9 +9,8 @@ import { rewriteExpression } from '../expression/hoist.ts'
 import { inputsOf } from '../expression/inputs.ts'
 import { isIntegerType } from '../functions/function.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
-import { parse } from '../parser/parse.ts'
-import type { ExpressionSyntax } from '../parser/query-syntax.ts'
-import type { ParsedStatement, TableChange } from '../parser/syntax.ts'
+import { parseExpressionText } from '../parser/name-text.ts'
+import type { TableChange } from '../parser/syntax.ts'
 import { storedScale } from '../rows/layout.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast, isPostgresOnly } from '../types/postgres/cast-rules.ts'
@@ -142,7 +140,7 @@ function rebound(
     if (!columnsOf(stored.expression).has(column)) return stored
     const text = printer.expression(stored, before)
     try {
-      const { expression, literals } = parseStoredText(text)
+      const { expression, literals } = parseExpressionText(text)
       const inputs = inputsOf(
         literals,
         [],
@@ -150,10 +148,12 @@ function rebound(
         { ...given.environment, dialect: 'postgres' },
         catalogue,
       )
-      const written = { expression, text: stored.source ?? text }
-      return what === 'check'
-        ? storedCheck(written, after, { ...ddl, inputs })
-        : storedComputation(written, after, { ...ddl, inputs }, what)
+      const written = { expression, text: '' }
+      const bound =
+        what === 'check'
+          ? storedCheck(written, after, { ...ddl, inputs })
+          : storedComputation(written, after, { ...ddl, inputs }, what)
+      return { ...stored, expression: bound.expression, values: bound.values }
     } catch (error) {
       // Its position would not be one in the statement.
       throw error instanceof SqlFailure ? new SqlFailure(error.code, error.values) : error
@@ -170,17 +170,6 @@ function rebound(
       ...(index.predicate && { predicate: again(index.predicate, 'index predicate') }),
     })),
   }
-}
-
-function parseStoredText(
-  text: string,
-): Pick<ParsedStatement, 'literals'> & { readonly expression: ExpressionSyntax } {
-  const { statement, literals } = must(
-    parse(`CREATE INDEX ON t (c) WHERE ${text}`, 'postgres')[0],
-    'statement',
-  )
-  const where = statement.kind === 'create index' ? statement.where : null
-  return { expression: must(where, 'expression').expression, literals }
 }
 
 /** The assignment cast to the old type is dropped, so that a SERIAL that is widened gets the wider values. */

@@ -2,6 +2,7 @@
 
 import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
+import { TRANSACTIONS_LEVEL } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { columnsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
@@ -157,6 +158,9 @@ export function withIndex(
   return { ...table, indexes: [...table.indexes, index] }
 }
 
+/** The operator classes that are not the default of a type. */
+const OPTIONAL_CLASSES = /^(varchar|(text|varchar|bpchar)_pattern)_ops$/
+
 /** `classic` ignores directions, and has none of the rest. */
 function postgresFields(
   table: TableDefinition,
@@ -184,8 +188,14 @@ function postgresFields(
   // Expiry must remove index entries, and may neither fail nor take long.
   if (table.kind === 'stream' && (where !== null || keys.some(({ expression }) => expression)))
     refuse('a partial or expression index on a STREAM table')
+  const operatorClasses = columns.map(({ operatorClass = '' }) =>
+    OPTIONAL_CLASSES.test(operatorClass) ? operatorClass : '',
+  )
+  const hasClasses =
+    operatorClasses.some(Boolean) && ddl.inputs.environment.clusterVersion >= TRANSACTIONS_LEVEL
   return {
     dialect: 'postgres',
+    ...(hasClasses && { operatorClasses }),
     ...(ending === 'key' && { isConstraint: true }),
     ...(!isOrdinary && { keys }),
     ...(where && { predicate: storedComputation(where, table, ddl, 'index predicate') }),
@@ -196,14 +206,15 @@ function postgresFields(
   }
 }
 
-function keyName(key: ExpressionSyntax): string {
+/** What PostgreSQL calls the column of an index that has this key. */
+export function keyName(key: ExpressionSyntax): string {
   if (key.kind === 'cast')
     return key.operand.kind === 'column' || key.operand.kind === 'call' ? keyName(key.operand) : key.type.name
   return key.kind === 'column' || key.kind === 'call' ? key.name : 'expr'
 }
 
 /** expr, expr1, expr2 … */
-function numbered(names: readonly string[]): readonly string[] {
+export function numbered(names: readonly string[]): readonly string[] {
   return names.map(
     (name, at) => `${name}${names.slice(0, at).filter((other) => other === name).length || ''}`,
   )

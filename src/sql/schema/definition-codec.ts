@@ -19,6 +19,7 @@ import {
   isOwned,
   keysOf,
   type NamespaceDefinition,
+  type SourceReference,
   type StoredExpression,
   type TableDefinition,
   type TableOptions,
@@ -36,6 +37,7 @@ import {
   recordOf,
   STRING,
   type TaggedFields,
+  TYPE,
   U32,
   writeFields,
 } from './field-codec.ts'
@@ -57,9 +59,16 @@ const COMPRESSION_CODES: readonly Compression[] = ['', ...COMPRESSIONS]
 const INDEX_STATES: readonly IndexDefinition['state'][] = ['filling', 'ready', 'failed', 'dropped']
 const CHECK_STATES: readonly CheckDefinition['state'][] = ['checking', 'ready', 'failed']
 
+const REFERENCE = recordOf<SourceReference>({
+  at: [1, U32],
+  column: [2, U32],
+  oid: [3, U32],
+  type: [4, TYPE],
+})
 const STORED_FIELDS: TaggedFields<StoredExpression> = {
   source: [1, STRING, 'note'],
   dependsOn: [2, listOf(DEPENDENCY), 'note'],
+  references: [3, listOf(REFERENCE), 'note'],
 }
 const STORED: FieldCodec<StoredExpression> = {
   write: (writer, stored) => {
@@ -112,6 +121,7 @@ const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   predicate: [11, STORED],
   included: [12, listOf(U32)],
   isHash: [13, BOOLEAN],
+  operatorClasses: [15, listOf(STRING), 'note'],
   isHidden: [14, BOOLEAN],
 }
 const CHECK_FIELDS: TaggedFields<CheckDefinition> = NUMBERED

@@ -44,8 +44,19 @@ export interface StoredExpression {
   readonly values: readonly Value[]
   /** The expression as SQL text, for the catalogs. */
   readonly source?: string
+  /** What the names in `source` meant when it was written (source-text.ts). From cluster version 13 on. */
+  readonly references?: readonly SourceReference[]
   /** The sequences and enums that it refers to. */
   readonly dependsOn?: readonly Dependency[]
+}
+
+/** A token that names a column, or names an enum or a sequence, or is a string with labels of an enum. */
+export interface SourceReference {
+  readonly at: number
+  readonly column?: number
+  readonly oid?: number
+  /** The type of the string, with only the labels that it contains. */
+  readonly type?: SqlType
 }
 
 export interface ColumnDefinition extends Described {
@@ -94,6 +105,8 @@ export interface IndexDefinition extends Numbered {
   /** The column ids of INCLUDE, and USING hash. Only the catalogs show them. */
   readonly included?: readonly number[]
   readonly isHash?: boolean
+  /** P26: the same for the operator class of each key, or '' for the default. From cluster version 13 on. */
+  readonly operatorClasses?: readonly string[]
   /** P12: it has no name, and exists only while a foreign key needs it. From cluster version 13 on. */
   readonly isHidden?: boolean
 }

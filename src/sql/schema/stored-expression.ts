@@ -23,6 +23,7 @@ import { LONG_KINDS, type SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { SEQ_COLUMN, type StoredExpression, type TableDefinition } from './definition.ts'
 import type { SequenceDefinition } from './objects.ts'
+import { sourceOf } from './source-text.ts'
 
 /** The context of a DDL statement. `context` is charged for constant folding, which cannot yield and is limited. */
 export interface DdlContext {
@@ -40,7 +41,7 @@ export function storedDefault(
   const scope = { ...emptyScope(ddl.inputs), subquery: refuseSubquery('DEFAULT') }
   const isPostgres = ddl.inputs.environment.dialect === 'postgres'
   const bound = bind(syntax, isPostgres ? { ...scope, column: refuseColumn } : scope)
-  const stored = keep(coerce(bound, type, 'assignment', syntax.at, ddl.inputs), written, ddl, 'DEFAULT')
+  const stored = keep(coerce(bound, type, 'assignment', syntax.at, ddl.inputs), written, null, ddl, 'DEFAULT')
   return stored.expression.kind === 'value' && stored.values[0] === null ? null : stored
 }
 
@@ -73,7 +74,7 @@ export function storedCheck(
   const bindWith = (inputs: StatementInputs): Expression =>
     bindCondition(syntax, rowScope(table, inputs, 'CHECK'), 'CHECK')
   const bound = bindWith(ddl.inputs)
-  const stored = usesStatementContext(bound) ? null : keep(bound, written, ddl, 'CHECK')
+  const stored = usesStatementContext(bound) ? null : keep(bound, written, table, ddl, 'CHECK')
   if (stored !== null && !dependsOnZone(bindWith, ddl.inputs)) return stored
   const hint = 'a CHECK constraint must always give the same result for the same row'
   throw new SqlFailure(
@@ -98,7 +99,7 @@ export function storedComputation(
     return type === undefined ? resolveUnknown(bound) : coerce(bound, type, 'assignment', syntax.at, inputs)
   }
   const typed = bindWith(ddl.inputs)
-  const stored = usesStatementContext(typed) ? null : keep(typed, written, ddl, `the ${what}`)
+  const stored = usesStatementContext(typed) ? null : keep(typed, written, table, ddl, `the ${what}`)
   if (stored !== null && !dependsOnZone(bindWith, ddl.inputs) && !usesLabels(stored.expression)) return stored
   throw new SqlFailure('INVALID_DEFINITION', [`functions in ${what} must be marked IMMUTABLE`], syntax.at)
 }
@@ -153,7 +154,8 @@ export function valueForExistingRows(
 
 function keep(
   expression: Expression,
-  { expression: { at }, text }: WrittenExpression,
+  written: WrittenExpression,
+  table: TableDefinition | null,
   { inputs, context }: DdlContext,
   what: string,
 ): StoredExpression {
@@ -162,13 +164,13 @@ function keep(
   const kept = inSessionZone(hoist(expression, taken), 'UTC')
   if (!isFrozen(kept)) {
     const hint = 'its result may differ between nodes; supply the value in the statement instead'
-    throw new SqlFailure('NOT_SUPPORTED', [`this function in ${what}`, hint], at)
+    throw new SqlFailure('NOT_SUPPORTED', [`this function in ${what}`, hint], written.expression.at)
   }
   const stored = { expression: kept, values: evaluateHoisted(taken, { values: inputs.values, context }) }
   const dependsOn = [...objectsIn(expression, new Set())].map((oid) => ({ oid, column: 0 }))
   return {
     ...stored,
-    ...(inputs.environment.dialect === 'postgres' && text !== '' && { source: text }),
+    ...sourceOf(written, expression, table, inputs),
     ...(dependsOn.length > 0 && { dependsOn }),
   }
 }

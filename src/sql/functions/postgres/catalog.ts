@@ -1,7 +1,12 @@
 /** PostgreSQL's catalog functions, and the casts between names and reg types. They run on the gateway node (P5). */
 
 import { SqlFailure } from '../../errors/failure.ts'
-import { type CatalogLookup, objectNames, type PrivilegeKind } from '../../expression/catalog-lookup.ts'
+import {
+  type CatalogLookup,
+  objectNames,
+  type PrivilegeKind,
+  type SizePart,
+} from '../../expression/catalog-lookup.ts'
 import type { CallExpression, StatementContext } from '../../expression/expression.ts'
 import { decimalText, powerOfTen } from '../../types/decimal.ts'
 import { regVariant } from '../../types/postgres/builtin-types.ts'
@@ -92,6 +97,12 @@ function hasPrivilege(number: number, kind: PrivilegeKind): SqlFunction {
   )
 }
 
+function sizeFunction(number: number, names: string, part: SizePart): SqlFunction {
+  return catalogFunction<[number]>(number, names, 'regclass -> bigint', (lookup, [oid]) =>
+    lookup.size(oid, part),
+  )
+}
+
 const SIZE_UNITS = ['kB', 'MB', 'GB', 'TB', 'PB']
 
 /** A unit serves up to 10,239. The size is counted in half units, and then rounded away from zero. */
@@ -171,12 +182,12 @@ export const catalogSet: FunctionSet = {
       'oid [boolean] -> text',
       (lookup, [oid, isPretty = false]) => lookup.constraintText(oid, isPretty),
     ),
-    catalogFunction<[number | string]>(
+    catalogFunction<[number | string, boolean?]>(
       1964,
       'pg_get_viewdef',
       'oid [boolean] -> text, text [boolean] -> text',
-      (lookup, [view]) =>
-        lookup.viewText(typeof view === 'string' ? lookup.oidNamed('regclass', view) : view),
+      (lookup, [view, isPretty = false]) =>
+        lookup.viewText(typeof view === 'string' ? lookup.oidNamed('regclass', view) : view, isPretty),
     ),
     // Clients ask for these, although there are no publications, statistics objects, triggers, rules or functions.
     catalogFunction<[number]>(1965, 'pg_relation_is_publishable', 'regclass -> boolean', (lookup, [oid]) =>
@@ -205,6 +216,9 @@ export const catalogSet: FunctionSet = {
     define(2207, 'pg_size_pretty', 'bigint -> text, numeric -> text', strict(prettySize), {
       isFrozen: false,
     }),
+    sizeFunction(2214, 'pg_table_size,pg_relation_size', 'own'),
+    sizeFunction(2215, 'pg_indexes_size', 'indexes'),
+    sizeFunction(2216, 'pg_total_relation_size', 'total'),
     hasPrivilege(2208, 'table'),
     hasPrivilege(2209, 'sequence'),
     hasPrivilege(2210, 'any_column'),

@@ -1,0 +1,58 @@
+/** BoundText: the stored text of a definition, with its tokens and with what the binder has made of each expression. */
+
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import type { Expression } from '../../../sql/expression/expression.ts'
+import type { StatementInputs } from '../../../sql/expression/inputs.ts'
+import { SqlTokens } from '../../../sql/parser/lexer.ts'
+import type { ExpressionSyntax } from '../../../sql/parser/query-syntax.ts'
+
+export class BoundText {
+  /** The binder must be given these. */
+  readonly inputs: StatementInputs
+  readonly #tokens = new SqlTokens()
+  /** For each token, the number of parentheses that are open after it. */
+  readonly #depths: number[] = []
+  readonly #bound = new Map<ExpressionSyntax, Expression>()
+
+  constructor(text: string, inputs: StatementInputs) {
+    this.inputs = { ...inputs, onBound: (syntax, expression) => this.#bound.set(syntax, expression) }
+    this.#tokens.read(text, 'postgres')
+    for (let at = 0, depth = 0; at < this.#tokens.count; at++) {
+      const word = this.#tokens.slice(at)
+      depth += word === '(' ? 1 : word === ')' ? -1 : 0
+      this.#depths.push(depth)
+    }
+  }
+
+  /** Undefined for what the binder has read as a part of something else. */
+  find(syntax: ExpressionSyntax): Expression | undefined {
+    return this.#bound.get(syntax)
+  }
+
+  bound(syntax: ExpressionSyntax): Expression {
+    return this.find(syntax) ?? unprintable()
+  }
+
+  /** The syntax tree does not tell some spellings apart, but PostgreSQL does. */
+  word(at: number): string {
+    return at < this.#tokens.count ? this.#tokens.slice(at).toLowerCase() : ''
+  }
+
+  depth(at: number): number {
+    return this.#depths[at] ?? 0
+  }
+
+  /** The tokens directly inside the first parentheses from `at` on. */
+  *inside(at: number): Generator<number> {
+    let token = at
+    while (token < this.#tokens.count && this.word(token) !== '(') token++
+    const depth = this.depth(token)
+    while (++token < this.#tokens.count && this.depth(token) >= depth)
+      if (this.depth(token) === depth) yield token
+  }
+}
+
+/** The caller shows the text as it is stored instead. */
+export function unprintable(): never {
+  throw new SqlFailure('NOT_SUPPORTED', ["printing this definition in PostgreSQL's style", ''])
+}

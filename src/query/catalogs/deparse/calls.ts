@@ -1,0 +1,194 @@
+/** Printing of calls as PostgreSQL does it: functions, their special spellings, aggregates and windows. */
+
+import { BOOLEAN } from '../../../sql/expression/coerce.ts'
+import type { CallSyntax } from '../../../sql/expression/scope.ts'
+import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
+import type {
+  ExpressionSyntax,
+  FrameBound,
+  OrderSyntax,
+  WindowSyntax,
+} from '../../../sql/parser/query-syntax.ts'
+import type { SqlType } from '../../../sql/types/sql-type.ts'
+import type { ExpressionPrinter } from './expression-printer.ts'
+import { separated, type TextLayout } from './layout.ts'
+import { argumentTypes } from './operand-types.ts'
+import type { PrintedTerm } from './term.ts'
+import { list } from './term-builder.ts'
+
+/** These return one of their arguments, which are all cast to that type. */
+const CHOOSING = ['coalesce', 'greatest', 'least']
+const SEQUENCE_FUNCTIONS = ['nextval', 'currval', 'setval']
+const TRIMMED: Readonly<Record<string, string>> = { btrim: 'BOTH', ltrim: 'LEADING', rtrim: 'TRAILING' }
+const INTERVAL_FIELDS = ['years', 'months', 'weeks', 'days', 'hours', 'mins', 'secs']
+
+export function callTerm(printer: ExpressionPrinter, syntax: CallSyntax): PrintedTerm {
+  const { name, args, at } = syntax
+  const { source, build } = printer
+  const type = printer.typeOf(syntax)
+  const call = (...text: TextLayout[]): PrintedTerm => ({ kind: 'call', type, text })
+  const capitals = (terms: readonly PrintedTerm[]): PrintedTerm =>
+    call(name.toUpperCase(), '(', list(terms), ')')
+  if (/^(current_(date|time)|local)/.test(name) || (args.length === 0 && source.word(at + 1) !== '('))
+    return args.length === 0 ? call(name.toUpperCase()) : capitals(printer.terms(args))
+  if (CHOOSING.includes(name)) return capitals(printer.terms(args).map((arg) => build.coerced(arg, type)))
+  if (name === 'nullif') return capitals(build.operands('=', printer.terms(args)))
+  if (name === 'grouping') return capitals(printer.terms(args))
+  const [first, second] = args
+  if (first?.kind === 'symbol' && second !== undefined)
+    return call(`EXTRACT(${first.text} FROM `, printer.term(second).text, ')')
+  const terms = argumentsOf(printer, syntax)
+  return call(
+    specialSpelling(printer, syntax, terms) ?? [
+      quoteIdentifier(name),
+      '(',
+      argumentList(printer, syntax, terms),
+      ')',
+    ],
+    syntax.filter === null ? '' : [' FILTER (WHERE ', printer.typed(syntax.filter, BOOLEAN).text, ')'],
+    syntax.window === null ? '' : [' OVER ', windowText(printer, syntax.window)],
+  )
+}
+
+/** For WITHIN GROUP, the sorted expressions come first. */
+export function argumentsOf(
+  printer: ExpressionPrinter,
+  syntax: Pick<CallSyntax, 'name' | 'args'> | CallSyntax,
+): readonly PrintedTerm[] {
+  const { build } = printer
+  const sorted =
+    'order' in syntax && syntax.isWithinGroup ? syntax.order.map(({ expression }) => expression) : []
+  const terms = printer.terms([...sorted, ...syntax.args].slice(isOfSequence(printer, syntax) ? 1 : 0))
+  if (terms.length < syntax.args.length) terms.unshift(sequenceOf(printer, syntax as CallSyntax))
+  const types = argumentTypes(
+    syntax.name,
+    terms.map(({ type }) => type),
+  )
+  return terms.map((term, at) =>
+    term.type.kind === 'oid' ? term : build.coerced(term, types[at] as SqlType),
+  )
+}
+
+/** Whether the binder has resolved the name of a sequence in the first argument. */
+function isOfSequence(
+  { source }: ExpressionPrinter,
+  { name, args: [first] }: Pick<CallSyntax, 'name' | 'args'>,
+): boolean {
+  return SEQUENCE_FUNCTIONS.includes(name) && first !== undefined && source.find(first) === undefined
+}
+
+function sequenceOf({ source, build }: ExpressionPrinter, syntax: CallSyntax): PrintedTerm {
+  const bound = source.bound(syntax)
+  const oid = bound.kind === 'call' && bound.args[0]?.kind === 'constant' ? bound.args[0].value : 0
+  return build.constant(build.style.relation(oid as number), { kind: 'oid', variant: 'regclass' })
+}
+
+function argumentList(
+  printer: ExpressionPrinter,
+  syntax: CallSyntax,
+  terms: readonly PrintedTerm[],
+): TextLayout {
+  const { name, args, order, at } = syntax
+  if (args[0]?.kind === 'star' && args[0].table === '') return '*'
+  if (name === 'make_interval') return intervalFields(printer, at, terms)
+  const keys = separated(
+    order.map((key, i) => [
+      (syntax.isWithinGroup ? (terms[i] as PrintedTerm) : printer.typed(key.expression)).text,
+      direction(key),
+    ]),
+  )
+  if (syntax.isWithinGroup) return [list(terms.slice(order.length)), ') WITHIN GROUP (ORDER BY ', keys]
+  return [syntax.isDistinct ? 'DISTINCT ' : '', list(terms), order.length === 0 ? '' : [' ORDER BY ', keys]]
+}
+
+/** The parser has put the arguments in order, and has added those that were omitted. */
+function intervalFields(
+  { source }: ExpressionPrinter,
+  at: number,
+  terms: readonly PrintedTerm[],
+): TextLayout {
+  const tokens = [...source.inside(at)]
+  const starts = tokens.filter((token, i) => i === 0 || source.word(token - 1) === ',')
+  return separated(
+    starts.map((token, i) => {
+      if (!['=>', ':='].includes(source.word(token + 1))) return terms[i]?.text ?? ''
+      return [source.word(token), ' => ', terms[INTERVAL_FIELDS.indexOf(source.word(token))]?.text ?? '']
+    }),
+  )
+}
+
+/** PostgreSQL keeps the syntax of the standard where it was used. Null for an ordinary call. */
+function specialSpelling(
+  { source, build }: ExpressionPrinter,
+  { name, at }: CallSyntax,
+  terms: readonly PrintedTerm[],
+): TextLayout | null {
+  const [first = '', second = '', third = '', fourth = ''] = terms.map(({ text }) => text)
+  const optional = (word: string, text: TextLayout): TextLayout => (text === '' ? '' : [` ${word} `, text])
+  const word = source.word(at)
+  if (word === 'at') {
+    const operands = terms.map((term) => build.operand(term, { kind: 'conversion' }))
+    return ['(', separated(operands.reverse(), ' AT TIME ZONE '), ')']
+  }
+  if (word === 'overlaps') return ['((', first, ', ', second, ') OVERLAPS (', third, ', ', fourth, '))']
+  if (word === 'trim')
+    return [`TRIM(${TRIMMED[name]}`, second === '' ? '' : [' ', second], ' FROM ', first, ')']
+  if (word === 'position') return ['POSITION((', first, ') IN (', second, '))']
+  if (name === 'position') return ['"position"(', second, ', ', first, ')']
+  if (word !== 'substring' && word !== 'overlay') return null
+  const words = [...source.inside(at)].map((token) => source.word(token))
+  if (words.includes('placing'))
+    return ['OVERLAY(', first, ' PLACING ', second, ' FROM ', third, optional('FOR', fourth), ')']
+  if (words.includes('similar')) return ['SUBSTRING(', first, ' SIMILAR ', second, ' ESCAPE ', third, ')']
+  if (!words.includes('from') && !words.includes('for')) return null
+  return ['SUBSTRING(', first, ' FROM ', second, optional('FOR', third), ')']
+}
+
+export function direction({ isDescending, nullsFirst }: Omit<OrderSyntax, 'expression'>): string {
+  const nulls = (nullsFirst ?? isDescending) === isDescending ? '' : ` NULLS ${nullsFirst ? 'FIRST' : 'LAST'}`
+  return `${isDescending ? ' DESC' : ''}${nulls}`
+}
+
+/** A key of ORDER BY, GROUP BY, DISTINCT ON or PARTITION BY. Its parentheses keep a call from being read as CUBE(…). */
+export function keyText({ build }: ExpressionPrinter, given: PrintedTerm): TextLayout {
+  const { kind, text, bare, type } = build.typed(given)
+  if (kind === 'constant') return `${bare}::${build.style.type(type)}`
+  const isEnclosed = build.style.isPretty ? kind !== 'column' : kind === 'conversion' || isFunction(given)
+  return isEnclosed ? ['(', text, ')'] : text
+}
+
+function isFunction({ kind, text }: PrintedTerm): boolean {
+  return (
+    kind === 'call' &&
+    !/^(COALESCE|GREATEST|LEAST|NULLIF|CURRENT_|LOCAL)/.test(`${(text as TextLayout[])[0]}`)
+  )
+}
+
+export function windowText(printer: ExpressionPrinter, window: WindowSyntax): TextLayout {
+  const { name, partition, order, frame } = window
+  if (window.isReference) return quoteIdentifier(name)
+  const key = (syntax: ExpressionSyntax): TextLayout => keyText(printer, printer.term(syntax))
+  const bound = ({ side, offset }: FrameBound<ExpressionSyntax>): TextLayout => [
+    side === 'current row'
+      ? ''
+      : [offset === null ? 'UNBOUNDED' : printer.typed(offset, { kind: 'interval' }).text, ' '],
+    side.toUpperCase(),
+  ]
+  const parts: TextLayout[] = []
+  if (name !== '') parts.push(quoteIdentifier(name))
+  if (partition.length > 0) parts.push(['PARTITION BY ', separated(partition.map(key))])
+  if (order.length > 0)
+    parts.push(['ORDER BY ', separated(order.map((each) => [key(each.expression), direction(each)]))])
+  if (frame !== null) {
+    const { source } = printer
+    const isBetween = [...source.inside(window.at)].some(
+      (token) => source.word(token) === frame.unit && source.word(token + 1) === 'between',
+    )
+    parts.push(
+      frame.unit.toUpperCase(),
+      isBetween ? ['BETWEEN ', bound(frame.start), ' AND ', bound(frame.end)] : bound(frame.start),
+    )
+    if (frame.exclude !== 'no others') parts.push(`EXCLUDE ${frame.exclude.toUpperCase()}`)
+  }
+  return ['(', separated(parts, ' '), ')']
+}

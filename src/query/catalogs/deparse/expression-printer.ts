@@ -1,0 +1,365 @@
+/**
+ * ExpressionPrinter (P25): prints an expression as PostgreSQL does. PostgreSQL prints what its parser has made of the
+ * text: constants have types, implicit casts appear, and IN, BETWEEN and LIKE have become operators. Our bound
+ * expressions are rewritten further than that, so the printer follows the syntax, and takes only types from them.
+ */
+
+import { isRowIndependent } from '../../../sql/expression/call.ts'
+import { BOOLEAN, commonType, TEXT } from '../../../sql/expression/coerce.ts'
+import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
+import type { ExpressionSyntax, QuerySyntax } from '../../../sql/parser/query-syntax.ts'
+import { canCast } from '../../../sql/types/postgres/cast-rules.ts'
+import { postgresText } from '../../../sql/types/postgres/text-form.ts'
+import type { ArrayType, SqlType } from '../../../sql/types/sql-type.ts'
+import { type BoundText, unprintable } from './bound-text.ts'
+import { callTerm } from './calls.ts'
+import { HALF_STEP, lineBreak, type TextLayout } from './layout.ts'
+import type { PrintedTerm } from './term.ts'
+import { list, type PrintStyle, TermBuilder } from './term-builder.ts'
+
+type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { readonly kind: Kind }>
+
+export interface PrintedQuery {
+  readonly text: TextLayout
+  readonly types: readonly SqlType[]
+}
+
+/** What depends on the table or query around the expression. */
+export interface PrintScope {
+  column(syntax: Of<'column' | 'star'>): string
+  subquery(query: QuerySyntax): PrintedQuery
+}
+
+const PATTERN_OPERATORS: Readonly<Record<string, string>> = { like: '~~', ilike: '~~*', similar: '~' }
+
+export class ExpressionPrinter {
+  readonly source: BoundText
+  readonly build: TermBuilder
+  readonly #scope: PrintScope
+
+  constructor(source: BoundText, style: PrintStyle, scope: PrintScope) {
+    this.source = source
+    this.build = new TermBuilder(style, source.inputs)
+    this.#scope = scope
+  }
+
+  terms(all: readonly ExpressionSyntax[]): PrintedTerm[] {
+    return all.map((syntax) => this.term(syntax))
+  }
+
+  /** For where a literal becomes `type`, and no implicit cast is shown. */
+  typed(syntax: ExpressionSyntax, type: SqlType = TEXT): PrintedTerm {
+    return this.build.typed(this.term(syntax), type)
+  }
+
+  typeOf(syntax: ExpressionSyntax): SqlType {
+    return this.source.bound(syntax).type
+  }
+
+  term(syntax: ExpressionSyntax): PrintedTerm {
+    const { build } = this
+    switch (syntax.kind) {
+      case 'literal':
+        return this.#literal(syntax)
+      case 'interval':
+        return this.#interval(syntax)
+      case 'column':
+      case 'star':
+        return {
+          kind: 'column',
+          type: this.source.find(syntax)?.type ?? TEXT,
+          text: this.#scope.column(syntax),
+        }
+      case 'unary':
+        return this.#unary(syntax)
+      case 'binary':
+        return this.#binary(syntax)
+      case 'between':
+        return this.#between(syntax)
+      case 'in':
+        return this.#in(syntax)
+      case 'like':
+        return this.#like(syntax)
+      case 'quantified':
+        return this.#quantified(syntax)
+      case 'is': {
+        const test = ` IS ${syntax.isNegated ? 'NOT ' : ''}${syntax.what.toUpperCase()}`
+        const operand = this.term(syntax.operand)
+        return build.operation('test', [
+          syntax.what === 'null' ? operand : build.typed(operand, BOOLEAN),
+          test,
+        ])
+      }
+      case 'distinct': {
+        const [left, right] = build.operands('=', this.terms([syntax.left, syntax.right])) as [
+          PrintedTerm,
+          PrintedTerm,
+        ]
+        const test = build.operation('test', [left, ' IS DISTINCT FROM ', right])
+        return syntax.isNegated ? build.not(test) : test
+      }
+      case 'call':
+        return callTerm(this, syntax)
+      default:
+        return this.#construct(syntax)
+    }
+  }
+
+  #construct(syntax: ExpressionSyntax): PrintedTerm {
+    switch (syntax.kind) {
+      case 'case':
+        return this.#case(syntax)
+      case 'cast':
+        return this.#cast(syntax)
+      case 'array': {
+        const { element } = this.typeOf(syntax) as ArrayType
+        return this.build.array(
+          this.terms(syntax.items).map((item) => this.build.coerced(item, element)),
+          element,
+        )
+      }
+      case 'row':
+        return {
+          kind: 'atom',
+          type: { kind: 'record', fields: [] },
+          text: ['ROW(', list(this.terms(syntax.items)), ')'],
+        }
+      case 'subscript':
+      case 'field':
+        return this.#part(syntax)
+      case 'exists':
+      case 'subquery':
+      case 'array query': {
+        const { text } = this.#scope.subquery(syntax.query)
+        const opening = { exists: '(EXISTS (', subquery: '(', 'array query': 'ARRAY(' }[syntax.kind]
+        const closing = syntax.kind === 'exists' ? '))' : ')'
+        return { kind: 'test', type: this.source.find(syntax)?.type ?? TEXT, text: [opening, text, closing] }
+      }
+      default:
+        return unprintable()
+    }
+  }
+
+  #literal({ index }: Of<'literal'>): PrintedTerm {
+    const { types, values } = this.source.inputs
+    const [type, value] = [types[index] as SqlType, values[index] ?? null]
+    if (type.kind === 'unknown') return this.build.untyped(value as string | null)
+    return this.build.constant(postgresText(value, type, 'UTC'), type)
+  }
+
+  #interval(syntax: Of<'interval'>): PrintedTerm {
+    const bound = this.source.bound(syntax)
+    if (bound.kind !== 'constant') return unprintable()
+    const term = this.build.constant(postgresText(bound.value, bound.type, 'UTC'), bound.type)
+    return { ...term, text: [term.text, ` ${syntax.unit}`.trimEnd()] }
+  }
+
+  #unary(syntax: Of<'unary'>): PrintedTerm {
+    const { build } = this
+    const operand = this.term(syntax.operand)
+    if (syntax.operator === 'not') return build.not(operand)
+    const type = this.typeOf(syntax)
+    // The sign is part of a number.
+    if (syntax.operator === '-' && syntax.operand.kind === 'literal' && operand.bare !== undefined) {
+      const digits = operand.bare.replaceAll("'", '')
+      return build.constant(Number(digits) === 0 ? digits : `-${digits}`, type)
+    }
+    return build.operation(
+      'operator',
+      [`${syntax.operator} `, ...build.operands(syntax.operator, [operand])],
+      type,
+    )
+  }
+
+  #binary(syntax: Of<'binary'>): PrintedTerm {
+    const { operator, left, right } = syntax
+    if (operator === 'and' || operator === 'or')
+      return this.build.logic(operator, this.terms(this.#chain(syntax)))
+    if (left.kind === 'row' && right.kind === 'row') return this.#rows(operator, left, right)
+    return this.build.infix(operator, this.term(left), this.term(right), this.typeOf(syntax))
+  }
+
+  /** The operands of a AND b AND c. Parentheses end the chain, unless they are at its start. */
+  #chain(root: Of<'binary'>): ExpressionSyntax[] {
+    const operands: ExpressionSyntax[] = []
+    const add = (syntax: ExpressionSyntax, depth: number): void => {
+      const isLink = syntax.kind === 'binary' && syntax.operator === root.operator
+      if (isLink && (operands.length === 0 || this.source.depth(syntax.at) === depth))
+        for (const side of [syntax.left, syntax.right]) add(side, this.source.depth(syntax.at))
+      else operands.push(syntax)
+    }
+    add(root, 0)
+    return operands
+  }
+
+  #rows(symbol: string, left: Of<'array' | 'row'>, right: Of<'array' | 'row'>): PrintedTerm {
+    const { build } = this
+    const pairs = left.items.map(
+      (item, at) => this.terms([item, right.items[at] ?? item]) as [PrintedTerm, PrintedTerm],
+    )
+    if (symbol === '=' || symbol === '<>')
+      return build.logic(
+        symbol === '=' ? 'and' : 'or',
+        pairs.map((pair) => build.infix(symbol, ...pair)),
+      )
+    const cast = pairs.map((pair) => build.operands(symbol, pair))
+    const side = (at: number): TextLayout => list(cast.map((pair) => pair[at] as PrintedTerm))
+    return { kind: 'quantified', type: BOOLEAN, text: ['(ROW(', side(0), `) ${symbol} ROW(`, side(1), '))'] }
+  }
+
+  #between({ operand, low, high, isSymmetric, isNegated }: Of<'between'>): PrintedTerm {
+    const { build } = this
+    const [value, first, second] = this.terms([operand, low, high]) as [PrintedTerm, PrintedTerm, PrintedTerm]
+    const within = (from: PrintedTerm, to: PrintedTerm): PrintedTerm =>
+      isNegated
+        ? build.logic('or', [build.infix('<', value, from), build.infix('>', value, to)])
+        : build.logic('and', [build.infix('>=', value, from), build.infix('<=', value, to)])
+    if (!isSymmetric) return within(first, second)
+    return build.logic(isNegated ? 'and' : 'or', [within(first, second), within(second, first)])
+  }
+
+  /** Several items that read no column form an array. Each other item is compared by itself. */
+  #in({ operand, items, isNegated }: Of<'in'>): PrintedTerm {
+    const { build } = this
+    if ('kind' in items) {
+      const test = this.#againstQuery(operand, '=', 'any', items)
+      return isNegated ? build.not(test) : test
+    }
+    const symbol = isNegated ? '<>' : '='
+    const either = (a: PrintedTerm, b: PrintedTerm): PrintedTerm =>
+      build.logic(isNegated ? 'and' : 'or', [a, b])
+    if (operand.kind === 'row')
+      return shortList(items)
+        .map((item) => (item.kind === 'row' ? this.#rows(symbol, operand, item) : unprintable()))
+        .reduce(either)
+    const value = this.term(operand)
+    const compared = (all: readonly ExpressionSyntax[]): PrintedTerm[] =>
+      this.terms(shortList(all)).map((item) => build.infix(symbol, value, item))
+    const isFixed = (item: ExpressionSyntax): boolean => isRowIndependent(this.source.bound(item))
+    const fixed = this.terms(items.filter(isFixed))
+    const types = [value, ...fixed].map(({ type }) => type)
+    const element = fixed.length > 1 ? commonType(types, this.source.inputs) : null
+    if (
+      element === null ||
+      element.kind === 'array' ||
+      !types.every((type) => canCast(type, element, 'implicit'))
+    )
+      return compared(items).reduce(either)
+    const array = build.array(
+      fixed.map((item) => build.coerced(item, element)),
+      element,
+    )
+    const test = build.quantified(symbol, isNegated ? 'all' : 'any', value, array)
+    return compared(items.filter((item) => !isFixed(item))).reduce(either, test)
+  }
+
+  #quantified({ operator, left, quantifier, right }: Of<'quantified'>): PrintedTerm {
+    const [, not, word = ''] = /^(not )?(\w+)$/.exec(operator) ?? []
+    const symbol = word === '' ? operator : `${not === undefined ? '' : '!'}${PATTERN_OPERATORS[word]}`
+    if (right.kind === 'query') return this.#againstQuery(left, symbol, quantifier, right)
+    return this.build.quantified(symbol, quantifier, this.term(left), this.term(right))
+  }
+
+  #againstQuery(
+    left: ExpressionSyntax,
+    symbol: string,
+    quantifier: 'any' | 'all',
+    query: QuerySyntax,
+  ): PrintedTerm {
+    const { text, types } = this.#scope.subquery(query)
+    const values = this.terms(left.kind === 'row' ? left.items : [left]).map(
+      (value, at) =>
+        this.build.operands(symbol, [
+          value,
+          { kind: 'column', type: types[at] ?? TEXT, text: '' },
+        ])[0] as PrintedTerm,
+    )
+    const words = symbol === '=' && quantifier === 'any' ? 'IN' : `${symbol} ${quantifier.toUpperCase()}`
+    const tested = values.length > 1 ? ['(', list(values), ')'] : list(values)
+    return { kind: 'test', type: BOOLEAN, text: ['(', tested, ` ${words} (`, text, '))'] }
+  }
+
+  #like({ operand, pattern, escape: sign, operator, isNegated }: Of<'like'>): PrintedTerm {
+    const args = this.terms(sign === null ? [pattern] : [pattern, sign]).map((arg) =>
+      this.build.coerced(arg, TEXT),
+    )
+    const name = operator === 'similar' ? 'similar_to_escape' : sign === null ? null : 'like_escape'
+    const right: PrintedTerm =
+      name === null
+        ? (args[0] as PrintedTerm)
+        : { kind: 'call', type: TEXT, text: [name, '(', list(args), ')'] }
+    return this.build.infix(
+      `${isNegated ? '!' : ''}${PATTERN_OPERATORS[operator]}`,
+      this.term(operand),
+      right,
+    )
+  }
+
+  #case(syntax: Of<'case'>): PrintedTerm {
+    const { build } = this
+    const type = this.typeOf(syntax)
+    const value = syntax.operand && this.typed(syntax.operand)
+    const test = (when: PrintedTerm): PrintedTerm =>
+      build.typed(
+        when,
+        value === null ? BOOLEAN : (build.operands('=', [value, when])[1] as PrintedTerm).type,
+      )
+    const result = (then: ExpressionSyntax | null): TextLayout =>
+      build.coerced(then === null ? build.untyped(null) : this.term(then), type).text
+    const text = [
+      [lineBreak(0, HALF_STEP), 'CASE', value === null ? '' : [' ', value.text]],
+      syntax.branches.map(({ when, then }) => [
+        lineBreak(),
+        'WHEN ',
+        test(this.term(when)).text,
+        ' THEN ',
+        result(then),
+      ]),
+      [lineBreak(), 'ELSE ', result(syntax.otherwise)],
+      [lineBreak(-HALF_STEP), 'END'],
+    ]
+    return { kind: 'atom', type, text }
+  }
+
+  #cast(syntax: Of<'cast'>): PrintedTerm {
+    const { build } = this
+    const { operand } = syntax
+    const type = this.typeOf(syntax)
+    if (syntax.isTry) return unprintable()
+    if (operand.kind !== 'array' || type.kind !== 'array') return build.cast(this.term(operand), type)
+    return build.array(
+      this.terms(operand.items).map((item) => build.cast(item, type.element)),
+      type.element,
+    )
+  }
+
+  /** An element, a slice or a field. */
+  #part(syntax: Of<'subscript' | 'field'>): PrintedTerm {
+    const whole = this.term(syntax.operand)
+    const isNamed =
+      syntax.operand.kind === 'field' || (whole.kind === 'column' && syntax.kind === 'subscript')
+    const bound = (index: ExpressionSyntax | null): TextLayout =>
+      index === null ? '' : this.typed(index, whole.type.kind === 'array' ? { kind: 'int' } : TEXT).text
+    const part =
+      syntax.kind === 'field'
+        ? `.${syntax.name === null ? '*' : quoteIdentifier(syntax.name)}`
+        : syntax.subscripts.map(({ from, to, isSlice }) => [
+            '[',
+            bound(from),
+            isSlice ? [':', bound(to)] : '',
+            ']',
+          ])
+    return {
+      kind: 'atom',
+      type: this.typeOf(syntax),
+      text: [isNamed ? whole.text : ['(', whole.text, ')'], part],
+    }
+  }
+}
+
+/** Comparisons that are printed one by one nest, and each repeats its left side. */
+const COMPARISONS_MAX = 100
+
+function shortList(items: readonly ExpressionSyntax[]): readonly ExpressionSyntax[] {
+  return items.length > COMPARISONS_MAX ? unprintable() : items
+}

@@ -1,0 +1,81 @@
+/**
+ * The types as which PostgreSQL's operators and functions take their arguments, which decide the casts that it prints.
+ * It has more operators for mixed types than our binder, and fewer for integers.
+ */
+
+import { comparisonNumbers } from '../../../sql/expression/bind-comparison.ts'
+import { callOperator } from '../../../sql/expression/call.ts'
+import { TEXT } from '../../../sql/expression/coerce.ts'
+import type { StatementInputs } from '../../../sql/expression/inputs.ts'
+import { operandType } from '../../../sql/expression/postgres-comparison.ts'
+import { isIntegerType, parameterAt } from '../../../sql/functions/function.ts'
+import {
+  aggregatesNamed,
+  functionsNamed,
+  windowFunctionsNamed,
+} from '../../../sql/functions/function-table.ts'
+import { targetTypes } from '../../../sql/functions/postgres/resolve.ts'
+import { resolveInPostgres } from '../../../sql/functions/resolve.ts'
+import { setFunctionsNamed } from '../../../sql/functions/set-returning.ts'
+import { builtinOf } from '../../../sql/types/postgres/builtin-types.ts'
+import type { SqlType } from '../../../sql/types/sql-type.ts'
+
+/** Any two types of a family are compared without a cast. The names are those of pg_type. */
+const FAMILIES: readonly (readonly string[])[] = [
+  ['int2', 'int4', 'int8'],
+  ['float4', 'float8'],
+  ['date', 'timestamp', 'timestamptz'],
+  ['name', 'text'],
+]
+
+function nameOf(type: SqlType): string {
+  return builtinOf(type)?.name ?? type.kind
+}
+
+export function operatorTypes(
+  symbol: string,
+  types: readonly SqlType[],
+  inputs: StatementInputs,
+): readonly SqlType[] {
+  if (comparisonNumbers.has(symbol)) {
+    const common = operandType(types) ?? TEXT
+    const family = FAMILIES.find((names) => names.includes(nameOf(common)))
+    return types.map((type) => (family?.includes(nameOf(type)) === true ? type : common))
+  }
+  const [first = TEXT] = types
+  if (types.length === 2 && /^!?~~?\*?$/.test(symbol))
+    return [['bpchar', 'name'].includes(nameOf(first)) ? first : TEXT, TEXT]
+  const operands = types.map((type) => ({ kind: 'column', type, column: 0 }) as const)
+  const call = callOperator(symbol, operands, -1, inputs)
+  if (types.every(isIntegerType) && /^[%&|#]$/.test(symbol)) return types.map(() => call.type)
+  return types.map((type, at) => {
+    const taken = (call.kind === 'call' && call.args[at]?.type) || type
+    const isAnyType =
+      symbol === '||' && taken.kind === 'text' && type.kind !== 'text' && type.kind !== 'unknown'
+    return isAnyType || (type.kind === 'real' && /^[-+*/]$/.test(symbol)) ? type : taken
+  })
+}
+
+export function argumentTypes(name: string, types: readonly SqlType[]): readonly SqlType[] {
+  const callees = [
+    ...functionsNamed(name, 'postgres'),
+    ...aggregatesNamed(name, 'postgres'),
+    ...windowFunctionsNamed(name),
+    ...setFunctionsNamed(name, 'postgres'),
+  ]
+  const signature = resolveInPostgres(callees, types)?.signature
+  if (signature === undefined) return types
+  const targets = targetTypes(signature, types)
+  return types.map((type, at) => (parameterAt(signature, at) === 'shown' ? type : (targets?.[at] ?? type)))
+}
+
+/** The types that have a function for their cast to a string. The others use their text form. */
+const CONVERTED_TO_TEXT = ['bool', 'inet', 'bpchar', 'name', 'char']
+
+/** Whether PostgreSQL has a function for the cast. */
+export function isConversion(from: SqlType, to: SqlType): boolean {
+  if (to.kind === 'array' || to.kind === 'json' || to.kind === 'jsonb') return false
+  if (to.kind === 'oid') return from.kind === 'text' || from.kind === 'bigint'
+  if ('modifiers' in to || nameOf(to) === 'name') return true
+  return to.kind === 'text' ? CONVERTED_TO_TEXT.includes(nameOf(from)) : from.kind !== 'text'
+}

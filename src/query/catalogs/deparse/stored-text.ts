@@ -1,0 +1,47 @@
+/** The text of a default, a check or an index expression, as pg_get_expr() prints it. */
+
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { bind } from '../../../sql/expression/bind.ts'
+import { inputsOf } from '../../../sql/expression/inputs.ts'
+import { tableScope } from '../../../sql/expression/scope.ts'
+import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
+import { parseExpressionText } from '../../../sql/parser/name-text.ts'
+import type { StoredExpression, TableDefinition } from '../../../sql/schema/definition.ts'
+import type { NameResolution } from '../../../sql/schema/resolver.ts'
+import { currentSource } from '../../../sql/schema/source-text.ts'
+import { BoundText, unprintable } from './bound-text.ts'
+import { ExpressionPrinter } from './expression-printer.ts'
+import { render } from './layout.ts'
+import type { TermKind } from './term.ts'
+import type { PrintStyle } from './term-builder.ts'
+
+export function printStored(
+  stored: StoredExpression,
+  table: TableDefinition,
+  { catalogue, environment }: NameResolution,
+  style: PrintStyle,
+): { readonly text: string; readonly kind: TermKind } {
+  const text = currentSource(stored, table, catalogue)
+  try {
+    const { expression, literals } = parseExpressionText(text)
+    const source = new BoundText(
+      text,
+      inputsOf(literals, [], undefined, { ...environment, dialect: 'postgres' }, catalogue),
+    )
+    bind(expression, tableScope(table, '', source.inputs))
+    const printer = new ExpressionPrinter(source, style, {
+      column: (syntax) => {
+        const bound = source.bound(syntax)
+        const column = table.columns.find(({ id }) => bound.kind === 'column' && id === bound.column)
+        return quoteIdentifier((column ?? unprintable()).name)
+      },
+      subquery: unprintable,
+    })
+    const term = printer.typed(expression, stored.expression.type)
+    return { text: render(term.text), kind: term.kind }
+  } catch (error) {
+    // An expression of the classic dialect may mean nothing in this one.
+    if (error instanceof SqlFailure) return { text, kind: 'operator' }
+    throw error
+  }
+}

@@ -1,0 +1,144 @@
+/** TermBuilder: makes the terms of constants, casts and operators, in the plain or the pretty style. */
+
+import { BOOLEAN, isSameType, TEXT, UNKNOWN } from '../../../sql/expression/coerce.ts'
+import type { StatementInputs } from '../../../sql/expression/inputs.ts'
+import { asPostgresType } from '../../../sql/types/postgres/builtin-types.ts'
+import { withoutModifiers } from '../../../sql/types/postgres/cast-rules.ts'
+import { postgresText, readPostgresText } from '../../../sql/types/postgres/text-form.ts'
+import type { SqlType } from '../../../sql/types/sql-type.ts'
+import { separated, type TextLayout } from './layout.ts'
+import { isConversion, operatorTypes } from './operand-types.ts'
+import { type PrintedTerm, standsAlone, type TermKind, type TermParent } from './term.ts'
+
+/** How the reader of a definition wants it. Names are qualified if the reader's search path would not find them. */
+export interface PrintStyle {
+  readonly isPretty: boolean
+  type(type: SqlType): string
+  relation(oid: number): string
+}
+
+function baseOf(type: SqlType): SqlType {
+  return withoutModifiers(asPostgresType(type))
+}
+
+export class TermBuilder {
+  readonly style: PrintStyle
+  readonly #inputs: StatementInputs
+
+  constructor(style: PrintStyle, inputs: StatementInputs) {
+    this.style = style
+    this.#inputs = inputs
+  }
+
+  /** A string or NULL, whose type follows from its use. */
+  untyped(literal: string | null): PrintedTerm {
+    return {
+      kind: 'constant',
+      type: UNKNOWN,
+      text: literal === null ? 'NULL::unknown' : quoted(literal),
+      literal,
+    }
+  }
+
+  /** `text` is the text form of the value. It stands alone if it would be read back as the same type. */
+  constant(text: string | null, given: SqlType): PrintedTerm {
+    const type = baseOf(given)
+    const isPlain =
+      (type.kind === 'int' && /^\d/.test(text ?? '')) ||
+      (type.kind === 'numeric' && /^\d+\./.test(text ?? ''))
+    const plain = text === null ? null : type.kind === 'boolean' ? `${text === 't'}` : isPlain ? text : null
+    const bare = plain ?? (text === null ? 'NULL' : quoted(text))
+    return { kind: 'constant', type, text: plain ?? `${bare}::${this.style.type(type)}`, bare }
+  }
+
+  /** Gives a literal its type. Other terms are returned as they are, for where implicit casts are not shown. */
+  typed(term: PrintedTerm, type: SqlType = TEXT): PrintedTerm {
+    const { literal } = term
+    if (literal === undefined || type.kind === 'unknown') return term
+    const isVerbatim = type.kind === 'text' || type.kind === 'enum' || type.kind === 'oid'
+    if (literal === null || isVerbatim) return this.constant(literal, type)
+    const { timeZone, literalZone = timeZone } = this.#inputs.environment
+    const base = baseOf(type)
+    return this.constant(postgresText(readPostgresText(literal, base, literalZone), base, timeZone), base)
+  }
+
+  /** An implicit cast. */
+  coerced(term: PrintedTerm, type: SqlType): PrintedTerm {
+    const typed = this.typed(term, type)
+    return isSameType(baseOf(typed.type), baseOf(type)) ? typed : this.cast(typed, baseOf(type))
+  }
+
+  cast(term: PrintedTerm, type: SqlType): PrintedTerm {
+    const operand = this.typed(term, type)
+    if (isSameType(asPostgresType(operand.type), type)) return operand
+    const kind = isConversion(operand.type, type) ? 'conversion' : 'relabeling'
+    const bare = isSameType(operand.type, baseOf(type)) ? operand.bare : undefined
+    const text = [bare ?? this.enclosed(this.operand(operand, { kind })), '::', this.style.type(type)]
+    return { kind, type, text, operand }
+  }
+
+  /** The parentheses of the plain style. */
+  enclosed(text: TextLayout): TextLayout {
+    return this.style.isPretty ? text : ['(', text, ')']
+  }
+
+  /** The parentheses of the pretty style. */
+  operand(term: PrintedTerm, parent: TermParent): TextLayout {
+    return this.style.isPretty && !standsAlone(term, parent) ? ['(', term.text, ')'] : term.text
+  }
+
+  /** The operands with the casts that an operator needs. */
+  operands(symbol: string, terms: readonly PrintedTerm[]): PrintedTerm[] {
+    const types = operatorTypes(
+      symbol,
+      terms.map(({ type }) => type),
+      this.#inputs,
+    )
+    return terms.map((term, at) => this.coerced(term, types[at] as SqlType))
+  }
+
+  infix(symbol: string, left: PrintedTerm, right: PrintedTerm, type = BOOLEAN): PrintedTerm {
+    const texts = this.operands(symbol, [left, right]).map((term, at) =>
+      this.operand(term, { kind: 'operator', symbol, isFirst: at === 0 }),
+    )
+    return { kind: 'operator', type, symbol, text: this.enclosed(separated(texts, ` ${symbol} `)) }
+  }
+
+  /** An operation whose operands are already cast. */
+  operation(kind: TermKind, parts: readonly (PrintedTerm | string)[], type = BOOLEAN): PrintedTerm {
+    const texts = parts.map((part) => (typeof part === 'string' ? part : this.operand(part, { kind })))
+    return { kind, type, text: this.enclosed(texts) }
+  }
+
+  logic(kind: 'and' | 'or', terms: readonly PrintedTerm[]): PrintedTerm {
+    if (terms.length === 1) return terms[0] as PrintedTerm
+    const parts = terms.flatMap((term) => [` ${kind.toUpperCase()} `, this.typed(term, BOOLEAN)])
+    return this.operation(kind, parts.slice(1))
+  }
+
+  not(term: PrintedTerm): PrintedTerm {
+    return this.operation('not', ['NOT ', this.typed(term, BOOLEAN)])
+  }
+
+  array(items: readonly PrintedTerm[], element: SqlType): PrintedTerm {
+    const type: SqlType = { kind: 'array', element }
+    const label = items.length === 0 ? `::${this.style.type(baseOf(type))}` : ''
+    return { kind: 'atom', type, text: ['ARRAY[', list(items), ']', label] }
+  }
+
+  quantified(symbol: string, quantifier: 'any' | 'all', left: PrintedTerm, array: PrintedTerm): PrintedTerm {
+    const element = array.type.kind === 'array' ? array.type.element : UNKNOWN
+    const [own = TEXT, other = TEXT] = operatorTypes(symbol, [left.type, element], this.#inputs)
+    const right = this.coerced(array, { kind: 'array', element: other })
+    const opening = ` ${symbol} ${quantifier.toUpperCase()} (`
+    return this.operation('quantified', [this.coerced(left, own), opening, right, ')'])
+  }
+}
+
+export function list(terms: readonly PrintedTerm[]): TextLayout {
+  return separated(terms.map(({ text }) => text))
+}
+
+function quoted(text: string): string {
+  return `'${text.replaceAll("'", "''")}'`
+}
