@@ -7,6 +7,7 @@ import { schemaOf } from './drizzle-schema.mjs'
 import {
   BALANCE,
   concurrently,
+  finish,
   JOINED,
   PROFILE,
   pluck,
@@ -198,4 +199,4 @@ await step('pull', () => {
     assert.ok(pulled.includes(text), `${text} is missing from\n${pulled}`)
 })
 
-await db.$client.end()
+finish()

@@ -4,6 +4,7 @@ import knex from 'knex'
 import {
   BALANCE,
   concurrently,
+  finish,
   JOINED,
   PROFILE,
   pluck,
@@ -200,4 +201,4 @@ await step('roll migrations back', async () => {
   assert.equal(await db.schema.hasTable('users'), false)
 })
 
-await db.destroy()
+finish()

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { Kysely, Migrator, NO_MIGRATIONS, PostgresDialect, sql } from 'kysely'
 import { jsonArrayFrom, jsonObjectFrom } from 'kysely/helpers/postgres'
 import pg from 'pg'
-import { BALANCE, concurrently, JOINED, PROFILE, pluck, step, TAGS, url } from './steps.mjs'
+import { BALANCE, concurrently, finish, JOINED, PROFILE, pluck, step, TAGS, url } from './steps.mjs'
 
 const db = new Kysely({ dialect: new PostgresDialect({ pool: new pg.Pool({ connectionString: url }) }) })
 
@@ -239,4 +239,4 @@ await step('roll migrations back', async () => {
   assert.deepEqual(await introspect(), {})
 })
 
-process.exit()
+finish()

@@ -6,6 +6,7 @@ import { engine, filesOf, filters, push } from './prisma-engine.mjs'
 import {
   BALANCE,
   concurrently,
+  finish,
   JOINED,
   PROFILE,
   pluck,
@@ -193,5 +194,4 @@ await step('reset', async () => {
   assert.equal(await db.user.count(), 0)
 })
 
-// The schema engine leaves timers running.
-process.exit()
+finish()

@@ -4,6 +4,7 @@ import { DataTypes, Op, Sequelize } from 'sequelize'
 import {
   BALANCE,
   concurrently,
+  finish,
   JOINED,
   PROFILE,
   pluck,
@@ -198,4 +199,4 @@ await step('sync with force', async () => {
   assert.equal(await User.count(), 0)
 })
 
-await db.close()
+finish()

@@ -30,6 +30,11 @@ export async function step(name, run) {
   clearTimeout(timer)
 }
 
+/** Exits without closing any pool, which would wait forever for a connection that a failed step did not return. */
+export function finish() {
+  process.exit()
+}
+
 /** Runs an installed tool, which must succeed, and returns its output. */
 export function tool(command, environment = {}) {
   const PATH = `../node_modules/.bin:../../node_modules/.bin:${process.env.PATH}`

@@ -4,6 +4,7 @@ import { ArrayContains, ILike, JsonContains } from 'typeorm'
 import {
   BALANCE,
   concurrently,
+  finish,
   JOINED,
   PROFILE,
   pluck,
@@ -154,4 +155,4 @@ await step('drop and synchronize', async () => {
   assert.equal(await db.count('Post'), 0)
 })
 
-await source?.destroy()
+finish()
