@@ -16,7 +16,8 @@ import type { SystemRow } from '../system/system-row.ts'
 import { ROOT_OID } from './objects.ts'
 
 /** Accounts have no OIDs, so one is derived from the name. It is in the upper half, which objects do not reach. */
-function oidOf(name: string): number {
+export function roleOid(name: string): number {
+  if (name === 'root') return ROOT_OID
   return (
     ([...Buffer.from(name)].reduce((hash, byte) => Math.imul(hash ^ byte, 0x0100_0193), 0x811c_9dc5) |
       0x8000_0000) >>>
@@ -53,7 +54,7 @@ export function rolesTable(reader: Actor, table: string): StoredSystemTable | un
     rowOf: (_host, { key, value }) => {
       const { name, role, isOn, droppedMs } = decodeAccount(nameAt(key), value)
       const isShown = droppedMs === 0 && (isAtLeast(reader.role, 'dba') || name === reader.user)
-      return isShown && (isOn || table === 'pg_roles') ? rowOf(oidOf(name), name, role, isOn) : null
+      return isShown && (isOn || table === 'pg_roles') ? rowOf(roleOid(name), name, role, isOn) : null
     },
   }
 }

@@ -14,6 +14,7 @@ import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { databaseOf, databaseOid } from '../../sql/schema/namespace-names.ts'
 import { readInet } from '../../sql/types/inet.ts'
 import { hostOf } from '../../transport/address.ts'
+import { roleOid } from '../catalogs/roles.ts'
 import { catalogTuple } from '../catalogs/rows.ts'
 import { type FailedOutcome, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import type { SelectRun } from '../reads/select-run.ts'
@@ -158,7 +159,7 @@ export class ClusterActivity implements BackendAccess {
         datid: databaseOid(catalogue, backend.database),
         datname: backend.database,
         pid: backend.processId,
-        usesysid: null,
+        usesysid: roleOid(backend.user),
         usename: backend.user,
         application_name: backend.application,
         client_addr: readInet(hostOf(backend.peer)),

@@ -87,8 +87,8 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
     castByName(name, bound, at, inputs) ??
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
-  if (ADVISORY_FUNCTIONS.has(name)) Object.assign(inputs.bound, { usesAdvisoryLocks: true })
-  if (BACKEND_FUNCTIONS.has(name)) Object.assign(inputs.bound, { usesBackends: true })
+  if (ADVISORY_FUNCTIONS.has(name)) inputs.bound.usesAdvisoryLocks = true
+  if (BACKEND_FUNCTIONS.has(name)) inputs.bound.usesBackends = true
   if (name === 'set_config') inputs.bound.changesSettings = true
   if (name === 'current_setting' && inputs.bound.changesSettings === true && call.kind === 'call')
     return { ...call, function: CHANGED_SETTING }

@@ -29,7 +29,14 @@ export interface StatementInputs {
   /** The facts about individual values that the binder relied on. */
   readonly assumptions: Assumption[]
   /** The nodes of the text that have been bound, and the calls among them. The meter is not charged for these. */
-  readonly bound: { nodes: number; calls: number; usesSequences?: true; changesSettings?: true }
+  readonly bound: {
+    nodes: number
+    calls: number
+    usesSequences?: true
+    usesAdvisoryLocks?: true
+    usesBackends?: true
+    changesSettings?: true
+  }
   /** The default namespace; a plan is valid only for this one. Undefined where it must not be used. */
   readonly namespace?: string
   /** Present only if the parameters have no values (P7). Collects the indexes of those that are used as lists. */

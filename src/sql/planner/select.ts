@@ -43,9 +43,9 @@ export function planSelect(syntax: QuerySyntax | WriteSyntax, context: PlanConte
     labels: statement.labels,
     isSimple: statement.isSimple,
     usesSequences: context.inputs.bound.usesSequences === true,
-    usesAdvisoryLocks: 'usesAdvisoryLocks' in context.inputs.bound,
+    usesAdvisoryLocks: context.inputs.bound.usesAdvisoryLocks === true,
     usesBackends:
-      'usesBackends' in context.inputs.bound ||
+      context.inputs.bound.usesBackends === true ||
       [...statement.tables].some(({ kind, name }) => kind === 'system' && name === 'pg_stat_activity'),
   }
 }
