@@ -17,6 +17,7 @@ import {
   SECTIONS,
   sectionReader,
 } from '../../sql/write-plan/commit-request.ts'
+import { readNotifications } from '../../sql/write-plan/committed-notifications.ts'
 import { failedReply } from '../../sql/write-plan/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { CommandAborted } from '../state/abort.ts'
@@ -45,6 +46,12 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
         case SECTIONS.rows:
           storeRows(context, tables, readCommittedTable(reader), statement)
           break
+        case SECTIONS.notifications: {
+          const notified = readNotifications(reader)
+          context.meter.charge(COST.key * notified.messages.length)
+          context.effects.notified(notified)
+          break
+        }
         default:
           throw new AssertionError(`Unknown section ${section[0]} in a commit`)
       }

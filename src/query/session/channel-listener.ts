@@ -7,7 +7,8 @@ import type { ChannelNotification, SqlConnectionOptions } from '../../api/sql-co
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { actorOf } from '../actor.ts'
-import { type HubListener, type NotificationHub, type QueuedCommit, scopeOf } from './notification-hub.ts'
+import { scopeOf } from '../transactions/notifications.ts'
+import type { HubListener, NotificationHub, QueuedCommit } from './notification-hub.ts'
 
 const NO_CHANNELS: ReadonlySet<string> = new Set()
 

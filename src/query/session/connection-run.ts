@@ -26,6 +26,7 @@ import {
   isImmediate,
   isOutsideTransaction,
   isPlainQuery,
+  notifies,
   routeBeforeUpgrade,
   routeOf,
   type TransactionOutline,
@@ -268,11 +269,13 @@ export class ConnectionRun implements StatementRun {
     const { statement } = parsed
     const { hasQueried } = session
     if (!NOT_QUERIES.has(statement.kind)) session.hasQueried = true
-    if (session.transaction === null && (isInBlock || this.#kind === 'open')) {
+    const isNotifying = session.transaction === null && notifies(parsed)
+    if (session.transaction === null && (isInBlock || isNotifying || this.#kind === 'open')) {
       const outline = this.#outline()
-      const route = hasTransactions
+      let route = hasTransactions
         ? routeOf(outline)
         : routeBeforeUpgrade(outline, session.needsOneSnapshot, hasQueried)
+      if (isNotifying) route = 'transaction'
       if (route === 'alone') return true
       if (route === 'command') {
         const rest = this.#statements.slice(this.#at, this.#at + outline.rest.length)

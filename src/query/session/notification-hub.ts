@@ -7,7 +7,6 @@ import type { EffectsListener } from '../../api/execute.ts'
 import type { ChannelNotification } from '../../api/sql-connection.ts'
 import type { Effects } from '../../engine/effects/effects.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { Actor } from '../actor.ts'
 import type { QueryHost } from '../host.ts'
 
 /** The notifications of one commit, which all their listeners share. */
@@ -30,11 +29,6 @@ const NODE_BYTES = 4 * limits.sqlNotifyQueueBytes
 /** Estimates of memory: an entry in a queue, and a notification without its texts. */
 const ENTRY_BYTES = 8
 const NOTIFICATION_BYTES = 128
-
-/** P13: channels are separate for each database, and for each account with the role `user`. */
-export function scopeOf(database: string, { role, owner }: Pick<Actor, 'role' | 'owner'>): string {
-  return `${database}\0${role === 'user' ? owner : ''}\0`
-}
 
 export class NotificationHub implements EffectsListener {
   readonly #host: QueryHost

@@ -6,6 +6,7 @@
 
 import type { ExecuteDeferral } from '../../api/sql-connection.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
+import { callsFunction } from '../../sql/parser/walk.ts'
 import { isChange } from '../effect.ts'
 import { ENDS } from '../parse-request.ts'
 
@@ -24,6 +25,8 @@ export interface TransactionOutline {
 }
 
 const WRITES: ReadonlySet<string> = new Set(['insert', 'update', 'delete'])
+/** A quick test that spares most statements a walk of their syntax. */
+const PG_NOTIFY = /pg_notify/i
 const READS: ReadonlySet<string> = new Set(['select', 'explain', 'show', 'describe'])
 /** These session statements leave nothing that `session.transaction` would have to undo. */
 const OUTSIDE_TRANSACTION =
@@ -40,6 +43,12 @@ export function isOutsideTransaction(statement: StatementSyntax): boolean {
 /** Only such a statement may pause for its client: any other must be over before the next one begins. */
 export function isPlainQuery(parsed: ParsedStatement): boolean {
   return parsed.statement.kind === 'select' && !isChange(parsed)
+}
+
+/** Notifications travel in a commit, so such a statement needs `session.transaction` even if it is alone. */
+export function notifies({ statement, text }: ParsedStatement): boolean {
+  if (statement.kind === 'session') return statement.action.kind === 'notify' || PG_NOTIFY.test(text)
+  return PG_NOTIFY.test(text) && callsFunction(statement, ['pg_notify'])
 }
 
 export function isImmediate({ kind }: StatementSyntax): boolean {

@@ -1,6 +1,7 @@
 /** The session statements of the `postgres` dialect: SET, RESET, SHOW, DISCARD and DEALLOCATE. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notify } from '../../sql/expression/gateway-state.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { SessionSyntax, SettingChange } from '../../sql/parser/session-syntax.ts'
 import { readPostgresInterval } from '../../sql/types/postgres/interval-input.ts'
@@ -44,6 +45,9 @@ function perform(call: StatementCall, { tag, action }: SessionSyntax): Statement
     case 'deallocate':
       if (!session.connection.deallocate(action.name))
         throw new SqlFailure('PREPARED_NOT_FOUND', [action.name ?? ''])
+      break
+    case 'notify':
+      notify(call, action.channel, action.payload)
       break
     case 'nothing':
       for (const name of action.tables) tableOf(call, name)

@@ -13,9 +13,11 @@ import {
   encodeTableReads,
   type TableReads,
 } from '../../sql/write-plan/commit-request.ts'
+import { encodeNotifications } from '../../sql/write-plan/committed-notifications.ts'
 import type { QueryHost } from '../host.ts'
 import { errorOfReply } from '../writes/send.ts'
 import { type HolderCaller, sendWrite } from './holder.ts'
+import { scopeOf } from './notifications.ts'
 import type { TransactionState } from './transaction.ts'
 
 export interface CommitContent {
@@ -33,6 +35,11 @@ export function sendCommit(
 ): void {
   const { actor, control, environment } = caller
   const changes = committedTables(content, actor.owner).map(encodeCommittedTable)
+  const { messages } = content.state.notifications
+  if (messages.length > 0) {
+    const scope = scopeOf(environment.database, actor)
+    changes.push(encodeNotifications({ scope, processId: caller.session.processId, messages }))
+  }
   // A transaction that only reads is serializable at its snapshot.
   if (changes.length === 0) return done('empty')
   if (control.failure !== null) return done({ kind: 'sql', failure: control.failure })

@@ -20,6 +20,7 @@ import type { SessionState } from '../session/session-state.ts'
 import type { HolderCaller } from './holder.ts'
 import { type LocalOutcome, LocalRun, type LocalRunOptions, type LocalWork } from './local-run.ts'
 import { withWriteSet } from './merged-state.ts'
+import { PendingNotifications } from './notifications.ts'
 import { ReadLog } from './read-log.ts'
 import { sendCommit } from './send-commit.ts'
 import { TransactionSnapshot } from './snapshot.ts'
@@ -29,6 +30,7 @@ export type Isolation = 'read committed' | 'repeatable read' | 'serializable'
 /** All that a savepoint restores. Every part is immutable. */
 export interface TransactionState {
   readonly writeSet: WriteSet
+  readonly notifications: PendingNotifications
 }
 
 export interface TransactionSavepoint {
@@ -37,7 +39,9 @@ export interface TransactionSavepoint {
   readonly command: number
 }
 
-const INITIAL: TransactionState = { writeSet: WriteSet.EMPTY }
+/** The memory of notifications, for each byte that they count. */
+const NOTIFICATION_FACTOR = 4
+const INITIAL: TransactionState = { writeSet: WriteSet.EMPTY, notifications: PendingNotifications.NONE }
 
 export class Transaction {
   /** The schema and the row counts as the transaction's statements see them. */
@@ -98,6 +102,11 @@ export class Transaction {
     checkSize(state.writeSet)
     this.#memory.take(this.#heldBytes(state) - this.#memory.bytes, 'The transaction')
     this.#state = state
+  }
+
+  /** Throws SqlFailure. */
+  notify(channel: string, payload: string): void {
+    this.update({ notifications: this.#state.notifications.with(channel, payload) })
   }
 
   /** Returns to an earlier state, and keeps all locks. */
@@ -204,12 +213,17 @@ export class Transaction {
   }
 
   /** Savepoints may keep every record that was replaced since the oldest of them. */
-  #heldBytes({ writeSet }: TransactionState): number {
+  #heldBytes({ notifications, writeSet }: TransactionState): number {
     const oldest = this.#savepoints[0]?.state.writeSet ?? writeSet
     const own = writeSet.total('heldBytes')
     const kept = this.#savepoints.length * Math.max(own, oldest.total('heldBytes'))
     const superseded = writeSet.supersededBytes - oldest.supersededBytes
-    return own + Math.min(kept, superseded) + (this.#snapshot?.reads?.heldBytes ?? 0)
+    return (
+      NOTIFICATION_FACTOR * notifications.bytes +
+      own +
+      Math.min(kept, superseded) +
+      (this.#snapshot?.reads?.heldBytes ?? 0)
+    )
   }
 
   /** The schema with the transaction's own changes. */

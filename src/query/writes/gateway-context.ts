@@ -36,6 +36,12 @@ export class GatewayContext implements StatementContext {
     return this.nowMs * 1000
   }
 
+  get statementMicros(): number {
+    const { statementMs = null, transactionMs = null } = this.gateway?.session ?? {}
+    if (statementMs === null || transactionMs === null) return this.nowMicros
+    return this.#host.group.state.wallTime.toWall(Math.floor(statementMs)) * 1000
+  }
+
   /** pg_sleep() pauses only after its row, so the pause that is due counts as past. */
   get clockMicros(): number {
     const { group } = this.#host

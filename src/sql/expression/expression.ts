@@ -51,6 +51,8 @@ export interface StatementContext {
   readonly nowMicros: number
   /** The time of the call rather than of the transaction. Present only on the gateway node. */
   readonly clockMicros?: number
+  /** The time of the client's message, likewise. */
+  readonly statementMicros?: number
   /** The acting user, for CURRENT_USER. */
   readonly user: string
   /** The version of the binary, for VERSION(). It is read only on the node that plans the statement. */

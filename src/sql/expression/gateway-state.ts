@@ -14,6 +14,7 @@ export interface GatewayState {
   readonly catalogue: Catalogue
   readonly actor: { readonly user: string; readonly owner: string; readonly role: string }
   readonly session: GatewaySession
+  readonly transaction: { notify(channel: string, payload: string): void } | null
   /** An expression cannot wait, so pg_sleep() adds to this, and the query pauses before its next row. */
   readonly control: { sleepMs: number }
 }
@@ -22,6 +23,7 @@ export interface GatewayState {
 export interface GatewaySession {
   /** 0 for a request. */
   readonly processId: number
+  readonly connection: { channels(): readonly string[] }
   /** For currval() and lastval(): the last value of each sequence by OID, with the most recently drawn one last. */
   readonly sequenceValues: Map<number, Integer>
   /** Null if there is no such setting. */
@@ -51,4 +53,14 @@ export interface ListedSetting {
 export function gatewayOf({ gateway }: StatementContext, name: string): GatewayState {
   if (gateway !== undefined) return gateway as GatewayState
   throw new SqlFailure('NOT_SUPPORTED', [`${name}() outside a statement`, ''])
+}
+
+/** P19: a connection opens a transaction for each statement that names NOTIFY or pg_notify(). Throws SqlFailure. */
+export function notify({ transaction }: GatewayState, channel: string, payload: string): void {
+  if (transaction === null)
+    throw new SqlFailure('NOT_SUPPORTED', [
+      'a notification from a request or a view',
+      "send it with PostgreSQL's protocol",
+    ])
+  transaction.notify(channel, payload)
 }

@@ -16,6 +16,7 @@ import { logicFunctions, subqueryFunction } from './logic.ts'
 import { mathematicalFunctions } from './mathematics.ts'
 import { arraySet } from './postgres/arrays.ts'
 import { catalogSet } from './postgres/catalog.ts'
+import { connectionSet } from './postgres/connection.ts'
 import type { FunctionSet } from './postgres/function-set.ts'
 import { jsonSet } from './postgres/json.ts'
 import { advisorySet, backendSet } from './postgres/locks.ts'
@@ -59,6 +60,7 @@ export const postgresSets: readonly FunctionSet[] = [
   jsonSet,
   arraySet,
   sessionSet,
+  connectionSet,
   advisorySet,
   backendSet,
   sequenceSet,

@@ -3,7 +3,7 @@
  * the length of an argument, so the caller can pause or stop between any two rows.
  */
 
-import type { Expression } from '../expression/expression.ts'
+import type { Expression, StatementContext } from '../expression/expression.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { type FunctionSignature, signature } from './function.ts'
@@ -26,7 +26,7 @@ export interface SetFunction {
   /** Whether a NULL argument means no rows. */
   readonly isStrict: boolean
   /** A function whose work is more than linear in its arguments must report it to `spend`. */
-  readonly rows: (args: readonly Value[], call: SetCall, spend: Spend) => SetRows
+  readonly rows: (args: readonly Value[], call: SetCall, spend: Spend, context: StatementContext) => SetRows
 }
 
 export interface SetColumn {
@@ -53,7 +53,7 @@ export interface SetCall {
 export function defineSet(
   called: string,
   signatures: string | readonly FunctionSignature[],
-  rows: (args: never, call: SetCall, spend: Spend) => SetRows,
+  rows: (args: never, call: SetCall, spend: Spend, context: StatementContext) => SetRows,
   { columns = [''], isStrict = true }: Partial<Pick<SetFunction, 'columns' | 'isStrict'>> = {},
 ): SetFunction {
   const all =

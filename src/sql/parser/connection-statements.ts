@@ -39,6 +39,11 @@ export function parseConnectionAction(reader: TokenReader): TaggedAction | null 
       if (reader.peek() === 'as') return null
       reader.advance()
       return ['EXECUTE', { kind: 'execute', name: reader.name().text, values: parseTexts(reader) }]
+    case 'notify': {
+      reader.advance()
+      const channel = reader.name().text
+      return ['NOTIFY', { kind: 'notify', channel, payload: reader.take(',') ? reader.quoted() : '' }]
+    }
     case 'listen':
       reader.advance()
       return ['LISTEN', { kind: 'listen', channel: reader.name().text }]

@@ -44,6 +44,7 @@ export type ConnectionAction =
 
 export type SessionAction =
   | ConnectionAction
+  | { readonly kind: 'notify'; readonly channel: string; readonly payload: string }
   | { readonly kind: 'set'; readonly changes: readonly SettingChange[] }
   /** SET TIME ZONE INTERVAL '…' */
   | {

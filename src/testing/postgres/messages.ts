@@ -101,6 +101,8 @@ function essentialsOf(type: string, body: Buffer): readonly (string | number)[] 
     case 'C':
     case 'S':
       return body.toString().split('\0').slice(0, -1)
+    case 'A':
+      return body.toString('utf8', 4).split('\0').slice(0, -1)
     case 'E':
     case 'N':
       return [fieldsOf(body).C ?? '']

@@ -1,7 +1,7 @@
 /** The operator for set-returning functions: it repeats each row of its input for each row that its calls return. */
 
 import { columnNumber } from '../../binder/column-numbers.ts'
-import type { Evaluate } from '../../expression/expression.ts'
+import type { Evaluate, StatementContext } from '../../expression/expression.ts'
 import { detachedText } from '../../functions/characters.ts'
 import type { SetCall, Spend } from '../../functions/set-function.ts'
 import { type ExpandNode, expressionsOf } from '../../planner/plan.ts'
@@ -90,7 +90,9 @@ class RunningCalls {
     this.#argumentBytes = bytes
     this.#calls = calls
     const spend = (steps: number): void => operator.execution.slice.weigh?.(steps / BYTE_STEPS)
-    this.#iterators = calls.map((call, i) => rowsOf(call, args[i] as readonly Value[], spend))
+    this.#iterators = calls.map((call, i) =>
+      rowsOf(call, args[i] as readonly Value[], spend, operator.execution.frame.context),
+    )
     this.#operator = operator
   }
 
@@ -114,9 +116,9 @@ class RunningCalls {
   }
 }
 
-function rowsOf(call: SetCall, args: readonly Value[], spend: Spend): RowIterator {
+function rowsOf(call: SetCall, args: readonly Value[], spend: Spend, context: StatementContext): RowIterator {
   const { isStrict, rows } = call.callee
-  return (isStrict && args.includes(null) ? NO_ROWS : rows(args, call, spend))[Symbol.iterator]()
+  return (isStrict && args.includes(null) ? NO_ROWS : rows(args, call, spend, context))[Symbol.iterator]()
 }
 
 /** A part of a string would keep the whole argument in memory, where no operator counts it. */

@@ -169,7 +169,7 @@ function withoutTimetz(parameters: string): FunctionSignature[] {
 const SLOW = { steps: { call: 2500, character: 30 } } as const
 const STABLE = { ...SLOW, stability: 'statement' } as const
 const FIELDS = 'int int int int int double'
-const NOW = 'now,transaction_timestamp,statement_timestamp'
+const NOW = 'now,transaction_timestamp'
 const ZONE_FIRST = { ...SLOW, argument: 0 } as const
 const ZONE_LAST = { ...SLOW, argument: 6 } as const
 const conversions = (zone: string): string => `${zone} datetime -> timestamp, ${zone} timestamp -> datetime`

@@ -1,0 +1,59 @@
+/** PendingNotifications: what a transaction will send when it commits (P19). It is immutable, for savepoints. */
+
+import { PersistentMap } from '../../lib/persistent-map.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ChannelMessage } from '../../sql/write-plan/committed-notifications.ts'
+import type { Actor } from '../actor.ts'
+
+/** PostgreSQL's limits. */
+const CHANNEL_BYTES = 63
+const PAYLOAD_BYTES = 7_999
+const ENTRY_BYTES = 32
+
+/** P13: channels are separate for each database, and for each account with the role `user`. */
+export function scopeOf(database: string, { role, owner }: Pick<Actor, 'role' | 'owner'>): string {
+  return `${database}\0${role === 'user' ? owner : ''}\0`
+}
+
+export class PendingNotifications {
+  static readonly NONE = new PendingNotifications(new PersistentMap(), 0)
+  readonly bytes: number
+  /** By channel and payload: the value of `bytes` before it was added, which gives their order. */
+  readonly #offsets: PersistentMap<number>
+
+  private constructor(offsets: PersistentMap<number>, bytes: number) {
+    this.#offsets = offsets
+    this.bytes = bytes
+  }
+
+  get messages(): ChannelMessage[] {
+    return [...this.#offsets.range()]
+      .sort((a, b) => a.value - b.value)
+      .map(({ key }) => {
+        const at = key.indexOf('\0')
+        return { channel: key.slice(0, at), payload: key.slice(at + 1) }
+      })
+  }
+
+  /** A repeated notification is sent once. Throws SqlFailure. */
+  with(channel: string, payload: string): PendingNotifications {
+    if (channel === '') throw invalid('channel name cannot be empty')
+    if (Buffer.byteLength(channel) > CHANNEL_BYTES) throw invalid('channel name too long')
+    if (Buffer.byteLength(payload) > PAYLOAD_BYTES) throw invalid('payload string too long')
+    // Text from the other dialect can have one, and it would end a string of the protocol.
+    if (channel.includes('\0') || payload.includes('\0')) throw invalid('a notification cannot contain NUL')
+    // The copy keeps no larger text alive that the payload may be a part of.
+    const encoded = Buffer.from(`${channel}\0${payload}`)
+    const key = encoded.toString()
+    if (this.#offsets.get(key) !== undefined) return this
+    const bytes = this.bytes + ENTRY_BYTES + encoded.length - 1
+    if (bytes > limits.sqlNotifyBytes)
+      throw new SqlFailure('NOTIFICATIONS_TOO_LARGE', [`${limits.sqlNotifyBytes}`])
+    return new PendingNotifications(this.#offsets.with(key, this.bytes), bytes)
+  }
+}
+
+function invalid(message: string): SqlFailure {
+  return new SqlFailure('INVALID_NOTIFICATION', [message])
+}
