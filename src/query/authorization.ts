@@ -53,6 +53,7 @@ const STATEMENTS: { readonly [K in Kind]: readonly [role: AccountRole, what: str
   commit: ['user', ''],
   rollback: ['user', ''],
   session: ['user', ''],
+  'set constraints': ['user', ''],
   'use namespace': ['user', ''],
   // Authorized as the equivalent SELECT.
   subscribe: ['user', ''],

@@ -36,7 +36,7 @@ export class MissingObjects {
     )
   }
 
-  /** Creates what is missing apart from views. With `isNamed`, that is only what the tables in `gone` need. */
+  /** Creates what is missing apart from views and foreign keys. With `isNamed`, only what those in `gone` need. */
   async beforeTables(gone: readonly TableDefinition[], isNamed: boolean): Promise<void> {
     const { sql, node } = this.#task
     const schemas = (await sql.rows('SELECT schema_name FROM information_schema.schemata')).map(
@@ -58,7 +58,7 @@ export class MissingObjects {
         )
         if (isWanted && !isThere) await this.#create(`namespace ${name}`, object)
         if (isWanted && name === DEFAULT_NAMESPACE) await this.#revivePublic()
-      } else if (kind !== 'table' && kind !== 'view') {
+      } else if (kind !== 'table' && kind !== 'foreign key' && kind !== 'view') {
         // The sequence of a column belongs to its table, which may exist under another name.
         const sequence = this.#sequence(object.oid)
         if (!needed.has(object) && (isNamed || sequence?.owner !== undefined)) continue

@@ -7,6 +7,7 @@ import type { RestoreTableName } from './current-tables.ts'
 import { tableName } from './ddl.ts'
 import type { MatchedColumn } from './matched-table.ts'
 import type { TableTask } from './missing-tables.ts'
+import type { PostponedRows } from './restore-order.ts'
 
 /** The limits for one statement. */
 const BATCH_ROWS = 500
@@ -23,6 +24,7 @@ export type RowTexts = readonly (string | null)[]
 
 export class MissingRows {
   readonly #task: TableTask
+  readonly #postponed: PostponedRows
   readonly #table: string
   readonly #targetFor: (rows: readonly RowTexts[]) => RowsTarget
   readonly #columns: readonly string[]
@@ -37,7 +39,9 @@ export class MissingRows {
     table: RestoreTableName,
     primaryKey: readonly number[],
     columns: readonly MatchedColumn[],
+    postponed: PostponedRows,
   ) {
+    this.#postponed = postponed
     this.#task = task
     this.#table = tableName(table)
     const types = columns.map(({ column }) => column.type)
@@ -124,6 +128,7 @@ export class MissingRows {
       counts.brought += inserted
       counts.present += rows.length - inserted
     } else if (rows.length === 1) {
+      if (this.#postponed.add(outcome.reason, rows.join().length, () => this.#write(rows))) return
       this.#refused++
       counts.fail(outcome.reason, `a row of ${this.#table}`)
     } else {

@@ -258,3 +258,27 @@ test('P6: a counter that is behind the restored rows is advanced, and one that i
   const next = await runOn(running)("SELECT nextval('behind_id_seq'), nextval('ahead_id_seq')", postgres)
   assert.deepEqual(next, [[3, 51]])
 })
+
+test('P12: rows come back after their parents, and a dropped table with its foreign keys', async () => {
+  for (const node of [backup, running]) {
+    for (const text of [
+      'CREATE TABLE shop.zones (id INT PRIMARY KEY, up INT REFERENCES shop.zones)',
+      `CREATE TABLE shop.bins (id INT PRIMARY KEY, zone INT REFERENCES shop.zones ON DELETE CASCADE,
+        item INT REFERENCES shop.items (price) ON DELETE SET NULL)`,
+      `INSERT INTO shop.zones VALUES ${Array.from({ length: 600 }, (_, i) => `(${i}, ${i < 2 ? 599 - i : null})`)}`,
+      'INSERT INTO shop.bins VALUES (1, 0, 10)',
+    ])
+      await node.rows(text)
+  }
+  running.withBackfill()
+  await running.rows('DELETE FROM shop.zones; DROP TABLE shop.items CASCADE')
+  const { made, counts } = await bring()
+  assert.deepEqual(
+    [made, counts.failed],
+    [['table shop.items', 'foreign key bins_item_fkey of shop.bins'], 0],
+  )
+  assert.deepEqual(await contentsOf(running), await contentsOf(backup))
+  const keys =
+    "SELECT statements FROM system.definitions WHERE object_type = 'foreign key' ORDER BY object_name"
+  assert.deepEqual(await running.rows(keys), await backup.rows(keys))
+})

@@ -8,7 +8,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { printName } from '../../sql/expression/print.ts'
 import type { StoredRow } from '../../sql/rows/row-codec.ts'
-import { isOwned, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isOwned, keysOf, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { type DdlScript, dialectOf, SchemaDdl } from '../../sql/schema/object-ddl.ts'
 import { printValue } from '../../sql/types/print.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
@@ -26,6 +26,7 @@ import { MissingObjects } from './missing-objects.ts'
 import { MissingRows, type RowTexts } from './missing-rows.ts'
 import { linkAs, type MissingUsers } from './missing-users.ts'
 import type { OfflineNode } from './offline-node.ts'
+import { PostponedRows, parentsFirst } from './restore-order.ts'
 import { RowMultiset } from './row-multiset.ts'
 import type { SqlLink } from './sql-link.ts'
 
@@ -59,6 +60,7 @@ export class MissingTables {
   readonly #task: TableTask
   readonly #ddl: SchemaDdl
   readonly #objects: MissingObjects
+  readonly #postponed = new PostponedRows()
 
   constructor(task: TableTask) {
     this.#task = task
@@ -88,7 +90,7 @@ export class MissingTables {
     }
     await this.#objects.beforeTables(gone, isNamed)
     const unfinished = new StagingTables(sql, running)
-    for (const table of tables) {
+    for (const table of parentsFirst(tables)) {
       const found = presentOf(table)
       if (table.kind === 'stream') this.#fail('rows of STREAM tables are not restored', table)
       else if (found === 'taken')
@@ -96,8 +98,37 @@ export class MissingTables {
       else if (found === null) await this.#recreate(table, unfinished)
       else await this.#fill(table, found, found.createdAt === node.createdAt(table), isNamed)
     }
+    await this.#postponed.finish()
+    const recreated = tables.filter((table) => {
+      const found = presentOf(table)
+      return found === null || (found !== 'taken' && found.createdAt !== node.createdAt(table))
+    })
+    await this.#addForeignKeys(new Set(recreated.map(({ oid }) => oid)))
     if (!isNamed) await this.#objects.views()
     this.#task.users.noteSkipped()
+  }
+
+  /** Dropping a table drops the keys from and to it. An interrupted run may have recreated it without them. */
+  async #addForeignKeys(recreated: ReadonlySet<number | undefined>): Promise<void> {
+    const { sql, node } = this.#task
+    const lost = node.catalogue.tables.flatMap((table) =>
+      keysOf(table).flatMap((key) =>
+        recreated.has(table.oid) || recreated.has(key.parent) ? { table, key } : [],
+      ),
+    )
+    if (lost.length === 0) return
+    const tables = setOf(await sql.rows('SELECT table_schema, table_name FROM information_schema.tables'))
+    const keys = setOf(
+      await sql.rows(
+        'SELECT table_schema, table_name, constraint_name FROM information_schema.table_constraints',
+      ),
+    )
+    for (const { table, key } of lost) {
+      const name = `${table.namespace}.${table.name}`.toLowerCase()
+      if (keys.has(`${name}.${key.name.toLowerCase()}`) || !(tables.has(name) || recreated.has(table.oid)))
+        continue
+      await this.#create(`foreign key ${key.name} of ${nameOf(table)}`, this.#ddl.foreignKey(table, key))
+    }
   }
 
   /** Returns false and counts a failure if the cluster refuses. Only the first statement must succeed. */
@@ -207,7 +238,13 @@ export class MissingTables {
     const equal = hasKey ? null : new RowMultiset()
     const names = columns.map(({ name }) => printName(name))
     await equal?.read(sql, tableName(present), names)
-    const writing = new MissingRows({ ...this.#task, sql }, present, table.primaryKey, columns)
+    const writing = new MissingRows(
+      { ...this.#task, sql },
+      present,
+      table.primaryKey,
+      columns,
+      this.#postponed,
+    )
     // Without a key, rows are listed in insertion order, so write one batch at a time.
     const pace = hasKey ? new ConcurrencyLimiter(1, STATEMENTS_MAX) : new ConcurrencyLimiter(1, 1)
     let from: ByteString | null = ''

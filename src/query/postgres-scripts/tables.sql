@@ -44,8 +44,6 @@ ALTER TABLE pgbench_accounts ALTER bid TYPE text;
 --> refused
 ALTER TABLE pgbench_accounts DROP CONSTRAINT pgbench_accounts_pkey;
 --> refused
-CREATE TABLE child (aid int REFERENCES pgbench_accounts);
---> refused
 CREATE INDEX ON pgbench_accounts USING gin (note);
 --> refused
 

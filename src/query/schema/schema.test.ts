@@ -162,9 +162,6 @@ describe('CREATE TABLE', () => {
         'Stream table default.s created successfully',
       'CREATE TABLE c (id INT PRIMARY KEY) WITH (ttl_seconds = 60)': /only supported for STREAM tables/,
       "CREATE TABLE c (id INT PRIMARY KEY) WITH (storage_id = 'x')": "Storage 'x' does not exist",
-      'CREATE TABLE c (id INT PRIMARY KEY, o INT REFERENCES a (id))': /REFERENCES is not supported/,
-      'CREATE TABLE c (id INT PRIMARY KEY, FOREIGN KEY (id) REFERENCES a (id))':
-        /FOREIGN KEY is not supported/,
     }))
 
   test('R20: has as many columns and options as the limits say', async () => {

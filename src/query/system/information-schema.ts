@@ -6,6 +6,7 @@ import {
   type Catalogue,
   type ColumnDefinition,
   type IndexDefinition,
+  keysOf,
   liveColumns,
   primaryKeyName,
   type TableDefinition,
@@ -112,7 +113,7 @@ function columnRow(
 }
 
 /** The primary key, named as in PostgreSQL, and the unique indexes that could be constraints. */
-function keysOf(table: TableDefinition): readonly Pick<IndexDefinition, 'name' | 'columns'>[] {
+function uniqueKeysOf(table: TableDefinition): readonly Pick<IndexDefinition, 'name' | 'columns'>[] {
   const unique = table.indexes.filter(
     ({ isUnique, state, keys, predicate }) =>
       isUnique && state === 'ready' && (keys ?? predicate) === undefined,
@@ -133,18 +134,28 @@ function constraintOf(table: TableDefinition, name: string): SystemRow {
 function* constraints(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
   const always = { is_deferrable: 'NO', initially_deferred: 'NO' }
   for (const table of allTables(catalogue, role)) {
-    for (const { name, columns: ids } of keysOf(table)) {
+    for (const { name, columns: ids } of uniqueKeysOf(table)) {
       const constraint_type = ids === table.primaryKey ? 'PRIMARY KEY' : 'UNIQUE'
       yield { ...constraintOf(table, name), constraint_type, ...always }
     }
     for (const { name } of table.checks.filter(({ state }) => state === 'ready'))
       yield { ...constraintOf(table, name), constraint_type: 'CHECK', ...always }
+    for (const { name, timing } of keysOf(table)) {
+      const is_deferrable = timing === 'immediate' ? 'NO' : 'YES'
+      const initially_deferred = timing === 'deferred' ? 'YES' : 'NO'
+      yield {
+        ...constraintOf(table, name),
+        constraint_type: 'FOREIGN KEY',
+        is_deferrable,
+        initially_deferred,
+      }
+    }
   }
 }
 
 function* keyColumns(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
   for (const table of allTables(catalogue, role)) {
-    for (const key of keysOf(table)) {
+    for (const key of [...uniqueKeysOf(table), ...keysOf(table)]) {
       for (const [position, id] of key.columns.entries()) {
         const column = table.columns.find((each) => each.id === id)
         const column_name = column?.name ?? null

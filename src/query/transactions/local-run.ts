@@ -38,7 +38,7 @@ import { GatewayContext } from '../writes/gateway-context.ts'
 import { holderOf } from './holder.ts'
 
 /** May run many times, and must have no effect outside `context`. It throws SqlFailure, and passes all else on. */
-export type LocalWork<T> = (context: WriteContext, statement: StatementContext) => T
+export type LocalWork<T> = (context: PrivateContext, statement: StatementContext) => T
 
 /** 'again' means that a table's definition has changed since the statement was planned. */
 export type LocalOutcome<T> =

@@ -1,7 +1,7 @@
-/** Grammar of foreign keys: REFERENCES with its options, and the timing of constraints. */
+/** Grammar of foreign keys: REFERENCES with its options, the timing of constraints, and SET CONSTRAINTS. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { Name, QualifiedName } from './query-syntax.ts'
+import type { Name, Positioned, QualifiedName } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** Indexes into these lists are stored, so their order must never change. */
@@ -80,4 +80,21 @@ export function parseTiming(reader: TokenReader): KeyTiming | null {
     throw new SqlFailure('CONFLICTING_CLAUSES', ['conflicting constraint properties'], at)
   if (clauses.size === 0) return null
   return isDeferred ? 'deferred' : clauses.has('deferrable') ? 'deferrable' : 'immediate'
+}
+
+export interface SetConstraintsSyntax extends Positioned {
+  readonly kind: 'set constraints'
+  /** Null stands for ALL. */
+  readonly names: readonly QualifiedName[] | null
+  readonly isDeferred: boolean
+}
+
+export function parseSetConstraints(reader: TokenReader): SetConstraintsSyntax | null {
+  const { at } = reader
+  if (!reader.takeAll('set constraints')) return null
+  const names: QualifiedName[] = []
+  const isAll = reader.take('all')
+  while (!isAll && (names.length === 0 || reader.take(','))) names.push(reader.qualified('a constraint name'))
+  const isDeferred = reader.expectOne(['deferred', 'immediate']) === 'deferred'
+  return { kind: 'set constraints', names: isAll ? null : names, isDeferred, at }
 }

@@ -7,6 +7,7 @@ import { parseAlterTable } from './alter-table.ts'
 import { parseDatabaseStatement } from './databases.ts'
 import { parseInnerWrite, parseWrite } from './dml.ts'
 import { parseExpression } from './expressions.ts'
+import { parseSetConstraints } from './foreign-keys.ts'
 import { parseCreateIndex } from './indexes.ts'
 import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from './namespaces.ts'
 import { parseOptions } from './options.ts'
@@ -80,7 +81,10 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
     session ??
     (isKnown
       ? null
-      : (parseDatabaseStatement(reader) ?? parseViewStatement(reader) ?? parseUnsupported(reader))) ??
+      : (parseSetConstraints(reader) ??
+        parseDatabaseStatement(reader) ??
+        parseViewStatement(reader) ??
+        parseUnsupported(reader))) ??
     parseKnown(reader)
   if (!reader.isEnd()) reader.fail()
   // In (a + b + …) + c + …, the second chain makes the first one deeper after its nesting has been checked.

@@ -3,7 +3,7 @@
  * query-syntax.ts for `at`, names and literals.
  */
 
-import type { KeyTiming, ReferenceSyntax } from './foreign-keys.ts'
+import type { KeyTiming, ReferenceSyntax, SetConstraintsSyntax } from './foreign-keys.ts'
 import type { NameStatementSyntax } from './name-syntax.ts'
 import type { ObjectStatementSyntax, SequenceOptions } from './object-syntax.ts'
 import type {
@@ -163,6 +163,7 @@ export type StatementSyntax = Positioned &
     | { readonly kind: 'begin'; readonly modes?: readonly SettingChange[] }
     | { readonly kind: 'commit' | 'rollback' }
     | SessionSyntax
+    | SetConstraintsSyntax
     | CreateTableSyntax
     | ObjectStatementSyntax
     | NameStatementSyntax

@@ -98,7 +98,6 @@ const STATEMENTS: Hints = {
   'prepare transaction': SAVEPOINTS,
   'commit prepared': SAVEPOINTS,
   'rollback prepared': SAVEPOINTS,
-  'set constraints': 'constraints are checked at the end of each statement',
   lock: 'a transaction runs atomically and needs no locks',
   analyze: HOUSEKEEPING,
   analyse: HOUSEKEEPING,

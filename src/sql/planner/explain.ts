@@ -19,7 +19,12 @@ import { Placeholder, type PrintedValue, printAggregate, printName, printOver } 
 import { functionOf } from '../functions/function-table.ts'
 import type { SetCall } from '../functions/set-function.ts'
 import { eachArgument } from '../functions/set-returning.ts'
-import { DELETED_COLUMN, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
+import {
+  DELETED_COLUMN,
+  type IndexDefinition,
+  SEQ_COLUMN,
+  type TableDefinition,
+} from '../schema/definition.ts'
 import type { AccessPath, SortKey } from './access-path.ts'
 import type { RangeBound } from './constraints.ts'
 import {
@@ -377,7 +382,7 @@ export function scanText(
 ): string {
   const conditions = accessTexts(table, access, print)
   const name = `${tableText(table)}${alias === '' ? '' : ` as ${printName(alias)}`}`
-  const index = access.index === null ? '' : ` using index ${printName(access.index.name)}`
+  const index = access.index === null ? '' : ` using ${indexLabel(access.index)}`
   const operation = access.index === null && conditions.length === 0 ? 'Scan' : 'Read'
   const where = conditions.length === 0 ? '' : ` where ${conditions.join(' AND ')}`
   const direction = access.isReverse ? ', backwards' : ''
@@ -410,4 +415,8 @@ function accessTexts(table: TableDefinition, access: AccessPath, print: Print): 
 
 function signOf({ isIncluded, isPattern }: RangeBound, sign: '<' | '>'): string {
   return isPattern ? 'LIKE' : isIncluded ? `${sign}=` : sign
+}
+
+function indexLabel({ name, isHidden }: IndexDefinition): string {
+  return isHidden === true ? 'the index of a foreign key' : `index ${printName(name)}`
 }

@@ -3,12 +3,21 @@
  * `kvorum export`, and `restore --missing` generates them from a backup.
  */
 
+import { must } from '../../lib/assert.ts'
 import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../environment.ts'
 import { printName, printText } from '../expression/print.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
-import { type Catalogue, liveColumns, type NamespaceDefinition, type TableDefinition } from './definition.ts'
+import {
+  type Catalogue,
+  type ForeignKeyDefinition,
+  keysOf,
+  liveColumns,
+  type NamespaceDefinition,
+  type TableDefinition,
+} from './definition.ts'
 import { DdlPrinter } from './expression-ddl.ts'
+import { foreignKeyText } from './foreign-key-text.ts'
 import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from './namespace-names.ts'
 import type {
   DatabaseDefinition,
@@ -21,7 +30,7 @@ import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } 
 import { isIntact, viewText } from './views.ts'
 
 export interface ObjectDdl {
-  readonly kind: SchemaObject['kind'] | 'namespace' | 'table'
+  readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'foreign key'
   /** 0 in a schema from before cluster version 12. */
   readonly oid: number
   /** '' for a database or a namespace. */
@@ -32,7 +41,7 @@ export interface ObjectDdl {
   readonly database: string
   /** The first creates the object. There are none for the sequence of an identity column, which its table creates. */
   readonly statements: readonly string[]
-  /** The OIDs of the objects that it needs. */
+  /** The OIDs of the objects that it needs. For a foreign key they are its table and then the referenced one. */
   readonly dependsOn: readonly number[]
   /** A cluster version before 12 can run the statements. */
   readonly isClassic: boolean
@@ -87,6 +96,8 @@ export class SchemaDdl {
     for (const type of this.#all('enum')) yield this.#enum(type)
     for (const sequence of this.#all('sequence')) yield this.#sequence(sequence)
     for (const table of this.#catalogue.tables) yield this.table(table)
+    for (const table of this.#catalogue.tables)
+      for (const key of keysOf(table)) yield this.foreignKey(table, key)
     for (const view of inDependencyOrder(this.#all('view'))) yield this.#view(view)
   }
 
@@ -122,6 +133,30 @@ export class SchemaDdl {
       isClassic: !isPostgres && !isExtended,
       warning: isMixed ? 'its columns from the classic dialect get the types and rules of postgres' : '',
     }
+  }
+
+  /** It is added after the rows of both tables. Even if some of them violate it, it holds for later writes. */
+  foreignKey(table: TableDefinition, key: ForeignKeyDefinition): ObjectDdl {
+    const parent = must(this.#catalogue.tableByOid(key.parent), 'referenced table')
+    const isPostgres = [key, table, parent].some(({ dialect }) => dialect === 'postgres')
+    const dialect = isPostgres ? 'postgres' : 'classic'
+    const printer = new DdlPrinter(this.#catalogue, dialect)
+    const [target, name] = [printer.qualified(table), printName(key.name)]
+    const text = foreignKeyText({ ...key, state: 'not valid' }, table, this.#catalogue, (each) =>
+      printer.qualified(each),
+    )
+    const statements = [
+      `ALTER TABLE ${target} ADD CONSTRAINT ${name} ${text}`,
+      ...(key.state === 'ready' ? [`ALTER TABLE ${target} VALIDATE CONSTRAINT ${name}`] : []),
+      ...commentOn(`CONSTRAINT ${name} ON ${target}`, key.comment),
+    ]
+    const member = {
+      kind: 'foreign key',
+      oid: key.oid ?? 0,
+      namespace: table.namespace,
+      name: key.name,
+    } as const
+    return { ...this.#member(member, statements), dialect, dependsOn: [table.oid ?? 0, key.parent] }
   }
 
   /** Gives the table `from`, which is in the same namespace, the name of `table`. */

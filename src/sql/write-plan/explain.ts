@@ -7,7 +7,7 @@ import type { Expression } from '../expression/expression.ts'
 import { type PrintedValue, printName, printOver } from '../expression/print.ts'
 import { chooseAccessPath } from '../planner/access-path.ts'
 import { nameOf, rowsText, scanText, shortened } from '../planner/explain.ts'
-import { type IndexDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
+import { type IndexDefinition, keysOf, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { checkText, columnTypeText, defaultText } from '../schema/describe.ts'
 import { indexedColumns } from '../schema/index-keys.ts'
 import type { PreparedWrite, TargetAccess } from './prepared-write.ts'
@@ -160,6 +160,12 @@ function constraintsOf(plan: PreparedWrite): readonly string[] {
       .filter(({ id, maxLength }) => maxLength > 0 && isTouched([id]))
       .map((column) => `${nameOf(table, column.id)} ${columnTypeText(column)}`),
     ...table.checks.filter(({ state }) => state !== 'failed').map((check) => checkText(check, table)),
+    ...keysOf(table)
+      .filter(({ columns }) => isTouched(columns))
+      .map(
+        ({ name, columns }) =>
+          `${printName(name)} FOREIGN KEY (${columns.map((id) => nameOf(table, id)).join(', ')})`,
+      ),
   ]
 }
 
@@ -180,7 +186,7 @@ function keyText(table: TableDefinition): string {
 
 function indexText(table: TableDefinition, { name, columns, keys, isUnique }: IndexDefinition): string {
   const texts = columns.map((id, at) => keys?.[at]?.expression?.source ?? nameOf(table, id))
-  return `${printName(name)}${isUnique ? ' UNIQUE' : ''} (${texts.join(', ')})`
+  return `${name === '' ? 'for a foreign key' : printName(name)}${isUnique ? ' UNIQUE' : ''} (${texts.join(', ')})`
 }
 
 function listLine(label: string, items: readonly string[]): readonly string[] {

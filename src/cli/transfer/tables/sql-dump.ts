@@ -65,7 +65,8 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
       yield `ALTER NAMESPACE "default" SET OPTIONS${withText(options, printText).replace(' WITH', '')};\n`
     }
   }
-  for (const object of newer) if (object.kind !== 'table' && object.kind !== 'view') yield script.text(object)
+  for (const object of newer)
+    if (!['table', 'foreign key', 'view'].includes(object.kind)) yield script.text(object)
   for (const one of tables) {
     const object = find('table', one.namespace, one.name)
     const generated = object === undefined ? await alwaysGenerated(link, one) : []
@@ -78,9 +79,11 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   }
   for (const object of newer) if (object.kind === 'view') yield `\n${script.text(object)}`
   yield* countersOf(link, newer, script)
+  // They come last, because one fails if its parent is missing, or if the tables changed during the export.
+  for (const object of newer) if (object.kind === 'foreign key') yield `\n${script.text(object)}`
 }
 
-/** All objects, or those that `tables` need. */
+/** All objects, or the foreign keys of `tables` and the objects that they need. */
 function wantedObjects(
   all: readonly DumpedObject[],
   tables: readonly TransferTable[] | null,
@@ -88,7 +91,11 @@ function wantedObjects(
   if (tables === null) return all
   const isWanted = ({ kind, namespace, name }: DumpedObject): boolean =>
     kind === 'table' && tables.some((table) => table.namespace === namespace && table.name === name)
-  return withDependencies(all, all.filter(isWanted))
+  const wanted = all.filter(isWanted)
+  const keys = all.filter(
+    ({ kind, dependsOn }) => kind === 'foreign key' && wanted.some(({ oid }) => oid === dependsOn[0]),
+  )
+  return [...withDependencies(all, wanted), ...keys]
 }
 
 /** The counters are read after the rows, so that none is behind a value that was exported. */
