@@ -12,8 +12,12 @@ import { answerOf } from '../system/small-answer.ts'
 import type { SessionState } from './session-state.ts'
 import { SETTINGS } from './setting-table.ts'
 
-export const runSessionStatement: SchemaRunner<'session'> = (_host, call, statement, done) =>
-  done(perform(call, statement) ?? messageResult(statement.tag))
+export const runSessionStatement: SchemaRunner<'session'> = (_host, call, statement, done) => {
+  const outcome = perform(call, statement) ?? messageResult(statement.tag)
+  const { holder } = call.session
+  if (statement.action.kind === 'discard all' && holder !== null) holder.unlockAll(() => done(outcome))
+  else done(outcome)
+}
 
 /** Returns null if the statement has no rows. */
 function perform(call: StatementCall, { tag, action }: SessionSyntax): StatementOutcome | null {

@@ -121,6 +121,12 @@ export function answerOf(messages: readonly WireMessage[]): WireAnswer {
 }
 
 /** The fields of an ErrorResponse or NoticeResponse. */
+/** The rows, or the tag if there are none, or the severity and SQLSTATE of the error. */
+export function answerText(answer: WireAnswer): string {
+  if ('error' in answer) return `${answer.error.S} ${answer.error.C}`
+  return answer.rows.length === 0 ? answer.tag : answer.rows.join(';')
+}
+
 export function fieldsOf(body: Buffer): Record<string, string> {
   const fields = body.toString().split('\0').filter(Boolean)
   return Object.fromEntries(fields.map((field) => [field.slice(0, 1), field.slice(1)]))
