@@ -263,6 +263,7 @@ export class ForeignKeys {
       if (!isDue(link)) continue
       this.#unchecked.delete(link)
       const rows = this.#open(link.table)
+      meter.hold(2 * OBJECT_BYTES * keys.size)
       for (const key of keys) {
         const row = new StoredRow(meter).set(link.table, rows.keyspace.row(key), rows.get(key) as Buffer)
         referencing.push({ link, row })

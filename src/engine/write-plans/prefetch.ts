@@ -16,7 +16,8 @@ import type { ColumnAssignment, WriteInputs, WriteTemplate } from '../../sql/wri
 import { accountKey, accountOf } from '../accounts/account.ts'
 import type { CommandContext } from '../context.ts'
 import { OwnerRecords } from '../tables/parquet/owner-records.ts'
-import { sampleOf } from './sample.ts'
+import { linksOf, type TableLinks } from './key-link.ts'
+import { FIRST_ROWS, sampleOf } from './sample.ts'
 
 export function writePlanKeys(
   { tables }: Pick<CommandContext, 'tables'>,
@@ -40,6 +41,8 @@ export function writePlanKeys(
     if (table?.version === template.version) {
       const keyspace = TableKeyspace.visibleTo(owner, table)
       keys.push(...insertedKeys(table, keyspace, template, inputs), ...countsOf(table, keyspace))
+      if (table.foreignKeys !== undefined)
+        keys.push(...parentKeys(linksOf(tables.catalogue, table), owner, template, inputs))
     }
   }
   return keys
@@ -71,6 +74,23 @@ function insertedKeys(
   })
   // Conflicting rows may exist and be large, so fetch only a sample.
   return [...sampleOf(keys).map((key) => keyspace.row(key)), ...keys.map((key) => keyspace.deleted(key))]
+}
+
+/** P12: what the first rows reference with literal values. */
+function parentKeys(
+  { outgoing }: TableLinks,
+  owner: string,
+  { forms }: Extract<WriteTemplate, { readonly kind: 'insert' }>,
+  { rows }: WriteInputs,
+): ByteString[] {
+  const keys = rows.slice(0, FIRST_ROWS).flatMap(({ form, values }) => {
+    const at = (id: number): Value => {
+      const value = forms[form]?.find(({ column }) => column === id)?.value
+      return value?.kind === 'value' ? (values[value.index] as Value) : null
+    }
+    return outgoing.flatMap((link) => (link.isPending ? null : link.referenceOf({ at }, owner)) ?? [])
+  })
+  return [...sampleOf(keys)]
 }
 
 /** Null if the key is invalid. The write plan will then fail on it. */

@@ -53,6 +53,12 @@ export function withForeignKey(
     isConstraintName(table, candidate, dialect) || matchName(keysOf(table), candidate, dialect) !== null
   if (name !== '') checkName({ text: name, at }, dialect)
   if (name !== '' && isTaken(name)) throw new SqlFailure('CONSTRAINT_EXISTS', [name, table.name], at)
+  // PostgreSQL avoids all names in the schema. A clash comes from a table that has been renamed and created again.
+  const siblings = ddl.catalogue
+    .tablesReferencing(parent.oid ?? 0)
+    .filter(({ id, namespace }) => id !== table.id && namespace === table.namespace)
+  const isUsed = (candidate: string): boolean =>
+    isTaken(candidate) || siblings.some((other) => keysOf(other).some((key) => key.name === candidate))
   const { isMatchFull, onUpdate, onDelete, timing, isNotValid } = references
   // CREATE TABLE ignores NOT VALID.
   const isSkipped = isNotValid && table.version > 1
@@ -64,7 +70,7 @@ export function withForeignKey(
         columns.map((column) => column.name),
         'fkey',
         dialect,
-        isTaken,
+        isUsed,
       ),
     ...namedIn(dialect),
     columns: columns.map(({ id }) => id),
