@@ -84,8 +84,11 @@ export class SchemaLookup implements CatalogLookup {
     try {
       return oidOfType(namedType(parseTypeName(text), this.#objects.reader))
     } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
+      // Drivers probe for the types of extensions. Like any type that we refuse, they are not in pg_type.
+      if (error.code === 'NOT_SUPPORTED') throw new SqlFailure('TYPE_NOT_FOUND', [text])
       // Its position is in the name, not in the statement.
-      throw error instanceof SqlFailure ? new SqlFailure(error.code, error.values) : error
+      throw new SqlFailure(error.code, error.values)
     }
   }
 
@@ -187,7 +190,7 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   storedText(stored: StoredExpression, table: TableDefinition, isPretty: boolean): string {
-    return printStored(stored, table, this.#objects.reader, this.#style(isPretty)).text
+    return printStored(stored, table, this.#objects, this.#style(isPretty)).text
   }
 
   /** The keys, followed by the included columns. */
@@ -195,8 +198,8 @@ export class SchemaLookup implements CatalogLookup {
     return [...columns, ...included].map((id, at) => {
       const stored = keys?.[at]?.expression
       if (stored === undefined) return quoteIdentifier(columnOf(table, id).name)
-      const { text, kind } = printStored(stored, table, this.#objects.reader, this.#style(isPretty))
-      return kind === 'call' ? text : `(${text})`
+      const { text, kind } = printStored(stored, table, this.#objects, this.#style(isPretty))
+      return kind === 'call' || kind === 'keyword' ? text : `(${text})`
     })
   }
 
@@ -243,7 +246,7 @@ export class SchemaLookup implements CatalogLookup {
 
   viewText(oid: number, isPretty: boolean): string | null {
     const view = this.#objects.owner(oid)
-    return view?.kind === 'view' ? printView(view, this.#objects.reader, this.#style(isPretty)) : null
+    return view?.kind === 'view' ? printView(view, this.#objects, this.#style(isPretty)) : null
   }
 
   size(oid: number, part: SizePart): number | null {

@@ -2,6 +2,7 @@
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
 import { columnsOf as columnsUsedBy } from '../../sql/expression/conditions.ts'
 import { parseExpressionText } from '../../sql/parser/name-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
@@ -26,8 +27,9 @@ import {
   POSTGRES_INFORMATION_SCHEMA,
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
-import { FIRST_OID, INDEX_OIDS, TABLE_OIDS } from '../../sql/schema/oids.ts'
+import { INDEX_OIDS, TABLE_OIDS } from '../../sql/schema/oids.ts'
 import { schemasOf } from '../../sql/schema/resolver.ts'
+import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import { mayRead, mayReadView } from '../authorization.ts'
@@ -38,6 +40,13 @@ export type CatalogReader = Pick<StatementCall, 'catalogue' | 'environment' | 'a
 /** Root owns every object. */
 export const ROOT_OID = 10
 export const SYSTEM_SCHEMAS = [PG_CATALOG, POSTGRES_INFORMATION_SCHEMA]
+
+/** By OID. */
+export const CATALOGS: ReadonlyMap<number, TableDefinition> = new Map(
+  SYSTEM_SCHEMAS.flatMap((name) => [
+    ...must(systemNamespaces.get(name), 'system schema').tables.values(),
+  ]).map((table) => [table.oid ?? 0, table]),
+)
 
 export interface CatalogColumn extends Partial<ColumnDefinition> {
   readonly id: number
@@ -77,9 +86,15 @@ export type CatalogConstraint = {
 
 export class CatalogObjects {
   readonly reader: CatalogReader
+  /** Is charged for printing definitions. */
+  readonly meter: Meter | undefined
+  readonly #candidates: Iterable<NamespaceMember> | undefined
 
-  constructor(reader: CatalogReader) {
+  /** With `candidates`, the lists leave out all other members and their parts. Lookups still find them. */
+  constructor(reader: CatalogReader, meter?: Meter, candidates?: Iterable<NamespaceMember>) {
     this.reader = reader
+    this.meter = meter
+    this.#candidates = candidates
   }
 
   /** The role `user` sees `public`, and the schemas that have something for it. */
@@ -112,22 +127,19 @@ export class CatalogObjects {
   }
 
   *members(): Generator<NamespaceMember> {
-    for (const namespace of this.namespaces())
-      for (const member of this.reader.catalogue.membersOf(namespace)) if (this.maySee(member)) yield member
+    const { catalogue } = this.reader
+    const lists =
+      this.#candidates === undefined
+        ? Array.from(this.namespaces(), (name) => catalogue.membersOf(name))
+        : [this.#candidates]
+    for (const members of lists) for (const member of members) if (this.maySee(member)) yield member
   }
 
   /** The table, view, sequence or enum that has this OID, or of which a part has it. */
   owner(oid: number): NamespaceMember | null {
     const { catalogue } = this.reader
-    const found =
-      oid < FIRST_OID
-        ? SYSTEM_SCHEMAS.flatMap((namespace) => catalogue.tablesOf(namespace)).find(
-            (table) => table.oid === oid,
-          )
-        : (catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid))
-    return found !== undefined && found !== null && found.kind !== 'database' && this.maySee(found)
-      ? found
-      : null
+    const found = CATALOGS.get(oid) ?? catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
+    return found !== null && found.kind !== 'database' && this.maySee(found) ? found : null
   }
 
   *relations(): Generator<CatalogRelation> {
@@ -164,14 +176,27 @@ export class CatalogObjects {
     )
   }
 
-  /** PostgreSQL enforces foreign keys with triggers on both tables, and psql lists keys only for tables with triggers. */
+  /** PostgreSQL enforces a foreign key with triggers on both tables. psql looks for keys only if there are some. */
   hasTriggers(table: TableDefinition): boolean {
     const children = this.reader.catalogue.tablesReferencing(table.oid ?? 0)
     return keysOf(table).length > 0 || children.some((child) => this.maySee(child))
   }
 }
 
-export function indexesOf(member: NamespaceMember): CatalogIndex[] {
+/**
+ * A definition is immutable, so what is derived from it alone is kept for as long as it is. All schemas that contain
+ * the definition share the result, and it is the same for every user.
+ */
+function cached<Result>(derive: (member: NamespaceMember) => Result): (member: NamespaceMember) => Result {
+  const results = new WeakMap<NamespaceMember, Result>()
+  return (member) => {
+    const result = results.get(member) ?? derive(member)
+    results.set(member, result)
+    return result
+  }
+}
+
+export const indexesOf = cached((member): readonly CatalogIndex[] => {
   if (!isTable(member)) return []
   const table = member
   const declared = table.indexes
@@ -185,9 +210,9 @@ export function indexesOf(member: NamespaceMember): CatalogIndex[] {
     { ...primary, state: 'ready', problem: '', ...(comment === undefined ? {} : { comment }) },
     ...declared,
   ]
-}
+})
 
-export function relationsOf(member: NamespaceMember): CatalogRelation[] {
+export const relationsOf = cached((member): readonly CatalogRelation[] => {
   if (member.kind === 'enum') return []
   const { oid = 0, namespace, name, comment } = member
   const isView = member.kind === 'view' || (member.kind === 'system' && oid >= FIRST_VIEW_OID)
@@ -196,9 +221,9 @@ export function relationsOf(member: NamespaceMember): CatalogRelation[] {
     (index): CatalogRelation => ({ ...index, namespace, kind: 'i', member, index }),
   )
   return [{ oid, namespace, name, kind, comment, member }, ...indexes]
-}
+})
 
-export function constraintsOf(member: NamespaceMember): CatalogConstraint[] {
+export const constraintsOf = cached((member): readonly CatalogConstraint[] => {
   if (!isTable(member)) return []
   const table = member
   const keys = indexesOf(table).flatMap((index): CatalogConstraint[] => {
@@ -218,7 +243,7 @@ export function constraintsOf(member: NamespaceMember): CatalogConstraint[] {
     (key): CatalogConstraint => ({ ...key, oid: key.oid ?? 0, table, kind: 'f', key }),
   )
   return [...keys, ...checks, ...foreignKeys]
-}
+})
 
 /** The column ids of a key, or those that a check reads, in the order of their first use. */
 export function constrainedColumns(constraint: CatalogConstraint): readonly number[] {

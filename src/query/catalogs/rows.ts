@@ -1,7 +1,10 @@
 /** PostgreSQL's catalogs as sources of rows, and the names that results show for values of reg types. */
 
 import type { ResultColumn, RowSink } from '../../api/sql.ts'
+import { keyRanges } from '../../sql/executor/key-ranges.ts'
+import type { ReadRequest } from '../../sql/executor/operators/row-source.ts'
 import { objectNames } from '../../sql/expression/catalog-lookup.ts'
+import { columnOf } from '../../sql/rows/layout.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { regVariant } from '../../sql/types/postgres/builtin-types.ts'
@@ -9,14 +12,24 @@ import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { informationSchemaRows } from './information-schema.ts'
+import { candidatesFor } from './key-lookup.ts'
 import { SchemaLookup } from './lookup.ts'
 import { CatalogObjects, type CatalogReader } from './objects.ts'
 import { type CatalogRows, pgCatalogRows } from './pg-catalog.ts'
 
-export function* catalogTuples(table: TableDefinition, reader: CatalogReader): Generator<Tuple> {
+export function* catalogTuples(
+  table: TableDefinition,
+  reader: CatalogReader,
+  { access, ranges, frame }: ReadRequest,
+): Generator<Tuple> {
   const sources: Readonly<Record<string, CatalogRows>> =
     table.namespace === PG_CATALOG ? pgCatalogRows : informationSchemaRows
-  for (const row of sources[table.name]?.(new CatalogObjects(reader)) ?? []) yield catalogTuple(table, row)
+  const [key] = access.points.length === 0 ? [] : (access.index?.columns ?? [])
+  const keys = key === undefined ? [] : (ranges ?? keyRanges(table, access, frame)).map(({ from }) => from)
+  const candidates =
+    key === undefined ? undefined : candidatesFor(reader.catalogue, table.name, columnOf(table, key), keys)
+  for (const row of sources[table.name]?.(new CatalogObjects(reader, frame.context.meter, candidates)) ?? [])
+    yield catalogTuple(table, row)
 }
 
 export function catalogTuple({ namespace, columns }: TableDefinition, row: SystemRow): Tuple {

@@ -46,6 +46,11 @@ SELECT has_schema_privilege('missing', 'USAGE');
 SELECT has_database_privilege('missing', 'CONNECT');
 --> error 3D000
 -- Objects that do not exist.
+SELECT to_regtype('hstore'), to_regtype('citext');
+--> to_regtype regtype | to_regtype regtype
+--> NULL | NULL
+SELECT 'hstore'::regtype;
+--> error 42704
 SELECT pg_get_triggerdef(1, true), pg_get_ruledef(1), pg_get_functiondef(1), pg_get_function_result(1), pg_function_is_visible(1), pg_tablespace_location(1663);
 --> pg_get_triggerdef text | pg_get_ruledef text | pg_get_functiondef text | pg_get_function_result text | pg_function_is_visible boolean | pg_tablespace_location text
 --> NULL | NULL | NULL | NULL | NULL | ''

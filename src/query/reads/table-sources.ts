@@ -1,7 +1,12 @@
 /** The row sources of a query: its tables in a pinned state, system tables, and rows that are already in memory. */
 
 import type { Row } from '../../engine/state/store.ts'
-import { InMemoryRows, type RowReader, type RowSource } from '../../sql/executor/operators/row-source.ts'
+import {
+  InMemoryRows,
+  type ReadRequest,
+  type RowReader,
+  type RowSource,
+} from '../../sql/executor/operators/row-source.ts'
 import { DeletedRow } from '../../sql/rows/changes.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -85,11 +90,11 @@ export function systemSource(
   const isCatalog = SYSTEM_SCHEMAS.includes(table.namespace)
   if (stored === undefined || pinned === null) {
     const { catalogue } = tables
-    const tuples = (): Iterable<Tuple> =>
+    const tuples = (request: ReadRequest): Iterable<Tuple> =>
       isCatalog
-        ? catalogTuples(table, { catalogue, environment, actor, session, tables })
+        ? catalogTuples(table, { catalogue, environment, actor, session, tables }, request)
         : systemTuples(table, host, actor, catalogue)
-    return { rowCount: 0, read: (_request, visit) => new InMemoryRows(tuples(), visit) }
+    return { rowCount: 0, read: (request, visit) => new InMemoryRows(tuples(request), visit) }
   }
   const toTuple = isCatalog ? catalogTuple : tupleOf
   const first = stored.first(host).map((row) => toTuple(table, row))

@@ -54,7 +54,7 @@ export class GatewayContext implements StatementContext {
   }
 
   get catalogs(): CatalogLookup | undefined {
-    return this.gateway && new SchemaLookup(new CatalogObjects(this.gateway))
+    return this.gateway && new SchemaLookup(new CatalogObjects(this.gateway, this.meter))
   }
 
   snowflakeId(): Integer {

@@ -37,6 +37,11 @@ export function keyRanges(
   frame: EvalFrame,
 ): readonly AccessRange[] {
   const { index, points, low, high } = access
+  if (table.kind === 'system') {
+    // A catalog is not stored, so its key is just the text of an OID or a name.
+    const [keys = []] = pointValues(points, [], frame, constantOf)
+    return keys.map((key) => ({ from: `${key}`, to: null }))
+  }
   const coder = coderOf(table, index)
   const ends = index?.keys?.[points.length]?.isDescending === true ? { low: high, high: low } : access
   const ranges: AccessRange[] = []

@@ -28,11 +28,18 @@ export function withZone(
     const isFixed = typeof name === 'string' && findFixedZone(name) !== null
     return { ...call, function: isFixed ? rule.fixed : rule.named }
   }
-  const isNeeded = !rule.printsArguments || call.args.some(({ type }) => usesTimeZone(type, TEXT))
-  const value = isNeeded ? timeZone : 'UTC'
+  const value = needsZone(call) ? timeZone : 'UTC'
   const zone: Expression = { kind: 'constant', type: TEXT, value }
   const number = sessionZone(value).isFixed ? rule.fixed : rule.named
   return { ...call, function: number, args: [...call.args, zone] }
+}
+
+/** A function that only prints its arguments needs the zone only for some types. */
+function needsZone({ function: number, args }: CallExpression): boolean {
+  return (
+    zoneRuleOf(functionOf(number))?.printsArguments !== true ||
+    args.some(({ type }) => usesTimeZone(type, TEXT))
+  )
 }
 
 /** Adding hours, minutes and seconds gives the same instant in every zone. Returns null for any other call. */
@@ -76,7 +83,8 @@ function isZonedCast({ function: number, args: [operand], type }: CallExpression
 export function usesSessionZone(expression: Expression): boolean {
   if (expression.kind !== 'call') return false
   if (expression.function === CONTAINER.jsonInZone) return true
-  return takesSessionZone(expression) || isZonedCast(expression) || expression.args.some(usesSessionZone)
+  const isUsed = takesSessionZone(expression) && needsZone(expression)
+  return isUsed || isZonedCast(expression) || expression.args.some(usesSessionZone)
 }
 
 /** The expression as a session in another zone would have bound it. */

@@ -109,8 +109,7 @@ function buildCost({ cost, rows }: PlanNode): number {
 /** Returns null unless the right side is a table with a key or index that starts with one of the join keys. */
 function lookupJoin(request: JoinInputs, rows: number, planning: Planning): JoinNode | null {
   const { type, left, right, keys, rest, keepsOrder } = request
-  if (right.kind !== 'scan' || right.isDeleted || right.table.kind === 'system' || type === 'full')
-    return null
+  if (right.kind !== 'scan' || right.isDeleted || type === 'full') return null
   const slots = keys.map((_key, i) => planning.lookupSlot(i))
   const values = keys.map(([{ type }], i): Expression => ({ kind: 'value', type, index: slots[i] as number }))
   const conditions = keys.flatMap(([, column], i) =>

@@ -41,6 +41,8 @@ export const ANY_ORDER: OrderRequest = { order: null, take: Number.POSITIVE_INFI
 
 /** Guesses for what has no row count. */
 const SYSTEM_ROWS = 100
+/** The same for a catalog that grows with the schema. Its indexes find rows, but have no order. */
+const CATALOG_ROWS = 5_000
 const ITERATIONS = 10
 
 /** A source that runs this often is worth a hash table, unless it has more rows than memory is likely to hold. */
@@ -128,7 +130,7 @@ export function planScan(
     relation === 0 ? expression : renumbered(expression, indexOf)
   const filter = conjunction(conjuncts.map(byId))
   const isSystem = table.kind === 'system'
-  const tableRows = isSystem ? SYSTEM_ROWS : rowsOf(table.id)
+  const tableRows = !isSystem ? rowsOf(table.id) : table.indexes.length > 0 ? CATALOG_ROWS : SYSTEM_ROWS
   planning.sizes.set(relation, { rows: tableRows, table })
   const hasBeginning = (pattern: Expression): boolean => {
     const given = pattern.kind === 'value' ? planning.taken[pattern.index] : undefined
@@ -139,16 +141,12 @@ export function planScan(
   const isOwn = order?.every(({ expression }) =>
     [...columnsOf(expression)].every((column) => relationOf(column) === relation),
   )
-  const usable = isSystem
-    ? { ...table, primaryKey: [], indexes: [] }
-    : isDeleted
-      ? { ...table, indexes: [] }
-      : table
+  const usable = isDeleted ? { ...table, indexes: [] } : table
   const path = chooseAccessPath(usable, {
     tableRows,
     where: planning.rewrites ? filter : null,
     order:
-      isOwn === false
+      isOwn === false || (isSystem && order !== null && order.length > 0)
         ? UNKNOWN_ORDER
         : (order?.map((key) => ({ ...key, expression: byId(key.expression) })) ?? null),
     take,
@@ -224,10 +222,7 @@ export function probedByOuter(
 /** Whether a key or index of the table starts with the column. */
 export function isIndexed({ relation, table }: TableSource, column: number): boolean {
   const keys = [table.primaryKey, ...plainIndexes(table).map(({ columns }) => columns)]
-  return (
-    table.kind !== 'system' &&
-    keys.some(([first]) => first !== undefined && columnNumber(relation, first) === column)
-  )
+  return keys.some(([first]) => first !== undefined && columnNumber(relation, first) === column)
 }
 
 function planSet(

@@ -159,6 +159,37 @@ export const INFORMATION_SCHEMA_COLUMNS = {
 
 export type CatalogName = keyof typeof PG_CATALOG_COLUMNS | keyof typeof INFORMATION_SCHEMA_COLUMNS
 
+/** The columns by which rows can be looked up: the OID or name of a table, view, sequence or enum, or of a part. */
+export const CATALOG_KEYS: Readonly<Partial<Record<CatalogName, string>>> = {
+  pg_attrdef: 'adrelid',
+  pg_attribute: 'attrelid',
+  pg_class: 'oid relname',
+  pg_constraint: 'oid conrelid conindid confrelid conname',
+  pg_depend: 'objid',
+  pg_description: 'objoid',
+  pg_enum: 'enumtypid',
+  pg_index: 'indexrelid indrelid',
+  pg_indexes: 'tablename indexname',
+  pg_sequence: 'seqrelid',
+  pg_sequences: 'sequencename',
+  pg_stat_user_indexes: 'relid indexrelid relname',
+  pg_stat_user_tables: 'relid relname',
+  pg_statio_all_tables: 'relid relname',
+  pg_tables: 'tablename',
+  pg_type: 'oid typrelid typname',
+  pg_views: 'viewname',
+  check_constraints: 'constraint_name',
+  columns: 'table_name',
+  constraint_column_usage: 'table_name constraint_name',
+  constraint_table_usage: 'table_name constraint_name',
+  key_column_usage: 'table_name constraint_name',
+  referential_constraints: 'constraint_name',
+  sequences: 'sequence_name',
+  table_constraints: 'table_name constraint_name',
+  tables: 'table_name',
+  views: 'table_name',
+}
+
 /** Those from FIRST_VIEW_OID on are views in PostgreSQL. */
 export const CATALOG_OIDS: Readonly<Record<CatalogName, number>> = {
   pg_am: 2601,

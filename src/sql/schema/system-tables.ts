@@ -8,6 +8,7 @@ import { SharedMap } from '../../lib/shared-map.ts'
 import { classicType } from '../types/classic-type.ts'
 import { builtinTypes } from '../types/postgres/builtin-types.ts'
 import {
+  CATALOG_KEYS,
   CATALOG_OIDS,
   type CatalogName,
   INFORMATION_SCHEMA_COLUMNS,
@@ -112,10 +113,20 @@ function systemNamespace(
   const tables = new SharedMap<string, TableDefinition>()
   for (const [table, columns] of Object.entries(declared)) {
     const made = systemTable(name, table, columns.split(/,\s*/).map(columnOf))
-    tables.set(table, oid === undefined ? made : { ...made, oid: CATALOG_OIDS[table as CatalogName] })
+    tables.set(table, oid === undefined ? made : asCatalog(made))
   }
   const definition = { name, revision: 1, createdMs: 0, options: {}, isPlain: true }
   return [name, { definition: oid === undefined ? definition : { ...definition, oid }, tables }]
+}
+
+function asCatalog(table: TableDefinition): TableDefinition {
+  const name = table.name as CatalogName
+  const keys = CATALOG_KEYS[name]?.split(' ') ?? []
+  const common = { name: '', isUnique: false, isHidden: true, state: 'ready', problem: '' } as const
+  const indexes = table.columns
+    .filter((column) => keys.includes(column.name))
+    .map(({ id }) => ({ id, columns: [id], ...common }))
+  return { ...table, oid: CATALOG_OIDS[name], indexes }
 }
 
 /** The columns have the ids 1, 2, 3 … */

@@ -6,6 +6,9 @@ import type { StatementInputs } from '../../../sql/expression/inputs.ts'
 import { SqlTokens } from '../../../sql/parser/lexer.ts'
 import type { ExpressionSyntax } from '../../../sql/parser/query-syntax.ts'
 
+/** Units of the cost meter for parsing and printing one character. */
+const CHARACTER_COST = 600
+
 export class BoundText {
   /** The binder must be given these. */
   readonly inputs: StatementInputs
@@ -16,6 +19,7 @@ export class BoundText {
 
   constructor(text: string, inputs: StatementInputs) {
     this.inputs = { ...inputs, onBound: (syntax, expression) => this.#bound.set(syntax, expression) }
+    inputs.meter.charge(CHARACTER_COST * text.length)
     this.#tokens.read(text, 'postgres')
     for (let at = 0, depth = 0; at < this.#tokens.count; at++) {
       const word = this.#tokens.slice(at)

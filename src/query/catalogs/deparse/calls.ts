@@ -10,11 +10,22 @@ import type {
   WindowSyntax,
 } from '../../../sql/parser/query-syntax.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
-import type { ExpressionPrinter } from './expression-printer.ts'
+import type { BoundText } from './bound-text.ts'
 import { separated, type TextLayout } from './layout.ts'
 import { argumentTypes } from './operand-types.ts'
 import type { PrintedTerm } from './term.ts'
-import { list } from './term-builder.ts'
+import { list, type TermBuilder } from './term-builder.ts'
+
+/** Prints the parts of an expression. expression-printer.ts implements it. */
+export interface TermPrinter {
+  readonly source: BoundText
+  readonly build: TermBuilder
+  term(syntax: ExpressionSyntax): PrintedTerm
+  terms(all: readonly ExpressionSyntax[]): PrintedTerm[]
+  /** For where a literal becomes `type`, and no implicit cast is shown. */
+  typed(syntax: ExpressionSyntax, type?: SqlType): PrintedTerm
+  typeOf(syntax: ExpressionSyntax): SqlType
+}
 
 /** These return one of their arguments, which are all cast to that type. */
 const CHOOSING = ['coalesce', 'greatest', 'least']
@@ -22,15 +33,18 @@ const SEQUENCE_FUNCTIONS = ['nextval', 'currval', 'setval']
 const TRIMMED: Readonly<Record<string, string>> = { btrim: 'BOTH', ltrim: 'LEADING', rtrim: 'TRAILING' }
 const INTERVAL_FIELDS = ['years', 'months', 'weeks', 'days', 'hours', 'mins', 'secs']
 
-export function callTerm(printer: ExpressionPrinter, syntax: CallSyntax): PrintedTerm {
+export function callTerm(printer: TermPrinter, syntax: CallSyntax): PrintedTerm {
   const { name, args, at } = syntax
   const { source, build } = printer
   const type = printer.typeOf(syntax)
   const call = (...text: TextLayout[]): PrintedTerm => ({ kind: 'call', type, text })
-  const capitals = (terms: readonly PrintedTerm[]): PrintedTerm =>
-    call(name.toUpperCase(), '(', list(terms), ')')
+  const capitals = (terms: readonly PrintedTerm[]): PrintedTerm => ({
+    kind: 'keyword',
+    type,
+    text: [name.toUpperCase(), terms.length === 0 ? '' : ['(', list(terms), ')']],
+  })
   if (/^(current_(date|time)|local)/.test(name) || (args.length === 0 && source.word(at + 1) !== '('))
-    return args.length === 0 ? call(name.toUpperCase()) : capitals(printer.terms(args))
+    return capitals(printer.terms(args))
   if (CHOOSING.includes(name)) return capitals(printer.terms(args).map((arg) => build.coerced(arg, type)))
   if (name === 'nullif') return capitals(build.operands('=', printer.terms(args)))
   if (name === 'grouping') return capitals(printer.terms(args))
@@ -52,7 +66,7 @@ export function callTerm(printer: ExpressionPrinter, syntax: CallSyntax): Printe
 
 /** For WITHIN GROUP, the sorted expressions come first. */
 export function argumentsOf(
-  printer: ExpressionPrinter,
+  printer: TermPrinter,
   syntax: Pick<CallSyntax, 'name' | 'args'> | CallSyntax,
 ): readonly PrintedTerm[] {
   const { build } = printer
@@ -71,29 +85,25 @@ export function argumentsOf(
 
 /** Whether the binder has resolved the name of a sequence in the first argument. */
 function isOfSequence(
-  { source }: ExpressionPrinter,
+  { source }: TermPrinter,
   { name, args: [first] }: Pick<CallSyntax, 'name' | 'args'>,
 ): boolean {
   return SEQUENCE_FUNCTIONS.includes(name) && first !== undefined && source.find(first) === undefined
 }
 
-function sequenceOf({ source, build }: ExpressionPrinter, syntax: CallSyntax): PrintedTerm {
+function sequenceOf({ source, build }: TermPrinter, syntax: CallSyntax): PrintedTerm {
   const bound = source.bound(syntax)
   const oid = bound.kind === 'call' && bound.args[0]?.kind === 'constant' ? bound.args[0].value : 0
   return build.constant(build.style.relation(oid as number), { kind: 'oid', variant: 'regclass' })
 }
 
-function argumentList(
-  printer: ExpressionPrinter,
-  syntax: CallSyntax,
-  terms: readonly PrintedTerm[],
-): TextLayout {
+function argumentList(printer: TermPrinter, syntax: CallSyntax, terms: readonly PrintedTerm[]): TextLayout {
   const { name, args, order, at } = syntax
   if (args[0]?.kind === 'star' && args[0].table === '') return '*'
   if (name === 'make_interval') return intervalFields(printer, at, terms)
   const keys = separated(
     order.map((key, i) => [
-      (syntax.isWithinGroup ? (terms[i] as PrintedTerm) : printer.typed(key.expression)).text,
+      keyText(printer, syntax.isWithinGroup ? (terms[i] as PrintedTerm) : printer.term(key.expression)),
       direction(key),
     ]),
   )
@@ -102,11 +112,7 @@ function argumentList(
 }
 
 /** The parser has put the arguments in order, and has added those that were omitted. */
-function intervalFields(
-  { source }: ExpressionPrinter,
-  at: number,
-  terms: readonly PrintedTerm[],
-): TextLayout {
+function intervalFields({ source }: TermPrinter, at: number, terms: readonly PrintedTerm[]): TextLayout {
   const tokens = [...source.inside(at)]
   const starts = tokens.filter((token, i) => i === 0 || source.word(token - 1) === ',')
   return separated(
@@ -119,22 +125,25 @@ function intervalFields(
 
 /** PostgreSQL keeps the syntax of the standard where it was used. Null for an ordinary call. */
 function specialSpelling(
-  { source, build }: ExpressionPrinter,
+  { source, build }: TermPrinter,
   { name, at }: CallSyntax,
   terms: readonly PrintedTerm[],
 ): TextLayout | null {
-  const [first = '', second = '', third = '', fourth = ''] = terms.map(({ text }) => text)
+  const written = terms.map((term) =>
+    term.isImplicit === true ? build.withHiddenCast(term.operand as PrintedTerm) : term,
+  )
+  const [first = '', second = '', third = '', fourth = ''] = written.map(({ text }) => text)
   const optional = (word: string, text: TextLayout): TextLayout => (text === '' ? '' : [` ${word} `, text])
   const word = source.word(at)
   if (word === 'at') {
-    const operands = terms.map((term) => build.operand(term, { kind: 'conversion' }))
+    const operands = written.map((term) => build.operand(term, { kind: 'conversion' }))
     return ['(', separated(operands.reverse(), ' AT TIME ZONE '), ')']
   }
   if (word === 'overlaps') return ['((', first, ', ', second, ') OVERLAPS (', third, ', ', fourth, '))']
   if (word === 'trim')
     return [`TRIM(${TRIMMED[name]}`, second === '' ? '' : [' ', second], ' FROM ', first, ')']
   if (word === 'position') return ['POSITION((', first, ') IN (', second, '))']
-  if (name === 'position') return ['"position"(', second, ', ', first, ')']
+  if (name === 'position') return ['"position"(', list(terms.toReversed()), ')']
   if (word !== 'substring' && word !== 'overlay') return null
   const words = [...source.inside(at)].map((token) => source.word(token))
   if (words.includes('placing'))
@@ -150,21 +159,14 @@ export function direction({ isDescending, nullsFirst }: Omit<OrderSyntax, 'expre
 }
 
 /** A key of ORDER BY, GROUP BY, DISTINCT ON or PARTITION BY. Its parentheses keep a call from being read as CUBE(…). */
-export function keyText({ build }: ExpressionPrinter, given: PrintedTerm): TextLayout {
+export function keyText({ build }: TermPrinter, given: PrintedTerm): TextLayout {
   const { kind, text, bare, type } = build.typed(given)
   if (kind === 'constant') return `${bare}::${build.style.type(type)}`
-  const isEnclosed = build.style.isPretty ? kind !== 'column' : kind === 'conversion' || isFunction(given)
+  const isEnclosed = build.style.isPretty ? kind !== 'column' : kind === 'conversion' || kind === 'call'
   return isEnclosed ? ['(', text, ')'] : text
 }
 
-function isFunction({ kind, text }: PrintedTerm): boolean {
-  return (
-    kind === 'call' &&
-    !/^(COALESCE|GREATEST|LEAST|NULLIF|CURRENT_|LOCAL)/.test(`${(text as TextLayout[])[0]}`)
-  )
-}
-
-export function windowText(printer: ExpressionPrinter, window: WindowSyntax): TextLayout {
+export function windowText(printer: TermPrinter, window: WindowSyntax): TextLayout {
   const { name, partition, order, frame } = window
   if (window.isReference) return quoteIdentifier(name)
   const key = (syntax: ExpressionSyntax): TextLayout => keyText(printer, printer.term(syntax))

@@ -12,7 +12,7 @@ import { canCast } from '../../../sql/types/postgres/cast-rules.ts'
 import { postgresText } from '../../../sql/types/postgres/text-form.ts'
 import type { ArrayType, SqlType } from '../../../sql/types/sql-type.ts'
 import { type BoundText, unprintable } from './bound-text.ts'
-import { callTerm } from './calls.ts'
+import { callTerm, type TermPrinter } from './calls.ts'
 import { HALF_STEP, lineBreak, type TextLayout } from './layout.ts'
 import type { PrintedTerm } from './term.ts'
 import { list, type PrintStyle, TermBuilder } from './term-builder.ts'
@@ -32,7 +32,7 @@ export interface PrintScope {
 
 const PATTERN_OPERATORS: Readonly<Record<string, string>> = { like: '~~', ilike: '~~*', similar: '~' }
 
-export class ExpressionPrinter {
+export class ExpressionPrinter implements TermPrinter {
   readonly source: BoundText
   readonly build: TermBuilder
   readonly #scope: PrintScope
@@ -47,7 +47,6 @@ export class ExpressionPrinter {
     return all.map((syntax) => this.term(syntax))
   }
 
-  /** For where a literal becomes `type`, and no implicit cast is shown. */
   typed(syntax: ExpressionSyntax, type: SqlType = TEXT): PrintedTerm {
     return this.build.typed(this.term(syntax), type)
   }
@@ -233,10 +232,11 @@ export class ExpressionPrinter {
         .map((item) => (item.kind === 'row' ? this.#rows(symbol, operand, item) : unprintable()))
         .reduce(either)
     const value = this.term(operand)
-    const compared = (all: readonly ExpressionSyntax[]): PrintedTerm[] =>
-      this.terms(shortList(all)).map((item) => build.infix(symbol, value, item))
-    const isFixed = (item: ExpressionSyntax): boolean => isRowIndependent(this.source.bound(item))
-    const fixed = this.terms(items.filter(isFixed))
+    const compared = (some: readonly PrintedTerm[]): PrintedTerm[] =>
+      shortList(some).map((item) => build.infix(symbol, value, item))
+    const all = this.terms(items)
+    const isFixed = items.map((item) => isRowIndependent(this.source.bound(item)))
+    const fixed = all.filter((_item, at) => isFixed[at])
     const types = [value, ...fixed].map(({ type }) => type)
     const element = fixed.length > 1 ? commonType(types, this.source.inputs) : null
     if (
@@ -244,13 +244,13 @@ export class ExpressionPrinter {
       element.kind === 'array' ||
       !types.every((type) => canCast(type, element, 'implicit'))
     )
-      return compared(items).reduce(either)
+      return compared(all).reduce(either)
     const array = build.array(
       fixed.map((item) => build.coerced(item, element)),
       element,
     )
     const test = build.quantified(symbol, isNegated ? 'all' : 'any', value, array)
-    return compared(items.filter((item) => !isFixed(item))).reduce(either, test)
+    return compared(all.filter((_item, at) => !isFixed[at])).reduce(either, test)
   }
 
   #quantified({ operator, left, quantifier, right }: Of<'quantified'>): PrintedTerm {
@@ -360,6 +360,6 @@ export class ExpressionPrinter {
 /** Comparisons that are printed one by one nest, and each repeats its left side. */
 const COMPARISONS_MAX = 100
 
-function shortList(items: readonly ExpressionSyntax[]): readonly ExpressionSyntax[] {
+function shortList<Item>(items: readonly Item[]): readonly Item[] {
   return items.length > COMPARISONS_MAX ? unprintable() : items
 }

@@ -19,6 +19,8 @@ export const STEP = 8
 export const HALF_STEP = 4
 /** Deeper levels are indented less, and wrap around. */
 const DEEPEST = 40
+/** In characters and parts. */
+const LONGEST = 1_000_000
 
 export function lineBreak(before = 0, after = 0, extra = 0): LineBreak {
   return { before, after, extra }
@@ -33,27 +35,32 @@ export function separated(items: readonly TextLayout[], separator: TextLayout = 
   return items.map((item, at) => (at === 0 ? item : [separator, item]))
 }
 
-export function render(layout: TextLayout): string {
+/** Null if the text is too long. Parts can be shared, so a small layout may stand for a huge and deep text. */
+export function render(layout: TextLayout): string | null {
   const lines: string[] = []
-  let [line, level] = ['', 0]
-  const write = (part: TextLayout): void => {
+  let [line, level, length] = ['', 0, 0]
+  // A number is the level to go back to.
+  const pending: (TextLayout | number)[] = [layout]
+  for (let part = pending.pop(); part !== undefined; part = pending.pop()) {
+    length += typeof part === 'string' ? part.length : 1
+    if (length > LONGEST) return null
     if (typeof part === 'string') line += part
-    else if ('length' in part) part.forEach(write)
+    else if (typeof part === 'number') level = part
+    else if ('length' in part) for (const each of part.toReversed()) pending.push(each)
     else if ('indent' in part) level += part.indent
-    else if ('scope' in part) {
-      const outer = level
-      write(part.scope)
-      level = outer
-    } else {
+    else if ('scope' in part) pending.push(level, part.scope)
+    else {
       level += part.before
       const text = line.trimEnd()
       // A CASE that begins a line does not break it again.
       if (text !== '' || lines.length === 0) lines.push(text)
-      const width = level < DEEPEST ? Math.max(level, 0) : Math.floor((level - DEEPEST) / HALF_STEP) % DEEPEST
-      line = ' '.repeat(width + part.extra)
+      line = ' '.repeat(widthOf(level) + part.extra)
       level = Math.max(level + part.after, 0)
     }
   }
-  write(layout)
   return [...lines, line].join('\n')
+}
+
+function widthOf(level: number): number {
+  return level < DEEPEST ? Math.max(level, 0) : Math.floor((level - DEEPEST) / HALF_STEP) % DEEPEST
 }

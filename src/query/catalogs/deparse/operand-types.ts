@@ -64,7 +64,8 @@ export function argumentTypes(name: string, types: readonly SqlType[]): readonly
     ...setFunctionsNamed(name, 'postgres'),
   ]
   const signature = resolveInPostgres(callees, types)?.signature
-  if (signature === undefined) return types
+  const measuresPadded = name.endsWith('length') && types.some((type) => nameOf(type) === 'bpchar')
+  if (signature === undefined || measuresPadded) return types
   const targets = targetTypes(signature, types)
   return types.map((type, at) => (parameterAt(signature, at) === 'shown' ? type : (targets?.[at] ?? type)))
 }

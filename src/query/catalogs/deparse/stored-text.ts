@@ -2,13 +2,14 @@
 
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { bind } from '../../../sql/expression/bind.ts'
+import { isSameType } from '../../../sql/expression/coerce.ts'
 import { inputsOf } from '../../../sql/expression/inputs.ts'
 import { tableScope } from '../../../sql/expression/scope.ts'
 import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
 import { parseExpressionText } from '../../../sql/parser/name-text.ts'
 import type { StoredExpression, TableDefinition } from '../../../sql/schema/definition.ts'
-import type { NameResolution } from '../../../sql/schema/resolver.ts'
 import { currentSource } from '../../../sql/schema/source-text.ts'
+import type { CatalogObjects } from '../objects.ts'
 import { BoundText, unprintable } from './bound-text.ts'
 import { ExpressionPrinter } from './expression-printer.ts'
 import { render } from './layout.ts'
@@ -18,7 +19,7 @@ import type { PrintStyle } from './term-builder.ts'
 export function printStored(
   stored: StoredExpression,
   table: TableDefinition,
-  { catalogue, environment }: NameResolution,
+  { reader: { catalogue, environment }, meter }: CatalogObjects,
   style: PrintStyle,
 ): { readonly text: string; readonly kind: TermKind } {
   const text = currentSource(stored, table, catalogue)
@@ -26,7 +27,7 @@ export function printStored(
     const { expression, literals } = parseExpressionText(text)
     const source = new BoundText(
       text,
-      inputsOf(literals, [], undefined, { ...environment, dialect: 'postgres' }, catalogue),
+      inputsOf(literals, [], meter, { ...environment, dialect: 'postgres' }, catalogue),
     )
     bind(expression, tableScope(table, '', source.inputs))
     const printer = new ExpressionPrinter(source, style, {
@@ -37,8 +38,10 @@ export function printStored(
       },
       subquery: unprintable,
     })
-    const term = printer.typed(expression, stored.expression.type)
-    return { text: render(term.text), kind: term.kind }
+    const { type } = stored.expression
+    const term = printer.typed(expression, type)
+    const shown = isSameType(term.type, type) ? term : printer.build.withHiddenCast(term)
+    return { text: render(shown.text) ?? text, kind: term.kind }
   } catch (error) {
     // An expression of the classic dialect may mean nothing in this one.
     if (error instanceof SqlFailure) return { text, kind: 'operator' }

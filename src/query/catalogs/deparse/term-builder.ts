@@ -65,7 +65,13 @@ export class TermBuilder {
   /** An implicit cast. */
   coerced(term: PrintedTerm, type: SqlType): PrintedTerm {
     const typed = this.typed(term, type)
-    return isSameType(baseOf(typed.type), baseOf(type)) ? typed : this.cast(typed, baseOf(type))
+    if (isSameType(baseOf(typed.type), baseOf(type))) return typed
+    return { ...this.cast(typed, baseOf(type)), isImplicit: true }
+  }
+
+  /** The operand of an implicit cast that is not shown. It keeps the parentheses that the cast would give it. */
+  withHiddenCast(term: PrintedTerm): PrintedTerm {
+    return { ...term, kind: 'atom', text: this.operand(term, { kind: 'conversion' }) }
   }
 
   cast(term: PrintedTerm, type: SqlType): PrintedTerm {

@@ -7,13 +7,14 @@ import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { TextLayout } from './layout.ts'
 
 /**
- * call: it looks like a function call. test: IS …, or a subquery. quantified: ANY or ALL of an array. conversion: a
- * cast for which PostgreSQL has a function. relabeling: any other cast.
+ * keyword: a special form that looks like a call, such as COALESCE. test: IS …, or a subquery. quantified: ANY or ALL
+ * of an array. conversion: a cast for which PostgreSQL has a function. relabeling: any other cast.
  */
 export type TermKind =
   | 'column'
   | 'constant'
   | 'call'
+  | 'keyword'
   | 'atom'
   | 'operator'
   | 'test'
@@ -32,6 +33,7 @@ export interface PrintedTerm {
   readonly symbol?: string
   /** Of a cast. */
   readonly operand?: PrintedTerm
+  readonly isImplicit?: boolean
   /** Of a constant: its text without the type. */
   readonly bare?: string
   /** Of a string or NULL that has no type yet. */

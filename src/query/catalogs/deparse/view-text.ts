@@ -22,9 +22,9 @@ import type {
 } from '../../../sql/parser/query-syntax.ts'
 import type { Catalogue } from '../../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../../sql/schema/objects.ts'
-import type { NameResolution } from '../../../sql/schema/resolver.ts'
 import { inputOf, sourceColumns, type ViewInput, viewText } from '../../../sql/schema/views.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
+import type { CatalogObjects } from '../objects.ts'
 import { BoundText, unprintable } from './bound-text.ts'
 import { argumentsOf, direction, keyText, windowText } from './calls.ts'
 import { ExpressionPrinter, type PrintedQuery } from './expression-printer.ts'
@@ -39,13 +39,14 @@ export interface ViewStyle extends PrintStyle {
   input(input: ViewInput): string
 }
 
-export function printView(view: ViewDefinition, resolution: NameResolution, style: ViewStyle): string {
+export function printView(view: ViewDefinition, objects: CatalogObjects, style: ViewStyle): string {
+  let text: string | null = null
   try {
-    if (view.queryDialect === 'postgres') return `${render(new ViewPrinter(view, resolution, style).text())};`
+    if (view.queryDialect === 'postgres') text = render(new ViewPrinter(view, objects, style).text())
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
   }
-  return ` ${viewText(resolution.catalogue, view)};`
+  return `${text ?? ` ${viewText(objects.reader.catalogue, view)}`};`
 }
 
 /** What the user of a query expects of its columns. */
@@ -85,7 +86,11 @@ class ViewPrinter {
   /** The FROM clause of the innermost SELECT. */
   #from: readonly Leaf[] = []
 
-  constructor(view: ViewDefinition, { catalogue, environment }: NameResolution, style: ViewStyle) {
+  constructor(
+    view: ViewDefinition,
+    { reader: { catalogue, environment }, meter }: CatalogObjects,
+    style: ViewStyle,
+  ) {
     const { query, literals } = parseViewQuery(view.text, 'postgres')
     this.#view = view
     this.#catalogue = catalogue
@@ -93,7 +98,7 @@ class ViewPrinter {
     this.#query = query
     this.#source = new BoundText(
       view.text,
-      inputsOf(literals, [], undefined, viewEnvironment(view, environment), catalogue),
+      inputsOf(literals, [], meter, viewEnvironment(view, environment), catalogue),
     )
     this.#printer = new ExpressionPrinter(this.#source, style, {
       column: (syntax) => this.#column(syntax),
@@ -359,7 +364,8 @@ class ViewPrinter {
     if (!isRow) return qualified(this.#columnOf(bound as Expression, syntax.name))
     const name = syntax.kind === 'star' ? syntax.table : syntax.name
     if (name === '') return '*'
-    return `${quoteIdentifier(this.#labels.get(this.#from.find((leaf) => writtenName(leaf) === name) ?? unprintable()) ?? '')}.*`
+    const source = this.#from.find((leaf) => writtenName(leaf) === name) ?? unprintable()
+    return `${quoteIdentifier(this.#labels.get(source) ?? name)}.*`
   }
 
   #sourceText(source: SourceSyntax): TextLayout {

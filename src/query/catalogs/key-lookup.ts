@@ -1,0 +1,65 @@
+/**
+ * Key lookups in the catalogs (P10). Every row of a large catalog belongs to one table, view, sequence or enum, so a
+ * lookup finds those that can have a matching row, and only their rows are built. The scan's filter drops the rest.
+ */
+
+import type { Catalogue, ColumnDefinition, NamespaceMember } from '../../sql/schema/definition.ts'
+import { CATALOGS, constraintsOf, relationsOf } from './objects.ts'
+
+type NameIndex = ReadonlyMap<string, readonly NamespaceMember[]>
+
+/** A foreign key belongs to the referencing table, but appears under these keys of the referenced one. */
+const OF_PARENT = /^(pg_constraint\.(confrelid|conindid)|constraint_(column|table)_usage\.table_name)$/
+/** The name of a NOT NULL constraint contains the OID of its table. */
+const NOT_NULL = /^\d+_(\d+)_\d+_not_null$/
+
+/** The result may contain members that the user must not see. It is undefined if any member may match. */
+export function candidatesFor(
+  catalogue: Catalogue,
+  catalog: string,
+  { name, type }: ColumnDefinition,
+  keys: readonly string[],
+): ReadonlySet<NamespaceMember> | undefined {
+  // 0 stands for no object, and is in many rows.
+  if (type.kind === 'oid' && keys.includes('0')) return undefined
+  const found = new Set<NamespaceMember>()
+  const addOwner = (oid: number): void => {
+    const owner = CATALOGS.get(oid) ?? catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
+    if (owner !== null && owner.kind !== 'database') found.add(owner)
+  }
+  for (const key of keys) {
+    addOwner(Number(type.kind === 'oid' ? key : NOT_NULL.exec(key)?.[1]))
+    if (type.kind === 'oid') continue
+    // The name of an array type is that of its elements with an underscore.
+    for (const each of name === 'typname' ? [key, key.slice(1)] : [key])
+      for (const member of nameIndexOf(catalogue).get(each) ?? []) found.add(member)
+  }
+  if (OF_PARENT.test(`${catalog}.${name}`))
+    for (const { oid = 0 } of [...found])
+      for (const child of catalogue.tablesReferencing(oid)) found.add(child)
+  return found
+}
+
+/** Each transaction with DDL has a schema of its own, so only the indexes of a few are kept. The newest is last. */
+const nameIndexes = new Map<Catalogue, NameIndex>()
+const INDEXES_KEPT = 4
+
+/** The members by their own names, and by those of their indexes and constraints. */
+function nameIndexOf(catalogue: Catalogue): NameIndex {
+  const known = nameIndexes.get(catalogue)
+  if (known !== undefined) return known
+  const index = new Map<string, NamespaceMember[]>()
+  for (const member of [
+    ...CATALOGS.values(),
+    ...catalogue.namespaces.flatMap(({ name }) => catalogue.membersOf(name)),
+  ]) {
+    for (const { name } of [member, ...relationsOf(member), ...constraintsOf(member)]) {
+      const members = index.get(name)
+      if (members === undefined) index.set(name, [member])
+      else if (members.at(-1) !== member) members.push(member)
+    }
+  }
+  for (const oldest of nameIndexes.keys()) if (nameIndexes.size >= INDEXES_KEPT) nameIndexes.delete(oldest)
+  nameIndexes.set(catalogue, index)
+  return index
+}
