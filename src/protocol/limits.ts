@@ -211,6 +211,8 @@ export const limits = {
   sqlCommentBytes: 16 * KiB,
   /** Total size of all schema definitions, including earlier versions. The role `user` can use half of this limit. */
   sqlSchemaBytes: 32 * MiB,
+  /** Size of the definitions that one transaction replaces, and of the audit records of its schema changes. */
+  sqlTransactionSchemaBytes: 4 * MiB,
   /** Size of the options of one namespace. */
   sqlOptionBytes: 4 * KiB,
   /** Columns in a table. The role `user` can use half of this limit. */

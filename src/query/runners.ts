@@ -17,7 +17,7 @@ import { createDatabase, dropDatabase } from './schema/databases.ts'
 import { alterType, createType } from './schema/enums.ts'
 import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from './schema/namespaces.ts'
 import { dropObjects } from './schema/objects.ts'
-import { bindRunners, type SchemaRunner, type StatementKind } from './schema/runner.ts'
+import { bindRunners, type SchemaRunner, type StatementKind, withNewestSchema } from './schema/runner.ts'
 import { alterSequence, createSequence } from './schema/sequences.ts'
 import { set } from './schema/session-settings.ts'
 import { describe, show } from './schema/show.ts'
@@ -42,7 +42,6 @@ const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   'create extension': createExtension,
   'create table': createTable,
   'drop table': dropTable,
-  'alter table': alterTable,
   truncate,
   'create index': createIndex,
   'drop index': dropIndex,
@@ -88,6 +87,7 @@ export function makeRunners(host: QueryHost): Runners {
       ['update', writes.run],
       ['delete', writes.run],
       ['explain', writes.explain(explainRunner(host, reads, selects))],
+      ['alter table', (call, done) => alterTable(host, reads, withNewestSchema(call), done)],
       ...bindRunners(host, schemaRunners),
       ...accountRunners(host),
       ...bindRunners(host, liveRunners),

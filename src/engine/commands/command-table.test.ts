@@ -289,6 +289,8 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|endholders': 64,
     'internal|held': 65,
     'internal|endbackfill': 66,
+    'internal|reserveschemaids': 67,
+    'internal|buildindex': 68,
   },
 }
 

@@ -21,6 +21,9 @@ const REPLACED_OBJECT_COST = 10_000
 const TABLE_LISTING_COST = 2_000
 const NAME_COST = 100
 
+/** Meter charge for decoding a definition and encoding it again. */
+export const DEFINITION_BYTE_COST = 100
+
 const CONFLICT = 'its new name was taken or its new storage was dropped while rows were validated'
 
 /** Returns why nothing has changed, the job of a change that is now pending, or null when the change is complete. */
@@ -63,7 +66,12 @@ export function endSchemaJob(context: CommandContext, job: TableJob, state: EndS
   parquet.putJob({ ...job, state, message }, context.stampMs)
 }
 
-export function replaceDefinitions(context: CommandContext, change: SchemaChange): SchemaRefusal | null {
+/** `takeId` gives a new or emptied table its id. */
+export function replaceDefinitions(
+  context: CommandContext,
+  change: SchemaChange,
+  takeId: (after: TableDefinition) => number = () => context.databases.takeId(),
+): SchemaRefusal | null {
   const { tables } = context
   const { catalogue, parquet } = tables
   context.meter.charge(
@@ -73,7 +81,7 @@ export function replaceDefinitions(context: CommandContext, change: SchemaChange
     return 'again'
   }
   const takesSeq = context.engineLevel >= ALTER_SEQ_LEVEL
-  const left = tables.change(change, context.nowMs, () => context.databases.takeId(), takesSeq)
+  const left = tables.change(change, context.nowMs, takeId, takesSeq)
   if (typeof left === 'string') return left
   for (const id of left) {
     if (tables.changesOf(id) > 0) context.rows.drop(id)

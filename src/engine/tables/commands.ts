@@ -7,14 +7,12 @@ import { decodeSchemaChange, SCHEMA_LIMITS } from '../../sql/schema/schema-chang
 import { internalCommand } from '../commands/command.ts'
 import { replyToRepeat } from '../kv/once.ts'
 import { SQL_LEVEL } from '../level.ts'
-import { changeSchema as applyChange } from './change-schema.ts'
+import { changeSchema as applyChange, DEFINITION_BYTE_COST } from './change-schema.ts'
 import { changedSince } from './changed-since.ts'
 import { exportCommands } from './parquet/commands.ts'
 import { jobId } from './parquet/definitions.ts'
 import { readRows } from './read-rows.ts'
-
-/** Meter charge for decoding a definition and encoding it again. */
-const DEFINITION_BYTE_COST = 100
+import { reserveSchemaIds } from './reserve-schema-ids.ts'
 
 /**
  * Replies 1 when the change is complete, and the id of its job when it is pending (Q18). Otherwise nothing has changed:
@@ -59,4 +57,11 @@ const endBackfill = internalCommand(66, 'internal|endbackfill', {
   },
 })
 
-export const schemaCommands = { changeSchema, endBackfill, readRows, changedSince, ...exportCommands }
+export const schemaCommands = {
+  changeSchema,
+  endBackfill,
+  reserveSchemaIds,
+  readRows,
+  changedSince,
+  ...exportCommands,
+}

@@ -100,14 +100,22 @@ export function backfillRows(context: CommandContext, [head, ...args]: readonly 
     context.locks.require(objectLock(table.oid, 'shared'))
   try {
     const keys = args.map(toByteString)
-    const count = isOwned(table)
-      ? runForOwners(context, table, work, keys)
-      : run(context, table, '', work, keys)
+    const count = processRows(context, table, work, keys)
     return count === keys.length ? OK_REPLY : integerReply(count)
   } catch (error) {
     if (error instanceof SqlFailure) throw new CommandAborted(failedReply(error, 0))
     throw error
   }
+}
+
+/** Returns how many of `keys` were processed. Throws SqlFailure. */
+export function processRows(
+  context: CommandContext,
+  table: TableDefinition,
+  work: TableWork,
+  keys: readonly ByteString[],
+): number {
+  return isOwned(table) ? runForOwners(context, table, work, keys) : run(context, table, '', work, keys)
 }
 
 /** Errors are masked, so that they reveal nothing about another user's row. */

@@ -4,6 +4,7 @@ import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { internalCommand } from '../commands/command.ts'
 import { SQL_LEVEL } from '../level.ts'
 import { backfillRows } from './backfill.ts'
+import { buildIndex } from './build-index.ts'
 import { commitTransaction } from './commit.ts'
 import { drawValues } from './draw.ts'
 import { reserveIds } from './reserve-ids.ts'
@@ -48,7 +49,7 @@ const reserve = internalCommand(33, 'internal|reserveids', {
 })
 
 const draw = internalCommand(60, 'internal|draw', {
-  syntax: 'draws:string',
+  syntax: 'draws:string [drafted:string]',
   does: 'write',
   level: POSTGRES_LEVEL,
   summary: 'Advances or sets sequences for a query.',
@@ -61,6 +62,14 @@ const backfillIndexes = internalCommand(34, 'internal|fillindexes', {
   level: SQL_LEVEL,
   summary: 'Backfills indexes and validates new constraints.',
   execute: backfillRows,
+})
+
+const build = internalCommand(68, 'internal|buildindex', {
+  syntax: 'table:string [key:string]...',
+  does: 'grow',
+  level: TRANSACTIONS_LEVEL,
+  summary: 'Stores the entries of an index that a transaction has yet to commit.',
+  execute: buildIndex,
 })
 
 const tombstoneGc = internalCommand(35, 'internal|forgetrows', {
@@ -79,5 +88,6 @@ export const writePlanCommands = {
   deleteRows,
   commit,
   backfillIndexes,
+  buildIndex: build,
   tombstoneGc,
 }

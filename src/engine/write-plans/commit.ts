@@ -9,6 +9,7 @@ import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
 import { decodeHeader } from '../../sql/write-plan/codec.ts'
 import {
   type CommittedTable,
@@ -21,8 +22,10 @@ import { readNotifications } from '../../sql/write-plan/committed-notifications.
 import { failedReply } from '../../sql/write-plan/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { CommandAborted } from '../state/abort.ts'
+import { commitSchema } from '../tables/commit-schema.ts'
 import { ApplyStatementContext } from './apply-statement-context.ts'
 import { COST, OBJECT_BYTES, WriteBudget } from './budget.ts'
+import { clearBuiltEntries } from './build-index.ts'
 import { checkRow } from './constraints.ts'
 import { checkReads } from './read-validation.ts'
 import type { RowChange } from './table-rows.ts'
@@ -35,6 +38,7 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
   const budget = new WriteBudget()
   const tables = new WritePlanTables(context, head, budget)
   const statement = new ApplyStatementContext(context, head, budget)
+  const earlier = context.tables.catalogue
   try {
     for (const section of sections) {
       context.meter.charge(COST.statement + COST.inputByte * section.length)
@@ -43,8 +47,11 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
         case SECTIONS.reads:
           checkReads(context, head.owner, readTableReads(reader))
           break
+        case SECTIONS.schema:
+          commitSchema(context, section)
+          break
         case SECTIONS.rows:
-          storeRows(context, tables, readCommittedTable(reader), statement)
+          storeRows(context, tables, readCommittedTable(reader), statement, earlier)
           break
         case SECTIONS.notifications: {
           const notified = readNotifications(reader)
@@ -70,6 +77,7 @@ function storeRows(
   tables: WritePlanTables,
   { table: id, rows }: CommittedTable,
   statement: StatementContext,
+  earlier: Catalogue,
 ): void {
   const { meter } = context
   const table = context.tables.catalogue.tableById(id)
@@ -89,5 +97,6 @@ function storeRows(
     if (after !== null) checkRow(after, stored, statement)
     if (old !== null || after !== null) changes.push({ before: old && { key, bytes: old }, after })
   }
+  clearBuiltEntries(context, stored, earlier.tableById(id), changes)
   if (stored.change(changes).length > 0) context.touch()
 }

@@ -1,10 +1,11 @@
 /** Drawing from sequences at apply (P6): for write plans, and for queries through the `draw` command. */
 
 import type { SequenceAccess } from '../../sql/expression/sequence-access.ts'
-import { encodeObject } from '../../sql/schema/object-codec.ts'
+import { decodeObject, encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import {
   advanced,
+  afterDraw,
   exhausted,
   isSameCounter,
   noteDrawn,
@@ -42,14 +43,17 @@ export class WritePlanSequences implements SequenceAccess {
   }
 }
 
-export function drawValues(context: CommandContext, [request]: readonly Buffer[]): Buffer {
+/** With `drafted`, the sender's transaction has altered a sequence, and its own definitions count (P21). */
+export function drawValues(context: CommandContext, [request, drafted]: readonly Buffer[]): Buffer {
   const { catalogue, sequences } = context.tables
   const draws = decodeDraws(request as Buffer)
   const definitions: SequenceDefinition[] = []
   for (const { oid, definition, count } of draws) {
     context.meter.charge(SEQUENCE_COST + VALUE_COST * count)
-    const sequence = catalogue.objectByOid(oid)
-    if (sequence?.kind !== 'sequence' || !encodeObject(sequence).equals(definition)) return PLAN_AGAIN
+    const stored = catalogue.objectByOid(oid)
+    const sequence = drafted === undefined ? stored : decodeObject(definition)
+    if (stored?.kind !== 'sequence' || sequence?.kind !== 'sequence') return PLAN_AGAIN
+    if (stored.restarts !== sequence.restarts || !encodeObject(sequence).equals(definition)) return PLAN_AGAIN
     definitions.push(sequence)
   }
   const counters = definitions.map((sequence) => sequences.counterOf(sequence))
@@ -59,9 +63,7 @@ export function drawValues(context: CommandContext, [request]: readonly Buffer[]
   for (const [at, { replacement, count }] of isApplied ? draws.entries() : []) {
     if (replacement === null && count === 0) continue
     const sequence = definitions[at] as SequenceDefinition
-    let counter = replacement ?? sequences.counterOf(sequence)
-    for (let left = count; left > 0; left--) counter = advanced(sequence, counter) ?? counter
-    sequences.put(sequence, counter)
+    sequences.put(sequence, afterDraw(sequence, sequences.counterOf(sequence), { replacement, count }))
     context.touch()
   }
   return encodeDrawReply({ isApplied, counters })

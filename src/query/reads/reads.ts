@@ -23,6 +23,7 @@ import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import type { Actor } from '../actor.ts'
 import { failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
+import { SchemaIdPool } from '../schema/id-pool.ts'
 import { NodeIds } from '../writes/node-ids.ts'
 import type { ReadableState } from './keyspace-guard.ts'
 import { PausedQueries } from './paused-queries.ts'
@@ -66,6 +67,7 @@ export class SqlReads {
   readonly paused: PausedQueries
   /** For queries that generate ids. */
   readonly ids: NodeIds
+  readonly schemaIds: SchemaIdPool
   readonly #host: QueryHost
 
   constructor(host: QueryHost) {
@@ -73,6 +75,7 @@ export class SqlReads {
     this.paused = new PausedQueries(host.clock)
     this.memory = new QueryMemoryPool(this.paused.freeMemory)
     this.ids = new NodeIds(host.group)
+    this.schemaIds = new SchemaIdPool(host.group)
   }
 
   /**

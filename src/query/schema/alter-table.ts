@@ -1,6 +1,7 @@
 /** ALTER TABLE, and CREATE, ALTER and DROP INDEX. */
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
+import { assert } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
 import { renameIndex } from '../../sql/schema/alter-constraints.ts'
@@ -12,8 +13,10 @@ import { withDependents } from '../../sql/schema/dependencies.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import { checkUserQuota } from '../../sql/schema/user-quota.ts'
-import type { StatementCall } from '../host.ts'
+import type { QueryHost, StatementCall } from '../host.ts'
+import type { SqlReads } from '../reads/reads.ts'
 import { confirmUnchanged } from './objects.ts'
+import { inSchemaTransaction } from './own-transaction.ts'
 import {
   changeSchema,
   checkStorage,
@@ -23,12 +26,20 @@ import {
   nextVersion,
   replaced,
   type SchemaRunner,
+  type StatementCallback,
   tableOf,
 } from './runner.ts'
 import { alterSequence } from './sequences.ts'
 import { replaceTable, waitForTable } from './validation.ts'
 
-export const alterTable: SchemaRunner<'alter table'> = (host, call, statement, done) => {
+export function alterTable(
+  host: QueryHost,
+  reads: SqlReads,
+  call: StatementCall,
+  done: StatementCallback,
+): void {
+  const { statement } = call.parsed
+  assert(statement.kind === 'alter table', () => `Expected ALTER TABLE, got ${statement.kind}`)
   const { table: name, changes, ifExists, at } = statement
   const found = lookUpRelation(call, name)
   if (ifExists && found === null) {
@@ -53,7 +64,7 @@ export const alterTable: SchemaRunner<'alter table'> = (host, call, statement, d
     )
   const table = tableOf(call, name)
   if (isBeingChanged(table)) return waitForTable(host, call, table, done)
-  const ddl = ddlContext(host, call, host.group.state.tables.rowsOf(table.id) > 0)
+  const ddl = ddlContext(host, call, table)
   const { table: after, said, isChanged } = alteredTable(table, nextVersion(table), changes, ddl)
   const label = `Table ${table.namespace}.${table.name}`
   if (!isChanged) {
@@ -65,7 +76,9 @@ export const alterTable: SchemaRunner<'alter table'> = (host, call, statement, d
   checkStorage(host, after, at)
   if (!isAtLeast(call.actor.role, 'service')) checkUserQuota(table, after, at)
   const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
-  replaceTable(host, call, { ...ddl, table, after, isCascade }, done, (version) =>
+  const inTransaction = (): void =>
+    inSchemaTransaction(host, reads, call, (own, end) => alterTable(host, reads, own, end), done)
+  replaceTable(host, call, { ...ddl, table, after, isCascade, inTransaction }, done, (version) =>
     done(messageResult(`${label} altered successfully: ${said} (version ${version})`)),
   )
 }
@@ -85,7 +98,7 @@ export const createIndex: SchemaRunner<'create index'> = (host, call, statement,
   }
   if (ifNotExists && environment.dialect === 'postgres' && isRelationName(catalogue, table.namespace, name))
     return confirmUnchanged(host, call, `Relation ${name} already exists (skipped)`, done)
-  const ddl = ddlContext(host, call, host.group.state.tables.rowsOf(table.id) > 0)
+  const ddl = ddlContext(host, call, table)
   const after = withIndex(nextVersion(table), statement, ddl, 'idx')
   const made = after.indexes.at(-1)?.name ?? name
   replaceTable(host, call, { ...ddl, table, after }, done, () =>
@@ -113,7 +126,7 @@ export const alterIndex: SchemaRunner<'alter index'> = (host, call, { name, ifEx
   if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [name.name], name.at)
   const { table, index } = found
   if (isBeingChanged(table)) return waitForTable(host, call, table, done)
-  const after = renameIndex(nextVersion(table), index, to, ddlContext(host, call, true))
+  const after = renameIndex(nextVersion(table), index, to, ddlContext(host, call, table))
   changeSchema(host, call, { tables: [replaced(table, after)] }, done, () =>
     done(messageResult(`Index ${name.name} renamed`)),
   )

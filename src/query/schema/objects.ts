@@ -32,7 +32,7 @@ export function confirmUnchanged(
   message: string,
   done: StatementCallback,
 ): void {
-  confirmSchema(host, call, ({ epoch }) => epoch, messageResult(message), done)
+  confirmSchema(host, call, (catalogue) => catalogue, messageResult(message), done)
 }
 
 /** The sequence of an identity column is part of that column. */

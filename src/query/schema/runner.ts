@@ -5,6 +5,7 @@ import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
 import { integerReply } from '../../protocol/reply.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression/inputs.ts'
@@ -17,11 +18,11 @@ import {
   encodeSchemaChange,
   limitFailure,
   SCHEMA_LIMITS,
-  type SchemaChange,
   type TableReplacement,
 } from '../../sql/schema/schema-change.ts'
 import { DdlSideEffects } from '../../sql/schema/side-effects.ts'
 import { errorOfResult } from '../command-error.ts'
+import { isDdl } from '../effect.ts'
 import {
   type FailedOutcome,
   failed,
@@ -33,6 +34,7 @@ import {
 } from '../host.ts'
 import { sendWrite } from '../transactions/holder.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
+import { draftChange, type PlannedChange } from './draft-change.ts'
 
 export type StatementKind = StatementSyntax['kind']
 export type StatementCallback = (outcome: StatementOutcome) => void
@@ -56,18 +58,43 @@ export function bindRunners(
 ): [StatementKind, RunStatement][] {
   return Object.entries(runners).map(([kind, run]) => [
     kind as StatementKind,
-    (call, done) => (run as SchemaRunner<StatementKind>)(host, call, call.parsed.statement, done),
+    (call, done) =>
+      (run as SchemaRunner<StatementKind>)(
+        host,
+        isDdl(call.parsed) ? withNewestSchema(call) : call,
+        call.parsed.statement,
+        done,
+      ),
   ])
 }
 
-/** Proposes a schema change. `then` runs once it is applied, with the id of its job if it is pending, else ''. */
+/** A schema change must know of everything that depends on what it changes, so it ignores its transaction's snapshot. */
+export function withNewestSchema<Call extends StatementCall>(call: Call): Call {
+  const tables = call.transaction?.newestTables
+  return tables === undefined ? call : { ...call, tables, catalogue: tables.catalogue }
+}
+
+/**
+ * Proposes a schema change, or adds it to the statement's transaction. `then` runs once it is in force for the session,
+ * or with the id of its job if it is pending.
+ */
 export function changeSchema(
   host: QueryHost,
   call: StatementCall,
-  change: Partial<SchemaChange>,
+  change: Partial<PlannedChange>,
   done: StatementCallback,
   then: (job: string) => void,
 ): void {
+  const { transaction } = call
+  if (transaction !== null) {
+    if (host.group.state.engineLevel < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
+    return draftChange(
+      host,
+      { ...call, transaction },
+      { namespaces: [], tables: [], ...change },
+      (outcome) => (outcome === null ? then('') : done(outcome)),
+    )
+  }
   const { epoch, nextOid } = call.catalogue
   const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change, ...(nextOid > 0 && { epoch }) })]
   const record = call.record?.isStoredBySchemaChange ? call.record : null
@@ -133,11 +160,7 @@ export function confirmSchema(
   const planned = select(call.catalogue)
   host.group.readBarrier(call.options, (code) => {
     if (code !== null) return done(refusedWith(code))
-    done(
-      select(host.group.state.tables.catalogue) === planned
-        ? withSkipNotice(call, outcome)
-        : { kind: 'again' },
-    )
+    done(select(call.tables.catalogue) === planned ? withSkipNotice(call, outcome) : { kind: 'again' })
   })
 }
 
@@ -188,12 +211,19 @@ export function tableOf(
   throw new SqlFailure('MANAGED_TABLE', [`${table.namespace}.${table.name}`], name.at)
 }
 
-export function ddlContext(host: QueryHost, call: StatementCall, hasRows: boolean): TableDdlContext {
+/** `table` is null if it is being created. */
+export function ddlContext(
+  host: QueryHost,
+  call: StatementCall,
+  table: TableDefinition | null,
+): TableDdlContext {
   const { parsed, parameters, catalogue, environment } = call
   const context = new GatewayContext(host, call)
   const inputs = inputsOf(parsed.literals, parameters, undefined, environment, catalogue)
-  const { sequences } = host.group.state.tables
-  const effects = new DdlSideEffects(catalogue, hasRows, false)
+  const { sequences } = call.tables
+  const hasRows = table !== null && call.tables.rowsOf(table.id) > 0
+  const mayRewriteRows = table?.kind === 'shared' && environment.clusterVersion >= TRANSACTIONS_LEVEL
+  const effects = new DdlSideEffects(catalogue, hasRows, mayRewriteRows)
   return {
     catalogue,
     namespace: call.namespace,

@@ -50,7 +50,7 @@ export const alterSequence: SchemaRunner<'alter sequence'> = (
       throw new SqlFailure('NAME_TAKEN', [text], at)
     after = { ...sequence, name: text }
   } else {
-    const counter = host.group.state.tables.sequences.counterOf(sequence)
+    const counter = call.tables.sequences.counterOf(sequence)
     after = withOwner(
       call,
       alteredSequence(sequence, withResolvedType(change.options, call), counter),

@@ -57,24 +57,24 @@ const LISTS: ReadonlyMap<string, string> = new Map([
 
 export const describe: SchemaRunner<'describe'> = (host, call, { table: name, isHistory }, done) =>
   answerAfterBarrier(host, call, done, () => {
-    const { catalogue } = host.group.state.tables
+    const { catalogue } = call.tables
     const found = findRelation({ ...call, catalogue }, name)
     if (found.kind === 'view') return answerOf(call, DESCRIBED, viewColumns(found))
-    const table = currentTable(host, call, name)
+    const table = currentTable(call, name)
     const versions = isHistory && table.kind !== 'system' ? catalogue.versionsOf(table.id) : [table]
     return answerOf(
       call,
       DESCRIBED,
-      versions.flatMap((table) => describedColumns(table, host.group.state.tables.catalogue)),
+      versions.flatMap((table) => describedColumns(table, call.tables.catalogue)),
     )
   })
 
 export const show: SchemaRunner<'show'> = (host, call, { what, table: name, namespace, at }, done) =>
   answerAfterBarrier(host, call, done, () => {
-    if (name !== null) return showTable(host, call, what, currentTable(host, call, name))
+    if (name !== null) return showTable(host, call, what, currentTable(call, name))
     const list = LISTS.get(what)
     if (list === undefined) return answerOf(call, { [what]: 'text' }, [[settingValue(host, call, what, at)]])
-    const { catalogue } = host.group.state.tables
+    const { catalogue } = call.tables
     const table = must(catalogue.table('system', list), 'system table')
     const position = table.columns.findIndex((column) => column.name === 'namespace_id')
     const wanted = namespace === '' ? null : lookUpNamespace({ ...call, catalogue }, namespace)
@@ -96,8 +96,7 @@ function showTable(
   what: string,
   table: TableDefinition,
 ): StatementOutcome {
-  if (what === 'columns')
-    return answerOf(call, DESCRIBED, describedColumns(table, host.group.state.tables.catalogue))
+  if (what === 'columns') return answerOf(call, DESCRIBED, describedColumns(table, call.tables.catalogue))
   if (what === 'indexes') return answerOf(call, INDEXES, describedIndexes(table))
   const { tables } = host.group.state
   const archive = tables.parquet.directoryOf(table.id)
@@ -169,9 +168,8 @@ export function answerAfterBarrier(
 }
 
 function currentTable(
-  host: QueryHost,
-  { namespace, environment }: StatementCall,
+  { namespace, environment, tables }: StatementCall,
   name: QualifiedName,
 ): TableDefinition {
-  return findTable(host.group.state.tables.catalogue, namespace, name, [], environment)
+  return findTable(tables.catalogue, namespace, name, [], environment)
 }

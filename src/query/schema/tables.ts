@@ -51,7 +51,7 @@ export const createTable: SchemaRunner<'create table'> = (host, call, statement,
   // R7: members of the previous cluster version do not support these kinds of tables.
   if (kind !== 'shared' && host.group.state.engineLevel < ACCOUNTS_LEVEL)
     return done(refusedWith('UPGRADING'))
-  const ddl = ddlContext(host, call, false)
+  const ddl = ddlContext(host, call, null)
   const after = newTable(statement, kind, namespace, ddl, known?.id ?? 0)
   checkStorage(host, after, at)
   if (known !== null) {

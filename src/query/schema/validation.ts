@@ -10,6 +10,7 @@ import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { withNotNull, withoutIndex } from '../../sql/schema/alter-table.ts'
+import type { TableDdlContext } from '../../sql/schema/constraints.ts'
 import { emptied, isSameTable } from '../../sql/schema/create-table.ts'
 import { keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { withDependents } from '../../sql/schema/dependencies.ts'
@@ -21,7 +22,6 @@ import {
   unvalidatedOf,
 } from '../../sql/schema/pending-change.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
-import type { DdlSideEffects } from '../../sql/schema/side-effects.ts'
 import { type FailedOutcome, failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import type { QueryCaller } from '../reads/query-task.ts'
 import {
@@ -35,20 +35,19 @@ import {
 
 const BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
 
-interface TableChange {
+interface TableChange extends Pick<TableDdlContext, 'hasRows' | 'effects' | 'inputs'> {
   readonly table: TableDefinition
   readonly after: TableDefinition
-  /** Whether the table had rows when the change was planned. */
-  readonly hasRows: boolean
-  readonly effects: DdlSideEffects
   readonly isCascade?: boolean
+  /** Runs the statement again as a transaction, for what a pending change cannot do. */
+  readonly inTransaction?: () => void
 }
 
 /** Replaces the definition. `then` gets the new version once the whole change is in force. */
 export function replaceTable(
   host: QueryHost,
   call: StatementCall,
-  { table, after: planned, hasRows, effects, isCascade = false }: TableChange,
+  { table, after: planned, hasRows, effects, inputs, isCascade = false, inTransaction }: TableChange,
   done: StatementCallback,
   then: (version: number) => void,
 ): void {
@@ -62,14 +61,17 @@ export function replaceTable(
   const after = change.tables.find(({ id }) => id === table.id)?.after ?? planned
   const parents = referencedTables(host, call, after, done)
   if (parents === null) return
-  if (unvalidatedOf(after).length === 0)
-    return changeSchema(host, call, { ...change, tables: [...change.tables, ...parents] }, done, () =>
-      then(after.version),
-    )
+  const movesRows = isRewritten && hasRows
+  if (call.transaction !== null || (!movesRows && unvalidatedOf(after).length === 0)) {
+    const rewrite = movesRows && { rewrite: { table, effects, inputs } }
+    const tables = [...change.tables, ...parents]
+    return changeSchema(host, call, { ...change, tables, ...rewrite }, done, () => then(after.version))
+  }
   // Only the table's own definition can be pending.
-  if (change.objects.length > 0 || change.tables.length > 1) {
-    const what = 'changing a sequence, a view or another table in an ALTER TABLE that also validates rows'
-    throw new SqlFailure('NOT_SUPPORTED', [what, 'split the statement'])
+  if (movesRows || change.objects.length > 0 || change.tables.length > 1) {
+    if (inTransaction !== undefined && host.group.state.engineLevel >= TRANSACTIONS_LEVEL)
+      return inTransaction()
+    return done(refusedWith('UPGRADING'))
   }
   if (host.group.state.engineLevel < ATOMIC_SCHEMA_LEVEL) {
     return addConstraintAtLevel9(host, call, table, after, done, then)

@@ -8,7 +8,7 @@ import type { RowSink } from '../../api/sql.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
-import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
+import { afterDraw, noteDrawn, sequenceOf } from '../../sql/schema/sequence-counter.ts'
 import { decodeDrawReply, encodeDraws, type SequenceDraw } from '../../sql/write-plan/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-plan/outcome.ts'
 import { errorOfResult } from '../command-error.ts'
@@ -33,14 +33,42 @@ export type DrawOutcome =
     }
   | Exclude<StatementOutcome, { readonly kind: 'result' }>
 
-/** Sends the `draw` command. */
+/** P6: the sequences that the statement's transaction has created or restarted count here, and the others in the log. */
 export function drawValues(
   host: QueryHost,
   call: StatementCall,
   draws: readonly SequenceDraw[],
   done: (outcome: DrawOutcome) => void,
 ): void {
-  const command = { spec: writePlanCommands.draw, database: 0, args: [encodeDraws(draws)] }
+  const schema = call.transaction?.schema
+  const own = draws.filter(({ oid }) => schema?.countsHere(oid))
+  if (schema === undefined || own.length === 0) return sendDraws(host, call, draws, done)
+  const drawOwn = (others: DrawOutcome): void => {
+    if (others.kind !== 'drawn') return done(others)
+    const { isApplied } = others
+    const reserved = new Map(others.reserved)
+    for (const draw of own) {
+      const sequence = sequenceOf(schema.newest, draw.oid)
+      const start = schema.counterOf(sequence)
+      reserved.set(draw.oid, { start, count: isApplied ? draw.count : 0 })
+      if (isApplied) schema.setCounter(sequence, afterDraw(sequence, start, draw))
+    }
+    done({ ...others, reserved })
+  }
+  const others = draws.filter((draw) => !own.includes(draw))
+  if (others.length > 0) sendDraws(host, call, others, drawOwn)
+  else drawOwn({ kind: 'drawn', isApplied: true, reserved: new Map() })
+}
+
+function sendDraws(
+  host: QueryHost,
+  call: StatementCall,
+  draws: readonly SequenceDraw[],
+  done: (outcome: DrawOutcome) => void,
+): void {
+  const isDrafted = draws.some(({ oid }) => call.transaction?.state.draft.replacesObject(oid))
+  const args = [encodeDraws(draws), ...(isDrafted ? [Buffer.alloc(0)] : [])]
+  const command = { spec: writePlanCommands.draw, database: 0, args }
   host.group.execute(command, call.options, (result) => {
     if (result.reply.equals(PLAN_AGAIN)) return done({ kind: 'again' })
     const error = errorOfResult(result)

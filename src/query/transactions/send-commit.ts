@@ -5,6 +5,7 @@ import type { TablesView } from '../../engine/tables/tables.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { encodeSchemaCommit, type SchemaCommit } from '../../sql/schema/schema-commit.ts'
 import { encodeHeader } from '../../sql/write-plan/codec.ts'
 import {
   type CommittedRow,
@@ -24,6 +25,7 @@ export interface CommitContent {
   readonly state: TransactionState
   readonly reads: readonly TableReads[]
   readonly tables: TablesView
+  readonly schema: SchemaCommit | null
 }
 
 /** 'empty' means that there was nothing to send. */
@@ -40,6 +42,7 @@ export function sendCommit(
     const scope = scopeOf(environment.database, actor)
     changes.push(encodeNotifications({ scope, processId: caller.session.processId, messages }))
   }
+  if (content.schema !== null) changes.unshift(encodeSchemaCommit(content.schema))
   // A transaction that only reads is serializable at its snapshot.
   if (changes.length === 0) return done('empty')
   if (control.failure !== null) return done({ kind: 'sql', failure: control.failure })
@@ -54,7 +57,10 @@ export function sendCommit(
   })
   const args = [header, ...content.reads.map(encodeTableReads), ...changes]
   control.isWriting = true
-  sendWrite(host, caller, { spec: writePlanCommands.commit, database: 0, args }, (result) => {
+  // The schema section has the audit notes.
+  const { note: _note, ...plain } = caller.options
+  const options = content.schema === null ? caller.options : plain
+  sendWrite(host, { ...caller, options }, { spec: writePlanCommands.commit, database: 0, args }, (result) => {
     if ('kind' in result) done(result)
     else if (result.error !== null) done(clusterError(result.error))
     else done(result.reply.equals(OK_REPLY) ? 'committed' : errorOfReply(result.reply))

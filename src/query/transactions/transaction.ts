@@ -12,10 +12,12 @@ import { limits } from '../../protocol/limits.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
+import { SchemaDraft } from '../../sql/schema/schema-draft.ts'
 import { failed, type QueryHost, type StatementCall } from '../host.ts'
 import type { ReadableState } from '../reads/keyspace-guard.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
 import type { SqlReads } from '../reads/reads.ts'
+import { TransactionSchema } from '../schema/transaction-schema.ts'
 import type { SessionState } from '../session/session-state.ts'
 import type { HolderCaller } from './holder.ts'
 import { type LocalOutcome, LocalRun, type LocalRunOptions, type LocalWork } from './local-run.ts'
@@ -30,6 +32,7 @@ export type Isolation = 'read committed' | 'repeatable read' | 'serializable'
 /** All that a savepoint restores. Every part is immutable. */
 export interface TransactionState {
   readonly writeSet: WriteSet
+  readonly draft: SchemaDraft
   readonly notifications: PendingNotifications
 }
 
@@ -41,13 +44,22 @@ export interface TransactionSavepoint {
 
 /** The memory of notifications, for each byte that they count. */
 const NOTIFICATION_FACTOR = 4
-const INITIAL: TransactionState = { writeSet: WriteSet.EMPTY, notifications: PendingNotifications.NONE }
+/** The memory of definitions, for each byte of their encoding. */
+const DECODED_BYTES = 8
+const INITIAL: TransactionState = {
+  writeSet: WriteSet.EMPTY,
+  draft: SchemaDraft.EMPTY,
+  notifications: PendingNotifications.NONE,
+}
 
 export class Transaction {
   /** The schema and the row counts as the transaction's statements see them. */
   readonly tables: TablesView
+  /** The same without the snapshot, as schema changes see them. */
+  readonly newestTables: TablesView
+  readonly schema: TransactionSchema
   readonly #host: QueryHost
-  readonly #reads: SqlReads
+  readonly reads: SqlReads
   readonly #session: SessionState
   readonly #memory: QueryMemory
   readonly #savepoints: TransactionSavepoint[] = []
@@ -59,10 +71,13 @@ export class Transaction {
 
   constructor(host: QueryHost, reads: SqlReads, session: SessionState) {
     this.#host = host
-    this.#reads = reads
+    this.reads = reads
     this.#session = session
     this.#memory = reads.memory.open()
-    this.tables = this.#tablesView(host.group.state.tables)
+    const applied = host.group.state.tables
+    this.schema = new TransactionSchema(applied, reads.schemaIds, () => this.#state.draft)
+    this.tables = this.#tablesView(applied, () => this.#snapshot)
+    this.newestTables = this.#tablesView(applied, () => null)
   }
 
   get state(): TransactionState {
@@ -82,7 +97,7 @@ export class Transaction {
   /** Must precede the planning of its first query or write. */
   start(isolation: Isolation, options: ExecuteOptions, done: (error: StatementError | null) => void): void {
     const { group, clock } = this.#host
-    const { paused } = this.#reads
+    const { paused } = this.reads
     this.#isStarted = isolation === 'read committed'
     if (this.#isStarted) return done(null)
     group.snapshot({ ...options, isProtected: true, makeRoom: paused.freeSnapshot }, (state) => {
@@ -140,13 +155,13 @@ export class Transaction {
       return done({ kind: 'error', error: clusterError('UPGRADING') })
     const options: LocalRunOptions<T> = {
       host,
-      reads: this.#reads,
+      reads: this.reads,
       call,
       work,
       isFresh,
       state: () => ({
         writeSet: this.#state.writeSet,
-        catalogue: this.#catalogueOver(host.group.state.tables.catalogue),
+        catalogue: this.schema.newest,
         observe: this.#snapshot?.observe,
         takeNumber: () => ++this.#lastNumber,
       }),
@@ -186,7 +201,9 @@ export class Transaction {
     // Tables that the transaction has created are not in its snapshot.
     const reads = logged.filter(({ table }) => snapshot?.catalogue.tableById(table) !== null)
     snapshot?.evict()
-    sendCommit(this.#host, caller, { state: this.#state, reads, tables: this.tables }, (outcome) => {
+    const schema = this.schema.toCommit()
+    this.schema.end(this.#state.draft)
+    sendCommit(this.#host, caller, { state: this.#state, reads, schema, tables: this.tables }, (outcome) => {
       if (outcome !== 'committed') return this.rollBack(() => done(outcome === 'empty' ? null : outcome))
       this.#end()
       done(null)
@@ -200,6 +217,7 @@ export class Transaction {
 
   #end(): void {
     this.#isEnded = true
+    this.schema.end(null)
     this.#state = INITIAL
     this.#savepoints.length = 0
     this.#memory.release()
@@ -213,26 +231,28 @@ export class Transaction {
   }
 
   /** Savepoints may keep every record that was replaced since the oldest of them. */
-  #heldBytes({ notifications, writeSet }: TransactionState): number {
+  #heldBytes({ draft, notifications, writeSet }: TransactionState): number {
     const oldest = this.#savepoints[0]?.state.writeSet ?? writeSet
     const own = writeSet.total('heldBytes')
     const kept = this.#savepoints.length * Math.max(own, oldest.total('heldBytes'))
     const superseded = writeSet.supersededBytes - oldest.supersededBytes
     return (
       NOTIFICATION_FACTOR * notifications.bytes +
+      DECODED_BYTES * draft.bytes +
       own +
       Math.min(kept, superseded) +
       (this.#snapshot?.reads?.heldBytes ?? 0)
     )
   }
 
-  /** The schema with the transaction's own changes. */
-  #catalogueOver(committed: Catalogue): Catalogue {
-    return committed
-  }
-
-  #tablesView(applied: TablesView): TablesView {
-    const catalogue = (): Catalogue => this.#catalogueOver((this.#snapshot ?? applied).catalogue)
+  #tablesView(applied: TablesView, snapshotOf: () => TransactionSnapshot | null): TablesView {
+    const catalogue = (): Catalogue => {
+      const snapshot = snapshotOf()
+      return (
+        (snapshot && this.#state.draft.overSnapshot(snapshot.catalogue, snapshot.rowCounts)) ??
+        this.schema.newest
+      )
+    }
     return {
       get catalogue() {
         return catalogue()
@@ -241,13 +261,13 @@ export class Transaction {
         return applied.lastSeq
       },
       rowsOf: (id) =>
-        (this.#snapshot === null ? applied.rowsOf(id) : (this.#snapshot.rowCounts.get(id) ?? 0)) +
+        (snapshotOf() === null ? applied.rowsOf(id) : (snapshotOf()?.rowCounts.get(id) ?? 0)) +
         this.#state.writeSet.addedRows(id),
       changesOf: (id) => applied.changesOf(id),
       seqAt: (ms) => applied.seqAt(ms),
       timeOf: (seq) => applied.timeOf(seq),
       expiredSeq: (table, ms) => applied.expiredSeq(table, ms),
-      sequences: applied.sequences,
+      sequences: this.schema,
       parquet: applied.parquet,
     }
   }

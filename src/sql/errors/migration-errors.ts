@@ -36,5 +36,11 @@ export const migrationErrors = {
     text: 'check constraint "{2}" of relation "{1}" is violated by some row',
     fields: IN_TABLE,
   },
+  STREAM_INDEX_IN_TRANSACTION: {
+    number: 1406,
+    state: '0A000',
+    text: 'a transaction cannot build an index on a STREAM table that has rows',
+    hint: 'create the index outside a transaction',
+  },
   IDS_EXHAUSTED: { number: 1405, state: '54000', text: 'the cluster has used up its OIDs or table ids' },
 } as const satisfies SqlErrorSpecs

@@ -381,7 +381,7 @@ function withNotNullChecks(
 }
 
 /** A name that no statement can specify. */
-function notNullName(column: string): string {
+export function notNullName(column: string): string {
   return `${column} NOT NULL`
 }
 

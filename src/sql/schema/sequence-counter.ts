@@ -23,6 +23,17 @@ export function advanced(
   return isCyclic ? { value: increment > 0n ? min : max, isCalled: true } : null
 }
 
+/** The counter once it has been replaced, or has advanced by `count` values or to its end. */
+export function afterDraw(
+  sequence: SequenceDefinition,
+  start: SequenceCounter,
+  { replacement, count }: { readonly replacement: SequenceCounter | null; readonly count: number },
+): SequenceCounter {
+  let counter = replacement ?? start
+  for (let left = count; left > 0; left--) counter = advanced(sequence, counter) ?? counter
+  return counter
+}
+
 export function exhausted({ name, increment, min, max }: SequenceDefinition): SqlFailure {
   const values = increment > 0n ? ['maximum', name, `${max}`] : ['minimum', name, `${min}`]
   return new SqlFailure('SEQUENCE_EXHAUSTED', values)

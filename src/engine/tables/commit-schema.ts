@@ -1,0 +1,34 @@
+/** The schema section of the `commit` command (P21). It precedes the rows, which may belong to its new tables. */
+
+import { integerReply } from '../../protocol/reply.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { limitFailure } from '../../sql/schema/schema-change.ts'
+import { decodeSchemaCommit } from '../../sql/schema/schema-commit.ts'
+import { rebased } from '../../sql/schema/schema-draft.ts'
+import { sequenceOf } from '../../sql/schema/sequence-counter.ts'
+import { writeAuditRecord } from '../accounts/audit-log.ts'
+import type { CommandContext } from '../context.ts'
+import { replyToRepeat } from '../kv/once.ts'
+import { locksOfSchemaChange } from '../locks/schema-locks.ts'
+import { DEFINITION_BYTE_COST, replaceDefinitions } from './change-schema.ts'
+
+/** What `internal|schema` stores under an idempotency key. */
+const CHANGED = integerReply(1)
+
+/** Throws SqlFailure. */
+export function commitSchema(context: CommandContext, section: Buffer): void {
+  const { tables, locks, meter } = context
+  meter.charge(section.length * DEFINITION_BYTE_COST)
+  const { change: drafted, counters, notes, idempotency } = decodeSchemaCommit(section)
+  // Another copy of the request has committed first. A retry gets its answer.
+  if (idempotency !== null && replyToRepeat(context, idempotency) !== null)
+    throw new SqlFailure('SCHEMA_CONFLICT')
+  const change = rebased(drafted, tables.catalogue)
+  if (locks.isChecking)
+    for (const request of locksOfSchemaChange(tables.catalogue, change)) locks.require(request)
+  const refusal = replaceDefinitions(context, change, ({ id }) => id)
+  if (refusal !== null) throw refusal === 'again' ? new SqlFailure('SCHEMA_CONFLICT') : limitFailure(refusal)
+  for (const [oid, counter] of counters) tables.sequences.put(sequenceOf(tables.catalogue, oid), counter)
+  for (const note of notes) writeAuditRecord(context, note)
+  if (idempotency !== null) context.idempotency.remember(context, idempotency, CHANGED, CHANGED)
+}

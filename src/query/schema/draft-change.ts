@@ -1,0 +1,137 @@
+/**
+ * Schema changes in a transaction (P21). A change takes its locks, is planned again if it had to, and then joins the
+ * transaction's draft. Nothing reaches the public schema before the commit.
+ */
+
+import type { StatementError } from '../../api/sql.ts'
+import { objectLock } from '../../engine/locks/lock-request.ts'
+import { locksOfSchemaChange } from '../../engine/locks/schema-locks.ts'
+import { must } from '../../lib/assert.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { emptied } from '../../sql/schema/create-table.ts'
+import { type ForeignKeyDefinition, keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
+import { committed, isUnvalidated, unvalidatedOf } from '../../sql/schema/pending-change.ts'
+import type { SchemaChange, TableReplacement } from '../../sql/schema/schema-change.ts'
+import { SchemaDraft } from '../../sql/schema/schema-draft.ts'
+import { type FailedOutcome, failed, type QueryHost } from '../host.ts'
+import { holderOf } from '../transactions/holder.ts'
+import type { TransactionCall } from '../transactions/in-transaction.ts'
+import { inSequence, keyValidation, validationSteps } from './existing-rows.ts'
+import { checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
+import type { DdlRun, DdlStep } from './table-walk.ts'
+
+export interface PlannedChange extends SchemaChange {
+  /** For a table that has rows and is rewritten. Its replacement has `isEmptied`. */
+  readonly rewrite?: TableRewrite
+}
+
+type DraftDone = (outcome: FailedOutcome | { readonly kind: 'again' } | null) => void
+
+/** `done` gets null on success. After a failure, the transaction's state is as before. */
+export function draftChange(
+  host: QueryHost,
+  given: TransactionCall,
+  planned: PlannedChange,
+  done: DraftDone,
+): void {
+  // The audit note is recorded by the commit, and by no command before it.
+  const { note, ...options } = given.options
+  const call = { ...given, options: { ...options, consistency: 'linearizable' } } as const
+  const { transaction } = call
+  const { state } = transaction
+  const again = (error: StatementError | null): void =>
+    done(error === null ? { kind: 'again' } : { kind: 'error', error })
+  if (call.catalogue !== transaction.schema.newest) return again(null)
+  const applied = host.group.state.tables
+  const tables = planned.tables.map((table) => finished(table, applied.rowsOf(table.id) > 0))
+  const change = { ...planned, tables }
+  const holder = holderOf(host, call.session)
+  const end: DraftDone = (outcome) => {
+    if (outcome !== null) transaction.restore(state)
+    done(outcome)
+  }
+  let next: () => void
+  try {
+    const { rewrite } = planned
+    if (rewrite !== undefined) checkRewritable(rewrite, call.tables.rowsOf(rewrite.table.id))
+    const draft = state.draft.with(applied.catalogue, change, note, Math.floor(host.group.logTimeMs()))
+    const missing =
+      draft instanceof SchemaDraft ? locksOf(call, change, draft).filter((lock) => !holder.holds(lock)) : []
+    if (!(draft instanceof SchemaDraft)) {
+      next = () =>
+        transaction.schema.nextBlock(draft, call.options, (block) => {
+          if ('kind' in block) return again(block)
+          transaction.restore({ ...state, draft: state.draft.withBlock(applied.catalogue, block) })
+          again(null)
+        })
+    } else if (missing.length > 0) next = () => holder.lock(call, missing, 'wait', again)
+    else {
+      const steps = adopt({ host, reads: transaction.reads, call }, planned, draft)
+      next = () => inSequence(steps)(end)
+    }
+  } catch (error) {
+    if (!(error instanceof SqlFailure)) throw error
+    next = () => end(failed(error))
+  }
+  next()
+}
+
+/**
+ * The definition as it will be once the rows have passed. A change that was planned for an empty table may not suit
+ * the committed rows that the transaction has deleted, so the table gets a new id.
+ */
+function finished(replacement: TableReplacement, hasCommittedRows: boolean): TableReplacement {
+  const { after, isEmpty } = replacement
+  if (after === null) return replacement
+  const isEmptied = replacement.isEmptied || (isEmpty && hasCommittedRows)
+  const ready = unvalidatedOf(after).length > 0 ? committed(after) : after
+  return { ...replacement, isEmptied, after: isEmptied ? emptied(ready) : ready }
+}
+
+/** A new table is locked too, which spares the locks of its rows. */
+function locksOf({ catalogue }: TransactionCall, change: SchemaChange, draft: SchemaDraft) {
+  const created = draft.createdTables.map((oid) => objectLock(oid, 'exclusive'))
+  return [...locksOfSchemaChange(catalogue, change), ...created]
+}
+
+/** Makes `draft` the transaction's, and returns what remains to be done to the rows. Throws SqlFailure. */
+function adopt(run: DdlRun, planned: PlannedChange, draft: SchemaDraft): readonly DdlStep[] {
+  const { catalogue, transaction, session } = run.call
+  const { rewrite, objects = [] } = planned
+  const schema = draft.over(run.host.group.state.tables.catalogue)
+  const { snapshot } = transaction
+  if (snapshot !== null && draft.overSnapshot(snapshot.catalogue, snapshot.rowCounts) === null)
+    throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
+  const steps: DdlStep[] = []
+  const keyed: [TableDefinition, ForeignKeyDefinition][] = []
+  let { writeSet } = transaction.state
+  for (const { id, after, isEmptied, isEmpty } of planned.tables) {
+    const before = catalogue.tableById(id)
+    const table = schema.tableByOid(before?.oid ?? 0)
+    const isWritten = writeSet.has(id)
+    if (table?.id !== id) writeSet = writeSet.without(id)
+    if (table === null || after === null) continue
+    const own = rewrite?.table === before ? rewrite : undefined
+    if (own !== undefined) steps.push(rewriteRows(run, own, table))
+    else if (!isEmptied && !isEmpty) steps.push(...validationSteps(run, after, table))
+    const isConverted = (columns: readonly number[]): boolean =>
+      columns.some((column) => own?.effects.newValues.has(column))
+    for (const key of keysOf(after))
+      if (isUnvalidated(key) || (key.state === 'ready' && isConverted(key.columns))) keyed.push([table, key])
+    // The commit will not know which rows the transaction had deleted under the old id.
+    for (const child of table.id === id ? [] : schema.tablesReferencing(must(table.oid, 'OID of a table'))) {
+      for (const key of keysOf(child))
+        if (
+          key.parent === table.oid &&
+          key.state === 'ready' &&
+          (isWritten || isConverted(key.parentColumns))
+        )
+          keyed.push([child, key])
+    }
+  }
+  transaction.update({ draft, writeSet })
+  transaction.schema.resetCounters(catalogue, objects)
+  // A statement that was rolled back may have used the same OID.
+  for (const { oid } of objects) if (catalogue.objectByOid(oid) === null) session.sequenceValues.delete(oid)
+  return [...steps, ...keyed.map(([table, key]) => keyValidation(run, table, key))]
+}

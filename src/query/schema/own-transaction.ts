@@ -1,0 +1,44 @@
+/** Schema changes that need a write set, and are therefore a transaction by themselves outside one (P22). */
+
+import { authorizeStatement } from '../authorization.ts'
+import { errorOf } from '../effect.ts'
+import type { QueryHost, StatementCall } from '../host.ts'
+import type { SqlReads } from '../reads/reads.ts'
+import { inTransaction, type TransactionCall } from '../transactions/in-transaction.ts'
+import { type StatementCallback, withNewestSchema } from './runner.ts'
+
+/**
+ * Like inTransaction(), but `run` is repeated while it reports 'again', with the newest schema. A schema change does
+ * that after it has taken locks, which a new transaction would not have.
+ */
+export function inSchemaTransaction(
+  host: QueryHost,
+  reads: SqlReads,
+  call: StatementCall,
+  run: (call: TransactionCall, done: StatementCallback) => void,
+  done: StatementCallback,
+): void {
+  const { transaction } = call
+  if (transaction !== null) return run(withNewestSchema({ ...call, transaction }), done)
+  const record = call.record?.isStoredBySchemaChange ? call.record : null
+  const attempt = (own: TransactionCall, end: StatementCallback): void => {
+    const current = withNewestSchema(own)
+    let isOver = false
+    own.transaction.schema.idempotency = record?.idempotency ?? null
+    try {
+      authorizeStatement(current.actor, current.parsed.statement, current)
+      run(current, (outcome) => {
+        isOver = true
+        if (outcome.kind === 'again') attempt(own, end)
+        else end(outcome)
+      })
+    } catch (error) {
+      if (isOver) throw error
+      end({ kind: 'error', error: errorOf(host, error) })
+    }
+  }
+  inTransaction({ host, reads }, call, attempt, (outcome) => {
+    if (record !== null && outcome.kind === 'result') record.isChecked = true
+    done(outcome)
+  })
+}

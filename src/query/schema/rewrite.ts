@@ -1,0 +1,88 @@
+/** Table rewrites (P22): the table gets a new id, and its converted rows are inserted through the write set. */
+
+import { WriteBudget } from '../../engine/write-plans/budget.ts'
+import { checkRow } from '../../engine/write-plans/constraints.ts'
+import { NewRow } from '../../engine/write-plans/new-row.ts'
+import { TableRows } from '../../engine/write-plans/table-rows.ts'
+import { shapeOf } from '../../engine/write-plans/table-shape.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { compileOutput } from '../../sql/expression/compile.ts'
+import type { Evaluate } from '../../sql/expression/expression.ts'
+import { inSessionZone } from '../../sql/expression/session-zone.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import type { TableDdlContext } from '../../sql/schema/constraints.ts'
+import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { pendingView } from '../../sql/schema/pending-change.ts'
+import type { Tuple, Value } from '../../sql/types/value.ts'
+import { sizeOfValue } from '../../sql/types/value-codec.ts'
+import { GatewayContext } from '../writes/gateway-context.ts'
+import { blamingRows, inSequence, locally } from './existing-rows.ts'
+import { type DdlRun, type DdlStep, TableWalk } from './table-walk.ts'
+
+export interface TableRewrite extends Pick<TableDdlContext, 'effects' | 'inputs'> {
+  /** The definition before the change. */
+  readonly table: TableDefinition
+}
+
+/** Rows are inserted in batches, because a local run cannot pause. */
+const BATCH_VALUES = 20_000
+
+/** Throws SqlFailure if one commit cannot hold that many rows. */
+export function checkRewritable({ table, effects }: TableRewrite, rows: number): void {
+  if (rows <= limits.sqlChangedRows) return
+  const most = `${limits.sqlChangedRows} rows`
+  throw new SqlFailure('TOO_LARGE_TO_REWRITE', [effects.rewriteCause, table.name, most, 'sqlChangedRows'])
+}
+
+/** Reads the old rows with the write set as it is now, and inserts them into `after` once the transaction sees that. */
+export function rewriteRows(
+  run: DdlRun,
+  { table, effects, inputs }: TableRewrite,
+  after: TableDefinition,
+): DdlStep {
+  const { host, reads, call } = run
+  const context = new GatewayContext(host, call, reads.ids)
+  const frame = { values: inputs.values, context }
+  const view = pendingView(after)
+  const carried = liveColumns(after).filter(({ id }) => effects.newValues.get(id) !== null)
+  const converters = carried.map(({ id }): Evaluate => {
+    const expression = effects.newValues.get(id)
+    return expression
+      ? compileOutput(inSessionZone(expression, call.environment.timeZone))
+      : (row) => view(row).at(id)
+  })
+  const converted: Value[][] = []
+  let bytes = 0
+  const read = new TableWalk(run, table).eachRow(context, (stored) => {
+    // Some values are views of the row's bytes.
+    const row = stored.copy()
+    const values = converters.map((convert) => convert(row, frame))
+    converted.push(values)
+    for (const value of values) bytes += sizeOfValue(value)
+    if (bytes <= limits.sqlChangedBytes) return
+    const most = `${limits.sqlChangedBytes} bytes`
+    throw new SqlFailure('TOO_LARGE_TO_REWRITE', [effects.rewriteCause, table.name, most, 'sqlChangedBytes'])
+  })
+  const shape = shapeOf(after)
+  const assignments = carried.map(({ id }, at) => ({ column: id, value: (source: Tuple) => source.at(at) }))
+  const insert = (batch: readonly (readonly Value[])[]): DdlStep =>
+    locally(run, (local, statement) => {
+      const rows = new TableRows(local, shape, TableKeyspace.of(after, ''), new WriteBudget(), true)
+      const changes = batch.map((values) => {
+        const source = { at: (column: number) => values[column] as Value }
+        const row = NewRow.inserted(shape, assignments, source, { values: [], context: statement })
+        checkRow(row, rows, statement)
+        return { before: null, after: row }
+      })
+      rows.change(changes)
+    })
+  const insertAll: DdlStep = (done) => {
+    const size = Math.ceil(BATCH_VALUES / (shape.size + 10 * shape.indexes.length))
+    const starts = Array.from({ length: Math.ceil(converted.length / size) }, (_, at) => at * size)
+    inSequence(starts.map((start) => insert(converted.slice(start, start + size))))(done)
+  }
+  const prepareIds: DdlStep = (done) =>
+    reads.ids.prepare(call.options, (error) => done(error && { kind: 'error', error }))
+  return blamingRows(after, inSequence([prepareIds, read, insertAll]))
+}

@@ -1,0 +1,104 @@
+/**
+ * TransactionSchema (P21): the schema and the sequences as one transaction sees them. Its draft is part of the state
+ * that savepoints restore. The ids that it has borrowed and the counters of its own sequences are not.
+ */
+
+import type { ExecuteOptions } from '../../api/execute.ts'
+import type { StatementError } from '../../api/sql.ts'
+import type { TablesView } from '../../engine/tables/tables.ts'
+import type { KvIdempotency } from '../../protocol/kv.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { SequenceDefinition } from '../../sql/schema/objects.ts'
+import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
+import type { SchemaCommit } from '../../sql/schema/schema-commit.ts'
+import { hasRoom, type IdBlock, type IdCounts, type SchemaDraft } from '../../sql/schema/schema-draft.ts'
+import type { SchemaIdPool } from './id-pool.ts'
+
+export class TransactionSchema {
+  /** Set if the transaction is a single statement of a request with an idempotency key. */
+  idempotency: KvIdempotency | null = null
+  readonly #applied: TablesView
+  readonly #pool: SchemaIdPool
+  readonly #draft: () => SchemaDraft
+  /** The draft has used the first `draft.blocks` of them. A rollback to a savepoint frees the others for reuse. */
+  readonly #borrowed: IdBlock[] = []
+  /** By counterKey(). */
+  readonly #counters = new Map<string, SequenceCounter>()
+  #isEnded = false
+
+  constructor(applied: TablesView, pool: SchemaIdPool, draft: () => SchemaDraft) {
+    this.#applied = applied
+    this.#pool = pool
+    this.#draft = draft
+  }
+
+  /** The node's current schema with the transaction's changes. */
+  get newest(): Catalogue {
+    return this.#draft().over(this.#applied.catalogue)
+  }
+
+  /** Finds the draft's next block of ids. */
+  nextBlock(
+    needed: IdCounts,
+    options: ExecuteOptions,
+    done: (block: IdBlock | StatementError) => void,
+  ): void {
+    const at = this.#draft().blocks
+    const spare = this.#borrowed[at]
+    if (spare !== undefined && hasRoom(spare, needed)) return done(spare)
+    this.#pool.borrow(needed, options, (block) => {
+      if ('kind' in block) return done(block)
+      if (!this.#isEnded) this.#borrowed.splice(at, 0, block)
+      else this.#pool.giveBack([block])
+      done(this.#isEnded ? { kind: 'sql', failure: new SqlFailure('CANCELED') } : block)
+    })
+  }
+
+  /** P6: whether the transaction has created or restarted the sequence, so that it counts here until the commit. */
+  countsHere(oid: number): boolean {
+    const own = this.#draft().replacesObject(oid) ? this.newest.objectByOid(oid) : null
+    const committed = this.#applied.catalogue.objectByOid(oid)
+    return own?.kind === 'sequence' && (committed?.kind !== 'sequence' || committed.restarts !== own.restarts)
+  }
+
+  counterOf(sequence: SequenceDefinition): SequenceCounter {
+    if (!this.countsHere(sequence.oid)) return this.#applied.sequences.counterOf(sequence)
+    return this.#counters.get(counterKey(sequence)) ?? { value: sequence.first, isCalled: false }
+  }
+
+  setCounter(sequence: SequenceDefinition, counter: SequenceCounter): void {
+    this.#counters.set(counterKey(sequence), counter)
+  }
+
+  /** Forgets what a statement that was rolled back has counted under the same OID and number of restarts. */
+  resetCounters(before: Catalogue, objects: readonly ObjectReplacement[]): void {
+    for (const { oid, after } of objects) {
+      const old = before.objectByOid(oid)
+      if (after?.kind === 'sequence' && (old?.kind !== 'sequence' || old.restarts !== after.restarts))
+        this.#counters.delete(counterKey(after))
+    }
+  }
+
+  /** Null if the transaction has run no schema change. */
+  toCommit(): SchemaCommit | null {
+    const { isEmpty, change, notes } = this.#draft()
+    if (isEmpty) return null
+    const counters = change.objects.flatMap(({ oid, after }) =>
+      after?.kind === 'sequence' && this.countsHere(oid) ? [[oid, this.counterOf(after)] as const] : [],
+    )
+    return { change, counters, notes, idempotency: this.idempotency }
+  }
+
+  /** Returns the unused ids. `committed` is the draft that was or may have been committed. */
+  end(committed: SchemaDraft | null): void {
+    this.#isEnded = true
+    const unused = this.#borrowed.splice(0).slice(committed?.blocks ?? 0)
+    this.#pool.giveBack(committed === null ? unused : [...unused, committed.ids])
+  }
+}
+
+function counterKey({ oid, restarts }: SequenceDefinition): string {
+  return `${oid} ${restarts}`
+}
