@@ -91,5 +91,5 @@ export function clearBuiltEntries(
     for (const entry of entries)
       if (entry.holder === null || isHeld(store, entry)) store.putIndex(entry.key, null)
   }
-  // CLEARED
+  rows.clearedIndexes = built
 }

@@ -66,6 +66,7 @@ interface Step extends KeyedChange {
   readonly entered: readonly IndexEntry[]
 }
 
+const NO_INDEXES: readonly IndexShape[] = []
 const NO_ENTRIES: readonly IndexEntry[] = []
 /** Batches grow by at most this factor, because the next rows may be larger, or may exist where others did not. */
 const MORE_ROWS = 8
@@ -91,6 +92,8 @@ export class TableRows {
   /** Q15: rows up to this `_seq` have expired. */
   readonly #expiredSeq: number
   #isLocked = false
+  /** The indexes in which the rows that change() replaces have no entries (build-index.ts). */
+  clearedIndexes: readonly IndexShape[] = NO_INDEXES
   /** P12: set if the table has foreign keys, or is referenced by some. */
   onChange: ((changes: readonly KeyedChange[]) => void) | null = null
 
@@ -303,7 +306,8 @@ export class TableRows {
     const left: IndexEntry[] = []
     const entered: IndexEntry[] = []
     for (const index of indexes) {
-      const from = before === null || row === null ? null : this.#indexEntryOf(index, row, before.key)
+      const hasEntry = before !== null && row !== null && !this.clearedIndexes.includes(index)
+      const from = hasEntry ? this.#indexEntryOf(index, row, before.key) : null
       const to = after === null ? null : this.#indexEntryOf(index, after, key)
       if (from !== null && from.key === to?.key && from.holder === to.holder) continue
       if (from !== null) left.push(this.#held(from))

@@ -155,6 +155,11 @@ export class Holder implements RegisteredHolder {
     })
   }
 
+  /** Sends a write that a transaction makes before its commit. Its locks must cover the write. */
+  writeKeepingLocks(call: LockCaller, command: Command, done: HeldWriteDone): void {
+    this.#enqueue(done, (finish) => this.#write(call, command, finish, true))
+  }
+
   /** The client is gone. */
   close(): void {
     this.#end(sqlError('CANCELED'))
@@ -340,11 +345,11 @@ export class Holder implements RegisteredHolder {
     )
   }
 
-  #write(call: LockCaller, command: Command, done: HeldWriteDone): void {
+  #write(call: LockCaller, command: Command, done: HeldWriteDone, keepsLocks = false): void {
     if (this.#ended !== null) return done(this.#ended)
     const { group } = this.#registry
     const hasSessionLocks = this.#record?.grants.some(({ scope }) => scope === 'session') === true
-    const after = hasSessionLocks ? 'release' : 'end'
+    const after = keepsLocks ? 'keep' : hasSessionLocks ? 'release' : 'end'
     const order = { holder: this.#number, command: ++this.#lastCommand, after } as const
     const sent = this.#number === 0 ? command : heldCommand(order, command)
     const options = { ...call.options, awaitsOutcome: this.#number !== 0 }

@@ -114,7 +114,7 @@ function buildIndex(run: DdlRun, table: TableDefinition, index: IndexDefinition)
   const own = indexOwnRows(run, table, index)
   if (run.host.group.state.tables.rowsOf(table.id) === 0) return own
   // Rows expire whatever the locks are, and would leave their entries behind.
-  if (table.kind !== 'system') return (done) => done(failed(new SqlFailure('STREAM_INDEX_IN_TRANSACTION')))
+  if (table.kind === 'stream') return (done) => done(failed(new SqlFailure('STREAM_INDEX_IN_TRANSACTION')))
   const { writeSet } = run.call.transaction.state
   const batches = new TableWalk(run, table, WriteSet.EMPTY).eachBatch((rows) => {
     const keys = rows
@@ -136,7 +136,7 @@ function storeEntries(
   const part = (from: number, to?: number): DdlStep => storeEntries(run, table, index, keys.slice(from, to))
   return (done) => {
     const command = { spec: writePlanCommands.buildIndex, database: 0, args: encodeBuild(table, index, keys) }
-    holderOf(host, call.session).write(call, command, (result) => {
+    holderOf(host, call.session).writeKeepingLocks(call, command, (result) => {
       const error = 'kind' in result ? result : errorOfAnyResult(result)
       if (error === null) {
         const count = 'reply' in result ? Number(result.reply.toString('latin1', 1)) : 0

@@ -67,8 +67,13 @@ export function replaceTable(
     const tables = [...change.tables, ...parents]
     return changeSchema(host, call, { ...change, tables, ...rewrite }, done, () => then(after.version))
   }
-  // Only the table's own definition can be pending.
-  if (movesRows || change.objects.length > 0 || change.tables.length > 1) {
+  const needsNewIndex = keysOf(after).some(
+    (key) =>
+      key.parent === table.oid &&
+      after.indexes.some((index) => index.id === key.parentIndex && isUnvalidated(index)),
+  )
+  // Only the table's own definition can be pending, and writes must be able to check its new keys at once.
+  if (movesRows || needsNewIndex || change.objects.length > 0 || change.tables.length > 1) {
     if (inTransaction !== undefined && host.group.state.engineLevel >= TRANSACTIONS_LEVEL)
       return inTransaction()
     return done(refusedWith('UPGRADING'))

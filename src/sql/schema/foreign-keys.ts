@@ -158,13 +158,10 @@ function referencedKey(
     ids.length === parentColumns.length && parentColumns.every((id) => ids.includes(id))
   if (isExact(primaryKey)) return { parentColumns, parentIndex: 0 }
   const unique = indexes.filter((index) => index.isUnique && isPlainIndex(index) && isExact(index.columns))
-  const index = unique.find(({ state }) => state === 'ready')
+  // One that is not ready belongs to the same statement.
+  const index =
+    unique.find(({ state }) => state === 'ready') ?? unique.find(({ state }) => state === 'filling')
   if (index !== undefined) return { parentColumns, parentIndex: index.id }
-  if (unique.some(({ state }) => state === 'filling'))
-    throw new SqlFailure('NOT_SUPPORTED', [
-      'referencing a unique index that is still being built',
-      'split the statement',
-    ])
   return invalid(`there is no unique constraint matching given keys for referenced table "${name}"`)
 }
 
