@@ -62,6 +62,7 @@ const STATEMENTS: { readonly [K in Kind]: readonly [role: AccountRole, what: str
   // These fail for everyone.
   unsupported: ['user', ''],
   // These depend on the table.
+  'lock table': ['user', ''],
   'create table': ['user', ''],
   'alter table': ['user', ''],
   'create index': ['user', ''],
@@ -364,6 +365,12 @@ function ownUses(statement: StatementSyntax): TableUse[] {
       )
       return [{ name, use: changes.every(isExtension) ? 'extend' : 'alter' }, ...referenceUses(added)]
     }
+    case 'lock table':
+      // P13: only a shared lock leaves the other users of a table alone.
+      return statement.tables.map((name) => ({
+        name,
+        use: statement.mode === 'shared' ? 'write to' : 'alter',
+      }))
     case 'create view':
       return statement.isReplace ? [{ name: statement.view, use: 'alter' }] : []
     case 'alter view':

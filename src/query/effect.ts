@@ -30,7 +30,7 @@ export function writeOf({
 
 const UNCHANGING: ReadonlySet<string> = new Set([
   ...['select', 'explain', 'show', 'describe', 'subscribe', 'check storage', 'unsupported'],
-  ...['set', 'set constraints', 'session', 'use namespace', 'begin', 'commit', 'rollback'],
+  ...['set', 'set constraints', 'session', 'use namespace', 'lock table', 'begin', 'commit', 'rollback'],
 ])
 
 /** Whether a transaction would have to be able to undo the statement. */

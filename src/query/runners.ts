@@ -5,6 +5,7 @@ import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import { accountRunners } from './accounts/users.ts'
 import type { QueryHost, RunStatement, RunTransaction } from './host.ts'
 import { liveRunners } from './live/statements.ts'
+import { lockTable } from './locks/lock-statement.ts'
 import { checkStorage } from './parquet/statements/check-storage.ts'
 import { flush, killJob } from './parquet/statements/flush.ts'
 import { alterStorage, createStorage, dropStorage } from './parquet/statements/storages.ts'
@@ -43,6 +44,7 @@ const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   'create table': createTable,
   'drop table': dropTable,
   truncate,
+  'lock table': lockTable,
   'create index': createIndex,
   'drop index': dropIndex,
   'alter index': alterIndex,

@@ -33,10 +33,5 @@ export const lockWaitErrors = {
     state: '55P03',
     text: 'other sessions took or released the advisory locks of this statement in each of {0} attempts',
   },
-  LOCK_OUTSIDE_BLOCK: {
-    number: 1277,
-    state: '25P01',
-    text: 'LOCK TABLE can only be used in transaction blocks',
-  },
-  NOT_LOCKABLE: { number: 1278, state: '42809', text: 'cannot lock relation "{0}"' },
+  NOT_LOCKABLE: { number: 1277, state: '42809', text: 'cannot lock relation "{0}"' },
 } as const satisfies SqlErrorSpecs

@@ -9,6 +9,7 @@ import { parseInnerWrite, parseWrite } from './dml.ts'
 import { parseExpression } from './expressions.ts'
 import { parseSetConstraints } from './foreign-keys.ts'
 import { parseCreateIndex } from './indexes.ts'
+import { parseLockTable } from './lock-table.ts'
 import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from './namespaces.ts'
 import { parseOptions } from './options.ts'
 import { parseSessionStatement } from './postgres-sessions.ts'
@@ -52,6 +53,7 @@ const STATEMENTS: ReadonlyMap<string, Read> = new Map<string, Read>([
   ['alter', parseAlter],
   ['drop', parseDrop],
   ['truncate', parseTruncate],
+  ['lock', parseLockTable],
   ['explain', parseExplain],
   ['describe', parseDescribe],
   ['desc', parseDescribe],

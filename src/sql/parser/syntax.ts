@@ -181,6 +181,13 @@ export type StatementSyntax = Positioned &
         readonly changes: readonly TableChange[]
       }
     | {
+        readonly kind: 'lock table'
+        readonly tables: readonly QualifiedName[]
+        /** `single` is a shared lock that only one transaction can have. */
+        readonly mode: 'shared' | 'single' | 'exclusive'
+        readonly isNowait: boolean
+      }
+    | {
         readonly kind: 'truncate'
         readonly tables: readonly QualifiedName[]
         readonly restartsIdentity: boolean

@@ -98,7 +98,6 @@ const STATEMENTS: Hints = {
   'prepare transaction': SAVEPOINTS,
   'commit prepared': SAVEPOINTS,
   'rollback prepared': SAVEPOINTS,
-  lock: 'a transaction runs atomically and needs no locks',
   analyze: HOUSEKEEPING,
   analyse: HOUSEKEEPING,
   vacuum: HOUSEKEEPING,

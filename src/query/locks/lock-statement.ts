@@ -1,0 +1,44 @@
+/** LOCK TABLE (P13). No mode blocks readers, because they take no locks. */
+
+import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import { isTable } from '../../sql/schema/definition.ts'
+import { findRelation } from '../../sql/schema/find-table.ts'
+import { lookUpRelation } from '../../sql/schema/resolver.ts'
+import { foldViews } from '../../sql/schema/views.ts'
+import type { StatementCall } from '../host.ts'
+import { messageResult, type SchemaRunner } from '../schema/runner.ts'
+import { holderOf } from '../transactions/holder.ts'
+
+/** A view is locked with everything that it reads. Catalogs have no writers to keep out. */
+const oidsOfView = foldViews<readonly number[]>(
+  ({ kind, oid }) => (kind === 'system' || oid === undefined ? [] : [oid]),
+  (inputs, { oid }) => [...new Set([oid, ...inputs.flat()])],
+)
+
+export const lockTable: SchemaRunner<'lock table'> = (host, call, { tables, mode, isNowait }, done) => {
+  if (call.transaction === null) throw new SqlFailure('BLOCK_REQUIRED', ['LOCK TABLE'])
+  const requests = tables
+    .flatMap((name) => oidsOf(call, name))
+    .flatMap((oid): LockRequest[] => {
+      const shared = objectLock(oid, 'shared')
+      if (mode === 'single') return [shared, { name: `${shared.name}+`, mode: 'exclusive' }]
+      return [objectLock(oid, mode)]
+    })
+  holderOf(host, call.session).lock(call, requests, isNowait ? 'nowait' : 'wait', (error) => {
+    if (error !== null) return done({ kind: 'error', error })
+    // The names may have come to mean other tables during the wait.
+    const now = { ...call, catalogue: call.tables.catalogue }
+    const isCurrent = tables.every((name) => lookUpRelation(now, name) === lookUpRelation(call, name))
+    done(isCurrent ? messageResult('LOCK TABLE') : { kind: 'again' })
+  })
+}
+
+function oidsOf(call: StatementCall, name: QualifiedName): readonly number[] {
+  const found = findRelation(call, name)
+  if (found.kind === 'view') return oidsOfView(call.catalogue, found)
+  if (!isTable(found) || found.kind === 'system' || found.oid === undefined)
+    throw new SqlFailure('NOT_LOCKABLE', [found.name], name.at)
+  return [found.oid]
+}

@@ -1,0 +1,35 @@
+/** Grammar of LOCK TABLE. */
+
+import type { QualifiedName } from './query-syntax.ts'
+import type { StatementSyntax } from './syntax.ts'
+import type { TokenReader } from './token-reader.ts'
+
+/** PostgreSQL's modes, by what they become (P13). SHARE UPDATE EXCLUSIVE admits writers, but not itself. */
+const MODES = [
+  ['access share', 'shared'],
+  ['row share', 'shared'],
+  ['row exclusive', 'shared'],
+  ['share update exclusive', 'single'],
+  ['share', 'exclusive'],
+  ['share row exclusive', 'exclusive'],
+  ['exclusive', 'exclusive'],
+  ['access exclusive', 'exclusive'],
+] as const
+
+export function parseLockTable(reader: TokenReader): StatementSyntax {
+  const { at } = reader
+  reader.expect('lock')
+  reader.take('table')
+  const tables: QualifiedName[] = []
+  do {
+    // No table has children.
+    const isOnly = reader.take('only')
+    tables.push(reader.qualified())
+    if (!isOnly) reader.take('*')
+  } while (reader.take(','))
+  const mode = reader.take('in')
+    ? (MODES.find(([words]) => reader.takeAll(`${words} mode`))?.[1] ??
+      reader.fail('a lock mode is expected'))
+    : 'exclusive'
+  return { kind: 'lock table', tables, mode, isNowait: reader.take('nowait'), at }
+}
