@@ -1,15 +1,18 @@
-/** `npm run postgres:record -- [word…]`: writes PostgreSQL's answers into the dialect scripts that the words name. */
+/** `npm run postgres:record -- [word…]`: writes PostgreSQL's answers into the scripts and interleavings named. */
 
 import { writeFileSync } from 'node:fs'
 import { must } from '../lib/assert.ts'
+import { INTERLEAVINGS, interleavingNames, recordedInterleavings } from './postgres/interleavings.ts'
 import { startReferenceServer } from './postgres/reference-server.ts'
 import { recordedScript, SCRIPTS, scriptNames } from './postgres/scripts.ts'
 
 const words = process.argv.slice(2)
+const isNamed = (name: string): boolean => words.length === 0 || words.some((word) => name.includes(word))
 const server = must(await startReferenceServer(), 'installation of PostgreSQL')
 try {
-  for (const name of scriptNames()) {
-    if (words.length > 0 && !words.some((word) => name.includes(word))) continue
+  for (const name of interleavingNames().filter(isNamed))
+    writeFileSync(INTERLEAVINGS + name, await recordedInterleavings(name, server))
+  for (const name of scriptNames().filter(isNamed)) {
     writeFileSync(SCRIPTS + name, await server.withDatabase((client) => recordedScript(name, client)))
   }
 } finally {

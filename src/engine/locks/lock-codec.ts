@@ -10,7 +10,7 @@ import { type HolderClient, LOCK_SCOPES, type LockScope } from './lock-view.ts'
 
 /** Indexes into these lists are stored, so their order must never change. */
 const POLICIES = ['wait', 'nowait', 'skip'] as const
-const RELEASES = ['transaction', 'listed', 'session', 'end'] as const
+const RELEASES = ['transaction', 'listed', 'session', 'end', 'unneeded'] as const
 const AFTER_WRITE = ['keep', 'release', 'end'] as const
 
 export interface HolderStep {
@@ -35,8 +35,8 @@ export interface LockOrder extends HolderStep {
 export type LockRelease =
   /** The transaction's grants that were requested by the command `from` or a later one. */
   | { readonly kind: 'transaction'; readonly from: number }
-  /** The session locks with these names and modes. */
-  | { readonly kind: 'listed'; readonly requests: readonly LockRequest[] }
+  /** The grants with these names and modes: session locks if `listed`, and transaction locks if `unneeded`. */
+  | { readonly kind: 'listed' | 'unneeded'; readonly requests: readonly LockRequest[] }
   /** All session locks, or the holder itself. */
   | { readonly kind: 'session' | 'end' }
 
@@ -86,7 +86,7 @@ export function encodeReleaseOrder(order: ReleaseOrder): Buffer {
   const writer = stepWriter(order)
   writer.u8(RELEASES.indexOf(order.kind))
   if (order.kind === 'transaction') writer.u64(order.from)
-  if (order.kind === 'listed') writer.list(order.requests, (request) => writeRequest(writer, request))
+  if ('requests' in order) writer.list(order.requests, (request) => writeRequest(writer, request))
   return writer.finish()
 }
 
@@ -95,7 +95,8 @@ export function decodeReleaseOrder(bytes: Buffer): ReleaseOrder {
   const [holder, command] = [reader.u64(), reader.u64()]
   const kind = RELEASES[reader.u8()] as LockRelease['kind']
   if (kind === 'transaction') return { holder, command, kind, from: reader.u64() }
-  if (kind === 'listed') return { holder, command, kind, requests: reader.list(() => readRequest(reader)) }
+  if (kind === 'listed' || kind === 'unneeded')
+    return { holder, command, kind, requests: reader.list(() => readRequest(reader)) }
   return { holder, command, kind }
 }
 

@@ -21,7 +21,8 @@ export interface LockRequest {
 export interface LockCheck {
   /** False if no request could matter, so that callers need not build names. */
   readonly isChecking: boolean
-  require(request: LockRequest): void
+  /** With `isMomentary`, the change only has to wait for the lock's holders, and need not keep the lock. */
+  require(request: LockRequest, isMomentary?: boolean): void
 }
 
 export const LOCK_KINDS = { row: 'r', object: 'o', name: 'n', advisory: 'a' } as const

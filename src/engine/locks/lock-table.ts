@@ -308,7 +308,8 @@ export function releasedBy(release: LockRelease): (grant: LockClaim) => boolean 
   if (release.kind === 'transaction') {
     return ({ scope, command }) => scope === 'transaction' && command >= release.from
   }
-  if (release.kind !== 'listed') return ({ scope }) => scope === 'session'
+  if (!('requests' in release)) return ({ scope }) => scope === 'session'
   const listed = new Set(release.requests.map(({ mode, name }) => `${mode}:${name}`))
-  return ({ scope, mode, name }) => scope === 'session' && listed.has(`${mode}:${name}`)
+  const released = release.kind === 'listed' ? 'session' : 'transaction'
+  return ({ scope, mode, name }) => scope === released && listed.has(`${mode}:${name}`)
 }

@@ -110,6 +110,7 @@ class Upsert {
     mapRows(made, (row) => {
       const existing = this.#conflicting(row)
       if (existing === null) return this.#put(null, row)
+      this.#rows.awaitWriters(this.#rows.keyspace.row(existing))
       this.#rows.observe(existing)
       if (assignments !== null) this.#update(existing, row, assignments)
     })

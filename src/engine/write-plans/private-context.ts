@@ -93,6 +93,11 @@ export class PrivateContext implements WriteContext {
     return this.#store.hasReadRange ? null : this.#store.stored.keys()
   }
 
+  /** Whether the run has read this record from the applied state. */
+  hasFound(key: ByteString): boolean {
+    return this.#store.stored.get(key) != null
+  }
+
   /** Ends the run, and returns its changes. */
   finish(): WrittenRecords {
     this.rows.commit()

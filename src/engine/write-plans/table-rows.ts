@@ -71,12 +71,6 @@ const NO_ENTRIES: readonly IndexEntry[] = []
 /** Batches grow by at most this factor, because the next rows may be larger, or may exist where others did not. */
 const MORE_ROWS = 8
 
-/**
- * A duplicate waits for whoever may be removing the existing value, but not for rows that merely reference it. Unlike a
- * shared mode, this one cannot deadlock two duplicates that both find the value gone.
- */
-const CONFLICT_MODE = 'no key update'
-
 export class TableRows {
   readonly #context: WriteContext
   readonly shape: TableShape
@@ -140,6 +134,15 @@ export class TableRows {
     if (!locks.isChecking) return
     this.lockTable()
     locks.require(rowLock(storageKey, mode))
+  }
+
+  /**
+   * A duplicate waits for whoever may be changing the existing record, but not for rows that merely reference it. Unlike
+   * a shared mode, this one cannot deadlock two duplicates that both find the record gone.
+   */
+  awaitWriters(storageKey: ByteString): void {
+    this.lockTable()
+    this.#context.locks.require(rowLock(storageKey, 'no key update'), true)
   }
 
   /** P17: throws SqlFailure if the row has changed since the transaction's snapshot. */
@@ -398,7 +401,8 @@ export class TableRows {
       this.#budget.takeBytes(entry.key.length)
       if (entry.holder !== null) {
         const isTaken = rows.get(entry.key) !== null
-        this.lockRecord(entry.key, isTaken ? CONFLICT_MODE : 'update')
+        if (isTaken) this.awaitWriters(entry.key)
+        else this.lockRecord(entry.key, 'update')
         if (isTaken) throw this.#takenIn(entry.index, after)
       }
       rows.putIndex(entry.key, fromByteString(entry.value))
@@ -476,7 +480,7 @@ export class TableRows {
   }
 
   #taken(key: ByteString, row: Tuple): SqlFailure {
-    this.lock(key, CONFLICT_MODE)
+    this.awaitWriters(this.keyspace.row(key))
     const { table, columns, keyTypes } = this.shape
     if (!this.isPostgres) return new SqlFailure('DUPLICATE_KEY', this.valuesIn(table.primaryKey, row))
     const values = table.primaryKey.map((id) => row.at(id))

@@ -131,6 +131,11 @@ export class Holder implements RegisteredHolder {
     this.#enqueueRelease({ kind: 'transaction', from: command + 1 }, done)
   }
 
+  /** Releases transaction locks that the current statement has taken and turned out not to need. */
+  releaseUnneeded(requests: readonly LockRequest[], done: () => void): void {
+    this.#enqueueRelease({ kind: 'unneeded', requests }, done)
+  }
+
   /** Releases session locks that `sessionLocks` no longer has. */
   unlock(requests: readonly LockRequest[], done: () => void): void {
     this.#enqueueRelease({ kind: 'listed', requests }, done)

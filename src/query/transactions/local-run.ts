@@ -6,26 +6,16 @@
 
 import type { StatementError } from '../../api/sql.ts'
 import type { CommandContext } from '../../engine/context.ts'
-import {
-  LOCK_KINDS,
-  type LockCheck,
-  type LockRequest,
-  modeCovers,
-  objectLock,
-  rowLock,
-} from '../../engine/locks/lock-request.ts'
+import type { LockRequest } from '../../engine/locks/lock-request.ts'
 import { CommandAborted } from '../../engine/state/abort.ts'
 import { localRead, PrivateContext, type PrivateState } from '../../engine/write-plans/private-context.ts'
 import type { WriteContext } from '../../engine/write-plans/write-context.ts'
 import type { WrittenRecords } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
-import type { ByteString } from '../../lib/bytes.ts'
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
-import { tableAt } from '../../sql/rows/storage-keys.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
 import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import { errorOfResult } from '../command-error.ts'
 import { errorOf } from '../effect.ts'
@@ -36,6 +26,7 @@ import { drawValues } from '../sequences/drawing-query.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
 import { holderOf } from './holder.ts'
+import { NeededLocks } from './needed-locks.ts'
 
 /** May run many times, and must have no effect outside `context`. It throws SqlFailure, and passes all else on. */
 export type LocalWork<T> = (context: PrivateContext, statement: StatementContext) => T
@@ -72,6 +63,7 @@ export class LocalRun<T> {
   readonly #holder: Holder
   readonly #nowMicros: number
   #isFresh: boolean
+  #taken: readonly LockRequest[] = []
   #reserved: ReadonlyMap<number, Reservation> = new Map()
   /** Each attempt gets the same generated values, because keys that it has locked may consist of them. */
   readonly #ids: number[] = []
@@ -159,7 +151,9 @@ export class LocalRun<T> {
     }
     if (locks.missing.size > 0) {
       this.#isFresh = true
-      return this.#holder.lock(call, [...locks.missing.values()], 'wait', (error) => this.#next(error, false))
+      const requests = [...locks.missing.values()]
+      this.#taken = this.#taken.concat(requests)
+      return this.#holder.lock(call, requests, 'wait', (error) => this.#next(error, false))
     }
     if (!this.#isFresh && !locks.protect(context.storedReads)) return this.#next(null, true)
     for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
@@ -169,7 +163,11 @@ export class LocalRun<T> {
       if (!(error instanceof SqlFailure)) throw error
       return this.#done(failed(error))
     }
-    this.#done(outcome)
+    const unneeded = this.#taken.filter((request) =>
+      locks.isUnneeded(request, (key) => context.hasFound(key)),
+    )
+    if (unneeded.length === 0 || outcome.kind !== 'done') this.#done(outcome)
+    else this.#holder.releaseUnneeded(unneeded, () => this.#done(outcome))
   }
 }
 
@@ -179,44 +177,5 @@ function replaying<T>(tape: T[], make: () => T): () => T {
   return () => {
     if (at === tape.length) tape.push(make())
     return tape[at++] as T
-  }
-}
-
-class NeededLocks implements LockCheck {
-  readonly isChecking = true
-  /** By name, in the order in which they were first needed. */
-  readonly missing = new Map<ByteString, LockRequest>()
-  readonly #required = new Set<ByteString>()
-  readonly #holder: Holder
-  readonly #catalogue: Catalogue
-
-  constructor(holder: Holder, catalogue: Catalogue) {
-    this.#holder = holder
-    this.#catalogue = catalogue
-  }
-
-  require(request: LockRequest): void {
-    const { name, mode } = request
-    this.#required.add(name)
-    const known = this.missing.get(name)
-    if (known !== undefined && modeCovers(known.mode, mode)) return
-    if (name.startsWith(LOCK_KINDS.row) && this.#ownsTableOf(name.slice(1))) return
-    if (!this.#holder.holds(request)) this.missing.set(name, request)
-  }
-
-  /** Whether locks keep all these keys from changing, so that a lagging node has read their newest versions. */
-  protect(keys: Iterable<ByteString> | null): boolean {
-    if (keys === null) return false
-    for (const key of keys) {
-      const lock = rowLock(key, 'share')
-      if (!this.#required.has(lock.name) && !this.#holder.holds(lock) && !this.#ownsTableOf(key)) return false
-    }
-    return true
-  }
-
-  /** No other session can lock or change the rows of a table that this one has locked exclusively. */
-  #ownsTableOf(storageKey: ByteString): boolean {
-    const oid = this.#catalogue.tableById(tableAt(storageKey))?.oid
-    return oid !== undefined && this.#holder.holds(objectLock(oid, 'exclusive'))
   }
 }

@@ -5,7 +5,7 @@ import { WireClient } from './wire-client.ts'
 
 export interface ReferenceServer {
   /** Runs `use` with a connection to a new database. Like ours, it is named `kvorum` and is owned by `root`. */
-  withDatabase<T>(use: (client: WireClient) => Promise<T>): Promise<T>
+  withDatabase<T>(use: (client: WireClient, connect: () => Promise<WireClient>) => Promise<T>): Promise<T>
   stop(): void
 }
 
@@ -24,9 +24,10 @@ export async function startReferenceServer(): Promise<ReferenceServer | null> {
     withDatabase: async (use) => {
       await admin.query('DROP DATABASE IF EXISTS kvorum WITH (FORCE)')
       await admin.query('CREATE DATABASE kvorum OWNER root')
-      const client = await WireClient.open(to, { user: 'root', database: 'kvorum' })
+      const connect = (): Promise<WireClient> => WireClient.open(to, { user: 'root', database: 'kvorum' })
+      const client = await connect()
       try {
-        return await use(client)
+        return await use(client, connect)
       } finally {
         client.close()
       }

@@ -1,0 +1,64 @@
+/** NeededLocks (P13): collects the locks that one attempt of a local run needs, and those of them that it lacks. */
+
+import {
+  LOCK_KINDS,
+  type LockCheck,
+  type LockRequest,
+  modeCovers,
+  objectLock,
+  rowLock,
+} from '../../engine/locks/lock-request.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { tableAt } from '../../sql/rows/storage-keys.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Holder } from '../locks/holder.ts'
+
+export class NeededLocks implements LockCheck {
+  readonly isChecking = true
+  /** By name, in the order in which they were first needed. */
+  readonly missing = new Map<ByteString, LockRequest>()
+  readonly #required = new Set<ByteString>()
+  readonly #momentary = new Set<ByteString>()
+  readonly #holder: Holder
+  readonly #catalogue: Catalogue
+
+  constructor(holder: Holder, catalogue: Catalogue) {
+    this.#holder = holder
+    this.#catalogue = catalogue
+  }
+
+  require(request: LockRequest, isMomentary = false): void {
+    const { name, mode } = request
+    ;(isMomentary ? this.#momentary : this.#required).add(name)
+    const known = this.missing.get(name)
+    if (known !== undefined && modeCovers(known.mode, mode)) return
+    if (name.startsWith(LOCK_KINDS.row) && this.#ownsTableOf(name.slice(1))) return
+    if (this.#holder.holds(request) || (isMomentary && !this.#holder.isBlocked(request))) return
+    this.missing.set(name, request)
+  }
+
+  /** Whether locks keep all these keys from changing, so that a lagging node has read their newest versions. */
+  protect(keys: Iterable<ByteString> | null): boolean {
+    if (keys === null) return false
+    for (const key of keys) {
+      const lock = rowLock(key, 'share')
+      if (!this.#required.has(lock.name) && !this.#holder.holds(lock) && !this.#ownsTableOf(key)) return false
+    }
+    return true
+  }
+
+  /**
+   * Whether a lock that an earlier attempt took can go. As in PostgreSQL, a row that no longer matches stays locked, but
+   * not one that has disappeared or that was only a duplicate.
+   */
+  isUnneeded({ name }: LockRequest, exists: (storageKey: ByteString) => boolean): boolean {
+    if (!name.startsWith(LOCK_KINDS.row) || this.#required.has(name)) return false
+    return this.#momentary.has(name) || !exists(name.slice(1))
+  }
+
+  /** No other session can lock or change the rows of a table that this one has locked exclusively. */
+  #ownsTableOf(storageKey: ByteString): boolean {
+    const oid = this.#catalogue.tableById(tableAt(storageKey))?.oid
+    return oid !== undefined && this.#holder.holds(objectLock(oid, 'exclusive'))
+  }
+}
