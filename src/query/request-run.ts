@@ -52,6 +52,7 @@ import {
 import { ENDS, type RequestStatement } from './parse-request.ts'
 import { RunControl } from './run-control.ts'
 import type { Runners } from './runners.ts'
+import { waitsForKey } from './schema/key-wait.ts'
 import { commandOf } from './session/command-tags.ts'
 import { SessionState } from './session/session-state.ts'
 import { changeSettings } from './session/statements.ts'
@@ -347,6 +348,13 @@ export class RequestRun {
     const onOutcome = (outcome: TransactionOutcome): void => {
       if (outcome.kind === 'again') return plan()
       const error = outcome.kind === 'error' ? outcome.error : null
+      const { session, control } = this.#scope
+      const onKey = (isReady: boolean): void => (isReady ? plan() : end(outcome))
+      if (
+        error !== null &&
+        waitsForKey(this.#host, { options: this.#options, session, control }, error, onKey)
+      )
+        return
       // The account's privileges changed after the statement was authorized, and it had no effect.
       if (error?.kind !== 'cluster' || error.code !== 'ACCOUNT_CHANGED' || effectOfError(error) !== 'none')
         return end(outcome)

@@ -26,6 +26,7 @@ import { subscribe } from './schema/subscribe.ts'
 import { createTable, dropTable, truncate } from './schema/tables.ts'
 import { alterView, createView, dropView } from './schema/views.ts'
 import { runSessionStatement } from './session/statements.ts'
+import { setConstraints } from './transactions/set-constraints.ts'
 import { SqlWrites } from './writes/writes.ts'
 
 const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
@@ -57,6 +58,7 @@ const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   describe,
   show,
   set,
+  'set constraints': setConstraints,
   session: runSessionStatement,
   subscribe,
   'create storage': createStorage,

@@ -257,7 +257,7 @@ function without(table: TableDefinition, constraint: Constraint): TableDefinitio
 }
 
 /** Calls `then` once `isOver` holds, or the statement is canceled or past its deadline. */
-function poll(
+export function poll(
   { clock }: QueryHost,
   { options, control }: WaitingCaller,
   isOver: () => boolean,

@@ -19,6 +19,7 @@ import type { QueryMemory } from '../reads/query-memory.ts'
 import type { SqlReads } from '../reads/reads.ts'
 import { TransactionSchema } from '../schema/transaction-schema.ts'
 import type { SessionState } from '../session/session-state.ts'
+import { type ConstraintModes, DECLARED_MODES, isDeferredIn } from './constraint-modes.ts'
 import type { HolderCaller } from './holder.ts'
 import { type LocalOutcome, LocalRun, type LocalRunOptions, type LocalWork } from './local-run.ts'
 import { withWriteSet } from './merged-state.ts'
@@ -32,6 +33,7 @@ export type Isolation = 'read committed' | 'repeatable read' | 'serializable'
 /** All that a savepoint restores. Every part is immutable. */
 export interface TransactionState {
   readonly writeSet: WriteSet
+  readonly constraints: ConstraintModes
   readonly draft: SchemaDraft
   readonly notifications: PendingNotifications
 }
@@ -48,6 +50,7 @@ const NOTIFICATION_FACTOR = 4
 const DECODED_BYTES = 8
 const INITIAL: TransactionState = {
   writeSet: WriteSet.EMPTY,
+  constraints: DECLARED_MODES,
   draft: SchemaDraft.EMPTY,
   notifications: PendingNotifications.NONE,
 }
@@ -163,6 +166,7 @@ export class Transaction {
         writeSet: this.#state.writeSet,
         catalogue: this.schema.newest,
         observe: this.#snapshot?.observe,
+        isDeferred: (key) => isDeferredIn(this.#state.constraints, key),
         takeNumber: () => ++this.#lastNumber,
       }),
       keep: (records) => this.update({ writeSet: this.#state.writeSet.with(records) }),
