@@ -121,3 +121,11 @@ SELECT constraint_name FROM information_schema.constraint_table_usage WHERE tabl
 --> constraint_name name
 --> items_name_key
 --> items_pkey
+-- The text of a reg type is a name.
+SELECT 'a' || 'items'::regclass, concat(23::regtype), format('%s %I', 'items'::regclass, 23::regtype), to_json(23::regtype), json_build_object('a', 23::regtype), array_to_string(ARRAY[23::regtype], ','), ARRAY[23::regtype] || 25::regtype, json_agg(23::regtype);
+--> ?column? text | concat text | format text | to_json json | json_build_object json | array_to_string text | ?column? regtype[] | json_agg json
+--> aitems | integer | items "integer" | "integer" | {"a" : "integer"} | integer | {integer,text} | ["integer"]
+-- drizzle-kit relies on the order of DISTINCT ON, although it writes no ORDER BY.
+SELECT array_agg(n) FROM (SELECT DISTINCT ON (n) n FROM unnest(ARRAY[3, NULL, 1, 3, 2]) AS n) AS s;
+--> array_agg integer[]
+--> {1,2,3,NULL}

@@ -199,6 +199,9 @@ function arrange(
     if (left.size > 0 && !on.has(item)) throw new SqlFailure('DISTINCT_ON_ORDER')
     left.delete(item)
   }
+  // PostgreSQL sorts by the rest of them too, and applications rely on that order.
+  if (scope.inputs.environment.dialect === 'postgres')
+    for (const item of left) order.push({ item, isDescending: false, nullsFirst: false })
   return { items, order, distinct: { items: [...on], isOn: true } }
 }
 

@@ -23,7 +23,7 @@ import { targetTypes } from '../functions/postgres/resolve.ts'
 import { isExactly, resolve } from '../functions/resolve.ts'
 import { setFunctions, setFunctionsNamed } from '../functions/set-returning.ts'
 import { readDecimal } from '../types/decimal.ts'
-import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
+import { asPostgresType, postgresTypeText, regVariant } from '../types/postgres/builtin-types.ts'
 import { canCast, withoutModifiers } from '../types/postgres/cast-rules.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
@@ -48,6 +48,10 @@ import { refuseUnsupportedFunction } from './unsupported.ts'
 
 const REAL: readonly TypeKind[] = ['decimal', 'float', 'double']
 const TEMPORAL: readonly TypeKind[] = ['date', 'time', 'timestamp', 'datetime']
+
+/** These use the text form of their arguments, as || does. That of a reg type is a name, which only its cast knows. */
+const PRINTING =
+  /^(concat|concat_ws|format|array_to_(string|json)|to_jsonb?|jsonb?_(build_\w+|agg|object_agg))$/
 
 export function callNumber(
   number: number,
@@ -207,6 +211,14 @@ export function castArguments(
     if (isSame[i]) return same[next++] as Expression
     const parameter = parameterAt(signature, i)
     const target = targets?.[i]
+    if (regVariant(arg.type) !== null && (parameter === 'anynonarray' || PRINTING.test(name)))
+      return coerce(
+        arg,
+        arg.type.kind === 'array' ? { kind: 'array', element: TEXT } : TEXT,
+        'explicit',
+        at,
+        inputs,
+      )
     if (target === undefined || parameter === 'any') return castArgument(arg, parameter, at, inputs)
     if (target.kind === 'unknown') throw new SqlFailure('UNKNOWN_POLYMORPHIC_TYPE', [], at)
     return coerce(arg, target, parameter === 'shown' ? 'explicit' : 'implicit', at, inputs)

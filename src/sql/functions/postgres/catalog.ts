@@ -200,7 +200,7 @@ export const catalogSet: FunctionSet = {
       'pg_get_functiondef,pg_get_function_result,pg_get_function_arguments,pg_get_function_identity_arguments',
       'oid -> text',
     ),
-    absent(2202, 'pg_get_partkeydef', 'oid -> text'),
+    absent(2202, 'pg_get_partkeydef,pg_get_function_sqlbody', 'oid -> text'),
     catalogFunction<[number]>(2203, 'pg_function_is_visible', 'oid -> boolean', (lookup, [oid]) =>
       lookup.nameOf('regproc', oid) === null ? null : true,
     ),
