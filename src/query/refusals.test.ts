@@ -1,4 +1,4 @@
-/** Tests that live queries, writes and transactions refuse the query features that they lack, each by its name. */
+/** Tests that live queries, definitions and transactions refuse the query features that they lack, each by its name. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LiveNode } from '../testing/live/live-node.ts'
@@ -21,8 +21,6 @@ const FEATURES: readonly (readonly [name: string, query: string])[] = [
   ['EXCEPT', 'SELECT id FROM a EXCEPT SELECT 1'],
 ]
 
-const SUBQUERY = 'a subquery in INSERT, UPDATE or DELETE'
-
 async function withTables<Node extends SqlNode | LiveNode>(node: Node): Promise<Node> {
   await node.rows(`CREATE TABLE a (id INT PRIMARY KEY, n INT); CREATE TABLE b (id INT PRIMARY KEY);
     CREATE TABLE target (id INT PRIMARY KEY); INSERT INTO a VALUES (1, 1); INSERT INTO b VALUES (1)`)
@@ -44,6 +42,10 @@ test('a live query names the feature that it cannot have', async () => {
     assert.equal(error?.code, 'INVALID_SQL', query)
     assert.ok(error.text.startsWith(`${name} in a live query is not supported`), `${query}: ${error.text}`)
   }
+  await assert.rejects(
+    node.rows('SUBSCRIBE TO SELECT id FROM a FOR SHARE'),
+    /a locking clause in a live query/,
+  )
   await assert.rejects(node.rows('SUBSCRIBE TO a WHERE id IN (TABLE b)'), /a subquery in a live query/)
 })
 
@@ -58,26 +60,11 @@ test('a transaction or batch names the feature that it cannot have, and changes 
   assert.deepEqual(await node.rows('TABLE target'), [])
 })
 
-test('a write names the feature that it cannot have', async () => {
+test('a query or a definition names the feature that it cannot have', async () => {
   const node = await withTables(new SqlNode())
   const one = '(SELECT id FROM b)'
   for (const [text, what] of [
-    ['INSERT INTO target SELECT a.id FROM a JOIN b USING (id)', 'INSERT … SELECT from several tables'],
-    [`INSERT INTO target SELECT id FROM a WHERE id IN ${one}`, 'INSERT … SELECT from several tables'],
-    ['INSERT INTO target SELECT id FROM a, system.tables', 'INSERT … SELECT from several tables'],
-    [`INSERT INTO target VALUES (${one})`, SUBQUERY],
-    [`INSERT INTO target VALUES (2) RETURNING ${one}`, SUBQUERY],
-    [`INSERT INTO a VALUES (1) ON CONFLICT (id) DO UPDATE SET n = ${one}`, SUBQUERY],
-    [`UPDATE a SET n = ${one}`, SUBQUERY],
-    [`UPDATE a SET n = 2 WHERE id IN ${one}`, SUBQUERY],
-    [`UPDATE a SET (n) = ${one}`, 'SET (…) = (SELECT …)'],
-    ['UPDATE a SET n = 2 FROM b', 'UPDATE … FROM'],
-    [`DELETE FROM a WHERE EXISTS ${one}`, SUBQUERY],
-    [`DELETE FROM a RETURNING id = ANY ${one}`, SUBQUERY],
-    ['DELETE FROM a USING b', 'DELETE … USING'],
-    [`WITH c AS ${one} DELETE FROM a`, 'WITH before DELETE'],
     ['WITH RECURSIVE c AS (SELECT 1 AS n) CYCLE n SET seen USING path TABLE c', 'CYCLE in WITH'],
-    ['WITH c AS (DELETE FROM a RETURNING id) TABLE c', 'DELETE within WITH'],
     [`CREATE TABLE c (id INT PRIMARY KEY DEFAULT ${one})`, 'a subquery in DEFAULT'],
     [`ALTER TABLE a ADD CHECK (id IN ${one})`, 'a subquery in CHECK'],
   ] as const) {

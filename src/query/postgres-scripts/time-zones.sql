@@ -19,7 +19,7 @@ SELECT rounded FROM moments WHERE rounded > now() - interval '1000 years' ORDER 
 --> 2026-02-01 00:00:00
 --> infinity
 UPDATE moments SET rounded = t AT TIME ZONE 'Europe/Berlin';
---> refused
+--> UPDATE 3
 CREATE TABLE imported (id int PRIMARY KEY, raw text, t timestamptz);
 INSERT INTO imported (id, raw) VALUES (1, '2026-01-01 10:00 PST'), (2, '2026-01-01 10:00 Asia/Tokyo');
 --> INSERT 0 2
@@ -30,7 +30,7 @@ SELECT raw::timestamptz FROM imported ORDER BY id;
 UPDATE imported SET t = raw::timestamptz WHERE id = 1;
 --> UPDATE 1
 UPDATE imported SET t = raw::timestamptz WHERE id = 2;
---> refused
+--> UPDATE 1
 
 -- A default uses the zone of the session that inserts. The two zones are 25 hours apart, so their dates always differ.
 SET TIME ZONE 'Pacific/Kiritimati';
@@ -72,7 +72,7 @@ UPDATE logged SET due = t + interval '90 minutes' WHERE id = 6 RETURNING due;
 --> due timestamp with time zone
 --> 2026-11-01 03:00:00-05
 UPDATE logged SET d = t;
---> refused
+--> UPDATE 6
 
 -- With a fixed offset, replicas can convert each row.
 SET TIME ZONE INTERVAL '+05:30' HOUR TO MINUTE;

@@ -3,12 +3,13 @@
  * plans, and SELECT with a locking clause or a writing WITH query. They run in a transaction, on one snapshot.
  */
 
-import type { StatementResult } from '../../api/sql.ts'
+import type { StatementError, StatementResult } from '../../api/sql.ts'
 import type { BoundWrite } from '../../sql/binder/bound-write.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import type { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { authorizeRowLocks } from '../authorization.ts'
+import { effectOfError, errorOf } from '../effect.ts'
 import { refusedWith, type StatementCall, type StatementOutcome } from '../host.ts'
 import { prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
@@ -22,17 +23,52 @@ type QueryResult = Extract<StatementResult, { readonly kind: 'rows' }>
 interface PreparedQuery {
   readonly prepared: CompiledPlan
   readonly frame: EvalFrame
+  readonly returnsRows: boolean
 }
 
 /** Throws SqlFailure if the statement cannot be planned. */
 export function runQueryWrite(deps: WriteDeps, call: StatementCall, done: Done): void {
-  const query = prepare(deps.host, deps.reads, deps.selects, call)
+  runPrepared(deps, call, prepareQuery(deps, call), done)
+}
+
+/**
+ * Whether a write plan has failed only because it is one. It may have met a value that replicas cannot convert, such as
+ * a text with a named time zone, or its table may change faster than it can be searched without locks.
+ */
+export function suitsQueryWrite(
+  { environment, record, session }: StatementCall,
+  error: StatementError,
+): boolean {
+  // The failure of a write with an idempotency key is already stored as its answer.
+  const mayRetry = environment.dialect === 'postgres' && record === null && !session.allowsBatches
+  if (!mayRetry || environment.clusterVersion < TRANSACTIONS_LEVEL) return false
+  const code = error.kind === 'sql' && effectOfError(error) === 'none' ? error.failure.code : null
+  return code === 'NOT_SUPPORTED' || code === 'SEARCH_OVERTAKEN'
+}
+
+/** Like runQueryWrite(), but for a callback, which must not throw. */
+export function retryAsQueryWrite(deps: WriteDeps, call: StatementCall, done: Done): void {
+  let query: PreparedQuery
+  try {
+    query = prepareQuery(deps, call)
+  } catch (error) {
+    return done({ kind: 'error', error: errorOf(deps.host, error) })
+  }
+  runPrepared(deps, call, query, done)
+}
+
+function prepareQuery({ host, reads, selects }: WriteDeps, call: StatementCall): PreparedQuery {
+  const query = prepare(host, reads, selects, call)
   const { locked, write, columns } = query.prepared.plan
   authorizeRowLocks(call.actor, locked, call.parsed.statement.at)
-  if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
   const returnsRows = write === null || columns.length > 0
   if (returnsRows) call.resultType?.check(columns)
-  const own = returnsRows ? call : { ...call, rows: () => ({ add: () => 0 }) }
+  return { ...query, returnsRows }
+}
+
+function runPrepared(deps: WriteDeps, call: StatementCall, query: PreparedQuery, done: Done): void {
+  if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
+  const own = query.returnsRows ? call : { ...call, rows: () => ({ add: () => 0 }) }
   inTransaction(deps, own, (inner, end) => lockTables(deps, inner, query, end), done)
 }
 

@@ -8,12 +8,20 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { LONG_KINDS } from '../../sql/types/sql-type.ts'
 import { checkEncodedSize } from '../../sql/types/type-codec.ts'
 import type { ResultsSection } from '../../sql/write-plan/codec.ts'
-import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
+import { failureOfRow, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { encodeResultQuery } from '../../sql/write-plan/result-query.ts'
 import { NO_MEMO } from '../../sql/write-plan/results-reply.ts'
 import { atStatement, errorOf, queryEffectsOf } from '../effect.ts'
-import type { QueryHost, RunStatement, RunTransaction, StatementCall, TransactionOutcome } from '../host.ts'
+import type {
+  QueryHost,
+  RunStatement,
+  RunTransaction,
+  StatementCall,
+  StatementOutcome,
+  TransactionOutcome,
+} from '../host.ts'
 import { encodeMemo, type MemoEntry } from '../memo.ts'
+import type { BoundPlan } from '../plan-cache.ts'
 import type { SqlReads } from '../reads/reads.ts'
 import type { SelectPlans } from '../reads/select.ts'
 import { memoEntryOf } from '../stored-answer.ts'
@@ -22,7 +30,7 @@ import { runPartLocally } from '../transactions/local-write.ts'
 import { retryInBatches } from './batched-write.ts'
 import { explainWriteRunner } from './explain.ts'
 import { GatewayContext } from './gateway-context.ts'
-import { runQueryWrite } from './query-write.ts'
+import { retryAsQueryWrite, runQueryWrite, suitsQueryWrite } from './query-write.ts'
 import { deliverResult, type MakeResult, makeResults } from './results.ts'
 import { selectPart } from './select-part.ts'
 import type { AppliedWritePlans } from './send.ts'
@@ -66,6 +74,19 @@ export class SqlWrites {
     const context = new GatewayContext(this.#deps.host, call)
     const planned = this.#plans.get(call, context.meter)
     if (planned === null) return runQueryWrite(this.#deps, call, done)
+    this.#runPlan(planned, call, context, (outcome) => {
+      if (outcome.kind === 'error' && suitsQueryWrite(call, outcome.error))
+        retryAsQueryWrite(this.#deps, call, done)
+      else done(outcome)
+    })
+  }
+
+  #runPlan(
+    planned: BoundPlan<PreparedWrite>,
+    call: StatementCall,
+    context: GatewayContext,
+    done: (outcome: StatementOutcome) => void,
+  ): void {
     if (call.transaction !== null) {
       return inTransaction(
         this.#deps,

@@ -209,7 +209,7 @@ describe('parsing of SQL', () => {
       'SELECT * FROM t WHERE a = ?': /\$1, \$2/,
       'SELECT * FROM t LIMIT 5, 10': /LIMIT n OFFSET m/,
       'SELECT ‘a’': /U\+2018/,
-      'SELECT * FROM t FOR UPDATE': /needs no locks/,
+      'SELECT * FROM t FOR INSERT': /KEY SHARE is expected/,
       'SELECT * FROM t FETCH FIRST ROW WITH TIES': /requires ORDER BY/,
       'SELECT * FROM t, LATERAL u': /a subquery or a function call/,
       'SELECT * FROM t ORDER BY a COLLATE "de_DE"': /sorted by their bytes/,
