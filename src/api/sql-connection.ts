@@ -91,6 +91,8 @@ export interface RunOutput {
   readonly isFull: boolean
   /** It is full because its portal has reached the row limit of an Execute, so no statement is in progress. */
   readonly isSuspended?: boolean
+  /** Other statements may run before it has taken all rows. */
+  readonly maySuspend?: boolean
   /** It is a cursor that survives the commit. */
   readonly isHoldable?: boolean
   /** A query has its snapshot. This is the only call that may come while `isFull`, apart from end(). */

@@ -104,6 +104,29 @@ test('a Flush after COMMIT delivers the results of the transaction', async (t) =
   assert.equal(await replies(client, 9, ...sent), '1 2 C(BEGIN) 1 2 C(INSERT 0 1) 1 2 C(COMMIT)')
 })
 
+test('P18: an idle connection ends after its timeout, and its transaction is rolled back', async (t) => {
+  const { client, root } = await withTable(t)
+  await client.query('SET idle_in_transaction_session_timeout = 20')
+  const sent = query('BEGIN; INSERT INTO t VALUES (1); SELECT FROM pg_sleep(0.05)')
+  assert.match(await exchange(client, sent), /C\(SELECT 1\) Z\(T\)$/)
+  assert.equal(await exchange(client), 'E(25P03)')
+  const other = await root()
+  assert.equal(await exchange(other, query('INSERT INTO t VALUES (1)')), 'C(INSERT 0 1) Z')
+  await other.query('SET idle_session_timeout = 20')
+  assert.equal(await exchange(other), 'E(57P05)')
+})
+
+test('P19: an idle listener is sent a notification, which no Redis subscriber sees', async (t) => {
+  const { client, root, redisClient } = await withTable(t)
+  const [subscriber, publisher] = [await redisClient(), await redisClient()]
+  await subscriber.replies('HELLO 3', 'PSUBSCRIBE *')
+  await client.query('LISTEN news')
+  await publisher.replies('PUBLISH news redis')
+  await (await root()).query("NOTIFY news, 'sql'")
+  assert.equal(await replies(client, 1), 'A(news,sql)')
+  assert.deepEqual((await subscriber.replies('PING')).match(/redis|sql/g), ['redis'])
+})
+
 test('a RowDescription names the table and the number of a column that is selected unchanged', async (t) => {
   const { client } = await withTable(t)
   await client.query('ALTER TABLE t ADD COLUMN v text')

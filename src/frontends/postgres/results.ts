@@ -109,6 +109,10 @@ export class Portal implements ResultWriter, OpenPortal {
     return this.state === 'suspended' || (this.state === 'running' && this.#host.isFull)
   }
 
+  get maySuspend(): boolean {
+    return this.#limit > 0
+  }
+
   get isSuspended(): boolean {
     return this.state === 'suspended'
   }

@@ -51,7 +51,13 @@ export const pgCatalogRows: Readonly<
   pg_class: classes,
   pg_collation: collations,
   pg_constraint: constraints,
-  pg_cursors: none,
+  pg_cursors: ({ reader }) =>
+    [...reader.session.connection.cursors()].map(([name, { portal, openedMs }]) => ({
+      name,
+      statement: portal.text,
+      is_holdable: portal.isHoldable === true,
+      creation_time: openedMs * 1000,
+    })),
   pg_database: databases,
   pg_depend: dependencies,
   pg_description: descriptions,

@@ -23,10 +23,10 @@ import { HeldResults } from './held-results.ts'
 import { reportOf, reportOfWrite, warning } from './reports.ts'
 import { ResultBuffer } from './result-buffer.ts'
 import {
-  isImmediate,
+  checkUndoable,
   isOutsideTransaction,
   isPlainQuery,
-  notifies,
+  needsTransaction,
   routeBeforeUpgrade,
   routeOf,
   type TransactionOutline,
@@ -47,11 +47,12 @@ const COMMIT = control({ kind: 'commit', at: -1 })
 const ROLLBACK = control({ kind: 'rollback', at: -1 })
 /** How long statements may follow each other before other work runs. */
 const SLICE_MS = 5
-/** The memory of a syntax tree for each character, and the length of a text from which it is counted. */
+/** The memory of a syntax tree for each character, and the size from which a query's inputs are counted. */
 const SYNTAX_BYTES = 32
-const COUNTED_LENGTH = 8 * 1024
+const COUNTED_BYTES = 256 * 1024
 /** Cancellations, timeouts and deadlocks: errors of a wait, which a second attempt must not begin again. */
 const ENDED_WAIT = /^(57|55P03|40)/
+const FOREIGN_KEY_VIOLATION = '23503'
 /** The modes of a transaction can still be set after these. */
 const NOT_QUERIES: ReadonlySet<string> = new Set(['session', 'lock table'])
 const OUTSIDE_BLOCKS: ReadonlySet<string> = new Set(['DISCARD ALL', 'VACUUM'])
@@ -80,7 +81,7 @@ export class ConnectionRun implements StatementRun {
   /** The revision of the account that was allowed to read the waiting results. */
   #revision: number | undefined
   #held: HeldResults | null = null
-  #heldSyntax: HeldResults | null = null
+  #heldInputs: HeldResults | null = null
   #workMs = 0
 
   constructor(state: ConnectionState, statements: ConnectionStatement[], kind: RunKind, output: RunOutput) {
@@ -117,7 +118,10 @@ export class ConnectionRun implements StatementRun {
 
   /** A portal that waits for its next Execute is not in progress. A cursor is canceled through its FETCH. */
   cancel(failure = new SqlFailure('CANCELED')): void {
-    if (this.#output.isSuspended === true || this.#kind === 'cursor') return
+    if (this.#output.isSuspended !== true && this.#kind !== 'cursor') this.#stop(failure)
+  }
+
+  #stop(failure: SqlFailure): void {
     if (this.#isChange) return this.#control.cancel(failure)
     this.#abandon(failure)
     this.#steps.next()
@@ -127,7 +131,7 @@ export class ConnectionRun implements StatementRun {
     this.#isEnded = true
     this.#state.removeRun(this)
     this.#dropResults()
-    this.#heldSyntax?.release()
+    this.#heldInputs?.release()
     if (this.#running > 0) this.#control.cancel(new SqlFailure('CANCELED'))
   }
 
@@ -182,30 +186,26 @@ export class ConnectionRun implements StatementRun {
     )
   }
 
-  /** Q11: a statement can wait for its client or a lock, and keeps its whole message meanwhile. Throws SqlFailure. */
-  #holdSyntax({ source, text, values }: ConnectionStatement): void {
-    if (this.#kind !== 'query' && this.#kind !== 'cursor') return
-    let length = source.length || text.length
-    for (const value of values)
-      if (typeof value === 'object' && value !== null && 'value' in value)
-        length += Math.ceil(extentOf(value.value) / SYNTAX_BYTES)
-    if (length < COUNTED_LENGTH) return
-    const { host, runners } = this.#state
-    this.#heldSyntax ??= new HeldResults(
-      runners.reads,
-      host.clock.monotonicMs(),
-      SYNTAX_BYTES * length,
-      () => {
-        this.#heldSyntax?.release()
-        // The caller may be this run's own query, which must not end in the middle of a step.
-        host.clock.defer(() => {
-          const failure = new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`])
-          if (this.#kind !== 'cursor') return this.cancel(failure)
-          this.#abandon(failure)
-          this.#steps.next()
-        })
-      },
-    )
+  /**
+   * Q11: a query can sleep or wait for its client. It keeps its whole message meanwhile, and the write set as it was at
+   * its start. Throws SqlFailure.
+   */
+  #holdInputs({ source, text, values }: ConnectionStatement): void {
+    const { host, runners, session } = this.#state
+    const { writeSet } = (this.#output.maySuspend === true && session.transaction?.state) || {}
+    let bytes = writeSet?.total('heldBytes') ?? 0
+    // The frontend counts the text and the parameters of a portal.
+    if (this.#kind === 'query' || this.#kind === 'cursor') {
+      bytes += SYNTAX_BYTES * (source.length || text.length)
+      for (const value of values)
+        if (typeof value === 'object' && value !== null && 'value' in value) bytes += extentOf(value.value)
+    }
+    if (bytes < COUNTED_BYTES) return
+    this.#heldInputs ??= new HeldResults(runners.reads, host.clock.monotonicMs(), bytes, () => {
+      this.#heldInputs?.release()
+      // The caller may be this run's own query, which must not end in the middle of a step.
+      host.clock.defer(() => this.#stop(new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`])))
+    })
   }
 
   #release(): void {
@@ -238,7 +238,7 @@ export class ConnectionRun implements StatementRun {
     const { statement } = parsed
     const state = this.#state
     const { session, block } = state
-    this.#holdSyntax(parsed)
+    if (statement.kind === 'select') this.#holdInputs(parsed)
     if (this.#kind === 'cursor') return this.#run([parsed], 1)
     state.checkUsable(parsed)
     if (ENDS.has(statement.kind)) return this.#endTransaction(statement.kind === 'commit', null)
@@ -269,13 +269,15 @@ export class ConnectionRun implements StatementRun {
     const { statement } = parsed
     const { hasQueried } = session
     if (!NOT_QUERIES.has(statement.kind)) session.hasQueried = true
-    const isNotifying = session.transaction === null && notifies(parsed)
-    if (session.transaction === null && (isInBlock || isNotifying || this.#kind === 'open')) {
+    const isNeeded = session.transaction === null && needsTransaction(parsed, hasTransactions)
+    if (session.transaction === null && (isInBlock || isNeeded || this.#kind === 'open')) {
       const outline = this.#outline()
       let route = hasTransactions
         ? routeOf(outline)
         : routeBeforeUpgrade(outline, session.needsOneSnapshot, hasQueried)
-      if (isNotifying) route = 'transaction'
+      // A statement that runs alone may commit in batches.
+      if (isNeeded || (hasTransactions && session.allowsBatches && block.status === 'open'))
+        route = 'transaction'
       if (route === 'alone') return true
       if (route === 'command') {
         const rest = this.#statements.slice(this.#at, this.#at + outline.rest.length)
@@ -288,8 +290,7 @@ export class ConnectionRun implements StatementRun {
       }
       block.openTransaction(actorOf(options.principal))
     }
-    if (session.transaction !== null && isImmediate(statement))
-      throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
+    if (session.transaction !== null) checkUndoable(parsed)
     return true
   }
 
@@ -400,7 +401,8 @@ export class ConnectionRun implements StatementRun {
     this.#isChange =
       session.transaction === null && statements.at(-1) !== ROLLBACK && statements.some(isChange)
     // P17: the snapshot of a transaction ends with it.
-    const outlivesSnapshot = this.#output.isHoldable === true && session.needsOneSnapshot
+    const outlivesSnapshot =
+      this.#output.isHoldable === true && session.transaction !== null && session.needsOneSnapshot
     const isStreamed = isPlainQuery(statements[0] as RequestStatement) && !outlivesSnapshot
     this.#control.output = isStreamed ? this.#output : null
     this.#revision = actorOf(options.principal)?.revision
@@ -430,9 +432,7 @@ export class ConnectionRun implements StatementRun {
     if (this.#isEnded || this.#error !== null) return this.#steps.next()
     if (error !== null) {
       const report = reportOf(error, this.#statements[first + Math.max(failed - 1, 0)]?.source)
-      const isRepeated =
-        count > 1 && error.kind === 'sql' && effect === 'none' && !ENDED_WAIT.test(report.code)
-      if (!isRepeated || !this.#state.hasTransactions)
+      if (error.kind !== 'sql' || effect !== 'none' || !this.#isRepeatedStepwise(count, report.code))
         return this.#answer(this.#isChange ? reportOfWrite(report, effect) : report)
       this.#at = first
       this.#stepwiseUntil = first + count
@@ -447,6 +447,13 @@ export class ConnectionRun implements StatementRun {
       if (result?.kind === 'done' && result.notice !== undefined) this.#state.notice(result.notice)
     }
     this.#steps.next()
+  }
+
+  /** One command does not tell the results before its error, nor whether that was due only at the COMMIT. */
+  #isRepeatedStepwise(count: number, code: string): boolean {
+    const { session, block, hasTransactions } = this.#state
+    if (!hasTransactions || session.transaction !== null) return false
+    return count > 1 ? !ENDED_WAIT.test(code) : block.status === 'open' && code === FOREIGN_KEY_VIOLATION
   }
 
   #bufferOf(result: StatementResult, index: number): ResultBuffer {
@@ -478,7 +485,7 @@ export class ConnectionRun implements StatementRun {
     const state = this.#state
     this.#isEnded = true
     state.removeRun(this)
-    this.#heldSyntax?.release()
+    this.#heldInputs?.release()
     if (this.#error !== null && this.#kind !== 'cursor') state.block.fail()
     else if (this.#kind === 'query' && state.block.status === 'idle') state.block.end(true)
     state.block.afterReleases(() => {

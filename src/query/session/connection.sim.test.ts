@@ -12,14 +12,19 @@ import { connectionOptions, RecordedOutput } from '../../testing/postgres/local-
 
 class Client {
   readonly connection: SqlConnection
+  /** Why the node has ended the connection; '' if it has not. */
+  ending = ''
   readonly #cluster: SmallCluster
   readonly #machine: Machine
 
   constructor(cluster: SmallCluster, machine: Machine) {
     this.#cluster = cluster
     this.#machine = machine
+    const terminate = (reason: string): void => {
+      this.ending = reason
+    }
     this.connection = cluster.ask(machine, (node, answer) =>
-      node.sql.connect(connectionOptions(node.openSession(), ROOT), (opened) =>
+      node.sql.connect({ ...connectionOptions(node.openSession(), ROOT), terminate }, (opened) =>
         answer(must(opened, 'connection')),
       ),
     )
@@ -123,4 +128,39 @@ test('NOW() is the same in all steps of a transaction', () => {
   atFollower.run('CREATE TABLE times (at timestamptz PRIMARY KEY)')
   const last = "INSERT INTO times VALUES (now()) RETURNING at = current_setting('app.began')::timestamptz"
   assert.equal(atFollower.run(`${first}; ${last}`), 't')
+})
+
+test('statement_timestamp() is the time of each message', () => {
+  const { atFollower, cluster } = setUp()
+  const isLater = "SELECT statement_timestamp() - now() >= '1 s'"
+  assert.equal(atFollower.run(`BEGIN; SELECT pg_sleep(1); ${isLater}`), 'f')
+  cluster.pass(10)
+  assert.equal(atFollower.run(isLater), 't')
+})
+
+test('P20: a commit whose outcome is unknown ends the connection', () => {
+  const { cluster, atLeader } = setUp()
+  atLeader.run('BEGIN; INSERT INTO t VALUES (1)')
+  cluster.network.isolate(cluster.leader.name)
+  assert.equal(atLeader.run('COMMIT'), 'FATAL 08007')
+})
+
+test('P19: a transaction with savepoints and a cursor survives a failover, and notifies all nodes in order', () => {
+  const { cluster, atLeader, atFollower } = setUp()
+  const { leader, follower } = cluster
+  const third = must(
+    cluster.machines.find((machine) => machine !== leader && machine !== follower),
+    'third node',
+  )
+  const listener = new Client(cluster, third)
+  listener.run('LISTEN news')
+  atFollower.run("BEGIN; INSERT INTO t VALUES (1), (2); NOTIFY news, 'second'; DECLARE c CURSOR FOR TABLE t")
+  atFollower.run('SAVEPOINT s; INSERT INTO t VALUES (3)')
+  atLeader.run("NOTIFY news, 'first'")
+  leader.crash()
+  assert.equal(atFollower.run('ROLLBACK TO s; FETCH ALL c'), '1;2')
+  assert.equal(atFollower.run('COMMIT'), 'COMMIT')
+  assert.equal(listener.run('TABLE t'), '1;2')
+  const payloads = [1, 2, 3].map(() => listener.connection.takeNotification()?.payload)
+  assert.deepEqual(payloads, ['first', 'second', undefined])
 })

@@ -30,6 +30,7 @@ const SKIPPED_BYTES = 64
 export class Cursor implements RunOutput, OpenPortal {
   readonly text: string
   readonly isHoldable: boolean
+  readonly maySuspend = true
   columns: readonly DescribedColumn[] | null = null
   readonly #declaration: Declaration
   readonly #clock: Clock

@@ -21,10 +21,10 @@ export class Portals implements PortalTable {
   /** Most clients use only this portal. */
   #unnamed: OpenPortal | null = null
   #unnamedNumber = 0
-  readonly #logTimeMs: () => number
+  readonly #wallMs: () => number
 
-  constructor(logTimeMs: () => number) {
-    this.#logTimeMs = logTimeMs
+  constructor(wallMs: () => number) {
+    this.#wallMs = wallMs
   }
 
   get(name: string): OpenPortal | null {
@@ -40,7 +40,7 @@ export class Portals implements PortalTable {
 
   add(name: string, portal: OpenPortal): void {
     const number = this.mark++
-    if (name !== '') this.named.set(name, { portal, number, openedMs: this.#logTimeMs() })
+    if (name !== '') this.named.set(name, { portal, number, openedMs: this.#wallMs() })
     else {
       this.#unnamed = portal
       this.#unnamedNumber = number

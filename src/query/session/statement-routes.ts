@@ -5,10 +5,11 @@
  */
 
 import type { ExecuteDeferral } from '../../api/sql-connection.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
-import { callsFunction } from '../../sql/parser/walk.ts'
 import { isChange } from '../effect.ts'
 import { ENDS } from '../parse-request.ts'
+import { commandOf } from './command-tags.ts'
 
 /**
  * alone: the statement runs outside `session.transaction`. command: so do all up to the end of the transaction, as one
@@ -25,13 +26,12 @@ export interface TransactionOutline {
 }
 
 const WRITES: ReadonlySet<string> = new Set(['insert', 'update', 'delete'])
-/** A quick test that spares most statements a walk of their syntax. */
-const PG_NOTIFY = /pg_notify/i
+/** This spares every statement a walk of its syntax. A false match only costs a transaction. */
+const PG_NOTIFY = /pg_notify"?\s*[(/-]/i
 const READS: ReadonlySet<string> = new Set(['select', 'explain', 'show', 'describe'])
 /** These session statements leave nothing that `session.transaction` would have to undo. */
 const OUTSIDE_TRANSACTION =
   /^(SET|RESET|SHOW|DISCARD .*|DEALLOCATE.*|VACUUM|ANALYZE|SAVEPOINT|RELEASE|ROLLBACK|(UN)?LISTEN|PREPARE|EXECUTE|FETCH|MOVE|CLOSE .*)$/
-/** Their effects cannot wait for a commit. */
 const IMMEDIATE = /^((create|alter|drop) (user|storage|database)|flush|kill .*)$/
 
 export function isOutsideTransaction(statement: StatementSyntax): boolean {
@@ -46,13 +46,19 @@ export function isPlainQuery(parsed: ParsedStatement): boolean {
 }
 
 /** Notifications travel in a commit, so such a statement needs `session.transaction` even if it is alone. */
-export function notifies({ statement, text }: ParsedStatement): boolean {
-  if (statement.kind === 'session') return statement.action.kind === 'notify' || PG_NOTIFY.test(text)
-  return PG_NOTIFY.test(text) && callsFunction(statement, ['pg_notify'])
+export function needsTransaction({ statement, text }: ParsedStatement, hasTransactions: boolean): boolean {
+  return (
+    (statement.kind === 'session' && statement.action.kind === 'notify') ||
+    (hasTransactions && PG_NOTIFY.test(text))
+  )
 }
 
-export function isImmediate({ kind }: StatementSyntax): boolean {
-  return IMMEDIATE.test(kind)
+/** Throws SqlFailure for a statement whose effect cannot wait for a commit. */
+export function checkUndoable(parsed: ParsedStatement): void {
+  const { kind } = parsed.statement
+  if (!IMMEDIATE.test(kind)) return
+  if (kind.endsWith('database')) throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
+  throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} inside a transaction`, 'send it by itself'])
 }
 
 export function routeOf({ rest, end }: TransactionOutline): StatementRoute {

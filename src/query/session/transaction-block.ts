@@ -66,7 +66,8 @@ export class TransactionBlock {
 
   constructor(deps: BlockDeps) {
     this.#deps = deps
-    this.portals = new Portals(() => deps.host.group.logTimeMs())
+    const { group } = deps.host
+    this.portals = new Portals(() => group.state.wallTime.toWall(Math.floor(group.logTimeMs())))
     this.#memory = deps.reads.memory.open(SAVEPOINTS_BYTES)
   }
 
@@ -94,8 +95,10 @@ export class TransactionBlock {
     const owner = actor?.role === 'user' ? actor.owner : ''
     if (session.transaction !== null) return
     const owned = open.byOwner.get(owner) ?? 0
-    if (open.count >= limits.sqlOpenTransactions || owned >= limits.sqlOpenTransactions / 10)
-      throw new SqlFailure('TOO_MANY_TRANSACTIONS', [`${limits.sqlOpenTransactions}`])
+    if (open.count >= limits.sqlOpenTransactions)
+      throw new SqlFailure('TOO_MANY_TRANSACTIONS', ['this node', `${open.count}`])
+    if (owned >= limits.sqlOpenTransactions / 10)
+      throw new SqlFailure('TOO_MANY_TRANSACTIONS', ['on this node, the account', `${owned}`])
     const transaction = new Transaction(host, reads, session)
     session.transaction = transaction
     open.count++
@@ -141,7 +144,7 @@ export class TransactionBlock {
     this.#keepSavepoints(at + 1)
     this.portals.closeSince(savepoint.portalMark)
     this.#restore(savepoint)
-    this.status = 'open'
+    if (this.status === 'failed') this.status = 'open'
   }
 
   /** After an error. As in PostgreSQL, the work since the last savepoint is undone at once, which frees its locks. */

@@ -10,7 +10,7 @@ export const connectionErrors = {
   TOO_MANY_TRANSACTIONS: {
     number: 1454,
     state: '53000',
-    text: 'this node already has {0} open transactions (limit sqlOpenTransactions)',
+    text: '{0} already has {1} open transactions (limit sqlOpenTransactions)',
     hint: 'retry later, or use another node',
   },
   IDLE_IN_TRANSACTION: {

@@ -6,7 +6,13 @@ import { sequenceConstant } from '../expression/bind-sequence-call.ts'
 import { castTo, coerce, resolveUnknown } from '../expression/coerce.ts'
 import { evaluateOnce } from '../expression/compile.ts'
 import type { Expression, StatementContext } from '../expression/expression.ts'
-import { evaluateHoisted, hoist, isFrozen, usesStatementContext } from '../expression/hoist.ts'
+import {
+  evaluateHoisted,
+  hoist,
+  isFrozen,
+  rewriteExpression,
+  usesStatementContext,
+} from '../expression/hoist.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
 import {
   type Binder,
@@ -17,7 +23,9 @@ import {
 } from '../expression/scope.ts'
 import { inSessionZone, usesSessionZone } from '../expression/session-zone.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
+import { STATEMENT_TIMESTAMP } from '../functions/postgres/connection.ts'
 import { SEQUENCE } from '../functions/postgres/sequence-numbers.ts'
+import { TRANSACTION_TIMESTAMP } from '../functions/postgres/times.ts'
 import type { WrittenExpression } from '../parser/syntax.ts'
 import { LONG_KINDS, type SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
@@ -161,7 +169,7 @@ function keep(
 ): StoredExpression {
   const taken: Expression[] = []
   // A session in another zone converts a default when it plans its write.
-  const kept = inSessionZone(hoist(expression, taken), 'UTC')
+  const kept = inSessionZone(hoist(withTransactionTime(expression), taken), 'UTC')
   if (!isFrozen(kept)) {
     const hint = 'its result may differ between nodes; supply the value in the statement instead'
     throw new SqlFailure('NOT_SUPPORTED', [`this function in ${what}`, hint], written.expression.at)
@@ -173,6 +181,15 @@ function keep(
     ...sourceOf(written, expression, table, inputs),
     ...(dependsOn.length > 0 && { dependsOn }),
   }
+}
+
+/** Replicas know only the time of the transaction. */
+function withTransactionTime(expression: Expression): Expression {
+  return rewriteExpression(expression, (part) =>
+    part.kind === 'call' && part.function === STATEMENT_TIMESTAMP
+      ? { ...part, function: TRANSACTION_TIMESTAMP }
+      : null,
+  )
 }
 
 /** Collects the OIDs of enums and sequences. */

@@ -220,6 +220,134 @@ export const exchanges: readonly ProtocolExchange[] = [
     'T(v:25) D(d) D(e) D(f) D(z) C(SELECT 4) Z',
   ],
   [
+    'the status of a transaction',
+    ['BEGIN', 'BEGIN', 'SAVEPOINT s', 'SELEC', '', 'SELECT 1', 'ROLLBACK TO s', 'COMMIT'].map((text) =>
+      query(text),
+    ),
+    'C(BEGIN) Z(T) N(25001) C(BEGIN) Z(T) C(SAVEPOINT) Z(T) E(42601) Z(E) I Z(E) E(25P02) Z(E) C(ROLLBACK) Z(T) ' +
+      'C(COMMIT) Z',
+  ],
+  [
+    'a setting is reported when an error undoes it',
+    ["BEGIN; SAVEPOINT s; SET application_name = 'y'", 'SELEC', 'ROLLBACK'].map((text) => query(text)),
+    'C(BEGIN) C(SAVEPOINT) C(SET) S(application_name,y) Z(T) E(42601) S(application_name,x) Z(E) C(ROLLBACK) Z',
+  ],
+  [
+    'a Flush after a write leaves its transaction open',
+    [
+      run(INSERT, '30', 'x'),
+      FLUSH,
+      bind('s', ['30']),
+      execute(),
+      run('SELEC'),
+      SYNC,
+      bind('s', ['30']),
+      execute(),
+      SYNC,
+    ],
+    '1 2 C(INSERT 0 1) 2 D(30,x) C(SELECT 1) E(42601) Z 2 C(SELECT 0) Z',
+  ],
+  [
+    'a Query continues the transaction of an Execute',
+    [run(INSERT, '30', 'x'), query('DELETE FROM t WHERE id = 30')],
+    '1 2 C(INSERT 0 1) C(DELETE 1) Z',
+  ],
+  [
+    'a portal lasts until its transaction ends, and does not see later writes',
+    [
+      ...[query('BEGIN'), bind('r', [], { portal: 'p' }), execute('p', 1), SYNC],
+      ...[query('DELETE FROM t WHERE id <= 3'), execute('p', 1), SYNC, query('ROLLBACK'), execute('p'), SYNC],
+    ],
+    'C(BEGIN) Z(T) 2 D(1) s Z(T) C(DELETE 3) Z(T) D(2) s Z(T) C(ROLLBACK) Z E(34000) Z',
+  ],
+  [
+    'portals and savepoints',
+    [
+      ...[query('BEGIN'), bind('r', [], { portal: 'p' }), execute('p', 1), query('SAVEPOINT s')],
+      ...[bind('r', [], { portal: 'q' }), query('SELEC'), execute('p'), SYNC, query('ROLLBACK TO s')],
+      ...[execute('p', 1), execute('q'), SYNC, query('ROLLBACK')],
+    ],
+    'C(BEGIN) Z(T) 2 D(1) s C(SAVEPOINT) Z(T) 2 E(42601) Z(E) E(25P02) Z(E) C(ROLLBACK) Z(T) D(2) s E(34000) Z(E) ' +
+      'C(ROLLBACK) Z',
+  ],
+  [
+    'the rows of a write are fetched in parts',
+    [
+      ...[query('BEGIN'), parse('', 'UPDATE t SET v = v WHERE id < 3 RETURNING 0 AS n')],
+      ...[
+        bind('', [], { portal: 'p' }),
+        execute('p', 1),
+        query('SELECT 1 AS a'),
+        execute('p'),
+        query('COMMIT'),
+      ],
+    ],
+    'C(BEGIN) Z(T) 1 2 D(0) s T(a:23) D(1) C(SELECT 1) Z(T) D(0) C(UPDATE 1) C(COMMIT) Z',
+  ],
+  [
+    'a cursor with a parameter, described as a portal and fetched in binary',
+    [
+      ...[query('BEGIN'), run('DECLARE c CURSOR FOR SELECT id FROM t WHERE id > $1 ORDER BY id', '1')],
+      ...[
+        describe('P', 'c'),
+        parse('', 'FETCH 1 FROM c'),
+        bind('', [], { results: [1] }),
+        describe('P'),
+        execute(),
+      ],
+      ...[SYNC, query('MOVE 2 c'), close('P', 'c'), query('FETCH c'), query('ROLLBACK')],
+    ],
+    'C(BEGIN) Z(T) 1 2 C(DECLARE CURSOR) T(id:23) 1 2 T(id:23b) D(x00000002) C(FETCH 1) Z(T) C(MOVE 2) Z(T) 3 ' +
+      'E(34000) Z(E) C(ROLLBACK) Z',
+  ],
+  [
+    'PREPARE and Parse share their statements',
+    [
+      query('PREPARE n AS SELECT 1 AS a'),
+      bind('n'),
+      execute(),
+      parse('', 'EXECUTE s (1)'),
+      bind(''),
+      describe('P'),
+      execute(),
+      SYNC,
+    ],
+    'C(PREPARE) Z 2 D(1) C(SELECT 1) 1 2 T(id:23,v:25) D(1,a) C(SELECT 1) Z',
+  ],
+  [
+    'notifications follow the commit, in order and without repetitions',
+    [
+      "BEGIN; LISTEN a; NOTIFY a, '2'; NOTIFY a, '1'; NOTIFY b",
+      "NOTIFY a, '2'; SAVEPOINT s; NOTIFY a, '3'; ROLLBACK TO s",
+      'COMMIT',
+      "NOTIFY a, '4'; UNLISTEN a",
+    ].map((text) => query(text)),
+    'C(BEGIN) C(LISTEN) C(NOTIFY) C(NOTIFY) C(NOTIFY) Z(T) C(NOTIFY) C(SAVEPOINT) C(NOTIFY) C(ROLLBACK) Z(T) ' +
+      'C(COMMIT) A(a,2) A(a,1) Z C(NOTIFY) C(UNLISTEN) Z',
+  ],
+  [
+    'a notification is committed by the Sync',
+    [run('LISTEN a'), run('SELECT 1 FROM pg_notify($1, $2)', 'a', 'x'), SYNC, query('UNLISTEN *')],
+    '1 2 C(LISTEN) 1 2 D(1) C(SELECT 1) A(a,x) Z C(UNLISTEN) Z',
+  ],
+  [
+    'a deferred constraint fails the commit, which ends the transaction',
+    [
+      query('CREATE TABLE child (id int REFERENCES t DEFERRABLE INITIALLY DEFERRED)'),
+      ...['BEGIN', 'INSERT INTO child VALUES (99)', 'COMMIT'].map((text) => query(text)),
+      query('BEGIN; INSERT INTO child VALUES (99); COMMIT'),
+      query('INSERT INTO child VALUES (99); SELECT 1 AS a'),
+      ...[run('INSERT INTO child VALUES (99)'), run('SELECT 1'), SYNC, query('DROP TABLE child')],
+    ],
+    'C(CREATE TABLE) Z C(BEGIN) Z(T) C(INSERT 0 1) Z(T) E(23503) Z C(BEGIN) C(INSERT 0 1) E(23503) Z ' +
+      'C(INSERT 0 1) T(a:23) D(1) E(23503) Z 1 2 C(INSERT 0 1) 1 2 D(1) C(SELECT 1) E(23503) Z C(DROP TABLE) Z',
+  ],
+  [
+    'a schema change and its use before one Sync',
+    [run('CREATE TABLE u (id int)'), run('INSERT INTO u VALUES ($1)', '1'), run('DROP TABLE u'), SYNC],
+    '1 2 C(CREATE TABLE) 1 2 C(INSERT 0 1) 1 2 C(DROP TABLE) Z',
+  ],
+  [
     'a changed result type',
     [parse('all', 'SELECT * FROM t'), SYNC, query('ALTER TABLE t ADD COLUMN n int'), bind('all'), SYNC],
     '1 Z C(ALTER TABLE) Z E(0A000) Z',

@@ -169,6 +169,7 @@ function withoutTimetz(parameters: string): FunctionSignature[] {
 const SLOW = { steps: { call: 2500, character: 30 } } as const
 const STABLE = { ...SLOW, stability: 'statement' } as const
 const FIELDS = 'int int int int int double'
+export const TRANSACTION_TIMESTAMP = 1550
 const NOW = 'now,transaction_timestamp'
 const ZONE_FIRST = { ...SLOW, argument: 0 } as const
 const ZONE_LAST = { ...SLOW, argument: 6 } as const
@@ -187,7 +188,7 @@ const sameDate = strict((date: number) => date)
 const always = strict(() => true)
 
 const functions: readonly SqlFunction[] = [
-  define(1550, NOW, '-> datetime', now, { stability: 'statement' }),
+  define(TRANSACTION_TIMESTAMP, NOW, '-> datetime', now, { stability: 'statement' }),
   define(1574, 'clock_timestamp', '-> datetime', clock, { stability: 'never', isFrozen: false }),
   define(1551, 'current_timestamp', withPrecision('datetime'), currentTime, STABLE),
   ...defineZoned([1552, 1652], 'localtimestamp', withPrecision('timestamp'), currentTime, STABLE),

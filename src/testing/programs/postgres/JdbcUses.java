@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.sql.*;
 import java.util.*;
 
-/** pgJDBC in autocommit mode. drivers.ts describes the steps. */
+/** pgJDBC. drivers.ts describes the steps. */
 public class JdbcUses {
   static Connection connection;
 
@@ -18,6 +18,7 @@ public class JdbcUses {
     for (String line : linesOf("values.tsv")) roundTrip("t" + at++, line.split("\t")[0], line.split("\t")[1]);
     for (String line : linesOf("errors.tsv")) expect(line.split("\t")[0], stateOf(() -> run(line.split("\t")[1])));
     batches();
+    transactions();
 
     Statement sleep = connection.createStatement();
     sleep.setQueryTimeout(1);
@@ -68,6 +69,26 @@ public class JdbcUses {
     }
     expect("23505", stateOf(insert::executeBatch));
     expect(List.of("21"), run("SELECT count(*) FROM people"));
+  }
+
+  /** With a fetch size, a result is a portal that stays open while other statements run. */
+  static void transactions() throws SQLException {
+    connection.setAutoCommit(false);
+    Statement select = connection.createStatement();
+    select.setFetchSize(4);
+    ResultSet people = select.executeQuery("SELECT id FROM people");
+    int count = 0;
+    for (; people.next(); count++) {
+      run("INSERT INTO people (email) VALUES ('copy " + people.getInt(1) + "')");
+      Savepoint savepoint = connection.setSavepoint();
+      expect("22012", stateOf(() -> run("SELECT 1 / 0")));
+      connection.rollback(savepoint);
+    }
+    connection.commit();
+    run("DELETE FROM people");
+    connection.rollback();
+    connection.setAutoCommit(true);
+    expect(List.of("21", "42"), List.of("" + count, run("SELECT count(*) FROM people").get(0)));
   }
 
   static List<String> linesOf(String name) throws Exception {

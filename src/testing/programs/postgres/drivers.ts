@@ -2,8 +2,9 @@
  * Runner of the PostgreSQL driver programs in this directory, which know nothing about Kvorum.
  *
  * Each program connects to DATABASE_URL, runs schema.sql, writes and reads the values of values.tsv, and expects the
- * errors of errors.tsv. It then prints `writing`, and inserts rows until the table `stop` has one. No insert may fail,
- * be lost or take effect twice, although the runner kills the leader meanwhile.
+ * errors of errors.tsv, and uses its driver's transactions, cursors and notifications. It then prints `writing`, and
+ * inserts rows until the table `stop` has one. No insert may fail, be lost or take effect twice, although the runner
+ * kills the leader meanwhile.
  */
 import assert from 'node:assert/strict'
 import { until } from '../../processes/wait.ts'

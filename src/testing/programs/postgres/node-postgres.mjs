@@ -1,4 +1,4 @@
-/** node-postgres in autocommit mode. drivers.ts describes the steps. */
+/** node-postgres. drivers.ts describes the steps. */
 import assert from 'node:assert/strict'
 import { errors, library, schema, url, values } from './cases.mjs'
 
@@ -47,6 +47,18 @@ assert.deepEqual(await rows('SELECT id, count(*), avg(age) FROM people GROUP BY 
 const cursor = client.query(new Cursor('SELECT n FROM generate_series(1, $1::integer) AS n', [2_500]))
 for (const count of [1_000, 1_000, 500, 0]) assert.equal((await cursor.read(1_000)).length, count)
 await cursor.close()
+
+const notified = new Promise((resolve) => client.once('notification', resolve))
+await client.query('LISTEN news')
+await client.query('BEGIN')
+await client.query('UPDATE people SET age = $1', [31])
+const own = client.query(new Cursor('SELECT age FROM people'))
+assert.deepEqual(await own.read(1), [{ age: 31 }])
+await own.close()
+await client.query('SELECT pg_notify($1, $2)', ['news', 'é'])
+await client.query('COMMIT')
+const { payload, processId } = await notified
+assert.deepEqual([payload, processId], ['é', client.processID])
 
 await client.query('SET statement_timeout = 100')
 await assert.rejects(client.query('SELECT pg_sleep(60)'), { code: '57014' })

@@ -1,4 +1,4 @@
-/** postgres.js in autocommit mode. drivers.ts describes the steps. */
+/** postgres.js. drivers.ts describes the steps. */
 import assert from 'node:assert/strict'
 import { errors, library, schema, url, values } from './cases.mjs'
 
@@ -45,6 +45,16 @@ assert.equal(await columns(), 4)
 const sizes = []
 for await (const rows of sql`SELECT generate_series(1, ${25}::integer)`.cursor(10)) sizes.push(rows.length)
 assert.deepEqual(sizes, [10, 10, 5])
+
+const aged = await sql.begin(async (transaction) => {
+  await transaction`UPDATE people SET age = ${1}`
+  const nested = transaction.savepoint((inner) => [inner`UPDATE people SET age = ${2}`, inner`SELECT 1 / 0`])
+  await assert.rejects(nested, { code: '22012' })
+  return transaction`SELECT DISTINCT age FROM people`
+})
+assert.deepEqual([...aged], [{ age: 1 }])
+const payload = await new Promise((resolve) => sql.listen('news', resolve, () => sql.notify('news', 'é')))
+assert.equal(payload, 'é')
 
 const sleep = sql`SELECT pg_sleep(60)`.execute()
 setTimeout(() => sleep.cancel(), 300)

@@ -1,4 +1,4 @@
-"""psycopg 3 in autocommit mode. drivers.ts describes the steps."""
+"""psycopg 3. drivers.ts describes the steps."""
 import enum
 import json
 import os
@@ -53,6 +53,16 @@ insert = "INSERT INTO people (email) VALUES (%s)"
 conn.cursor().executemany(insert, [[f"p{n}"] for n in range(20)])
 assert error_of(lambda: conn.cursor().executemany(insert, [["new"], ["p1"]])).sqlstate == "23505"
 assert conn.execute("SELECT count(*) FROM people").fetchone() == (21,)
+
+with conn.transaction(force_rollback=True):
+    conn.cursor().executemany(insert, [["q1"], ["q2"]])
+    with conn.transaction(force_rollback=True):
+        conn.execute("DELETE FROM people")
+    with conn.cursor("named") as named:
+        named.execute("SELECT email FROM people WHERE email LIKE %s ORDER BY 1", ["q%"])
+        assert (named.description[0].name, named.fetchone(), list(named)) == ("email", ("q1",), [("q2",)])
+with conn.cursor("held", withhold=True, binary=True) as held:
+    assert len(list(held.execute("SELECT * FROM people"))) == 21
 
 conn.execute("SET TimeZone = 'Europe/Berlin'")
 for binary in [False, True]:
