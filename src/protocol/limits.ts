@@ -229,8 +229,6 @@ export const limits = {
   sqlForeignKeys: 128,
   /** Foreign keys that reference one table. */
   sqlReferences: 2_000,
-  /** Rows that a transaction scans for a foreign key whose index is not ready. */
-  sqlKeyScanRows: 50_000,
   /** Actions in one ALTER TABLE. */
   sqlAlterActions: 5_000,
   /** Characters in the name of a namespace, table, column, index or constraint. */

@@ -58,8 +58,6 @@ export class ForeignKeys {
   readonly #unchecked = new Map<KeyLink, Set<ByteString>>()
   /** The lost keys that wait for a deferred check. */
   readonly #deferred = new Map<KeyLink, LostKey[]>()
-  /** The most rows that a search for children may scan. A write plan rather waits for the index. */
-  #scanLimit: number
   #isCascading = false
   /** A statement has changed a table that only administrators may use. */
   #isAdministrator = false
@@ -68,7 +66,6 @@ export class ForeignKeys {
     this.#context = context
     this.#owner = owner
     this.#open = open
-    this.#scanLimit = context.replicated === null ? limits.sqlKeyScanRows : limits.sqlChangedRows
     this.#lookups = new KeyLookups(context, owner)
   }
 
@@ -147,16 +144,14 @@ export class ForeignKeys {
 
   /**
    * Checks the noted changes against the keys that `isDue` selects, and runs no actions. They are the net changes of a
-   * transaction, whose statements have enforced every key that cannot be deferred. Such a key is therefore skipped
-   * where it would need a scan, or where old rows may violate it. Throws SqlFailure.
+   * transaction. Its statements have enforced every key whose index is not ready, and every key that cannot be
+   * deferred. The former are skipped for parents, and the latter if old rows may violate them. Throws SqlFailure.
    */
   verify(isDue: KeyFilter): void {
-    this.#scanLimit = limits.sqlKeyScanRows
     const isChecked = ({ key }: KeyLink): boolean =>
       isDue(key) && (key.timing !== 'immediate' || key.state !== 'not valid')
     this.#drain((link, lost) => {
-      const isCheap = link.children !== null || link.key.timing !== 'immediate'
-      if (isChecked(link) && isCheap && !link.isPending) this.#restrict(link, lost, true)
+      if (isChecked(link) && link.children !== null && !link.isPending) this.#restrict(link, lost, true)
     })
     this.#checkReferences(isChecked)
   }
@@ -165,14 +160,14 @@ export class ForeignKeys {
     return this.#context.isDeferred?.(key) ?? key.timing === 'deferred'
   }
 
-  #drain(process: (link: KeyLink, lost: readonly LostKey[]) => void): void {
+  #drain(handle: (link: KeyLink, lost: readonly LostKey[]) => void): void {
     const { meter } = this.#context
     for (const { links, byIndex } of this.#queue) {
       meter.charge(LINK_COST * links.length)
       for (const link of links) {
         const lost = byIndex.get(link.key.parentIndex) ?? []
         meter.charge(LINK_COST * lost.length)
-        if (lost.length > 0) process(link, lost)
+        if (lost.length > 0) handle(link, lost)
       }
     }
     this.#queue.length = 0
@@ -182,8 +177,9 @@ export class ForeignKeys {
     if (lost.length === 0) return
     if (link.isPending || action === 'restrict') return this.#restrict(link, lost, false)
     if (action === 'no action' && this.#isDeferred(link.key)) {
-      // The statement can wait for the index, but a commit cannot.
-      if (link.children === null) this.#lookups.checkScan(link, this.#scanLimit)
+      // The statement can wait for the index, but a commit cannot. The lock keeps the index from being dropped.
+      this.#lockTable(link)
+      if (link.children === null) throw link.notReadyFailure()
       this.#context.meter.hold(8 * lost.length)
       const deferred = this.#deferred.get(link) ?? []
       for (const each of lost) deferred.push(each)
@@ -238,6 +234,11 @@ export class ForeignKeys {
     rows.change(changes)
   }
 
+  #lockTable({ table }: KeyLink): void {
+    const { locks } = this.#context
+    if (locks.isChecking) locks.require(objectLock(table.oid ?? 0, 'shared'))
+  }
+
   #hasRows({ table }: KeyLink): boolean {
     return this.#context.tables.rowsOf(table.id) > 0
   }
@@ -247,11 +248,10 @@ export class ForeignKeys {
     keys: readonly (readonly Value[])[],
     most: number,
   ): ReadonlyMap<ByteString, number> {
-    const { locks } = this.#context
     if (keys.length === 0) return new Map()
-    if (locks.isChecking) locks.require(objectLock(link.table.oid ?? 0, 'shared'))
+    this.#lockTable(link)
     if (link.children !== null) return this.#lookups.children(link, keys, most)
-    return this.#lookups.scan(link, keys, this.#open(link.table), this.#scanLimit)
+    return this.#lookups.scan(link, keys, this.#open(link.table))
   }
 
   /** A row is checked as it is now, because an action or a later statement may have changed it again. */

@@ -23,6 +23,8 @@ export interface ReferencingRow {
 
 /** A range read for children asks for at least this many. */
 const FIRST_CHILDREN = 4
+/** With more rows than this, a write waits for the index instead of scanning. */
+const SCANNED_ROWS = 1_000
 
 export class KeyLookups {
   readonly #context: WriteContext
@@ -33,7 +35,7 @@ export class KeyLookups {
     this.#owner = owner
   }
 
-  /** The first of `rows` whose parent is missing, or null. With `locksParents`, the others' are locked FOR KEY SHARE. */
+  /** The first of `rows` whose parent is missing, or null. `locksParents` locks the parents FOR KEY SHARE. */
   firstOrphan(rows: readonly ReferencingRow[], locksParents: boolean): ReferencingRow | null {
     const { rows: store, locks } = this.#context
     const wanted = new Map<ByteString, ReferencingRow>()
@@ -99,27 +101,16 @@ export class KeyLookups {
     return found
   }
 
-  /** Throws SqlFailure if the link has more than `most` rows to scan. */
-  checkScan(link: KeyLink, most: number): void {
-    const { table } = link
-    const { rows, tables } = this.#context
-    if (tables.rowsOf(table.id) <= most) return
-    const { from, to } = TableKeyspace.visibleTo(this.#owner, table).range(kinds.row)
-    if (table.kind === 'shared' || rows.range(from, to, most + 1, 1).length > most)
-      throw link.notReadyFailure()
-  }
-
-  /** Like children(), for a link whose index is not ready. See checkScan() for `most`. */
+  /** Like children(), for a link whose index is not ready. Throws SqlFailure if there are too many rows to scan. */
   scan(
     link: KeyLink,
     keys: readonly (readonly Value[])[],
     child: TableRows,
-    most: number,
   ): ReadonlyMap<ByteString, number> {
     const { rows, meter } = this.#context
-    this.checkScan(link, most)
     const { from, to } = child.keyspace.range(kinds.row)
-    const all = rows.range(from, to, most + limits.sqlChangedRows, 1).map(({ key }) => keySuffix(key))
+    const all = rows.range(from, to, SCANNED_ROWS + 1, 1).map(({ key }) => keySuffix(key))
+    if (all.length > SCANNED_ROWS) throw link.notReadyFailure()
     child.needSome(all)
     const positions = new Map(
       keys.map((values, position) => [

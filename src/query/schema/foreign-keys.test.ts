@@ -1,8 +1,8 @@
 /** Tests of foreign keys that dialect scripts cannot express: concurrent sessions, privileges and hidden indexes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { limits } from '../../protocol/limits.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { realClock } from '../../testing/frontends/real-clock.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -124,7 +124,7 @@ test('P12: a hidden index exists exactly while no declared one serves, and is ne
 })
 
 test('P12: until its index is ready, a key scans a small table, and a write waits for a large one', async () => {
-  const session = await family(CASCADE, new SqlNode())
+  const session = await family(CASCADE, new SqlNode({ clock: realClock }))
   await run(
     session,
     'TRUNCATE c',
@@ -133,13 +133,14 @@ test('P12: until its index is ready, a key scans a small table, and a write wait
     'DROP INDEX i',
   )
   assert.equal(await run(session, 'DELETE FROM p WHERE id = 1', 'SELECT id FROM c'), '-2')
-  await run(session, `INSERT INTO c SELECT n, 3 FROM generate_series(1, ${limits.sqlChangedRows}) n`)
+  await run(session, `INSERT INTO c SELECT n, 3 FROM generate_series(1, 2000) n`)
   const late = await session.node.answer('DELETE FROM p WHERE id = 2', [], { deadlineMs: 0 })
   assert.equal(late.error?.kind === 'sql' && late.error.failure.code, 'KEY_NOT_READY')
-  assert.equal(
-    await run(session, 'BEGIN', 'DELETE FROM p WHERE id = 2', 'COMMIT', 'SELECT min(id) FROM c'),
-    '1',
-  )
+  const waiting = run(session, 'BEGIN', 'DELETE FROM p WHERE id = 2', 'COMMIT', 'SELECT min(id) FROM c')
+  const other = new LocalSession(session.node.withBackfill())
+  while ((await run(other, 'SELECT 1 FROM pg_locks')) === '') await new Promise(setImmediate)
+  assert.equal(await run(other, 'CREATE TABLE starts_the_job ()'), '')
+  assert.equal(await waiting, '1')
 })
 
 test('Q12: a key gives a user no power over other tables, and shows no hidden rows', async () => {

@@ -103,7 +103,7 @@ export function referencedTables(
   done: StatementCallback,
 ): readonly TableReplacement[] | null {
   const parents = newParentsOf(call.catalogue, table)
-  const busy = parents.find(({ pending }) => pending !== undefined)
+  const busy = parents.find(isBeingChanged)
   if (keysOf(table).length > 0 && host.group.state.engineLevel < TRANSACTIONS_LEVEL)
     done(refusedWith('UPGRADING'))
   else if (busy !== undefined) waitForTable(host, call, busy, done)

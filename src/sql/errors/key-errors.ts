@@ -23,7 +23,7 @@ export const keyErrors = {
     number: 1303,
     state: '55006',
     text: 'foreign key "{1}" of table "{0}" is still being validated or indexed: nothing was changed',
-    hint: 'try again when that has finished; a transaction that adds the key must commit first',
+    hint: 'try again when that has finished',
     isStatementLevel: true,
   },
   INVALID_FOREIGN_KEY: { number: 1304, state: '42830', text: '{0}' },

@@ -197,7 +197,7 @@ function dropColumn(table: TableDefinition, change: Of<'drop column'>, ddl: Tabl
   }
 }
 
-/** Its indexes, checks and foreign keys go with it, and with `isCascade` also the columns that are generated from it. */
+/** Its indexes and constraints go with it, and with `isCascade` also the columns that are generated from it. */
 export function withoutColumn(
   table: TableDefinition,
   { id, name }: ColumnDefinition,

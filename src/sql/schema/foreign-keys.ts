@@ -2,6 +2,7 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import type { StatementInputs } from '../expression/inputs.ts'
 import type { ReferenceSyntax } from '../parser/foreign-keys.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { ConstraintSyntax, TableChange } from '../parser/syntax.ts'
@@ -10,7 +11,6 @@ import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import { canCast } from '../types/postgres/cast-rules.ts'
 import { canReference } from '../types/referenced-values.ts'
 import { findColumn } from './columns.ts'
-import type { TableDdlContext } from './constraints.ts'
 import { defaultName, isConstraintName } from './default-names.ts'
 import {
   type Catalogue,
@@ -26,7 +26,12 @@ import { isPlainIndex } from './index-keys.ts'
 import { matchName, namedIn } from './name-match.ts'
 import { checkName } from './names.ts'
 import { databaseOf } from './namespace-names.ts'
-import { targetNamespace } from './resolver.ts'
+import { type NameResolution, targetNamespace } from './resolver.ts'
+
+interface KeyContext extends Pick<NameResolution, 'catalogue' | 'namespace'> {
+  readonly inputs: StatementInputs
+  readonly hasRows: boolean
+}
 
 /** PostgreSQL's limit. */
 const COLUMNS_MAX = 32
@@ -34,7 +39,7 @@ const COLUMNS_MAX = 32
 export function withForeignKey(
   table: TableDefinition,
   { name, columns: names, references, at }: ConstraintSyntax & { readonly kind: 'foreign key' },
-  ddl: TableDdlContext,
+  ddl: KeyContext,
 ): TableDefinition {
   const { dialect } = ddl.inputs.environment
   const parent = referencedTable(table, references, ddl)
@@ -95,7 +100,7 @@ function invalid(message: string): never {
 function referencedTable(
   table: TableDefinition,
   { table: name }: ReferenceSyntax,
-  ddl: TableDdlContext,
+  ddl: KeyContext,
 ): TableDefinition {
   const { catalogue, namespace, inputs } = ddl
   const resolution = { catalogue, namespace, environment: inputs.environment }
@@ -135,7 +140,7 @@ function checkLimits(
 function keyColumnNamed(
   { columns }: TableDefinition,
   { text, at }: Name,
-  { inputs }: TableDdlContext,
+  { inputs }: KeyContext,
 ): ColumnDefinition {
   const column = findColumn(columns, text, inputs.environment.dialect)
   if (column === null) throw new SqlFailure('NO_KEY_COLUMN', [text], at)
@@ -146,7 +151,7 @@ function keyColumnNamed(
 function referencedKey(
   parent: TableDefinition,
   { columns }: ReferenceSyntax,
-  ddl: TableDdlContext,
+  ddl: KeyContext,
 ): Pick<ForeignKeyDefinition, 'parentColumns' | 'parentIndex'> {
   const { primaryKey, indexes, name } = parent
   if (columns.length === 0 && primaryKey.length === 0) throw new SqlFailure('NO_REFERENCED_KEY', [name])
@@ -201,7 +206,7 @@ export function checkKeyTypes(
 export function withAlteredKey(
   table: TableDefinition,
   change: Extract<TableChange, { readonly kind: 'validate constraint' | 'alter constraint' }>,
-  { inputs, hasRows }: TableDdlContext,
+  { inputs, hasRows }: KeyContext,
 ): TableDefinition {
   const { text, at } = change.name
   const { dialect } = inputs.environment
