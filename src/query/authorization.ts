@@ -9,7 +9,7 @@ import { limits } from '../protocol/limits.ts'
 import { CLASSIC, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { SequenceOptions } from '../sql/parser/object-syntax.ts'
-import type { QualifiedName } from '../sql/parser/query-syntax.ts'
+import type { QualifiedName, WithClause } from '../sql/parser/query-syntax.ts'
 import type {
   ConstraintSyntax,
   CreateTableSyntax,
@@ -347,12 +347,13 @@ function usesOf(statement: StatementSyntax, dialect: Dialect): readonly TableUse
 function ownUses(statement: StatementSyntax): TableUse[] {
   switch (statement.kind) {
     case 'select':
-      return writesInWith(statement.query).map(({ table }) => ({ name: table, use: 'write to' }))
+      return writtenBy(statement.query)
     case 'insert':
     case 'update':
     case 'delete':
-      return [statement, ...writesInWith(statement)].map(({ table }) => ({ name: table, use: 'write to' }))
+      return [{ name: statement.table, use: 'write to' }, ...writtenBy(statement)]
     case 'create table':
+      if (statement.contents !== undefined) return writtenBy(statement.contents.query)
       return referenceUses([...statement.columns.flatMap(({ checks }) => checks), ...statement.constraints])
     case 'alter table': {
       const { table: name, changes } = statement
@@ -395,6 +396,10 @@ function referenceUses(constraints: readonly ConstraintSyntax[]): TableUse[] {
   return constraints.flatMap((each) =>
     each.kind === 'foreign key' ? { name: each.references.table, use: 'reference' } : [],
   )
+}
+
+function writtenBy(clause: WithClause): TableUse[] {
+  return writesInWith(clause).map(({ table }) => ({ name: table, use: 'write to' }))
 }
 
 function ownerUses({ owner }: SequenceOptions): TableUse[] {

@@ -23,7 +23,8 @@ import { alterSequence, createSequence } from './schema/sequences.ts'
 import { set } from './schema/session-settings.ts'
 import { describe, show } from './schema/show.ts'
 import { subscribe } from './schema/subscribe.ts'
-import { createTable, dropTable, truncate } from './schema/tables.ts'
+import { createTableRunner } from './schema/table-as.ts'
+import { dropTable, truncate } from './schema/tables.ts'
 import { alterView, createView, dropView } from './schema/views.ts'
 import { runSessionStatement } from './session/statements.ts'
 import { setConstraints } from './transactions/set-constraints.ts'
@@ -42,7 +43,6 @@ const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   comment,
   owner,
   'create extension': createExtension,
-  'create table': createTable,
   'drop table': dropTable,
   truncate,
   'lock table': lockTable,
@@ -91,6 +91,7 @@ export function makeRunners(host: QueryHost): Runners {
       ['update', writes.run],
       ['delete', writes.run],
       ['explain', writes.explain(explainRunner(host, reads, selects))],
+      ['create table', createTableRunner({ host, reads, selects })],
       ['alter table', (call, done) => alterTable(host, reads, withNewestSchema(call), done)],
       ...bindRunners(host, schemaRunners),
       ...accountRunners(host),

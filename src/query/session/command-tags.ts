@@ -17,14 +17,19 @@ const TAGS: ReadonlyMap<string, string> = new Map([
 
 export function commandOf({ statement, text }: ParsedStatement): string {
   if (statement.kind === 'session') return statement.tag
+  if (statement.kind === 'create table' && statement.contents !== undefined) return 'CREATE TABLE AS'
   if (statement.kind === 'owner') return `ALTER ${statement.target.kind.toUpperCase()}`
   if (statement.kind === 'begin' && /^start/i.test(text)) return 'START TRANSACTION'
   const { kind } = statement.kind === 'execute as' ? statement.statement : statement
   return TAGS.get(kind) ?? kind.toUpperCase()
 }
 
-export function tagOf(parsed: ParsedStatement, { count }: StatementResult): string {
+export function tagOf(parsed: ParsedStatement, result: StatementResult): string {
   const { statement } = parsed
+  const { count } = result
+  // A notice says that the table already existed.
+  if (statement.kind === 'create table' && statement.contents?.hasData && !('notice' in result))
+    return `SELECT ${count}`
   switch ((statement.kind === 'execute as' ? statement.statement : statement).kind) {
     case 'select':
       return `SELECT ${count}`

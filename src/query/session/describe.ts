@@ -1,6 +1,7 @@
 /** Describer (P7): finds the types of a statement's parameters and result, without running it. */
 
 import type { DescribedColumn } from '../../api/sql-connection.ts'
+import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { bindStatement } from '../../sql/binder/bind-query.ts'
 import { planGeneric } from '../../sql/binder/parameters.ts'
@@ -54,7 +55,7 @@ export class Describer {
   ): void {
     const { parsed, catalogue, environment } = call
     const { statement } = parsed
-    if (PLANNED.has(statement.kind)) {
+    if (PLANNED.has(statement.kind) || 'contents' in statement) {
       found(this.#cached(call, oids))
       return done(messageResult(''))
     }
@@ -97,6 +98,10 @@ export class Describer {
     const rowsOf = (table: number): number => call.tables.rowsOf(table)
     const columnsOf = (inputs: StatementInputs): readonly DescribedColumn[] | null => {
       const context = { catalogue, namespace, inputs, rowsOf }
+      if (statement.kind === 'create table') {
+        bindStatement(must(statement.contents, 'query of CREATE TABLE AS').query, context)
+        return null
+      }
       if (statement.kind === 'select') return bindStatement(statement.query, context).query.columns
       const returned =
         planWrite(statement, context)?.returning.map(({ shown }) => shown) ??

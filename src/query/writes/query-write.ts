@@ -47,7 +47,7 @@ export function suitsQueryWrite(
 }
 
 /** Like runQueryWrite(), but for a callback, which must not throw. */
-export function retryAsQueryWrite(deps: WriteDeps, call: StatementCall, done: Done): void {
+export function continueWithQueryWrite(deps: WriteDeps, call: StatementCall, done: Done): void {
   let query: PreparedQuery
   try {
     query = prepareQuery(deps, call)

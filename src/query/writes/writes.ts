@@ -30,7 +30,7 @@ import { runPartLocally } from '../transactions/local-write.ts'
 import { retryInBatches } from './batched-write.ts'
 import { explainWriteRunner } from './explain.ts'
 import { GatewayContext } from './gateway-context.ts'
-import { retryAsQueryWrite, runQueryWrite, suitsQueryWrite } from './query-write.ts'
+import { continueWithQueryWrite, runQueryWrite, suitsQueryWrite } from './query-write.ts'
 import { deliverResult, type MakeResult, makeResults } from './results.ts'
 import { selectPart } from './select-part.ts'
 import type { AppliedWritePlans } from './send.ts'
@@ -76,7 +76,7 @@ export class SqlWrites {
     if (planned === null) return runQueryWrite(this.#deps, call, done)
     this.#runPlan(planned, call, context, (outcome) => {
       if (outcome.kind === 'error' && suitsQueryWrite(call, outcome.error))
-        retryAsQueryWrite(this.#deps, call, done)
+        continueWithQueryWrite(this.#deps, call, done)
       else done(outcome)
     })
   }

@@ -36,6 +36,7 @@ export interface BlockContext {
 
 export function bindSelect(select: SelectSyntax, block: BlockContext): BoundSelect {
   const { environment, first } = block
+  if (select.into !== undefined) throw new SqlFailure('MISPLACED_INTO', [], select.into.at)
   if (select.from !== null) return bindClauses(select, bindFrom(select.from, environment, first), block)
   const source = { kind: 'values', relation: environment.statement.newRelation(), rows: [[]] } as const
   return bindClauses(select, { source, names: NO_NAMES }, block)

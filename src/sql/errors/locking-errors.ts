@@ -23,4 +23,6 @@ export const lockingErrors = {
     text: 'this {0} needs a write set, which a transaction that runs as one command does not have',
     hint: 'send the statement by itself',
   },
+  MISPLACED_INTO: { number: 1357, state: '42601', text: 'SELECT ... INTO is not allowed here' },
+  TOO_MANY_NAMES: { number: 1358, state: '42601', text: 'too many column names were specified' },
 } as const satisfies SqlErrorSpecs

@@ -11,6 +11,7 @@ import type {
   LockingSyntax,
   Name,
   OrderSyntax,
+  QualifiedName,
   QueryBody,
   QuerySyntax,
   SelectItem,
@@ -209,7 +210,7 @@ function parseSelect(reader: TokenReader): SelectSyntax {
   const isEmpty =
     reader.dialect === 'postgres' && distinct === 'all' && (reader.isEnd() || AFTER_ITEMS.has(reader.word))
   const items = isEmpty ? [] : parseItems(reader)
-  if (reader.word === 'into') reader.unsupported('SELECT INTO', 'use CREATE TABLE, then INSERT … SELECT')
+  const into = reader.take('into') ? parseInto(reader) : undefined
   const from = reader.take('from') ? parseSources(reader) : null
   const where = reader.take('where') ? reader.expression() : null
   const group = reader.take('group') ? parseGroupBy(reader) : NO_GROUPS
@@ -222,7 +223,15 @@ function parseSelect(reader: TokenReader): SelectSyntax {
       windows.push({ name: text, window: parseWindow(reader) })
     } while (reader.take(','))
   }
-  return { kind: 'select', distinct, items, from, where, ...group, having, windows, at }
+  return { kind: 'select', distinct, items, into, from, where, ...group, having, windows, at }
+}
+
+function parseInto(reader: TokenReader): QualifiedName {
+  const isModifier = /^(temp|temporary|unlogged|local|global)$/.test(reader.word)
+  if (isModifier && !AFTER_ITEMS.has(reader.peek()) && reader.peek() !== '.' && reader.kindAt() !== END)
+    reader.unsupported(`SELECT INTO ${reader.word.toUpperCase()}`, 'use an ordinary table')
+  reader.take('table')
+  return reader.qualified()
 }
 
 function parseDistinct(reader: TokenReader): SelectSyntax['distinct'] {

@@ -4,6 +4,8 @@
  * it to a line and column). Quoted names keep their case; others are folded to lower case.
  */
 
+import type { SqlType } from '../types/sql-type.ts'
+
 export interface Name {
   readonly text: string
   readonly at: number
@@ -27,6 +29,8 @@ export interface TypeSyntax {
   readonly isExact?: boolean
   readonly parameters: readonly number[]
   readonly isArray: boolean
+  /** Set if the type was not written, but is that of a result column: CREATE TABLE AS. */
+  readonly resolved?: SqlType
   readonly at: number
 }
 
@@ -259,6 +263,8 @@ export interface SelectSyntax extends Positioned {
   /** An array holds the expressions of DISTINCT ON (…). */
   readonly distinct: 'all' | 'distinct' | readonly ExpressionSyntax[]
   readonly items: readonly SelectItem[]
+  /** SELECT … INTO table. It is left in the tree only where it is not allowed. */
+  readonly into?: QualifiedName | undefined
   /** Null without FROM; FROM a, b is a cross join. */
   readonly from: SourceSyntax | null
   readonly where: ExpressionSyntax | null

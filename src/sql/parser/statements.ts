@@ -18,7 +18,7 @@ import { parseObjectStatement } from './schema-objects.ts'
 import { parseActor, parseDescribe, parseSet, parseShow, parseTransaction, parseUse } from './sessions.ts'
 import { parseDropStorage, parseFlush, parseKill, parseStorage, parseStorageWork } from './storages.ts'
 import type { StatementSyntax } from './syntax.ts'
-import { parseCreateTable, parseDropIndex, parseDropTable, parseTruncate } from './tables.ts'
+import { parseCreateTable, parseDropIndex, parseDropTable, parseTruncate, selectInto } from './tables.ts'
 import type { Grammar, TokenReader } from './token-reader.ts'
 import { parseUnsupported } from './unsupported.ts'
 import { parseViewStatement } from './views.ts'
@@ -106,7 +106,8 @@ function parseSelect(reader: TokenReader): StatementSyntax {
   const { at } = reader
   const tables = parseWith(reader)
   if (isWriteNext(reader)) return parseWrite(reader, tables)
-  return { kind: 'select', query: parseQueryAfter(reader, tables, at), at }
+  const query = parseQueryAfter(reader, tables, at)
+  return selectInto(query) ?? { kind: 'select', query, at }
 }
 
 /** CREATE USER TABLE creates a table, not a user. */
@@ -211,6 +212,7 @@ function parseExplain(reader: TokenReader): StatementSyntax {
   }
   if (!EXPLAINED.has(reader.word)) reader.fail('only SELECT, INSERT, UPDATE and DELETE can be explained')
   const statement = parseKnown(reader)
+  if (statement.kind === 'create table') reader.unsupported('EXPLAIN of SELECT INTO', 'explain its query', at)
   if (statement.kind === 'execute as') reader.unsupported('EXPLAIN with AS USER', '', at)
   return { kind: 'explain', statement, isAnalyze, at }
 }

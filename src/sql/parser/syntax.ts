@@ -83,6 +83,16 @@ export interface CreateTableSyntax extends Positioned {
   readonly constraints: readonly ConstraintSyntax[]
   /** The options of WITH (…) and of the legacy clauses: storage, flush_policy, ttl_seconds, access_level … */
   readonly options: readonly OptionSyntax[]
+  /** For CREATE TABLE AS and SELECT INTO, whose `columns` are empty. */
+  readonly contents?: TableContents
+}
+
+export interface TableContents {
+  readonly query: QuerySyntax
+  /** They replace the names of the query's first columns. */
+  readonly names: readonly Name[]
+  /** False for WITH NO DATA. */
+  readonly hasData: boolean
 }
 
 export type TableChange = Positioned &

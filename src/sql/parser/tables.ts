@@ -2,7 +2,7 @@
 
 import { isConstraintNext, parseColumn, parseConstraint } from './columns.ts'
 import { parseLegacyClause, parseTableSettings } from './options.ts'
-import type { QualifiedName } from './query-syntax.ts'
+import type { QualifiedName, QueryBody, QuerySyntax } from './query-syntax.ts'
 import type {
   ColumnSyntax,
   ConstraintSyntax,
@@ -22,7 +22,17 @@ export function parseCreateTable(reader: TokenReader, at: number): CreateTableSy
   const table = reader.qualified()
   const columns: ColumnSyntax[] = []
   const constraints: ConstraintSyntax[] = []
-  if (reader.word === 'as') refuseAs(reader)
+  if (reader.word === 'as' || reader.word === 'with' || isNameListNext(reader))
+    return {
+      kind: 'create table',
+      table,
+      tableKind,
+      ifNotExists,
+      columns,
+      constraints,
+      ...parseContents(reader),
+      at,
+    }
   if (reader.word !== '(')
     reader.fail('a column list in parentheses is expected, such as (id BIGINT PRIMARY KEY, …)')
   reader.advance()
@@ -37,8 +47,33 @@ export function parseCreateTable(reader: TokenReader, at: number): CreateTableSy
   return { kind: 'create table', table, tableKind, ifNotExists, columns, constraints, options, at }
 }
 
-function refuseAs(reader: TokenReader): never {
-  return reader.unsupported('CREATE TABLE … AS', 'use CREATE TABLE, then INSERT … SELECT')
+/** A column definition has a type after its name. */
+function isNameListNext(reader: TokenReader): boolean {
+  return reader.word === '(' && reader.peek() !== ')' && [',', ')'].includes(reader.peek(2))
+}
+
+/** [(column, …)] [WITH (…)] AS query [WITH [NO] DATA] */
+function parseContents(reader: TokenReader): Pick<CreateTableSyntax, 'options' | 'contents'> {
+  const names = reader.word === '(' ? reader.names() : []
+  const options = parseTableOptions(reader)
+  if (!reader.take('as')) reader.fail('each column needs a type, unless AS and a query follow')
+  if (reader.word === 'execute') reader.unsupported('CREATE TABLE … AS EXECUTE', 'repeat the query')
+  const query = reader.grammar.query(reader)
+  const hasData = reader.takeAll('with data') || !reader.takeAll('with no data')
+  return { options, contents: { query, names, hasData } }
+}
+
+/** Turns SELECT … INTO table into CREATE TABLE AS. Returns null for any other query. */
+export function selectInto(query: QuerySyntax): CreateTableSyntax | null {
+  let first = query.body
+  while (first.kind === 'set') first = first.left
+  if (first.kind !== 'select' || first.into === undefined) return null
+  const { into: table, ...select } = first
+  const without = (body: QueryBody): QueryBody =>
+    body.kind === 'set' ? { ...body, left: without(body.left) } : select
+  const contents = { query: { ...query, body: without(query.body) }, names: [], hasData: true }
+  const empty = { columns: [], constraints: [], options: [] }
+  return { kind: 'create table', table, tableKind: '', ifNotExists: false, ...empty, contents, at: query.at }
 }
 
 function parseTableOptions(reader: TokenReader): OptionSyntax[] {
@@ -56,7 +91,6 @@ function parseTableOptions(reader: TokenReader): OptionSyntax[] {
       options.push(option)
     }
   }
-  if (reader.word === 'as') refuseAs(reader)
   for (const word of ['inherits', 'partition', 'tablespace', 'using', 'on']) {
     if (reader.word === word) reader.unsupported(`${word.toUpperCase()} in CREATE TABLE`)
   }

@@ -18,6 +18,7 @@ export interface TypeScope {
 
 /** Without a scope, the dialect is classic. Throws SqlFailure when there is no such type. */
 export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
+  if (syntax.resolved !== undefined) return syntax.resolved
   if (scope?.environment.dialect !== 'postgres') return classicType(syntax)
   const type = builtinNamed(syntax) ?? userType(syntax, scope) ?? ownType(syntax)
   if (!syntax.isArray || (type.kind === 'array' && type.variant === undefined)) return type

@@ -1,0 +1,130 @@
+/** CREATE TABLE AS and SELECT INTO: a CREATE TABLE and an INSERT … SELECT in one transaction. */
+
+import { must } from '../../lib/assert.ts'
+import { bindStatement } from '../../sql/binder/bind-query.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { inputsOf } from '../../sql/expression/inputs.ts'
+import type { InsertSyntax, QuerySyntax } from '../../sql/parser/query-syntax.ts'
+import type { ColumnSyntax, CreateTableSyntax, TableContents } from '../../sql/parser/syntax.ts'
+import { tablesInFrom, writesInWith } from '../../sql/parser/walk.ts'
+import { schemaName } from '../../sql/schema/namespace-names.ts'
+import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
+import { failed, type RunStatement, refusedWith, type StatementCall } from '../host.ts'
+import type { TransactionCall } from '../transactions/in-transaction.ts'
+import { continueWithQueryWrite } from '../writes/query-write.ts'
+import type { WriteDeps } from '../writes/statement-part.ts'
+import { inSchemaTransaction } from './own-transaction.ts'
+import { type StatementCallback, withNewestSchema } from './runner.ts'
+import { createTable } from './tables.ts'
+
+/** The runner of every CREATE TABLE. */
+export function createTableRunner(deps: WriteDeps): RunStatement {
+  const { host, reads } = deps
+  return (call, done) => {
+    const statement = call.parsed.statement as CreateTableSyntax
+    const { contents } = statement
+    if (contents === undefined) return createTable(host, withNewestSchema(call), statement, done)
+    if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
+    inSchemaTransaction(
+      host,
+      reads,
+      call,
+      (own, end) => createAndFill(deps, own, statement, contents, end),
+      done,
+    )
+  }
+}
+
+function createAndFill(
+  deps: WriteDeps,
+  call: TransactionCall,
+  statement: CreateTableSyntax,
+  contents: TableContents,
+  done: StatementCallback,
+): void {
+  const { transaction } = call
+  const { state } = transaction
+  const { name: namespace } = creationNamespace(call, statement.table, statement.at)
+  const isPostgres = call.environment.dialect === 'postgres'
+  // In `classic`, CREATE TABLE accepts an equal table, but its rows would not be those of the query.
+  if (!isPostgres && !statement.ifNotExists && call.catalogue.table(namespace, statement.table.name) !== null)
+    throw new SqlFailure('TABLE_EXISTS', [namespace, statement.table.name], statement.table.at)
+  const table = {
+    ...statement.table,
+    namespace: isPostgres ? schemaName(call.catalogue, namespace) : namespace,
+  }
+  createTable(deps.host, call, { ...statement, columns: columnsOf(call, contents) }, (created) => {
+    if (created.kind !== 'result' || !contents.hasData || transaction.state.draft === state.draft)
+      return done(created)
+    fill(deps, call, insertOf(table, contents.query), (filled) => {
+      if (filled.kind === 'result')
+        return done({ kind: 'result', result: { ...created.result, count: filled.result.count } })
+      transaction.restore(state)
+      done(filled)
+    })
+  })
+}
+
+function columnsOf(call: StatementCall, { query, names }: TableContents): readonly ColumnSyntax[] {
+  const { parsed, parameters, catalogue, namespace, environment } = call
+  const inputs = inputsOf(parsed.literals, parameters, undefined, environment, catalogue)
+  const context = { catalogue, namespace, inputs, rowsOf: () => 0 }
+  const { columns } = bindStatement({ ...query, omitsSystemColumns: true }, context).query
+  const { at } = query
+  if (names.length > columns.length) throw new SqlFailure('TOO_MANY_NAMES', [], at)
+  return columns.map(({ name, type }, position) => ({
+    name: names[position] ?? { text: name, at },
+    type: { name: '', parameters: [], isArray: false, resolved: type, at },
+    isNullable: null,
+    default: null,
+    defaultText: '',
+    isPrimaryKey: false,
+    isUnique: false,
+    primaryKeyName: '',
+    uniqueName: '',
+    identity: null,
+    computed: null,
+    isGenerated: false,
+    isAlwaysGenerated: false,
+    checks: [],
+    at,
+  }))
+}
+
+/** The WITH of the query becomes that of the statement, where it may write. */
+function insertOf(table: InsertSyntax['table'], query: QuerySyntax): InsertSyntax {
+  return {
+    kind: 'insert',
+    with: query.with,
+    isRecursive: query.isRecursive,
+    table,
+    alias: '',
+    columns: [],
+    source: { ...query, with: [] },
+    isOverriding: false,
+    conflict: null,
+    returning: [],
+    at: query.at,
+  }
+}
+
+/** `before` has the schema without the new table. */
+function fill(deps: WriteDeps, before: TransactionCall, insert: InsertSyntax, done: StatementCallback): void {
+  const { tables } = before.transaction
+  const call = {
+    ...before,
+    tables,
+    catalogue: tables.catalogue,
+    parsed: { ...before.parsed, statement: insert },
+  }
+  const created = must(lookUpRelation(call, insert.table), 'created table')
+  const names = [
+    ...tablesInFrom(insert, call.environment.dialect),
+    ...writesInWith(insert).map(({ table }) => table),
+  ]
+  const hidden = names.find((name) => lookUpRelation(call, name) === created)
+  if (hidden === undefined) return continueWithQueryWrite(deps, call, done)
+  const what = 'a new table that hides a table of its query on the search path'
+  done(failed(new SqlFailure('NOT_SUPPORTED', [what, 'qualify the name in the query'], hidden.at)))
+}
