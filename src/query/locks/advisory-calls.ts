@@ -8,7 +8,6 @@ import type { LockScope } from '../../engine/locks/lock-view.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { AdvisoryAccess, AdvisoryCall, AdvisoryKey } from '../../sql/expression/lock-access.ts'
-import type { RunControl } from '../run-control.ts'
 import type { Holder } from './holder.ts'
 
 const CALLS_MAX = 100_000
@@ -20,7 +19,6 @@ export interface AdvisoryLockStep {
   readonly prediction: boolean
 }
 
-/** pg_sleep() is a step too, because its place among the calls decides how long a lock is held. */
 export type AdvisoryStep =
   | AdvisoryLockStep
   | { readonly action: 'unlock all' }
@@ -41,7 +39,6 @@ export class AdvisoryCalls implements AdvisoryAccess {
   /** In the order of the calls. */
   readonly pending: AdvisoryStep[] = []
   readonly #holder: Holder
-  readonly #control: RunControl
   readonly #performed: PerformedSteps
   readonly #nameOf: (key: AdvisoryKey) => ByteString
   readonly #occurrences = new Map<string, number>()
@@ -50,20 +47,13 @@ export class AdvisoryCalls implements AdvisoryAccess {
   #hasUnlockedAll = false
   #calls = 0
 
-  constructor(
-    holder: Holder,
-    control: RunControl,
-    performed: PerformedSteps,
-    nameOf: (key: AdvisoryKey) => ByteString,
-  ) {
+  constructor(holder: Holder, performed: PerformedSteps, nameOf: (key: AdvisoryKey) => ByteString) {
     this.#holder = holder
-    this.#control = control
     this.#performed = performed
     this.#nameOf = nameOf
   }
 
   call({ action, scope, mode }: AdvisoryCall, key: AdvisoryKey): boolean {
-    this.noteSleep()
     const request = { name: this.#nameOf(key), mode }
     const lock = lockIdentity(request)
     const count =
@@ -76,17 +66,13 @@ export class AdvisoryCalls implements AdvisoryAccess {
   }
 
   unlockAll(): void {
-    this.noteSleep()
     if (this.#note({ action: 'unlock all' }) !== undefined) return
     this.#hasUnlockedAll = true
     this.#counts.clear()
   }
 
-  /** Takes over the pause that pg_sleep() has asked for since the last call. */
-  noteSleep(): void {
-    const ms = this.#control.sleepMs
-    this.#control.sleepMs = 0
-    if (ms > 0) this.#note({ action: 'sleep', ms })
+  sleep(ms: number): void {
+    this.#note({ action: 'sleep', ms })
   }
 
   /** The session locks that earlier runs took for calls which this one has not made. */

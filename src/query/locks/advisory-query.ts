@@ -80,7 +80,12 @@ class AdvisoryRun {
     const call = { ...query.call, rows }
     const run: RunStatement = (own, done) => {
       this.#begin()
-      query.run({ ...own, rows: (columns) => this.#observe(own.rows(columns)) }, done)
+      // A query asks for a new sink whenever it starts again, as on another snapshot.
+      const restart: typeof own.rows = (columns) => {
+        this.#begin()
+        return own.rows(columns)
+      }
+      query.run({ ...own, rows: restart }, done)
     }
     if (this.#usesSequences) runDrawingQuery({ ...query, call, run }, this.#onEvaluated)
     else run(call, this.#onEvaluated)
@@ -98,27 +103,14 @@ class AdvisoryRun {
   }
 
   #newCalls(): AdvisoryCalls {
-    const { actor, catalogue, control, environment } = this.#query.call
+    const { actor, catalogue, environment } = this.#query.call
     const database = databaseOid(catalogue, environment.database)
-    return new AdvisoryCalls(this.#holder, control, this.#performed, (key) =>
-      advisoryName(database, key, actor),
-    )
+    return new AdvisoryCalls(this.#holder, this.#performed, (key) => advisoryName(database, key, actor))
   }
 
   #begin(): void {
     this.#calls = this.#newCalls()
     this.#query.context.advisoryLocks = this.#calls
-  }
-
-  /** A query asks for a new sink whenever it starts again, as on another snapshot. */
-  #observe(sink: RowSink): RowSink {
-    this.#begin()
-    return {
-      add: (row) => {
-        this.#calls.noteSleep()
-        return sink.add(row)
-      },
-    }
   }
 
   #step(): void {

@@ -131,3 +131,73 @@ SELECT pg_advisory_lock(1.5);
 SELECT pg_blocking_pids(pg_backend_pid()), pg_blocking_pids(NULL), pg_cancel_backend(0), pg_terminate_backend(0);
 --> pg_blocking_pids integer[] | pg_blocking_pids integer[] | pg_cancel_backend boolean | pg_terminate_backend boolean
 --> {} | NULL | f | f
+
+-- Rows that a LIMIT does not reach take no lock.
+CREATE TABLE jobs (id int PRIMARY KEY, priority int);
+
+INSERT INTO jobs SELECT n, n % 7 FROM generate_series(1, 50) n;
+--> INSERT 0 50
+
+SELECT id FROM jobs WHERE id > 10 AND pg_try_advisory_lock(0, id) LIMIT 2;
+--> id integer
+--> 11
+--> 12
+
+SELECT pg_try_advisory_lock(1, id) FROM jobs ORDER BY priority, id LIMIT 2;
+--> pg_try_advisory_lock boolean
+--> t
+--> t
+
+WITH ordered AS MATERIALIZED (SELECT id FROM jobs ORDER BY priority DESC, id)
+SELECT id FROM ordered WHERE pg_try_advisory_lock(2, id) LIMIT 1;
+--> id integer
+--> 6
+
+SELECT id FROM (SELECT id FROM jobs ORDER BY priority DESC, id LIMIT 9) s WHERE pg_try_advisory_lock(3, id) LIMIT 1;
+--> id integer
+--> 6
+
+SELECT count(*) FROM (SELECT pg_advisory_lock(4, id) FROM jobs WHERE id < 3) s;
+--> count bigint
+--> 2
+
+SELECT 1 FROM pg_advisory_lock(5, 1);
+--> ?column? integer
+--> 1
+
+WITH taken AS (SELECT pg_advisory_lock(5, 2)) SELECT count(*) FROM jobs, taken;
+--> count bigint
+--> 50
+
+SELECT id FROM jobs WHERE id = 4 AND pg_try_advisory_lock(5, id) FOR UPDATE;
+--> id integer
+--> 4
+
+UPDATE jobs SET priority = 9 WHERE id = (SELECT id FROM jobs WHERE pg_try_advisory_lock(6, id) LIMIT 1);
+--> UPDATE 1
+
+DELETE FROM jobs WHERE id = 3 AND pg_try_advisory_lock(7, id);
+--> DELETE 1
+
+INSERT INTO jobs SELECT 99, 0 WHERE pg_try_advisory_xact_lock(8, 1);
+--> INSERT 0 1
+
+INSERT INTO jobs VALUES (100, pg_try_advisory_lock(9, 1)::int);
+--> INSERT 0 1
+
+SELECT classid, objid FROM held;
+--> classid oid | objid oid
+--> 0 | 11
+--> 0 | 12
+--> 1 | 14
+--> 1 | 7
+--> 2 | 6
+--> 3 | 6
+--> 4 | 1
+--> 4 | 2
+--> 5 | 1
+--> 5 | 2
+--> 5 | 4
+--> 6 | 1
+--> 7 | 3
+--> 9 | 1

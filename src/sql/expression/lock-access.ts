@@ -16,6 +16,8 @@ export interface AdvisoryAccess {
   /** Returns whether the lock was taken or released. Throws SqlFailure. */
   call(call: AdvisoryCall, key: AdvisoryKey): boolean
   unlockAll(): void
+  /** For pg_sleep(), whose place among the calls decides how long a lock is held. */
+  sleep(ms: number): void
 }
 
 export interface BackendAccess {

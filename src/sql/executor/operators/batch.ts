@@ -20,6 +20,9 @@ const MAX_ROWS = 1_024
 const MAX_CELLS = 16_384
 const MAX_BYTES = 64 * 1024
 
+/** As the number of rows wanted, it means that no row may be computed before the consumer asks for it. */
+export const ROW_BY_ROW = 0
+
 export class BatchBuilder {
   count = 0
   #columns: Value[][]
@@ -30,7 +33,7 @@ export class BatchBuilder {
   /** The first batch ends after `wanted` rows, so that a LIMIT causes no needless work. Later ones grow. */
   constructor(width: number, wanted: number) {
     this.#columns = emptyColumns(width)
-    this.#maxRows = Math.min(MAX_ROWS, Math.ceil(MAX_CELLS / (width + 1)))
+    this.#maxRows = wanted === ROW_BY_ROW ? 1 : Math.min(MAX_ROWS, Math.ceil(MAX_CELLS / (width + 1)))
     this.#capacity = Math.min(this.#maxRows, Math.max(1, wanted))
   }
 

@@ -17,7 +17,7 @@ import type { PlanNode } from '../../planner/plan.ts'
 import { extentOf, type Tuple, type Value } from '../../types/value.ts'
 import type { AccessRange } from '../key-ranges.ts'
 import type { MemoryAccount, RunContext } from '../pipeline/operator.ts'
-import { type Batch, type BatchBuilder, type Column, emptyBatch } from './batch.ts'
+import { type Batch, type BatchBuilder, type Column, emptyBatch, ROW_BY_ROW } from './batch.ts'
 import { filtersBelow, type KeyFilter } from './key-filter.ts'
 import type { RowSources } from './row-source.ts'
 import type { RowWriter } from './row-writer.ts'
@@ -121,7 +121,8 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   constructor(execution: Execution, compiled: CompiledNode, wanted: number, scanned?: InputOptions) {
     this.execution = execution
     this.frame = execution.frame
-    this.wanted = wanted
+    // A row that a LIMIT does not reach must not take an advisory lock.
+    this.wanted = this.frame.context.advisoryLocks === undefined ? wanted : ROW_BY_ROW
     this.scanned = scanned
     this.#node = compiled.node
     if (execution.counts !== null && compiled.node !== null) {

@@ -3,7 +3,7 @@
 import { columnNumber } from '../../binder/column-numbers.ts'
 import { evaluateOnce } from '../../expression/compile.ts'
 import type { Evaluate, Expression } from '../../expression/expression.ts'
-import { hasSubquery } from '../../expression/hoist.ts'
+import { hasSubquery, isVolatile } from '../../expression/hoist.ts'
 import type { LimitNode, NodeOf, RowLimit } from '../../planner/plan.ts'
 import type { Value } from '../../types/value.ts'
 import { hashKeyOfRow } from '../hash-key.ts'
@@ -87,7 +87,8 @@ export function rowsWhere(
 }
 
 export function compileProject(node: NodeOf<'project'>, needed: Needed, compile: CompileNode): CompiledNode {
-  const items = node.items.filter(({ column }) => needed.has(column))
+  // As in PostgreSQL, a volatile call runs even if nothing reads its result, because it may have an effect.
+  const items = node.items.filter(({ column, expression }) => needed.has(column) || isVolatile(expression))
   const input = compile(
     node.input,
     withColumnsOf(

@@ -55,9 +55,11 @@ const setConfig: Evaluation = ({ session }, [name, value, isLocal]) => {
   return session.setting(name as string)
 }
 
-const sleep: Evaluation = ({ control }, [seconds]) => {
+const sleep: Evaluation = ({ control }, [seconds], { advisoryLocks }) => {
   if (seconds === null) return null
-  if ((seconds as number) > 0) control.sleepMs += 1000 * (seconds as number)
+  const ms = (seconds as number) > 0 ? 1000 * (seconds as number) : 0
+  if (advisoryLocks === undefined) control.sleepMs += ms
+  else advisoryLocks.sleep(ms)
   return ''
 }
 
