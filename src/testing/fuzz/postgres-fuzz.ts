@@ -65,6 +65,7 @@ export class PostgresFuzz {
     this.#witness?.close()
     const { gate, stats } = this.#fixture.frontends.frontend
     await eventually(() => stats.postgres.connections === 0 && gate.inFlight.commands === 0)
+    await eventually(() => this.#fixture.executor.engine.locks.holders().length === 0)
     assert.deepEqual([gate.inFlight.bytes, gate.lines.bytes, gate.replies.bytes], [0, 0, 0])
     assert.deepEqual(
       this.#fixture.logs.filter(({ level }) => level === 'error'),
@@ -78,7 +79,8 @@ export class PostgresFuzz {
     for (let part = await client.untilReady(); part.length > 0; part = await client.untilReady())
       replies += ` ${transcript(part)}`
     for (const [, code = ''] of replies.matchAll(/ E\((\w{5})\)/g)) this.errors.add(code)
-    const isAnswered = / (?:T\(mark:25\) D\(end\) C\(SELECT 1\) Z|E\(25P02\) Z\(E\))$/.test(replies)
+    const isAnswered =
+      / (?:T\(mark:25\) D\(end\) C\(SELECT 1\) (?:[AS]\S+ )*Z(?:\(T\))?|E\(25P02\) Z\(E\))$/.test(replies)
     assert.ok(
       (isAnswered || !isFramed) && !this.errors.has('XX000'),
       `${replies} for ${sent.toString('hex')}`,
