@@ -51,6 +51,9 @@ export function locksOfSchemaChange(
   for (const { oid, after } of objects) {
     const before = catalogue.objectByOid(oid)
     replace(before?.oid, before, after, objectFootprint)
+    // It may need other columns than before of the same table.
+    if (before !== null && after !== null)
+      for (const needed of dependenciesOf(after)) add(objectLock(needed.oid, 'shared'))
   }
   return [...requests.values()]
 }

@@ -2,6 +2,7 @@
 
 import { integerReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { emptied } from '../../sql/schema/create-table.ts'
 import { limitFailure } from '../../sql/schema/schema-change.ts'
 import { decodeSchemaCommit } from '../../sql/schema/schema-commit.ts'
 import { rebased } from '../../sql/schema/schema-draft.ts'
@@ -23,7 +24,12 @@ export function commitSchema(context: CommandContext, section: Buffer): void {
   // Another copy of the request has committed first. A retry gets its answer.
   if (idempotency !== null && replyToRepeat(context, idempotency) !== null)
     throw new SqlFailure('SCHEMA_CONFLICT')
-  const change = rebased(drafted, tables.catalogue)
+  // Under a new id, the indexes that the transaction has dropped have no stored entries.
+  const replacements = drafted.tables.map(({ after, ...rest }) => ({
+    ...rest,
+    after: after && after.id !== rest.id ? emptied(after) : after,
+  }))
+  const change = rebased({ ...drafted, tables: replacements }, tables.catalogue)
   if (locks.isChecking)
     for (const request of locksOfSchemaChange(tables.catalogue, change)) locks.require(request)
   const refusal = replaceDefinitions(context, change, ({ id }) => id)

@@ -56,6 +56,8 @@ function listAsDropped(context: CommandContext, table: TableDefinition, id: numb
   const tables = [{ id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }]
   const refusal = replaceDefinitions(context, { namespaces: [], tables })
   if (refusal !== null) throw refusal === 'again' ? new SqlFailure('SCHEMA_CONFLICT') : limitFailure(refusal)
+  // A change that was planned earlier would drop the index from the list, and the version does not stop it.
+  context.tables.takeOids(0)
 }
 
 /**

@@ -119,11 +119,10 @@ test('a column keeps the rules of postgres for type changes after classic rename
   const session = new LocalSession(node)
   const columns = 'a int, g int GENERATED ALWAYS AS (a + 1) STORED, i int GENERATED ALWAYS AS IDENTITY'
   await run(session, `CREATE TABLE t (${columns})`, 'INSERT INTO t VALUES (1)')
-  for (const name of ['g', 'i']) {
-    await node.rows(`ALTER TABLE t RENAME COLUMN ${name} TO ${name}2`)
-    await assert.rejects(node.rows(`ALTER TABLE t MODIFY COLUMN ${name}2 TEXT`), { code: 'NOT_SUPPORTED' })
-  }
-  assert.equal(await run(session, 'INSERT INTO t VALUES (5) RETURNING g2 + i2'), '8')
+  for (const name of ['g', 'i']) await node.rows(`ALTER TABLE t RENAME COLUMN ${name} TO ${name}2`)
+  await assert.rejects(node.rows('ALTER TABLE t MODIFY COLUMN i2 TEXT'), { code: 'INVALID_OPTION' })
+  await node.rows('ALTER TABLE t MODIFY COLUMN g2 TEXT')
+  assert.equal(await run(session, 'INSERT INTO t VALUES (5) RETURNING g2 || i2'), '62')
 })
 
 test('R20: a user cannot fill the schema with copies of a large enum', async () => {

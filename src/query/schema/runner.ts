@@ -68,7 +68,7 @@ export function bindRunners(
   ])
 }
 
-/** A schema change must know of everything that depends on what it changes, so it ignores its transaction's snapshot. */
+/** A schema change must know all that depends on what it changes, so it ignores its transaction's snapshot. */
 export function withNewestSchema<Call extends StatementCall>(call: Call): Call {
   const tables = call.transaction?.newestTables
   return tables === undefined ? call : { ...call, tables, catalogue: tables.catalogue }

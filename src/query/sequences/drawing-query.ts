@@ -33,7 +33,7 @@ export type DrawOutcome =
     }
   | Exclude<StatementOutcome, { readonly kind: 'result' }>
 
-/** P6: the sequences that the statement's transaction has created or restarted count here, and the others in the log. */
+/** P6: the sequences that the transaction has created or restarted count here, and the others in the log. */
 export function drawValues(
   host: QueryHost,
   call: StatementCall,

@@ -56,6 +56,8 @@ export function needsTransaction({ statement, text }: ParsedStatement, hasTransa
 /** Throws SqlFailure for a statement whose effect cannot wait for a commit. */
 export function checkUndoable(parsed: ParsedStatement): void {
   const { kind } = parsed.statement
+  if ('isConcurrent' in parsed.statement)
+    throw new SqlFailure('BLOCK_FORBIDDEN', [`${commandOf(parsed)} CONCURRENTLY`])
   if (!IMMEDIATE.test(kind)) return
   if (kind.endsWith('database')) throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
   throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} inside a transaction`, 'send it by itself'])

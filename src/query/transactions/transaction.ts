@@ -136,7 +136,9 @@ export class Transaction {
 
   /** Whether a read of the table may skip the snapshot, and use the applied state directly. */
   allowsFastPath(table: number): boolean {
-    return this.#snapshot === null && !this.#state.writeSet.has(table)
+    const isPublic =
+      this.schema.newest.tableById(table) === this.#host.group.state.tables.catalogue.tableById(table)
+    return isPublic && this.#snapshot === null && !this.#state.writeSet.has(table)
   }
 
   /** What a query that starts now sees of a table. Later changes of the transaction do not affect it. */

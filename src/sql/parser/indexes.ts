@@ -20,7 +20,7 @@ export function parseWritten(
 export function parseCreateIndex(reader: TokenReader, at: number): StatementSyntax {
   const isUnique = reader.take('unique')
   reader.expect('index')
-  reader.take('concurrently')
+  const concurrency = reader.take('concurrently') && { isConcurrent: true }
   const ifNotExists = reader.takeAll('if not exists')
   const name = reader.word === 'on' ? '' : reader.name('an index name').text
   reader.expect('on')
@@ -34,7 +34,19 @@ export function parseCreateIndex(reader: TokenReader, at: number): StatementSynt
   for (const word of ['include', 'nulls', 'with', 'tablespace', 'where']) {
     if (reader.word === word) reader.unsupported(`${word.toUpperCase()} in CREATE INDEX`)
   }
-  return { kind: 'create index', name, table, columns, included, where, method, isUnique, ifNotExists, at }
+  return {
+    kind: 'create index',
+    name,
+    table,
+    columns,
+    included,
+    where,
+    method,
+    isUnique,
+    ifNotExists,
+    ...concurrency,
+    at,
+  }
 }
 
 function parseMethod(reader: TokenReader): 'btree' | 'hash' {

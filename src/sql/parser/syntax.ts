@@ -205,6 +205,7 @@ export type StatementSyntax = Positioned &
       }
     | {
         readonly kind: 'create index'
+        readonly isConcurrent?: boolean
         /** If '', the name is derived from the column names. */
         readonly name: string
         readonly table: QualifiedName
@@ -217,6 +218,7 @@ export type StatementSyntax = Positioned &
       }
     | {
         readonly kind: 'drop index'
+        readonly isConcurrent?: boolean
         readonly indexes: readonly QualifiedName[]
         readonly ifExists: boolean
         readonly isCascade: boolean

@@ -132,10 +132,10 @@ export function parseTruncate(reader: TokenReader): StatementSyntax {
 /** Called after DROP. */
 export function parseDropIndex(reader: TokenReader, at: number): StatementSyntax {
   reader.expect('index')
-  reader.take('concurrently')
+  const concurrency = reader.take('concurrently') && { isConcurrent: true }
   const ifExists = reader.takeAll('if exists')
   const indexes = reader.dialect === 'postgres' ? parseTables(reader) : [reader.qualified('an index name')]
   if (reader.word === ',')
     reader.unsupported('dropping several indexes at once', 'use one DROP INDEX statement for each index')
-  return { kind: 'drop index', indexes, ifExists, isCascade: parseCascade(reader), at }
+  return { kind: 'drop index', indexes, ifExists, ...concurrency, isCascade: parseCascade(reader), at }
 }

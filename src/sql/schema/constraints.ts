@@ -50,6 +50,8 @@ interface IndexSyntax {
 
 /** PostgreSQL's limit. */
 const KEYS_MAX = 32
+/** Dropped indexes stay listed until their entries are removed, which a transaction holds off. */
+const LISTED_INDEXES_MAX = 1_000
 
 /** Returns `table` with the constraint added. */
 export function withConstraint(
@@ -142,7 +144,8 @@ export function withIndex(
       throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once'], at)
     if (ending === 'key') throw new SqlFailure('SAME_COLUMN', [keys.at(-1)?.text ?? ''], at)
   }
-  if (table.indexes.filter(({ isHidden }) => isHidden !== true).length >= limits.sqlIndexes) {
+  const declared = table.indexes.filter(({ isHidden, state }) => isHidden !== true && state !== 'dropped')
+  if (declared.length >= limits.sqlIndexes || table.indexes.length >= LISTED_INDEXES_MAX) {
     throw new SqlFailure('SCHEMA_LIMIT', ['indexes on a table', `${limits.sqlIndexes}`, 'sqlIndexes'], at)
   }
   const names = [...keys.map(({ expression }) => keyName(expression)), ...included.map(({ text }) => text)]

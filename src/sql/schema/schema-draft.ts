@@ -115,8 +115,8 @@ export class SchemaDraft {
   }
 
   /**
-   * Like over(), for the snapshot of a transaction (P17). Null if the draft does not fit. The snapshot lacks the entries
-   * that were built since it was taken, so its queries must not use those indexes.
+   * Like over(), for the snapshot of a transaction (P17). Null if the draft does not fit. The snapshot lacks the
+   * entries that were built since it was taken, so its queries must not use those indexes.
    */
   overSnapshot(base: Catalogue, rowCounts: ReadonlyMap<number, number>): Catalogue | null {
     if (this.isEmpty) return base
