@@ -25,8 +25,6 @@ export interface SqlConnectionOptions {
   readonly isSecure: boolean
   /** For pg_backend_pid(). */
   readonly processId: number
-  /** For pg_cancel_backend() and pg_terminate_backend(). Returns false if there is no such connection. May throw. */
-  readonly signal: (processId: number, action: 'cancel' | 'terminate') => boolean
   /** Closes the connection with a FATAL error, also while it is idle. `reason` follows "terminating connection". */
   readonly terminate: (reason: string) => void
   /** The statement in progress has begun to wait for a lock, and may do so for as long as another client likes. */

@@ -136,11 +136,6 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       isRootOpen: !hasPassword,
       isSecure: 'encrypted' in this.#socket,
       processId: this.#key.processId,
-      signal: (processId: number, action: BackendSignal): boolean => {
-        const outcome = executor.backends.signal(processId, action, this.principal)
-        if (outcome === 'denied') throw new SqlFailure('SIGNAL_DENIED')
-        return outcome === 'sent'
-      },
       terminate: (reason: string) => this.#terminate(reason),
       onLockWait: () => this.#onLockWait(),
       onNotification: () => this.#schedule(),

@@ -85,7 +85,6 @@ export class ConnectionState {
     this.statements = new PreparedStatements(prepared)
     const session = new SessionState(client.principal, {
       processId: client.processId,
-      signal: client.signal,
       terminate: client.terminate,
       onLockWait: client.onLockWait,
       deallocate: (name) => this.statements.remove(name),

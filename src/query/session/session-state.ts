@@ -32,7 +32,6 @@ type SettingValues = ReadonlyMap<string, string>
 /** What a session has only if it belongs to a connection. */
 export interface SessionConnection {
   readonly processId: number
-  readonly signal: GatewaySession['signal']
   readonly terminate: (reason: string) => void
   readonly onLockWait: () => void
   /** Null stands for all statements. Returns false if there is no such statement. */
@@ -66,9 +65,6 @@ const NO_VALUES: SettingValues = new Map()
 const DEFAULT_COMMON = commonSettings(NO_VALUES, NO_VALUES)
 const NO_CONNECTION: SessionConnection = {
   processId: 0,
-  signal: () => {
-    throw new SqlFailure('NOT_SUPPORTED', ['Signalling a connection from an HTTP request', ''])
-  },
   deallocate: (name) => name === null,
   terminate: () => {},
   onLockWait: () => {},
@@ -239,10 +235,6 @@ export class SessionState implements GatewaySession {
     else if (spec === undefined && !this.#afterCommit.has(key))
       this.#afterCommit = withValue(this.#afterCommit, key, '')
     this.#values = values
-  }
-
-  signal(processId: number, action: 'cancel' | 'terminate'): boolean {
-    return this.connection.signal(processId, action)
   }
 
   /** Makes the current values those that RESET returns to. */

@@ -32,8 +32,6 @@ export interface GatewaySession {
   set(name: string, value: string | null, isLocal: boolean): void
   /** For pg_settings and SHOW ALL, in name order. */
   listSettings(): readonly ListedSetting[]
-  /** Returns false if there is no such connection. */
-  signal(processId: number, action: 'cancel' | 'terminate'): boolean
 }
 
 export interface ListedSetting {

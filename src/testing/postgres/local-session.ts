@@ -66,7 +66,7 @@ export class RecordedOutput implements RunOutput {
 }
 
 export function connectionOptions(session: Session, principal: Principal): SqlConnectionOptions {
-  const client = { address: '', isRootOpen: false, isSecure: false, processId: 1, signal: () => false }
+  const client = { address: '', isRootOpen: false, isSecure: false, processId: 1 }
   return {
     session,
     principal,
