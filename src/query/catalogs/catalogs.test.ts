@@ -1,7 +1,11 @@
 /** What PostgreSQL's catalogs show to whom. postgres-scripts/catalogs.sql compares their contents with PostgreSQL's. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { INFORMATION_SCHEMA_COLUMNS, PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
+import {
+  CATALOG_KEYS,
+  INFORMATION_SCHEMA_COLUMNS,
+  PG_CATALOG_COLUMNS,
+} from '../../sql/schema/catalog-columns.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 
 const CATALOGS = [
@@ -54,6 +58,79 @@ test('P25, Q12: the catalogs and their functions show a user only what that user
   assert.deepEqual(await serial('secret'), await serial('absent'))
   const oid = (await rowsOf(root, "SELECT 'secret_secret_id_seq'::regclass::oid"))[0]?.[0]
   assert.doesNotMatch(JSON.stringify(await ann.query(`SELECT currval(${oid})`)), /secret/)
+})
+
+test('Q12: a foreign key and a row count reveal nothing about hidden tables and rows', async () => {
+  const root = await withSecrets()
+  await rowsOf(root, "CREATE TABLE child (id integer REFERENCES secret) WITH (access_level = 'public')")
+  await rowsOf(root, 'INSERT INTO shown VALUES (1)')
+  const ann = new LocalSession(root.node, { principal: await root.node.principalOf('ann') })
+  const keys = "SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'child'::regclass"
+  assert.match(JSON.stringify(await rowsOf(root, keys)), /REFERENCES secret/)
+  assert.deepEqual(await rowsOf(ann, keys), [])
+  assert.deepEqual(await rowsOf(ann, "SELECT relname FROM pg_class WHERE relname = 'secret'"), [])
+  const counts = "SELECT n_live_tup, pg_table_size(relid) FROM pg_stat_user_tables WHERE relname = 'shown'"
+  assert.deepEqual([await rowsOf(root, counts), await rowsOf(ann, counts)], [[['1', '8192']], [[null, null]]])
+  const privileges = `SELECT has_table_privilege('child', 'SELECT'), has_table_privilege('child', 'INSERT'),
+    has_table_privilege('shown', 'INSERT'), has_table_privilege('shown', 'TRUNCATE')`
+  assert.deepEqual(await rowsOf(ann, privileges), [['t', 'f', 't', 'f']])
+})
+
+test('P10: a lookup by any key finds the rows that a scan finds', async () => {
+  const session = await withSecrets()
+  for (const statement of [
+    "CREATE TYPE mood AS ENUM ('ok')",
+    'CREATE TABLE secret_schema.secret (id integer PRIMARY KEY REFERENCES secret, m mood UNIQUE)',
+    "COMMENT ON SCHEMA secret_schema IS 'secret'",
+    "COMMENT ON CONSTRAINT secret_a_check ON secret IS 'secret'",
+  ])
+    await rowsOf(session, statement)
+  for (const [catalog, keys] of Object.entries(CATALOG_KEYS)) {
+    const table = catalog.startsWith('pg_') ? catalog : `information_schema.${catalog}`
+    for (const key of keys.split(' ')) {
+      const differences = `SELECT k FROM (SELECT ${key} AS k, count(*) AS n FROM ${table} GROUP BY 1) AS scanned
+        WHERE n <> (SELECT count(*) FROM (SELECT FROM ${table} WHERE ${key} = k LIMIT 100000) AS found)`
+      assert.match(JSON.stringify(await rowsOf(session, `EXPLAIN ${differences}`)), /using index/)
+      assert.deepEqual(await rowsOf(session, differences), [], `${table}.${key}`)
+    }
+  }
+})
+
+test('P10: a query about one table reads no more rows when there are more tables', async () => {
+  const session = new LocalSession()
+  const text = `EXPLAIN ANALYZE SELECT a.attname, c.column_default, t.typname FROM pg_class r
+    JOIN pg_attribute a ON a.attrelid = r.oid LEFT JOIN pg_type t ON t.oid = a.atttypid
+    LEFT JOIN information_schema.columns c ON c.table_name = r.relname AND c.column_name = a.attname
+    WHERE r.relname = 't0'`
+  const read: (string | undefined)[] = []
+  for (let n = 0; n < 3; n++) {
+    await rowsOf(session, `CREATE TABLE t${n} (id serial PRIMARY KEY, name text)`)
+    read.push(/read (\d+) rows/.exec(JSON.stringify(await rowsOf(session, text)))?.[1])
+  }
+  assert.ok(read[0] !== undefined && read.every((count) => count === read[0]), `${read}`)
+})
+
+test('P21: the catalogs show the uncommitted schema changes of their own transaction only', async () => {
+  const own = new LocalSession()
+  const other = new LocalSession(own.node)
+  await rowsOf(own, 'CREATE TABLE t (n integer)')
+  await rowsOf(own, 'INSERT INTO t VALUES (1)')
+  const indexes = 'SELECT pg_get_indexdef(indexrelid, 0, true), indisvalid FROM pg_index'
+  const created = [['CREATE INDEX t_n_idx ON t USING btree (n)', 't']]
+  await rowsOf(own, 'BEGIN')
+  await rowsOf(own, 'CREATE INDEX ON t (n)')
+  assert.deepEqual([await rowsOf(own, indexes), await rowsOf(other, indexes)], [created, []])
+  await rowsOf(own, 'COMMIT')
+  assert.deepEqual(await rowsOf(other, indexes), created)
+})
+
+test('Q11: a definition whose text would be huge is shown as it was written', async () => {
+  const session = new LocalSession()
+  // PostgreSQL repeats the left side for each item.
+  const nested = `${'('.repeat(6)}b${` IN (${Array(100).fill('b').join(', ')}))`.repeat(6)}`
+  await rowsOf(session, `CREATE TABLE t (b boolean CHECK ${nested})`)
+  const text = (await rowsOf(session, 'SELECT pg_get_constraintdef(oid) FROM pg_constraint'))[0]?.[0] ?? ''
+  assert.equal(text.replaceAll(' ', ''), `CHECK${nested.replaceAll(' ', '')}`)
 })
 
 test('Q12: pg_sequences shows the last value only to those who may use the sequence', async () => {

@@ -5,7 +5,7 @@ import { keyRanges } from '../../sql/executor/key-ranges.ts'
 import type { ReadRequest } from '../../sql/executor/operators/row-source.ts'
 import { objectNames } from '../../sql/expression/catalog-lookup.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
-import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { type NamespaceMember, SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { regVariant } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
@@ -16,31 +16,55 @@ import { candidatesFor } from './key-lookup.ts'
 import { SchemaLookup } from './lookup.ts'
 import { CatalogObjects, type CatalogReader } from './objects.ts'
 import { type CatalogRows, pgCatalogRows } from './pg-catalog.ts'
+import { CatalogCache } from './row-cache.ts'
+
+/** One for the process, like the caches of parsed statements. */
+const cache = new CatalogCache(16 * 1024 * 1024)
+/** These have counters, which change without the schema. */
+const UNCACHED = ['pg_sequences', 'pg_stat_user_tables']
 
 export function* catalogTuples(
   table: TableDefinition,
   reader: CatalogReader,
-  { access, ranges, frame }: ReadRequest,
+  request: ReadRequest,
 ): Generator<Tuple> {
   const sources: Readonly<Record<string, CatalogRows>> =
     table.namespace === PG_CATALOG ? pgCatalogRows : informationSchemaRows
-  const [key] = access.points.length === 0 ? [] : (access.index?.columns ?? [])
-  const keys = key === undefined ? [] : (ranges ?? keyRanges(table, access, frame)).map(({ from }) => from)
-  const candidates =
-    key === undefined ? undefined : candidatesFor(reader.catalogue, table.name, columnOf(table, key), keys)
-  for (const row of sources[table.name]?.(new CatalogObjects(reader, frame.context.meter, candidates)) ?? [])
-    yield catalogTuple(table, row)
+  const candidates = candidatesOf(table, reader, request)
+  const objects = new CatalogObjects(reader, request.frame.context.meter, candidates)
+  function* build(): Generator<readonly Value[]> {
+    for (const row of sources[table.name]?.(objects) ?? []) yield valuesOf(table, row)
+  }
+  // The catalogs without keys are small, and some show the session.
+  const isCached = candidates === undefined && table.indexes.length > 0 && !UNCACHED.includes(table.name)
+  for (const values of isCached ? cache.rows(table, reader, build) : build()) yield tupleOf(values)
 }
 
-export function catalogTuple({ namespace, columns }: TableDefinition, row: SystemRow): Tuple {
-  return {
-    at: (id) => {
-      const column = columns[id - 1]
-      const value = row[column?.name ?? '']
-      if (value !== undefined || column === undefined) return value ?? null
-      return namespace === PG_CATALOG ? zeroOf(column.type) : null
-    },
-  }
+function candidatesOf(
+  table: TableDefinition,
+  { catalogue }: CatalogReader,
+  { access, ranges, frame }: ReadRequest,
+): Iterable<NamespaceMember> | undefined {
+  const [column] = access.index?.columns ?? []
+  if (column === undefined || access.points.length === 0) return undefined
+  const keys = (ranges ?? keyRanges(table, access, frame)).map(({ from }) => from)
+  return candidatesFor(catalogue, table.name, columnOf(table, column), keys)
+}
+
+export function catalogTuple(table: TableDefinition, row: SystemRow): Tuple {
+  return tupleOf(valuesOf(table, row))
+}
+
+/** As in a stored table, _seq shows an outer join that there is a row. */
+function tupleOf(values: readonly Value[]): Tuple {
+  return { at: (id) => (id === SEQ_COLUMN ? 0 : (values[id - 1] ?? null)) }
+}
+
+function valuesOf({ namespace, columns }: TableDefinition, row: SystemRow): Value[] {
+  return columns.map(({ name, type }) => {
+    const value = row[name]
+    return value !== undefined ? value : namespace === PG_CATALOG ? zeroOf(type) : null
+  })
 }
 
 function zeroOf(type: SqlType): Value {

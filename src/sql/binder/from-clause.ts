@@ -208,7 +208,9 @@ class FromBinder {
   /** Notes that an outer join can fill the columns of `source` with NULLs. */
   #mark(source: Source): void {
     for (const leaf of leavesOf(source)) {
-      const index = leaf.kind === 'table' && leaf.table.kind !== 'system' ? SEQ_COLUMN : MARKER_INDEX
+      // A scan that supplies its own marker can be the inner side of a lookup join.
+      const hasSeq = leaf.kind === 'table' && (leaf.table.kind !== 'system' || leaf.table.indexes.length > 0)
+      const index = hasSeq ? SEQ_COLUMN : MARKER_INDEX
       const marker = columnAt({ kind: 'bigint' }, columnNumber(leaf.relation, index))
       this.#environment.statement.markers.set(leaf.relation, marker)
     }

@@ -417,6 +417,6 @@ function signOf({ isIncluded, isPattern }: RangeBound, sign: '<' | '>'): string 
   return isPattern ? 'LIKE' : isIncluded ? `${sign}=` : sign
 }
 
-function indexLabel({ name, isHidden }: IndexDefinition): string {
-  return isHidden === true ? 'the index of a foreign key' : `index ${printName(name)}`
+function indexLabel({ name }: IndexDefinition): string {
+  return name === '' ? 'the index of a foreign key' : `index ${printName(name)}`
 }

@@ -122,10 +122,10 @@ function systemNamespace(
 function asCatalog(table: TableDefinition): TableDefinition {
   const name = table.name as CatalogName
   const keys = CATALOG_KEYS[name]?.split(' ') ?? []
-  const common = { name: '', isUnique: false, isHidden: true, state: 'ready', problem: '' } as const
+  const common = { isUnique: false, isHidden: true, state: 'ready', problem: '' } as const
   const indexes = table.columns
     .filter((column) => keys.includes(column.name))
-    .map(({ id }) => ({ id, columns: [id], ...common }))
+    .map(({ id, name: key }) => ({ id, name: `${name}_${key}_index`, columns: [id], ...common }))
   return { ...table, oid: CATALOG_OIDS[name], indexes }
 }
 
