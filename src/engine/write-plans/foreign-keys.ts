@@ -186,10 +186,8 @@ export class ForeignKeys {
       this.#deferred.set(link, deferred)
       return
     }
-    if (action !== 'no action')
-      this.#concealing(link.table, () => this.#cascade(link, action, lost, statement))
-    // The default may be the very key that was lost.
-    if (action === 'no action' || action === 'set default') this.#restrict(link, lost, true)
+    if (action === 'no action') this.#restrict(link, lost, true)
+    else this.#concealing(link.table, () => this.#cascade(link, action, lost, statement))
   }
 
   /** Throws SqlFailure if a row references a lost key. With `allowsOthers`, another parent may have taken that key. */
@@ -232,6 +230,14 @@ export class ForeignKeys {
       return { before, after }
     })
     rows.change(changes)
+    if (action !== 'set default') return
+    // The default may be the very key that was lost.
+    const referenced = new Set(found.values())
+    this.#restrict(
+      link,
+      lost.filter((_key, position) => referenced.has(position)),
+      true,
+    )
   }
 
   #lockTable({ table }: KeyLink): void {

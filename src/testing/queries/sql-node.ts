@@ -41,12 +41,17 @@ export class SqlNode {
       submit: ({ code, args }, done) =>
         execute({ spec: commandRow(code), database: 0, args }, this.options(), done),
     })
-    executor.execute = (command, options, done) =>
+    executor.execute = (command, options, done) => {
+      const { catalogue } = executor.engine.tables
       execute(command, options, (result) => {
-        if (command.spec !== internalCommands.changeSchema) return done(result)
+        // A schema change that has waited for a lock is wrapped.
+        const isHeldChange =
+          command.spec === internalCommands.held && executor.engine.tables.catalogue !== catalogue
+        if (command.spec !== internalCommands.changeSchema && !isHeldChange) return done(result)
         jobs.tick(0)
         setImmediate(done, result)
       })
+    }
     return this
   }
 
