@@ -46,8 +46,8 @@ export interface PreparedStatement {
 
 /**
  * What the frontend does with an Execute. A write that may be its whole transaction, or part of one that fits one
- * command, is faster if it waits until that is known. run: run the statements that wait, and then this one. collect: let
- * it wait with them, up to the next Sync or Flush. last: the same, but only up to the next message.
+ * command, is faster if it waits until that is known. run: run the statements that wait, and then this one. collect:
+ * let it wait with them, up to the next Sync or Flush. last: the same, but only up to the next message.
  */
 export type ExecuteDeferral = 'run' | 'collect' | 'last'
 

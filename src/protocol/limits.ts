@@ -161,7 +161,7 @@ export const limits = {
   sqlKeyBytes: 4 * KiB,
   /** Characters in the names and values of the settings of one SQL session. */
   sqlSettingsLength: 64 * KiB,
-  /** Transactions that the PostgreSQL connections of a node have open. One account with the role `user` gets a tenth. */
+  /** Open transactions of the PostgreSQL connections of a node. An account with the role `user` gets a tenth. */
   sqlOpenTransactions: 5_000,
   /** Savepoints of one transaction that have not been released. */
   sqlSavepoints: 10_000,

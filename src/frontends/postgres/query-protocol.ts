@@ -27,6 +27,7 @@ import { ALL_TEXT, RowFormat } from './row-format.ts'
 const STATEMENT = 0x53
 const PORTAL = 0x50
 const STATUS_BYTES = { idle: 0x49, open: 0x54, failed: 0x45 } as const
+const CANNOT_RUN_NOW = '57P03'
 /** Estimates of memory: a portal, and each character of a statement that only it may keep alive. */
 const PORTAL_BYTES = 256
 const SYNTAX_BYTES = 16
@@ -173,8 +174,9 @@ export class QueryProtocol implements ResultHost {
     let error = given
     if (batch !== null && this.#results === batch) {
       this.#batch = null
-      if (error === null) error = batch.lateError
-      else for (const name of batch.skippedStatements) this.#sql.deallocate(name)
+      if (error !== null) for (const name of batch.skippedStatements) this.#sql.deallocate(name)
+      // Before an upgrade, writes cannot run in a transaction that stays open, but this one has failed anyway.
+      if (error === null || error.code === CANNOT_RUN_NOW) error = batch.lateError ?? error
     } else if (batch !== null && error?.severity === 'ERROR') {
       batch.lateError = error
       return this.#runBatch(batch, false)

@@ -263,7 +263,7 @@ export class ConnectionRun implements StatementRun {
     if (statement.kind !== 'session' || !this.#perform(parsed, statement, isInBlock)) this.#run([parsed], 1)
   }
 
-  /** Opens the transaction if the statement needs it. Returns false if it has dealt with the statement in another way. */
+  /** Opens the transaction if the statement needs it. Returns false if it has also started or refused it. */
   #route(parsed: ConnectionStatement, isInBlock: boolean): boolean {
     const { session, block, options, hasTransactions } = this.#state
     const { statement } = parsed

@@ -120,10 +120,10 @@ export class ConnectionSession implements SqlConnection {
   deferral(statement: PreparedStatement, isAfterDeferred: boolean): ExecuteDeferral {
     const { session, block, hasTransactions } = this.#state
     if (session.transaction !== null || block.status === 'failed') return 'run'
-    const parsed = must((statement as Prepared).parsed, 'statement to execute')
+    const prepared = statement as Prepared
     return hasTransactions
-      ? deferralOf(parsed, isAfterDeferred)
-      : deferralBeforeUpgrade(parsed, isAfterDeferred, session.needsOneSnapshot)
+      ? deferralOf(prepared, isAfterDeferred)
+      : deferralBeforeUpgrade(prepared, isAfterDeferred, session.needsOneSnapshot)
   }
 
   execute(bound: readonly BoundPrepared[], isLast: boolean, output: RunOutput): StatementRun {

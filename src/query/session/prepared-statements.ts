@@ -27,6 +27,8 @@ export interface PreparedTotals {
 export class Prepared implements PreparedStatement {
   readonly text: string
   readonly isEmpty: boolean
+  readonly kind: string
+  readonly isChange: boolean
   readonly isWrite: boolean
   readonly resultType: ResultType | undefined
   /** It is replaced by an equivalent one when the schema or the settings have changed. */
@@ -45,7 +47,9 @@ export class Prepared implements PreparedStatement {
     this.#borrowedColumns = borrowedColumns
     this.text = text
     this.isEmpty = parsed === undefined
-    this.isWrite = parsed !== undefined && (isChange(parsed) || WRITING.has(commandOf(parsed)))
+    this.kind = parsed?.statement.kind ?? ''
+    this.isChange = parsed !== undefined && isChange(parsed)
+    this.isWrite = this.isChange || (parsed !== undefined && WRITING.has(commandOf(parsed)))
     this.resultType = description.columns === null ? undefined : new ResultType(description.columns)
     this.description = description
     this.tree = parsed ?? null

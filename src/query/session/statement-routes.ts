@@ -25,18 +25,37 @@ export interface TransactionOutline {
   readonly end: 'commit' | 'rollback' | null
 }
 
+/** What a prepared statement keeps of its syntax, even if it is too long to keep the tree. */
+export interface DeferrableStatement {
+  readonly kind: string
+  readonly isChange: boolean
+}
+
 const WRITES: ReadonlySet<string> = new Set(['insert', 'update', 'delete'])
 /** This spares every statement a walk of its syntax. A false match only costs a transaction. */
 const PG_NOTIFY = /pg_notify"?\s*[(/-]/i
 const READS: ReadonlySet<string> = new Set(['select', 'explain', 'show', 'describe'])
 /** These session statements leave nothing that `session.transaction` would have to undo. */
-const OUTSIDE_TRANSACTION =
-  /^(SET|RESET|SHOW|DISCARD .*|DEALLOCATE.*|VACUUM|ANALYZE|SAVEPOINT|RELEASE|ROLLBACK|(UN)?LISTEN|PREPARE|EXECUTE|FETCH|MOVE|CLOSE .*)$/
+const OUTSIDE_TRANSACTION: ReadonlySet<string> = new Set([
+  ...['SET', 'RESET', 'SHOW', 'DEALLOCATE', 'DEALLOCATE ALL', 'VACUUM', 'ANALYZE', 'LISTEN', 'UNLISTEN'],
+  ...['ALL', 'PLANS', 'SEQUENCES', 'TEMP'].map((what) => `DISCARD ${what}`),
+  ...[
+    'SAVEPOINT',
+    'RELEASE',
+    'ROLLBACK',
+    'PREPARE',
+    'EXECUTE',
+    'FETCH',
+    'MOVE',
+    'CLOSE CURSOR',
+    'CLOSE CURSOR ALL',
+  ],
+])
 const IMMEDIATE = /^((create|alter|drop) (user|storage|database)|flush|kill .*)$/
 
 export function isOutsideTransaction(statement: StatementSyntax): boolean {
   return statement.kind === 'session'
-    ? OUTSIDE_TRANSACTION.test(statement.tag)
+    ? OUTSIDE_TRANSACTION.has(statement.tag)
     : statement.kind === 'use namespace'
 }
 
@@ -84,18 +103,19 @@ export function routeBeforeUpgrade(
 }
 
 /** For an Execute in a transaction that has not opened `session.transaction`. */
-export function deferralOf(parsed: ParsedStatement, isAfterDeferred: boolean): ExecuteDeferral {
-  const { kind } = parsed.statement
+export function deferralOf(
+  { kind, isChange }: DeferrableStatement,
+  isAfterDeferred: boolean,
+): ExecuteDeferral {
   if (WRITES.has(kind)) return 'collect'
-  return (isAfterDeferred ? ENDS.has(kind) : isChange(parsed)) ? 'last' : 'run'
+  return (isAfterDeferred ? ENDS.has(kind) : isChange) ? 'last' : 'run'
 }
 
 export function deferralBeforeUpgrade(
-  parsed: ParsedStatement,
+  statement: DeferrableStatement,
   isAfterDeferred: boolean,
   needsOneSnapshot: boolean,
 ): ExecuteDeferral {
-  const { kind } = parsed.statement
-  if (kind === 'select' ? isAfterDeferred || needsOneSnapshot : isChange(parsed)) return 'collect'
-  return deferralOf(parsed, isAfterDeferred)
+  const joinsCommand = statement.kind === 'select' && (isAfterDeferred || needsOneSnapshot)
+  return statement.isChange || joinsCommand ? 'collect' : deferralOf(statement, isAfterDeferred)
 }

@@ -149,3 +149,14 @@ test('P19: a listener that takes no notifications is disconnected before it miss
   assert.match(reasons.join(), /^because it may have missed a notification: [^,]*$/)
   assert.deepEqual(await received(slow), [])
 })
+
+test('P19: a snapshot install disconnects the listeners, and only them', async (t) => {
+  const [a] = await open()
+  const listen = t.mock.method(a.node.executor, 'listen')
+  const ended: string[] = []
+  for (const text of ['LISTEN news', 'LISTEN news; COMMIT; UNLISTEN news'])
+    await run(new LocalSession(a.node, { terminate: () => ended.push(text) }), text)
+  for (const call of listen.mock.calls) call.arguments[0].reset()
+  await nextIteration()
+  assert.deepEqual(ended, ['LISTEN news'])
+})
