@@ -87,11 +87,12 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   effects({ rows, schemaChanged, killed }: Effects): void {
     if (killed !== '') this.#clock.defer(() => this.#kill(killed))
     if (this.#tables.size === 0) return
+    // P21: the rows of a commit are written with its new definitions.
+    if (schemaChanged) this.#queue.push('schema')
     for (const row of rows) {
       this.#queue.push(row)
       this.#bytes += EVENT_BYTES + (row.before?.length ?? 0) + (row.after?.length ?? 0)
     }
-    if (schemaChanged) this.#queue.push('schema')
     if (this.#bytes > limits.liveQueueBytes) this.reset()
     else if (this.#queue.length > 0) this.host.scheduler.wake(this.#delivery, 'high')
   }

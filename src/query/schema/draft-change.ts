@@ -17,11 +17,11 @@ import { type FailedOutcome, failed, type QueryHost } from '../host.ts'
 import { holderOf } from '../transactions/holder.ts'
 import type { TransactionCall } from '../transactions/in-transaction.ts'
 import { inSequence, keyValidation, validationSteps } from './existing-rows.ts'
-import { checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
+import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
 import type { DdlRun, DdlStep } from './table-walk.ts'
 
 export interface PlannedChange extends SchemaChange {
-  /** For a table that has rows and is rewritten. Its replacement has `isEmptied`. */
+  /** For a table whose rows must be converted. */
   readonly rewrite?: TableRewrite
 }
 
@@ -112,7 +112,8 @@ function adopt(run: DdlRun, planned: PlannedChange, draft: SchemaDraft): readonl
     if (table?.id !== id) writeSet = writeSet.without(id)
     if (table === null || after === null) continue
     const own = rewrite?.table === before ? rewrite : undefined
-    if (own !== undefined) steps.push(rewriteRows(run, own, table))
+    if (own?.effects.narrowings.size) steps.push(checkNarrowings(run, own))
+    if (own?.effects.isRewritten) steps.push(rewriteRows(run, own, table))
     else if (!isEmptied && !isEmpty) steps.push(...validationSteps(run, after, table))
     const isConverted = (columns: readonly number[]): boolean =>
       columns.some((column) => own?.effects.newValues.has(column))

@@ -14,6 +14,7 @@ import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDdlContext } from '../../sql/schema/constraints.ts'
 import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { pendingView } from '../../sql/schema/pending-change.ts'
+import { compareValues } from '../../sql/types/compare.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
@@ -30,9 +31,30 @@ const BATCH_VALUES = 20_000
 
 /** Throws SqlFailure if one commit cannot hold that many rows. */
 export function checkRewritable({ table, effects }: TableRewrite, rows: number): void {
-  if (rows <= limits.sqlChangedRows) return
-  const most = `${limits.sqlChangedRows} rows`
-  throw new SqlFailure('TOO_LARGE_TO_REWRITE', [effects.rewriteCause, table.name, most, 'sqlChangedRows'])
+  if (effects.isRewritten && rows > limits.sqlChangedRows) throw tooManyRows(effects.rewriteCause, table)
+}
+
+function tooManyRows(cause: string, { name }: TableDefinition): SqlFailure {
+  return new SqlFailure('TOO_LARGE_TO_REWRITE', [
+    cause,
+    name,
+    `${limits.sqlChangedRows} rows`,
+    'sqlChangedRows',
+  ])
+}
+
+/** Spares a large table its rewrite, by checking that every value already fits its column's lower limit. */
+export function checkNarrowings(run: DdlRun, { table, effects, inputs }: TableRewrite): DdlStep {
+  const context = new GatewayContext(run.host, run.call)
+  const frame = { values: inputs.values, context }
+  const casts = [...effects.narrowings].map(([column, cast]) => ({ column, evaluate: compileOutput(cast) }))
+  return new TableWalk(run, table).eachRow(context, (row) => {
+    for (const { column, evaluate } of casts) {
+      const value = row.at(column)
+      if (value !== null && compareValues(value, evaluate(row, frame) as NonNullable<Value>) !== 0)
+        throw tooManyRows('shortening or rounding values', table)
+    }
+  })
 }
 
 /** Reads the old rows with the write set as it is now, and inserts them into `after` once the transaction sees that. */

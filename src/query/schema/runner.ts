@@ -221,15 +221,15 @@ export function ddlContext(
   const context = new GatewayContext(host, call)
   const inputs = inputsOf(parsed.literals, parameters, undefined, environment, catalogue)
   const { sequences } = call.tables
-  const hasRows = table !== null && call.tables.rowsOf(table.id) > 0
+  const rows = table === null ? 0 : call.tables.rowsOf(table.id)
   const mayRewriteRows = table?.kind === 'shared' && environment.clusterVersion >= TRANSACTIONS_LEVEL
-  const effects = new DdlSideEffects(catalogue, hasRows, mayRewriteRows)
+  const effects = new DdlSideEffects(catalogue, rows, mayRewriteRows)
   return {
     catalogue,
     namespace: call.namespace,
     inputs,
     context,
-    hasRows,
+    hasRows: rows > 0,
     effects,
     counterOf: (sequence) => sequences.counterOf(sequence),
   }

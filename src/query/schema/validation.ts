@@ -61,9 +61,9 @@ export function replaceTable(
   const after = change.tables.find(({ id }) => id === table.id)?.after ?? planned
   const parents = referencedTables(host, call, after, done)
   if (parents === null) return
-  const movesRows = isRewritten && hasRows
-  if (call.transaction !== null || (!movesRows && unvalidatedOf(after).length === 0)) {
-    const rewrite = movesRows && { rewrite: { table, effects, inputs } }
+  const convertsRows = hasRows && (isRewritten || effects.narrowings.size > 0)
+  if (call.transaction !== null || (!convertsRows && unvalidatedOf(after).length === 0)) {
+    const rewrite = convertsRows && { rewrite: { table, effects, inputs } }
     const tables = [...change.tables, ...parents]
     return changeSchema(host, call, { ...change, tables, ...rewrite }, done, () => then(after.version))
   }
@@ -73,7 +73,7 @@ export function replaceTable(
       after.indexes.some((index) => index.id === key.parentIndex && isUnvalidated(index)),
   )
   // Only the table's own definition can be pending, and writes must be able to check its new keys at once.
-  if (movesRows || needsNewIndex || change.objects.length > 0 || change.tables.length > 1) {
+  if (convertsRows || needsNewIndex || change.objects.length > 0 || change.tables.length > 1) {
     if (inTransaction !== undefined && host.group.state.engineLevel >= TRANSACTIONS_LEVEL)
       return inTransaction()
     return done(refusedWith('UPGRADING'))

@@ -65,14 +65,17 @@ export function withPostgresType(
       ['changing the type of a column that a generated column uses', ''],
       at,
     )
-  if (effects.newValues.has(id))
+  if (effects.newValues.has(id) || effects.narrowings.has(id))
     throw new SqlFailure('NOT_SUPPORTED', [`changing the type of column "${name}" twice`, ''], at)
   const value = newValue(column, type, change, ddl.catalogue.tableById(table.id) ?? table, ddl)
   const isSameForm = from.kind === type.kind && holdsAll(unlimited(type), unlimited(from))
-  const keepsValues =
-    isOnlyCast(value, id, type) &&
-    holdsAll(typeOf(declared), typeOf(column)) &&
-    (isSameForm || !isComputedFrom(table, id))
+  const isCast = isOnlyCast(value, id, type)
+  const isWidened =
+    isCast && holdsAll(typeOf(declared), typeOf(column)) && (isSameForm || !isComputedFrom(table, id))
+  const isNarrowed =
+    isCast && !isWidened && isSameForm && isOnlyLimited(from, type) && effects.isTooLargeToRewrite
+  const keepsValues = isWidened || isNarrowed
+  if (isNarrowed) effects.narrowings.set(id, coerce(value, typeOf(declared), 'assignment', at, inputs))
   if (!keepsValues) {
     effects.rewrite('ALTER COLUMN … TYPE other than widening', at)
     effects.newValues.set(id, coerce(value, type, 'assignment', at, inputs))
@@ -210,6 +213,12 @@ function holdsAll(wide: SqlType, narrow: SqlType): boolean {
     return false
   const [[limit, scale], [oldLimit, oldScale]] = [modifiersOf(wide), modifiersOf(narrow)]
   return limit === undefined || (oldLimit !== undefined && limit >= oldLimit && scale === oldScale)
+}
+
+/** Of two types that differ only in their modifiers: whether a value that fits both is stored and printed alike. */
+function isOnlyLimited(from: SqlType, to: SqlType): boolean {
+  if (from.kind !== 'numeric') return ['text', 'timestamp', 'datetime', 'time'].includes(from.kind)
+  return modifiersOf(from)[1] === modifiersOf(to)[1] && storedScale(from) === storedScale(to)
 }
 
 function modifiersOf(type: SqlType): readonly number[] {

@@ -1,5 +1,6 @@
 /** Side effects of a table's DDL: what must change together with its definition. */
 
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { Catalogue } from './definition.ts'
@@ -9,7 +10,7 @@ import type { ObjectReplacement } from './schema-change.ts'
 
 export class DdlSideEffects {
   readonly #catalogue: Catalogue
-  readonly #hasRows: boolean
+  readonly #rows: number
   readonly #mayRewriteRows: boolean
   /** By OID; null if it is dropped. */
   readonly #objects = new Map<number, SchemaObject | null>()
@@ -18,11 +19,13 @@ export class DdlSideEffects {
   rewriteCause = ''
   /** By column id: the value that a rewrite computes from the old row. Null stands for the column's default. */
   readonly newValues = new Map<number, Expression | null>()
+  /** By column id: conversions that need no rewrite, provided that they change no value of any row. */
+  readonly narrowings = new Map<number, Expression>()
 
-  constructor(catalogue: Catalogue, hasRows: boolean, mayRewriteRows = false) {
+  constructor(catalogue: Catalogue, rows: number, mayRewriteRows = false) {
     this.#mayRewriteRows = mayRewriteRows
     this.#catalogue = catalogue
-    this.#hasRows = hasRows
+    this.#rows = rows
     this.takeOids = oidsFrom(catalogue.nextOid)
   }
 
@@ -44,10 +47,15 @@ export class DdlSideEffects {
     return this.rewriteCause !== ''
   }
 
+  /** Whether only the number of rows stands in the way of a rewrite. */
+  get isTooLargeToRewrite(): boolean {
+    return this.#mayRewriteRows && this.#rows > limits.sqlChangedRows
+  }
+
   /** Throws SqlFailure, which names `what`, if the table has rows that cannot be rewritten. */
   rewrite(what: string, at: number): void {
     const hint = 'create a new table, then copy the rows with INSERT … SELECT'
-    if (this.#hasRows && !this.#mayRewriteRows)
+    if (this.#rows > 0 && !this.#mayRewriteRows)
       throw new SqlFailure('NOT_SUPPORTED', [`${what} on a table that has rows`, hint], at)
     this.rewriteCause ||= what
   }

@@ -94,7 +94,7 @@ export class SqlEngine {
       inputs: inputsOf(literals, []),
       context: statementContext,
       hasRows,
-      effects: new DdlSideEffects(catalogue, hasRows),
+      effects: new DdlSideEffects(catalogue, Number(hasRows)),
       counterOf: (sequence) => sequences.counterOf(sequence),
     }
   }
