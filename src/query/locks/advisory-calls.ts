@@ -7,10 +7,13 @@ import type { LockRequest } from '../../engine/locks/lock-request.ts'
 import type { LockScope } from '../../engine/locks/lock-view.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 import type { AdvisoryAccess, AdvisoryCall, AdvisoryKey } from '../../sql/expression/lock-access.ts'
 import type { Holder } from './holder.ts'
 
 const CALLS_MAX = 100_000
+/** The memory of a step, with its name and its entries in the maps. */
+const STEP_BYTES = 512
 
 export interface AdvisoryLockStep {
   readonly action: AdvisoryCall['action']
@@ -39,6 +42,7 @@ export class AdvisoryCalls implements AdvisoryAccess {
   /** In the order of the calls. */
   readonly pending: AdvisoryStep[] = []
   readonly #holder: Holder
+  readonly #memory: MemoryAccount
   readonly #performed: PerformedSteps
   readonly #nameOf: (key: AdvisoryKey) => ByteString
   readonly #occurrences = new Map<string, number>()
@@ -47,8 +51,14 @@ export class AdvisoryCalls implements AdvisoryAccess {
   #hasUnlockedAll = false
   #calls = 0
 
-  constructor(holder: Holder, performed: PerformedSteps, nameOf: (key: AdvisoryKey) => ByteString) {
+  constructor(
+    holder: Holder,
+    memory: MemoryAccount,
+    performed: PerformedSteps,
+    nameOf: (key: AdvisoryKey) => ByteString,
+  ) {
     this.#holder = holder
+    this.#memory = memory
     this.#performed = performed
     this.#nameOf = nameOf
   }
@@ -86,6 +96,7 @@ export class AdvisoryCalls implements AdvisoryAccess {
   /** Returns the result of the step if it has been performed. */
   #note(step: AdvisoryStep): boolean | undefined {
     if (++this.#calls > CALLS_MAX) throw new SqlFailure('TOO_MANY_ADVISORY_CALLS', [`${CALLS_MAX}`])
+    this.#memory.take(STEP_BYTES, 'The list of advisory lock calls')
     const identity = identityOf(step)
     const occurrence = this.#occurrences.get(identity) ?? 0
     this.#occurrences.set(identity, occurrence + 1)

@@ -10,6 +10,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { databaseOid } from '../../sql/schema/namespace-names.ts'
 import { failed, type RunStatement, type StatementOutcome } from '../host.ts'
 import { type HeldQuery, HeldRows } from '../reads/held-rows.ts'
+import type { QueryMemory } from '../reads/query-memory.ts'
 import { FINISHED } from '../reads/query-task.ts'
 import { runDrawingQuery } from '../sequences/drawing-query.ts'
 import { warning } from '../session/reports.ts'
@@ -49,6 +50,8 @@ class AdvisoryRun {
   readonly #query: HeldQuery
   readonly #holder: Holder
   readonly #usesSequences: boolean
+  /** Q11: the calls and the rows are kept for as long as another session keeps a lock. */
+  readonly #memory: QueryMemory
   readonly #done: Done
   readonly #performed: PerformedSteps = new Map()
   readonly #steps = new StepLoop(() => this.#step())
@@ -65,7 +68,11 @@ class AdvisoryRun {
     this.#query = query
     this.#holder = holder
     this.#usesSequences = usesSequences
-    this.#done = done
+    this.#memory = query.reads.memory.open()
+    this.#done = (outcome) => {
+      this.#memory.release()
+      done(outcome)
+    }
     this.#calls = this.#newCalls()
   }
 
@@ -74,7 +81,7 @@ class AdvisoryRun {
     if (++this.#rounds > ROUNDS)
       return this.#abandon(failed(new SqlFailure('ADVISORY_LOCKS_CONTENDED', [`${ROUNDS}`])))
     const rows = (): RowSink => {
-      this.#rows = new HeldRows('advisory locks')
+      this.#rows = new HeldRows('advisory locks', this.#memory)
       return this.#rows
     }
     const call = { ...query.call, rows }
@@ -105,10 +112,13 @@ class AdvisoryRun {
   #newCalls(): AdvisoryCalls {
     const { actor, catalogue, environment } = this.#query.call
     const database = databaseOid(catalogue, environment.database)
-    return new AdvisoryCalls(this.#holder, this.#performed, (key) => advisoryName(database, key, actor))
+    return new AdvisoryCalls(this.#holder, this.#memory, this.#performed, (key) =>
+      advisoryName(database, key, actor),
+    )
   }
 
   #begin(): void {
+    this.#memory.release()
     this.#calls = this.#newCalls()
     this.#query.context.advisoryLocks = this.#calls
   }

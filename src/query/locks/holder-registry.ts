@@ -12,7 +12,8 @@ import type { Clock, Timer } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
 
 const TICK_MS = 500
-const RENEW_MS = 1_000
+/** An idle node renews its lease at every second tick. */
+const RENEW_MS = 1.5 * TICK_MS
 /** Half of the lease, so that clients learn that their locks are lost before anyone else can get them. */
 const CUT_OFF_MS = limits.sqlHolderLeaseMs / 2
 
@@ -121,7 +122,7 @@ export class HolderRegistry implements EffectsListener {
     for (const { number } of this.group.state.locks.holders(this.group.nodeSession))
       if (!this.#holders.has(number) && !this.#ending.has(number)) this.end(number)
     if (this.#holders.size === 0) return
-    if (silentMs >= RENEW_MS - TICK_MS && !this.#isRenewing) this.#renew()
+    if (silentMs >= RENEW_MS && !this.#isRenewing) this.#renew()
     this.watch()
   }
 

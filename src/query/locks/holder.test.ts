@@ -67,6 +67,33 @@ test('P14: a write that fails after its wait releases its locks', async (t) => {
   assert.equal(stats().grants, 1)
 })
 
+test('P14: a write that loses its privileges while it waits is not applied', async (t) => {
+  const { node, a, operator, stats, waiters } = await setUp(t)
+  await operator("CREATE USER app WITH PASSWORD 'Long-enough-1' ROLE service")
+  await a(`BEGIN; ${increment(1)}`)
+  const request = node.answer(increment(1), [], { principal: await node.principalOf('app') })
+  await waiters(1)
+  assert.equal(await operator('ALTER USER app SET ROLE user'), 'ALTER ROLE')
+  await a('COMMIT')
+  assert.notEqual((await request).error, null)
+  assert.equal(await a('SELECT n FROM t WHERE id = 1'), '1')
+  assert.equal(stats().holders, 0)
+})
+
+test('P14: a write in batches waits for a lock too', async (t) => {
+  const { a, b, stats, waiters } = await setUp(t)
+  await a('INSERT INTO t SELECT n, 0 FROM generate_series(3, 3000) n')
+  await a('INSERT INTO t SELECT n, 0 FROM generate_series(3001, 6000) n')
+  await a(`BEGIN; ${increment(5900)}`)
+  await b('SET wide_statements = batches')
+  const batches = b('UPDATE t SET n = n + 1')
+  await waiters(1)
+  await a('COMMIT')
+  assert.equal(await batches, 'UPDATE 6000')
+  assert.equal(await a('SELECT sum(n) FROM t'), '6001')
+  assert.equal(stats().holders, 0)
+})
+
 test('P16: timeouts and cancellation end a wait, and the statement has no effect', async (t) => {
   const { node, a, b, operator, stats, waiters } = await setUp(t)
   await a(`SELECT pg_advisory_lock(1); BEGIN; ${increment(1)}`)

@@ -23,7 +23,7 @@ import type { Command } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
-import { actorOf } from '../actor.ts'
+import { type Actor, actorOf, isUnchanged } from '../actor.ts'
 import { errorOfResult } from '../command-error.ts'
 import type { RunControl } from '../run-control.ts'
 import { StepLoop } from '../step-loop.ts'
@@ -38,6 +38,7 @@ const RESEND_MS = 50
 export interface LockCaller {
   readonly options: ExecuteOptions
   readonly control: RunControl
+  readonly actor: Actor
 }
 
 /** `nowait` fails with 55P03 instead of waiting. With `skip`, the first so many free requests are granted. */
@@ -360,7 +361,11 @@ export class Holder implements RegisteredHolder {
     const options = { ...call.options, awaitsOutcome: this.#number !== 0 }
     this.#send(
       call,
-      (onResult) => group.execute(sent, options, onResult),
+      // The authorization stamp has the account as it is at this attempt, and not as it was when the write was planned.
+      (onResult) =>
+        isUnchanged(call.actor, options.principal)
+          ? group.execute(sent, options, onResult)
+          : onResult(ACCOUNT_CHANGED),
       (result) => {
         const conflicts = readConflicts(result.reply)
         if (conflicts !== null) return this.#resolve(call, command, conflicts, done)
@@ -375,7 +380,7 @@ export class Holder implements RegisteredHolder {
     )
   }
 
-  /** P14: locks the names that a write has met, and sends it again. Meanwhile it is not applied, so it can be canceled. */
+  /** P14: locks the names that a write has met, and sends it again. It can be canceled meanwhile. */
   #resolve(
     call: LockCaller,
     command: Command,
@@ -435,6 +440,7 @@ export class Holder implements RegisteredHolder {
 
 type OnResult = (result: ExecuteResult) => void
 
+const ACCOUNT_CHANGED: ExecuteResult = { reply: errorCodeReply('ACCOUNT_CHANGED'), error: 'ACCOUNT_CHANGED' }
 const UNKNOWN: ExecuteResult = { reply: errorCodeReply('UNKNOWN_OUTCOME'), error: 'UNKNOWN_OUTCOME' }
 
 function sqlError(failure: SqlErrorName | SqlFailure): StatementError {

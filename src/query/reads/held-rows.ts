@@ -2,6 +2,7 @@
 
 import type { RowSink } from '../../api/sql.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
@@ -9,7 +10,7 @@ import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '.
 import { deliverResult } from '../writes/results.ts'
 import type { SqlReads } from './reads.ts'
 
-/** The rows wait outside the memory of queries, so they must be few. */
+/** The rows outlast the run of their query, so they must be few. */
 const HELD_BYTES = 16 * 1024 * 1024
 const ROW_BYTES = 64
 
@@ -25,11 +26,13 @@ export interface HeldQuery {
 
 export class HeldRows implements RowSink {
   readonly #used: string
+  readonly #memory: MemoryAccount | null
   readonly #rows: (readonly Value[])[] = []
   #bytes = 0
 
-  /** `used` names what the query uses, for the error. */
-  constructor(used: string) {
+  /** `used` names what the query uses, for the error. Rows that may wait for long must be counted in `memory`. */
+  constructor(used: string, memory: MemoryAccount | null = null) {
+    this.#memory = memory
     this.#used = used
   }
 
@@ -41,6 +44,7 @@ export class HeldRows implements RowSink {
         `The result of a query that uses ${this.#used}`,
         `${HELD_BYTES}`,
       ])
+    this.#memory?.take(bytes, 'The result')
     this.#rows.push([...row])
     return bytes
   }
