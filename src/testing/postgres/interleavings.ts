@@ -49,6 +49,8 @@ export class Interleaving {
   readonly transcript: string[] = []
   /** `sentAt` is the position of the statement in the transcript. */
   readonly answers: (InterleavedStep & { readonly lines: readonly string[]; readonly sentAt: number })[] = []
+  /** Where in the transcript a session first began to wait while another one was waiting. */
+  racesFrom = Number.POSITIVE_INFINITY
   readonly #server: InterleavingServer
   readonly #sessions = new Map<string, OpenSession>()
   #monitor: ScriptSession | null = null
@@ -78,6 +80,8 @@ export class Interleaving {
       this.transcript.push(`--> ${other} continues`)
       this.#report(other, resumed)
     }
+    if ([...this.#sessions.keys()].filter((other) => this.isWaiting(other)).length > 1)
+      this.racesFrom = Math.min(this.racesFrom, pending.sentAt)
   }
 
   async #open(name: string): Promise<OpenSession> {

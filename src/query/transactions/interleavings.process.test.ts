@@ -1,0 +1,16 @@
+/** Generated interleavings against a real PostgreSQL. `npm run postgres:interleavings` runs more of them. */
+import assert from 'node:assert/strict'
+import { after, test } from 'node:test'
+import { interleavingDifference } from '../../testing/postgres/random-interleavings.ts'
+import { startReferenceServer } from '../../testing/postgres/reference-server.ts'
+
+const server = await startReferenceServer()
+after(() => server?.stop())
+
+for (const isolation of ['read committed', 'repeatable read', 'serializable'] as const) {
+  test(`P15, P17: generated interleavings under ${isolation}`, { skip: server === null }, async () => {
+    assert.ok(server)
+    for (let seed = 1; seed <= 10; seed++)
+      assert.equal(await interleavingDifference(server, seed, isolation), null)
+  })
+}

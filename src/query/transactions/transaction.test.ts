@@ -1,0 +1,129 @@
+/** Write sets: what a transaction reads of its own changes, what it commits, and its limits. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { limits } from '../../protocol/limits.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { SeededChoices } from '../../testing/random-choice.ts'
+
+async function rows(session: LocalSession, sql: string) {
+  const answer = await session.query(sql)
+  assert.ok('rows' in answer, `${sql}: ${JSON.stringify(answer)}`)
+  return answer.rows
+}
+
+async function errorCode(session: LocalSession, sql: string) {
+  const answer = await session.query(sql)
+  return 'error' in answer ? answer.error.C : null
+}
+
+async function twoSessions(...setup: string[]) {
+  const a = new LocalSession()
+  for (const sql of setup) await rows(a, sql)
+  return [a, new LocalSession(a.node, { processId: 2 })] as const
+}
+
+for (const key of ['PRIMARY KEY', 'UNIQUE']) {
+  test(`P11: a transaction reads and commits what autocommit would have stored (${key})`, async () => {
+    const setup = [
+      `CREATE TABLE t (id int ${key}, g int, v text)`,
+      'CREATE INDEX ON t (g)',
+      "INSERT INTO t SELECT n * 2, n % 50, 'stored' FROM generate_series(1, 1500) n",
+    ]
+    const [[inside, other], [outside]] = [await twoSessions(...setup), await twoSessions(...setup)]
+    const before = await rows(other, 'SELECT * FROM t')
+    const random = new SeededChoices(1)
+    await rows(inside, 'BEGIN')
+    for (let step = 0; step < 150; step++) {
+      const [id, g] = [random.below(3100), random.below(50)]
+      const sql = random.pick([
+        `INSERT INTO t SELECT n, ${g}, 'new' FROM generate_series(${id}, ${id + 40}) n ON CONFLICT DO NOTHING`,
+        `UPDATE t SET g = ${g}, v = 'moved' WHERE id BETWEEN ${id} AND ${id + 30} RETURNING id`,
+        `UPDATE t SET id = id + ${10_000 * (step + 1)} WHERE g = ${g} AND id < ${id} RETURNING id`,
+        `DELETE FROM t WHERE id BETWEEN ${id} AND ${id + 60} RETURNING v`,
+        'SELECT * FROM t',
+        'SELECT count(*) FROM t',
+        `SELECT * FROM t WHERE id < ${id} ORDER BY id DESC LIMIT 70`,
+        `SELECT * FROM t WHERE g IN (${g}, ${g + 2}, ${g + 5})`,
+        `SELECT g FROM t WHERE g <= ${g} ORDER BY g DESC LIMIT 100`,
+        `SELECT a.id, b.v FROM t a JOIN t b ON b.id = a.id + 1 WHERE a.g = ${g} ORDER BY 1`,
+      ])
+      assert.deepEqual(await inside.query(sql), await outside.query(sql), sql)
+    }
+    assert.deepEqual(await rows(other, 'SELECT * FROM t'), before)
+    await rows(inside, 'COMMIT')
+    for (const sql of ['SELECT * FROM t', 'SELECT count(*) FROM t', 'SELECT * FROM t WHERE g = 7'])
+      assert.deepEqual(await rows(other, sql), await rows(outside, sql))
+  })
+}
+
+test('P11: generated keys stay the same while the statement takes its locks, and `_seq` is final at the commit', async () => {
+  const [a, b] = await twoSessions(
+    'CREATE TABLE t (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), n serial UNIQUE)',
+  )
+  await rows(a, 'BEGIN')
+  const inserted = await rows(a, 'INSERT INTO t DEFAULT VALUES RETURNING id, n')
+  await rows(b, 'INSERT INTO t DEFAULT VALUES')
+  await rows(a, 'COMMIT')
+  await rows(b, 'INSERT INTO t DEFAULT VALUES')
+  assert.deepEqual(await rows(b, 'SELECT id, n FROM t WHERE n = 1'), inserted)
+  assert.deepEqual(await rows(b, 'SELECT n FROM t ORDER BY _seq'), [['2'], ['1'], ['3']])
+})
+
+test('Q8: the statement that makes a write set too large fails, and a savepoint keeps the rest', async () => {
+  const [a] = await twoSessions('CREATE TABLE t (id int PRIMARY KEY, v text)')
+  await rows(a, 'BEGIN')
+  await rows(a, `INSERT INTO t SELECT generate_series(1, ${limits.sqlChangedRows})`)
+  await rows(a, 'SAVEPOINT s')
+  assert.equal(await errorCode(a, 'INSERT INTO t VALUES (0)'), '54000')
+  await rows(a, 'ROLLBACK TO s')
+  await rows(a, "UPDATE t SET v = repeat('x', 1000000) WHERE id <= 10")
+  assert.equal(
+    await errorCode(a, "UPDATE t SET v = repeat('x', 1000000) WHERE id BETWEEN 11 AND 20"),
+    '54000',
+  )
+  await rows(a, 'ROLLBACK TO s')
+  await rows(a, 'COMMIT')
+  assert.deepEqual(await rows(a, 'SELECT count(*), count(v) FROM t'), [[`${limits.sqlChangedRows}`, '0']])
+})
+
+test('Q11: the versions that savepoints keep count as memory', async () => {
+  const [a] = await twoSessions('CREATE TABLE t (id int PRIMARY KEY, v text)', "INSERT INTO t VALUES (1, '')")
+  const rewrite = "UPDATE t SET v = repeat('x', 8000000)"
+  await rows(a, 'BEGIN')
+  for (let round = 0; round < 10; round++) await rows(a, `SAVEPOINT s; ${rewrite}; RELEASE s`)
+  const codes = []
+  for (let round = 0; round < 10; round++) codes.push(await errorCode(a, `SAVEPOINT s; ${rewrite}`))
+  assert.deepEqual(
+    [...new Set(codes)].map((code) => code?.slice(0, 2)),
+    [undefined, '53', '25'],
+  )
+  await rows(a, 'ROLLBACK')
+})
+
+test('P17: a serializable commit fails only for changes in what it has read', async () => {
+  const [a, b] = await twoSessions(
+    'CREATE TABLE t (id int PRIMARY KEY, g int)',
+    'CREATE INDEX ON t (g)',
+    'CREATE TABLE log (n int)',
+    'INSERT INTO t SELECT n, n FROM generate_series(1, 1000) n',
+  )
+  const outcome = async (read: string, write: string) => {
+    await rows(a, 'BEGIN ISOLATION LEVEL SERIALIZABLE')
+    await rows(a, read)
+    await rows(a, 'INSERT INTO log VALUES (1)')
+    await rows(b, write)
+    return errorCode(a, 'COMMIT')
+  }
+  assert.equal(await outcome('SELECT * FROM t WHERE id = 1', 'UPDATE t SET g = 0 WHERE id = 2'), null)
+  assert.equal(await outcome('SELECT * FROM t WHERE id = 0', 'INSERT INTO t VALUES (0, 0)'), '40001')
+  assert.equal(await outcome('SELECT * FROM t WHERE g = 5', 'UPDATE t SET g = 7 WHERE id = 6'), null)
+  assert.equal(await outcome('SELECT * FROM t WHERE g = 5', 'UPDATE t SET g = 5 WHERE id = 6'), '40001')
+  assert.equal(await outcome('SELECT * FROM t WHERE g = 5', 'UPDATE t SET g = 9 WHERE id = 6'), '40001')
+  assert.equal(await outcome('SELECT * FROM t WHERE g = 5', 'DELETE FROM t WHERE id = 5'), '40001')
+  assert.equal(
+    await outcome('SELECT * FROM t WHERE id = 1', 'INSERT INTO t SELECT generate_series(2001, 4500)'),
+    '40001',
+  )
+  assert.equal(await outcome('SELECT * FROM t WHERE id = 1', 'TRUNCATE t'), '40001')
+  assert.deepEqual(await rows(b, 'SELECT count(*) FROM log'), [['2']])
+})
