@@ -28,6 +28,8 @@ export interface RowSink {
   readonly isStreaming?: boolean
   /** `row` is reused for the next row. Returns the bytes that the row now takes, which are charged to the query. */
   add(row: readonly Value[]): number
+  /** Its rows will not be sent, because their transaction starts again. */
+  discard?(): void
 }
 
 /** A parameter as the frontend received it. Text converts to any type, like a quoted literal. */

@@ -256,6 +256,16 @@ export function authorizeRowLocks({ role }: Actor, tables: readonly TableDefinit
   for (const table of tables) authorizeTableUse(role, table, 'write to', at)
 }
 
+export function mayWrite(role: AccountRole, table: TableDefinition): boolean {
+  try {
+    authorizeTableUse(role, table, 'write to', -1)
+    return true
+  } catch (error) {
+    if (error instanceof SqlFailure) return false
+    throw error
+  }
+}
+
 export function mayRead(role: AccountRole, table: TableDefinition): boolean {
   return isAtLeast(role, readerOf(table))
 }

@@ -54,6 +54,8 @@ export interface StatementCall {
   readonly tables: TablesView
   /** Null if the statement is a transaction by itself and has no write set. */
   readonly transaction: Transaction | null
+  /** Its session ends with its HTTP request. */
+  readonly isRequest: boolean
   readonly environment: SqlEnvironment
   /** Resolves unqualified names. */
   readonly namespace: string

@@ -55,9 +55,16 @@ import type { Runners } from './runners.ts'
 import { waitsForKey } from './schema/key-wait.ts'
 import { commandOf } from './session/command-tags.ts'
 import { SessionState } from './session/session-state.ts'
+import { needsTransaction } from './session/statement-routes.ts'
 import { changeSettings } from './session/statements.ts'
 import { StepLoop } from './step-loop.ts'
 import { StepRecord } from './step-record.ts'
+import {
+  lacksWriteSet,
+  needsWriteSet,
+  RequestTransaction,
+  type TransactionRequest,
+} from './transactions/request-transaction.ts'
 
 /** A statement that has to be planned this often is racing with a loop of schema changes. */
 const PLANS_MAX = 32
@@ -140,7 +147,11 @@ export class RequestRun {
     this.#namespace = request.namespace
     this.#actor = actorOf(options.principal)
     const usesKey = (parsed: ParsedStatement): boolean =>
-      writeOf(parsed) !== null || hasWritingWith(parsed) || parsed.statement.kind === 'begin' || isDdl(parsed)
+      writeOf(parsed) !== null ||
+      hasWritingWith(parsed) ||
+      parsed.statement.kind === 'begin' ||
+      isDdl(parsed) ||
+      needsTransaction(parsed, true)
     this.#idempotency = request.idempotency !== null && statements.some(usesKey) ? request.idempotency : null
   }
 
@@ -243,7 +254,42 @@ export class RequestRun {
     })
   }
 
+  /** P11: a request tries a write plan first. A connection chooses for itself. */
   #execute(step: readonly RequestStatement[], onOutcome: OnOutcome): void {
+    if (!this.#ownsSession) return this.#dispatch(step, onOutcome)
+    if (needsWriteSet(this.#host, step)) return this.#runOnWriteSet(step, onOutcome)
+    this.#dispatch(step, (outcome) => {
+      if (outcome.kind === 'error' && this.#needsOtherRoute(outcome.error))
+        this.#runOnWriteSet(step, onOutcome)
+      else onOutcome(outcome)
+    })
+  }
+
+  /** Once a write plan has reached the log with an idempotency key, its failure may be the stored answer. */
+  #needsOtherRoute(error: StatementError): boolean {
+    if (!this.#ownsSession || this.#scope.session.transaction !== null) return false
+    return this.#record?.isChecked !== true && lacksWriteSet(this.#host, this.#current, error)
+  }
+
+  #runOnWriteSet(step: readonly RequestStatement[], onOutcome: OnOutcome): void {
+    const { session, control } = this.#scope
+    // A write must not miss rows, whatever the request has chosen for its reads.
+    this.#options = { ...this.#options, consistency: 'linearizable' }
+    const request: TransactionRequest = {
+      host: this.#host,
+      reads: this.#runners.reads,
+      session,
+      control,
+      options: this.#options,
+      record: this.#record,
+      step,
+      run: (parsed, done) => this.#run(parsed, done),
+      callOf: (parsed, actor) => this.#call(this.#authorize(parsed, actor, this.#namespace), parsed),
+    }
+    new RequestTransaction(request, onOutcome).begin()
+  }
+
+  #dispatch(step: readonly RequestStatement[], onOutcome: OnOutcome): void {
     const parsed = step[0] as RequestStatement
     const { statement } = parsed
     switch (statement.kind) {
@@ -299,14 +345,17 @@ export class RequestRun {
     const { session, describe } = this.#scope
     const { transaction } = session
     if (transaction?.isStarted === false && describe === null && QUERIES.has(statement.kind)) {
-      return transaction.start(session.isolation, this.#options, (error) =>
-        error === null ? this.#run(parsed, onOutcome) : onOutcome({ kind: 'error', error }),
+      return transaction.start(
+        this.#ownsSession ? 'serializable' : session.isolation,
+        this.#options,
+        (error) => (error === null ? this.#run(parsed, onOutcome) : onOutcome({ kind: 'error', error })),
       )
     }
     this.#attempt((actor, done) => {
       const effective = this.#authorize(parsed, actor, this.#namespace)
       // A transaction covers the rows of only one owner.
-      if (transaction !== null && effective.note !== null)
+      const isAlone = this.#ownsSession && this.#current.length === 1
+      if (transaction !== null && effective.note !== null && !isAlone)
         throw new SqlFailure('NOT_IN_TRANSACTION', ['EXECUTE AS USER'], statement.at)
       const { kind } = effective.parsed.statement
       const run = this.#scope.describe ?? this.#runners.statements.get(kind)
@@ -316,7 +365,9 @@ export class RequestRun {
       run(this.#call(effective, parsed), (outcome) => {
         if (outcome.kind !== 'result') return done(outcome)
         const results = { kind: 'results', results: [outcome.result] } as const
-        if (!READS.has(kind) || hasWritingWith(parsed) || this.#scope.describe !== null) return done(results)
+        // A commit that changes nothing leaves no audit note, so a read as another user needs its own.
+        const isWrite = hasWritingWith(parsed) && (transaction === null || effective.note === null)
+        if (!READS.has(kind) || isWrite || this.#scope.describe !== null) return done(results)
         if (!isUnchanged(actor, this.#options.principal)) return done({ kind: 'again' })
         if (effective.note === null) return done(results)
         // If the impersonated user was dropped meanwhile, the purge may have removed rows before the read.
@@ -375,7 +426,8 @@ export class RequestRun {
         this.#workMs += this.#host.clock.monotonicMs() - beganMs
       } catch (error) {
         const failure = outcomeOfThrown(this.#host, error)
-        if (isConfirmed || isTooExpensive(failure.error)) return end(failure)
+        if (isConfirmed || isTooExpensive(failure.error) || this.#needsOtherRoute(failure.error))
+          return end(failure)
         isConfirmed = true
         this.#readBarrier(end, plan)
       }
@@ -442,6 +494,7 @@ export class RequestRun {
       catalogue,
       tables: this.#tables,
       transaction: session.transaction,
+      isRequest: this.#ownsSession,
       environment,
       namespace: this.#namespace,
       actor,
@@ -451,7 +504,7 @@ export class RequestRun {
       options: note === null ? this.#options : { ...this.#options, note },
       isRootOpen,
       isSecure,
-      record: this.#record,
+      record: session.transaction === null ? this.#record : null,
       worked: (ms) => {
         this.#workMs += ms
       },

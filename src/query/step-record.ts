@@ -86,6 +86,11 @@ export class StepRecord {
     })
   }
 
+  /** `done` gets the outcome of an earlier request that has completed the step, or null. */
+  recallAnswer(done: (earlier: StepOutcome | null) => void): void {
+    this.lookUp((stored) => this.#resolve(stored, done))
+  }
+
   /** `done` gets null when the step is to run now; then end() must follow. */
   begin(done: (earlier: StepOutcome | null) => void): void {
     const marks = this.#marks

@@ -2,12 +2,14 @@
 
 import type { RowSink, SqlRequest, StatementResult } from '../api/sql.ts'
 import { limits } from '../protocol/limits.ts'
+import { SqlFailure } from '../sql/errors/failure.ts'
 import { retainValue } from '../sql/executor/retained-values.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import type { Value } from '../sql/types/value.ts'
 import { readOutcome } from '../sql/write-plan/outcome.ts'
 import {
   decodeResultsReply,
+  encodeResultsReply,
   leastBytes,
   NO_MEMO,
   type ResultRows,
@@ -15,7 +17,7 @@ import {
 } from '../sql/write-plan/results-reply.ts'
 import { isDdl, writeOf } from './effect.ts'
 import type { StepOutcome } from './host.ts'
-import { decodeMemo, type MemoEntry } from './memo.ts'
+import { decodeMemo, encodeMemo, type MemoEntry } from './memo.ts'
 
 /** For messages that were not stored, as below cluster version 10. */
 const REPLAYED: MemoEntry = {
@@ -40,6 +42,10 @@ export class RecordingSink implements RowSink {
     this.rows?.push(row.map(retainValue))
     return this.inner.add(row)
   }
+
+  discard(): void {
+    this.inner.discard?.()
+  }
 }
 
 /** The result with the sink that the frontend opened. */
@@ -53,6 +59,23 @@ export function unwrapped(result: StatementResult): StatementResult {
 export function memoOf(results: readonly StatementResult[]): MemoEntry[] | null {
   const entries = results.map(memoEntryOf)
   return entries.every((entry) => entry !== null) ? entries : null
+}
+
+/** The reply that a commit stores for its step. If the rows are too large, it has only the counts. */
+export function storedAnswerOf(results: readonly StatementResult[]): Buffer {
+  const counts: number[] = []
+  const others: StatementResult[] = []
+  for (const result of results) {
+    if (result.kind !== 'changed') others.push(result)
+    else if (result.returned === null) counts.push(result.count)
+    else others.push({ kind: 'rows', ...result.returned })
+  }
+  try {
+    return encodeResultsReply({ counts, memo: encodeMemo(memoOf(others) ?? []), results: [] })
+  } catch (error) {
+    if (!(error instanceof SqlFailure)) throw error
+    return encodeResultsReply({ counts, memo: NO_MEMO, results: [] })
+  }
 }
 
 export function memoEntryOf(result: StatementResult): MemoEntry | null {
@@ -86,7 +109,7 @@ export function replayed(
       results.push(entry)
       continue
     }
-    const count = entry.rows === null ? (counts.next().value ?? 0) : 0
+    const count = entry.rows === null ? (counts.next().value ?? 0) : entry.rows.length
     const rows = entry.rows ?? (computed.next().value as ResultRows)
     const returned = { columns: entry.columns, sink: open(entry.columns), count: rows.length }
     for (const row of rows) returned.sink.add(row)

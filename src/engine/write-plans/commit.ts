@@ -13,6 +13,7 @@ import type { Catalogue } from '../../sql/schema/definition.ts'
 import { decodeHeader } from '../../sql/write-plan/codec.ts'
 import {
   type CommittedTable,
+  readAnswer,
   readCommittedTable,
   readTableReads,
   SECTIONS,
@@ -21,6 +22,7 @@ import {
 import { readNotifications } from '../../sql/write-plan/committed-notifications.ts'
 import { failedReply } from '../../sql/write-plan/outcome.ts'
 import type { CommandContext } from '../context.ts'
+import { replyToRepeat } from '../kv/once.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { commitSchema } from '../tables/commit-schema.ts'
 import { ApplyStatementContext } from './apply-statement-context.ts'
@@ -31,6 +33,7 @@ import { checkReads } from './read-validation.ts'
 import type { RowChange } from './table-rows.ts'
 import { WritePlanTables } from './targets.ts'
 
+const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
 const DISK_FULL = errorCodeReply('DISK_FULL')
 
 export function commitTransaction(context: CommandContext, [header, ...sections]: readonly Buffer[]): Buffer {
@@ -57,6 +60,13 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
           const notified = readNotifications(reader)
           context.meter.charge(COST.key * notified.messages.length)
           context.effects.notified(notified)
+          break
+        }
+        case SECTIONS.answer: {
+          const { idempotency, reply } = readAnswer(reader)
+          if (replyToRepeat(context, idempotency) !== null) throw new SqlFailure('ALREADY_ANSWERED')
+          // If a later section fails, this is undone with the rest.
+          context.idempotency.remember(context, idempotency, reply, NOT_KEPT)
           break
         }
         default:

@@ -56,6 +56,10 @@ export class ReadLog {
     return [...this.#tables].map(([table, { ranges }]) => ({ table, seq, ranges: ranges && merged(ranges) }))
   }
 
+  get tableIds(): Iterable<number> {
+    return this.#tables.keys()
+  }
+
   #add(from: ByteString, to: ByteString): void {
     if (from >= to) return
     const id = tableAt(from)

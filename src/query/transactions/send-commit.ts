@@ -8,8 +8,10 @@ import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { encodeSchemaCommit, type SchemaCommit } from '../../sql/schema/schema-commit.ts'
 import { encodeHeader } from '../../sql/write-plan/codec.ts'
 import {
+  type CommittedAnswer,
   type CommittedRow,
   type CommittedTable,
+  encodeAnswer,
   encodeCommittedTable,
   encodeTableReads,
   type TableReads,
@@ -26,6 +28,7 @@ export interface CommitContent {
   readonly reads: readonly TableReads[]
   readonly tables: TablesView
   readonly schema: SchemaCommit | null
+  readonly answer: CommittedAnswer | null
 }
 
 /** 'empty' means that there was nothing to send. */
@@ -44,7 +47,9 @@ export function sendCommit(
   }
   if (content.schema !== null) changes.unshift(encodeSchemaCommit(content.schema))
   // A transaction that only reads is serializable at its snapshot.
-  if (changes.length === 0) return done('empty')
+  const reads = changes.length === 0 ? [] : content.reads.map(encodeTableReads)
+  const answer = content.answer === null ? [] : [encodeAnswer(content.answer)]
+  if (changes.length + answer.length === 0) return done('empty')
   if (control.failure !== null) return done({ kind: 'sql', failure: control.failure })
   const isPostgres = environment.dialect === 'postgres'
   const header = encodeHeader({
@@ -55,7 +60,7 @@ export function sendCommit(
     user: actor.user,
     owner: actor.owner,
   })
-  const args = [header, ...content.reads.map(encodeTableReads), ...changes]
+  const args = [header, ...answer, ...reads, ...changes]
   control.isWriting = true
   // The schema section has the audit notes.
   const { note: _note, ...plain } = caller.options

@@ -13,6 +13,7 @@ import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import { SchemaDraft } from '../../sql/schema/schema-draft.ts'
+import type { CommittedAnswer } from '../../sql/write-plan/commit-request.ts'
 import { failed, type QueryHost, type StatementCall } from '../host.ts'
 import type { ReadableState } from '../reads/keyspace-guard.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
@@ -201,7 +202,11 @@ export class Transaction {
   }
 
   /** Ends the transaction, also if it fails. The effect of an error may be unknown (P20). */
-  commit(caller: HolderCaller, done: (error: StatementError | null) => void): void {
+  commit(
+    caller: HolderCaller,
+    done: (error: StatementError | null) => void,
+    answer: CommittedAnswer | null = null,
+  ): void {
     const snapshot = this.#snapshot
     const logged = snapshot?.reads?.toValidate(snapshot.lastSeq) ?? []
     // Tables that the transaction has created are not in its snapshot.
@@ -209,16 +214,26 @@ export class Transaction {
     snapshot?.evict()
     const schema = this.schema.toCommit()
     this.schema.end(this.#state.draft)
-    sendCommit(this.#host, caller, { state: this.#state, reads, schema, tables: this.tables }, (outcome) => {
-      if (outcome !== 'committed') return this.rollBack(() => done(outcome === 'empty' ? null : outcome))
-      this.#end()
-      done(null)
-    })
+    sendCommit(
+      this.#host,
+      caller,
+      { state: this.#state, reads, schema, tables: this.tables, answer },
+      (outcome) => {
+        if (outcome !== 'committed') return this.rollBack(() => done(outcome === 'empty' ? null : outcome))
+        this.#end()
+        done(null)
+      },
+    )
   }
 
   rollBack(done: () => void): void {
     this.#end()
     this.#releaseLocks(0, done)
+  }
+
+  /** Ends the transaction, and leaves its locks to the next one of the session. */
+  abandon(): void {
+    this.#end()
   }
 
   #end(): void {

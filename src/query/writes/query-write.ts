@@ -6,11 +6,12 @@
 import type { StatementError, StatementResult } from '../../api/sql.ts'
 import type { BoundWrite } from '../../sql/binder/bound-write.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { authorizeRowLocks } from '../authorization.ts'
 import { effectOfError, errorOf } from '../effect.ts'
-import { refusedWith, type StatementCall, type StatementOutcome } from '../host.ts'
+import { failed, refusedWith, type StatementCall, type StatementOutcome } from '../host.ts'
 import { prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
 import { inTransaction, type TransactionCall } from '../transactions/in-transaction.ts'
@@ -68,6 +69,9 @@ function prepareQuery({ host, reads, selects }: WriteDeps, call: StatementCall):
 
 function runPrepared(deps: WriteDeps, call: StatementCall, query: PreparedQuery, done: Done): void {
   if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
+  // The request runs the statement again, in a transaction that it can retry.
+  if (call.transaction === null && call.isRequest)
+    return done(failed(new SqlFailure('NO_WRITE_PLAN', ['statement'])))
   const own = query.returnsRows ? call : { ...call, rows: () => ({ add: () => 0 }) }
   inTransaction(deps, own, (inner, end) => lockTables(deps, inner, query, end), done)
 }

@@ -41,6 +41,7 @@ import {
   type WriteDeps,
   type WriteStep,
 } from './statement-part.ts'
+import { rolledBack, transactionMessages } from './transaction-results.ts'
 import { writePart } from './write-part.ts'
 import { WritePlanRequest } from './write-plan-request.ts'
 import { WritePlans } from './write-plans.ts'
@@ -61,9 +62,6 @@ export class SqlWrites {
   readonly #plans: WritePlans
   /** The memos of single statements, by the result columns of their cached plans. */
   readonly #memos = new WeakMap<StatementOutput['columns'], Buffer>()
-  #bootId = ''
-  /** Numbers this node's transactions, so that they can be told apart in logs. */
-  #transactions = 0
 
   constructor(host: QueryHost, reads: SqlReads, selects: SelectPlans) {
     this.#deps = { host, reads, selects }
@@ -118,13 +116,7 @@ export class SqlWrites {
   }
 
   readonly transaction: RunTransaction = (calls, isKept, done) => {
-    // Cached, because building a node status is expensive.
-    this.#bootId ||= this.#deps.host.status().bootId
-    const id = `${this.#bootId}-${++this.#transactions}`
-    const messages = [
-      messageResult(`Transaction started (${id})`),
-      messageResult(`Transaction ${isKept ? 'committed' : 'rolled back'} (${id})`),
-    ] as const
+    const messages = transactionMessages(this.#deps.host, isKept)
     const [first] = calls
     if (first === undefined) return done({ kind: 'results', results: messages })
     const context = new GatewayContext(this.#deps.host, first)
@@ -293,19 +285,7 @@ function memoFor(parts: readonly PartOrResult[]): Buffer {
   return memo.length > limits.keptReplyBytes ? NO_MEMO : memo
 }
 
-/** Converts a result for ROLLBACK, so that clients do not count its rows as changed. */
-function rolledBack(result: StatementResult): StatementResult {
-  if (result.kind !== 'changed') return result
-  const { verb, count, returned } = result
-  if (returned !== null) return { kind: 'rows', ...returned }
-  return messageResult(`${verb.toUpperCase()} of ${count} row(s), rolled back`)
-}
-
 function errorOfRow(error: StatementError, step: WriteStep | undefined): StatementError {
   if (error.kind !== 'sql' || step === undefined) return error
   return { ...error, failure: failureOfRow(error.failure, step.rows) }
-}
-
-function messageResult(message: string): StatementResult {
-  return { kind: 'done', message, count: 0 }
 }

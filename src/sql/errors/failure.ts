@@ -18,6 +18,7 @@ import { migrationErrors } from './migration-errors.ts'
 import { objectErrors } from './object-errors.ts'
 import { queryErrors } from './query-errors.ts'
 import { relationErrors } from './relation-errors.ts'
+import { requestErrors } from './request-errors.ts'
 import { scalarErrors } from './scalar-errors.ts'
 import { schemaErrors } from './schema-errors.ts'
 import { sessionErrors } from './session-errors.ts'
@@ -38,6 +39,7 @@ const forms = {
   ...schemaErrors,
   ...writeErrors,
   ...writeSetErrors,
+  ...requestErrors,
   ...queryErrors,
   ...relationErrors,
   ...lockingErrors,

@@ -6,10 +6,12 @@
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
+import type { KvIdempotency } from '../../protocol/kv.ts'
+import { decodeIdempotency, encodeIdempotency } from '../../protocol/once.ts'
 import type { StorageKeyRange } from '../rows/storage-keys.ts'
 
 /** These numbers are stored, and must never change. */
-export const SECTIONS = { reads: 1, schema: 2, rows: 3, notifications: 4 } as const
+export const SECTIONS = { reads: 1, schema: 2, rows: 3, notifications: 4, answer: 5 } as const
 
 export interface CommittedRow {
   /** The primary key. That of a new row in a table without one is provisional. */
@@ -32,6 +34,12 @@ export interface TableReads {
   readonly seq: number
   /** Ranges of rows and index entries, sorted and disjoint. Null stands for the whole table. */
   readonly ranges: readonly StorageKeyRange[] | null
+}
+
+/** R13: the reply that repeats of an HTTP request get. */
+export interface CommittedAnswer {
+  readonly idempotency: KvIdempotency
+  readonly reply: Buffer
 }
 
 const NOTHING = Buffer.alloc(0)
@@ -82,4 +90,15 @@ export function readTableReads(reader: ByteReader): TableReads {
   const [table, seq] = [reader.u32(), reader.u64()]
   const ranges = reader.list(() => ({ from: reader.byteString(), to: reader.byteString() }))
   return { table, seq, ranges: ranges.length === 0 ? null : ranges }
+}
+
+export function encodeAnswer({ idempotency, reply }: CommittedAnswer): Buffer {
+  return encodeSection('answer', (writer) => {
+    writer.bytes(encodeIdempotency(idempotency))
+    writer.bytes(reply)
+  })
+}
+
+export function readAnswer(reader: ByteReader): CommittedAnswer {
+  return { idempotency: decodeIdempotency(reader.bytes()), reply: reader.bytes() }
 }

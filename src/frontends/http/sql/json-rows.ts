@@ -46,6 +46,11 @@ export class JsonRows implements RowSink {
     return this.#isOver ? Number.POSITIVE_INFINITY : bytes
   }
 
+  discard(): void {
+    this.#grow(-this.#chunks.splice(0).reduce((sum, { length }) => sum + length, 0))
+    this.#text = ''
+  }
+
   get isOver(): boolean {
     return this.#isOver
   }
