@@ -93,6 +93,10 @@ class Explainer {
 
   define(node: PlanNode): void {
     if (node.kind === 'scan') this.#tables.set(node.relation, node.table)
+    if (node.kind === 'common table') {
+      for (const [i, column] of node.table.columns.entries())
+        this.#columns.set(columnNumber(node.relation, i), () => this.#print(column))
+    }
     if (node.kind === 'write') this.#defineWritten(node.write)
     if (node.kind === 'lateral')
       for (const { slot, expression } of node.parameters) this.#slots.set(slot, expression)
