@@ -203,3 +203,20 @@ SELECT constraint_name, column_name FROM information_schema.constraint_column_us
 --> parents_a_b_key | a
 --> parents_a_b_key | b
 --> parents_pkey | id
+-- A default keeps its own type when the column gets another.
+CREATE TABLE retyped (a varchar(5) DEFAULT 'x' CHECK (a <> ''), b int DEFAULT '5', s serial, t text DEFAULT 'x', at timestamp DEFAULT '2020-01-01', l varchar(3)[] DEFAULT ARRAY[]::varchar(3)[], i interval DEFAULT interval '1' day, n smallint DEFAULT - -1 CHECK (substr(t, n) <> ''));
+ALTER TABLE retyped ALTER a TYPE text, ALTER b TYPE bigint, ALTER s TYPE bigint, ALTER t TYPE varchar(9), ALTER at TYPE timestamptz;
+SELECT column_name, column_default FROM information_schema.columns WHERE table_name = 'retyped';
+--> column_name name | column_default character varying
+--> a | ''x'::character varying'
+--> at | ''2020-01-01 00:00:00'::timestamp without time zone'
+--> b | 5
+--> i | ''1 day'::interval'
+--> l | (ARRAY[]::character varying[])::character varying(3)[]
+--> n | 1
+--> s | nextval('retyped_s_seq'::regclass)
+--> t | ''x'::text'
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'retyped'::regclass;
+--> pg_get_constraintdef text
+--> CHECK ((a <> ''::text))
+--> CHECK ((substr((t)::text, (n)::integer) <> ''::text))

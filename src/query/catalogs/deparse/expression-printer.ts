@@ -8,7 +8,7 @@ import { isRowIndependent } from '../../../sql/expression/call.ts'
 import { BOOLEAN, commonType, TEXT } from '../../../sql/expression/coerce.ts'
 import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
 import type { ExpressionSyntax, QuerySyntax } from '../../../sql/parser/query-syntax.ts'
-import { canCast } from '../../../sql/types/postgres/cast-rules.ts'
+import { canCast, withoutModifiers } from '../../../sql/types/postgres/cast-rules.ts'
 import { postgresText } from '../../../sql/types/postgres/text-form.ts'
 import type { ArrayType, SqlType } from '../../../sql/types/sql-type.ts'
 import { type BoundText, unprintable } from './bound-text.ts'
@@ -149,8 +149,7 @@ export class ExpressionPrinter implements TermPrinter {
   #interval(syntax: Of<'interval'>): PrintedTerm {
     const bound = this.source.bound(syntax)
     if (bound.kind !== 'constant') return unprintable()
-    const term = this.build.constant(postgresText(bound.value, bound.type, 'UTC'), bound.type)
-    return { ...term, text: [term.text, ` ${syntax.unit}`.trimEnd()] }
+    return this.build.constant(postgresText(bound.value, bound.type, 'UTC'), bound.type)
   }
 
   #unary(syntax: Of<'unary'>): PrintedTerm {
@@ -159,9 +158,14 @@ export class ExpressionPrinter implements TermPrinter {
     if (syntax.operator === 'not') return build.not(operand)
     const type = this.typeOf(syntax)
     // The sign is part of a number.
-    if (syntax.operator === '-' && syntax.operand.kind === 'literal' && operand.bare !== undefined) {
+    if (
+      syntax.operator === '-' &&
+      syntax.operand.kind !== 'cast' &&
+      operand.bare !== undefined &&
+      type.kind !== 'interval'
+    ) {
       const digits = operand.bare.replaceAll("'", '')
-      return build.constant(Number(digits) === 0 ? digits : `-${digits}`, type)
+      return build.constant(Number(digits) === 0 ? digits : `-${digits}`.replace('--', ''), type)
     }
     return build.operation(
       'operator',
@@ -327,6 +331,7 @@ export class ExpressionPrinter implements TermPrinter {
     const type = this.typeOf(syntax)
     if (syntax.isTry) return unprintable()
     if (operand.kind !== 'array' || type.kind !== 'array') return build.cast(this.term(operand), type)
+    if (operand.items.length === 0) return build.cast(build.array([], withoutModifiers(type.element)), type)
     return build.array(
       this.terms(operand.items).map((item) => build.cast(item, type.element)),
       type.element,

@@ -67,7 +67,13 @@ export function argumentTypes(name: string, types: readonly SqlType[]): readonly
   const measuresPadded = name.endsWith('length') && types.some((type) => nameOf(type) === 'bpchar')
   if (signature === undefined || measuresPadded) return types
   const targets = targetTypes(signature, types)
-  return types.map((type, at) => (parameterAt(signature, at) === 'shown' ? type : (targets?.[at] ?? type)))
+  return types.map((type, at) => {
+    const parameter = parameterAt(signature, at)
+    if (parameter === 'whole' && type.kind === 'smallint' && targets?.[0]?.kind === 'text')
+      return { kind: 'int' }
+    if ((name === 'min' || name === 'max') && nameOf(type) === 'varchar') return TEXT
+    return parameter === 'shown' ? type : (targets?.[at] ?? type)
+  })
 }
 
 /** The types that have a function for their cast to a string. The others use their text form. */

@@ -5,6 +5,7 @@ import { bind } from '../../../sql/expression/bind.ts'
 import { isSameType } from '../../../sql/expression/coerce.ts'
 import { inputsOf } from '../../../sql/expression/inputs.ts'
 import { tableScope } from '../../../sql/expression/scope.ts'
+import { FUNCTION } from '../../../sql/functions/function-numbers.ts'
 import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
 import { parseExpressionText } from '../../../sql/parser/name-text.ts'
 import type { StoredExpression, TableDefinition } from '../../../sql/schema/definition.ts'
@@ -38,9 +39,12 @@ export function printStored(
       },
       subquery: unprintable,
     })
-    const { type } = stored.expression
-    const term = printer.typed(expression, type)
-    const shown = isSameType(term.type, type) ? term : printer.build.withHiddenCast(term)
+    // When a column gets another type, its default keeps the old one under a cast.
+    const { expression: kept } = stored
+    const [original = kept] =
+      kept.kind === 'call' && kept.function === FUNCTION.assignmentCast ? kept.args : []
+    const term = printer.typed(expression, original.type)
+    const shown = isSameType(term.type, kept.type) ? term : printer.build.withHiddenCast(term)
     return { text: render(shown.text) ?? text, kind: term.kind }
   } catch (error) {
     // An expression of the classic dialect may mean nothing in this one.
