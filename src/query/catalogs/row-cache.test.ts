@@ -1,3 +1,4 @@
+/** What CatalogCache reuses, and what it drops. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'

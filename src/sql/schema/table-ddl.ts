@@ -137,12 +137,14 @@ export class TableDdl {
     return isUnique && keys === undefined && predicate === undefined
   }
 
-  #index({ name, columns, isUnique, keys, predicate, included, isHash }: IndexDefinition): string {
+  #index(index: IndexDefinition): string {
+    const { name, columns, isUnique, keys, predicate, included, isHash, operatorClasses } = index
     const items = columns.map((id, at) => {
       const { expression, isDescending = false, isNullsFirst = false } = keys?.[at] ?? {}
       const key = expression === undefined ? this.#column(id) : `(${this.#expression(expression)})`
       const nulls = isNullsFirst === isDescending ? '' : isNullsFirst ? ' NULLS FIRST' : ' NULLS LAST'
-      return `${key}${isDescending ? ' DESC' : ''}${nulls}`
+      const operatorClass = ` ${operatorClasses?.[at] ?? ''}`.trimEnd()
+      return `${key}${operatorClass}${isDescending ? ' DESC' : ''}${nulls}`
     })
     const where = predicate === undefined ? '' : ` WHERE ${this.#expression(predicate)}`
     const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${printName(name)} ON ${this.#name}`
