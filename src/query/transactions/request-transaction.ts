@@ -130,7 +130,7 @@ export class RequestTransaction {
     }
     if (this.#failures < ATTEMPTS_BEFORE_TABLE_LOCKS) return this.#steps.next()
     const locks = this.#lockableOids(actor).map((oid) => objectLock(oid, 'exclusive'))
-    holderOf(host, session).lock({ options, control }, locks, 'wait', (error) =>
+    holderOf(host, session).lock({ options, control, actor }, locks, 'wait', (error) =>
       error === null ? this.#steps.next() : this.#fail({ kind: 'error', error }),
     )
   }

@@ -90,7 +90,6 @@ describe('a batch', () => {
     ['DELETE FROM nowhere', /nowhere/, '1:13'],
     ['SELECT id FROM t WHERE WHERE', /syntax error/, '1:24'],
     [['SELECT $2', 1], /has 2 parameters, but 1 were given/],
-    ['INSERT INTO t SELECT MAX(id) + 1, 0 FROM t', /already changed/, '1:1'],
     ['COMMIT', /COMMIT cannot run inside a batch/, '1:1'],
     ['ROLLBACK', /ROLLBACK cannot run inside a batch/],
     ['BEGIN', /BEGIN cannot run inside a batch/],
