@@ -160,3 +160,5 @@ EXECUTE ins (4, NULL); EXECUTE kept;
 DEALLOCATE one;
 EXECUTE one (1);
 --> error 26000
+EXPLAIN EXECUTE kept;
+--> refused

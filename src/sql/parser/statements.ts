@@ -210,6 +210,8 @@ function parseExplain(reader: TokenReader): StatementSyntax {
     isAnalyze = reader.take('analyze')
     reader.take('verbose')
   }
+  if (reader.dialect === 'postgres' && (reader.is('execute') || reader.is('declare')))
+    reader.unsupported(`EXPLAIN ${reader.word.toUpperCase()}`, 'explain the statement itself')
   if (!EXPLAINED.has(reader.word)) reader.fail('only SELECT, INSERT, UPDATE and DELETE can be explained')
   const statement = parseKnown(reader)
   if (statement.kind === 'create table') reader.unsupported('EXPLAIN of SELECT INTO', 'explain its query', at)
