@@ -38,7 +38,10 @@ const UTF8 = 6
 const none: CatalogRows = () => []
 
 export const pgCatalogRows: Readonly<
-  Record<Exclude<keyof typeof PG_CATALOG_COLUMNS, 'pg_roles' | 'pg_user'>, CatalogRows>
+  Record<
+    Exclude<keyof typeof PG_CATALOG_COLUMNS, 'pg_locks' | 'pg_stat_activity' | 'pg_roles' | 'pg_user'>,
+    CatalogRows
+  >
 > = {
   pg_am: () => [
     { oid: HEAP, amname: 'heap', amtype: 't' },
@@ -71,7 +74,6 @@ export const pgCatalogRows: Readonly<
     { oid: 12, lanname: 'internal', lanowner: ROOT_OID },
     { oid: 13_563, lanname: 'plpgsql', lanowner: ROOT_OID, lanispl: true, lanpltrusted: true },
   ],
-  pg_locks: none,
   pg_matviews: none,
   pg_namespace: namespaces,
   pg_opclass: operatorClassRows,
@@ -87,7 +89,6 @@ export const pgCatalogRows: Readonly<
   pg_sequence: sequences,
   pg_sequences: sequenceView,
   pg_settings: settings,
-  pg_stat_activity: none,
   pg_stat_user_indexes: indexStatistics,
   pg_stat_user_tables: tableStatistics,
   pg_statio_all_tables: tableStatistics,

@@ -1,7 +1,7 @@
 /**
- * Queries that call advisory lock functions (P13). An expression cannot wait for the log, so the query runs on predicted
- * results and its rows are held back. Its calls are then performed in order. At the first one whose result was
- * mispredicted, the query runs again, and the calls that were performed are not repeated (P15).
+ * Queries that call advisory lock functions (P13). An expression cannot wait for the log, so the query runs on
+ * predicted results and its rows are held back. Its calls are then performed in order. At the first one whose result
+ * was mispredicted, the query runs again, and the calls that were performed are not repeated (P15).
  */
 
 import type { RowSink, StatementError } from '../../api/sql.ts'

@@ -6,7 +6,7 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { SmallCluster, type SmallClusterOptions } from '../../testing/node-sim/small-cluster.ts'
-import { SimConnection } from '../../testing/postgres/sim-connection.ts'
+import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
 
 const INCREMENT = 'UPDATE t SET n = n + 1 WHERE id = 1'
 
@@ -17,8 +17,8 @@ function setUp(options: SmallClusterOptions = {}) {
     Machine,
     Machine,
   ]
-  const owner = new SimConnection(cluster, ownerNode)
-  const other = new SimConnection(cluster, otherNode)
+  const owner = new SimSqlConnection(cluster, ownerNode)
+  const other = new SimSqlConnection(cluster, otherNode)
   owner.run('CREATE TABLE t (id int PRIMARY KEY, n int)')
   owner.run('INSERT INTO t VALUES (1, 0)')
   assert.equal(owner.run(`BEGIN; ${INCREMENT}`), 'BEGIN,UPDATE 1')
@@ -76,7 +76,7 @@ test('P18: a grant that arrives in a snapshot ends the wait', () => {
 
 test('P18: a node that is cut off closes an idle connection before anyone else gets its locks', () => {
   const { cluster, owner, ownerNode, other, stats, sendAndQueue } = setUp()
-  const bystander = new SimConnection(cluster, ownerNode)
+  const bystander = new SimSqlConnection(cluster, ownerNode)
   sendAndQueue(INCREMENT)
   cluster.network.isolate(ownerNode.name)
   cluster.until('the connection is closed', () => owner.closedBecause !== null)
@@ -95,7 +95,7 @@ test('P18: a node that returns before its lease expires ends the holders that it
   cluster.until('the connection is closed', () => owner.closedBecause !== null)
   cluster.network.heal()
   // The node's other clients now renew its lease.
-  const neighbor = new SimConnection(cluster, ownerNode)
+  const neighbor = new SimSqlConnection(cluster, ownerNode)
   cluster.pass(2_000)
   neighbor.run('SELECT pg_advisory_lock(1)')
   assert.equal(other.answer, 'UPDATE 1')

@@ -242,5 +242,5 @@ test('P13: LOCK TABLE keeps writers out, and needs their privileges', async (t) 
     'LOCK notes IN SHARE UPDATE EXCLUSIVE MODE',
     'LOCK t IN ACCESS SHARE MODE',
   ])
-    assert.match(await ann(`${statement}; SELECT 1`), /^ERROR 42(501|P01)$/)
+    assert.match(await ann(`${statement}; SELECT 1`), /^ERROR (42501|42P01)$/)
 })

@@ -8,12 +8,12 @@ import { exportedRows, exportFilesIn, settleFlushes } from '../../testing/node-s
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { runSql } from '../../testing/node-sim/sql-client.ts'
-import { SimConnection } from '../../testing/postgres/sim-connection.ts'
+import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
 
-function setUp(rows: number): { cluster: SmallCluster; client: SimConnection; gateway: Machine } {
+function setUp(rows: number): { cluster: SmallCluster; client: SimSqlConnection; gateway: Machine } {
   const cluster = new SmallCluster()
   const gateway = cluster.follower
-  const client = new SimConnection(cluster, gateway)
+  const client = new SimSqlConnection(cluster, gateway)
   runAll(
     client,
     'CREATE TABLE t (id int PRIMARY KEY, v text)',
@@ -22,7 +22,7 @@ function setUp(rows: number): { cluster: SmallCluster; client: SimConnection; ga
   return { cluster, client, gateway }
 }
 
-function runAll(client: SimConnection, ...statements: string[]): void {
+function runAll(client: SimSqlConnection, ...statements: string[]): void {
   for (const statement of statements) assert.doesNotMatch(client.run(statement), /^(ERROR|FATAL)/, statement)
 }
 
@@ -40,7 +40,7 @@ test('P21: a migration commits across a failover, and all nodes have its schema 
   for (const machine of cluster.machines) if (machine.node !== null) machine.crash()
   cluster.startAll()
   const schemas = cluster.machines.map((machine, at) => {
-    const reader = new SimConnection(cluster, machine)
+    const reader = new SimSqlConnection(cluster, machine)
     assert.equal(reader.run("INSERT INTO c (v) VALUES ('1500') RETURNING id"), `${at + 2}`)
     assert.equal(reader.run("INSERT INTO t VALUES (0, '1499')"), 'ERROR 23505')
     return catalogueOf(machine).tables.map(encodeTable)
@@ -59,7 +59,7 @@ test('P22: the leader removes the entries that a dead node has built', () => {
   )
   // The next index gets the same id.
   runAll(
-    new SimConnection(cluster, leader),
+    new SimSqlConnection(cluster, leader),
     "UPDATE t SET v = 'n' || v",
     'CREATE UNIQUE INDEX ON t (v)',
     "INSERT INTO t VALUES (0, '1')",

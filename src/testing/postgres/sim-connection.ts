@@ -1,4 +1,4 @@
-/** SimConnection: a SQL connection to a node of a simulated cluster. */
+/** SimSqlConnection: a SQL connection to a node of a simulated cluster. */
 
 import { ROOT } from '../../api/execute.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
@@ -7,7 +7,7 @@ import type { Machine } from '../node-sim/machine.ts'
 import type { SmallCluster } from '../node-sim/small-cluster.ts'
 import { connectionOptions, RecordedOutput } from './local-session.ts'
 
-export class SimConnection {
+export class SimSqlConnection {
   readonly connection: SqlConnection
   /** To the last query: its rows or tags, or the severity and SQLSTATE of its error. Null while it runs. */
   answer: string | null = null
