@@ -156,7 +156,8 @@ export function authorizeStatement(
   }
   const resolution = { environment: CLASSIC, ...names }
   const isGrowth = statement.kind === 'create table' || statement.kind === 'alter table'
-  if (isGrowth && !isAtLeast(role, WRITER)) checkSchemaQuota(resolution.catalogue, statement.at)
+  const overQuota = isGrowth ? schemaQuotaFailure(actor, resolution.catalogue, statement.at) : null
+  if (overQuota !== null) throw overQuota
   if (statement.kind === 'create table' && !isAtLeast(role, WRITER)) {
     const namespace = (): string =>
       targetNamespace(resolution, statement.table)?.name ?? searchedName(resolution, statement.table)
@@ -217,14 +218,19 @@ function drawsValues(statement: StatementSyntax): boolean {
 }
 
 /** R20: ordinary users may fill only half of the schema limits, which leaves room for operators. */
-function checkSchemaQuota({ tableCount, bytes }: Catalogue, at: number): void {
-  if (tableCount < limits.sqlTables / 2 && bytes < limits.sqlSchemaBytes / 2) return
+export function schemaQuotaFailure(
+  { role }: Actor,
+  { tableCount, bytes }: Catalogue,
+  at = -1,
+): SqlFailure | null {
+  if (isAtLeast(role, WRITER) || (tableCount < limits.sqlTables / 2 && bytes < limits.sqlSchemaBytes / 2))
+    return null
   const half = [
     'tables or schema bytes for role user',
     'half of the cluster limit',
     'sqlTables, sqlSchemaBytes',
   ]
-  throw new SqlFailure('SCHEMA_LIMIT', half, at)
+  return new SqlFailure('SCHEMA_LIMIT', half, at)
 }
 
 /** EXECUTE AS USER is meant to reach that user's rows. Throws SqlFailure if it names a shared table. */

@@ -4,16 +4,22 @@
  */
 
 import type { StatementError } from '../../api/sql.ts'
-import { objectLock } from '../../engine/locks/lock-request.ts'
+import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { locksOfSchemaChange } from '../../engine/locks/schema-locks.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { emptied } from '../../sql/schema/create-table.ts'
-import { type ForeignKeyDefinition, keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
+import {
+  type Catalogue,
+  type ForeignKeyDefinition,
+  keysOf,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
 import { committed, isUnvalidated, unvalidatedOf } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, TableReplacement } from '../../sql/schema/schema-change.ts'
-import { SchemaDraft } from '../../sql/schema/schema-draft.ts'
-import { type FailedOutcome, failed, type QueryHost } from '../host.ts'
+import { type IdBlock, SchemaDraft } from '../../sql/schema/schema-draft.ts'
+import { errorOf } from '../effect.ts'
+import type { FailedOutcome, QueryHost } from '../host.ts'
 import { holderOf } from '../transactions/holder.ts'
 import type { TransactionCall } from '../transactions/in-transaction.ts'
 import { inSequence, keyValidation, validationSteps } from './existing-rows.ts'
@@ -50,28 +56,28 @@ export function draftChange(
     if (outcome !== null) transaction.restore(state)
     done(outcome)
   }
-  let next: () => void
-  try {
+  const nextStep = (): (() => void) => {
     const { rewrite } = planned
     if (rewrite !== undefined) checkRewritable(rewrite, call.tables.rowsOf(rewrite.table.id))
     const draft = state.draft.with(applied.catalogue, change, note, Math.floor(host.group.logTimeMs()))
-    const missing =
-      draft instanceof SchemaDraft ? locksOf(call, change, draft).filter((lock) => !holder.holds(lock)) : []
-    if (!(draft instanceof SchemaDraft)) {
-      next = () =>
-        transaction.schema.nextBlock(draft, call.options, (block) => {
-          if ('kind' in block) return again(block)
-          transaction.restore({ ...state, draft: state.draft.withBlock(applied.catalogue, block) })
-          again(null)
-        })
-    } else if (missing.length > 0) next = () => holder.lock(call, missing, 'wait', again)
-    else {
-      const steps = adopt({ host, reads: transaction.reads, call }, planned, draft)
-      next = () => inSequence(steps)(end)
-    }
+    if (!(draft instanceof SchemaDraft))
+      return () => transaction.schema.nextBlock(draft, call.options, useBlock)
+    const locks = locksOf(call.catalogue, change, draft.over(applied.catalogue))
+    const missing = locks.filter((lock) => !holder.holds(lock))
+    if (missing.length > 0) return () => holder.lock(call, missing, 'wait', again)
+    const steps = adopt({ host, reads: transaction.reads, call }, planned, draft)
+    return () => inSequence(steps)(end)
+  }
+  const useBlock = (block: IdBlock | StatementError): void => {
+    if ('kind' in block) return again(block)
+    transaction.restore({ ...state, draft: state.draft.withBlock(applied.catalogue, block) })
+    again(null)
+  }
+  let next: () => void
+  try {
+    next = nextStep()
   } catch (error) {
-    if (!(error instanceof SqlFailure)) throw error
-    next = () => end(failed(error))
+    next = () => end({ kind: 'error', error: errorOf(host, error) })
   }
   next()
 }
@@ -89,9 +95,11 @@ function finished(replacement: TableReplacement, hasCommittedRows: boolean): Tab
 }
 
 /** A new table is locked too, which spares the locks of its rows. */
-function locksOf({ catalogue }: TransactionCall, change: SchemaChange, draft: SchemaDraft) {
-  const created = draft.createdTables.map((oid) => objectLock(oid, 'exclusive'))
-  return [...locksOfSchemaChange(catalogue, change), ...created]
+function locksOf(before: Catalogue, change: SchemaChange, schema: Catalogue): readonly LockRequest[] {
+  const created = change.tables.flatMap(({ id, after }) =>
+    id === 0 && after !== null ? must(schema.table(after.namespace, after.name)?.oid, 'OID of a table') : [],
+  )
+  return [...locksOfSchemaChange(before, change), ...created.map((oid) => objectLock(oid, 'exclusive'))]
 }
 
 /** Makes `draft` the transaction's, and returns what remains to be done to the rows. Throws SqlFailure. */

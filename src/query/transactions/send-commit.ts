@@ -17,6 +17,7 @@ import {
   type TableReads,
 } from '../../sql/write-plan/commit-request.ts'
 import { encodeNotifications } from '../../sql/write-plan/committed-notifications.ts'
+import { schemaQuotaFailure } from '../authorization.ts'
 import type { QueryHost } from '../host.ts'
 import { errorOfReply } from '../writes/send.ts'
 import { type HolderCaller, sendWrite } from './holder.ts'
@@ -50,7 +51,10 @@ export function sendCommit(
   const reads = changes.length === 0 ? [] : content.reads.map(encodeTableReads)
   const answer = content.answer === null ? [] : [encodeAnswer(content.answer)]
   if (changes.length + answer.length === 0) return done('empty')
-  if (control.failure !== null) return done({ kind: 'sql', failure: control.failure })
+  // The statements did not see what other transactions have added to the schema since.
+  const failure =
+    control.failure ?? (content.schema && schemaQuotaFailure(actor, host.group.state.tables.catalogue))
+  if (failure !== null) return done({ kind: 'sql', failure })
   const isPostgres = environment.dialect === 'postgres'
   const header = encodeHeader({
     rowsFor: 0,

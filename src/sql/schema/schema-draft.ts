@@ -93,11 +93,6 @@ export class SchemaDraft {
     }
   }
 
-  /** The OIDs of the tables that it creates. */
-  get createdTables(): readonly number[] {
-    return [...this.#tables.values()].flatMap(({ id, after }) => (id === 0 ? (after?.oid ?? []) : []))
-  }
-
   replacesObject(oid: number): boolean {
     return this.#objects.get(oid) !== undefined
   }
@@ -121,14 +116,21 @@ export class SchemaDraft {
   overSnapshot(base: Catalogue, rowCounts: ReadonlyMap<number, number>): Catalogue | null {
     if (this.isEmpty) return base
     const withoutBuilds = (replacement: TableReplacement): TableReplacement => {
-      const { id, after } = replacement
-      if (after?.id !== id || !rowCounts.get(id)) return replacement
-      const known = new Set(base.tableById(id)?.indexes.map((index) => index.id))
+      const { id, before, after } = replacement
+      const old = base.tableById(id)
+      if (old === null || after === null) return replacement
+      // An index that is listed as dropped in the same version was built before the snapshot.
+      const isKnown = (index: IndexDefinition): boolean =>
+        old.indexes.some((other) =>
+          old.version === before ? other.id === index.id : other.oid === index.oid,
+        )
       const indexes = after.indexes.map(
         (index): IndexDefinition =>
-          known.has(index.id) || index.state !== 'ready' ? index : { ...index, state: 'filling' },
+          index.state !== 'ready' || after.id !== id || !rowCounts.get(id) || isKnown(index)
+            ? index
+            : { ...index, state: 'filling' },
       )
-      return { ...replacement, after: { ...after, indexes } }
+      return { ...replacement, before: old.version, after: { ...after, indexes } }
     }
     this.#inSnapshot ??= this.#overlaid(base, {
       ...this.change,
