@@ -34,6 +34,8 @@ CREATE TABLE few (a, b) AS SELECT 1;
 --> error 42601
 CREATE TABLE pseudo AS SELECT ROW(1, 2);
 --> refused
+CREATE TABLE pseudo AS SELECT ARRAY[ROW(1, 2)];
+--> refused
 CREATE TABLE failing AS SELECT 1 / (id - 2) FROM source;
 --> error 22012
 TABLE failing;

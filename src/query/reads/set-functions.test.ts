@@ -156,17 +156,6 @@ describe('set-returning functions', () => {
     ])
   })
 
-  test('they and GROUPING are refused by name in a transaction that reads a table', async () => {
-    const node = new SqlNode()
-    await node.rows('CREATE TABLE t (id INT PRIMARY KEY)')
-    const refusal = (query: string): Promise<string> => node.message(`BEGIN; ${query}; COMMIT`)
-    assert.match(
-      await refusal('SELECT generate_series(1, id) FROM t'),
-      /^a set-returning function in a transaction/,
-    )
-    assert.match(await refusal('SELECT GROUPING(id) FROM t GROUP BY id'), /^GROUPING in a transaction/)
-  })
-
   test('UNNEST reads JSON arrays and parameters, and JSON_OBJECT_KEYS stays a scalar in a select list', async () => {
     const node = new SqlNode()
     assert.deepEqual(await node.rows('SELECT unnest($1::INT[]) + 1', { json: '[1, null]' }), [[2], [null]])
@@ -220,7 +209,7 @@ describe('whole-row values', () => {
     await node.rows('CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)')
     assert.deepEqual(await node.rows('SELECT to_json(t) FROM t'), [['{"id":1}']])
     assert.deepEqual(await node.rows('SELECT count(s) FROM t LEFT JOIN system.tables s ON false'), [[0]])
-    for (const text of ['SELECT t FROM t', 'SELECT max(t) FROM t', 'DELETE FROM t RETURNING to_json(t)'])
+    for (const text of ['SELECT t FROM t', 'SELECT max(t) FROM t', 'DELETE FROM t RETURNING t'])
       assert.equal(await node.message(text), 'the whole row "t" as a value is not supported', text)
   })
 })

@@ -92,6 +92,8 @@ class DrawingRun {
   #sequences: TentativeSequences
   #rows = new HeldRows('sequences')
   #rounds = 0
+  /** The last run was ended early, and has no outcome of its own. */
+  #isStopped = false
 
   constructor(query: HeldQuery, done: Done) {
     this.#query = query
@@ -124,10 +126,18 @@ class DrawingRun {
 
   /** Also called when the query restarts on another snapshot. */
   #begin(): RowSink {
+    this.#isStopped = false
     this.#sequences = this.#newSequences()
     this.#query.context.sequences = this.#sequences
+    if (this.#rounds === 1) this.#sequences.beforeStoring = () => this.#stopToReserve()
     this.#rows = new HeldRows('sequences')
     return this.#rows
+  }
+
+  /** A key that is made of a tentative value would be locked against the session that really gets that value. */
+  #stopToReserve(): void {
+    this.#isStopped = this.#sequences.draws.some(({ count }) => count > 0)
+    if (this.#isStopped) throw new SqlFailure('SEQUENCE_CONTENDED')
   }
 
   /** As in PostgreSQL, a query that fails keeps what it did to sequences. */
@@ -139,7 +149,8 @@ class DrawingRun {
     drawValues(host, call, draws, (drawn) => {
       if (drawn.kind !== 'drawn') return this.#done(drawn)
       this.#granted = drawn.reserved
-      if (drawn.isApplied && this.#sequences.isCoveredBy(this.#granted)) this.#finish(outcome)
+      if (drawn.isApplied && !this.#isStopped && this.#sequences.isCoveredBy(this.#granted))
+        this.#finish(outcome)
       else this.attempt()
     })
   }

@@ -46,6 +46,7 @@ export class TentativeSequences implements SequenceAccess {
   readonly #uses = new Map<number, SequenceUse>()
   #calls = 0
   readonly drawn = new Map<number, Integer>()
+  beforeStoring: (() => void) | undefined
 
   constructor(
     catalogue: Catalogue,

@@ -94,6 +94,16 @@ test('P15: a statement that is canceled while it waits changes nothing', async (
   assert.deepEqual(await cells(holder, 'SELECT runs FROM jobs FOR UPDATE NOWAIT'), ['0', '0'])
 })
 
+test('P6: concurrent inserts do not wait for the values that another session only expected to draw', async () => {
+  const admin = await withJobs(1)
+  await admin.query('CREATE SEQUENCE s')
+  const sessions = [2, 3, 4].map((processId) => new LocalSession(admin.node, { processId }))
+  for (const session of sessions) await session.query('BEGIN')
+  const insert = "INSERT INTO jobs VALUES (nextval('s'), (SELECT 'new')) RETURNING id"
+  const ids = await Promise.all(sessions.map((session) => cells(session, insert)))
+  assert.deepEqual(ids.flat().sort(), ['1', '2', '3'])
+})
+
 test('P13: every table that is read, written or locked is authorized', async () => {
   const node = new SqlNode()
   await node.rows(`CREATE USER 'ann' WITH PASSWORD 'a long password'; CREATE USER 'bob' WITH PASSWORD 'a long password';

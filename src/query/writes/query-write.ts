@@ -101,7 +101,7 @@ function execute(
   const openWriter: OpenWriter = (query) => {
     current?.close(() => {})
     transaction.restore(state)
-    current = new TransactionWriter(deps, call, frame.context.nowMicros, query)
+    current = new TransactionWriter(deps, call, frame.context, query)
     return current
   }
   const end: Done = (outcome) => {

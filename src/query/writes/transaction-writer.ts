@@ -25,7 +25,7 @@ import type {
   TargetRow,
   Waits,
 } from '../../sql/executor/operators/row-writer.ts'
-import type { EvalFrame } from '../../sql/expression/expression.ts'
+import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { ROW_KEY_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -69,7 +69,7 @@ export class TransactionWriter implements RowWriter {
   failure: Exclude<LocalOutcome<never>, { readonly kind: 'done' }> | null = null
   readonly #deps: WriteDeps
   readonly #call: TransactionCall
-  readonly #nowMicros: number
+  readonly #context: StatementContext
   readonly #query: WaitingQuery
   readonly #memory: QueryMemory
   readonly #counts = new Map<BoundWrite, number>()
@@ -81,10 +81,10 @@ export class TransactionWriter implements RowWriter {
   /** Set while a request is unanswered: what to call after it. */
   #afterRequest: (() => void) | null = null
 
-  constructor(deps: WriteDeps, call: TransactionCall, nowMicros: number, query: WaitingQuery) {
+  constructor(deps: WriteDeps, call: TransactionCall, context: StatementContext, query: WaitingQuery) {
     this.#deps = deps
     this.#call = call
-    this.#nowMicros = nowMicros
+    this.#context = context
     this.#query = query
     this.#memory = deps.reads.memory.open()
   }
@@ -101,7 +101,7 @@ export class TransactionWriter implements RowWriter {
         tables.open(table.id, table.version).onChange?.(changes)
       tables.keys?.endStatement(context)
     }
-    runOnTables(this.#call, this.#nowMicros, enforce, done)
+    runOnTables(this.#call, this.#context.nowMicros, enforce, done)
   }
 
   /** A canceled query can end while a request is unanswered. `done` is called once nothing can change the write set. */
@@ -249,6 +249,7 @@ export class TransactionWriter implements RowWriter {
 
   /** Notes the changes for finish(), instead of enforcing their foreign keys. */
   *#write<T>(table: TableDefinition, work: Work<T>): Waits<T> {
+    this.#context.sequences?.beforeStoring?.()
     const { value, changes } = yield* this.#run((tables, frame) => {
       const rows = tables.open(table.id, table.version)
       const changes: KeyedChange[] = []
@@ -265,7 +266,7 @@ export class TransactionWriter implements RowWriter {
   }
 
   #run<T>(work: Work<T>): Waits<T> {
-    return this.#request((done) => runOnTables(this.#call, this.#nowMicros, work, done))
+    return this.#request((done) => runOnTables(this.#call, this.#context.nowMicros, work, done))
   }
 
   /** The holder of a lock may need a snapshot to finish, so the query gives up its own if there is no other room. */

@@ -16,4 +16,6 @@ export interface SequenceAccess {
   /** These two are missing at apply. */
   set?(oid: number, counter: SequenceCounter): void
   read?(oid: number): SequenceCounter
+  /** To be called before a query stores rows. It throws if the query must first start again on reserved values. */
+  beforeStoring?: (() => void) | undefined
 }

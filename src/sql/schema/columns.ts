@@ -144,7 +144,7 @@ export function declaredType(
   const refuse = (why: string): never => {
     throw new SqlFailure('INVALID_COLUMN_TYPE', [name.text, type.kind.toUpperCase(), why], syntax.at)
   }
-  if (PSEUDO_TYPES.includes(type.kind)) refuse('it is a pseudo-type')
+  if (PSEUDO_TYPES.includes((type.kind === 'array' ? type.element : type).kind)) refuse('it is a pseudo-type')
   if (scope.environment.dialect === 'postgres') return { type, maxLength: 0 }
   if (type.kind === 'interval') refuse('store durations in a BIGINT column')
   return { type, maxLength: textLength(syntax) }
