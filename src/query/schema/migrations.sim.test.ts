@@ -48,6 +48,20 @@ test('P21: a migration commits across a failover, and all nodes have its schema 
   for (const schema of schemas) assert.deepEqual(schema, schemas[0])
 })
 
+test('P21: a transaction that has locked a table waits for its pending change, and builds on it', () => {
+  const { cluster, client, gateway } = setUp(3_000)
+  const other = new SimSqlConnection(cluster, gateway)
+  runAll(client, 'BEGIN')
+  other.send('ALTER TABLE t ADD a int DEFAULT 1, ADD UNIQUE (v)')
+  cluster.until(
+    'the validation to begin',
+    () => catalogueOf(gateway).table('default', 't')?.pending !== undefined,
+  )
+  runAll(client, 'LOCK TABLE t; ALTER TABLE t ADD b int DEFAULT 2', 'COMMIT')
+  assert.equal(other.wait(), 'ALTER TABLE')
+  assert.equal(client.run("SELECT a + b FROM t WHERE v = '3000'"), '3')
+})
+
 test('P22: the leader removes the entries that a dead node has built', () => {
   const { cluster, client, gateway } = setUp(10)
   runAll(client, 'BEGIN', 'CREATE UNIQUE INDEX ON t (v)')
