@@ -18,6 +18,7 @@ import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import { isUnchanged } from '../actor.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
+import { withoutProvisionalSeq } from '../transactions/provisional-seq.ts'
 import type { QueryMemory, QueryMemoryPool } from './query-memory.ts'
 import type { QueryExecution } from './query-task.ts'
 import type { SqlReadOutcome } from './reads.ts'
@@ -171,7 +172,7 @@ export class SelectRun {
     const sink = this.call.rows(columns)
     if (sink.isOver === true) throw new SqlFailure('QUERY_TOO_LARGE', ['The result', `${limits.queryBytes}`])
     const isStreaming = sink.isStreaming === true
-    const named = withObjectNames(sink, columns, this.call)
+    const named = withoutProvisionalSeq(withObjectNames(sink, columns, this.call), columns, this.call)
     const add: RowSink['add'] = (row) => {
       // A row that has been sent cannot be withheld at the end of the statement.
       if (isStreaming && !isUnchanged(this.call.actor, this.call.options.principal))

@@ -16,6 +16,7 @@ import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
 import type { StatementCall } from '../host.ts'
 import type { QueryExecution } from '../reads/query-task.ts'
+import { withoutProvisionalSeq } from '../transactions/provisional-seq.ts'
 
 export class Returning implements QueryExecution {
   /** Complete once the execution is done. */
@@ -42,7 +43,7 @@ export class Returning implements QueryExecution {
   ) {
     const columns = returning.map(({ shown }) => shown)
     this.result = { columns, sink: call.rows(columns), count: rows.length }
-    this.#sink = withObjectNames(this.result.sink, columns, call)
+    this.#sink = withoutProvisionalSeq(withObjectNames(this.result.sink, columns, call), columns, call)
     this.#table = table
     this.#keyspace = TableKeyspace.visibleTo(call.actor.owner, table)
     this.#evaluates = returning.map(({ expression }) => compileOutput(expression))
