@@ -8,7 +8,7 @@ import type { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParameterInput } from '../sql/expression/inputs.ts'
 import type { SqlType } from '../sql/types/sql-type.ts'
 import type { Value } from '../sql/types/value.ts'
-import type { ExecuteOptions } from './execute.ts'
+import type { ExecuteOptions, Session } from './execute.ts'
 import type { ConnectDone, SqlConnectionOptions } from './sql-connection.ts'
 
 export interface ResultColumn {
@@ -40,12 +40,29 @@ export interface ParameterizedSql {
   readonly parameters: readonly ParameterValue[]
 }
 
+/** The client of an interactive transaction, which spans requests. */
+export interface TransactionClient {
+  /** For a new transaction, the frontend chooses a random one. */
+  readonly id: string
+  readonly isNew: boolean
+  /** The client's address and port. */
+  readonly peer: string
+  /** Whether the connection that the transaction is bound to has closed. */
+  isGone(): boolean
+  openSession(): Session
+  closeSession(session: Session): void
+  /** Removes the secrets from a statement that others may see. */
+  redact(text: string): string
+}
+
 export interface SqlRequest extends ParameterizedSql {
   /**
    * Statements to run as one transaction, with one result each. `text` is then their equivalent from BEGIN to COMMIT,
    * which is used for accounting and logs but never run.
    */
   readonly batch?: readonly ParameterizedSql[] | undefined
+  /** The statements belong to an interactive transaction. */
+  readonly transaction?: TransactionClient | undefined
   /** The default is `classic`. */
   readonly dialect?: Dialect | undefined
   /** The database of a request in `postgres`. The default is `kvorum`. */
@@ -119,6 +136,8 @@ export interface SqlRunResult {
   readonly isReplay: boolean
   /** This node's execution time in ms, without waits. */
   readonly workMs: number
+  /** For a request of an interactive transaction: its state afterward, or null if it is over. */
+  readonly transaction?: { readonly id: string; readonly status: 'open' | 'failed' } | null | undefined
 }
 
 export interface SqlExecutor {

@@ -21,3 +21,9 @@ export type { StatementOptions } from './sql/options.ts'
 export type { BatchRows, QueryOptions, Rows } from './sql/query.ts'
 export type { SqlClient } from './sql/sql-client.ts'
 export { type Query, type Statement, sql } from './sql/statement.ts'
+export type {
+  SqlTransaction,
+  TransactionCallback,
+  TransactionOptions,
+  TransactionQueryOptions,
+} from './sql/transaction.ts'

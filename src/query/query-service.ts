@@ -8,7 +8,7 @@ import type { SqlExecutor, SqlRequest, SqlRunResult, StatementError } from '../a
 import { clusterError } from '../api/sql.ts'
 import type { ConnectDone, SqlConnectionOptions } from '../api/sql-connection.ts'
 import { SQL_LEVEL } from '../engine/level.ts'
-import { POSTGRES_LEVEL } from '../sql/environment.ts'
+import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import { hasDatabase } from '../sql/schema/namespace-names.ts'
 import { errorOf, outcomeOfThrown } from './effect.ts'
@@ -19,6 +19,7 @@ import { makeRunners, type Runners } from './runners.ts'
 import { ConnectionSession } from './session/connection.ts'
 import { type ConnectionDeps, executeOptionsOf } from './session/connection-state.ts'
 import { Describer } from './session/describe.ts'
+import { InteractiveTransactions } from './session/interactive-transactions.ts'
 import { NotificationHub } from './session/notification-hub.ts'
 import { reportOf } from './session/reports.ts'
 
@@ -30,6 +31,7 @@ export class QueryService implements SqlExecutor {
   readonly #host: QueryHost
   readonly #runners: Runners
   readonly #connections: ConnectionDeps
+  readonly #interactive: InteractiveTransactions
 
   constructor(host: QueryHost) {
     this.#host = host
@@ -44,6 +46,7 @@ export class QueryService implements SqlExecutor {
       open: { count: 0, byOwner: new Map() },
       hub: new NotificationHub(host),
     }
+    this.#interactive = new InteractiveTransactions(this.#connections)
   }
 
   run(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
@@ -94,6 +97,8 @@ export class QueryService implements SqlExecutor {
   }
 
   #begin(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
+    if (request.transaction !== undefined)
+      return this.#interactive.run(request, request.transaction, options, done)
     const beganMs = this.#host.clock.monotonicMs()
     let statements: readonly RequestStatement[]
     try {
@@ -106,7 +111,8 @@ export class QueryService implements SqlExecutor {
   }
 }
 
-function levelOf({ dialect }: SqlRequest): number {
+function levelOf({ dialect, transaction }: SqlRequest): number {
+  if (transaction !== undefined) return TRANSACTIONS_LEVEL
   return dialect === 'postgres' ? POSTGRES_LEVEL : SQL_LEVEL
 }
 

@@ -1,6 +1,6 @@
 /** The SQL console: reads lines from a terminal, a file or an argument, runs complete statements and prints results. */
 
-import { createReadStream } from 'node:fs'
+import { createReadStream, fstatSync, statSync } from 'node:fs'
 import { readFailure } from '../../lib/text-file.ts'
 import { CliError, exitCodes, note, usageError } from '../exit.ts'
 import { type MetaHost, type MetaOutcome, runMeta } from './meta-commands.ts'
@@ -11,6 +11,8 @@ import type { SqlSession } from './session.ts'
 import { type SqlChunk, StatementReader } from './statements.ts'
 import { TextLines } from './text-lines.ts'
 
+/** A pipe that is silent for this long in a transaction may be waiting for the results so far. */
+const PAUSE_MS = 1_000
 const CREATES_SCHEMA = /(?:^|;)\s*create\s+schema\b/i
 const SCHEMA_HINT =
   "HINT: This is the classic dialect. For PostgreSQL's types and results, use \\dialect postgres or --dialect postgres."
@@ -52,7 +54,7 @@ export class SqlConsole implements MetaHost {
     // The race below handles the error, unless the input has been read by then.
     failed.catch(() => {})
     try {
-      return await Promise.race([this.#runLines(text), failed])
+      return await Promise.race([this.#runLines(text, isFile(path)), failed])
     } catch (error) {
       if (error instanceof CliError) throw error
       throw usageError(`Cannot read ${path}: ${readFailure(error)}`)
@@ -62,10 +64,19 @@ export class SqlConsole implements MetaHost {
     }
   }
 
-  async #runLines(text: TextLines): Promise<number> {
+  /** A transaction is sent as one request if possible, because that takes no locks and is retried after conflicts. */
+  async #runLines(text: TextLines, isComplete: boolean): Promise<number> {
     const reader = new StatementReader()
     let done = 0
-    for await (const line of text.lines()) {
+    const lines = text.lines()[Symbol.asyncIterator]()
+    for (;;) {
+      const next = lines.next()
+      if (!isComplete && reader.isInTransaction && (await isPaused(next))) {
+        const status = await this.openTransaction(reader)
+        if (status !== exitCodes.ok) return status
+      }
+      const { done: isOver, value: line } = await next
+      if (isOver) break
       const outcome = await this.takeLine(reader, line, () => `${done++} completed, `)
       if (outcome === 'quit') return exitCodes.ok
       if (outcome !== exitCodes.ok) return outcome
@@ -77,12 +88,27 @@ export class SqlConsole implements MetaHost {
 
   /** Adds a line, including its terminator, and runs the requests that it completes until one fails. */
   async takeLine(reader: StatementReader, line: string, before = () => ''): Promise<MetaOutcome> {
+    if (/^\s*(?:\\|(?:quit|exit)\b)/i.test(line)) {
+      const status = await this.openTransaction(reader)
+      if (status !== exitCodes.ok) return status
+    }
     if (reader.isEmpty) {
       if (/^\s*(?:quit|exit)\s*;?\s*$/i.test(line)) return 'quit'
       if (/^\s*help\s*;?\s*$/i.test(line)) return runMeta(this, '\\help')
       if (line.trim().startsWith('\\')) return runMeta(this, line)
     }
-    for (const chunk of reader.add(line)) {
+    return this.#runAll(reader.add(line), before)
+  }
+
+  /** Runs the unfinished transaction that `reader` has, if any, and keeps it open. Returns the exit status. */
+  async openTransaction(reader: StatementReader): Promise<number> {
+    if (!reader.isInTransaction) return exitCodes.ok
+    const isPossible = this.session.transaction !== null || (await this.session.hasTransactions())
+    return isPossible ? this.#runAll(reader.split(), () => '') : exitCodes.ok
+  }
+
+  async #runAll(chunks: readonly SqlChunk[], before: () => string): Promise<number> {
+    for (const chunk of chunks) {
       const status = await this.#run(chunk, before())
       if (status !== exitCodes.ok) return status
     }
@@ -90,7 +116,7 @@ export class SqlConsole implements MetaHost {
   }
 
   async #run(chunk: SqlChunk, before = '', columns: readonly string[] = []): Promise<number> {
-    const response = await this.#progress.during(before, this.session.ask(chunk.text))
+    const response = await this.#progress.during(before, this.session.ask(chunk.text, chunk.isOpening))
     if (!this.output.show(response, chunk, columns))
       return exitStatusOf(response.status, outcomeOf(response.answer.error, chunk.text))
     if (process.stderr.isTTY && this.session.dialect === 'classic' && CREATES_SCHEMA.test(chunk.text))
@@ -98,4 +124,19 @@ export class SqlConsole implements MetaHost {
     await this.onDone(chunk.text)
     return exitCodes.ok
   }
+}
+
+function isFile(path: string): boolean {
+  return (path === '-' ? fstatSync(process.stdin.fd) : statSync(path)).isFile()
+}
+
+function isPaused(next: Promise<unknown>): Promise<boolean> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(() => resolve(true), PAUSE_MS)
+    const onInput = (): void => {
+      clearTimeout(timer)
+      resolve(false)
+    }
+    next.then(onInput, onInput)
+  })
 }

@@ -34,6 +34,8 @@ export interface SqlApiResponse {
   readonly results: readonly SqlApiResult[]
   readonly took: number
   readonly error?: SqlApiError | null
+  /** For a request of an interactive transaction. Null if that is over. */
+  readonly transaction?: { readonly id: string; readonly status: 'open' | 'failed' } | null
 }
 
 /** The effect of a failed request. If the response does not state it, it is unknown except for reads. */

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
 import { ReplyError } from '../../client/reply.ts'
 import { formatHostPort } from '../../lib/host-port.ts'
-import { CliError, exitCodeOf, exitCodes, usageError } from '../exit.ts'
+import { CliError, exitCodeOf, exitCodes, note, usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { SqlConsole } from './console.ts'
 import type { OutputFormat } from './formats.ts'
@@ -61,6 +61,10 @@ export async function runSql(
     else if (options.command !== undefined) process.exitCode = await console.runCommand(options.command)
     else process.exitCode = await console.runFile(options.file ?? '-')
   } finally {
+    if (await session.rollBack()) {
+      note('The open transaction was rolled back.')
+      if (!isShell) process.exitCode ||= exitCodes.failed
+    }
     session.close()
   }
 }

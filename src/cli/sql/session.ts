@@ -11,7 +11,12 @@ import type { HttpExchange, TextResponse } from '../http-exchange.ts'
 import { retryableFailure, ServerPool } from '../server-pool.ts'
 import { outcomeOf, type SqlApiResponse } from './response.ts'
 import type { SqlServer } from './servers.ts'
+import { endsTransaction } from './statements.ts'
+import { ShellTransaction } from './transaction.ts'
 
+const SQL_PATH = '/v1/api/sql'
+/** How long the requests may take that the session sends by itself. */
+const CONTROL_MS = 5_000
 const SWITCHED = /^Namespace switched to '(.+)'$/s
 
 export interface SessionResponse extends TextResponse {
@@ -38,6 +43,9 @@ export class SqlSession {
   database = DEFAULT_DATABASE
   /** Credentials entered during the session. If empty, those of the server's address apply. */
   authorization = ''
+  /** The transaction that the next statement belongs to. */
+  transaction: ShellTransaction | null = null
+  #hasTransactions = false
 
   /** `trace` receives the server and the result of each attempt. */
   constructor(servers: readonly SqlServer[], timeouts: SqlTimeouts, trace: (text: string) => void) {
@@ -56,18 +64,89 @@ export class SqlSession {
     return this.dialect === 'postgres' && this.namespace === 'default' ? 'public' : this.namespace
   }
 
-  /** Throws CliError when there is no answer. */
-  async ask(sql: string): Promise<SessionResponse> {
+  /** With `isOpening`, the statement is a BEGIN that later requests continue. Throws CliError when there is no answer. */
+  async ask(sql: string, isOpening = false): Promise<SessionResponse> {
+    const { transaction } = this
+    const response = await (transaction === null
+      ? this.#askAlone(sql, isOpening)
+      : this.#askIn(transaction, sql))
+    for (const { message = '' } of response.answer.results) {
+      this.namespace = SWITCHED.exec(message)?.[1] ?? this.namespace
+    }
+    return response
+  }
+
+  /** Whether the cluster can keep a transaction open. An older one needs all of it in one request. */
+  async hasTransactions(): Promise<boolean> {
+    this.#hasTransactions ||= (await this.#askAlone('BEGIN; ROLLBACK', true)).status === 200
+    return this.#hasTransactions
+  }
+
+  /** Returns false if no transaction is open. */
+  async rollBack(): Promise<boolean> {
+    const { transaction } = this
+    this.transaction = null
+    await transaction?.abandon()
+    return transaction !== null
+  }
+
+  async #askAlone(sql: string, isOpening: boolean): Promise<SessionResponse> {
+    const response = await this.#send(SQL_PATH, this.#bodyOf(sql, isOpening ? 'new' : undefined))
+    const answer = this.#answerIn(response, sql)
+    const server = this.#pool.failover.current
+    if (answer.transaction) {
+      this.transaction = new ShellTransaction(answer.transaction.id, server, this.#language, (text, id) => {
+        const authorization = this.authorization || server.authorization
+        const options = { body: this.#bodyOf(text, id), timeout: CONTROL_MS }
+        return this.#pool.start({ ...server, authorization }, SQL_PATH, options).text()
+      })
+    }
+    return { ...response, answer }
+  }
+
+  async #askIn(transaction: ShellTransaction, sql: string): Promise<SessionResponse> {
+    const isEnd = endsTransaction(sql)
+    if (transaction.status === 'lost') {
+      if (isEnd) this.transaction = null
+      throw new CliError(
+        exitCodes.failed,
+        `The transaction was rolled back${isEnd ? '' : '. Enter ROLLBACK to continue'}`,
+      )
+    }
+    if (!isEnd && transaction.language !== this.#language)
+      throw new CliError(exitCodes.failed, 'A transaction cannot change its dialect or database')
+    try {
+      const response = await this.#attempt(transaction.server, SQL_PATH, this.#bodyOf(sql, transaction.id))
+      if (response instanceof Error)
+        throw new CliError(exitCodes.unreachable, `Cannot connect to ${response.message}`)
+      const answer = this.#answerIn(response, sql)
+      if (answer.transaction) transaction.status = answer.transaction.status
+      else if (answer.transaction === null) transaction.forget()
+      return { ...response, answer }
+    } catch (error) {
+      // The statement may or may not have run, so the transaction must never commit.
+      await transaction.abandon()
+      if (isEnd || !(error instanceof CliError)) throw error
+      const isInterrupted = error.exitCode === exitCodes.interrupted
+      const reason = isInterrupted ? 'Canceled' : `${transaction.server.url.host} did not respond`
+      throw new CliError(
+        isInterrupted ? error.exitCode : exitCodes.unreachable,
+        `${reason}; the transaction was rolled back`,
+      )
+    } finally {
+      if (isEnd && this.transaction?.status === 'lost') this.transaction = null
+    }
+  }
+
+  get #language(): string {
+    return `${this.dialect} ${this.database}`
+  }
+
+  #bodyOf(sql: string, transaction: string | undefined): string {
     const { dialect, database } = this
     // Older nodes refuse these fields.
     const choice = dialect === 'postgres' ? { dialect, database } : {}
-    const body = JSON.stringify({ sql, namespace_id: this.namespace, ...choice })
-    const response = await this.#send('/v1/api/sql', body)
-    const answer = this.#answerIn(response, sql)
-    for (const { message = '' } of answer.results) {
-      this.namespace = SWITCHED.exec(message)?.[1] ?? this.namespace
-    }
-    return { ...response, answer }
+    return JSON.stringify({ sql, namespace_id: this.namespace, ...choice, transaction })
   }
 
   /** Passes on each line of an endless response. If the stream ends, it resolves and the next node becomes current. */

@@ -62,9 +62,11 @@ class SqlShell {
   }
 
   #prompt(): string {
-    const { host, dialect, schema } = this.#console.session
+    const { host, dialect, schema, transaction } = this.#console.session
     const head = `${host} (${dialect}) ${visibleText(schema)}`
-    return this.#reader.isEmpty ? `${head}=> ` : `${' '.repeat(head.length)}-> `
+    // As in psql.
+    const mark = transaction === null ? '' : transaction.status === 'open' ? '*' : '!'
+    return this.#reader.isEmpty ? `${head}=${mark}> ` : `${' '.repeat(head.length)}-${mark}> `
   }
 
   /** Cancels the running query, or else discards the input. */
@@ -83,6 +85,7 @@ class SqlShell {
   async #take(line: string): Promise<boolean> {
     try {
       const outcome = await this.#console.takeLine(this.#reader, `${line}\n`)
+      await this.#console.openTransaction(this.#reader)
       if (this.#reader.isEmpty) this.#reader.clear()
       return outcome === 'quit'
     } catch (error) {
@@ -111,7 +114,7 @@ const KEYWORDS =
 const NAMES =
   'SELECT table_schema, table_name, column_name FROM information_schema.columns ORDER BY table_schema, table_name'
 /** Statements that may change the schema. */
-const SCHEMA_CHANGE = /^\s*(?:create|drop|alter|use|begin)\b/i
+const SCHEMA_CHANGE = /^\s*(?:create|drop|alter|use|begin|commit|end)\b/i
 /** The last word of a line, including a namespace qualifier. */
 const LAST_WORD = /[\w.\\?]*$/
 
@@ -130,7 +133,8 @@ class Completion {
   }
 
   async afterStatement(session: SqlSession, statement: string): Promise<void> {
-    if (SCHEMA_CHANGE.test(statement)) await this.reload(session)
+    // The query would become part of an open transaction.
+    if (SCHEMA_CHANGE.test(statement) && session.transaction === null) await this.reload(session)
   }
 
   /** A readline completer: returns the candidates for the last word, and that word. */

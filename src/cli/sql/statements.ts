@@ -1,7 +1,8 @@
 /**
  * The statement splitter: cuts lines of SQL into requests. A request is a statement up to its semicolon, or a whole
- * transaction, which cannot span requests.
+ * transaction. A transaction that one request cannot run is cut into its statements instead.
  */
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { SqlTokens, SYMBOL, WORD } from '../../sql/parser/lexer.ts'
 
@@ -12,6 +13,20 @@ export interface SqlChunk {
   readonly text: string
   /** The 1-based number of its first line in the input. */
   readonly line: number
+  /** It is the BEGIN of a transaction that later requests continue. */
+  readonly isOpening?: boolean
+}
+
+/** Whether the statement is COMMIT or ROLLBACK, by any of their names. */
+export function endsTransaction(statement: string): boolean {
+  const tokens = new SqlTokens()
+  try {
+    tokens.read(statement)
+  } catch {
+    return false
+  }
+  const words = Array.from({ length: Math.min(tokens.count, 3) }, (_, at) => tokens.slice(at).toLowerCase())
+  return ENDS.has(words[0] ?? '') && !words.includes('to')
 }
 
 export class StatementReader {
@@ -27,19 +42,42 @@ export class StatementReader {
   #first: string | null = null
   /** The request found last is more than a lone semicolon. */
   #hasContent = true
+  /** The number of complete statements in the scanned text. */
+  #statements = 0
+  /** The request ends with its BEGIN. */
+  #isSplit = false
 
   /** No request has been started. */
   get isEmpty(): boolean {
     return this.#isEmpty
   }
 
+  /** The input so far is an unfinished transaction, and ends with a complete statement. */
+  get isInTransaction(): boolean {
+    return this.#statements > 0 && this.#first === null && this.#text.trim() === ''
+  }
+
+  /** Returns the statements of the unfinished transaction as requests of their own. */
+  split(): SqlChunk[] {
+    this.#restartSplit()
+    return this.#chunks()
+  }
+
   /** Adds a line with its terminator, which may be inside a string. Returns the requests that it completes. */
   add(line: string): SqlChunk[] {
     this.#text += line
     this.#isEmpty &&= line.trim() === ''
-    const found: SqlChunk[] = []
     // Nothing ends without a semicolon. This avoids rescanning a long statement for each line.
-    if (!line.includes(';')) return found
+    return line.includes(';') ? this.#chunks() : []
+  }
+
+  #restartSplit(): void {
+    this.#begin(this.#scanned + this.#text)
+    this.#isSplit = true
+  }
+
+  #chunks(): SqlChunk[] {
+    const found: SqlChunk[] = []
     for (let end = this.#end(); end >= 0; end = this.#end()) {
       const hasContent = this.#hasContent
       const chunk = this.#take(end)
@@ -67,6 +105,8 @@ export class StatementReader {
     this.#scanned = ''
     this.#opening = null
     this.#first = null
+    this.#statements = 0
+    this.#isSplit = false
   }
 
   /** The end offset of the first request in the text, or -1 if it is incomplete. */
@@ -84,12 +124,19 @@ export class StatementReader {
     }
     let opening = this.#opening
     let first = this.#first
+    let statements = this.#statements
     for (let at = 0; at < tokens.count; at++) {
       if (tokens.kinds[at] !== SYMBOL || tokens.slice(at) !== ';') {
         first ??= this.#wordAt(at)
         opening ??= first
-      } else if (BEGINS.has(opening ?? '') && !ENDS.has(first ?? '')) first = null
-      else {
+      } else if (BEGINS.has(opening ?? '') && !ENDS.has(first ?? '') && !this.#isSplit) {
+        const length = this.#scanned.length + (tokens.ends[at] as number)
+        if (first === 'savepoint' || ++statements >= limits.sqlStatements || length > limits.sqlBytes) {
+          this.#restartSplit()
+          return this.#end()
+        }
+        first = null
+      } else {
         this.#hasContent = opening !== null
         return tokens.ends[at] as number
       }
@@ -100,6 +147,7 @@ export class StatementReader {
       this.#text = ''
       this.#opening = opening
       this.#first = first
+      this.#statements = statements
     }
     return -1
   }
@@ -112,7 +160,11 @@ export class StatementReader {
   #take(end: number): SqlChunk {
     const all = this.#scanned + this.#text.slice(0, end)
     const blanks = /^\s*/.exec(all)?.[0] ?? ''
-    const chunk = { text: all.slice(blanks.length).trimEnd(), line: this.#line + linesIn(blanks) }
+    const chunk = {
+      text: all.slice(blanks.length).trimEnd(),
+      line: this.#line + linesIn(blanks),
+      isOpening: this.#isSplit,
+    }
     this.#line += linesIn(all)
     this.#begin(this.#text.slice(end))
     return chunk

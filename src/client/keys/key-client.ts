@@ -72,7 +72,10 @@ export function keyClient(link: Link, subscriptions: Subscriptions): KeyClient {
         for (const item of items) yield entryOf<T>(item, item, link.settings)
     },
     watch: (options = {}) => watch(link, subscriptions, options),
-    transaction: (options = {}) => new Transaction(link, options),
+    transaction: (options = {}) => {
+      if (typeof options === 'function') throw new TypeError('For a SQL transaction, use sqlTransaction()')
+      return new Transaction(link, options)
+    },
     command: (words, options) => command(link, words, options),
     close: () => link.close(),
     [Symbol.asyncDispose]: () => link.close(),

@@ -130,10 +130,14 @@ export class Link {
         if (typeof authorization !== 'string') return authorization
         const attempt = new Scope()
         call.whenAborted(() => attempt.abort())
-        const stopProbing = this.nodes.guard(address, probeAfterMs, () => {
-          probeAfterMs *= 2
-          attempt.abort(new Error('the node is not ready'))
-        })
+        // A transaction cannot move to another node, so it waits for its own to be ready again.
+        const isBound = request.address !== undefined && request.route !== undefined
+        const stopProbing = isBound
+          ? undefined
+          : this.nodes.guard(address, probeAfterMs, () => {
+              probeAfterMs *= 2
+              attempt.abort(new Error('the node is not ready'))
+            })
         try {
           const credentials = { authorization, idempotencyKey: headers['idempotency-key'] }
           const result = await this.#transport.send(address, request, credentials, attempt)
@@ -147,7 +151,7 @@ export class Link {
         } catch (error) {
           return failureOf(address, error, call, false)
         } finally {
-          stopProbing()
+          stopProbing?.()
         }
       },
       shouldRetry: ({ retryable, code }) =>

@@ -93,6 +93,19 @@ export class MultiplexedConnection {
     return !this.#isRetired
   }
 
+  /** Whether it can carry the calls of those who hold it, even if it is retired. */
+  get isUsable(): boolean {
+    return this.isOpen && !this.#isOver
+  }
+
+  /** Keeps it open until the result is called, once. */
+  hold(): () => void {
+    this.#awaited++
+    return () => {
+      if (--this.#awaited === 0 && this.#isRetired) this.#end()
+    }
+  }
+
   retire(): void {
     this.#isRetired = true
     if (this.#awaited === 0) this.#end()

@@ -1,7 +1,7 @@
 /** One attempt of a call at one node: over the multiplexed connection if possible, and otherwise over HTTP. */
 import { CALL_WINDOW, MESSAGE_CHARACTERS } from '../../protocol/multiplex.ts'
 import { Connections } from './connections.ts'
-import type { CallResult, RawResponse } from './multiplexed-connection.ts'
+import type { CallResult, MultiplexedConnection, RawResponse } from './multiplexed-connection.ts'
 import { openNodeSocket } from './node-socket.ts'
 import { limited } from './request-limit.ts'
 import type { Scope } from './scope.ts'
@@ -23,6 +23,8 @@ export interface RawRequest {
   readonly short?: ((idempotencyKey: string) => string | undefined) | undefined
   /** It must not wait for other calls. */
   readonly isUrgent?: boolean
+  /** Chooses the connection, in place of `usual`. Undefined means HTTP. */
+  readonly route?: (usual: () => MultiplexedConnection | undefined) => MultiplexedConnection | undefined
 }
 
 export interface Credentials {
@@ -101,14 +103,15 @@ export class Transport {
   #call(
     address: string,
     text: string | undefined,
-    { isUrgent = false }: RawRequest,
+    { isUrgent = false, route }: RawRequest,
     { authorization }: Credentials,
     scope: Scope,
     otherwise: () => Promise<CallResult>,
   ): Promise<CallResult> {
     const fits =
       text && authorization.length + text.length <= MESSAGE_CHARACTERS && !authorization.includes('\n')
-    const connection = fits && this.#connections.at(address)
+    const connection =
+      fits && (route ? route(() => this.#connections.at(address)) : this.#connections.at(address))
     return connection ? connection.call({ authorization, text, isUrgent, otherwise }, scope) : otherwise()
   }
 

@@ -2,7 +2,7 @@
 import { queryOf } from '../link/bytes.ts'
 import { KvorumError } from '../link/error.ts'
 import type { RequestKind } from '../link/failover.ts'
-import type { Link } from '../link/link.ts'
+import type { Link, LinkRequest } from '../link/link.ts'
 import type { ReadOptions } from '../link/settings.ts'
 import { type Column, type ColumnJson, columnsOf, parseRows, rowOf } from './cells.ts'
 import { contextOf, type StatementOptions, unsupported } from './options.ts'
@@ -23,7 +23,7 @@ export type BatchRows<RowTypes extends readonly unknown[]> = {
   [At in keyof RowTypes]: Rows<unknown extends RowTypes[At] ? Record<string, unknown> : RowTypes[At]>
 }
 
-interface ResultJson {
+export interface ResultJson {
   readonly schema?: readonly ColumnJson[]
   readonly rows?: readonly (readonly unknown[])[]
   readonly row_count?: number
@@ -41,7 +41,8 @@ const WRITES_AFTER_WITH = /^[\s(]*with\b.*\b(insert|update|delete|merge)\b/is
 /** A change that is applied in several steps cannot have an idempotency key. */
 const IN_STEPS = /(^|;)\s*set\s+wide_statements\b/i
 /** How an older node rejects a field that it does not know. */
-const UNKNOWN_FIELD = /the body is .(statements|dialect).; .* sql, params, (?:statements, )?namespace_id$/
+const UNKNOWN_FIELD =
+  /the body is .(statements|dialect|transaction).; .* sql, params, (?:statements, )?namespace_id/
 
 /** Returns false when in doubt. */
 export function onlyReads(text: string): boolean {
@@ -84,7 +85,7 @@ async function checkArrayLists(
   }
 }
 
-function membersOf(text: string, params: string): string {
+export function membersOf(text: string, params: string): string {
   return `"sql":${JSON.stringify(text)},"params":${params}`
 }
 
@@ -93,13 +94,17 @@ export async function batch(
   given: readonly Query[],
   options: QueryOptions,
 ): Promise<Rows<unknown>[]> {
-  if (!Array.isArray(given)) throw new TypeError('batch() takes an array of statements')
-  const items = Array.from(given, (item, index) => itemOf(item, index, options))
+  const items = itemsOf(given, options)
   if (items.length === 0) return []
   const statements = items.map(({ text, params }) => `{${membersOf(text, params)}}`)
   const kind = items.every(({ text }) => onlyReads(text)) ? 'read' : 'once'
   const results = await send(link, `"statements":[${statements.join(',')}]`, kind, options)
   return results.map((result) => rowsOf([result], options.bigint))
+}
+
+export function itemsOf(given: readonly Query[], options: QueryOptions): ReturnType<typeof partsOf>[] {
+  if (!Array.isArray(given)) throw new TypeError('batch() takes an array of statements')
+  return Array.from(given, (item, index) => itemOf(item, index, options))
 }
 
 function itemOf(item: Query, index: number, { dialect }: QueryOptions): ReturnType<typeof partsOf> {
@@ -109,33 +114,40 @@ function itemOf(item: Query, index: number, { dialect }: QueryOptions): ReturnTy
   )
 }
 
-function explainOlderNode(error: unknown): never {
+export function explainOlderNode(error: unknown): never {
   const field = error instanceof KvorumError ? UNKNOWN_FIELD.exec(error.message)?.[1] : undefined
   if (field === undefined) throw error
-  throw unsupported(field === 'statements' ? 'batch()' : 'the dialect postgres', error as KvorumError)
+  throw unsupported(
+    field === 'statements' ? 'batch()' : field === 'dialect' ? 'the dialect postgres' : 'sqlTransaction()',
+    error as KvorumError,
+  )
 }
 
-/** `members` are the JSON members of the body that hold the statements. */
 async function send(
   link: Link,
   members: string,
   kind: RequestKind,
   options: QueryOptions,
 ): Promise<readonly ResultJson[]> {
+  const request = requestOf(members, kind, options)
+  return (await link.ask<{ results: readonly ResultJson[] }>(request, options).catch(explainOlderNode))
+    .results
+}
+
+/** `members` are the JSON members of the body that hold the statements. */
+export function requestOf(members: string, kind: RequestKind, options: QueryOptions): LinkRequest {
   const { consistency } = options
   const context = JSON.stringify(contextOf(options)).slice(1, -1)
-  const request = {
+  return {
     path: `/v1/api/sql?${queryOf({ consistency })}`,
     body: `{${members}${context === '' ? '' : ','}${context}}`,
     kind,
     timeoutMs: TIMEOUT_MS,
     parse: parseRows,
   }
-  return (await link.ask<{ results: readonly ResultJson[] }>(request, options).catch(explainOlderNode))
-    .results
 }
 
-function rowsOf<Row>(results: readonly ResultJson[], bigint: QueryOptions['bigint']): Rows<Row> {
+export function rowsOf<Row>(results: readonly ResultJson[], bigint: QueryOptions['bigint']): Rows<Row> {
   const { schema = [], rows = [] } = results.findLast((result) => result.schema?.length) ?? {}
   const columns = withUniqueNames(columnsOf(schema))
   const changes = results.filter(({ message = '' }) => CHANGED.test(message))

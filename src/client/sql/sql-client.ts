@@ -5,6 +5,7 @@ import { type LiveEvent, type LiveOptions, live } from './live.ts'
 import { withDefaults } from './options.ts'
 import { type BatchRows, batch, type QueryOptions, query, type Rows } from './query.ts'
 import { type Query, sql } from './statement.ts'
+import { type TransactionCallback, type TransactionOptions, transaction } from './transaction.ts'
 
 /** SQL and live queries. */
 export interface SqlClient {
@@ -24,6 +25,11 @@ export interface SqlClient {
     statements: readonly [...{ [At in keyof RowTypes]: Query }],
     options?: QueryOptions,
   ): Promise<BatchRows<RowTypes>>
+  /**
+   * Runs `callback` in a transaction, which commits when it resolves and rolls back when it throws. If the answer to
+   * the commit is lost, the error's `outcome` is `unknown`.
+   */
+  sqlTransaction<T>(callback: TransactionCallback<T>, options?: TransactionOptions): Promise<T>
   /** Yields the rows of `SELECT … FROM table [WHERE …]`, then every change. Resumes after outages. */
   live<Row = Record<string, unknown>>(statement: Query, options?: LiveOptions): AsyncGenerator<LiveEvent<Row>>
 }
@@ -34,6 +40,7 @@ export function sqlClient(link: Link, subscriptions: Subscriptions): SqlClient {
     query: (statement, options) => query(link, statement, withDefaults(link.settings, options)),
     batch: (statements, options) =>
       batch(link, statements, withDefaults(link.settings, options)) as Promise<never>,
+    sqlTransaction: (callback, options) => transaction(link, callback, withDefaults(link.settings, options)),
     live: (statement, options) => live(subscriptions, statement, withDefaults(link.settings, options)),
   }
 }

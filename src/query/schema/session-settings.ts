@@ -17,12 +17,13 @@ const FIXED: Readonly<Record<string, readonly string[]>> = {
 
 export function settingValue(
   host: QueryHost,
-  { namespace, session }: StatementCall,
+  { namespace, session, isRequest }: StatementCall,
   name: string,
   at: number,
 ): string {
   if (name === 'search_path') return namespace
   if (name === WIDE_STATEMENTS) return session.setting(name) ?? ''
+  if (name === 'transaction_isolation' && !isRequest) return session.isolation
   if (name === 'server_version') return host.status().version
   return allowedFor(name, at)[0] ?? ''
 }

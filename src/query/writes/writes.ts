@@ -166,6 +166,14 @@ export class SqlWrites {
         )
       }
       written.add(table.id)
+      // Foreign keys may cascade into other tables. The loop also visits the ids that it adds.
+      if (planned.plan.template.kind !== 'insert' || planned.plan.template.conflict !== null) {
+        for (const id of written) {
+          const oid = call.catalogue.tableById(id)?.oid
+          for (const child of oid === undefined ? [] : call.catalogue.tablesReferencing(oid))
+            written.add(child.id)
+        }
+      }
       return writePart(this.#deps, planned, call, context)
     }
     const { plan, inputs } = this.#deps.selects.get(call, context.meter)

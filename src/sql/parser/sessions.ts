@@ -6,22 +6,17 @@ import { parseIn } from './storages.ts'
 import type { StatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
-/** BEGIN, START TRANSACTION, COMMIT, END, ROLLBACK, ABORT. */
+/** COMMIT, END, ROLLBACK, ABORT. */
 export function parseTransaction(reader: TokenReader): StatementSyntax {
   const { at, word } = reader
   reader.advance()
-  if (word === 'start') reader.expect('transaction')
-  else if (!reader.take('transaction')) reader.take('work')
-  if (word === 'begin' || word === 'start') {
-    parseModes(reader)
-    return { kind: 'begin', at }
-  }
+  if (!reader.take('transaction')) reader.take('work')
   if (reader.takeAll('and chain')) reader.unsupported('AND CHAIN', 'use BEGIN to start the next transaction')
   reader.takeAll('and no chain')
   return { kind: word === 'commit' || word === 'end' ? 'commit' : 'rollback', at }
 }
 
-/** All transactions are serializable, which also satisfies the weaker isolation levels. */
+/** SET TRANSACTION changes nothing in `classic`, where only BEGIN can ask for less than serializable. */
 function parseModes(reader: TokenReader): void {
   while (!reader.isEnd()) {
     if (reader.takeAll('isolation level')) {

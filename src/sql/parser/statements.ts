@@ -43,8 +43,8 @@ const STATEMENTS: ReadonlyMap<string, Read> = new Map<string, Read>([
   ['insert', parseWrite],
   ['update', parseWrite],
   ['delete', parseWrite],
-  ['begin', parseTransaction],
-  ['start', parseTransaction],
+  ['begin', parseBegin],
+  ['start', parseBegin],
   ['commit', parseTransaction],
   ['end', parseTransaction],
   ['rollback', parseTransaction],
@@ -78,7 +78,9 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
   const isKnown = isActing || EXPLAINED.has(reader.word)
   reader.links = 0
   const session =
-    reader.dialect === 'postgres' ? (parseSessionStatement(reader) ?? parseObjectStatement(reader)) : null
+    reader.dialect === 'postgres'
+      ? (parseSessionStatement(reader) ?? parseObjectStatement(reader))
+      : parseSavepoint(reader)
   const statement =
     session ??
     (isKnown
@@ -93,6 +95,19 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
   if (reader.links > limits.sqlNesting && depthOfSyntax(statement) > TREE_DEPTH)
     throw new SqlFailure('TOO_DEEP', [`${limits.sqlNesting}`], statement.at)
   return statement
+}
+
+/** `classic` shares the grammar of BEGIN and of savepoints with `postgres`. */
+function parseBegin(reader: TokenReader): StatementSyntax {
+  return parseSessionStatement(reader) ?? reader.fail()
+}
+
+function parseSavepoint(reader: TokenReader): StatementSyntax | null {
+  const { at, word } = reader
+  const parsed = ['savepoint', 'release', 'rollback'].includes(word) ? parseSessionStatement(reader) : null
+  if (parsed?.kind !== 'session' || parsed.action.kind !== 'chain') return parsed
+  reader.moveTo(at)
+  return null
 }
 
 function parseKnown(reader: TokenReader): StatementSyntax {

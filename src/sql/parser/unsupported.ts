@@ -11,7 +11,7 @@ const VIEWS = 'use CREATE VIEW, or fill a table with INSERT … SELECT'
 const CODE = 'implement the logic in your application'
 const TOPICS = 'use Redis pub/sub channels'
 const PLANS = 'plans are cached automatically; send the statement with parameters ($1, $2 …)'
-const SAVEPOINTS = 'a transaction can only be committed or rolled back as a whole, in one request'
+const TWO_PHASES = 'use COMMIT or ROLLBACK'
 const HOUSEKEEPING = 'the storage engine needs no manual maintenance'
 const BACKUPS = 'use the commands kvorum backup and kvorum restore'
 const EXPORTS = 'use the command kvorum export'
@@ -90,14 +90,9 @@ const STATEMENTS: Hints = {
   execute: PLANS,
   deallocate: PLANS,
   discard: '',
-  savepoint: SAVEPOINTS,
-  release: SAVEPOINTS,
-  'rollback to': SAVEPOINTS,
-  'rollback transaction to': SAVEPOINTS,
-  'rollback work to': SAVEPOINTS,
-  'prepare transaction': SAVEPOINTS,
-  'commit prepared': SAVEPOINTS,
-  'rollback prepared': SAVEPOINTS,
+  'prepare transaction': TWO_PHASES,
+  'commit prepared': TWO_PHASES,
+  'rollback prepared': TWO_PHASES,
   analyze: HOUSEKEEPING,
   analyse: HOUSEKEEPING,
   vacuum: HOUSEKEEPING,

@@ -67,6 +67,11 @@ export const sqlSchemas = {
             ['sql'],
           ),
         },
+        transaction: {
+          type: ['string', 'null'],
+          description:
+            'The id of an interactive transaction, or new to begin one. sql must then start with BEGIN.',
+        },
         namespace_id: {
           type: ['string', 'null'],
           description: 'The default namespace for unqualified table names.',
@@ -87,6 +92,11 @@ export const sqlSchemas = {
       results: { type: 'array', items: result },
       took: { type: 'number', description: 'Elapsed time in milliseconds.' },
       error: problem,
+      transaction: {
+        ...object({ id: { type: 'string' }, status: { enum: ['open', 'failed'] } }, ['id', 'status']),
+        type: ['object', 'null'],
+        description: 'The interactive transaction after the request, or null if it is over.',
+      },
     },
     ['status', 'results', 'took'],
   ),

@@ -33,8 +33,12 @@ function tookOf(ms: number): number {
   return Math.round(ms * 1000) / 1000
 }
 
-export function errorEnvelope(error: EnvelopeError, tookMs: number): string {
-  return JSON.stringify({ status: 'error', results: [], took: tookOf(tookMs), error })
+export function errorEnvelope(
+  error: EnvelopeError,
+  tookMs: number,
+  transaction?: SqlRunResult['transaction'],
+): string {
+  return JSON.stringify({ status: 'error', results: [], took: tookOf(tookMs), error, transaction })
 }
 
 /**
@@ -42,7 +46,7 @@ export function errorEnvelope(error: EnvelopeError, tookMs: number): string {
  * end, except that a statement with RETURNING keeps its own entry in order. So does every statement of a batch.
  */
 export function* successChunks(
-  { results, users }: Pick<SqlRunResult, 'results' | 'users'>,
+  { results, users, transaction }: Pick<SqlRunResult, 'results' | 'users' | 'transaction'>,
   tookMs: number,
   isBatch = false,
 ): Generator<string | Buffer> {
@@ -73,7 +77,8 @@ export function* successChunks(
     }
   }
   if (before !== ',') yield before
-  yield `],"took":${tookOf(tookMs)},"error":null}`
+  const more = transaction === undefined ? '' : `,"transaction":${JSON.stringify(transaction)}`
+  yield `],"took":${tookOf(tookMs)},"error":null${more}}`
 }
 
 function countEntry(verb: Verb, count: number, user: string): string {

@@ -148,10 +148,11 @@ export function sendFailure(
   reply: CallReply,
   { status, isRetryable, error }: SqlHttpFailure,
   tookMs: number,
+  transaction?: SqlRunResult['transaction'],
 ): void {
   if (isRetryable) reply.header('retry-after', RETRY_AFTER_SECONDS)
   reply.code(status).header('content-type', 'application/json')
-  reply.send(Buffer.from(errorEnvelope(error, tookMs)))
+  reply.send(Buffer.from(errorEnvelope(error, tookMs, transaction)))
 }
 
 /** Sends a rejection from before the route, usually an authentication failure. */

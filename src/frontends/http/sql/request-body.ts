@@ -10,10 +10,16 @@ import { jsonBody } from '../v1/txn.ts'
 import { dialectChoiceOf } from './dialect.ts'
 
 const DEFAULT_NAMESPACE = 'default'
-const MEMBERS = ['sql', 'params', 'statements', 'namespace_id', 'dialect', 'database']
+const MEMBERS = ['sql', 'params', 'statements', 'namespace_id', 'dialect', 'database', 'transaction']
 const STATEMENT_MEMBERS = ['sql', 'params']
 
-export type SqlBody = Pick<SqlRequest, 'text' | 'parameters' | 'batch' | 'namespace' | 'dialect' | 'database'>
+export type SqlBody = Pick<
+  SqlRequest,
+  'text' | 'parameters' | 'batch' | 'namespace' | 'dialect' | 'database'
+> & {
+  /** The id of an interactive transaction, or 'new'. */
+  readonly transactionId: string | null
+}
 
 /** Throws ProblemError. */
 export function sqlBodyOf(call: ApiCall): SqlBody {
@@ -27,10 +33,15 @@ export function sqlBodyOf(call: ApiCall): SqlBody {
   const fields = new JsonFields('the body', body, MEMBERS)
   const isGiven = (name: string): boolean => ((body as Record<string, unknown>)[name] ?? null) !== null
   const namespace = fields.text('namespace_id') || DEFAULT_NAMESPACE
-  const choice = dialectChoiceOf((name) => fields.text(name))
+  const choice = {
+    ...dialectChoiceOf((name) => fields.text(name)),
+    transactionId: fields.text('transaction'),
+  }
   if (!isGiven('statements')) return { namespace, ...choice, ...textOf('the body', fields) }
   if (isGiven('sql') || isGiven('params'))
     throw new ProblemError('BAD_REQUEST', 'the body cannot contain sql or params together with statements')
+  if (choice.transactionId !== null)
+    throw new ProblemError('BAD_REQUEST', 'the body cannot contain transaction together with statements')
   const batch = fields.list('statements', limits.sqlStatements).map((item, index) => {
     const path = `statements[${index}]`
     return textOf(path, new JsonFields(path, item, STATEMENT_MEMBERS))

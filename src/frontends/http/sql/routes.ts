@@ -26,6 +26,7 @@ import {
 import { JsonRows } from './json-rows.ts'
 import { sqlBodyOf } from './request-body.ts'
 import { ResultBudget } from './result-budget.ts'
+import { transactionClientOf } from './transaction-client.ts'
 
 const PATH = '/v1/api/sql'
 const PARAMETERS = new Set(['consistency'])
@@ -44,11 +45,18 @@ export function sqlRoutes(
   const config = { refuse, privilege: 'own' }
   const overHttp = (call: HttpCall): Promise<void> => query(call, () => beginLongRequest(call))
   app.post(PATH, { bodyLimit: limits.jsonBodyBytes, config, handler: calls.handler(overHttp, failCall) })
-  multiplexed.add({ method: 'POST', url: PATH, config, handle: query, fail: failCall, refuse })
+  multiplexed.add({
+    method: 'POST',
+    url: PATH,
+    config,
+    handle: (call) => query(call, null),
+    fail: failCall,
+    refuse,
+  })
 }
 
-/** `beginWait` is called before the statements run, and its result after them. */
-async function query(call: ApiCall, beginWait?: () => () => void): Promise<void> {
+/** `beginWait` is called before the statements run, and its result after them. A multiplexed call has none. */
+async function query(call: ApiCall, beginWait: (() => () => void) | null): Promise<void> {
   const { frontend, reply } = call
   const sinceMs = frontend.clock.monotonicMs()
   const tookMs = (): number => frontend.clock.monotonicMs() - sinceMs
@@ -62,9 +70,16 @@ async function query(call: ApiCall, beginWait?: () => () => void): Promise<void>
     last = last?.next(columns) ?? new JsonRows(columns, (bytes) => budget.grow(bytes), dialect)
     return last
   }
+  const idempotency = idempotencyOf(call)
+  const transaction = transactionClientOf(call, body.transactionId, beginWait === null)
+  if (transaction !== undefined && idempotency !== null)
+    throw new ProblemError(
+      'BAD_REQUEST',
+      'a request of an interactive transaction cannot have an Idempotency-Key',
+    )
   const answered = beginWait?.()
   const answer = await call
-    .runSql({ ...body, idempotency: idempotencyOf(call), rows }, readConsistencyOf(call))
+    .runSql({ ...body, idempotency, transaction, rows }, readConsistencyOf(call))
     .finally(answered)
   const user = call.principal.name
   // In a batch that did not parse, an open quote could hide the literals of later statements from redaction.
@@ -75,20 +90,20 @@ async function query(call: ApiCall, beginWait?: () => () => void): Promise<void>
   if (answer.isReplay) reply.header('idempotency-replayed', 'true')
   const failure =
     budget.failure(answer) ?? (batch === undefined ? failureIn(answer, text) : batchFailure(answer, batch))
-  if (failure !== null) return sendFailure(reply, failure, tookMs())
+  if (failure !== null) return sendFailure(reply, failure, tookMs(), answer.transaction)
   reply.code(200).header('content-type', 'application/json')
   sendChunks(frontend.responseBudget, reply, coalesce(successChunks(answer, tookMs(), batch !== undefined)))
 }
 
 export function failureIn(
-  { error, effect, failed, statements }: SqlRunResult,
+  { error, effect, failed, statements, transaction }: SqlRunResult,
   text: string,
 ): SqlHttpFailure | null {
   if (error !== null) {
     const isUnread = error.kind === 'sql' && statements === 0
     return isUnread ? requestFailure(error.failure, text) : statementFailure(error, failed, text, effect)
   }
-  if (statements > 0) return null
+  if (statements > 0 || transaction !== undefined) return null
   const message = 'No SQL statements provided'
   return { status: 400, isRetryable: false, error: { code: 'EMPTY_SQL', message, effect } }
 }

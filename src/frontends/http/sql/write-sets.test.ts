@@ -130,3 +130,11 @@ test('EXECUTE AS USER changes the rows of that user, and is audited', async () =
   assert.equal(await rowsOf("EXECUTE AS USER 'ann' (SELECT * FROM own)"), '1,5')
   assert.equal(await rowsOf('SELECT * FROM own'), '')
 })
+
+test('P12: INSERT … SELECT sees the cascades of its transaction', async () => {
+  await fixture.sql(`CREATE TABLE child (id INT PRIMARY KEY REFERENCES u ON DELETE CASCADE); INSERT INTO child VALUES (1);
+    BEGIN; DELETE FROM u; INSERT INTO t SELECT id + 5, 0 FROM child; COMMIT`)
+  const { error } = await post('INSERT INTO child VALUES (1)')
+  assert.deepEqual([error?.code, error?.sqlstate, error?.effect], ['SQL_EXECUTION_ERROR', '23503', 'none'])
+  assert.equal(await rowsOf('SELECT * FROM t'), '1,10 2,20')
+})

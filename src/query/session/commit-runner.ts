@@ -1,0 +1,31 @@
+/** The commit of a transaction block. It needs a StatementCall as any other write does, so it runs as a statement. */
+
+import { must } from '../../lib/assert.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { isUnchanged } from '../actor.ts'
+import { failed, type RunStatement } from '../host.ts'
+import type { RequestStatement } from '../parse-request.ts'
+import { messageResult } from '../schema/runner.ts'
+import type { TransactionBlock } from './transaction-block.ts'
+
+/** The statement whose runner is replaced. */
+export const COMMIT: RequestStatement = {
+  statement: { kind: 'session', tag: 'COMMIT', action: { kind: 'nothing', tables: [] }, at: -1 },
+  text: 'COMMIT',
+  literals: [],
+  parameters: 0,
+  values: [],
+}
+
+export function commitRunner(block: TransactionBlock): RunStatement {
+  return (call, done) => {
+    const outdated = failed(new SqlFailure('PRIVILEGES_CHANGED'))
+    if (block.actor === null || !isUnchanged(block.actor, call.options.principal)) return done(outdated)
+    must(call.transaction, 'open transaction').commit(call, (error) => {
+      if (error === null) done(messageResult('COMMIT'))
+      // The request would try again, but the transaction has ended.
+      else if (error.kind === 'cluster' && error.code === 'ACCOUNT_CHANGED') done(outdated)
+      else done({ kind: 'error', error })
+    })
+  }
+}
