@@ -100,8 +100,14 @@ function onlyStatement(statements: readonly ParsedStatement[]): ParsedStatement 
   const [parsed, second] = statements
   if (parsed === undefined || second !== undefined)
     throw new SqlFailure('NOT_ONE_STATEMENT', [`${statements.length}`], second?.statement.at)
-  const { kind, at } = parsed.statement
-  if (!IN_BATCH.has(kind)) throw new SqlFailure('NOT_IN_BATCH', [kind.toUpperCase()], at)
+  const { statement } = parsed
+  const { kind, at } = statement
+  if (!IN_BATCH.has(kind))
+    throw new SqlFailure(
+      'NOT_IN_BATCH',
+      [statement.kind === 'session' ? statement.tag : kind.toUpperCase()],
+      at,
+    )
   return parsed
 }
 

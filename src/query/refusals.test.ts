@@ -1,6 +1,7 @@
 /** Tests that live queries, definitions and transactions refuse the query features that they lack, each by its name. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { TRANSACTIONS_LEVEL } from '../sql/environment.ts'
 import { LiveNode } from '../testing/live/live-node.ts'
 import { SqlNode } from '../testing/queries/sql-node.ts'
 
@@ -49,8 +50,8 @@ test('a live query names the feature that it cannot have', async () => {
   await assert.rejects(node.rows('SUBSCRIBE TO a WHERE id IN (TABLE b)'), /a subquery in a live query/)
 })
 
-test('a transaction or batch names the feature that it cannot have, and changes nothing', async () => {
-  const node = await withTables(new SqlNode())
+test('before the upgrade, a transaction or batch names the feature that it cannot have', async () => {
+  const node = await withTables(new SqlNode({ engineLevel: TRANSACTIONS_LEVEL - 1 }))
   const insert = 'INSERT INTO target VALUES (1)'
   for (const [name, query] of FEATURES) {
     await assertRefused(node, `BEGIN; ${insert}; ${query}; COMMIT`, `${name} in a transaction`)

@@ -159,7 +159,11 @@ export class RequestRun {
   begin(beganMs?: number): void {
     if (beganMs !== undefined) this.#workMs = this.#host.clock.monotonicMs() - beganMs
     // An unsupported statement fails the request before anything runs.
-    const refused = this.#statements.findIndex(({ statement }) => statement.kind === 'unsupported')
+    const refused = this.#statements.findIndex(
+      ({ statement }) =>
+        statement.kind === 'unsupported' ||
+        (this.#ownsSession && statement.kind === 'session' && statement.action.kind === 'savepoint'),
+    )
     this.#at = Math.max(0, refused)
     if (refused >= 0)
       return this.#run(this.#statements[refused] as RequestStatement, (outcome) => this.#refuse(outcome))

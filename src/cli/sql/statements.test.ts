@@ -26,6 +26,11 @@ const cases = [
     "BEGIN;\nINSERT INTO t VALUES (';'),\n(';'),\n('');\nCOMMIT;\nSELECT 1;",
     ["1: BEGIN;\nINSERT INTO t VALUES (';'),\n(';'),\n('');\nCOMMIT;", '6: SELECT 1;'],
   ],
+  [
+    'a transaction with a savepoint',
+    'BEGIN;\nSELECT 1; SAVEPOINT a;\nROLLBACK TO a;\nEND; BEGIN; END;',
+    ['1: BEGIN;', '2: SELECT 1;', '2: SAVEPOINT a;', '3: ROLLBACK TO a;', '4: END;', '4: BEGIN; END;'],
+  ],
   ['an open list', "SELECT (';',\n", ["1: SELECT (';',"]],
   ['an open transaction', 'START TRANSACTION;\nSELECT 1;', ['1: START TRANSACTION;\nSELECT 1;']],
   ['what is no SQL', 'SELECT \u0001;\nSELECT 1;', ['1: SELECT \u0001;', '2: SELECT 1;']],

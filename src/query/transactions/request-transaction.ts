@@ -15,7 +15,7 @@ import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { type Actor, actorOf, isUnchanged } from '../actor.ts'
 import { mayWrite } from '../authorization.ts'
-import { atStatement, effectOfError, outcomeOfThrown } from '../effect.ts'
+import { atStatement, effectOfError, isDdl, outcomeOfThrown } from '../effect.ts'
 import { failed, type QueryHost, refusedWith, type StatementCall, type StepOutcome } from '../host.ts'
 import type { RequestStatement } from '../parse-request.ts'
 import type { SqlReads } from '../reads/reads.ts'
@@ -62,7 +62,7 @@ export interface TransactionRequest {
 /** Whether the syntax alone shows that a step cannot be a write plan. */
 export function needsWriteSet({ group }: QueryHost, step: readonly ParsedStatement[]): boolean {
   if (group.state.engineLevel < TRANSACTIONS_LEVEL) return false
-  if (step.length === 1) return needsTransaction(step[0] as ParsedStatement, true)
+  if (step.length === 1) return step.every((one) => needsTransaction(one, true) && !isDdl(one))
   return step.slice(1, -1).some((one) => !PLANNED.has(one.statement.kind) || needsTransaction(one, true))
 }
 

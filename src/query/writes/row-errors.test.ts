@@ -62,7 +62,7 @@ test('a statement that is never executed is refused before those in front of it 
   const view = await failure(node, `${insert}; CREATE MATERIALIZED VIEW v AS SELECT 1`)
   assert.deepEqual(view, ['CREATE MATERIALIZED VIEW is not supported', 'CREATE', 2])
   const savepoint = await failure(node, `BEGIN; ${insert}; SAVEPOINT s; COMMIT`)
-  assert.deepEqual(savepoint, ['SAVEPOINT is not supported', 'SAVEPOINT', 3])
+  assert.deepEqual([savepoint[0], savepoint[2]], ['SAVEPOINT in a request is not supported', 3])
   assert.deepEqual(await node.rows('SELECT id FROM items'), [[1]])
 })
 
@@ -74,8 +74,8 @@ test('an error between BEGIN and COMMIT names the statement that failed', async 
     ['UPDATE items SET price = 1 / (price - 1)', 'division by zero'],
     ["INSERT INTO items VALUES (3, 'pot', 1), (4, 'tea', 1)", /'tea' already exists .* \(row 2\)$/],
     ['DELETE FROM nothing', /^Table 'nothing' not found/],
-    ['SELECT * FROM items WHERE _deleted = true', /^SELECT of deleted rows cannot run inside/],
-    ['CREATE TABLE t (id INT PRIMARY KEY)', /^CREATE TABLE cannot run inside/],
+    ['CREATE TABLE items (id INT PRIMARY KEY)', /already exists/],
+    ['USE default', /^USE NAMESPACE cannot run inside/],
   ] as const) {
     const [message, , number] = await failure(node, `SELECT 1; BEGIN; ${first}; ${statement}; COMMIT`)
     if (typeof error === 'string') assert.equal(message, error)

@@ -159,11 +159,6 @@ test('a transaction sees what it did, and does all of it or nothing', async () =
   assert.deepEqual(await run(node, failing), [
     "error: Primary key violation: value '2' already exists in column 'id'",
   ])
-  const counting = "BEGIN; DELETE FROM people; INSERT INTO people SELECT COUNT(*), 'n', 1 FROM people; COMMIT"
-  assert.match(
-    String(await run(node, counting)),
-    /error: INSERT … SELECT from .* already changed cannot run inside a transaction block/,
-  )
   const open = "BEGIN; INSERT INTO people VALUES (3, 'Carol', 1)"
   assert.deepEqual(await run(node, open), [
     'error: Request completed with an open explicit transaction; rolled back automatically',

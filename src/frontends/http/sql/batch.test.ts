@@ -95,7 +95,7 @@ describe('a batch', () => {
     ['BEGIN', /BEGIN cannot run inside a batch/],
     ["SET wide_statements = 'batches'", /SET cannot run inside a batch/],
     ['DROP TABLE t', /DROP TABLE cannot run inside a batch/],
-    ['SAVEPOINT a', /not supported/],
+    ['SAVEPOINT a', /SAVEPOINT cannot run inside a batch/],
     ['SELECT 1; COMMIT', /exactly one statement, but this one contains 2/, '1:11'],
     ['', /contains 0/],
     ['; -- nothing', /contains 0/],

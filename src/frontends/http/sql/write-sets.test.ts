@@ -1,7 +1,9 @@
 /** Tests of HTTP requests that need a write set, through /v1/api/sql on one in-process node. */
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, test } from 'node:test'
+import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
+import { realClock } from '../../../testing/frontends/real-clock.ts'
 import type { EnvelopeError } from './envelope.ts'
 
 interface Answer {
@@ -20,7 +22,7 @@ const JOINED = 'UPDATE t SET n = t.n + u.step FROM u WHERE u.id = t.id'
 let fixture: FrontendFixture
 
 before(async () => {
-  fixture = await openFixture()
+  fixture = await openFixture({}, new FakeExecutor({ clock: realClock }))
 })
 after(() => fixture.close())
 beforeEach(() =>
@@ -53,7 +55,7 @@ for (const dialect of ['classic', 'postgres']) {
     assert.deepEqual([failed.error?.sqlstate, failed.error?.effect], ['23514', 'none'])
     assert.match(failed.error?.message ?? '', /^Statement 7 failed/)
     for (const end of ['ROLLBACK', 'COMMIT']) {
-      assert.equal(await rowsOf('SELECT * FROM t'), '1,10 2,20')
+      assert.equal(await rowsOf('SELECT id, n FROM t'), '1,10 2,20')
       const { results, error } = await post(`${sql} ${end}`, '', dialect)
       assert.equal(error, null)
       assert.equal(results.find(({ rows }) => rows)?.rows?.join(' '), '1,11 2,20 3,11 4,20')
@@ -82,7 +84,7 @@ test('R13: a statement that has changed nothing is not run again by a repeat', a
   const first = await post(JOINED, 'nothing')
   await post('INSERT INTO u VALUES (1, 1)')
   assert.deepEqual((await post(JOINED, 'nothing')).results, first.results)
-  assert.equal(await rowsOf('SELECT * FROM t'), '1,10 2,20')
+  assert.equal(await rowsOf('SELECT id, n FROM t'), '1,10 2,20')
 })
 
 test('P11: conflicts on a hot row are retried, and only the last attempt is reported', async () => {
@@ -127,8 +129,8 @@ test('EXECUTE AS USER changes the rows of that user, and is audited', async () =
   const earlier = await audited()
   await fixture.sql("EXECUTE AS USER 'ann' (UPDATE own SET n = (SELECT max(id) + 4 FROM own))")
   assert.equal(await audited(), earlier + 1)
-  assert.equal(await rowsOf("EXECUTE AS USER 'ann' (SELECT * FROM own)"), '1,5')
-  assert.equal(await rowsOf('SELECT * FROM own'), '')
+  assert.equal(await rowsOf("EXECUTE AS USER 'ann' (SELECT id, n FROM own)"), '1,5')
+  assert.equal(await rowsOf('SELECT id, n FROM own'), '')
 })
 
 test('P12: INSERT … SELECT sees the cascades of its transaction', async () => {
@@ -136,5 +138,5 @@ test('P12: INSERT … SELECT sees the cascades of its transaction', async () => 
     BEGIN; DELETE FROM u; INSERT INTO t SELECT id + 5, 0 FROM child; COMMIT`)
   const { error } = await post('INSERT INTO child VALUES (1)')
   assert.deepEqual([error?.code, error?.sqlstate, error?.effect], ['SQL_EXECUTION_ERROR', '23503', 'none'])
-  assert.equal(await rowsOf('SELECT * FROM t'), '1,10 2,20')
+  assert.equal(await rowsOf('SELECT id, n FROM t'), '1,10 2,20')
 })

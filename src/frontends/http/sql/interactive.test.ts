@@ -1,0 +1,90 @@
+/** Tests of the lifetime and the ownership of interactive transactions over HTTP, on one in-process node. */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { after, before, test } from 'node:test'
+import { WebSocket } from 'ws'
+import type { SqlRunResult } from '../../../api/sql.ts'
+import { MULTIPLEX_PATH } from '../../../protocol/multiplex.ts'
+import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
+import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
+import { realClock } from '../../../testing/frontends/real-clock.ts'
+import type { EnvelopeError } from './envelope.ts'
+
+interface Answer extends Pick<SqlRunResult, 'transaction'> {
+  readonly results: readonly { readonly rows?: unknown[][] }[]
+  readonly error: EnvelopeError | null
+}
+
+const WRITE = 'BEGIN; UPDATE t SET n = 1'
+const PASSWORD = 'a long Password 1'
+
+let fixture: FrontendFixture
+
+before(async () => {
+  fixture = await openFixture({}, new FakeExecutor({ clock: realClock }))
+  await fixture.sql(`CREATE TABLE t (id INT PRIMARY KEY, n INT); INSERT INTO t VALUES (1, 0);
+    CREATE USER ann WITH PASSWORD '${PASSWORD}' ROLE dba`)
+})
+after(() => fixture.close())
+
+async function post(sql: string, transaction?: string, user = ''): Promise<Answer> {
+  const response = await fetch(`http://127.0.0.1:${fixture.frontends.httpPort}/v1/api/sql`, {
+    method: 'POST',
+    headers: {
+      'content-type': 'application/json',
+      ...(user && { authorization: `Basic ${btoa(`${user}:${PASSWORD}`)}` }),
+    },
+    body: JSON.stringify({ sql, transaction, dialect: 'postgres' }),
+  })
+  return (await response.json()) as Answer
+}
+
+async function begin(sql: string, user = ''): Promise<string> {
+  const { transaction, error } = await post(sql, 'new', user)
+  assert.equal(error, null)
+  return transaction?.id ?? ''
+}
+
+/** Waits for the lock of the transaction. */
+async function assertRolledBack(): Promise<void> {
+  assert.deepEqual((await post('SELECT n FROM t FOR UPDATE')).results[0]?.rows, [[0]])
+}
+
+test('only its account can use a transaction, and COMMIT after an error says that it rolls back', async () => {
+  const id = await begin(WRITE)
+  assert.equal((await post('COMMIT', id, 'ann')).error?.sqlstate, '25P01')
+  assert.deepEqual((await post('', id)).transaction, { id, status: 'open' })
+  assert.deepEqual((await post('SELECT FROM WHERE', id)).transaction, { id, status: 'failed' })
+  const { error, transaction } = await post('COMMIT', id)
+  assert.deepEqual([error?.sqlstate, error?.effect, transaction], ['25P02', 'none', null])
+  await assertRolledBack()
+})
+
+test('nothing runs before BEGIN or after COMMIT', async () => {
+  for (const sql of ['UPDATE t SET n = 1', 'BEGIN; COMMIT; UPDATE t SET n = 1', ''])
+    assert.equal((await post(sql, 'new')).error?.sqlstate, '25000')
+  await assertRolledBack()
+})
+
+test('P18: an idle transaction times out', async () => {
+  const id = await begin(`${WRITE}; SET idle_in_transaction_session_timeout = 10`)
+  await assertRolledBack()
+  assert.equal((await post('COMMIT', id)).error?.sqlstate, '25P01')
+})
+
+test('P18: a transaction ends with its multiplexed connection', async () => {
+  const socket = new WebSocket(`ws://127.0.0.1:${fixture.frontends.httpPort}${MULTIPLEX_PATH}`)
+  await once(socket, 'message')
+  socket.send(`\n1 POST /v1/api/sql - ${JSON.stringify({ sql: WRITE, transaction: 'new' })}`)
+  assert.match(String(await once(socket, 'message')), /"status":"open"/)
+  socket.terminate()
+  assert.equal((await post("SET lock_timeout = '10s'; SELECT n FROM t FOR UPDATE")).error, null)
+  await assertRolledBack()
+})
+
+test('P18: a transaction ends with its account', async () => {
+  await begin(WRITE, 'ann')
+  await fixture.sql('DROP USER ann')
+  assert.equal((await post("SET lock_timeout = '10s'; SELECT n FROM t FOR UPDATE")).error, null)
+  await assertRolledBack()
+})
