@@ -21,3 +21,10 @@ export function errorOfAnyResult(result: ExecuteResult): StatementError | null {
   const outcome = isErrorReply(result.reply) ? readOutcome(result.reply) : null
   return outcome?.kind === 'failed' ? { kind: 'sql', failure: outcome.failure } : errorOfResult(result)
 }
+
+/** For a command that only reserves ids. Whether or not it was applied, the statement has had no effect. */
+export function errorOfReservation(result: ExecuteResult): StatementError | null {
+  const error = errorOfAnyResult(result)
+  const isLost = error?.kind === 'cluster' && ['UNKNOWN_OUTCOME', 'REPLY_NOT_KEPT'].includes(error.code)
+  return isLost ? clusterError('NO_QUORUM') : error
+}

@@ -49,6 +49,11 @@ export class QueryService implements SqlExecutor {
     this.#interactive = new InteractiveTransactions(this.#connections)
   }
 
+  /** The query memory (Q11) that this node's statements and transactions hold. */
+  get memoryBytes(): number {
+    return this.#runners.reads.memory.bytes
+  }
+
   run(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
     const { clock, group } = this.#host
     const level = levelOf(request)

@@ -1,22 +1,25 @@
 /**
- * Simulation runner (`npm run sim -- [--seeds N] [--seed S] [--core | --nodes | --clocks] [--ci] [--from S]`):
- * deterministic simulation of the Raft core, of whole nodes, and of whole nodes with wrong clocks. It prints progress,
- * every failing seed with its last events, and a summary, and exits with status 1 if a seed failed. `--seed S` replays
- * exactly one seed.
+ * Simulation runner (`npm run sim -- [--seeds N] [--seed S] [--core | --nodes | --transactions | --clocks] [--ci]
+ * [--from S]`): deterministic simulation of the Raft core, of whole nodes, of SQL transactions on whole nodes, and of
+ * whole nodes with wrong clocks. It prints progress, every failing seed with its last events, and a summary, and exits
+ * with status 1 if a seed failed. `--seed S` replays exactly one seed.
  */
 import { parseArgs } from 'node:util'
 import { runClockHistories, runClockHistory } from './clock-sim/simulation.ts'
 import { runCoreSeed, runCoreSeeds } from './core-sim/simulation.ts'
+import { TRANSACTORS } from './node-sim/params.ts'
 import { runNodeSeeds } from './node-sim/seeds.ts'
 import { runNodeSeed } from './node-sim/simulation.ts'
 
-const CI = { core: 2_000, nodes: 50, clocks: 150 }
+const CI = { core: 2_000, nodes: 50, transactions: 20, clocks: 150 }
 /** The seed counts when --seeds is not given. */
-const DEFAULT_SEEDS = { core: 500, nodes: 50, clocks: 50 }
+const DEFAULT_SEEDS = { core: 500, nodes: 50, transactions: 50, clocks: 50 }
+const NODE_PARAMS = { nodes: {}, transactions: TRANSACTORS }
+const NODE_KINDS = ['nodes', 'transactions'] as const
 const PROGRESS_MS = 2_000
 const TRACE_LINES = 400
 
-type Selection = Record<'core' | 'nodes' | 'clocks', boolean>
+type Selection = Record<keyof typeof CI, boolean>
 
 interface Tally {
   passed: number
@@ -33,14 +36,16 @@ function main(): number {
       from: { type: 'string', default: '1' },
       core: { type: 'boolean', default: false },
       nodes: { type: 'boolean', default: false },
+      transactions: { type: 'boolean', default: false },
       clocks: { type: 'boolean', default: false },
       ci: { type: 'boolean', default: false },
     },
   })
-  const all = !values.core && !values.nodes && !values.clocks
+  const all = !values.core && !values.nodes && !values.transactions && !values.clocks
   const selected = {
     core: all || values.core,
     nodes: all || values.nodes,
+    transactions: all || values.transactions,
     clocks: all || values.clocks,
   }
   const tally: Tally = { passed: 0, failed: 0 }
@@ -51,7 +56,7 @@ function main(): number {
       values.seeds === undefined ? usual[kind] : Number(values.seeds)
     const from = Number(values.from)
     if (selected.core) runCore(from, count('core'), tally)
-    if (selected.nodes) runNodes(from, count('nodes'), tally)
+    for (const kind of NODE_KINDS) if (selected[kind]) runNodes(kind, from, count(kind), tally)
     if (selected.clocks) runClocks(from, count('clocks'), tally)
   }
   print(`${tally.passed} passed, ${tally.failed} failed`)
@@ -71,14 +76,15 @@ function runCore(from: number, count: number, tally: Tally): void {
   tally.failed += failed
 }
 
-function runNodes(from: number, count: number, tally: Tally): void {
-  const onReport = progress('nodes', count)
-  const { seeds, failed, failures, totals, faults } = runNodeSeeds({ from, count, onReport })
+function runNodes(kind: keyof typeof NODE_PARAMS, from: number, count: number, tally: Tally): void {
+  const onReport = progress(kind, count)
+  const params = NODE_PARAMS[kind]
+  const { seeds, failed, failures, totals, faults } = runNodeSeeds({ from, count, params, onReport })
   for (const { seed, violation, lines } of failures) {
-    print(`FAILED node seed ${seed}: ${violation}`)
+    print(`FAILED ${kind} seed ${seed}: ${violation}`)
     printAll(lines.slice(-TRACE_LINES))
   }
-  print(`nodes: ${seeds} seeds, ${JSON.stringify({ ...totals, faults })}`)
+  print(`${kind}: ${seeds} seeds, ${JSON.stringify({ ...totals, faults })}`)
   tally.passed += seeds - failed
   tally.failed += failed
 }
@@ -100,10 +106,10 @@ function replay(seed: number, selected: Selection, tally: Tally): void {
     printAll(lines)
     close(`core seed ${seed}`, report, violation, tally)
   }
-  if (selected.nodes) {
-    const { lines, violation, ...report } = runNodeSeed(seed, { trace: true })
+  for (const kind of NODE_KINDS.filter((each) => selected[each])) {
+    const { lines, violation, ...report } = runNodeSeed(seed, { params: NODE_PARAMS[kind], trace: true })
     printAll(lines)
-    close(`node seed ${seed}`, report, violation, tally)
+    close(`${kind} seed ${seed}`, report, violation, tally)
   }
   if (selected.clocks) {
     const { lines, violation, ...report } = runClockHistory(seed)

@@ -8,7 +8,7 @@ import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { hasRoom, type IdBlock, type IdCounts } from '../../sql/schema/schema-draft.ts'
-import { errorOfAnyResult } from '../command-error.ts'
+import { errorOfReservation } from '../command-error.ts'
 
 /** A new block has this many more than were asked for. */
 const SPARE: IdCounts = { oids: 256, tableIds: 32 }
@@ -30,7 +30,7 @@ export class SchemaIdPool {
     const [oids, tableIds] = [2 * needed.oids + SPARE.oids, needed.tableIds + SPARE.tableIds]
     const args = [oids, tableIds].map((count) => Buffer.from(`${count}`))
     this.#group.execute({ spec: internalCommands.reserveSchemaIds, database: 0, args }, options, (result) => {
-      const error = errorOfAnyResult(result)
+      const error = errorOfReservation(result)
       if (error !== null) return done(error)
       const [firstOid = 0, firstTableId = 0] = result.reply
         .toString('latin1')

@@ -13,6 +13,8 @@ const STATES: { readonly [Code in ErrorCode]?: string } = {
   NO_QUORUM: '57P03',
   NOT_READY: '57P03',
   UPGRADING: '57P03',
+  // Of a command that does not commit, such as a draw from a sequence. For any other, see reportOfWrite().
+  UNKNOWN_OUTCOME: '57P03',
   SHUTTING_DOWN: '57P01',
   OVERLOADED: '53000',
   DISK_FULL: '53100',

@@ -6,12 +6,12 @@
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
-import { clusterError } from '../../api/sql.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { RESERVED_IDS } from '../../engine/write-plans/reserve-ids.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { uniqueBytes } from '../../lib/unique-bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { errorOfReservation } from '../command-error.ts'
 
 export class NodeIds {
   readonly #group: Group
@@ -27,8 +27,10 @@ export class NodeIds {
   prepare(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
     if (this.#end - this.#next >= RESERVED_IDS / 2) return done(null)
     const command = { spec: writePlanCommands.reserveIds, database: 0, args: [] }
-    this.#group.execute(command, options, ({ reply, error }) => {
-      if (error !== null) return done(clusterError(error))
+    this.#group.execute(command, options, (result) => {
+      const error = errorOfReservation(result)
+      if (error !== null) return done(error)
+      const { reply } = result
       const [first, entropy] = reply.toString('latin1').split('\r\n:').slice(1).map(Number.parseFloat) as [
         number,
         number,

@@ -21,7 +21,7 @@ import type { MapStore } from '../storage/map-store.ts'
  * Every live row and every tombstone has exactly one change row with its `_seq`, no key has both, and the indexes match
  * the rows exactly. Returns the number of the owner's rows.
  */
-export function checkTable(store: MapStore, table: TableDefinition, owner = ''): number {
+export function checkTable(store: Pick<MapStore, 'range'>, table: TableDefinition, owner = ''): number {
   const keyspace = TableKeyspace.of(table, owner)
   const rowsOf = (kind: TableRecordKind): Row[] => {
     const { from, to } = keyspace.range(kind)

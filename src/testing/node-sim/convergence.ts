@@ -73,6 +73,7 @@ export class Convergence {
     this.#await(LEVEL_MS, 'the engine level is raised on all members', () =>
       this.#members().every(({ node }) => node?.engine.engineLevel === params.engineLevel),
     )
+    this.#simulation.transactions?.finish(this.#members())
     const finals = this.#readEverything()
     this.#checkQueueJobs()
     this.#checkScriptCache()
@@ -252,6 +253,7 @@ export class Convergence {
           )
           check(rows === contents[0]?.rows, () => `${name} and ${contents[0]?.name} hold different records`)
         }
+        this.#simulation.transactions?.checkRecords(this.#members(), contents[0]?.records ?? [])
         const { faults, waiting } = checkCollections(contents[0]?.records ?? [])
         check(faults.length === 0, () => `Collections: ${faults.join('; ')}`)
         if (waiting === 0 && this.#simulation.leases.haveEnded(contents[0]?.records ?? [])) return

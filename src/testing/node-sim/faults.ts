@@ -29,6 +29,8 @@ export class FaultInjector {
   readonly #cluster: FaultyCluster
   readonly #random: Random
   #ended = false
+  /** The machine in an outage, which other faults spare so that its process sees the end of it. */
+  #absent: Machine | null = null
 
   constructor(cluster: FaultyCluster, random: Random) {
     this.#cluster = cluster
@@ -44,6 +46,7 @@ export class FaultInjector {
     this.#every('membership', params.membershipMs, (random) => membership.change(random))
     this.#every('spoil', params.spoilMs, (random) => membership.corruptMember(random))
     this.#restartStopped()
+    if (params.outageMs > 0) this.#scheduleOutage(this.#random.fork('outage'))
   }
 
   #beginProcessFaults(params: NodeSimParams): void {
@@ -118,7 +121,9 @@ export class FaultInjector {
 
   /** Picks a running machine, with a bias towards the leader, because bugs show up there. */
   #injectOnMachine(random: Random, action: (machine: Machine, random: Random) => void): boolean {
-    const running = this.#cluster.machines.filter((machine) => machine.sim.running)
+    const running = this.#cluster.machines.filter(
+      (machine) => machine.sim.running && machine !== this.#absent,
+    )
     const leader = running.find((machine) => machine.node?.group.replica?.core.role === 'leader')
     const any = pickIfAny(random, running)
     const machine = random.float() < 0.4 ? (leader ?? any) : any
@@ -197,8 +202,32 @@ export class FaultInjector {
         names.filter((name) => !half.includes(name)),
       )
     }
-    this.#later(random.below(1_500), 'heal', () => network.heal())
+    this.#later(random.below(1_500), 'heal', () => this.#heal())
     return true
+  }
+
+  #heal(): void {
+    const { network } = this.#cluster
+    network.heal()
+    if (this.#absent?.isPaused === false) network.isolate(this.#absent.name)
+  }
+
+  /** Cuts off or pauses a machine while it has locks, if one has any. The outage ends before the faults do. */
+  #scheduleOutage(random: Random): void {
+    const { network, machines, params } = this.#cluster
+    this.#later((params.faultyMs - params.outageMs) * (0.4 + 0.4 * random.float()), 'fault outage', () => {
+      const running = machines.filter(({ isUp, isPaused }) => isUp && !isPaused)
+      const machine = pickIfAny(random, running.filter(hasLocks)) ?? pickIfAny(random, running)
+      if (machine === undefined) return
+      this.counts.outage = 1
+      this.#absent = machine
+      if (random.below(3) === 0) machine.sim.pauseFor(params.outageMs)
+      else network.isolate(machine.name)
+      this.#later(params.outageMs, 'outage ends', () => {
+        this.#absent = null
+        this.#heal()
+      })
+    })
   }
 
   #reset(machine: Machine, random: Random): void {
@@ -256,4 +285,8 @@ export class FaultInjector {
     const to = random.below(2) === 0 ? null : pick(random, machines).name
     machine.ask({ kind: 'transferLeader', to }, () => {})
   }
+}
+
+function hasLocks({ node }: Machine): boolean {
+  return node !== null && node.engine.locks.holders(node.group.nodeSession).length > 0
 }

@@ -7,6 +7,7 @@ import { ENGINE_LEVEL, FIRST_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { pick } from '../random-choice.ts'
+import { TRANSACTION_MIXES } from './transactions/session-script.ts'
 
 export interface NodeSimParams {
   readonly nodes: number
@@ -76,6 +77,13 @@ export interface NodeSimParams {
   readonly liveTtlSeconds: number
   /** Queue workers, which block on lists. */
   readonly workers: number
+  /** Clients of interactive SQL transactions. 0 unless requested; they then replace most other clients. */
+  readonly transactors: number
+  /** The longest pause between the statements of such a client, ms. */
+  readonly transactorThinkMs: number
+  readonly transactionMix: keyof typeof TRANSACTION_MIXES
+  /** How long one machine is cut off or paused, once in the run; 0 = never. Lock leases expire after 10 s (P18). */
+  readonly outageMs: number
 
   /** R7: the cluster version of the newest binary, and how many machines start with a binary of the first. */
   readonly engineLevel: number
@@ -147,10 +155,15 @@ export const WITHOUT_WATCHERS: Partial<NodeSimParams> = {
 }
 
 const KiB = 1024
+const DISRUPTIONS = [
+  ...(['crashMs', 'killMs', 'crashWritingMs', 'blackoutMs', 'shutdownMs', 'syncErrorMs'] as const),
+  ...(['stallMs', 'sleepMs', 'fullDiskMs', 'resetOneMs', 'intruderMs'] as const),
+]
 
 /** Draws all parameters that `given` does not set. */
 export function drawNodeParams(random: Random, given: Partial<NodeSimParams> = {}): NodeSimParams {
   const params = { ...drawAll(random), ...given }
+  if (params.transactors > 0) return { ...params, ...drawForTransactions(random, params), ...given }
   // The backup checks assume that all table rows are bank accounts.
   return params.backupMs > 0 ? { ...params, mirrors: 0, people: 0, migrators: 0, ...given } : params
 }
@@ -199,6 +212,10 @@ function drawAll(random: Random): NodeSimParams {
     watchHistoryBytes: pick(64, 256, 4096) * KiB,
     idempotentWriters: pick(0, 1),
     messengers: 0,
+    transactors: 0,
+    transactorThinkMs: 0,
+    transactionMix: 'all',
+    outageMs: 0,
 
     engineLevel: ENGINE_LEVEL,
     olderPrograms: pick(0, 0, 0, 1, 1, 5),
@@ -238,6 +255,37 @@ function drawFurther(random: Random): Pick<NodeSimParams, keyof typeof WITHOUT_F
   }
 }
 
+/** One key-value client remains, whose writes make lagging nodes need snapshots. */
+function drawForTransactions(random: Random, drawn: NodeSimParams): Partial<NodeSimParams> {
+  const { between, pick } = drawing(random)
+  const outageMs = pick(0, 0, between(1_000, 4_500), between(5_000, 9_000), between(11_000, 13_000))
+  const mixes = Object.keys(TRANSACTION_MIXES) as NodeSimParams['transactionMix'][]
+  // A transaction needs many round trips, and the process of its connection must outlive it.
+  const rarer = DISRUPTIONS.map((kind) => [kind, drawn[kind] * (outageMs > 5_000 ? 8 : 4)])
+  return {
+    ...Object.fromEntries(rarer),
+    linkDelayMs: drawn.linkDelayMs / 10,
+    linkBytesPerMs: drawn.linkBytesPerMs * 10,
+    ...{ watchers: 0, idempotentWriters: 0, scripters: 0, collectors: 0, tellers: 0, migrators: 0 },
+    ...{
+      leaseHolders: 0,
+      mirrors: 0,
+      people: 0,
+      workers: 0,
+      backupMs: 0,
+      olderPrograms: 0,
+      otherProgramMs: 0,
+    },
+    ...(random.below(3) === 0 ? SHORT_LOG : {}),
+    clients: 1,
+    thinkMs: outageMs > 5_000 ? 100 : 20,
+    faultyMs: between(3_000, 5_000) + outageMs,
+    outageMs,
+    transactorThinkMs: pick(5, 20, 60) * (outageMs > 5_000 ? 3 : 1),
+    transactionMix: pick('all', 'all', ...mixes),
+  }
+}
+
 function drawing(random: Random) {
   const between = (low: number, high: number): number => low + random.below(high - low + 1)
   return {
@@ -258,3 +306,22 @@ export const BUSY_TELLERS: Partial<NodeSimParams> = {
   otherProgramMs: 0,
   thinkMs: 8,
 }
+
+export const NO_FAULTS: Partial<NodeSimParams> = {
+  ...Object.fromEntries(DISRUPTIONS.map((kind) => [kind, 0])),
+  ...{ pauseMs: 0, partitionMs: 0, resetMs: 0, jobErrorMs: 0, transferMs: 0, membershipMs: 0, spoilMs: 0 },
+  ...{ clockJumpMs: 0, clockSetMs: 0, resetRate: 0, linkDelayMs: 0, linkBytesPerMs: 0, outageMs: 0 },
+  finalCrash: false,
+}
+
+/** The leader keeps so little of its log that a node needs a snapshot after a short outage. */
+export const SHORT_LOG: Partial<NodeSimParams> = {
+  valueBytes: 6_000,
+  segmentBytes: 64 * KiB,
+  memtableBytes: 8 * KiB,
+  memtableLogBytes: 16 * KiB,
+  trailingLogBytes: 0,
+}
+
+/** Selects the transaction workload. */
+export const TRANSACTORS: Partial<NodeSimParams> = { transactors: 6 }

@@ -31,6 +31,7 @@ import { QuorumChecker } from './quorum-checker.ts'
 import { HistoryRecorder } from './recorder.ts'
 import { ScriptClient, ScriptRegistry } from './script-client.ts'
 import { Topology } from './topology.ts'
+import { TransactionWorkload } from './transactions/workload.ts'
 import { UserAdminClient } from './user-admin-client.ts'
 import { UserClient } from './user-client.ts'
 import { UserOracle } from './user-oracle.ts'
@@ -109,6 +110,8 @@ class NodeSimulation {
   readonly writtenRows: WriteOracle
   /** Null in seeds without backups. */
   readonly backups: BackupWorkload | null
+  /** Null in seeds without interactive transactions. */
+  readonly transactions: TransactionWorkload | null
   /** Not forked from the world's generator, so its draws do not shift other events. */
   readonly #workloadRandom: Random
   /** The initial members, which every node gets with --cluster. */
@@ -144,6 +147,7 @@ class NodeSimulation {
     const hasBackups = this.params.backupMs > 0
     this.writtenRows = new WriteOracle(hasBackups)
     this.backups = hasBackups ? new BackupWorkload(this, new SeededRandom(seed).fork('backups')) : null
+    this.transactions = this.params.transactors > 0 ? new TransactionWorkload(this) : null
     this.founders = Array.from({ length: nodes }, (_, i) => `n${i + 1}`)
   }
 
@@ -175,6 +179,7 @@ class NodeSimulation {
       this.leaseHolders.push(
         new LeaseHolder(shared, this.leases, this.#workloadRandom.fork(`lease holder ${i}`)),
       )
+    this.transactions?.begin(this.#workloadRandom.fork('transactions'))
     this.faults.begin()
     this.backups?.begin()
     const endMs = params.faultyMs
@@ -262,6 +267,7 @@ class NodeSimulation {
         if (this.params.mirrors > 0) this.liveTruth.follow(node)
         if (this.params.leaseHolders > 0) this.leases.follow(node)
         if (this.params.people > 0) this.people.follow(node)
+        this.transactions?.observer.follow(node, name)
       },
       ...(backups === null || this.params.backupEveryMs === 0
         ? {}
@@ -320,6 +326,7 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
       ...(simulation.params.workers === 0 ? {} : simulation.workshop.counts),
       ...(simulation.params.leaseHolders === 0 ? {} : simulation.leases.counts),
       ...simulation.backups?.counts,
+      ...simulation.transactions?.oracle.counts,
     },
     violation,
     lines: violation === null && options.trace !== true ? [] : trace(simulation),

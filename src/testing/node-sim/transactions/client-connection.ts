@@ -1,0 +1,140 @@
+/**
+ * ClientConnection: a simulated client's connection to one process. It stands in for the PostgreSQL frontend, and
+ * answers every statement, also if the process dies or closes the connection.
+ */
+
+import { ROOT, type Session } from '../../../api/execute.ts'
+import type { SqlConnection } from '../../../api/sql-connection.ts'
+import type { Node } from '../../../node/node.ts'
+import { reportOf, reportOfWrite } from '../../../query/session/reports.ts'
+import type { ErrorReport } from '../../../sql/errors/error-report.ts'
+import { connectionOptions, RecordedOutput } from '../../postgres/local-session.ts'
+import type { SimProcess } from '../../sim/process.ts'
+import type { Machine } from '../machine.ts'
+import { optionsOf } from '../small-cluster.ts'
+import { startSql } from '../sql-client.ts'
+
+export interface ClientAnswer {
+  /** Those of the last statement. */
+  readonly rows: readonly (readonly (string | null)[])[]
+  readonly tag: string
+  readonly error: ErrorReport | null
+}
+
+type OnAnswer = (answer: ClientAnswer) => void
+
+const HTTP_TIMEOUT_MS = 10_000
+export const OUTCOME_UNKNOWN = '08007'
+
+export class ClientConnection {
+  readonly processId: number
+  readonly machine: Machine
+  /** The payloads that have arrived. */
+  readonly notifications: string[] = []
+  isClosed = false
+  readonly #node: Node
+  readonly #process: SimProcess
+  readonly #session: Session
+  #connection: SqlConnection | null = null
+  /** Set while a statement is in progress. */
+  #onAnswer: OnAnswer | null = null
+  #isHttp = false
+
+  constructor(machine: Machine, node: Node, processId: number) {
+    this.processId = processId
+    this.machine = machine
+    this.#node = node
+    this.#process = machine.sim.process
+    this.#session = node.openSession()
+    this.#process.onExit(() => this.#lose(OUTCOME_UNKNOWN, 'the process has ended'))
+  }
+
+  get status(): SqlConnection['status'] {
+    return this.#connection?.status ?? 'idle'
+  }
+
+  open(settings: ReadonlyMap<string, string>, done: OnAnswer): void {
+    const options = {
+      ...connectionOptions(this.#session, ROOT),
+      processId: this.processId,
+      settings,
+      terminate: (reason: string) => {
+        const isUnknown = this.#isHttp || this.#connection?.hasUnresolvedWrite === true
+        this.#close(isUnknown ? OUTCOME_UNKNOWN : '57P01', reason)
+      },
+    }
+    this.#send('connect', done, () =>
+      this.#node.sql.connect(options, (connection, error) => {
+        this.#connection = connection
+        if (this.isClosed) connection?.close()
+        this.#answer({ rows: [], tag: '', error })
+      }),
+    )
+  }
+
+  query(text: string, done: OnAnswer): void {
+    this.#send(text, done, () => {
+      const connection = this.#connection as SqlConnection
+      const output = new RecordedOutput(connection)
+      output.end = (error) => {
+        for (let next = connection.takeNotification(); next !== null; next = connection.takeNotification())
+          this.notifications.push(next.payload)
+        this.#answer({ rows: output.rows, tag: output.tags.at(-1) ?? '', error })
+        if (error?.severity === 'FATAL') this.#close(error.code, error.message)
+      }
+      connection.query(text, output)
+    })
+  }
+
+  /** Sends a request to the same node as the HTTP frontend would, outside the connection. */
+  request(text: string, done: OnAnswer): void {
+    this.#isHttp = true
+    this.#send(text, done, () => {
+      const options = optionsOf(this.machine, this.#node, HTTP_TIMEOUT_MS)
+      const onResult: Parameters<typeof startSql>[4] = ({ error, effect }) =>
+        this.#answer({ rows: [], tag: '', error: error && reportOfWrite(reportOf(error), effect) })
+      startSql(this.#node, 'default', text, options, onResult, 'postgres')
+    })
+  }
+
+  /** Cancels the statement in progress after a delay, or disconnects, unless it has ended by then. */
+  interrupt(delayMs: number, how: 'cancel' | 'disconnect'): void {
+    const statement = this.#onAnswer
+    this.#process.schedule(delayMs, `connection ${this.processId}: ${how}`, () => {
+      if (this.#onAnswer !== statement) return
+      if (how === 'cancel') this.#connection?.cancel()
+      else this.#close(OUTCOME_UNKNOWN, 'the client has disconnected')
+    })
+  }
+
+  disconnect(): void {
+    if (!this.isClosed) this.#process.schedule(0, 'disconnect', () => this.#close('', ''))
+  }
+
+  #send(label: string, done: OnAnswer, start: () => void): void {
+    this.#onAnswer = done
+    if (this.isClosed) return this.#lose('57P01', 'the connection was closed')
+    this.#process.schedule(0, `connection ${this.processId}: ${label.slice(0, 200)}`, () => {
+      if (!this.isClosed) start()
+    })
+  }
+
+  #answer(answer: ClientAnswer): void {
+    const done = this.#onAnswer
+    this.#onAnswer = null
+    this.#isHttp = false
+    done?.(answer)
+  }
+
+  #lose(code: string, message: string): void {
+    this.isClosed = true
+    this.#answer({ rows: [], tag: '', error: { severity: 'FATAL', code, message } })
+  }
+
+  #close(code: string, message: string): void {
+    if (this.isClosed) return
+    this.#lose(code, message)
+    this.#session.closed = true
+    this.#connection?.close()
+  }
+}

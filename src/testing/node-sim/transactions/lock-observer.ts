@@ -1,0 +1,79 @@
+/** Lock observer: checks the lock table of every node after each command that the node applies (P13, P16, P18). */
+
+import { lockCommands } from '../../../engine/locks/commands.ts'
+import { LOCK_KINDS } from '../../../engine/locks/lock-request.ts'
+import type { LocksView } from '../../../engine/locks/lock-view.ts'
+import type { Node } from '../../../node/node.ts'
+import { checkLockTable } from '../../engine/lock-table-driver.ts'
+import { check, Violation } from '../violation.ts'
+import type { TransactionOracle } from './oracle.ts'
+
+/** A client's belief that its connection holds a lock of some kind while it writes. */
+export interface LockBelief {
+  readonly processId: number
+  readonly kind: keyof typeof LOCK_KINDS
+}
+
+/** No connection of the workload needs nearly so many. */
+const MOST_COMMANDS = 1_000
+const LOCK_CODES: ReadonlySet<number> = new Set(Object.values(lockCommands).map(({ code }) => code))
+
+export class LockObserver {
+  /** By token, for the writes that no node has applied. */
+  readonly beliefs = new Map<string, LockBelief>()
+  readonly #oracle: TransactionOracle
+
+  constructor(oracle: TransactionOracle) {
+    this.#oracle = oracle
+  }
+
+  /** Call it before the process applies anything. The counts include every replica. */
+  follow({ engine }: Node, name: string): void {
+    const executeWrite = engine.executeWrite.bind(engine)
+    const load = engine.load.bind(engine)
+    engine.executeWrite = (command, ...rest) => {
+      const { locks, tables } = engine
+      const { lastSeq } = tables
+      const { holders } = locks.stats
+      const unfounded = [...this.beliefs]
+        .filter(([token]) => command.args.some((arg) => arg.includes(token)))
+        .map(([token, belief]) => ({ token, isLost: !holds(locks, belief) }))
+      const reply = executeWrite(command, ...rest)
+      for (const { token, isLost } of unfounded) {
+        if (isLost) this.#oracle.count('writes without their locks')
+        if (tables.lastSeq === lastSeq) continue
+        check(!isLost, () => `${name} accepted the write of ${token}, although its client had lost a lock`)
+        // From now on, the token is also part of other clients' writes.
+        this.beliefs.delete(token)
+      }
+      if (command.code === lockCommands.endHolders.code && locks.stats.holders < holders)
+        this.#oracle.count('leases expired')
+      if (LOCK_CODES.has(command.code)) checkLocks(locks, name)
+      return reply
+    }
+    engine.load = (state) => {
+      load(state)
+      if (engine.locks.stats.holders > 0) this.#oracle.count('snapshots with locks')
+      checkLocks(engine.locks, name)
+    }
+  }
+}
+
+function holds(locks: LocksView, { processId, kind }: LockBelief): boolean {
+  return locks
+    .holders()
+    .some(
+      ({ client, grants }) =>
+        client.processId === processId && grants.some(({ name }) => name.startsWith(LOCK_KINDS[kind])),
+    )
+}
+
+function checkLocks(locks: LocksView, where: string): void {
+  try {
+    checkLockTable(locks)
+  } catch (error) {
+    throw new Violation(`The lock table of ${where} is wrong: ${(error as Error).message}`)
+  }
+  for (const { client, result } of locks.holders())
+    check(result.command < MOST_COMMANDS, () => `Livelock: connection ${client.processId} never gives up`)
+}

@@ -1,0 +1,339 @@
+/** SessionScript: the random transactions of one connection, and the checks of what they read. */
+
+import type { Isolation } from '../../../query/transactions/transaction.ts'
+import type { SeededChoices } from '../../random-choice.ts'
+import { check } from '../violation.ts'
+import type { ClientWorld } from '../workload.ts'
+import { type ClientScript, type ScriptStatement, StatementFailed } from './client.ts'
+import type { ClientConnection } from './client-connection.ts'
+import type { LockBelief, LockObserver } from './lock-observer.ts'
+import type { TransactionAttempt, TransactionOracle } from './oracle.ts'
+import {
+  CREATE_TABLES,
+  FIND_VIOLATIONS,
+  familyWrite,
+  GUARDED_LISTS,
+  LISTS,
+  QUEUE_CYCLES,
+  schemaChange,
+  skewingWrite,
+  teamOf,
+} from './statements.ts'
+
+/** The weights of the kinds of work. A seed uses one mix, so that the rare races of each kind occur. */
+export const TRANSACTION_MIXES = {
+  all: { lists: 6, families: 6, advisory: 2, skew: 2, queues: 1, schema: 1 },
+  lists: { lists: 6, families: 0, advisory: 0, skew: 0, queues: 0, schema: 0 },
+  families: { lists: 0, families: 6, advisory: 0, skew: 0, queues: 0, schema: 0 },
+  advisory: { lists: 3, families: 0, advisory: 6, skew: 0, queues: 0, schema: 0 },
+  skew: { lists: 1, families: 0, advisory: 0, skew: 6, queues: 0, schema: 0 },
+  queues: { lists: 1, families: 0, advisory: 0, skew: 0, queues: 12, schema: 0 },
+  schema: { lists: 4, families: 4, advisory: 0, skew: 0, queues: 0, schema: 4 },
+} as const
+
+export interface SessionScriptDeps {
+  readonly shared: ClientWorld
+  readonly oracle: TransactionOracle
+  readonly observer: LockObserver
+  readonly choices: SeededChoices
+}
+
+const [DEADLOCK, NOT_SERIALIZABLE, LOCK_BUSY] = ['40P01', '40001', '55P03']
+/** A table accepts no other schema change while one is pending. */
+const SCHEMA_BUSY = '55006'
+const MOST_TRANSACTIONS = 12
+
+type Work = () => ClientScript
+
+export class SessionScript {
+  readonly #deps: SessionScriptDeps
+  readonly #connection: ClientConnection
+  readonly #choices: SeededChoices
+  readonly #oracle: TransactionOracle
+  readonly #mix: Record<keyof typeof TRANSACTION_MIXES.all, number>
+  #attempt: TransactionAttempt
+  #isolation: Isolation = 'read committed'
+  /** The number of transactions that were acknowledged when the current one began. */
+  #knownAtBegin = 0
+  /** The guarded list whose session lock it holds. */
+  #guarded: number | null = null
+  /** Tokens above this number were made after its LISTEN was answered. Null if it does not listen. */
+  #listensAfter: number | null = null
+
+  constructor(deps: SessionScriptDeps, connection: ClientConnection) {
+    this.#deps = deps
+    this.#connection = connection
+    this.#choices = deps.choices
+    this.#oracle = deps.oracle
+    this.#mix = TRANSACTION_MIXES[deps.shared.params.transactionMix]
+    this.#attempt = deps.oracle.begin()
+  }
+
+  *run(): ClientScript {
+    const choices = this.#choices
+    if (!this.#oracle.isReady) return yield* this.#createTables()
+    if (choices.chance(30)) {
+      yield { text: 'LISTEN news' }
+      this.#listensAfter = this.#oracle.nextNumber()
+    }
+    for (let left = 1 + choices.below(MOST_TRANSACTIONS); left > 0 && !this.#deps.shared.isStopped; left--) {
+      this.#attempt = this.#oracle.begin()
+      this.#isolation = 'read committed'
+      try {
+        yield* this.#anyTransaction()
+      } catch (error) {
+        if (!(error instanceof StatementFailed)) throw error
+        if (this.#connection.status !== 'idle') yield { text: 'ROLLBACK' }
+      }
+      if (this.#guarded !== null && choices.chance(40)) {
+        yield { text: `SELECT pg_advisory_unlock(${this.#guarded})` }
+        this.#guarded = null
+      }
+    }
+    if (this.#listensAfter !== null) yield* this.#checkNotifications(this.#listensAfter)
+  }
+
+  *#createTables(): ClientScript {
+    try {
+      yield { text: CREATE_TABLES, mayFail: ['42P07'] }
+    } catch (error) {
+      if ((error as Error).message !== '42P07') throw error
+    }
+    this.#oracle.isReady = true
+  }
+
+  #anyTransaction(): ClientScript {
+    const choices = this.#choices
+    const { lists, families, advisory, skew, queues, schema } = this.#mix
+    const isolation = choices.pick<Isolation>(['repeatable read', 'serializable'])
+    const mixed = (): ClientScript => this.#steps()
+    return choices.weighted(
+      [2 * (lists + families + schema), () => this.#block('read committed', mixed)],
+      [lists + families + schema, () => this.#block(isolation, mixed)],
+      [2 * lists, () => this.#appendAtOnce()],
+      [2 * families, () => this.#atOnce([familyWrite(choices)])],
+      [2 * schema, () => this.#atOnce([{ text: schemaChange(choices), mayFail: [SCHEMA_BUSY] }])],
+      [4 * advisory, () => this.#underSessionLock()],
+      [4 * skew, () => this.#skew()],
+      [this.#guarded === null ? 4 * queues : 0, () => this.#queueCycle()],
+      [3, () => this.#checkInvariants()],
+    )
+  }
+
+  // --- Transaction blocks ---
+
+  *#block(isolation: Isolation, work: Work): ClientScript {
+    this.#isolation = isolation
+    this.#knownAtBegin = this.#oracle.acknowledged.length
+    yield { text: `BEGIN ISOLATION LEVEL ${isolation}` }
+    yield* work()
+    if (this.#choices.chance(10)) return void (yield { text: 'ROLLBACK' })
+    // P15: the locks of a transaction rule out every other conflict.
+    const mayFail = isolation === 'serializable' ? [NOT_SERIALIZABLE] : []
+    if (this.#mix.families > 0) mayFail.push('deferred_key', DEADLOCK)
+    const { tag } = yield { text: 'COMMIT', mayFail, commits: this.#attempt }
+    check(tag === 'COMMIT', () => `COMMIT was answered with ${tag}`)
+    this.#oracle.count(`commits at ${isolation}`)
+  }
+
+  *#steps(): ClientScript {
+    for (let left = 1 + this.#choices.below(4); left > 0; left--) {
+      const work = this.#anyStep()
+      yield* this.#choices.chance(25) ? this.#inSavepoint(work) : work()
+    }
+  }
+
+  #anyStep(): Work {
+    const choices = this.#choices
+    const { lists, families, advisory, schema } = this.#mix
+    const list = choices.below(LISTS)
+    return choices.weighted<Work>(
+      [2 * lists, () => () => this.#write(this.#append(list))],
+      [2 * lists, () => () => this.#readAndWrite(list)],
+      [lists, () => () => this.#read(`id = ${list}`)],
+      [6 * families, () => () => this.#write(familyWrite(choices))],
+      [2 * advisory, () => () => this.#underTransactionLock()],
+      [2 * schema, () => () => this.#write({ text: schemaChange(choices), mayFail: [SCHEMA_BUSY] })],
+      [Math.min(schema, 1), () => () => this.#createTable()],
+      [4, () => () => this.#notify()],
+    )
+  }
+
+  /** Work that was undone is often repeated, and must then take its locks again. */
+  *#inSavepoint(work: Work): ClientScript {
+    const before = { ...this.#attempt }
+    yield { text: 'SAVEPOINT s' }
+    try {
+      yield* work()
+      if (this.#choices.chance(40)) return
+    } catch (error) {
+      if (!(error instanceof StatementFailed)) throw error
+    }
+    yield { text: 'ROLLBACK TO s' }
+    Object.assign(this.#attempt, before)
+    this.#oracle.count('savepoint rollbacks')
+    if (this.#choices.chance(60)) yield* work()
+  }
+
+  *#write({ text, mayFail = [] }: ScriptStatement): ClientScript {
+    yield { text, mayFail: [...mayFail, ...this.#conflicts()] }
+  }
+
+  /** Read committed never fails with 40001 (P15). */
+  #conflicts(): string[] {
+    return this.#isolation === 'read committed' ? [DEADLOCK] : [DEADLOCK, NOT_SERIALIZABLE]
+  }
+
+  /** Returns the lists that it has read and checked. */
+  *#select(condition: string, mayFail: readonly string[] = []): ClientScript<[number, string][]> {
+    const known = this.#isolation === 'read committed' ? this.#oracle.acknowledged.length : this.#knownAtBegin
+    const { rows } = yield { text: `SELECT id, tokens FROM lists WHERE ${condition}`, mayFail }
+    const lists = rows.map(([id, tokens]): [number, string] => [Number(id), tokens ?? ''])
+    for (const [list, text] of lists) this.#oracle.checkRead(list, text, known, this.#attempt)
+    return lists
+  }
+
+  *#read(condition: string): ClientScript {
+    const { length } = yield* this.#select(condition)
+    check(length === 1, () => `${length} lists have ${condition}`)
+  }
+
+  /** The client computes the new value, so only a lock or a snapshot keeps it from overwriting another's token. */
+  *#readAndWrite(wanted: number): ClientScript {
+    const choices = this.#choices
+    const byKey = `id = ${wanted}`
+    let condition = choices.pick([
+      `${byKey} FOR UPDATE`,
+      `${byKey} FOR NO KEY UPDATE NOWAIT`,
+      `${byKey} FOR SHARE`,
+      `team = ${teamOf(wanted)} ORDER BY id FOR UPDATE`,
+      `team >= 0 ORDER BY n LIMIT 1 FOR UPDATE SKIP LOCKED`,
+    ])
+    if (this.#isolation !== 'read committed' && choices.chance(50)) condition = byKey
+    else if (choices.chance(5)) {
+      yield* this.#write({ text: 'LOCK TABLE lists IN EXCLUSIVE MODE' })
+      condition = byKey
+    }
+    const mayFail = [...this.#conflicts(), ...(condition.endsWith('NOWAIT') ? [LOCK_BUSY] : [])]
+    for (const [list, text] of yield* this.#select(condition, mayFail))
+      yield* this.#write(this.#replace(list, text, 'object'))
+  }
+
+  *#underTransactionLock(): ClientScript {
+    const list = LISTS + this.#choices.below(GUARDED_LISTS)
+    yield* this.#write({ text: `SELECT pg_advisory_xact_lock(${list})` })
+    for (const [, text] of yield* this.#select(`id = ${list}`))
+      yield* this.#write(this.#replace(list, text, 'advisory'))
+  }
+
+  *#createTable(): ClientScript {
+    const table = `made_${this.#oracle.nextNumber()}`
+    this.#attempt.tables = [...this.#attempt.tables, table]
+    yield* this.#write({ text: `CREATE TABLE ${table} AS SELECT id, n FROM lists` })
+  }
+
+  *#notify(): ClientScript {
+    const token = this.#oracle.newToken()
+    this.#attempt.notifications = [...this.#attempt.notifications, token]
+    yield { text: `NOTIFY news, '${token}'` }
+  }
+
+  *#skew(): ClientScript {
+    const write = { text: skewingWrite(this.#choices, this.#oracle.nextNumber()) }
+    if (this.#guarded === null && this.#choices.chance(25))
+      yield { ...write, mayFail: [DEADLOCK, NOT_SERIALIZABLE], isHttp: true }
+    else yield* this.#block('serializable', () => this.#write(write))
+  }
+
+  *#queueCycle(): ClientScript {
+    yield { text: 'BEGIN' }
+    for (const text of this.#choices.pick(QUEUE_CYCLES)) yield { text }
+    yield { text: 'COMMIT' }
+  }
+
+  // --- Writes outside transaction blocks ---
+
+  #appendAtOnce(): ClientScript {
+    const lists = Array.from({ length: this.#choices.pick([1, 1, 2, 3]) }, () => this.#choices.below(LISTS))
+    return this.#atOnce(lists.map((list) => this.#append(list)))
+  }
+
+  /** Sends a whole transaction in one message or HTTP request. */
+  *#atOnce(statements: readonly ScriptStatement[]): ClientScript {
+    // A request could wait for a client that waits for this connection's session lock, and nobody would see the cycle.
+    const isHttp = this.#guarded === null && this.#choices.chance(40)
+    const joined = statements.map(({ text }) => text).join('; ')
+    const text = isHttp && statements.length > 1 ? `BEGIN; ${joined}; COMMIT` : joined
+    const mayFail = [DEADLOCK, ...statements.flatMap((statement) => statement.mayFail ?? [])]
+    yield { text, mayFail, isHttp, commits: this.#attempt }
+    this.#oracle.count(isHttp ? 'HTTP writes' : 'autocommit writes')
+  }
+
+  *#underSessionLock(): ClientScript {
+    const list = this.#guarded ?? LISTS + this.#choices.below(GUARDED_LISTS)
+    if (this.#guarded === null) {
+      const isTry = this.#choices.chance(30)
+      const { rows } = yield { text: `SELECT pg_${isTry ? 'try_' : ''}advisory_lock(${list})` }
+      if (rows[0]?.[0] === 'f') return
+      this.#guarded = list
+    }
+    for (const [, text] of yield* this.#select(`id = ${list}`))
+      yield* this.#atOnce([this.#replace(list, text, 'advisory')])
+  }
+
+  // --- Statements that append a token ---
+
+  #append(list: number): ScriptStatement {
+    const team = teamOf(list)
+    const isTeam = this.#choices.chance(30)
+    const lists = Array.from({ length: LISTS }, (_none, id) => id)
+    const token = this.#newToken(
+      isTeam ? lists.filter((id) => teamOf(id) === team) : [list],
+      this.#guarded === null ? null : 'advisory',
+    )
+    const change = `SET n = lists.n + 1, tokens = lists.tokens || '${token}'`
+    if (isTeam) return { text: `UPDATE lists ${change} WHERE team = ${team}` }
+    const text = this.#choices.pick([
+      `UPDATE lists ${change} WHERE id = ${list}`,
+      `UPDATE lists ${change} WHERE id = ${list}`,
+      `UPDATE lists ${change} FROM (VALUES (${list})) wanted (id) WHERE lists.id = wanted.id`,
+      `INSERT INTO lists (id, team, n, tokens) VALUES (${list}, 0, 0, '') ON CONFLICT (id) DO UPDATE ${change}`,
+    ])
+    return { text }
+  }
+
+  #replace(list: number, before: string, lock: LockBelief['kind']): ScriptStatement {
+    const token = this.#newToken([list], lock)
+    return { text: `UPDATE lists SET n = n + 1, tokens = '${before}${token}' WHERE id = ${list}` }
+  }
+
+  #newToken(lists: readonly number[], lock: LockBelief['kind'] | null): string {
+    const token = this.#oracle.newToken()
+    this.#attempt.appends = [...this.#attempt.appends, ...lists.map((list) => ({ token, list }))]
+    if (lock !== null)
+      this.#deps.observer.beliefs.set(token, { processId: this.#connection.processId, kind: lock })
+    return token
+  }
+
+  // --- Checks ---
+
+  *#checkInvariants(): ClientScript {
+    const { rows } = yield { text: FIND_VIOLATIONS }
+    check(rows.length === 0, () => `${this.#connection.machine.name} shows ${rows.join(', ')}`)
+  }
+
+  /** After a read, the node has applied every acknowledged commit, so a listener must have their notifications. */
+  *#checkNotifications(listensAfter: number): ClientScript {
+    const due = this.#oracle.acknowledged.flatMap(({ notifications }) => notifications)
+    yield { text: 'SELECT count(*) FROM shifts' }
+    const { notifications, processId } = this.#connection
+    for (const [at, payload] of notifications.entries())
+      this.#oracle.checkNotification(payload, notifications[at - 1])
+    // A listener that has missed one is disconnected before its next statement.
+    yield { text: 'SELECT count(*) FROM shifts' }
+    const missing = due.filter(
+      (token) => Number(token.slice(1, -1)) > listensAfter && !notifications.includes(token),
+    )
+    check(missing.length === 0, () => `Connection ${processId} has missed the notifications ${missing}`)
+  }
+}
