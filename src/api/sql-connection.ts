@@ -4,7 +4,9 @@
  */
 
 import type { OutputColumn } from '../sql/binder/bound-query.ts'
+import type { CopyFormat } from '../sql/copy/copy-format.ts'
 import type { ErrorReport } from '../sql/errors/error-report.ts'
+import type { SqlFailure } from '../sql/errors/failure.ts'
 import type { TypedValue } from '../sql/expression/inputs.ts'
 import type { SqlType } from '../sql/types/sql-type.ts'
 import type { Value } from '../sql/types/value.ts'
@@ -83,6 +85,21 @@ export interface BoundPrepared {
   readonly values: readonly TypedValue[]
 }
 
+export interface CopyReceiver {
+  /** `bytes` is valid only during the call. */
+  data(bytes: Buffer): void
+  /** `failure` is null unless the client has given up. */
+  end(failure: SqlFailure | null): void
+}
+
+/** Both modes end with the statement. */
+export interface CopyChannel {
+  /** Asks the client for the input of COPY FROM. */
+  receive(format: CopyFormat, width: number, receiver: CopyReceiver): void
+  /** Makes the next result that of a COPY TO. */
+  send(format: CopyFormat): void
+}
+
 /** Receives the results of a run in order. `index` counts its statements from 0. */
 export interface RunOutput {
   /** While this is true, no method is called and the run is paused. Call StatementRun.resume() when it changes. */
@@ -93,6 +110,8 @@ export interface RunOutput {
   readonly maySuspend?: boolean
   /** It is a cursor that survives the commit. */
   readonly isHoldable?: boolean
+  /** Absent where no COPY can run. */
+  readonly copy?: CopyChannel
   /** A query has its snapshot. This is the only call that may come while `isFull`, apart from end(). */
   started?(columns: readonly DescribedColumn[]): void
   /** Called once for a statement that returns rows, before the first of them. */

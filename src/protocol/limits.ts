@@ -165,6 +165,8 @@ export const limits = {
   sqlOpenTransactions: 5_000,
   /** Savepoints of one transaction that have not been released. */
   sqlSavepoints: 10_000,
+  /** The total length of the temporary functions of a connection. */
+  sqlFunctionsLength: 256 * KiB,
   /** Channels that one connection listens on. */
   sqlChannels: 1_000,
   /** The notifications of one transaction, with 32 bytes for each in addition to its channel and payload. */

@@ -248,6 +248,11 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     if (!this.#isPumping) this.#schedule()
   }
 
+  awaitInput(): void {
+    this.#onLockWait()
+    this.#schedule()
+  }
+
   wrote(): void {
     this.#output.sendIfLarge()
     // A client that does not read must not use up the in-flight limit of the others.
@@ -313,7 +318,10 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     if (this.#stage !== 'open') return
     if (protocol.isFlushDue) this.#output.send()
     protocol.isFlushDue = false
-    this.#backpressure.regulate(protocol.isBusy || this.#isYielding || this.#output.isFull, this.#pumpIfInput)
+    this.#backpressure.regulate(
+      !protocol.wantsInput || this.#isYielding || this.#output.isFull,
+      this.#pumpIfInput,
+    )
   }
 
   readonly #pumpIfInput = (): void => {
@@ -324,7 +332,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     const input = this.#input
     while (
       this.#stage === 'open' &&
-      !protocol.isBusy &&
+      protocol.wantsInput &&
       !this.#isYielding &&
       this.#mayHandle(input.nextType)
     ) {
@@ -340,12 +348,12 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       this.#idleTimer = null
       protocol.handle(input)
       this.#output.sendIfLarge()
-      if (!protocol.isBusy && input.pendingBytes > SYNC_BYTES) this.#yieldIfDue()
+      if (protocol.wantsInput && input.pendingBytes > SYNC_BYTES) this.#yieldIfDue()
     }
     if (this.#stage !== 'open') return
     input.keep()
     // Input that arrives while a statement runs is bounded by backpressure.
-    if (!protocol.isBusy && input.pendingBytes > FREE_BYTES && !this.hasRoom(0))
+    if (protocol.wantsInput && input.pendingBytes > FREE_BYTES && !this.hasRoom(0))
       throw new SqlFailure('NO_INPUT_MEMORY')
     this.#charge()
   }

@@ -1,6 +1,6 @@
 /**
  * The simple and extended query protocols (P24), from the first ReadyForQuery on. One message is handled at a time, and
- * the connection passes the next one only when `isBusy` is false. Statements run as they arrive, except
+ * the connection passes the next one only when `wantsInput` is true. Statements run as they arrive, except
  * for the first writes of a transaction, which wait to see whether they are all of it (results.ts).
  */
 import type { OpenPortal, PreparedStatement, SqlConnection, StatementRun } from '../../api/sql-connection.ts'
@@ -11,6 +11,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { BindReader } from './bind.ts'
+import { CopyProtocol } from './copy-protocol.ts'
 import { ClientMessage, type MessageReader, protocolViolation } from './message-reader.ts'
 import { type MessageWriter, ServerMessage } from './message-writer.ts'
 import {
@@ -21,7 +22,7 @@ import {
   type ResultWriter,
   withRowCount,
 } from './results.ts'
-import { ALL_TEXT, RowFormat } from './row-format.ts'
+import { ALL_TEXT, RowFormat, type RowWriter } from './row-format.ts'
 
 /** The targets of Describe and Close. */
 const STATEMENT = 0x53
@@ -46,6 +47,8 @@ export interface ProtocolHost extends Pick<ResultHost, 'out' | 'isFull' | 'worke
   runInSteps(step: () => boolean): void
   /** Ends the connection with this error unless a message is handled within `ms`. */
   limitIdleTime(ms: number, error: 'IDLE_SESSION' | 'IDLE_IN_TRANSACTION'): void
+  /** The running statement waits for messages of the client. */
+  awaitInput(): void
   /** The work that made the protocol busy has ended. */
   idle(): void
   /** Writes an error. A fatal one ends the connection. */
@@ -54,6 +57,7 @@ export interface ProtocolHost extends Pick<ResultHost, 'out' | 'isFull' | 'worke
 
 export class QueryProtocol implements ResultHost {
   readonly out: MessageWriter
+  readonly copy: CopyProtocol
   isBusy = false
   /** The client may be waiting for the output so far. */
   isFlushDue = false
@@ -77,6 +81,15 @@ export class QueryProtocol implements ResultHost {
     this.#host = host
     this.#sql = sql
     this.out = host.out
+    this.copy = new CopyProtocol(host.out, () => {
+      this.isFlushDue = true
+      host.awaitInput()
+    })
+  }
+
+  /** Whether the next message may be handled. */
+  get wantsInput(): boolean {
+    return !this.isBusy || this.copy.isReceiving
   }
 
   get isFull(): boolean {
@@ -96,6 +109,7 @@ export class QueryProtocol implements ResultHost {
   /** Handles the current message. Throws only errors that are bugs. */
   handle(input: MessageReader): void {
     const { type } = input
+    if (this.copy.isReceiving) return this.copy.handle(input)
     this.#isReady = false
     if (this.#hasFailed && type !== ClientMessage.sync) return
     const batch = this.#batch
@@ -150,14 +164,14 @@ export class QueryProtocol implements ResultHost {
       this.out.message(ServerMessage.parameterStatus, name, value)
   }
 
-  writeRow(format: RowFormat | null, row: readonly Value[]): number {
+  writeRow(format: RowWriter | null, row: readonly Value[]): number {
     const bytes = must(format, 'row format').writeRow(this.out, row, this.#sql.timeZone)
     this.#host.wrote()
     return bytes
   }
 
   writeTag(tag: string): void {
-    this.out.message(ServerMessage.commandComplete, tag)
+    this.out.message(ServerMessage.commandComplete, this.copy.complete(tag))
     this.#host.wrote()
   }
 
@@ -172,6 +186,7 @@ export class QueryProtocol implements ResultHost {
   answered(given: ErrorReport | null): void {
     const batch = this.#batch
     let error = given
+    this.copy.reset()
     if (batch !== null && this.#results === batch) {
       this.#batch = null
       if (error !== null) for (const name of batch.skippedStatements) this.#sql.deallocate(name)

@@ -4,8 +4,9 @@ import { must } from '../../lib/assert.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { PortalBinding } from './bind.ts'
+import type { CopyProtocol } from './copy-protocol.ts'
 import { MessageWriter, ServerMessage } from './message-writer.ts'
-import { ALL_TEXT, RowFormat } from './row-format.ts'
+import { ALL_TEXT, RowFormat, type RowWriter } from './row-format.ts'
 
 /** The most memory that the name of a statement takes. */
 const NAME_BYTES = 160
@@ -13,10 +14,11 @@ const NAME_BYTES = 160
 /** The connection, as its results see it. */
 export interface ResultHost {
   readonly out: MessageWriter
+  readonly copy: CopyProtocol
   /** The client is not reading, so no more rows may be produced. */
   readonly isFull: boolean
   /** Returns the size of the message. */
-  writeRow(format: RowFormat | null, row: readonly Value[]): number
+  writeRow(format: RowWriter | null, row: readonly Value[]): number
   writeTag(tag: string): void
   /** The run has answered the message that started or continued it. */
   answered(error: ErrorReport | null): void
@@ -36,7 +38,7 @@ export class QueryResults implements ResultWriter {
   run: StatementRun | null = null
   readonly #text: string
   readonly #host: ResultHost
-  #format: RowFormat | null = null
+  #format: RowWriter | null = null
   #isEmpty: boolean
 
   /** A null text stands for the commit at a Sync, which has no results. */
@@ -46,13 +48,20 @@ export class QueryResults implements ResultWriter {
     this.#text = text ?? 'COMMIT'
   }
 
+  get copy(): CopyProtocol {
+    return this.#host.copy
+  }
+
   get isFull(): boolean {
     return this.#host.isFull
   }
 
   begin(columns: readonly DescribedColumn[]): void {
-    this.#format = new RowFormat(columns, ALL_TEXT)
-    this.#format.writeDescription(this.#host.out)
+    this.#format = this.copy.begin(columns)
+    if (this.#format !== null) return
+    const format = new RowFormat(columns, ALL_TEXT)
+    format.writeDescription(this.#host.out)
+    this.#format = format
   }
 
   row(row: readonly Value[]): number {
@@ -86,7 +95,7 @@ export class Portal implements ResultWriter, OpenPortal {
   /** The command tag once it is done. */
   tag = ''
   readonly #host: ResultHost
-  #format: RowFormat | null = null
+  #format: RowWriter | null = null
   #limit = 0
   #fetched = 0
   #wasSuspended = false
@@ -105,6 +114,10 @@ export class Portal implements ResultWriter, OpenPortal {
     return this.binding.format?.columns ?? null
   }
 
+  get copy(): CopyProtocol {
+    return this.#host.copy
+  }
+
   get isFull(): boolean {
     return this.state === 'suspended' || (this.state === 'running' && this.#host.isFull)
   }
@@ -121,7 +134,8 @@ export class Portal implements ResultWriter, OpenPortal {
   fetch(limit: number): void {
     this.#wasSuspended = this.state === 'suspended'
     this.state = 'running'
-    this.#limit = limit
+    // The rows of COPY TO are not limited.
+    this.#limit = this.binding.format === null ? 0 : limit
     this.#fetched = 0
   }
 
@@ -132,7 +146,7 @@ export class Portal implements ResultWriter, OpenPortal {
   }
 
   begin(columns: readonly DescribedColumn[]): void {
-    this.#format = this.binding.format?.forColumns(columns) ?? null
+    this.#format = this.binding.format?.forColumns(columns) ?? this.copy.begin(columns)
   }
 
   row(row: readonly Value[]): number {
@@ -192,7 +206,7 @@ export class DeferredBatch implements ResultWriter {
   lateError: ErrorReport | null = null
   readonly #executes: DeferredExecute[] = []
   readonly #host: ResultHost
-  #format: RowFormat | null = null
+  #format: RowWriter | null = null
   /** The index of the first statement that has not completed. */
   #next = 0
   #repliesSent = 0

@@ -22,7 +22,12 @@ export function isBinary(codes: FormatCodes, index: number): boolean {
   return codes.length > 0 && codes[codes.length === 1 ? 0 : index] === BINARY
 }
 
-export class RowFormat {
+export interface RowWriter {
+  /** Returns the size of the message. If it throws, nothing was written. */
+  writeRow(out: MessageWriter, row: readonly Value[], timeZone: string): number
+}
+
+export class RowFormat implements RowWriter {
   /** The format that was last used for a prepared statement's columns. */
   static readonly #cache = new WeakMap<readonly DescribedColumn[], RowFormat>()
   readonly columns: readonly DescribedColumn[]
@@ -74,11 +79,11 @@ export class RowFormat {
     out.end(at)
   }
 
-  /** Returns the size of the message. If it throws, nothing was written. */
-  writeRow(out: MessageWriter, row: readonly Value[], timeZone: string): number {
+  /** `begin` starts another message in place of a DataRow. */
+  writeRow(out: MessageWriter, row: readonly Value[], timeZone: string, begin?: () => number): number {
     const start = out.length
     try {
-      const at = out.begin(ServerMessage.dataRow)
+      const at = begin?.() ?? out.begin(ServerMessage.dataRow)
       out.int16(this.columns.length)
       for (let index = 0; index < this.columns.length; index++) {
         const value = row[index] ?? null

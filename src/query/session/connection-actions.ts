@@ -1,36 +1,22 @@
 /** Connection actions: the statements on savepoints, cursors, prepared statements and channels. */
 
 import type { RowSink } from '../../api/sql.ts'
-import type { DescribedColumn, RunOutput, StatementRun } from '../../api/sql-connection.ts'
+import type { DescribedColumn } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
-import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ConnectionAction, SessionAction } from '../../sql/parser/session-syntax.ts'
 import { builtinOf, oidOfType, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { RunControl } from '../run-control.ts'
-import { type ConnectionState, type ConnectionStatement, innerStatement } from './connection-state.ts'
+import { performCopy } from '../routines/copy.ts'
+import { performRoutine } from '../routines/plpgsql-actions.ts'
+import type { ActionCall } from './action-call.ts'
+import { type ConnectionState, innerStatement } from './connection-state.ts'
 import { Cursor, type CursorClient } from './cursor.ts'
 import { prepare } from './preparation.ts'
 import { reportOf } from './reports.ts'
 
-/** A statement that a ConnectionRun executes, and how it is answered. */
-export interface ActionCall {
-  readonly state: ConnectionState
-  readonly parsed: ConnectionStatement
-  readonly tag: string
-  readonly control: RunControl
-  /** Whether other statements can follow in its transaction. */
-  readonly isInBlock: boolean
-  /** Opens the result. Its rows are streamed to the client. */
-  rows(columns: readonly DescribedColumn[]): RowSink
-  startCursor(query: ConnectionStatement, output: RunOutput): StatementRun
-  complete(tag: string): void
-  /** Runs another statement in place of this one. */
-  replace(statement: ConnectionStatement): void
-  fail(error: ErrorReport): void
-}
+export type { ActionCall }
 
 type ActionOf<Kind> = Extract<ConnectionAction, { kind: Kind }>
 
@@ -51,6 +37,9 @@ export function performAction(action: SessionAction, call: ActionCall): boolean 
       if (action.name === null) block.portals.closeSince(0)
       else if (!block.portals.close(action.name)) throw new SqlFailure('UNKNOWN_CURSOR', [action.name])
       break
+    case 'discard temp':
+      block.functions = new Map()
+      break
     case 'listen':
       listener.listen(action.channel)
       break
@@ -68,6 +57,16 @@ export function performAction(action: SessionAction, call: ActionCall): boolean 
       return true
     case 'execute':
       execute(action, call)
+      return true
+    case 'do':
+    case 'create function':
+    case 'drop function':
+    case 'call function':
+      performRoutine(action, call)
+      return true
+    case 'copy from':
+    case 'copy to':
+      performCopy(action, call)
       return true
     default:
       return false

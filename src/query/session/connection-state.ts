@@ -68,7 +68,7 @@ export class ConnectionState {
   /** The run in progress, and those that are paused. A Set would reallocate its table for nearly every run. */
   readonly runs: OpenRun[] = []
   /** The output of the message that is being answered, for notices. */
-  output: Pick<RunOutput, 'notice'> | null = null
+  output: Pick<RunOutput, 'notice' | 'copy'> | null = null
   isClosed = false
   readonly #client: SqlConnectionOptions
 
@@ -189,6 +189,7 @@ export class ConnectionState {
     this.statements.remove(null)
     this.block.portals.closeSince(0)
     this.listener.unlisten(null)
+    this.block.functions = new Map()
   }
 }
 

@@ -16,6 +16,7 @@ import { limits } from '../../protocol/limits.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { parseMessage } from '../parse-request.ts'
+import { asFunctionCall } from '../routines/plpgsql-actions.ts'
 import { ConnectionRun } from './connection-run.ts'
 import { type ConnectionDeps, ConnectionState, type ConnectionStatement } from './connection-state.ts'
 import { prepare, validate } from './preparation.ts'
@@ -84,7 +85,15 @@ export class ConnectionSession implements SqlConnection {
         if (parameters > 0) throw new SqlFailure('NO_PARAMETER', [`$${parameters}`])
         if (statement.kind === 'unsupported')
           throw new SqlFailure('NOT_SUPPORTED', [statement.what, statement.hint], statement.at)
-        return { statement, text: own, literals, parameters, values: [], resultType: undefined, source: text }
+        return asFunctionCall({
+          statement,
+          text: own,
+          literals,
+          parameters,
+          values: [],
+          resultType: undefined,
+          source: text,
+        })
       })
       if (statements.length > limits.sqlStatements)
         throw new SqlFailure('TOO_MANY_STATEMENTS', [`${limits.sqlStatements}`])

@@ -11,7 +11,7 @@ import { commandOf } from './command-tags.ts'
 import type { Description } from './describe.ts'
 import { ResultType } from './result-type.ts'
 
-const WRITING: ReadonlySet<string> = new Set(['COMMIT', 'EXECUTE', 'NOTIFY'])
+const WRITING: ReadonlySet<string> = new Set(['COMMIT', 'EXECUTE', 'NOTIFY', 'DO', 'COPY'])
 const STATEMENT_BYTES = 512
 const TYPE_BYTES = 64
 const UNNAMED_BYTES = 32 * 1024

@@ -161,8 +161,9 @@ export class SessionState implements GatewaySession {
 
   /** Whether client_min_messages lets a notice through. */
   wants(severity: ErrorReport['severity']): boolean {
-    const level = this.#values.get('client_min_messages')
-    return level !== 'error' && (level !== 'warning' || severity !== 'NOTICE')
+    const level = this.#values.get('client_min_messages') ?? 'notice'
+    const rank = (name: string): number => ['log', 'notice', 'warning', 'error'].indexOf(name)
+    return severity === 'INFO' || rank(severity.toLowerCase()) >= rank(level)
   }
 
   /** The environment of a request, with the search path and the time zone of this session. */

@@ -51,6 +51,7 @@ const OUTSIDE_TRANSACTION: ReadonlySet<string> = new Set([
     'CLOSE CURSOR ALL',
   ],
 ])
+const IN_TRANSACTION: ReadonlySet<string> = new Set(['notify', 'do', 'call function', 'copy from'])
 const IMMEDIATE = /^((create|alter|drop) (user|storage|database)|flush|kill .*)$/
 
 export function isOutsideTransaction(statement: StatementSyntax): boolean {
@@ -64,10 +65,10 @@ export function isPlainQuery(parsed: ParsedStatement): boolean {
   return parsed.statement.kind === 'select' && !isChange(parsed)
 }
 
-/** Notifications travel in a commit, so such a statement needs `session.transaction` even if it is alone. */
+/** Whether it needs `session.transaction` even if it is alone: for a notification, or for its inner statements. */
 export function needsTransaction({ statement, text }: ParsedStatement, hasTransactions: boolean): boolean {
   return (
-    (statement.kind === 'session' && statement.action.kind === 'notify') ||
+    (statement.kind === 'session' && IN_TRANSACTION.has(statement.action.kind)) ||
     (hasTransactions && PG_NOTIFY.test(text))
   )
 }

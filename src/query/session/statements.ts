@@ -46,6 +46,8 @@ function perform(call: StatementCall, { tag, action }: SessionSyntax): Statement
     case 'discard sequences':
       session.sequenceValues.clear()
       break
+    case 'discard temp':
+      break
     case 'deallocate':
       if (!session.connection.deallocate(action.name))
         throw new SqlFailure('PREPARED_NOT_FOUND', [action.name ?? ''])

@@ -1,13 +1,13 @@
 /**
  * TransactionBlock: the transaction state of a connection, with its savepoints (P19, P24). It decides what becomes of
- * the settings, portals and channels, and owns `session.transaction`. That is opened only for the first statement that
- * needs it, so a statement that is a transaction by itself never pays for it.
+ * the settings, portals, channels and temporary functions, and owns `session.transaction`. That is opened only for the
+ * first statement that needs it, so a statement that is a transaction by itself never pays for it.
  */
 
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { SettingChange } from '../../sql/parser/session-syntax.ts'
+import type { FunctionSource, SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { Actor } from '../actor.ts'
 import type { QueryHost } from '../host.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
@@ -33,12 +33,15 @@ export interface BlockDeps {
   readonly open: OpenTransactions
 }
 
+type TemporaryFunctions = ReadonlyMap<string, FunctionSource>
+
 interface NamedSavepoint {
   readonly name: string
   /** Null until the transaction is opened. */
   work: TransactionSavepoint | null
   readonly settings: SavedSettings
   readonly channels: ReadonlySet<string>
+  readonly functions: TemporaryFunctions
   readonly portalMark: number
   readonly bytes: number
 }
@@ -47,6 +50,7 @@ interface NamedSavepoint {
 const SAVEPOINT_BYTES = 512
 const ENTRY_BYTES = 128
 const SAVEPOINTS_BYTES = 16 * 1024 * 1024
+const NO_FUNCTIONS: TemporaryFunctions = new Map()
 const MODES = ['transaction_isolation', 'transaction_read_only', 'transaction_deferrable']
 
 export class TransactionBlock {
@@ -55,6 +59,8 @@ export class TransactionBlock {
   readonly portals: Portals
   /** The account as it was when the transaction was opened. */
   actor: Actor | null = null
+  functions: TemporaryFunctions = NO_FUNCTIONS
+  #committedFunctions = NO_FUNCTIONS
   readonly #deps: BlockDeps
   readonly #savepoints: NamedSavepoint[] = []
   readonly #memory: QueryMemory
@@ -120,10 +126,13 @@ export class TransactionBlock {
     const isSame =
       settings.values === last?.settings.values && settings.afterCommit === last.settings.afterCommit
     const entries = (isSame ? 0 : settings.values.size) + (channels === last?.channels ? 0 : channels.size)
-    const bytes = SAVEPOINT_BYTES + ENTRY_BYTES * entries
+    const { functions } = this
+    const hasOwnFunctions = functions !== (last?.functions ?? this.#committedFunctions)
+    const bytes =
+      SAVEPOINT_BYTES + ENTRY_BYTES * entries + (hasOwnFunctions ? 2 * limits.sqlFunctionsLength : 0)
     this.#memory.take(bytes, 'The list of savepoints')
     const work = session.transaction?.savepoint() ?? null
-    savepoints.push({ name, work, settings, channels, portalMark: this.portals.mark, bytes })
+    savepoints.push({ name, work, settings, channels, functions, portalMark: this.portals.mark, bytes })
     session.hasSavepoints = true
   }
 
@@ -165,6 +174,8 @@ export class TransactionBlock {
     if (this.#savepoints.length > 0) this.#keepSavepoints(0)
     session.endTransaction(isCommitted)
     listener.endTransaction(isCommitted)
+    if (isCommitted) this.#committedFunctions = this.functions
+    else this.functions = this.#committedFunctions
     this.status = 'idle'
   }
 
@@ -193,11 +204,12 @@ export class TransactionBlock {
     else open.byOwner.delete(this.#owner)
   }
 
-  #restore({ work, settings, channels }: NamedSavepoint): void {
+  #restore({ work, settings, channels, functions }: NamedSavepoint): void {
     const { session, listener } = this.#deps
     if (work !== null) session.transaction?.rollBackTo(work, this.#beginRelease())
     session.restoreSettings(settings)
     listener.wanted = channels
+    this.functions = functions
   }
 
   #indexOf(name: string): number {

@@ -9,6 +9,7 @@ import type { SetCall } from '../functions/set-function.ts'
 import { setFunctionsNamed } from '../functions/set-returning.ts'
 import { plainCall } from '../parser/calls.ts'
 import type { SourceSyntax, TypeSyntax } from '../parser/query-syntax.ts'
+import { misplacedFunction, TEMPORARY_PREFIX } from '../parser/routines.ts'
 import { type BoundQuery, blockOver } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import type { StatementBinding } from './statement.ts'
@@ -28,6 +29,7 @@ export function bindFunction(
   statement: StatementBinding,
 ): FunctionQuery {
   const { alias, hasOrdinality, types, at } = syntax
+  if (syntax.name.startsWith(TEMPORARY_PREFIX)) throw misplacedFunction(at)
   const first = statement.relations
   const calls = callsOf(syntax, scope).map((call) => ({
     ...withDefinitions(call, syntax, scope),

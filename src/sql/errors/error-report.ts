@@ -5,7 +5,7 @@ import { fill, type SqlFailure } from './failure.ts'
 import { POSTGRES_WORDING } from './postgres-wording.ts'
 
 export interface ErrorReport {
-  readonly severity: 'FATAL' | 'ERROR' | 'WARNING' | 'NOTICE'
+  readonly severity: 'FATAL' | 'ERROR' | 'WARNING' | 'NOTICE' | 'INFO' | 'LOG' | 'DEBUG'
   /** The SQLSTATE. */
   readonly code: string
   readonly message: string
@@ -13,6 +13,8 @@ export interface ErrorReport {
   readonly hint?: string | undefined
   /** In characters of the statement's text, counted from 1. */
   readonly position?: number | undefined
+  /** Where in a PL/pgSQL block, or in the input of COPY, the error occurred. */
+  readonly context?: string | undefined
   readonly schema?: string | undefined
   readonly table?: string | undefined
   readonly column?: string | undefined

@@ -102,6 +102,11 @@ class ExpressionBinder implements Binder {
       case 'literal':
         return this.#input(syntax.index, syntax.at)
       case 'parameter':
+        if (
+          syntax.variable &&
+          this.scope.column(syntax.variable.table, syntax.variable.name, syntax.at) !== null
+        )
+          throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', syntax.variable.name], syntax.at)
         return this.#input(this.scope.inputs.literals + syntax.number - 1, syntax.at)
       case 'symbol':
         return { kind: 'constant', type: TEXT, value: syntax.text }

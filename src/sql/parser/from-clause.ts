@@ -3,6 +3,7 @@
 import { isFunctionWord, STANDARD_FUNCTIONS } from './keywords.ts'
 import { skipInformationSchema } from './operands.ts'
 import type { ExpressionSyntax, Name, SourceSyntax, TypeSyntax } from './query-syntax.ts'
+import { TEMPORARY_PREFIX } from './routines.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseType } from './types.ts'
 
@@ -83,6 +84,8 @@ function parseSource(reader: TokenReader): SourceSyntax {
   if (reader.word === 'rows' && reader.peek() === 'from') reader.unsupported('ROWS FROM')
   if (reader.peek(3) === '(') reader.takeAll(`${STANDARD_FUNCTIONS} .`)
   skipInformationSchema(reader)
+  if (reader.dialect === 'postgres' && reader.peek(3) === '(' && reader.takeAll('pg_temp .'))
+    return parseFunction(reader, TEMPORARY_PREFIX)
   if (isCallNext(reader)) return parseFunction(reader)
   if (isLateral) reader.fail(AFTER_LATERAL)
   reader.take('only')
@@ -98,8 +101,9 @@ function isCallNext(reader: TokenReader): boolean {
 }
 
 /** name(…) [WITH ORDINALITY] [AS alias [(a, b)]], or with a column definition list: AS [alias] (a INT, b TEXT). */
-function parseFunction(reader: TokenReader): SourceSyntax {
-  const { at, text: name } = reader.anyName()
+function parseFunction(reader: TokenReader, prefix = ''): SourceSyntax {
+  const { at } = reader
+  const name = prefix + reader.anyName().text
   reader.expect('(')
   const args = reader.word === ')' ? [] : reader.expressions()
   reader.expect(')')

@@ -5,6 +5,7 @@ import { isFunctionCall, isSpecialCall, parseCall, parseSpecialCall } from './ca
 import { STANDARD_FUNCTIONS, typeWords } from './keywords.ts'
 import { BYTES, INTEGER, PARAMETER, QUOTED_NAME, TEXT, WORD } from './lexer.ts'
 import type { ColumnQualifier, ExpressionSyntax, QuerySyntax, SubscriptSyntax } from './query-syntax.ts'
+import { misplacedFunction } from './routines.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseType, parseUnit } from './types.ts'
 
@@ -145,6 +146,7 @@ function parseNamed(reader: TokenReader): ExpressionSyntax {
     if (reader.take('*')) return { kind: 'star', ...qualifier, at }
     name = reader.anyName('a column name').text
     if (reader.is('(') && reader.dialect === 'postgres') {
+      if (table === 'pg_temp') throw misplacedFunction(at)
       // The functions of uuid-ossp are built in, but are written with the schema that the extension was created in.
       if (!name.startsWith('uuid_'))
         throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [`${table}.${name}`], at)

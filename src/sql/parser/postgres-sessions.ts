@@ -1,9 +1,11 @@
 /** Grammar of the session statements of the `postgres` dialect: BEGIN, SET, RESET, SHOW, DISCARD and the like. */
 
 import { parseConnectionAction } from './connection-statements.ts'
+import { parseCopy } from './copy.ts'
 import { TEXT } from './lexer.ts'
 import { parseDotted, parseOptions, parseValue } from './options.ts'
 import type { QualifiedName } from './query-syntax.ts'
+import { parseRoutineAction } from './routines.ts'
 import type { SessionAction, SessionSyntax, SettingChange, TaggedAction } from './session-syntax.ts'
 import { isListShown } from './sessions.ts'
 import type { StatementSyntax } from './syntax.ts'
@@ -41,6 +43,8 @@ function parseAction(reader: TokenReader): TaggedAction | null {
       return reader.peek() === 'consumer' ? null : ['RESET', parseReset(reader)]
     case 'show':
       return isListShown(reader.peek()) ? null : ['SHOW', parseShow(reader)]
+    case 'copy':
+      return ['COPY', parseCopy(reader)]
     case 'discard':
       return parseDiscard(reader)
     case 'deallocate':
@@ -53,7 +57,7 @@ function parseAction(reader: TokenReader): TaggedAction | null {
     case 'analyse':
       return parseMaintenance(reader)
     default:
-      return parseConnectionAction(reader)
+      return parseConnectionAction(reader) ?? parseRoutineAction(reader)
   }
 }
 
@@ -139,6 +143,7 @@ function parseDiscard(reader: TokenReader): TaggedAction {
   reader.advance()
   const what = reader.expectOne(['all', 'plans', 'sequences', 'temp', 'temporary'])
   const tag = `DISCARD ${what === 'temporary' ? 'TEMP' : what.toUpperCase()}`
+  if (tag === 'DISCARD TEMP') return [tag, { kind: 'discard temp' }]
   return [tag, what === 'all' || what === 'sequences' ? { kind: `discard ${what}` } : NOTHING]
 }
 

@@ -51,8 +51,12 @@ export type ExpressionSyntax = Positioned &
   /** The value is at `index` in the statement's literals. */
   (
     | { readonly kind: 'literal'; readonly index: number }
-    /** $1 is 1. */
-    | { readonly kind: 'parameter'; readonly number: number }
+    /** $1 is 1. If it stands for a variable of PL/pgSQL, no column may have the name of that. */
+    | {
+        readonly kind: 'parameter'
+        readonly number: number
+        readonly variable?: { readonly table: string; readonly name: string }
+      }
     /** `isQuoted` hints that a string may have been meant. */
     | (ColumnQualifier & { readonly kind: 'column'; readonly name: string; readonly isQuoted: boolean })
     /** ORDER BY 2, GROUP BY 2: a one-based position in the select list. */

@@ -1,6 +1,7 @@
 /** Syntax tree of the statements that act on a session in the `postgres` dialect. */
 
-import type { Positioned, QualifiedName } from './query-syntax.ts'
+import type { CopyFormat } from '../copy/copy-format.ts'
+import type { Positioned, QualifiedName, QuerySyntax } from './query-syntax.ts'
 
 export interface SettingChange {
   readonly name: string
@@ -42,7 +43,41 @@ export type ConnectionAction =
   | { readonly kind: 'listen'; readonly channel: string }
   | { readonly kind: 'unlisten'; readonly channel: string | null }
 
+/** `type` is SQL text. */
+export interface OutParameter {
+  readonly name: string
+  readonly type: string
+}
+
+export interface FunctionSource {
+  readonly outputs: readonly OutParameter[]
+  readonly body: string
+}
+
+/** What runs PL/pgSQL, which also takes a connection. The functions are those in pg_temp. */
+export type RoutineAction =
+  | { readonly kind: 'do'; readonly body: string }
+  | (FunctionSource & {
+      readonly kind: 'create function'
+      readonly name: string
+      readonly isReplace: boolean
+    })
+  | { readonly kind: 'drop function'; readonly name: string; readonly ifExists: boolean }
+  | { readonly kind: 'call function'; readonly query: QuerySyntax }
+
+export interface CopyAction {
+  readonly kind: 'copy from' | 'copy to'
+  /** The table as it is written; '' if there is a query. */
+  readonly table: string
+  /** Empty means all but the generated ones. */
+  readonly columns: readonly string[]
+  readonly query: string | null
+  readonly format: CopyFormat
+}
+
 export type SessionAction =
+  | CopyAction
+  | RoutineAction
   | ConnectionAction
   | { readonly kind: 'notify'; readonly channel: string; readonly payload: string }
   | { readonly kind: 'set'; readonly changes: readonly SettingChange[] }
@@ -56,7 +91,7 @@ export type SessionAction =
   | { readonly kind: 'show'; readonly name: string }
   /** A null name stands for ALL. */
   | { readonly kind: 'deallocate'; readonly name: string | null }
-  | { readonly kind: 'show all' | 'reset all' | 'discard all' | 'discard sequences' }
+  | { readonly kind: 'show all' | 'reset all' | 'discard all' | 'discard sequences' | 'discard temp' }
   /** A statement that has nothing to do here, such as VACUUM. The tables that it names must exist. */
   | { readonly kind: 'nothing'; readonly tables: readonly QualifiedName[] }
 
