@@ -64,7 +64,7 @@ export class SqlSession {
     return this.dialect === 'postgres' && this.namespace === 'default' ? 'public' : this.namespace
   }
 
-  /** With `isOpening`, the statement is a BEGIN that later requests continue. Throws CliError when there is no answer. */
+  /** With `isOpening`, it is a BEGIN that later requests continue. Throws CliError when there is no answer. */
   async ask(sql: string, isOpening = false): Promise<SessionResponse> {
     const { transaction } = this
     const response = await (transaction === null

@@ -9,15 +9,14 @@ import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
-import { isUnchanged } from '../actor.ts'
 import { effectOfError, errorOf } from '../effect.ts'
-import { failed, type QueryHost, type RunStatement } from '../host.ts'
+import type { QueryHost, RunStatement } from '../host.ts'
 import { ENDS, parseMessage, type RequestStatement } from '../parse-request.ts'
 import { type AnswerCallback, RequestRun } from '../request-run.ts'
 import type { RunControl } from '../run-control.ts'
 import type { Runners } from '../runners.ts'
-import { messageResult } from '../schema/runner.ts'
 import { ChannelListener } from './channel-listener.ts'
+import { COMMIT, commitRunner } from './commit-runner.ts'
 import type { Describer } from './describe.ts'
 import type { NotificationHub } from './notification-hub.ts'
 import { PreparedStatements, type PreparedTotals } from './prepared-statements.ts'
@@ -47,14 +46,6 @@ export interface OpenRun {
 }
 
 const NO_PARAMETERS: SqlRequest['parameters'] = []
-/** A commit needs a StatementCall as any other write does, so it is run in place of this statement. */
-const COMMIT: RequestStatement = {
-  statement: { kind: 'session', tag: 'COMMIT', action: { kind: 'nothing', tables: [] }, at: -1 },
-  text: 'COMMIT',
-  literals: [],
-  parameters: 0,
-  values: [],
-}
 
 export class ConnectionState {
   readonly host: QueryHost
@@ -163,26 +154,14 @@ export class ConnectionState {
 
   /** Commits `session.transaction`. The transaction block ends even if that fails. */
   commit(control: RunControl, done: (error: ErrorReport | null) => void): void {
-    const { block, session } = this
-    const transaction = must(session.transaction, 'open transaction')
-    const commit: RunStatement = (call, onOutcome) => {
-      const outdated = failed(new SqlFailure('PRIVILEGES_CHANGED'))
-      if (block.actor === null || !isUnchanged(block.actor, call.options.principal))
-        return onOutcome(outdated)
-      transaction.commit(call, (error) => {
-        if (error === null) onOutcome(messageResult('COMMIT'))
-        // The request would try again, but the transaction has ended.
-        else if (error.kind === 'cluster' && error.code === 'ACCOUNT_CHANGED') onOutcome(outdated)
-        else onOutcome({ kind: 'error', error })
-      })
-    }
+    const { block } = this
     const onAnswer: AnswerCallback = ({ error }) => {
       if (this.isClosed) return
       block.end(error === null)
       done(error && reportOfWrite(reportOf(error), effectOfError(error)))
     }
     this.listener.beforeCommit()
-    this.run([COMMIT], control, () => ({ add: () => 0 }), onAnswer, commit)
+    this.run([COMMIT], control, () => ({ add: () => 0 }), onAnswer, commitRunner(block))
   }
 
   #discard(): void {

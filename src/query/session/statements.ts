@@ -63,7 +63,9 @@ function perform(call: StatementCall, { tag, action }: SessionSyntax): Statement
       if (action.kind === 'unlisten' || (action.kind === 'close' && action.name === null)) break
       throw new SqlFailure('NOT_SUPPORTED', [
         `${action.kind === 'chain' ? 'AND CHAIN' : action.kind === 'rollback to' ? 'ROLLBACK TO' : tag} in a request`,
-        "connect with PostgreSQL's protocol",
+        ['savepoint', 'release', 'rollback to'].includes(action.kind)
+          ? 'use an interactive transaction'
+          : "connect with PostgreSQL's protocol",
       ])
   }
   return null

@@ -49,7 +49,8 @@ async function rowsOf(sql: string): Promise<string> {
 
 for (const dialect of ['classic', 'postgres']) {
   test(`P11: a transaction in ${dialect} may join, read its own changes and change the schema`, async () => {
-    const sql = `BEGIN; ${JOINED}; INSERT INTO t SELECT id + 2, n FROM t; CREATE TABLE v_${dialect} (id INT PRIMARY KEY);
+    const sql = `BEGIN; ${JOINED}; INSERT INTO t SELECT id + 2, n FROM t;
+      CREATE TABLE v_${dialect} (id INT PRIMARY KEY);
       INSERT INTO v_${dialect} SELECT id FROM t; SELECT t.id, n FROM t JOIN v_${dialect} v ON v.id = t.id ORDER BY 1;`
     const failed = await post(`${sql} UPDATE t SET n = -1; COMMIT`, '', dialect)
     assert.deepEqual([failed.error?.sqlstate, failed.error?.effect], ['23514', 'none'])
@@ -134,7 +135,8 @@ test('EXECUTE AS USER changes the rows of that user, and is audited', async () =
 })
 
 test('P12: INSERT … SELECT sees the cascades of its transaction', async () => {
-  await fixture.sql(`CREATE TABLE child (id INT PRIMARY KEY REFERENCES u ON DELETE CASCADE); INSERT INTO child VALUES (1);
+  await fixture.sql(`CREATE TABLE child (id INT PRIMARY KEY REFERENCES u ON DELETE CASCADE);
+    INSERT INTO child VALUES (1);
     BEGIN; DELETE FROM u; INSERT INTO t SELECT id + 5, 0 FROM child; COMMIT`)
   const { error } = await post('INSERT INTO child VALUES (1)')
   assert.deepEqual([error?.code, error?.sqlstate, error?.effect], ['SQL_EXECUTION_ERROR', '23503', 'none'])
