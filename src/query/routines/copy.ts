@@ -13,6 +13,7 @@ import { tablesInFrom } from '../../sql/parser/walk.ts'
 import { liveColumns } from '../../sql/schema/definition.ts'
 import { findTable } from '../../sql/schema/find-table.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
+import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { namedColumns } from '../../sql/write-plan/assigned-columns.ts'
 import { writeOf } from '../effect.ts'
 import type { RunStatement } from '../host.ts'
@@ -71,9 +72,10 @@ function* targetOf(run: RoutineRun, action: CopyAction, statement: ConnectionSta
       throw new SqlFailure('COPY_COLUMN', [`column "${generated.name}" is a generated column`])
     const columns =
       named.length > 0 ? named : liveColumns(table).filter((column) => column.generated === undefined)
+    // The INSERT enforces lengths and precisions only where it has to cast.
     target = {
       name: table.name,
-      columns: columns.map(({ name, type }) => ({ name, type: asPostgresType(type) })),
+      columns: columns.map(({ name, type }) => ({ name, type: withoutModifiers(asPostgresType(type)) })),
     }
     done(messageResult(''))
   }

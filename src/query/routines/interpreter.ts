@@ -24,6 +24,7 @@ import type {
   PlType,
 } from '../../sql/plpgsql/syntax.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
+import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import { extentOf, type Value } from '../../sql/types/value.ts'
@@ -73,7 +74,12 @@ export class Interpreter {
   *call(): Routine<TypedValue[]> {
     const { found, outputs, block } = this.#program
     this.#variables.declare(found, BOOLEAN, { type: BOOLEAN, value: false })
-    yield* this.declare(outputs)
+    for (const { variable, type } of outputs) {
+      const declared = yield* this.#type(type)
+      // As in PostgreSQL, a parameter has no length or precision.
+      const isRow = declared === null || declared.kind === 'record'
+      this.#variables.declare(variable, isRow ? declared : withoutModifiers(declared), null)
+    }
     yield* this.#statements([block])
     return outputs.map(({ variable }) => this.#variables.get({ variable, field: null }))
   }

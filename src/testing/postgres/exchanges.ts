@@ -1,5 +1,18 @@
 /** Exchanges of protocol messages, with the replies that PostgreSQL gives. They run in order on one connection. */
-import { bind, close, describe, execute, FLUSH, parse, query, run, SYNC, transcript } from './messages.ts'
+import {
+  bind,
+  COPY_DONE,
+  close,
+  copyData,
+  describe,
+  execute,
+  FLUSH,
+  parse,
+  query,
+  run,
+  SYNC,
+  transcript,
+} from './messages.ts'
 import { int16, int32, type WireClient, type WireMessage, wireMessage } from './wire-client.ts'
 
 export type ProtocolExchange = readonly [title: string, sent: readonly Buffer[], replies: string]
@@ -8,6 +21,14 @@ const ROWS = 'SELECT id FROM t WHERE id <= 3 ORDER BY id'
 const INSERT = 'INSERT INTO t VALUES ($1, $2)'
 const BAD_UTF8 = Buffer.of(0xc3, 0x28)
 const END = query("SELECT 'end' AS mark")
+
+const BINARY_ROW = '5047434f50590aff0d0a000000000000000000' + '00010000000400000009'
+
+/** Each byte is a message of its own. */
+function copyIn(options: string, data: string | Buffer): Buffer {
+  const bytes = [...Buffer.from(data)].map((byte) => copyData(Buffer.of(byte)))
+  return Buffer.concat([query(`COPY c ${options}`), ...bytes, COPY_DONE])
+}
 
 export const exchanges: readonly ProtocolExchange[] = [
   ['a schema change', [query('CREATE TABLE t (id int PRIMARY KEY, v text)')], 'C(CREATE TABLE) Z'],
@@ -352,6 +373,60 @@ export const exchanges: readonly ProtocolExchange[] = [
     [parse('all', 'SELECT * FROM t'), SYNC, query('ALTER TABLE t ADD COLUMN n int'), bind('all'), SYNC],
     '1 Z C(ALTER TABLE) Z E(0A000) Z',
   ],
+  [
+    'COPY in text, with defaults and an identity column',
+    [
+      query("CREATE TABLE c (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, v varchar(9) DEFAULT 'd')"),
+      copyIn('(v) FROM STDIN', 'a\\tb\\303\\251\r\n\\N\r\n\r\n\\.\r\nignored'),
+      copyIn('(id) FROM STDIN', '4'),
+      query('COPY c TO STDOUT'),
+    ],
+    'C(CREATE TABLE) Z G C(COPY 3) Z G C(COPY 1) Z H d(1\ta\\tbé\n) d(2\t\\N\n) d(3\t\n) d(4\td\n) c C(COPY 4) Z',
+  ],
+  [
+    'COPY in CSV',
+    [
+      copyIn("FROM STDIN CSV HEADER DELIMITER ';'", 'id;v\n5;"a;""\nb"\n6;\n7;""\n'),
+      query(
+        'COPY (SELECT * FROM c WHERE id > 4 ORDER BY id) TO STDOUT (FORMAT csv, HEADER, FORCE_QUOTE (id))',
+      ),
+    ],
+    'G C(COPY 3) Z H d(id,v\n) d("5","a;""\nb"\n) d("6",\n) d("7",""\n) c C(COPY 3) Z',
+  ],
+  [
+    'COPY in binary, and in the extended protocol',
+    [
+      ...[
+        run('COPY c (id) FROM STDIN BINARY'),
+        SYNC,
+        copyData(Buffer.from(`${BINARY_ROW}ffff`, 'hex')),
+        COPY_DONE,
+      ],
+      ...[SYNC, run('COPY (DELETE FROM c WHERE id = 9 RETURNING id) TO STDOUT (FORMAT binary)'), SYNC],
+    ],
+    `1 2 G C(COPY 1) Z 1 2 H d(x${BINARY_ROW}) d(\ufffd\ufffd) c C(COPY 1) Z`,
+  ],
+  [
+    'a COPY that fails changes nothing',
+    [
+      ...['x\ta', '11', '11\ta\tb', '1\ta', '11\t0123456789'].map((line) =>
+        copyIn('FROM STDIN', `10\ta\n${line}\n`),
+      ),
+      copyIn('FROM STDIN CSV', '10,"a\n'),
+      ...[query('COPY c FROM STDIN'), copyData('10\ta\n'), wireMessage('f', 'no')],
+      ...[query('BEGIN'), copyIn('FROM STDIN', '10\ta\n'), query('ROLLBACK; SELECT id FROM c WHERE id = 10')],
+    ],
+    'G E(22P02) Z G E(22P04) Z G E(22P04) Z G E(23505) Z G E(22001) Z G E(22P04) Z G E(57014) Z ' +
+      'C(BEGIN) Z(T) G C(COPY 1) Z(T) C(ROLLBACK) T(id:23) C(SELECT 0) Z',
+  ],
+  [
+    'a COPY that cannot begin',
+    ['missing FROM STDIN', 'c (x) TO STDOUT', "c TO STDOUT (QUOTE 'x')", 'c TO STDOUT (FORMAT x)'].map(
+      (rest) => query(`COPY ${rest}`),
+    ),
+    'E(42P01) Z E(42703) Z E(0A000) Z E(22023) Z',
+  ],
+  ['DO with a notice', [run("DO 'BEGIN RAISE NOTICE ''a''; END'"), SYNC], '1 2 N(00000) C(DO) Z'],
   ['a closed statement', [close('S', 's'), bind('s', ['1']), SYNC], '3 E(26000) Z'],
 ]
 

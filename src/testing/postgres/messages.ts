@@ -65,6 +65,12 @@ export function run(text: string, ...values: readonly Parameter[]): Buffer {
   return Buffer.concat([parse('', text), bind('', values), execute()])
 }
 
+export function copyData(data: string | Buffer): Buffer {
+  return wireMessage('d', Buffer.from(data))
+}
+
+export const COPY_DONE = wireMessage('c')
+
 export function cancelRequest(key: Buffer): Buffer {
   return wireMessage('', int32(80_877_102), key)
 }
@@ -98,6 +104,8 @@ function essentialsOf(type: string, body: Buffer): readonly (string | number)[] 
       return Array.from({ length: body.readUInt16BE() }, (_, at) => body.readUInt32BE(2 + 4 * at))
     case 'D':
       return cellsOf(body).map((cell) => (cell?.includes(0) ? `x${cell.toString('hex')}` : String(cell)))
+    case 'd':
+      return [body.includes(0) ? `x${body.toString('hex')}` : body.toString()]
     case 'C':
     case 'S':
       return body.toString().split('\0').slice(0, -1)
