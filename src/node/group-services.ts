@@ -10,6 +10,7 @@ import { LiveHub } from '../query/live/live-hub.ts'
 import { HolderRegistry } from '../query/locks/holder-registry.ts'
 import type { ParquetExport } from '../query/parquet/parquet-export.ts'
 import { QueryService } from '../query/query-service.ts'
+import { TransactionMemory } from '../query/transactions/transaction-memory.ts'
 import { AccountService } from '../services/accounts/account-service.ts'
 import type { PasswordHasher } from '../services/accounts/passwords.ts'
 import { BlockedClients } from '../services/blocking/blocked-clients.ts'
@@ -28,6 +29,7 @@ export interface GroupServicesOptions {
   readonly random: Random
   readonly passwordWork: PasswordHasher
   readonly watchHistoryBytes: number
+  readonly clientBytes?: number | undefined
   readonly backends: Backends
   readonly status: () => NodeStatus
   /** The Parquet export; null until the cluster is bootstrapped. */
@@ -60,6 +62,7 @@ export class GroupServices {
       scheduler,
       accounts,
       holders,
+      transactionMemory: new TransactionMemory(options.clientBytes),
       backends,
       status,
       files,

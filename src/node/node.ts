@@ -119,6 +119,7 @@ export class Node implements Executor {
       random: seams.random.fork('accounts'),
       passwordWork: seams.passwordWork,
       watchHistoryBytes: settings.watchHistoryBytes,
+      clientBytes: settings.clientBytes,
       backends: this.backends,
       status: () => this.status(),
       files: () => this.files,

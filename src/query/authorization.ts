@@ -21,6 +21,7 @@ import {
   type AccessLevel,
   type Catalogue,
   isTable,
+  keysOf,
   type NamespaceMember,
   type TableDefinition,
   type TableKind,
@@ -37,6 +38,7 @@ import {
   searchedName,
   targetNamespace,
 } from '../sql/schema/resolver.ts'
+import type { SchemaChange } from '../sql/schema/schema-change.ts'
 import { foldViews } from '../sql/schema/views.ts'
 import type { Actor } from './actor.ts'
 import { WIDE_STATEMENTS } from './session/setting-table.ts'
@@ -260,6 +262,31 @@ export function redactFailure(role: AccountRole, failure: SqlFailure): SqlFailur
  */
 export function authorizeRowLocks({ role }: Actor, tables: readonly TableDefinition[], at: number): void {
   for (const table of tables) authorizeTableUse(role, table, 'write to', at)
+}
+
+/** Authorizes what only the planned change shows. `committed` is null outside a transaction. Throws SqlFailure. */
+export function authorizeSchemaChange(
+  { role }: Actor,
+  { tables = [] }: Partial<SchemaChange>,
+  catalogue: Catalogue,
+  committed: Catalogue | null,
+  at: number,
+): void {
+  if (isAtLeast(role, 'dba')) return
+  for (const { id, after } of tables) {
+    const table = catalogue.tableById(id)
+    if (table === null) continue
+    // CASCADE drops the foreign keys of tables that the statement does not name.
+    if (after !== null && keysOf(after).length < keysOf(table).length)
+      authorizeTableUse(role, table, 'alter', at)
+    // P13: the lock would keep all other users from writing until the transaction ends.
+    if (!isAtLeast(role, WRITER) && committed?.tableById(id) != null)
+      throw new SqlFailure(
+        'NOT_PERMITTED',
+        [`alter table '${table.namespace}.${table.name}' inside a transaction`],
+        at,
+      )
+  }
 }
 
 export function mayWrite(role: AccountRole, table: TableDefinition): boolean {

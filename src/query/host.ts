@@ -28,6 +28,7 @@ import type { RunControl } from './run-control.ts'
 import type { ResultType } from './session/result-type.ts'
 import type { SessionState } from './session/session-state.ts'
 import type { Transaction } from './transactions/transaction.ts'
+import type { TransactionMemory } from './transactions/transaction-memory.ts'
 
 export interface QueryHost {
   readonly group: Group
@@ -35,6 +36,7 @@ export interface QueryHost {
   readonly scheduler: Scheduler
   readonly accounts: Accounts
   readonly holders: HolderRegistry
+  readonly transactionMemory: TransactionMemory
   readonly backends: Backends
   readonly status: () => NodeStatus
   /** Logs an unexpected error. The statement fails with INTERNAL. */

@@ -21,6 +21,8 @@ export class RunControl {
   wake: (() => void) | null = null
   /** Set while the statement waits for a lock. */
   onCancel: (() => void) | null = null
+  /** The memory that the statement would keep if it had to wait for a lock now. */
+  heldBytes = 0
   readonly #client: Pick<RunControl, 'cancel'>
   #failure: SqlFailure | null = null
   #timeout: { readonly clock: Clock; readonly ms: number; timer: Timer | null } | null = null

@@ -35,11 +35,13 @@ const NO_WRITES: TableWrites = {
 }
 /** The memory of a tree node, its record and the objects of its key and buffer. */
 const RECORD_BYTES = 250
+/** What a change copies: the path to each of its records, and an entry for each table. */
+const [PATH_BYTES, TABLE_BYTES] = [800, 64]
 
 export class WriteSet {
   static readonly EMPTY = new WriteSet(new Map(), 0)
 
-  /** The memory of all records that were ever replaced. Earlier versions of the write set may still hold them. */
+  /** The memory of all that was ever replaced. Earlier versions of the write set may still hold it. */
   readonly supersededBytes: number
   readonly #tables: ReadonlyMap<number, TableWrites>
 
@@ -50,6 +52,10 @@ export class WriteSet {
 
   get tableIds(): Iterable<number> {
     return this.#tables.keys()
+  }
+
+  get heldBytes(): number {
+    return this.total('heldBytes')
   }
 
   has(table: number): boolean {
@@ -81,8 +87,9 @@ export class WriteSet {
 
   /** A key that is already in the write set keeps its `replacedSeq`. */
   with(records: WrittenRecords): WriteSet {
+    if (records.length === 0) return this
     const tables = new Map(this.#tables)
-    let { supersededBytes } = this
+    let supersededBytes = this.supersededBytes + PATH_BYTES * records.length + TABLE_BYTES * tables.size
     for (const [key, given] of records) {
       let writes = tables.get(tableAt(key)) ?? NO_WRITES
       const old = writes.records.get(key)

@@ -68,7 +68,7 @@ class AdvisoryRun {
     this.#query = query
     this.#holder = holder
     this.#usesSequences = usesSequences
-    this.#memory = query.reads.memory.open()
+    this.#memory = query.host.transactionMemory.open(query.call.session.principal)
     this.#done = (outcome) => {
       this.#memory.release()
       done(outcome)

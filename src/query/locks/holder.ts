@@ -9,6 +9,7 @@
 import type { ExecuteOptions, ExecuteResult } from '../../api/execute.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { clusterError } from '../../api/sql.ts'
+import { type AccountRole, isAtLeast } from '../../engine/accounts/account.ts'
 import { heldCommand, lockCommand, releaseCommand } from '../../engine/locks/command-builders.ts'
 import {
   HOLDER_ENDED,
@@ -25,6 +26,7 @@ import { errorCodeReply } from '../../protocol/reply.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import { type Actor, actorOf, isUnchanged } from '../actor.ts'
 import { errorOfResult } from '../command-error.ts'
+import type { QueryMemory } from '../reads/query-memory.ts'
 import type { RunControl } from '../run-control.ts'
 import { StepLoop } from '../step-loop.ts'
 import type { HolderRegistry, RegisteredHolder } from './holder-registry.ts'
@@ -33,6 +35,8 @@ import { failureOfResult, tooManyHolders } from './lock-failures.ts'
 /** After these errors a command was certainly not applied, and the next attempt may succeed. */
 const TRANSIENT: ReadonlySet<ErrorCode> = new Set(['NO_LEADER', 'NO_QUORUM', 'NOT_READY', 'OVERLOADED'])
 const RESEND_MS = 50
+/** The memory of a request apart from its name, and the size from which the memory of a wait is counted. */
+const [REQUEST_BYTES, COUNTED_BYTES] = [128, 16 * 1024]
 
 /** The parts of a StatementCall that a holder needs. */
 export interface LockCaller {
@@ -50,6 +54,8 @@ export type HeldWriteDone = (result: ExecuteResult | StatementError) => void
 /** The client that a holder stands for. */
 export interface HolderOwner {
   readonly processId: number
+  /** For what a statement keeps while it waits for a lock. */
+  readonly memory: QueryMemory
   /** 0 means no limit. */
   lockTimeoutMs(): number
   terminate(reason: string): void
@@ -71,6 +77,8 @@ export class Holder implements RegisteredHolder {
   #lastCommand = 0
   /** The options of the last statement that took a lock. */
   #client: ExecuteOptions | null = null
+  /** The highest role with which the locks of the record were taken. */
+  #role: AccountRole = 'user'
   /** Why every further operation fails. */
   #ended: StatementError | null = null
   /** The operations that have not started. Each calls its argument when it has finished. */
@@ -173,20 +181,33 @@ export class Holder implements RegisteredHolder {
 
   review(): void {
     if (this.#client?.session.closed === true) this.close()
+    else if (this.#isDemoted)
+      this.#terminate('because its account has lost privileges', sqlError('PRIVILEGES_CHANGED'))
     else if (this.#isBusy) this.#wake?.()
     else if (this.#isCreated && this.#record === null) this.lose()
   }
 
   lose(): void {
+    if (this.#registry.isLeaving)
+      this.#terminate('because the node is shutting down', clusterError('SHUTTING_DOWN'))
+    else
+      this.#terminate(
+        'because its node lost contact with the cluster, which releases its locks',
+        sqlError('LOCKS_LOST'),
+      )
+  }
+
+  #terminate(reason: string, error: StatementError): void {
     if (this.#ended !== null) return
-    const { isLeaving } = this.#registry
-    this.#ended = isLeaving ? clusterError('SHUTTING_DOWN') : sqlError('LOCKS_LOST')
-    this.#owner.terminate(
-      isLeaving
-        ? 'because the node is shutting down'
-        : 'because its node lost contact with the cluster, which releases its locks',
-    )
-    this.#end(this.#ended)
+    this.#ended = error
+    this.#owner.terminate(reason)
+    this.#end(error)
+  }
+
+  /** Whether it has locks that its account may no longer take. */
+  get #isDemoted(): boolean {
+    const role = (this.#client && actorOf(this.#client.principal))?.role ?? this.#role
+    return !isAtLeast(role, this.#role) && (this.#record?.grants.length ?? 0) > 0
   }
 
   get #record(): HolderRecord | null {
@@ -265,6 +286,7 @@ export class Holder implements RegisteredHolder {
     const client = this.#isCreated
       ? null
       : { processId: this.#owner.processId, account: user, isLimited: role === 'user' }
+    if (this.#number === 0 || isAtLeast(call.actor.role, this.#role)) this.#role = call.actor.role
     this.#number ||= this.#registry.add(this)
     this.#client = call.options
     const command = ++this.#lastCommand
@@ -289,7 +311,7 @@ export class Holder implements RegisteredHolder {
         return done(
           sqlError(failureOfResult(record.result, request, group.state.tables.catalogue, role === 'user')),
         )
-      this.#awaitGrant(call, (stopped) => {
+      this.#awaitGrant(call, requests, (stopped) => {
         if (stopped === null) return this.#take(call, requests.slice(index + 1), wait, scope, done)
         // P16: this also undoes a grant that comes first.
         const release: LockRelease =
@@ -299,14 +321,24 @@ export class Holder implements RegisteredHolder {
     })
   }
 
-  #awaitGrant(call: LockCaller, done: LockDone): void {
+  #awaitGrant(call: LockCaller, requests: readonly LockRequest[], done: LockDone): void {
     const { clock } = this.#registry
     const { control, options } = call
+    const { memory } = this.#owner
+    // The command has a copy of each name.
+    const bytes = requests.reduce((sum, { name }) => sum + REQUEST_BYTES + 2 * name.length, control.heldBytes)
+    try {
+      if (bytes >= COUNTED_BYTES) memory.take(bytes, 'The statement')
+    } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
+      return done(sqlError(error))
+    }
     const nowMs = clock.monotonicMs()
     const timeoutMs = this.#owner.lockTimeoutMs() || Number.POSITIVE_INFINITY
     const leftMs = Math.max(0, Math.min(timeoutMs, options.deadlineMs - nowMs))
     const end = (error: StatementError | null): void => {
       timer?.cancel()
+      memory.release()
       this.#wake = null
       control.onCancel = null
       done(error)
@@ -381,13 +413,7 @@ export class Holder implements RegisteredHolder {
   }
 
   /** P14: locks the names that a write has met, and sends it again. It can be canceled meanwhile. */
-  #resolve(
-    call: LockCaller,
-    command: Command,
-
-    conflicts: readonly LockRequest[],
-    done: HeldWriteDone,
-  ): void {
+  #resolve(call: LockCaller, command: Command, conflicts: readonly LockRequest[], done: HeldWriteDone): void {
     const { control } = call
     const { isWriting } = control
     control.isWriting = false
@@ -398,7 +424,13 @@ export class Holder implements RegisteredHolder {
       control.isWriting = isWriting
       this.#write(call, command, done)
     }
-    this.#take(call, conflicts, 'wait', 'transaction', (error) => {
+    // The statement keeps the values that the command was encoded from.
+    const commandBytes = command.args.reduce((sum, arg) => sum + 2 * arg.length, 0)
+    control.heldBytes += commandBytes
+    // P13: all other users of a table would queue behind a request for its exclusive lock.
+    const mayWait = call.actor.role !== 'user' || conflicts.every(({ mode }) => mode !== 'exclusive')
+    this.#take(call, conflicts, mayWait ? 'wait' : 'nowait', 'transaction', (error) => {
+      control.heldBytes -= commandBytes
       if (error === null) return resend()
       // P16: any other lock could close the same cycle forever.
       const isRetried = error.kind === 'sql' && error.failure.code === 'DEADLOCK' && this.#isOnlyForWrite

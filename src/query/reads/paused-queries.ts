@@ -3,6 +3,7 @@
  * other queries from running, so they are ended when those need the room (P17).
  */
 
+import type { Principal } from '../../api/execute.ts'
 import type { Clock } from '../../lib/clock.ts'
 
 /** A client that reads its rows promptly stays below this, and is never ended for another query's sake. */
@@ -23,7 +24,8 @@ export interface PausedQuery {
 export class PausedQueries {
   /** Both are in the order in which the queries paused. */
   readonly #all = new Set<PausedQuery>()
-  readonly #withSnapshot = new Set<PausedQuery>()
+  /** With the names of their accounts. */
+  readonly #withSnapshot = new Map<PausedQuery, string>()
   readonly #clock: Clock
 
   constructor(clock: Clock) {
@@ -31,10 +33,11 @@ export class PausedQueries {
   }
 
   /** It may end any query, including this one. */
-  add(query: PausedQuery): void {
+  add(query: PausedQuery, principal?: Principal): void {
     this.#all.add(query)
-    if (query.hasSnapshot) this.#withSnapshot.add(query)
-    if (this.#withSnapshot.size > SNAPSHOTS_MAX) this.freeSnapshot()
+    if (!query.hasSnapshot || this.#withSnapshot.has(query)) return
+    this.#withSnapshot.set(query, principal?.account?.name ?? '')
+    if (this.#withSnapshot.size > SNAPSHOTS_MAX) this.#endFirst(this.#ofLargestAccount())
   }
 
   delete(query: PausedQuery): void {
@@ -43,9 +46,19 @@ export class PausedQueries {
   }
 
   /** Ends a query that has a snapshot. Returns false if there is none. */
-  readonly freeSnapshot = (): boolean => {
+  readonly freeSnapshot = (): boolean => this.#endFirst(this.#withSnapshot.keys())
+
+  /** An account that opens too many snapshots loses its own, and not those of others. */
+  #ofLargestAccount(): readonly PausedQuery[] {
+    const byAccount = new Map<string, PausedQuery[]>()
+    for (const [query, account] of this.#withSnapshot)
+      if (byAccount.get(account)?.push(query) === undefined) byAccount.set(account, [query])
+    return [...byAccount.values()].reduce((a, b) => (b.length > a.length ? b : a))
+  }
+
+  #endFirst(queries: Iterable<PausedQuery>): boolean {
     const nowMs = this.#clock.monotonicMs()
-    for (const query of this.#withSnapshot) {
+    for (const query of queries) {
       if (query.pausedMs(nowMs) < GRACE_MS) continue
       query.evict()
       return true

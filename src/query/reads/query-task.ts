@@ -136,7 +136,7 @@ export class QueryTask implements Task, PausedQuery {
     )
     this.#timer?.cancel()
     this.#timer = this.#host.clock.setTimer(Math.min(PAUSE_CHECK_MS, untilMs - nowMs), this.#ready)
-    this.#paused.add(this)
+    this.#paused.add(this, this.#caller.options.principal)
     return 'waiting'
   }
 

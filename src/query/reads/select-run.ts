@@ -36,6 +36,7 @@ export interface WaitingQuery {
   readonly ready: () => void
   /** If the query reads again after this, it starts over on a new snapshot. */
   readonly releaseSnapshot: () => void
+  readonly heldBytes: () => number
 }
 
 /** Called for each attempt of a plan that locks or writes rows, before it reads any. */
@@ -128,9 +129,12 @@ export class SelectRun {
         this.#slice = slice
         return work.step(slice)
       },
-      heldBytes: () =>
-        this.#memory.bytes + this.#batchMemory.bytes + this.#scanMemory.bytes + this.#planMemory.bytes,
+      heldBytes: () => this.heldBytes,
     }
+  }
+
+  get heldBytes(): number {
+    return this.#memory.bytes + this.#batchMemory.bytes + this.#scanMemory.bytes + this.#planMemory.bytes
   }
 
   /** Runs a query on one table as a write plan would, on rows that a transaction or a point read has found. */

@@ -157,7 +157,7 @@ function readTables(
   }
   if (stored.length > 0 || tables.some((table) => storedSystemTable(table, call.actor))) {
     const begin: Parameters<SqlReads['pinnedTables']>[2] = (stateOf, ready, releaseSnapshot) => {
-      const writer = run.openWriter?.({ ready, releaseSnapshot })
+      const writer = run.openWriter?.({ ready, releaseSnapshot, heldBytes: () => run.heldBytes })
       return over((table) => {
         const pinned = { state: stateOf(table), ready }
         if (table.kind === 'system')

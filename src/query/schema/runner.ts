@@ -21,8 +21,9 @@ import {
   type TableReplacement,
 } from '../../sql/schema/schema-change.ts'
 import { DdlSideEffects } from '../../sql/schema/side-effects.ts'
+import { authorizeSchemaChange } from '../authorization.ts'
 import { errorOfResult } from '../command-error.ts'
-import { isDdl } from '../effect.ts'
+import { errorOf, isDdl } from '../effect.ts'
 import {
   type FailedOutcome,
   failed,
@@ -85,7 +86,13 @@ export function changeSchema(
   done: StatementCallback,
   then: (job: string) => void,
 ): void {
-  const { transaction } = call
+  const { transaction, actor, catalogue, parsed } = call
+  try {
+    const committed = transaction && host.group.state.tables.catalogue
+    authorizeSchemaChange(actor, change, catalogue, committed, parsed.statement.at)
+  } catch (error) {
+    return done({ kind: 'error', error: errorOf(host, error) })
+  }
   if (transaction !== null) {
     if (host.group.state.engineLevel < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
     return draftChange(

@@ -239,6 +239,7 @@ export class ConnectionRun implements StatementRun {
     const state = this.#state
     const { session, block } = state
     if (statement.kind === 'select') this.#holdInputs(parsed)
+    if (this.#kind === 'query') this.#control.heldBytes = SYNTAX_BYTES * parsed.source.length
     if (this.#kind === 'cursor') return this.#run([parsed], 1)
     state.checkUsable(parsed)
     if (ENDS.has(statement.kind)) return this.#endTransaction(statement.kind === 'commit', null)

@@ -92,7 +92,7 @@ export class SessionState implements GatewaySession {
   hasSavepoints = false
   /** The statements of one command are all planned before any runs, so none could see a change of the settings. */
   isInCommand = false
-  readonly #principal: Principal
+  readonly principal: Principal
   /** The maps are never changed, so that they can share their contents and be compared by identity. */
   #values = NO_VALUES
   #afterCommit = NO_VALUES
@@ -103,7 +103,7 @@ export class SessionState implements GatewaySession {
   #lastCommon = DEFAULT_COMMON
 
   constructor(principal: Principal, connection = NO_CONNECTION) {
-    this.#principal = principal
+    this.principal = principal
     this.connection = connection
   }
 
@@ -185,7 +185,7 @@ export class SessionState implements GatewaySession {
     if (dialect === 'postgres') {
       const path =
         values.get('search_path') ?? (namespace === 'default' ? DEFAULT_PATH : quoteName(namespace))
-      const user = actorOf(this.#principal)?.user ?? ''
+      const user = actorOf(this.principal)?.user ?? ''
       const searchPath = (readNameList(path) ?? []).map((name) => (name === '$user' ? user : name))
       environment = { ...environment, searchPath, timeZone: this.timeZone }
     }
@@ -308,9 +308,9 @@ export class SessionState implements GatewaySession {
   }
 
   #defaultOf(key: string, { initial }: SettingSpec): string {
-    if (key === 'session_authorization') return actorOf(this.#principal)?.user ?? ''
+    if (key === 'session_authorization') return actorOf(this.principal)?.user ?? ''
     if (key === 'is_superuser')
-      return isAtLeast(actorOf(this.#principal)?.role ?? 'user', 'dba') ? 'on' : 'off'
+      return isAtLeast(actorOf(this.principal)?.role ?? 'user', 'dba') ? 'on' : 'off'
     const namespace = this.#cached?.namespace ?? 'default'
     return key === 'search_path' && namespace !== 'default' ? quoteName(namespace) : initial
   }

@@ -47,7 +47,7 @@ interface NamedSavepoint {
 }
 
 /** Estimates of memory: a savepoint, and each setting or channel of a version that only it may keep alive. */
-const SAVEPOINT_BYTES = 512
+const SAVEPOINT_BYTES = 1_500
 const ENTRY_BYTES = 128
 const SAVEPOINTS_BYTES = 16 * 1024 * 1024
 const NO_FUNCTIONS: TemporaryFunctions = new Map()
@@ -74,7 +74,7 @@ export class TransactionBlock {
     this.#deps = deps
     const { group } = deps.host
     this.portals = new Portals(() => group.state.wallTime.toWall(Math.floor(group.logTimeMs())))
-    this.#memory = deps.reads.memory.open(SAVEPOINTS_BYTES)
+    this.#memory = deps.host.transactionMemory.open(deps.session.principal, SAVEPOINTS_BYTES)
   }
 
   /** Whether an implicit transaction has work that the end of its message must commit. */

@@ -11,6 +11,7 @@ export type HolderCaller = Pick<StatementCall, 'options' | 'control' | 'session'
 export function holderOf(host: QueryHost, session: SessionState): Holder {
   session.holder ??= new Holder(host.holders, {
     processId: session.processId,
+    memory: host.transactionMemory.open(session.principal, Number.POSITIVE_INFINITY),
     lockTimeoutMs: () => session.lockTimeoutMs,
     terminate: session.connection.terminate,
     onLockWait: session.connection.onLockWait,

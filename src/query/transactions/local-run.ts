@@ -140,21 +140,10 @@ export class LocalRun<T> {
   }
 
   #continueAfter({ outcome, context, locks, sequences }: LocalAttempt<T>): void {
-    const { host, call, keep } = this.#options
+    const { call, keep } = this.#options
     if (outcome.kind === 'again') return this.#done(outcome)
-    if (!sequences.isCoveredBy(this.#reserved)) {
-      return drawValues(host, call, sequences.draws, (drawn) => {
-        if (drawn.kind !== 'drawn') return this.#done(drawn)
-        this.#reserved = drawn.reserved
-        this.#next(null, false)
-      })
-    }
-    if (locks.missing.size > 0) {
-      this.#isFresh = true
-      const requests = [...locks.missing.values()]
-      this.#taken = this.#taken.concat(requests)
-      return this.#holder.lock(call, requests, 'wait', (error) => this.#next(error, false))
-    }
+    if (!sequences.isCoveredBy(this.#reserved)) return this.#draw(sequences.draws)
+    if (locks.missing.size > 0) return this.#lock([...locks.missing.values()])
     if (!this.#isFresh && !locks.protect(context.storedReads)) return this.#next(null, true)
     for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
     try {
@@ -168,6 +157,21 @@ export class LocalRun<T> {
     )
     if (unneeded.length === 0 || outcome.kind !== 'done') this.#done(outcome)
     else this.#holder.releaseUnneeded(unneeded, () => this.#done(outcome))
+  }
+
+  #draw(draws: TentativeSequences['draws']): void {
+    drawValues(this.#options.host, this.#options.call, draws, (drawn) => {
+      if (drawn.kind !== 'drawn') return this.#done(drawn)
+      this.#reserved = drawn.reserved
+      this.#next(null, false)
+    })
+  }
+
+  /** A callback that was made next to the attempt would keep its rows in memory throughout the wait. */
+  #lock(requests: readonly LockRequest[]): void {
+    this.#isFresh = true
+    this.#taken = this.#taken.concat(requests)
+    this.#holder.lock(this.#options.call, requests, 'wait', (error) => this.#next(error, false))
   }
 }
 

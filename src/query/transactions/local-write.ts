@@ -6,6 +6,7 @@ import { runStatement } from '../../engine/write-plans/run.ts'
 import type { StatementEffect } from '../../engine/write-plans/table-rows.ts'
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { must } from '../../lib/assert.ts'
+import { extentOf } from '../../sql/types/value.ts'
 import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { WritePlan } from '../../sql/write-plan/write-plan.ts'
 import { errorOf } from '../effect.ts'
@@ -13,6 +14,9 @@ import { failed, type StatementOutcome } from '../host.ts'
 import { type FinderDone, isFinder, type StatementPart, type WriteDeps } from '../writes/statement-part.ts'
 import type { TransactionCall } from './in-transaction.ts'
 import type { LocalOutcome } from './local-run.ts'
+
+/** The memory of a value, apart from its contents. */
+const VALUE_BYTES = 16
 
 /**
  * P15: a target's condition is evaluated on its newest version, so a row that no longer matches is skipped. `isFresh`
@@ -26,6 +30,8 @@ export function runWritePlanLocally(
 ): void {
   const header = { owner: call.actor.owner, isPostgres: call.environment.dialect === 'postgres' }
   const plan = compiledTemplate(template)
+  const inputBytes = sizeOfInputs(inputs)
+  call.control.heldBytes += inputBytes
   call.transaction.runLocally(
     call,
     (context, statement) =>
@@ -35,9 +41,18 @@ export function runWritePlanLocally(
         { ...inputs, found: null },
         { values: inputs.values, context: statement },
       ),
-    done,
+    (outcome) => {
+      call.control.heldBytes -= inputBytes
+      done(outcome)
+    },
     isFresh,
   )
+}
+
+function sizeOfInputs({ rows, keys }: WritePlan['inputs']): number {
+  let bytes = keys.reduce((sum, key) => sum + key.length, 0)
+  for (const { values } of rows) for (const value of values) bytes += VALUE_BYTES + extentOf(value)
+  return bytes
 }
 
 export function runPartLocally(

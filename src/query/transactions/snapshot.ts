@@ -3,6 +3,7 @@
  * Between statements it counts as a paused query, so it is released when another query needs the room.
  */
 
+import type { Principal } from '../../api/execute.ts'
 import type { TablesView } from '../../engine/tables/tables.ts'
 import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -27,6 +28,7 @@ export class TransactionSnapshot implements PausedQuery {
   #state: PinnedState | null
   readonly #paused: PausedQueries
   readonly #clock: Clock
+  readonly #principal: Principal
   #readers = 0
   #idleSinceMs = 0
   #timer: Timer | null = null
@@ -38,6 +40,7 @@ export class TransactionSnapshot implements PausedQuery {
     reads: ReadLog | null,
     paused: PausedQueries,
     clock: Clock,
+    principal: Principal,
   ) {
     this.catalogue = tables.catalogue
     this.lastSeq = tables.lastSeq
@@ -46,6 +49,7 @@ export class TransactionSnapshot implements PausedQuery {
     this.#state = state
     this.#paused = paused
     this.#clock = clock
+    this.#principal = principal
     this.#pause()
   }
 
@@ -81,7 +85,7 @@ export class TransactionSnapshot implements PausedQuery {
   #pause(): void {
     this.#idleSinceMs = this.#clock.monotonicMs()
     this.#timer = this.#clock.setTimer(limits.sqlPausedMs, () => this.evict())
-    this.#paused.add(this)
+    this.#paused.add(this, this.#principal)
   }
 
   #resume(): void {

@@ -47,8 +47,6 @@ export interface TransactionSavepoint {
 
 /** The memory of notifications, for each byte that they count. */
 const NOTIFICATION_FACTOR = 4
-/** The memory of definitions, for each byte of their encoding. */
-const DECODED_BYTES = 8
 const INITIAL: TransactionState = {
   writeSet: WriteSet.EMPTY,
   constraints: DECLARED_MODES,
@@ -77,7 +75,7 @@ export class Transaction {
     this.#host = host
     this.reads = reads
     this.#session = session
-    this.#memory = reads.memory.open()
+    this.#memory = host.transactionMemory.open(session.principal)
     const applied = host.group.state.tables
     this.schema = new TransactionSchema(applied, reads.schemaIds, () => this.#state.draft)
     this.tables = this.#tablesView(applied, () => this.#snapshot)
@@ -108,7 +106,14 @@ export class Transaction {
       if (typeof state === 'string') return done(clusterError(state))
       const log = isolation === 'serializable' ? new ReadLog() : null
       this.#isStarted = true
-      this.#snapshot = new TransactionSnapshot(state, group.state.tables, log, paused, clock)
+      this.#snapshot = new TransactionSnapshot(
+        state,
+        group.state.tables,
+        log,
+        paused,
+        clock,
+        options.principal,
+      )
       if (this.#isEnded) this.#snapshot.evict()
       done(null)
     })
@@ -251,19 +256,20 @@ export class Transaction {
     else holder.release(command, done)
   }
 
-  /** Savepoints may keep every record that was replaced since the oldest of them. */
   #heldBytes({ draft, notifications, writeSet }: TransactionState): number {
-    const oldest = this.#savepoints[0]?.state.writeSet ?? writeSet
-    const own = writeSet.total('heldBytes')
-    const kept = this.#savepoints.length * Math.max(own, oldest.total('heldBytes'))
-    const superseded = writeSet.supersededBytes - oldest.supersededBytes
+    const oldest = this.#savepoints[0]?.state
     return (
       NOTIFICATION_FACTOR * notifications.bytes +
-      DECODED_BYTES * draft.bytes +
-      own +
-      Math.min(kept, superseded) +
+      this.#withVersions(writeSet, oldest?.writeSet) +
+      this.#withVersions(draft, oldest?.draft) +
       (this.#snapshot?.reads?.heldBytes ?? 0)
     )
+  }
+
+  /** Savepoints may keep all that was replaced since the oldest of them. */
+  #withVersions<Part extends WriteSet | SchemaDraft>(part: Part, oldest = part): number {
+    const kept = this.#savepoints.length * Math.max(part.heldBytes, oldest.heldBytes)
+    return part.heldBytes + Math.min(kept, part.supersededBytes - oldest.supersededBytes)
   }
 
   #tablesView(applied: TablesView, snapshotOf: () => TransactionSnapshot | null): TablesView {

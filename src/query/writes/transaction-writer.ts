@@ -282,17 +282,21 @@ export class TransactionWriter implements RowWriter {
         this.#query.releaseSnapshot()
       },
     }
+    const { control } = this.#call
+    const heldBytes = this.#query.heldBytes() + this.#memory.bytes
+    control.heldBytes += heldBytes
     let outcome = null as LocalOutcome<T> | null
     send((answer) => {
       const then = this.#afterRequest
       outcome = answer
+      control.heldBytes -= heldBytes
       this.#afterRequest = null
       reads.paused.delete(paused)
       then?.()
     })
     if (outcome === null) {
       this.#afterRequest = this.#query.ready
-      if (this.#call.transaction.snapshot === null) reads.paused.add(paused)
+      if (this.#call.transaction.snapshot === null) reads.paused.add(paused, this.#call.options.principal)
     }
     while (outcome === null) yield 'waiting'
     const answer: LocalOutcome<T> = outcome

@@ -26,4 +26,10 @@ export const writeSetErrors = {
     state: 'XX000',
     text: 'internal error: table {0} has changed although the transaction had locked it; nothing was committed',
   },
+  TRANSACTIONS_TOO_LARGE: {
+    number: 1645,
+    state: '53200',
+    text: 'the open transactions of {0} need more than {1} bytes of memory in total (limit {2})',
+    hint: 'try again later, or end the idle transactions that pg_stat_activity shows',
+  },
 } as const satisfies SqlErrorSpecs

@@ -35,6 +35,14 @@ export interface IdBlock extends IdCounts {
 const NO_IDS: IdBlock = { firstOid: 0, oids: 0, firstTableId: 0, tableIds: 0 }
 /** What each replaced definition and each audit note counts toward the limit, besides its own size. */
 const ITEM_BYTES = 256
+/** Estimates of memory: for each byte of an encoded definition, and for the maps that each change copies. */
+const [DECODED_BYTES, VERSION_BYTES] = [8, 24 * 1024]
+
+/** A list, so that versions share it. */
+interface DraftNote {
+  readonly note: Buffer
+  readonly earlier: DraftNote | null
+}
 
 export class SchemaDraft {
   static readonly EMPTY = new SchemaDraft(null)
@@ -44,7 +52,8 @@ export class SchemaDraft {
   /** By OID. Each `id` and `before` is that of the committed table, and `after` has its final id. */
   readonly #tables: SharedMap<number, TableReplacement>
   readonly #objects: SharedMap<number, ObjectReplacement>
-  #notes: readonly Buffer[]
+  #notes: DraftNote | null
+  #supersededBytes: number
   #bytes: number
   #ids: IdBlock
   #blocks: number
@@ -56,8 +65,9 @@ export class SchemaDraft {
     this.#namespaces = new SharedMap(from === null ? null : from.#namespaces)
     this.#tables = new SharedMap(from === null ? null : from.#tables)
     this.#objects = new SharedMap(from === null ? null : from.#objects)
-    this.#notes = from?.notes ?? []
-    this.#bytes = from?.bytes ?? 0
+    this.#notes = from === null ? null : from.#notes
+    this.#supersededBytes = from === null ? 0 : from.#supersededBytes + VERSION_BYTES
+    this.#bytes = from === null ? 0 : from.#bytes
     this.#ids = from?.ids ?? NO_IDS
     this.#blocks = from?.blocks ?? 0
   }
@@ -74,11 +84,18 @@ export class SchemaDraft {
 
   /** The audit notes of its statements. */
   get notes(): readonly Buffer[] {
-    return this.#notes
+    const notes: Buffer[] = []
+    for (let at = this.#notes; at !== null; at = at.earlier) notes.push(at.note)
+    return notes.reverse()
   }
 
-  get bytes(): number {
-    return this.#bytes
+  get heldBytes(): number {
+    return this.isEmpty ? 0 : VERSION_BYTES + DECODED_BYTES * this.#bytes
+  }
+
+  /** The memory of all that was ever replaced. Earlier versions of the draft may still hold it. */
+  get supersededBytes(): number {
+    return this.#supersededBytes
   }
 
   get isEmpty(): boolean {
@@ -176,7 +193,7 @@ export class SchemaDraft {
     if (limit !== null) throw limitFailure(limit)
     next.#overlay = { base, schema }
     next.#merge(change, current, base)
-    if (note !== undefined) next.#notes = [...this.#notes, note]
+    if (note !== undefined) next.#notes = { note, earlier: this.#notes }
     next.#bytes += ITEM_BYTES + (note?.length ?? 0)
     if (next.#bytes <= limits.sqlTransactionSchemaBytes) return next
     throw new SqlFailure('TOO_MUCH_DDL', [`${limits.sqlTransactionSchemaBytes}`])
@@ -210,7 +227,9 @@ export class SchemaDraft {
     sizeOf: (item: Item) => number,
   ): void {
     const old = items.get(key)
-    if (old !== undefined) this.#bytes -= ITEM_BYTES + sizeOf(old)
+    const oldBytes = old === undefined ? 0 : ITEM_BYTES + sizeOf(old)
+    this.#bytes -= oldBytes
+    this.#supersededBytes += DECODED_BYTES * oldBytes
     if (item === null) return items.delete(key)
     this.#bytes += ITEM_BYTES + sizeOf(item)
     items.set(key, item)
