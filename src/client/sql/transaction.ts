@@ -26,6 +26,7 @@ import { partsOf, type Query, sql } from './statement.ts'
 export interface TransactionOptions extends CallOptions, StatementOptions {
   /** Default `read committed`. */
   readonly isolation?: 'read committed' | 'repeatable read' | 'serializable' | undefined
+  /** Writes fail with SQLSTATE 25006. */
   readonly readOnly?: boolean | undefined
   /** How often the callback may run again after a serialization failure (40001) or a deadlock (40P01). Default 0. */
   readonly retries?: number | undefined
@@ -36,10 +37,12 @@ export type TransactionQueryOptions = CallOptions & Pick<StatementOptions, 'name
 
 /** An open transaction. Its statements run in the order of the calls. It cannot be used after its callback. */
 export interface SqlTransaction {
+  /** Runs a tagged template. Its values are sent as parameters. */
   sql<Row = Record<string, unknown>>(
     template: TemplateStringsArray,
     ...values: readonly unknown[]
   ): Promise<Rows<Row>>
+  /** Runs a statement with options, or a string of one or more statements. */
   query<Row = Record<string, unknown>>(
     statement: Query,
     options?: TransactionQueryOptions,
@@ -53,6 +56,7 @@ export interface SqlTransaction {
   transaction<T>(callback: TransactionCallback<T>): Promise<T>
 }
 
+/** The work of a transaction or a savepoint. */
 export type TransactionCallback<T> = (transaction: SqlTransaction) => T | PromiseLike<T>
 
 type StatementText = ReturnType<typeof partsOf>
