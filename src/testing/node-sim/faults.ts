@@ -23,6 +23,7 @@ const UNLIMITED_BYTES = 2 ** 40
 /** How long a crash waits for a log write, and how often it polls for one. */
 const WRITING_MS = 200
 const WRITING_POLL_MS = 0.2
+const OUTAGE_POLL_MS = 5
 
 export class FaultInjector {
   readonly counts: Record<string, number> = {}
@@ -212,21 +213,29 @@ export class FaultInjector {
     if (this.#absent?.isPaused === false) network.isolate(this.#absent.name)
   }
 
-  /** Cuts off or pauses a machine while it has locks, if one has any. The outage ends before the faults do. */
+  /** Cuts off or pauses a machine, if possible while its clients have locks. The outage ends before the faults do. */
   #scheduleOutage(random: Random): void {
     const { network, machines, params } = this.#cluster
-    this.#later((params.faultyMs - params.outageMs) * (0.4 + 0.4 * random.float()), 'fault outage', () => {
+    const latestMs = 0.8 * (params.faultyMs - params.outageMs)
+    const poll = (): void => {
+      const isLate = network.world.nowMs >= latestMs
       const running = machines.filter(({ isUp, isPaused }) => isUp && !isPaused)
-      const machine = pickIfAny(random, running.filter(hasLocks)) ?? pickIfAny(random, running)
-      if (machine === undefined) return
-      this.counts.outage = 1
-      this.#absent = machine
-      if (random.below(3) === 0) machine.sim.pauseFor(params.outageMs)
-      else network.isolate(machine.name)
-      this.#later(params.outageMs, 'outage ends', () => {
-        this.#absent = null
-        this.#heal()
-      })
+      const machine = pickIfAny(random, isLate ? running : running.filter(hasLocks))
+      if (machine !== undefined) this.#beginOutage(machine, random)
+      else if (!isLate) this.#later(OUTAGE_POLL_MS, 'fault outage', poll)
+    }
+    this.#later(latestMs * (0.5 + 0.3 * random.float()), 'fault outage', poll)
+  }
+
+  #beginOutage(machine: Machine, random: Random): void {
+    const { network, params } = this.#cluster
+    this.counts.outage = 1
+    this.#absent = machine
+    if (random.below(4) === 0) machine.sim.pauseFor(params.outageMs)
+    else network.isolate(machine.name)
+    this.#later(params.outageMs, 'outage ends', () => {
+      this.#absent = null
+      this.#heal()
     })
   }
 
@@ -288,5 +297,7 @@ export class FaultInjector {
 }
 
 function hasLocks({ node }: Machine): boolean {
-  return node !== null && node.engine.locks.holders(node.group.nodeSession).length > 0
+  return (
+    node !== null && node.engine.locks.holders(node.group.nodeSession).some(({ waiting }) => waiting === null)
+  )
 }

@@ -12,7 +12,7 @@ import { connectionOptions, RecordedOutput } from '../../postgres/local-session.
 import type { SimProcess } from '../../sim/process.ts'
 import type { Machine } from '../machine.ts'
 import { optionsOf } from '../small-cluster.ts'
-import { startSql } from '../sql-client.ts'
+import { type SqlCallback, startSql } from '../sql-client.ts'
 
 export interface ClientAnswer {
   /** Those of the last statement. */
@@ -24,7 +24,7 @@ export interface ClientAnswer {
 type OnAnswer = (answer: ClientAnswer) => void
 
 const HTTP_TIMEOUT_MS = 10_000
-export const OUTCOME_UNKNOWN = '08007'
+export const [OUTCOME_UNKNOWN, CANCELED] = ['08007', '57014']
 
 export class ClientConnection {
   readonly processId: number
@@ -91,8 +91,16 @@ export class ClientConnection {
     this.#isHttp = true
     this.#send(text, done, () => {
       const options = optionsOf(this.machine, this.#node, HTTP_TIMEOUT_MS)
-      const onResult: Parameters<typeof startSql>[4] = ({ error, effect }) =>
-        this.#answer({ rows: [], tag: '', error: error && reportOfWrite(reportOf(error), effect) })
+      const onResult: SqlCallback = ({ error, effect }) => {
+        // A request that is retried until it times out reports its last conflict.
+        const isTimeout = effect === 'none' && this.machine.nowMs() >= options.deadlineMs
+        const report = error && reportOfWrite(reportOf(error), effect)
+        this.#answer({
+          rows: [],
+          tag: '',
+          error: report && isTimeout ? { ...report, code: CANCELED } : report,
+        })
+      }
       startSql(this.#node, 'default', text, options, onResult, 'postgres')
     })
   }

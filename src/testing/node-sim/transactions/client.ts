@@ -8,7 +8,7 @@ import type { ErrorReport } from '../../../sql/errors/error-report.ts'
 import { pick } from '../../random-choice.ts'
 import { check } from '../violation.ts'
 import { type ClientWorld, pickMachine } from '../workload.ts'
-import { type ClientAnswer, ClientConnection, OUTCOME_UNKNOWN } from './client-connection.ts'
+import { CANCELED, type ClientAnswer, ClientConnection, OUTCOME_UNKNOWN } from './client-connection.ts'
 import type { TransactionAttempt, TransactionOracle } from './oracle.ts'
 
 export interface ScriptStatement {
@@ -27,7 +27,7 @@ export class StatementFailed extends Error {}
 
 /** No leader or quorum, a closed connection, an overloaded node, a full disk, and a snapshot that an install released. */
 const FAULTS = ['57P03', '57P01', OUTCOME_UNKNOWN, '53000', '53100', '72000']
-const [CANCELED, LOCK_TIMEOUT] = ['57014', '55P03']
+const LOCK_TIMEOUT = '55P03'
 const RECONNECT_MS = 100
 /** What one client sends in a run, at most and roughly. */
 const STATEMENTS = 400
@@ -124,7 +124,7 @@ export class TransactionClient {
       const { code, constraint = '', message, detail = '' } = error
       check(
         allowed.includes(code) || allowed.includes(constraint),
-        () => `Unexpected error ${code} (${message} ${detail}) for ${activity}`,
+        () => `Unexpected error ${code} for ${activity} (${message} ${detail})`,
       )
       this.#oracle.count(`error ${code}`)
       if (error.severity === 'FATAL') this.#leave(connection)

@@ -240,8 +240,7 @@ export class SessionScript {
 
   *#skew(): ClientScript {
     const write = { text: skewingWrite(this.#choices, this.#oracle.nextNumber()) }
-    if (this.#guarded === null && this.#choices.chance(25))
-      yield { ...write, mayFail: [DEADLOCK, NOT_SERIALIZABLE], isHttp: true }
+    if (this.#guarded === null && this.#choices.chance(25)) yield { ...write, isHttp: true }
     else yield* this.#block('serializable', () => this.#write(write))
   }
 
@@ -264,7 +263,9 @@ export class SessionScript {
     const isHttp = this.#guarded === null && this.#choices.chance(40)
     const joined = statements.map(({ text }) => text).join('; ')
     const text = isHttp && statements.length > 1 ? `BEGIN; ${joined}; COMMIT` : joined
-    const mayFail = [DEADLOCK, ...statements.flatMap((statement) => statement.mayFail ?? [])]
+    const mayFail = statements.flatMap((statement) => statement.mayFail ?? [])
+    // P11, P16: a request is retried after a deadlock.
+    if (!isHttp) mayFail.push(DEADLOCK)
     yield { text, mayFail, isHttp, commits: this.#attempt }
     this.#oracle.count(isHttp ? 'HTTP writes' : 'autocommit writes')
   }
@@ -277,8 +278,13 @@ export class SessionScript {
       if (rows[0]?.[0] === 'f') return
       this.#guarded = list
     }
-    for (const [, text] of yield* this.#select(`id = ${list}`))
+    let text = (yield* this.#select(`id = ${list}`))[0]?.[1] ?? ''
+    // Nobody else may change the list, so the client need not read it again.
+    for (let left = 1 + this.#choices.below(6); left > 0; left--) {
+      this.#attempt = this.#oracle.begin()
       yield* this.#atOnce([this.#replace(list, text, 'advisory')])
+      text += this.#attempt.appends[0]?.token
+    }
   }
 
   // --- Statements that append a token ---

@@ -13,7 +13,7 @@ import { command } from '../commands.ts'
 import type { Machine } from '../machine.ts'
 import type { NodeSimulation } from '../simulation.ts'
 import { optionsOf } from '../small-cluster.ts'
-import { startSql } from '../sql-client.ts'
+import { type SqlCallback, startSql } from '../sql-client.ts'
 import { check, Violation } from '../violation.ts'
 import { TransactionClient } from './client.ts'
 import { LockObserver } from './lock-observer.ts'
@@ -119,7 +119,7 @@ export class TransactionWorkload {
       this.#simulation.world.schedule(RENEW_MS, 'again', ask)
       const { node, sim } = machine
       if (node === null) return
-      const onResult: Parameters<typeof startSql>[4] = ({ error }, rows) => {
+      const onResult: SqlCallback = ({ error }, rows) => {
         if (error === null) answers.push(rows)
         else problem = error.kind === 'sql' ? error.failure.message : error.code
       }
