@@ -41,7 +41,7 @@ export interface ParameterizedSql {
 }
 
 /** The client of an interactive transaction, which spans requests. */
-export interface TransactionClient {
+export interface InteractiveClient {
   /** For a new transaction, the frontend chooses a random one. */
   readonly id: string
   readonly isNew: boolean
@@ -62,7 +62,7 @@ export interface SqlRequest extends ParameterizedSql {
    */
   readonly batch?: readonly ParameterizedSql[] | undefined
   /** The statements belong to an interactive transaction. */
-  readonly transaction?: TransactionClient | undefined
+  readonly transaction?: InteractiveClient | undefined
   /** The default is `classic`. */
   readonly dialect?: Dialect | undefined
   /** The database of a request in `postgres`. The default is `kvorum`. */

@@ -6,11 +6,11 @@
 import type { BackendActivity, BackendKey } from '../../api/backends.ts'
 import type { ExecuteOptions, Session } from '../../api/execute.ts'
 import type {
+  InteractiveClient,
   SqlRequest,
   SqlRunResult,
   StatementError,
   StatementResult,
-  TransactionClient,
 } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { TRANSACTION_LEASE_MS } from '../../protocol/transaction-lease.ts'
@@ -54,7 +54,7 @@ interface RunningRequest {
 export class InteractiveTransaction {
   readonly #id: string
   readonly #state: ConnectionState
-  readonly #client: TransactionClient
+  readonly #client: InteractiveClient
   readonly #session: Session
   /** What the text of every request means. */
   readonly language: Pick<SqlRequest, 'dialect' | 'database'>

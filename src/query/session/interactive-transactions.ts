@@ -4,7 +4,7 @@
  */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
-import type { SqlRequest, SqlRunResult, StatementError, TransactionClient } from '../../api/sql.ts'
+import type { InteractiveClient, SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
 import type { Timer } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -29,7 +29,7 @@ export class InteractiveTransactions {
     this.#deps = deps
   }
 
-  run(request: SqlRequest, client: TransactionClient, options: ExecuteOptions, done: AnswerCallback): void {
+  run(request: SqlRequest, client: InteractiveClient, options: ExecuteOptions, done: AnswerCallback): void {
     const actor = actorOf(options.principal)
     if (actor === null) return done(emptyAnswer(refusedWith('UNAUTHENTICATED').error, null))
     let transaction = this.#open.get(actor.owner)?.get(client.id)

@@ -1,6 +1,6 @@
 /** The HTTP side of an interactive transaction: its id, and the connection that it is bound to. */
 import { randomUUID } from 'node:crypto'
-import type { TransactionClient } from '../../../api/sql.ts'
+import type { InteractiveClient } from '../../../api/sql.ts'
 import { peerOf } from '../../connection/addresses.ts'
 import { redactSql } from '../../security/redaction.ts'
 import type { ApiCall } from '../call.ts'
@@ -13,7 +13,7 @@ export function transactionClientOf(
   call: ApiCall,
   id: string | null,
   isMultiplexed: boolean,
-): TransactionClient | undefined {
+): InteractiveClient | undefined {
   if (id === null) return undefined
   const { socket } = call.request.raw
   const { executor } = call.frontend
