@@ -8,7 +8,7 @@ import { postgresText } from '../../sql/types/postgres/text-form.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { ClientMessage, type MessageReader, protocolViolation } from './message-reader.ts'
 import { type MessageWriter, ServerMessage } from './message-writer.ts'
-import { RowFormat, type RowWriter } from './row-format.ts'
+import { type RowEncoder, RowFormat } from './row-format.ts'
 
 const ALL_BINARY = [1]
 const BINARY_HEADER = Buffer.concat([BINARY_SIGNATURE, Buffer.alloc(8)])
@@ -56,7 +56,7 @@ export class CopyProtocol implements CopyChannel {
   }
 
   /** Starts a result. Returns null unless it is that of a COPY. Throws SqlFailure. */
-  begin(columns: readonly DescribedColumn[]): RowWriter | null {
+  begin(columns: readonly DescribedColumn[]): RowEncoder | null {
     const format = this.#format
     if (format === null) return null
     const writer = format.kind === 'binary' ? this.#binaryWriter(columns) : new LineWriter(format, columns)
@@ -96,7 +96,7 @@ export class CopyProtocol implements CopyChannel {
   }
 
   /** A binary row of COPY has the same bytes as a DataRow. */
-  #binaryWriter(columns: readonly DescribedColumn[]): RowWriter {
+  #binaryWriter(columns: readonly DescribedColumn[]): RowEncoder {
     const format = new RowFormat(columns, ALL_BINARY)
     this.#header = BINARY_HEADER
     return { writeRow: (out, row, timeZone) => format.writeRow(out, row, timeZone, this.#beginBinary) }
@@ -111,7 +111,7 @@ export class CopyProtocol implements CopyChannel {
 }
 
 /** Writes each row as a line of text or CSV. */
-class LineWriter implements RowWriter {
+class LineWriter implements RowEncoder {
   readonly #format: CopyFormat
   readonly #columns: readonly DescribedColumn[]
   readonly #print: ReturnType<typeof fieldPrinter>

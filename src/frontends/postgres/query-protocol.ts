@@ -22,7 +22,7 @@ import {
   type ResultWriter,
   withRowCount,
 } from './results.ts'
-import { ALL_TEXT, RowFormat, type RowWriter } from './row-format.ts'
+import { ALL_TEXT, type RowEncoder, RowFormat } from './row-format.ts'
 
 /** The targets of Describe and Close. */
 const STATEMENT = 0x53
@@ -164,7 +164,7 @@ export class QueryProtocol implements ResultHost {
       this.out.message(ServerMessage.parameterStatus, name, value)
   }
 
-  writeRow(format: RowWriter | null, row: readonly Value[]): number {
+  writeRow(format: RowEncoder | null, row: readonly Value[]): number {
     const bytes = must(format, 'row format').writeRow(this.out, row, this.#sql.timeZone)
     this.#host.wrote()
     return bytes

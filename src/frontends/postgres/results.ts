@@ -6,7 +6,7 @@ import type { Value } from '../../sql/types/value.ts'
 import type { PortalBinding } from './bind.ts'
 import type { CopyProtocol } from './copy-protocol.ts'
 import { MessageWriter, ServerMessage } from './message-writer.ts'
-import { ALL_TEXT, RowFormat, type RowWriter } from './row-format.ts'
+import { ALL_TEXT, type RowEncoder, RowFormat } from './row-format.ts'
 
 /** The most memory that the name of a statement takes. */
 const NAME_BYTES = 160
@@ -18,7 +18,7 @@ export interface ResultHost {
   /** The client is not reading, so no more rows may be produced. */
   readonly isFull: boolean
   /** Returns the size of the message. */
-  writeRow(format: RowWriter | null, row: readonly Value[]): number
+  writeRow(format: RowEncoder | null, row: readonly Value[]): number
   writeTag(tag: string): void
   /** The run has answered the message that started or continued it. */
   answered(error: ErrorReport | null): void
@@ -38,7 +38,7 @@ export class QueryResults implements ResultWriter {
   run: StatementRun | null = null
   readonly #text: string
   readonly #host: ResultHost
-  #format: RowWriter | null = null
+  #format: RowEncoder | null = null
   #isEmpty: boolean
 
   /** A null text stands for the commit at a Sync, which has no results. */
@@ -95,7 +95,7 @@ export class Portal implements ResultWriter, OpenPortal {
   /** The command tag once it is done. */
   tag = ''
   readonly #host: ResultHost
-  #format: RowWriter | null = null
+  #format: RowEncoder | null = null
   #limit = 0
   #fetched = 0
   #wasSuspended = false
@@ -206,7 +206,7 @@ export class DeferredBatch implements ResultWriter {
   lateError: ErrorReport | null = null
   readonly #executes: DeferredExecute[] = []
   readonly #host: ResultHost
-  #format: RowWriter | null = null
+  #format: RowEncoder | null = null
   /** The index of the first statement that has not completed. */
   #next = 0
   #repliesSent = 0

@@ -22,12 +22,12 @@ export function isBinary(codes: FormatCodes, index: number): boolean {
   return codes.length > 0 && codes[codes.length === 1 ? 0 : index] === BINARY
 }
 
-export interface RowWriter {
+export interface RowEncoder {
   /** Returns the size of the message. If it throws, nothing was written. */
   writeRow(out: MessageWriter, row: readonly Value[], timeZone: string): number
 }
 
-export class RowFormat implements RowWriter {
+export class RowFormat implements RowEncoder {
   /** The format that was last used for a prepared statement's columns. */
   static readonly #cache = new WeakMap<readonly DescribedColumn[], RowFormat>()
   readonly columns: readonly DescribedColumn[]

@@ -1,10 +1,8 @@
 /** SQL errors about transaction blocks, savepoints, cursors and notifications: numbers 1450 to 1499. */
 
 import type { SqlErrorSpecs } from './error-spec.ts'
-import { routineErrors } from './routine-errors.ts'
 
 export const connectionErrors = {
-  ...routineErrors,
   BLOCK_REQUIRED: { number: 1450, state: '25P01', text: '{0} can only be used in transaction blocks' },
   UNKNOWN_SAVEPOINT: { number: 1451, state: '3B001', text: 'savepoint "{0}" does not exist' },
   TRANSACTION_MODE_FIXED: { number: 1452, state: '25001', text: '{0}' },

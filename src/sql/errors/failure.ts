@@ -19,6 +19,7 @@ import { objectErrors } from './object-errors.ts'
 import { queryErrors } from './query-errors.ts'
 import { relationErrors } from './relation-errors.ts'
 import { requestErrors } from './request-errors.ts'
+import { routineErrors } from './routine-errors.ts'
 import { scalarErrors } from './scalar-errors.ts'
 import { schemaErrors } from './schema-errors.ts'
 import { sessionErrors } from './session-errors.ts'
@@ -52,6 +53,7 @@ const forms = {
   ...objectErrors,
   ...migrationErrors,
   ...tableErrors,
+  ...routineErrors,
   ...scalarErrors,
   ...catalogErrors,
   ...lockWaitErrors,

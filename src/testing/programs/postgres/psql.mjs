@@ -37,6 +37,10 @@ assert.deepEqual(await run('\\d people'), [
   'age|integer|||',
 ])
 
+await run('CREATE TABLE copied (id int, v text);')
+await run('\\copy copied FROM STDIN CSV HEADER\nid,v\n1,"a,b"\n2,\n\\.')
+assert.deepEqual(await run('\\copy (SELECT * FROM copied ORDER BY id) TO STDOUT'), ['1\ta,b', '2\t\\N'])
+
 console.log('writing')
 let count = 0
 while ((await run('SELECT 1 FROM stop;')).length === 0)

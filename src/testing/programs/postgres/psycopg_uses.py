@@ -69,6 +69,17 @@ for binary in [False, True]:
     (noon,) = conn.execute("SELECT '2026-07-01 12:00'::timestamptz", binary=binary).fetchone()
     assert noon.isoformat() == "2026-07-01T12:00:00+02:00", noon
 
+for form in ["text", "binary"]:
+    rows = [(1, "a\tb\n", [1, 2]), (2, None, [])]
+    conn.execute(f"CREATE TABLE copied_{form} (id int PRIMARY KEY, v text, a int[])")
+    with conn.cursor().copy(f"COPY copied_{form} FROM STDIN (FORMAT {form})") as copy:
+        copy.set_types(["int4", "text", "int4[]"])
+        for row in rows:
+            copy.write_row(row)
+    with conn.cursor().copy(f"COPY copied_{form} TO STDOUT (FORMAT {form})") as copy:
+        copy.set_types(["int4", "text", "int4[]"])
+        assert list(copy.rows()) == rows
+
 threading.Timer(0.3, conn.cancel).start()
 assert error_of(lambda: conn.execute("SELECT pg_sleep(60)")).sqlstate == "57014"
 
