@@ -8,5 +8,5 @@ test('PostgreSQL sends the expected messages', async (t) => {
   const server = await startReferenceServer()
   if (server === null) return t.skip('PostgreSQL is not installed')
   t.after(() => server.stop())
-  assert.deepEqual(await server.withDatabase(exchangeDifferences), [])
+  assert.deepEqual(await server.withDatabase((client) => exchangeDifferences(client)), [])
 })
