@@ -56,6 +56,19 @@ test('P14: single statements, schema changes and requests wait for a lock, and l
   assert.equal(stats().holders, 0)
 })
 
+test('P14: a write that waits for a row has its table too, so the commit of a later table lock cannot deadlock', async (t) => {
+  const { a, b, operator, waiters } = await setUp(t)
+  await a(`BEGIN; ${increment(1)}`)
+  const single = b(increment(1))
+  await waiters(1)
+  const exclusive = operator(`BEGIN; LOCK TABLE t; ${increment(1)}`)
+  await waiters(2)
+  await a('COMMIT')
+  await exclusive
+  assert.equal(await operator('SELECT n FROM t WHERE id = 1'), '3')
+  assert.deepEqual([await operator('COMMIT'), await single], ['COMMIT', 'UPDATE 1'])
+})
+
 test('P14: a write that fails after its wait releases its locks', async (t) => {
   const { a, b, stats, waiters } = await setUp(t)
   await b('SELECT pg_advisory_lock(1)')

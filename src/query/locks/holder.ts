@@ -17,20 +17,21 @@ import {
   NO_ROOM_FOR_HOLDER,
   readConflicts,
 } from '../../engine/locks/lock-codec.ts'
-import type { LockRequest } from '../../engine/locks/lock-request.ts'
+import { LOCK_KINDS, type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { releasedBy } from '../../engine/locks/lock-table.ts'
 import type { HolderRecord, LockScope } from '../../engine/locks/lock-view.ts'
 import type { Command } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
 import { type Actor, actorOf, isUnchanged } from '../actor.ts'
 import { errorOfResult } from '../command-error.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
 import type { RunControl } from '../run-control.ts'
 import { StepLoop } from '../step-loop.ts'
 import type { HolderRegistry, RegisteredHolder } from './holder-registry.ts'
-import { failureOfResult, tooManyHolders } from './lock-failures.ts'
+import { failureOfResult, lockedObject, tooManyHolders } from './lock-failures.ts'
 
 /** After these errors a command was certainly not applied, and the next attempt may succeed. */
 const TRANSIENT: ReadonlySet<ErrorCode> = new Set(['NO_LEADER', 'NO_QUORUM', 'NOT_READY', 'OVERLOADED'])
@@ -384,6 +385,7 @@ export class Holder implements RegisteredHolder {
   }
 
   #write(call: LockCaller, command: Command, done: HeldWriteDone, keepsLocks = false): void {
+    if (this.#isCreated && this.#record === null) this.lose()
     if (this.#ended !== null) return done(this.#ended)
     const { group } = this.#registry
     const hasSessionLocks = this.#record?.grants.some(({ scope }) => scope === 'session') === true
@@ -429,7 +431,8 @@ export class Holder implements RegisteredHolder {
     control.heldBytes += commandBytes
     // P13: all other users of a table would queue behind a request for its exclusive lock.
     const mayWait = call.actor.role !== 'user' || conflicts.every(({ mode }) => mode !== 'exclusive')
-    this.#take(call, conflicts, mayWait ? 'wait' : 'nowait', 'transaction', (error) => {
+    const requests = withTableLocks(conflicts, this.#registry.group.state.tables.catalogue)
+    this.#take(call, requests, mayWait ? 'wait' : 'nowait', 'transaction', (error) => {
       control.heldBytes -= commandBytes
       if (error === null) return resend()
       // P16: any other lock could close the same cycle forever.
@@ -474,6 +477,13 @@ type OnResult = (result: ExecuteResult) => void
 
 const ACCOUNT_CHANGED: ExecuteResult = { reply: errorCodeReply('ACCOUNT_CHANGED'), error: 'ACCOUNT_CHANGED' }
 const UNKNOWN: ExecuteResult = { reply: errorCodeReply('UNKNOWN_OUTCOME'), error: 'UNKNOWN_OUTCOME' }
+
+/** P13: whoever has a table exclusively takes no row locks there, so nobody may have one without the table's lock. */
+function withTableLocks(requests: readonly LockRequest[], catalogue: Catalogue): LockRequest[] {
+  const rows = requests.filter(({ name }) => name[0] === LOCK_KINDS.row)
+  const tables = new Set(rows.flatMap((row) => lockedObject(row, catalogue)?.oid ?? []))
+  return [...[...tables].map((oid) => objectLock(oid, 'shared')), ...requests]
+}
 
 function sqlError(failure: SqlErrorName | SqlFailure): StatementError {
   return { kind: 'sql', failure: typeof failure === 'string' ? new SqlFailure(failure) : failure }

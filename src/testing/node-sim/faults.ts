@@ -297,7 +297,6 @@ export class FaultInjector {
 }
 
 function hasLocks({ node }: Machine): boolean {
-  return (
-    node !== null && node.engine.locks.holders(node.group.nodeSession).some(({ waiting }) => waiting === null)
-  )
+  const holders = node?.engine.locks.holders(node.group.nodeSession) ?? []
+  return holders.some(({ waiting }) => waiting === null)
 }
