@@ -274,7 +274,7 @@ export class ConnectionRun implements StatementRun {
     if (session.transaction === null && (isInBlock || isNeeded || this.#kind === 'open')) {
       const outline = this.#outline()
       let route = hasTransactions
-        ? routeOf(outline)
+        ? routeOf(outline, session.needsOneSnapshot, hasQueried)
         : routeBeforeUpgrade(outline, session.needsOneSnapshot, hasQueried)
       // A statement that runs alone may commit in batches.
       if (isNeeded || (hasTransactions && session.allowsBatches && block.status === 'open'))

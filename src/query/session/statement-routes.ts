@@ -34,6 +34,8 @@ export interface DeferrableStatement {
 const WRITES: ReadonlySet<string> = new Set(['insert', 'update', 'delete'])
 /** This spares every statement a walk of its syntax. A false match only costs a transaction. */
 const PG_NOTIFY = /pg_notify"?\s*[(/-]/i
+const TRANSACTION_LOCK = /advisory_xact_lock/i
+const ROW_VERSION = /\b_seq\b/i
 const READS: ReadonlySet<string> = new Set(['select', 'explain', 'show', 'describe'])
 /** These session statements leave nothing that `session.transaction` would have to undo. */
 const OUTSIDE_TRANSACTION: ReadonlySet<string> = new Set([
@@ -83,9 +85,40 @@ export function checkUndoable(parsed: ParsedStatement): void {
   throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} inside a transaction`, 'send it by itself'])
 }
 
-export function routeOf({ rest, end }: TransactionOutline): StatementRoute {
+/** EXECUTE AS USER counts as the statement that it contains. */
+function isRead(parsed: ParsedStatement): boolean {
+  const { statement } = parsed
+  return (
+    READS.has((statement.kind === 'execute as' ? statement.statement : statement).kind) && !isChange(parsed)
+  )
+}
+
+/** Whether `session.transaction` would refuse the statement, or show it a provisional `_seq`. */
+function avoidsWriteSet({ statement, text }: ParsedStatement): boolean {
+  const { kind } = statement
+  return (
+    kind === 'execute as' || 'isConcurrent' in statement || IMMEDIATE.test(kind) || ROW_VERSION.test(text)
+  )
+}
+
+export function routeOf(
+  outline: TransactionOutline,
+  needsOneSnapshot: boolean,
+  hasQueried: boolean,
+): StatementRoute {
+  const { rest, end } = outline
+  const first = rest[0] as ParsedStatement
+  // R7: what worked before the upgrade keeps its route. Read committed does not need its reads in the transaction.
+  const keepsRoute =
+    end === null
+      ? first.statement.kind === 'execute as' && !needsOneSnapshot
+      : rest.findLastIndex(avoidsWriteSet) >= 0
+  if (keepsRoute && !TRANSACTION_LOCK.test(first.text)) {
+    const route = routeBeforeUpgrade(outline, needsOneSnapshot, hasQueried)
+    if (route !== 'transaction') return route
+  }
   if (end !== 'commit') return 'transaction'
-  if (rest.length === 1) return isChange(rest[0] as ParsedStatement) ? 'alone' : 'transaction'
+  if (rest.length === 1) return isChange(first) ? 'alone' : 'transaction'
   return rest.every(({ statement }) => WRITES.has(statement.kind)) ? 'command' : 'transaction'
 }
 
@@ -97,7 +130,7 @@ export function routeBeforeUpgrade(
 ): StatementRoute {
   const first = rest[0] as ParsedStatement
   if (needsOneSnapshot && hasQueried) return 'transaction'
-  if (READS.has(first.statement.kind) && (!needsOneSnapshot || rest.length === 1)) return 'alone'
+  if (isRead(first) && (!needsOneSnapshot || rest.length === 1)) return 'alone'
   if (rest.length === 1 && end === 'commit' && isChange(first)) return 'alone'
   const isPlain = rest.every(({ statement: { kind } }) => kind === 'select' || WRITES.has(kind))
   return isPlain && end !== null ? 'command' : 'transaction'

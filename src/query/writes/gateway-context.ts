@@ -20,6 +20,8 @@ export class GatewayContext implements StatementContext {
 
   readonly #host: QueryHost
   readonly #ids: NodeIds | null
+  /** Whether statement_timestamp() has been evaluated here. */
+  hasShownTime = false
 
   /** `caller` is a statement, or only a user's name. `ids` must have been prepared; null forbids generating ids. */
   constructor(host: QueryHost, caller: StatementCall | string, ids: NodeIds | null = null) {
@@ -37,6 +39,7 @@ export class GatewayContext implements StatementContext {
   }
 
   get statementMicros(): number {
+    this.hasShownTime = true
     const { statementMs = null, transactionMs = null } = this.gateway?.session ?? {}
     if (statementMs === null || transactionMs === null) return this.nowMicros
     return this.#host.group.state.wallTime.toWall(Math.floor(statementMs)) * 1000

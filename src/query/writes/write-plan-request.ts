@@ -109,9 +109,10 @@ export class WritePlanRequest {
       wantsRows: this.#steps.some(({ output }) => output !== null),
       results,
       // Q7: a statement that searched for its rows keeps the time of that search, or of the start of its transaction.
-      // Outside UTC, some defaults have been computed here, and the others must show the same time.
+      // statement_timestamp(), and outside UTC some defaults, are computed here. The rest must show the same time.
       nowMs:
         call.session.transactionMs !== null ||
+        context.hasShownTime ||
         call.environment.timeZone !== 'UTC' ||
         this.#steps.some(({ inputs }) => isFinder(inputs))
           ? context.nowMs

@@ -65,15 +65,19 @@ export function withPostgresType(
       ['changing the type of a column that a generated column uses', ''],
       at,
     )
-  if (effects.newValues.has(id) || effects.narrowings.has(id))
+  if (ddl.hasRows && (effects.newValues.has(id) || effects.narrowings.has(id)))
     throw new SqlFailure('NOT_SUPPORTED', [`changing the type of column "${name}" twice`, ''], at)
-  const value = newValue(column, type, change, ddl.catalogue.tableById(table.id) ?? table, ddl)
+  const original = ddl.catalogue.tableById(table.id) ?? table
+  const isAdded = original.columns.every((each) => each.id !== id)
+  const value = newValue(column, type, change, isAdded ? table : original, ddl)
   const isSameForm = from.kind === type.kind && holdsAll(unlimited(type), unlimited(from))
   const isCast = isOnlyCast(value, id, type)
   const isWidened =
     isCast && holdsAll(typeOf(declared), typeOf(column)) && (isSameForm || !isComputedFrom(table, id))
   const isNarrowed =
     isCast && !isWidened && isSameForm && isOnlyLimited(from, type) && effects.isTooLargeToRewrite
+  // A conversion reads the rows as they were before the statement.
+  if (isAdded && ddl.hasRows && !isWidened) throw new SqlFailure('COLUMN_NOT_FOUND', [name], at)
   const keepsValues = isWidened || isNarrowed
   if (isNarrowed) effects.narrowings.set(id, coerce(value, typeOf(declared), 'assignment', at, inputs))
   if (!keepsValues) {
@@ -111,10 +115,8 @@ function newValue(
   type: SqlType,
   { using, at }: TypeChange,
   original: TableDefinition,
-  { inputs, hasRows }: TableDdlContext,
+  { inputs }: TableDdlContext,
 ): Expression {
-  if (hasRows && original.columns.every((column) => column.id !== id))
-    throw new SqlFailure('COLUMN_NOT_FOUND', [name], at)
   const value: Expression =
     using === undefined
       ? { kind: 'column', type: from, column: id }
