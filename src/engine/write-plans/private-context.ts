@@ -15,7 +15,7 @@ import type { CommandContext } from '../context.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
 import { Rows } from '../state/rows.ts'
 import type { EngineStore, Row } from '../state/store.ts'
-import type { WriteContext } from './write-context.ts'
+import type { SnapshotCheck, WriteContext } from './write-context.ts'
 import type { WriteSet, WrittenRecord, WrittenRecords } from './write-set.ts'
 
 /** Until the commit, `_seq` and hidden keys count up from here, above all that the cluster will ever assign. */
@@ -41,7 +41,7 @@ export function localRead(run: (context: CommandContext) => void): Command {
   return { spec, database: 0, args: [] }
 }
 
-export interface PrivateState extends Pick<WriteContext, 'observe' | 'locks' | 'isDeferred'> {
+export interface PrivateState extends Pick<WriteContext, 'snapshot' | 'locks' | 'isDeferred'> {
   readonly writeSet: WriteSet
   readonly catalogue: Catalogue
   /** Returns the next provisional number. */
@@ -54,7 +54,7 @@ export class PrivateContext implements WriteContext {
   readonly work: WriteContext['work']
   readonly tables: WriteContext['tables']
   readonly locks: LockCheck
-  readonly observe: WriteContext['observe']
+  readonly snapshot: SnapshotCheck | null
   readonly isDeferred: WriteContext['isDeferred']
   /** The committed rows, without the write set. */
   readonly committed: Pick<Rows, 'get' | 'need'>
@@ -65,7 +65,7 @@ export class PrivateContext implements WriteContext {
 
   constructor(
     base: CommandContext,
-    { writeSet, catalogue, locks, observe, isDeferred, takeNumber }: PrivateState,
+    { writeSet, catalogue, locks, snapshot = null, isDeferred, takeNumber }: PrivateState,
   ) {
     this.#store = new LayeredStore(base.rows, writeSet)
     this.rows = new Rows(this.#store, base.work, base.meter)
@@ -73,7 +73,7 @@ export class PrivateContext implements WriteContext {
     this.meter = base.meter
     this.work = base.work
     this.locks = locks
-    this.observe = observe
+    this.snapshot = snapshot
     this.isDeferred = isDeferred
     this.committed = base.rows
     this.stampMs = base.stampMs

@@ -85,6 +85,7 @@ export class TableRows {
   readonly #isWatched: boolean
   /** Q15: rows up to this `_seq` have expired. */
   readonly #expiredSeq: number
+  readonly #readsTombstones: boolean
   #isLocked = false
   /** The indexes in which the rows that change() replaces have no entries (build-index.ts). */
   clearedIndexes: readonly IndexShape[] = NO_INDEXES
@@ -104,6 +105,7 @@ export class TableRows {
     this.#before = new StoredRow(context.meter)
     this.#isWatched = context.replicated?.effects.rowTables.has(shape.table.id) === true
     this.#expiredSeq = context.tables.expiredSeq(shape.table, context.stampMs)
+    this.#readsTombstones = context.replicated !== null || context.snapshot != null
     this.shape = shape
     this.keyspace = keyspace
     this.#budget = budget
@@ -147,7 +149,12 @@ export class TableRows {
 
   /** P17: throws SqlFailure if the row has changed since the transaction's snapshot. */
   observe(key: ByteString): void {
-    this.#context.observe?.(this.keyspace.row(key), this.#stored(key))
+    this.#context.snapshot?.observe(this.keyspace.row(key), this.#stored(key))
+  }
+
+  /** P17: a serializable transaction must not learn of a duplicate that its snapshot lacks. A retry will see it. */
+  #observeDuplicate(key: ByteString): void {
+    if (this.#context.snapshot?.isSerializable === true) this.observe(key)
   }
 
   #stored(key: ByteString): Buffer | null {
@@ -203,7 +210,7 @@ export class TableRows {
         .filter(({ holder }) => holder !== null),
     )
     const keys = this.shape.hasKey ? mapRows(inserted, (row) => this.keyOf(row)) : []
-    const tombstones = this.#context.replicated === null ? [] : keys.map((key) => this.keyspace.deleted(key))
+    const tombstones = this.#readsTombstones ? keys.map((key) => this.keyspace.deleted(key)) : []
     rows.need([...entries.map(({ key }) => key), ...tombstones])
     const holders = readsOthers ? entries.map(({ key }) => rows.get(key)) : []
     const others = holders.flatMap((holder) => (holder === null ? [] : [toByteString(holder)]))
@@ -338,7 +345,7 @@ export class TableRows {
 
   #need(steps: readonly Step[]): void {
     const needed: ByteString[] = []
-    const hasTombstones = this.shape.hasKey && this.#context.replicated !== null
+    const hasTombstones = this.shape.hasKey && this.#readsTombstones
     for (const { before, after, key, left, entered } of steps) {
       if (hasTombstones && after !== null && before?.key !== key) needed.push(this.keyspace.deleted(key))
       for (const entry of left) if (isShared(entry)) needed.push(entry.key)
@@ -400,10 +407,13 @@ export class TableRows {
     for (const entry of entered) {
       this.#budget.takeBytes(entry.key.length)
       if (entry.holder !== null) {
-        const isTaken = rows.get(entry.key) !== null
-        if (isTaken) this.awaitWriters(entry.key)
-        else this.lockRecord(entry.key, 'update')
-        if (isTaken) throw this.#takenIn(entry.index, after)
+        const holder = rows.get(entry.key)
+        if (holder !== null) {
+          this.awaitWriters(entry.key)
+          this.#observeDuplicate(toByteString(holder))
+          throw this.#takenIn(entry.index, after)
+        }
+        this.lockRecord(entry.key, 'update')
       }
       rows.putIndex(entry.key, fromByteString(entry.value))
     }
@@ -433,13 +443,18 @@ export class TableRows {
 
   /** A key that is deleted and inserted again keeps its creation `_seq`, since subscribers may still know its row. */
   #bornOf(key: ByteString, row: Tuple, seq: number): number {
-    const { rows } = this.#context
+    const { rows, snapshot } = this.#context
     if (!this.shape.hasKey) return seq
     if (this.get(key) !== null) throw this.#taken(key, row)
     this.lock(key, 'update')
-    const bytes = this.#context.replicated === null ? null : rows.get(this.keyspace.deleted(key))
+    const bytes = this.#readsTombstones ? rows.get(this.keyspace.deleted(key)) : null
     if (bytes === null) return seq
     const deleted = readTombstone(bytes)
+    if (snapshot) {
+      // P17: the transaction would see two rows with one key, and the index entries of both.
+      if (deleted.born <= snapshot.lastSeq && deleted.seq > snapshot.lastSeq) this.observe(key)
+      return seq
+    }
     rows.putIndex(this.keyspace.deleted(key), null)
     rows.putIndex(this.keyspace.change(deleted.seq), null)
     return deleted.seq <= this.#expiredSeq ? seq : deleted.born
@@ -481,6 +496,7 @@ export class TableRows {
 
   #taken(key: ByteString, row: Tuple): SqlFailure {
     this.awaitWriters(this.keyspace.row(key))
+    this.#observeDuplicate(key)
     const { table, columns, keyTypes } = this.shape
     if (!this.isPostgres) return new SqlFailure('DUPLICATE_KEY', this.valuesIn(table.primaryKey, row))
     const values = table.primaryKey.map((id) => row.at(id))

@@ -106,7 +106,7 @@ export class WritePlanTables {
     meter.charge(COST.foundRow * keys.length)
     meter.hold(OBJECT_BYTES * keys.length)
     rows.needSome(keys)
-    if (this.#context.observe !== undefined) for (const key of keys) rows.observe(key)
+    if (this.#context.snapshot) for (const key of keys) rows.observe(key)
     const row = new StoredRow(meter)
     const matches = (key: ByteString, bytes: Buffer): boolean => {
       if (target.condition === null) return true

@@ -17,6 +17,14 @@ export interface WriteContext
   readonly isDeferred?: ((key: ForeignKeyDefinition) => boolean) | undefined
   /** Null in a local run, which keeps no change log, tombstones or export counters, and emits no events. */
   readonly replicated: CommandContext | null
-  /** P17: is told each row that the statement relies on, and throws SqlFailure if its snapshot has another version. */
-  readonly observe?: ((storageKey: ByteString, row: Buffer | null) => void) | undefined
+  /** Set under repeatable read and serializable. */
+  readonly snapshot?: SnapshotCheck | null
+}
+
+/** P17: compares the newest state, on which a statement runs, with the snapshot of its transaction. */
+export interface SnapshotCheck {
+  readonly lastSeq: number
+  readonly isSerializable: boolean
+  /** Is told each row that the statement relies on, and throws SqlFailure if the snapshot has another version. */
+  observe(storageKey: ByteString, row: Buffer | null): void
 }

@@ -6,6 +6,7 @@
 import type { Principal } from '../../api/execute.ts'
 import type { TablesView } from '../../engine/tables/tables.ts'
 import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
+import type { SnapshotCheck } from '../../engine/write-plans/write-context.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -16,7 +17,7 @@ import type { PinnedState } from '../../storage/lsm/types.ts'
 import type { PausedQueries, PausedQuery } from '../reads/paused-queries.ts'
 import type { ReadLog } from './read-log.ts'
 
-export class TransactionSnapshot implements PausedQuery {
+export class TransactionSnapshot implements PausedQuery, SnapshotCheck {
   readonly hasSnapshot = true
   readonly heldBytes = 0
   readonly catalogue: Catalogue
@@ -53,6 +54,10 @@ export class TransactionSnapshot implements PausedQuery {
     this.#pause()
   }
 
+  get isSerializable(): boolean {
+    return this.reads !== null
+  }
+
   /** Lends the state to one query, which must call close(). Null if it has been released. */
   open(): PinnedState | null {
     if (this.#state === null) return null
@@ -65,7 +70,7 @@ export class TransactionSnapshot implements PausedQuery {
   }
 
   /** Throws SqlFailure unless `row`, the newest version, is the transaction's own or is in the snapshot. */
-  readonly observe = (storageKey: ByteString, row: Buffer | null): void => {
+  observe(storageKey: ByteString, row: Buffer | null): void {
     if (row === null) throw new SqlFailure('CONCURRENT_UPDATE', ['delete'])
     const seq = seqOf(row)
     if (seq > this.lastSeq && seq < PROVISIONAL_SEQ) throw new SqlFailure('CONCURRENT_UPDATE', ['update'])

@@ -130,3 +130,28 @@ test('P17: a serializable commit fails only for changes in what it has read', as
   assert.equal(await outcome('SELECT * FROM t WHERE id = 1', 'TRUNCATE t'), '40001')
   assert.deepEqual(await rows(b, 'SELECT count(*) FROM log'), [['2']])
 })
+
+test('P17: a duplicate that a serializable snapshot lacks is a serialization failure', async () => {
+  for (const duplicate of ['(1, 2)', '(2, 1)']) {
+    const [a, b] = await twoSessions('CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE)')
+    const getOrCreate = `BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT * FROM t`
+    await rows(a, getOrCreate)
+    await rows(b, 'INSERT INTO t VALUES (1, 1)')
+    assert.equal(await errorCode(a, `INSERT INTO t VALUES ${duplicate}`), '40001')
+    await rows(a, `ROLLBACK; ${getOrCreate}`)
+    assert.equal(await errorCode(a, `INSERT INTO t VALUES ${duplicate}`), '23505')
+  }
+})
+
+test('P17: a key that was deleted since the snapshot cannot be inserted while the snapshot has its row', async () => {
+  const [a, b] = await twoSessions(
+    'CREATE TABLE t (id int PRIMARY KEY)',
+    'INSERT INTO t VALUES (1), (2), (3)',
+  )
+  await rows(b, 'DELETE FROM t WHERE id = 1')
+  await rows(a, 'BEGIN ISOLATION LEVEL REPEATABLE READ; DELETE FROM t WHERE id = 2')
+  await rows(b, 'INSERT INTO t VALUES (4)')
+  await rows(b, 'DELETE FROM t WHERE id IN (3, 4)')
+  await rows(a, 'INSERT INTO t VALUES (1), (2), (4)')
+  assert.equal(await errorCode(a, 'INSERT INTO t VALUES (3)'), '40001')
+})

@@ -173,7 +173,7 @@ export class Transaction {
       state: () => ({
         writeSet: this.#state.writeSet,
         catalogue: this.schema.newest,
-        observe: this.#snapshot?.observe,
+        snapshot: this.#snapshot,
         isDeferred: (key) => isDeferredIn(this.#state.constraints, key),
         takeNumber: () => ++this.#lastNumber,
       }),

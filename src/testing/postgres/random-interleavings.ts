@@ -127,6 +127,16 @@ function isErrorOrWait(...lines: readonly (string | undefined)[]): boolean {
   )
 }
 
+/** PostgreSQL lets a transaction insert a key that its snapshot still has, and then shows it both rows. */
+function isReusedKey(transcript: readonly string[], at: number): boolean {
+  const step = transcript.slice(0, at).findLast((line) => line.includes(': INSERT'))
+  const table = /INTO (\w+)/.exec(step ?? '')?.[1]
+  const isDeleted = transcript.slice(0, at).some((line) => line.includes(`DELETE FROM ${table}`))
+  return (
+    transcript[at] === '--> error 40001' && isDeleted && /: INSERT|continues$/.test(transcript[at - 1] ?? '')
+  )
+}
+
 /** Returns a description of the first difference, or null. */
 export async function interleavingDifference(
   server: ReferenceServer,
@@ -140,7 +150,11 @@ export async function interleavingDifference(
   const expected = await onPostgres(server, (run) => transcriptOf(run, replayed))
   const at = expected.findIndex((line, index) => line !== found[index])
   if (at < 0 && expected.length === found.length) return null
-  if (serial === null && (at >= ours.racesFrom || isErrorOrWait(expected[at], found[at]))) return null
+  if (
+    serial === null &&
+    (at >= ours.racesFrom || isErrorOrWait(expected[at], found[at]) || isReusedKey(found, at))
+  )
+    return null
   const context = serial === null ? [] : [...ours.transcript, 'in serial order:']
   const [theirs, own] = [expected, found].map((lines) => lines.slice(at, at + 3).join(' '))
   return [
