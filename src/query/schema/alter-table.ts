@@ -4,6 +4,7 @@ import { isAtLeast } from '../../engine/accounts/account.ts'
 import { assert } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import type { TableChange } from '../../sql/parser/syntax.ts'
 import { renameIndex } from '../../sql/schema/alter-constraints.ts'
 import { alteredTable, withoutIndex } from '../../sql/schema/alter-table.ts'
 import { withIndex } from '../../sql/schema/constraints.ts'
@@ -76,11 +77,25 @@ export function alterTable(
   checkStorage(host, after, at)
   if (!isAtLeast(call.actor.role, 'service')) checkUserQuota(table, after, at)
   const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
+  if (isCascade) checkRestrictedDrops(host, call, table, changes)
   const inTransaction = (): void =>
     inSchemaTransaction(host, reads, call, (own, end) => alterTable(host, reads, own, end), done)
   replaceTable(host, call, { ...ddl, table, after, isCascade, inTransaction }, done, (version) =>
     done(messageResult(`${label} altered successfully: ${said} (version ${version})`)),
   )
+}
+
+/** The CASCADE of one action does not extend to the others. Throws SqlFailure. */
+function checkRestrictedDrops(
+  host: QueryHost,
+  call: StatementCall,
+  table: TableDefinition,
+  changes: readonly TableChange[],
+): void {
+  const drops = changes.filter((change) => 'isCascade' in change && !change.isCascade)
+  if (drops.length === 0) return
+  const { table: after } = alteredTable(table, nextVersion(table), drops, ddlContext(host, call, table))
+  withDependents(call.catalogue, { tables: [replaced(table, after)] }, false)
 }
 
 export const createIndex: SchemaRunner<'create index'> = (host, call, statement, done) => {

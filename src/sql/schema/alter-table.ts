@@ -468,7 +468,9 @@ function inExecutionOrder(
         added.add(text.toLowerCase())
       return { action, pass: PASS.addColumn }
     }
-    const isOnAdded = 'column' in action && added.has(action.column.text.toLowerCase())
+    const dropsOld =
+      action.kind === 'drop column' && findColumn(table.columns, action.column.text, dialect) !== null
+    const isOnAdded = 'column' in action && !dropsOld && added.has(action.column.text.toLowerCase())
     return { action, pass: isOnAdded ? PASS.addColumn : passOf(action) }
   })
   return passes.sort((a, b) => a.pass - b.pass).map(({ action }) => action)
