@@ -16,6 +16,7 @@ import { postgresRegexFunctions, regexFunctions, regexSetFunctions } from '../re
 import { concat } from '../strings.ts'
 import { byteFunctions } from './bytes.ts'
 import type { FunctionSet } from './function-set.ts'
+import { hashFunctions } from './hash-text.ts'
 import { defineZoned } from './zoned.ts'
 
 /** Compiles a function of any values, which it receives in their text form. The time zone is the last argument. */
@@ -193,7 +194,7 @@ const functions: readonly SqlFunction[] = [
 
 export const stringSet: FunctionSet = {
   title: 'Strings',
-  functions: [...functions, ...byteFunctions, ...regexFunctions, ...postgresRegexFunctions],
+  functions: [...functions, ...byteFunctions, ...hashFunctions, ...regexFunctions, ...postgresRegexFunctions],
   hides: [50, 116, 117, 127, 133, 134, 137],
   aggregates: [stringAggregate],
   setFunctions: regexSetFunctions,
