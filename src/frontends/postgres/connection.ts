@@ -8,7 +8,7 @@ import type { Principal, Session } from '../../api/execute.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import type { Timer } from '../../lib/clock.ts'
-import type { Task } from '../../lib/scheduler.ts'
+import type { Priority, Task } from '../../lib/scheduler.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { hostOf } from '../../transport/address.ts'
@@ -138,7 +138,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
       processId: this.#key.processId,
       terminate: (reason: string) => this.#terminate(reason),
       onLockWait: () => this.#onLockWait(),
-      onNotification: () => this.#schedule(),
+      onNotification: () => this.#notify(),
     }
     this.#backpressure.stop()
     this.#socket.resume()
@@ -208,7 +208,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     })
   }
 
-  runInSteps(step: () => boolean): void {
+  runInSteps(step: () => boolean, priority: Priority = 'low'): void {
     const task: Task = {
       step: (slice) => {
         try {
@@ -222,7 +222,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
         return 'done'
       },
     }
-    this.#frontend.executor.scheduler.wake(task, 'low')
+    this.#frontend.executor.scheduler.wake(task, priority)
   }
 
   limitIdleTime(ms: number, error: 'IDLE_SESSION' | 'IDLE_IN_TRANSACTION'): void {
@@ -299,7 +299,17 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   #drained(): void {
     this.#output.review()
     if (this.#stage === 'open' && !this.#output.isFull) this.#protocol?.resume()
+    this.#notify()
     this.#schedule()
+  }
+
+  /** Q11: one commit can have thousands of notifications for each of thousands of listeners. */
+  #notify(): void {
+    this.runInSteps(() => {
+      this.#protocol?.notify()
+      this.#schedule()
+      return false
+    }, 'high')
   }
 
   /** Handles messages for as long as allowed, then sends what the client may be waiting for. */
@@ -309,7 +319,6 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.#isPumping = true
     this.lastActiveMs = this.#frontend.clock.monotonicMs()
     try {
-      protocol.notify()
       this.#handleMessages(protocol)
     } catch (error) {
       this.report(fatalReport(this.#frontend, error))

@@ -140,6 +140,20 @@ test('P19: an idle listener is sent a notification, which no Redis subscriber se
   assert.deepEqual((await subscriber.replies('PING')).match(/redis|sql/g), ['redis'])
 })
 
+test('Q11: many notifications for many listeners are sent in time slices', async (t) => {
+  const fixture = await postgresFixtureFor(t, {}, new FakeExecutor({ clock: realClock }))
+  const listeners = await Promise.all(Array.from({ length: 40 }, () => fixture.root()))
+  for (const listener of listeners) await listener.query('LISTEN news')
+  const sender = await fixture.root()
+  await sender.query("BEGIN; SELECT count(pg_notify('news', n::text)) FROM generate_series(1, 20000) n")
+  const reached = (): number => listeners.filter(({ socket }) => socket.readableLength > 0).length
+  const committed = sender.query('COMMIT')
+  while (reached() === 0) await nextIteration()
+  assert.ok(reached() < listeners.length)
+  await committed
+  await eventually(() => reached() === listeners.length)
+})
+
 test('a RowDescription names the table and the number of a column that is selected unchanged', async (t) => {
   const { client } = await withTable(t)
   await client.query('ALTER TABLE t ADD COLUMN v text')
