@@ -8,7 +8,15 @@ import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { runClockHistory } from '../clock-sim/simulation.ts'
 import { type RaftBug as CoreMistake, injectBug, isRaftBug } from '../core-sim/injected-bugs.ts'
 import { injectNodeBug, type NodeBug } from './injected-bugs.ts'
-import { BUSY_TELLERS, type NodeSimParams, WITHOUT_LEVELS, WITHOUT_WATCHERS } from './params.ts'
+import {
+  BUSY_TELLERS,
+  MANY_SNAPSHOTS,
+  NO_FAULTS,
+  type NodeSimParams,
+  TRANSACTORS,
+  WITHOUT_LEVELS,
+  WITHOUT_WATCHERS,
+} from './params.ts'
 import { runNodeSeed } from './simulation.ts'
 
 type Bug = NodeBug | CoreMistake
@@ -88,6 +96,29 @@ const LAGGING: Partial<NodeSimParams> = {
   memtableBytes: 8 * 1024,
   memtableLogBytes: 16 * 1024,
   trailingLogBytes: 0,
+}
+
+const FAILED_COMMIT = /Unexpected error \w+ for [^:]+: COMMIT|had lost a lock/
+
+/** Races between transactions need no faults. */
+const TRANSACTIONS: Partial<NodeSimParams> = {
+  ...TRANSACTORS,
+  ...NO_FAULTS,
+  nodes: 3,
+  faultyMs: 2_500,
+  latencyMs: 0.5,
+  syncMs: 0.5,
+  thinkMs: 200,
+  transactorThinkMs: 5,
+}
+
+/** A node is away for longer than its lease. */
+const EXPIRING: Partial<NodeSimParams> = {
+  ...TRANSACTIONS,
+  transactionMix: 'advisory',
+  faultyMs: 14_000,
+  outageMs: 12_000,
+  transactorThinkMs: 100,
 }
 
 export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
@@ -193,6 +224,34 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     changedRowsTaken: /accounts with/,
     changesNotValidated: /accounts with/,
   }),
+  ...inNodes(
+    { ...TRANSACTIONS, transactionMix: 'queues' },
+    { noQueueEdges: /an undetected deadlock/, strictOrder: /Unexpected error 40P01/ },
+  ),
+  ...inNodes(
+    { ...TRANSACTIONS, transactionMix: 'families', transactors: 12, faultyMs: 1_500 },
+    { planChecksOnlyItsRows: FAILED_COMMIT, trustsAbsent: FAILED_COMMIT },
+  ),
+  ...inNodes({ ...TRANSACTIONS, transactionMix: 'lists' }, { pipelinedRelease: FAILED_COMMIT }),
+  ...inNodes({ ...TRANSACTIONS, transactionMix: 'skew' }, { readsNotValidated: /write skew/ }),
+  ...inNodes(
+    { ...TRANSACTIONS, transactionMix: 'advisory' },
+    { twoHolders: /an undetected deadlock/, planAlwaysRetried: /Livelock/ },
+  ),
+  ...inNodes(EXPIRING, { implicitHolder: /had lost a lock/, planWithoutHolder: /had lost a lock/ }),
+  ...inNodes({ ...EXPIRING, faultyMs: 9_000, outageMs: 7_000 }, { deadline5s: /has holder \d+/ }),
+  ...inNodes(
+    {
+      ...TRANSACTIONS,
+      ...MANY_SNAPSHOTS,
+      transactionMix: 'lists',
+      clients: 2,
+      thinkMs: 10,
+      transactors: 15,
+      transactorThinkMs: 60,
+    },
+    { grantsByEffects: /clients finish/ },
+  ),
   // R12
   ...casesOf((seed) => runClockHistory(seed).violation, {
     lastStampIgnored: /Early|Late/,

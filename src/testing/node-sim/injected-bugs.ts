@@ -42,6 +42,7 @@ import { backupBugs } from './injected-backup-bugs.ts'
 import { blockingBugs } from './injected-blocking-bugs.ts'
 import { collectionBugs } from './injected-collection-bugs.ts'
 import { liveBugs } from './injected-live-bugs.ts'
+import { lockBugs } from './injected-lock-bugs.ts'
 import { userBugs } from './injected-user-bugs.ts'
 
 /** Changes what a write plan believes about the time of its search for rows. */
@@ -202,6 +203,7 @@ const BUGS = {
   ...userBugs,
   ...backupBugs,
   ...blockingBugs,
+  ...lockBugs,
   /** R15, R16: a forwarded write with an unknown outcome is reported as not applied. */
   unknownCalledNone: () => {
     const table = errors as unknown as Record<'UNKNOWN_OUTCOME', { effect: string }>

@@ -276,7 +276,7 @@ function drawForTransactions(random: Random, drawn: NodeSimParams): Partial<Node
       olderPrograms: 0,
       otherProgramMs: 0,
     },
-    ...(random.below(3) === 0 ? SHORT_LOG : {}),
+    ...(random.below(3) === 0 && outageMs <= 5_000 ? MANY_SNAPSHOTS : {}),
     clients: 1,
     thinkMs: outageMs > 5_000 ? 100 : 20,
     faultyMs: between(3_000, 5_000) + outageMs,
@@ -314,9 +314,12 @@ export const NO_FAULTS: Partial<NodeSimParams> = {
   finalCrash: false,
 }
 
-/** The leader keeps so little of its log that a node needs a snapshot after a short outage. */
-export const SHORT_LOG: Partial<NodeSimParams> = {
-  valueBytes: 6_000,
+/** Nodes often need a snapshot: the leader keeps little log, and resets lose what a partition has held back. */
+export const MANY_SNAPSHOTS: Partial<NodeSimParams> = {
+  partitionMs: 600,
+  resetMs: 80,
+  pipeline: 2,
+  valueBytes: 40_000,
   segmentBytes: 64 * KiB,
   memtableBytes: 8 * KiB,
   memtableLogBytes: 16 * KiB,

@@ -5,6 +5,7 @@
 
 import { ROOT, type Session } from '../../../api/execute.ts'
 import type { SqlConnection } from '../../../api/sql-connection.ts'
+import { must } from '../../../lib/assert.ts'
 import type { Node } from '../../../node/node.ts'
 import { reportOf, reportOfWrite } from '../../../query/session/reports.ts'
 import type { ErrorReport } from '../../../sql/errors/error-report.ts'
@@ -74,15 +75,29 @@ export class ClientConnection {
 
   query(text: string, done: OnAnswer): void {
     this.#send(text, done, () => {
-      const connection = this.#connection as SqlConnection
-      const output = new RecordedOutput(connection)
-      output.end = (error) => {
-        for (let next = connection.takeNotification(); next !== null; next = connection.takeNotification())
-          this.notifications.push(next.payload)
-        this.#answer({ rows: output.rows, tag: output.tags.at(-1) ?? '', error })
-        if (error?.severity === 'FATAL') this.#close(error.code, error.message)
+      const output = this.#output((error) => this.#ready(output, error))
+      this.#sql.query(text, output)
+    })
+  }
+
+  /** Sends Parse, Execute and Sync. Unless `isSyncNext`, the statement runs before the node knows that it is alone. */
+  execute(text: string, isSyncNext: boolean, done: OnAnswer): void {
+    this.#send(text, done, () => {
+      const sql = this.#sql
+      const sync = (error: ErrorReport | null): void => {
+        if (this.isClosed) return
+        if (sql.sync()) this.#ready(output, error)
+        else sql.commit(this.#output(sync))
       }
-      connection.query(text, output)
+      const output = this.#output(sync)
+      sql.prepare('', text, [], (error) => {
+        if (this.isClosed) return
+        const statement = sql.statement('')
+        if (error === null && statement !== null)
+          return void sql.execute([{ statement, values: [] }], isSyncNext, output)
+        sql.fail()
+        sync(error)
+      })
     })
   }
 
@@ -117,6 +132,22 @@ export class ClientConnection {
 
   disconnect(): void {
     if (!this.isClosed) this.#process.schedule(0, 'disconnect', () => this.#close('', ''))
+  }
+
+  get #sql(): SqlConnection {
+    return must(this.#connection, 'open connection')
+  }
+
+  #output(end: RecordedOutput['end']): RecordedOutput {
+    return Object.assign(new RecordedOutput(this.#sql), { end })
+  }
+
+  /** ReadyForQuery, or the end of the connection. */
+  #ready({ rows, tags }: RecordedOutput, error: ErrorReport | null): void {
+    if (error?.severity === 'FATAL') return this.#close(error.code, error.message)
+    for (let next = this.#sql.takeNotification(); next !== null; next = this.#sql.takeNotification())
+      this.notifications.push(next.payload)
+    this.#answer({ rows, tag: tags.at(-1) ?? '', error })
   }
 
   #send(label: string, done: OnAnswer, start: () => void): void {

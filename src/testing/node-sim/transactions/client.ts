@@ -131,7 +131,8 @@ export class TransactionClient {
       else this.#resume(connection, script, () => script.throw(new StatementFailed(code)))
     }
     if (isHttp) connection.request(text, onAnswer)
-    else connection.query(text, onAnswer)
+    else if (text.includes(';') || this.#random.below(3) > 0) connection.query(text, onAnswer)
+    else connection.execute(text, this.#random.below(2) === 0, onAnswer)
     if (interruption !== null) connection.interrupt(50 * this.#random.float() ** 3, interruption)
   }
 

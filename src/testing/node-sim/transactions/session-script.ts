@@ -239,7 +239,7 @@ export class SessionScript {
   }
 
   *#skew(): ClientScript {
-    const write = { text: skewingWrite(this.#choices, this.#oracle.nextNumber()) }
+    const write = { text: skewingWrite(this.#choices) }
     if (this.#guarded === null && this.#choices.chance(25)) yield { ...write, isHttp: true }
     else yield* this.#block('serializable', () => this.#write(write))
   }

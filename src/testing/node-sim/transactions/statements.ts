@@ -20,7 +20,7 @@ export const CREATE_TABLES = `
     parent int NOT NULL REFERENCES parents ON DELETE CASCADE ON UPDATE CASCADE,
     code int CONSTRAINT deferred_key REFERENCES parents (code) DEFERRABLE INITIALLY DEFERRED);
   CREATE TABLE shifts (id int PRIMARY KEY, is_on boolean NOT NULL);
-  CREATE TABLE bookings (id int PRIMARY KEY, room int NOT NULL);
+  CREATE TABLE bookings (id serial PRIMARY KEY, room int NOT NULL);
   CREATE INDEX ON bookings (room);
   INSERT INTO lists VALUES ${series(LISTS + GUARDED_LISTS, (id) => `${id}, ${teamOf(id)}, 0, ''`)};
   INSERT INTO parents VALUES ${series(3, (id) => `${id}, ${id}`)};
@@ -76,12 +76,12 @@ export function schemaChange(choices: SeededChoices): string {
 }
 
 /** Checks an invariant and writes in one statement, which is correct only if it is serializable. */
-export function skewingWrite(choices: SeededChoices, id: number): string {
+export function skewingWrite(choices: SeededChoices): string {
   const [shift, room] = [choices.below(SHIFTS), choices.below(2)]
   return choices.pick([
     `UPDATE shifts SET is_on = false WHERE id = ${shift} AND (SELECT count(*) FROM shifts WHERE is_on) > 1`,
     `UPDATE shifts SET is_on = NOT is_on WHERE id = ${shift} AND EXISTS (SELECT FROM shifts WHERE is_on AND id <> ${shift})`,
-    `INSERT INTO bookings SELECT ${id}, ${room} WHERE NOT EXISTS (SELECT FROM bookings WHERE room = ${room})`,
+    `INSERT INTO bookings (room) SELECT ${room} WHERE NOT EXISTS (SELECT FROM bookings WHERE room = ${room})`,
     `DELETE FROM bookings WHERE room = ${room}`,
   ])
 }

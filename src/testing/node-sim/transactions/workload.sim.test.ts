@@ -1,0 +1,48 @@
+/** Tests of interactive transactions under faults. Longer runs use `npm run sim -- --transactions`. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { MANY_SNAPSHOTS, NO_FAULTS, type NodeSimParams, TRANSACTORS } from '../params.ts'
+import { runNodeSeed } from '../simulation.ts'
+
+const MOST_SEEDS = 12
+const CLUSTER: Partial<NodeSimParams> = {
+  ...TRANSACTORS,
+  ...NO_FAULTS,
+  nodes: 3,
+  latencyMs: 0.5,
+  faultyMs: 2_500,
+}
+
+/** Runs seeds until each of `events` has occurred. None may have a violation. */
+function runUntilSeen(params: Partial<NodeSimParams>, events: readonly string[]): void {
+  let missing = events
+  for (let seed = 1; seed <= MOST_SEEDS && missing.length > 0; seed++) {
+    const { violation, faults } = runNodeSeed(seed, { params: { ...CLUSTER, ...params } })
+    assert.equal(violation, null, `seed ${seed}`)
+    missing = missing.filter((event) => !faults[event])
+  }
+  assert.deepEqual(missing, [])
+}
+
+test('P13-P17, P19, P21, P22: concurrent transactions of every kind keep their guarantees', () => {
+  runUntilSeen({ transactionMix: 'all', thinkMs: 200, transactorThinkMs: 5 }, [
+    ...['commits at read committed', 'commits at repeatable read', 'commits at serializable'],
+    ...['autocommit writes', 'HTTP writes', 'savepoint rollbacks', 'notifications'],
+    ...['error 40P01', 'error 40001', 'error 23503', 'error 23505', 'error 55P03', 'error 57014'],
+  ])
+})
+
+test('P18, P20: transactions keep their guarantees through snapshot installs and restarts', () => {
+  const params = { ...MANY_SNAPSHOTS, killMs: 1_500, thinkMs: 5, transactors: 10 }
+  runUntilSeen({ ...params, transactionMix: 'all' }, ['snapshots with locks', 'kill', 'transactions unknown'])
+})
+
+test('P18: a write that arrives after the lease of its locks has expired is refused', () => {
+  const params = { faultyMs: 14_000, outageMs: 12_000, thinkMs: 200, transactorThinkMs: 100 }
+  runUntilSeen({ ...params, transactionMix: 'advisory' }, ['leases expired', 'writes without their locks'])
+})
+
+test('a seed with transactions gives the same events every time', () => {
+  const params = { ...CLUSTER, faultyMs: 1_000 }
+  assert.equal(runNodeSeed(1, { params }).hash, runNodeSeed(1, { params }).hash)
+})
