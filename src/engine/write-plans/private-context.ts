@@ -7,9 +7,11 @@ import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { encodeKey } from '../../sql/rows/key-codec.ts'
+import { keyTypesOf } from '../../sql/rows/layout.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
-import { kindAt, kinds } from '../../sql/rows/storage-keys.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import { keySuffix, kindAt, kinds } from '../../sql/rows/storage-keys.ts'
+import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import { type CommandRow, internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
@@ -20,6 +22,12 @@ import type { WriteSet, WrittenRecord, WrittenRecords } from './write-set.ts'
 
 /** Until the commit, `_seq` and hidden keys count up from here, above all that the cluster will ever assign. */
 export const PROVISIONAL_SEQ = 2 ** 53 - 2 ** 32
+
+/** Such a row needs no lock, and must take none: other transactions give the same keys to their own rows. */
+export function hasProvisionalKey(table: TableDefinition, storageKey: ByteString): boolean {
+  if (table.primaryKey.length > 0 || kindAt(storageKey) !== kinds.row) return false
+  return keySuffix(storageKey) >= encodeKey(keyTypesOf(table), [PROVISIONAL_SEQ])
+}
 
 const LOCAL_READ = internalCommand(69, 'internal|localread', {
   syntax: '',

@@ -132,3 +132,8 @@ INSERT INTO parents (name) VALUES ('c') RETURNING id;
 ALTER TABLE parents ADD alias text, ADD UNIQUE (alias), ADD FOREIGN KEY (name) REFERENCES parents (alias);
 --> error 23503
 ALTER TABLE parents ADD alias text, ADD UNIQUE (name, id), ADD FOREIGN KEY (alias, id) REFERENCES parents (name, id);
+
+-- A generated column has no values of its own.
+CREATE TABLE doubled (a int, b int GENERATED ALWAYS AS (2 * a) STORED);
+ALTER TABLE doubled ALTER b TYPE numeric USING b + 1;
+--> refused

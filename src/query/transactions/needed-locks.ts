@@ -8,6 +8,7 @@ import {
   objectLock,
   rowLock,
 } from '../../engine/locks/lock-request.ts'
+import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
@@ -32,7 +33,7 @@ export class NeededLocks implements LockCheck {
     ;(isMomentary ? this.#momentary : this.#required).add(name)
     const known = this.missing.get(name)
     if (known !== undefined && modeCovers(known.mode, mode)) return
-    if (name.startsWith(LOCK_KINDS.row) && this.#ownsTableOf(name.slice(1))) return
+    if (name.startsWith(LOCK_KINDS.row) && this.#isPrivate(name.slice(1))) return
     if (this.#holder.holds(request) || (isMomentary && !this.#holder.isBlocked(request))) return
     this.missing.set(name, request)
   }
@@ -42,7 +43,7 @@ export class NeededLocks implements LockCheck {
     if (keys === null) return false
     for (const key of keys) {
       const lock = rowLock(key, 'share')
-      if (!this.#required.has(lock.name) && !this.#holder.holds(lock) && !this.#ownsTableOf(key)) return false
+      if (!this.#required.has(lock.name) && !this.#holder.holds(lock) && !this.#isPrivate(key)) return false
     }
     return true
   }
@@ -56,9 +57,10 @@ export class NeededLocks implements LockCheck {
     return this.#momentary.has(name) || !exists(name.slice(1))
   }
 
-  /** No other session can lock or change the rows of a table that this one has locked exclusively. */
-  #ownsTableOf(storageKey: ByteString): boolean {
-    const oid = this.#catalogue.tableById(tableAt(storageKey))?.oid
-    return oid !== undefined && this.#holder.holds(objectLock(oid, 'exclusive'))
+  /** No other session can lock or change a new row's hidden key, or a table that this one has locked exclusively. */
+  #isPrivate(storageKey: ByteString): boolean {
+    const table = this.#catalogue.tableById(tableAt(storageKey))
+    if (table?.oid === undefined) return false
+    return hasProvisionalKey(table, storageKey) || this.#holder.holds(objectLock(table.oid, 'exclusive'))
   }
 }

@@ -10,6 +10,7 @@ import type {
   CompiledInsert,
   DeferredConflict,
 } from '../../engine/write-plans/compiled.ts'
+import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
 import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { changeRows } from '../../engine/write-plans/run.ts'
 import type { KeyedChange } from '../../engine/write-plans/table-rows.ts'
@@ -136,7 +137,7 @@ export class TransactionWriter implements RowWriter {
 
   /** NOWAIT and SKIP LOCKED. Returns the keys up to the last one that was tried, with null for each that is skipped. */
   *#tryLocks(
-    { strength, wait }: RowMark,
+    { table, strength, wait }: RowMark,
     keys: readonly ByteString[],
     most: number,
   ): Waits<readonly (ByteString | null)[]> {
@@ -145,6 +146,7 @@ export class TransactionWriter implements RowWriter {
     const isSkipping = wait === 'skip locked'
     // A row that is locked now may be finished by the time the request is applied, and locking it would be in vain.
     const requests = keys
+      .filter((key) => !hasProvisionalKey(table, key))
       .map((key) => rowLock(key, strength))
       .filter((request) => !isSkipping || !holder.isBlocked(request))
     const wanted = isSkipping ? Math.min(most, requests.length) : requests.length
@@ -158,7 +160,7 @@ export class TransactionWriter implements RowWriter {
     const tried: (ByteString | null)[] = []
     let left = isSkipping ? most : keys.length
     for (const key of keys) {
-      const isHeld = holder.holds(rowLock(key, strength))
+      const isHeld = hasProvisionalKey(table, key) || holder.holds(rowLock(key, strength))
       tried.push(isHeld ? key : null)
       if (isHeld && --left === 0) break
     }

@@ -65,6 +65,8 @@ export function withPostgresType(
       ['changing the type of a column that a generated column uses', ''],
       at,
     )
+  if (column.generated !== undefined && change.using !== undefined)
+    throw new SqlFailure('NOT_SUPPORTED', ['USING for a generated column', ''], at)
   if (ddl.hasRows && (effects.newValues.has(id) || effects.narrowings.has(id)))
     throw new SqlFailure('NOT_SUPPORTED', [`changing the type of column "${name}" twice`, ''], at)
   const original = ddl.catalogue.tableById(table.id) ?? table
