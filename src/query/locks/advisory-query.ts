@@ -126,6 +126,9 @@ class AdvisoryRun {
   #step(): void {
     const { reads, call } = this.#query
     const step = this.#calls.pending[this.#at]
+    const { failure } = call.control
+    // P16: the client of a query that was canceled while its command was under way does not know of the grant.
+    if (step === undefined && failure !== null) return this.#abandon(failed(failure))
     if (step === undefined)
       return this.#unlock([...this.#calls.surplus()], () =>
         this.#rows.deliver(this.#query, this.#outcome, this.#done),

@@ -127,6 +127,15 @@ test('P18: a rollback releases its locks before the next statement relies on the
   assert.equal(owner.run('COMMIT; SELECT n FROM t'), '2')
 })
 
+test('P16: pg_advisory_lock that times out during its round trip leaves no lock', () => {
+  const { cluster, other, otherNode } = setUp()
+  other.run("SET statement_timeout = '20ms'")
+  cluster.network.block(cluster.leader.name, otherNode.name)
+  cluster.world.schedule(50, 'heal', () => cluster.network.heal())
+  assert.equal(other.run('SELECT pg_advisory_lock(1)'), 'ERROR 57014')
+  assert.equal(other.run('SELECT pg_advisory_unlock(1)'), 'f')
+})
+
 test('R17: a node that shuts down releases its locks at once', () => {
   const { cluster, ownerNode, other, sendAndQueue } = setUp()
   sendAndQueue(INCREMENT)

@@ -273,9 +273,7 @@ export class SessionScript {
   *#underSessionLock(): ClientScript {
     const list = this.#guarded ?? LISTS + this.#choices.below(GUARDED_LISTS)
     if (this.#guarded === null) {
-      const isTry = this.#choices.chance(30)
-      const { rows } = yield { text: `SELECT pg_${isTry ? 'try_' : ''}advisory_lock(${list})` }
-      if (rows[0]?.[0] === 'f') return
+      if (!(yield* this.#takeSessionLock(list))) return
       this.#guarded = list
     }
     let text = (yield* this.#select(`id = ${list}`))[0]?.[1] ?? ''
@@ -285,6 +283,22 @@ export class SessionScript {
       yield* this.#atOnce([this.#replace(list, text, 'advisory')])
       text += this.#attempt.appends[0]?.token
     }
+  }
+
+  *#takeSessionLock(key: number): ClientScript<boolean> {
+    const isTry = this.#choices.chance(30)
+    try {
+      const { rows } = yield { text: `SELECT pg_${isTry ? 'try_' : ''}advisory_lock(${key})` }
+      if (rows[0]?.[0] !== 'f') return true
+    } catch (error) {
+      if (!(error instanceof StatementFailed)) throw error
+    }
+    const { rows } = yield { text: `SELECT pg_advisory_unlock(${key})` }
+    check(
+      rows[0]?.[0] === 'f',
+      () => `Connection ${this.#connection.processId} has a lock that it was refused`,
+    )
+    return false
   }
 
   // --- Statements that append a token ---
