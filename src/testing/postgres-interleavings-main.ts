@@ -1,4 +1,4 @@
-/** `npm run postgres:interleavings -- [count] [first seed] [isolation level]`: compares transactions with PostgreSQL. */
+/** `npm run postgres:interleavings -- [count] [first seed] [level]`: compares transactions with PostgreSQL. */
 
 import { must } from '../lib/assert.ts'
 import { interleavingDifference } from './postgres/random-interleavings.ts'

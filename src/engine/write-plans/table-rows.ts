@@ -139,8 +139,8 @@ export class TableRows {
   }
 
   /**
-   * A duplicate waits for whoever may be changing the existing record, but not for rows that merely reference it. Unlike
-   * a shared mode, this one cannot deadlock two duplicates that both find the record gone.
+   * A duplicate waits for whoever may be changing the existing record, but not for rows that merely reference it.
+   * Unlike a shared mode, this one cannot deadlock two duplicates that both find the record gone.
    */
   awaitWriters(storageKey: ByteString): void {
     this.lockTable()

@@ -56,7 +56,7 @@ test('P14: single statements, schema changes and requests wait for a lock, and l
   assert.equal(stats().holders, 0)
 })
 
-test('P14: a write that waits for a row has its table too, so the commit of a later table lock cannot deadlock', async (t) => {
+test('P14: a write that waits for a row has its table too, so a later table lock cannot deadlock', async (t) => {
   const { a, b, operator, waiters } = await setUp(t)
   await a(`BEGIN; ${increment(1)}`)
   const single = b(increment(1))

@@ -49,8 +49,8 @@ export class NeededLocks implements LockCheck {
   }
 
   /**
-   * Whether a lock that an earlier attempt took can go. As in PostgreSQL, a row that no longer matches stays locked, but
-   * not one that has disappeared or that was only a duplicate.
+   * Whether a lock that an earlier attempt took can go. As in PostgreSQL, a row that no longer matches stays locked,
+   * but not one that has disappeared or that was only a duplicate.
    */
   isUnneeded({ name }: LockRequest, exists: (storageKey: ByteString) => boolean): boolean {
     if (!name.startsWith(LOCK_KINDS.row) || this.#required.has(name)) return false

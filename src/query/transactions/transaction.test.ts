@@ -56,7 +56,7 @@ for (const key of ['PRIMARY KEY', 'UNIQUE']) {
   })
 }
 
-test('P11: generated keys stay the same while the statement takes its locks, and `_seq` is final at the commit', async () => {
+test('P11: generated keys stay the same across attempts, and the commit assigns `_seq`', async () => {
   const [a, b] = await twoSessions(
     'CREATE TABLE t (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), n serial UNIQUE)',
   )

@@ -1,9 +1,9 @@
 /**
  * Generated interleavings of two to four sessions, compared with PostgreSQL.
  *
- * Under read committed and repeatable read the transcripts must be equal. The comparison ends early if two sessions wait
- * at once, because PostgreSQL does not grant row locks in order. Serializable aborts other transactions than PostgreSQL
- * does, so the committed ones must have had the answers that it gives when it runs them one after another.
+ * Under read committed and repeatable read the transcripts must be equal. The comparison ends early if two sessions
+ * wait at once, because PostgreSQL does not grant row locks in order. Serializable aborts other transactions than
+ * PostgreSQL does, so the committed ones must have had the answers that it gives when it runs them one after another.
  */
 
 import type { Isolation } from '../../query/transactions/transaction.ts'
@@ -120,7 +120,7 @@ function changesRows({ sql, lines }: Answer): boolean {
   return !sql.startsWith('SELECT') && lines.length > 0 && !/^--> [A-Z]+( 0)+$/.test(lines[0] as string)
 }
 
-/** A duplicate key or a serialization failure may be reported before a wait by one server, and after it by the other. */
+/** One server may report a duplicate key or a serialization failure before a wait, and the other after it. */
 function isErrorOrWait(...lines: readonly (string | undefined)[]): boolean {
   return (
     lines.includes('--> waits') && (lines.includes('--> error 23505') || lines.includes('--> error 40001'))

@@ -2,7 +2,12 @@
 exports.up = (schema, { INTEGER, STRING, TEXT, ENUM, ARRAY, JSONB, DECIMAL, DATE, fn }) =>
   schema.sequelize.transaction(async (transaction) => {
     const id = { type: INTEGER, primaryKey: true, autoIncrement: true }
-    const parent = (model) => ({ type: INTEGER, references: { model }, onDelete: 'CASCADE', onUpdate: 'CASCADE' })
+    const parent = (model) => ({
+      type: INTEGER,
+      references: { model },
+      onDelete: 'CASCADE',
+      onUpdate: 'CASCADE',
+    })
     const tables = {
       users: {
         id,
@@ -20,7 +25,8 @@ exports.up = (schema, { INTEGER, STRING, TEXT, ENUM, ARRAY, JSONB, DECIMAL, DATE
         labelId: { ...parent('labels'), primaryKey: true },
       },
     }
-    for (const [name, columns] of Object.entries(tables)) await schema.createTable(name, columns, { transaction })
+    for (const [name, columns] of Object.entries(tables))
+      await schema.createTable(name, columns, { transaction })
     await schema.addIndex('users', ['email'], { unique: true, transaction })
   })
 
