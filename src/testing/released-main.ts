@@ -16,8 +16,11 @@ import { rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL } from '../engine/level.ts'
+import { TRANSACTIONS_LEVEL } from '../sql/environment.ts'
 import type * as clients from './engine/engine-client.ts'
 import type * as engines from './engine/sql-engine.ts'
+import { freePorts } from './free-ports.ts'
+import type * as sessions from './postgres/local-session.ts'
 import { withCluster } from './processes/cluster.ts'
 import { makeTemporaryFolder } from './processes/temporary-folder.ts'
 import { makeBackup, readNodeContents } from './released/backups.ts'
@@ -28,7 +31,8 @@ import { fillOrderedCollections } from './released/ordered-collections.ts'
 import { play } from './released/replies.ts'
 import { fillSlotsAndLocks } from './released/slots-and-locks.ts'
 import { fillTables } from './released/tables.ts'
-import { playSql } from './released/write-plans.ts'
+import { fillTransactions, holdLocks, playTransactions } from './released/transactions.ts'
+import { playSql, type RecordedSqlSession } from './released/write-plans.ts'
 
 /** The memtable is large enough for everything that must stay in the log. */
 const FOLDER_FLAGS = { ...SMALL_FILES, 'memtable-bytes': 1024 * 1024, 'memtable-log-bytes': 1024 * 1024 }
@@ -36,6 +40,13 @@ const FOLDER_FLAGS = { ...SMALL_FILES, 'memtable-bytes': 1024 * 1024, 'memtable-
 const [dist = '', writtenBy = '', levelText = '', ...selected] = process.argv.slice(2)
 const level = Number(levelText)
 const entry = resolve(dist, 'testing/processes/node-main.js')
+
+async function recordTransactions(): Promise<RecordedSqlSession> {
+  const { LocalSession }: typeof sessions = await import(
+    pathToFileURL(resolve(dist, 'testing/postgres/local-session.js')).href
+  )
+  return playTransactions((other) => new LocalSession(other?.node))
+}
 
 const kinds: Readonly<Record<string, () => Promise<void>>> = {
   replies: async () => {
@@ -49,16 +60,24 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
     const { SqlEngine }: typeof engines = await import(
       pathToFileURL(resolve(dist, 'testing/engine/sql-engine.js')).href
     )
-    await writeFixture('programs', level, { writtenBy, ...playSql(() => new SqlEngine(undefined, level)) })
+    const session = playSql(() => new SqlEngine(undefined, level))
+    const later = level >= TRANSACTIONS_LEVEL && { transactions: await recordTransactions() }
+    await writeFixture('programs', level, { writtenBy, ...session, ...later })
   },
   folder: async () => {
     const folder = await makeTemporaryFolder('data-folder')
-    await withCluster({ size: 1, entry, flags: FOLDER_FLAGS, dataFolders: [folder] }, async (cluster) => {
+    const port = await freePorts(1)
+    const hasTransactions = level >= TRANSACTIONS_LEVEL
+    const flags = { ...FOLDER_FLAGS, ...(hasTransactions && { 'postgres-port': port }) }
+    await withCluster({ size: 1, entry, flags, dataFolders: [folder] }, async (cluster) => {
       const node = cluster.node(0)
       if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'table')
       if (level >= LEASES_LEVEL) await fillLeases(node, 'table')
       if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'table')
+      if (hasTransactions) await fillTransactions(node, 'early')
+      const holder = hasTransactions ? await holdLocks(port) : null
       await fill(node, level)
+      if (hasTransactions) await fillTransactions(node, 'late')
       await fillTables(node, level)
       if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'log', 'table')
       if (level >= LEASES_LEVEL) await fillLeases(node, 'log')
@@ -67,6 +86,7 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
       assert.equal((await node.status()).counters.flushes, 1, 'only the first part is in tables')
       // Kill it without a clean shutdown, so that the newest writes are only in the log.
       await node.kill()
+      holder?.close()
       await writeFixture('folder', level, { writtenBy, node: node.name, files: await pack(folder), ...held })
     })
     await rm(folder, { recursive: true })

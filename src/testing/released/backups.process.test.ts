@@ -7,6 +7,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { LEASES_LEVEL, SLOTS_LEVEL } from '../../engine/level.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { runOrThrow } from '../processes/executables.ts'
 import { WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
@@ -16,6 +17,7 @@ import { lastWriteMs, withoutFooters } from './contents.ts'
 import { LAST_STORED_LEVEL, readFixture, unpack } from './fixtures.ts'
 import { renewAndRevoke } from './leases.ts'
 import { useSlotsAndLocks } from './slots-and-locks.ts'
+import { useTransactions } from './transactions.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -46,6 +48,7 @@ async function restored(kind: 'backup' | 'encrypted', level: number): Promise<vo
       assert.deepEqual(found.leases, leases, `made by ${writtenBy}`)
       if (level >= LEASES_LEVEL) await renewAndRevoke(cluster.node(0), leases)
       if (level >= SLOTS_LEVEL) await useSlotsAndLocks(cluster.node(0), ['table', 'later'])
+      if (level >= TRANSACTIONS_LEVEL) await useTransactions(cluster.node(0))
     })
   })
 }

@@ -2,6 +2,7 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
@@ -12,6 +13,7 @@ import { fillLeases, leasesOf } from './leases.ts'
 import { fillOrderedCollections, orderedCollectionsOf } from './ordered-collections.ts'
 import { fillSlotsAndLocks } from './slots-and-locks.ts'
 import { fillTables, tablesOf } from './tables.ts'
+import { fillTransactions, transactionsOf } from './transactions.ts'
 
 const KEY = 'a key that everybody may know: it encrypts nothing of value'
 const LOG_FILE = /^\d{16}-(\d{16})\.log$/
@@ -44,6 +46,7 @@ export async function makeBackup(
       if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(cluster.node(0), 'table')
       await fill(cluster.node(0), level)
       if (level >= SQL_LEVEL) await fillTables(cluster.node(0), level)
+      if (level >= TRANSACTIONS_LEVEL) await fillTransactions(cluster.node(0), 'early')
     })
     const held = await withCluster({ ...node, flags: { ...SMALL_FILES, ...backups } }, (cluster) =>
       awaitBackupAndLog(cluster.node(0), level, destination),
@@ -70,6 +73,7 @@ async function awaitBackupAndLog(
   if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'later', 'table')
   if (level >= LEASES_LEVEL) await fillLeases(node, 'later')
   if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'later')
+  if (level >= TRANSACTIONS_LEVEL) await fillTransactions(node, 'late')
   const { commitIndex } = await node.status()
   await until('the log to be there', async (saw) => {
     const names = await filesIn(destination)
@@ -87,7 +91,10 @@ async function filesIn(destination: string): Promise<string[]> {
 export async function readNodeContents(node: NodeProcess, level: number): Promise<NodeContents> {
   return {
     contents: await contentsOf(node),
-    tables: level >= SQL_LEVEL ? await tablesOf(node, level) : {},
+    tables: {
+      ...(level >= SQL_LEVEL && (await tablesOf(node, level))),
+      ...(level >= TRANSACTIONS_LEVEL && (await transactionsOf(node))),
+    },
     orders: level >= ORDERS_LEVEL ? await orderedCollectionsOf(node) : {},
     leases: await leasesOf(node),
   }

@@ -33,7 +33,10 @@ interface Kinds {
     readonly leases?: FixtureContents
   }
   readonly replies: RecordedSession
-  readonly programs: RecordedSqlSession
+  readonly programs: RecordedSqlSession & {
+    /** Locks and commits, from the cluster version that introduced them. */
+    readonly transactions?: RecordedSqlSession
+  }
   /** A backup destination with one backup and the log after it. */
   readonly backup: StoredBackups
   /** The same, encrypted. */

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ACCOUNTS_LEVEL, ENGINE_LEVEL, FIRST_LEVEL, LEASES_LEVEL, SLOTS_LEVEL } from '../../engine/level.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
@@ -16,6 +17,7 @@ import { LAST_STORED_LEVEL, readFixture, unpack } from './fixtures.ts'
 import { leasedKeys, leasesOf, renewAndRevoke } from './leases.ts'
 import { RELEASED } from './released-build.ts'
 import { useSlotsAndLocks } from './slots-and-locks.ts'
+import { useTransactions } from './transactions.ts'
 import { verifyReturningUser } from './users.ts'
 
 const HOUR_MS = 3_600_000
@@ -40,6 +42,7 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
       await verify(node)
       if (level >= LEASES_LEVEL) await renewAndRevoke(node, leases)
       if (level >= SLOTS_LEVEL) await useSlotsAndLocks(node, ['table', 'log'])
+      if (level >= TRANSACTIONS_LEVEL) await useTransactions(node)
     })
   })
 

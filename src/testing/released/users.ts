@@ -70,7 +70,7 @@ async function flush(node: NodeProcess): Promise<void> {
   await until('the end of the flushes', async (saw) => {
     const rows = await rowsOf(node, 'SELECT status FROM system.jobs')
     saw(rows)
-    return rows.length === 2 && rows.every(([status]) => status === 'completed')
+    return rows.length >= 2 && rows.every(([status]) => status === 'completed')
   })
 }
 

@@ -5,8 +5,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SQL_LEVEL } from '../../engine/level.ts'
+import { must } from '../../lib/assert.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlEngine } from '../engine/sql-engine.ts'
+import { FakeExecutor } from '../frontends/fake-executor.ts'
 import { LAST_STORED_LEVEL, readFixture } from './fixtures.ts'
+import { replayTransactions } from './transactions.ts'
 import { runWritePlans } from './write-plans.ts'
 
 for (let level = SQL_LEVEL; level <= LAST_STORED_LEVEL; level++) {
@@ -15,5 +19,12 @@ for (let level = SQL_LEVEL; level <= LAST_STORED_LEVEL; level++) {
     const now = runWritePlans(new SqlEngine(undefined, level), commands)
     for (const [i, reply] of replies.entries()) assert.equal(now.replies[i], reply, `command ${i}`)
     assert.deepEqual(now.digests, digests, 'the state differs')
+  })
+}
+
+for (let level = TRANSACTIONS_LEVEL; level <= LAST_STORED_LEVEL; level++) {
+  test(`R7: locks and commits do at engine level ${level} what they did when it was released`, async () => {
+    const { commands, ...then } = must((await readFixture('programs', level)).transactions, 'transactions')
+    assert.deepEqual(replayTransactions(new FakeExecutor({ engineLevel: level }), commands), then)
   })
 }
