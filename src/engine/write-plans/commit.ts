@@ -85,7 +85,7 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
 function storeRows(
   context: CommandContext,
   tables: WritePlanTables,
-  { table: id, rows }: CommittedTable,
+  { table: id, rows, lost }: CommittedTable,
   statement: StatementContext,
   earlier: Catalogue,
 ): void {
@@ -93,7 +93,7 @@ function storeRows(
   const table = context.tables.catalogue.tableById(id)
   if (table === null) throw new SqlFailure('COMMIT_OUTDATED', [`${id}`])
   if (context.growthRefused && rows.some(({ bytes }) => bytes !== null)) throw new CommandAborted(DISK_FULL)
-  meter.charge(COST.foundRow * rows.length)
+  meter.charge(COST.foundRow * (rows.length + lost.length))
   meter.hold(3 * OBJECT_BYTES * rows.length)
   const stored = tables.open(id, table.version)
   stored.needSome(rows.filter(({ replacedSeq }) => replacedSeq > 0).map(({ key }) => key))
@@ -107,6 +107,7 @@ function storeRows(
     if (after !== null) checkRow(after, stored, statement)
     if (old !== null || after !== null) changes.push({ before: old && { key, bytes: old }, after })
   }
+  stored.onChange?.(lost.map((before) => ({ key: '', before, after: null })))
   clearBuiltEntries(context, stored, earlier.tableById(id), changes)
   if (stored.change(changes).length > 0) context.touch()
 }

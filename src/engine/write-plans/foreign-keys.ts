@@ -24,11 +24,13 @@ import { checkRow } from './constraints.ts'
 import { type KeyLink, linksOf } from './key-link.ts'
 import { KeyLookups, type ReferencingRow } from './key-lookups.ts'
 import { isSame, NewRow } from './new-row.ts'
+import type { ReturnedRow } from './returned-rows.ts'
 import type { KeyedChange, RowChange, TableRows } from './table-rows.ts'
 import type { WriteContext } from './write-context.ts'
 
 /** A parent row that was deleted, or whose referenced columns have changed. */
 interface LostKey {
+  readonly stored: ReturnedRow
   readonly before: Tuple
   readonly after: Tuple | null
 }
@@ -90,9 +92,10 @@ export class ForeignKeys {
     for (const [index, columns] of new Map(incoming.map(({ key }) => [key.parentIndex, key.parentColumns]))) {
       const lost: LostKey[] = losses.byIndex.get(index) ?? []
       losses.byIndex.set(index, lost)
-      for (const [at, { after }] of changes.entries()) {
+      for (const [at, { before: stored, after }] of changes.entries()) {
         const before = befores[at]
-        if (before && (after === null || !this.#isSame(before, after, columns))) lost.push({ before, after })
+        if (stored && before && (after === null || !this.#isSame(before, after, columns)))
+          lost.push({ stored, before, after })
       }
     }
   }
@@ -182,7 +185,11 @@ export class ForeignKeys {
       if (link.children === null) throw link.notReadyFailure()
       this.#context.meter.hold(8 * lost.length)
       const deferred = this.#deferred.get(link) ?? []
-      for (const each of lost) deferred.push(each)
+      const keyspace = TableKeyspace.visibleTo(this.#owner, link.parent)
+      for (const each of lost) {
+        deferred.push(each)
+        this.#context.noteLost?.(keyspace, each.stored)
+      }
       this.#deferred.set(link, deferred)
       return
     }

@@ -10,13 +10,14 @@ import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { keyTypesOf } from '../../sql/rows/layout.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
-import { keySuffix, kindAt, kinds } from '../../sql/rows/storage-keys.ts'
+import { keySuffix, kindAt, kinds, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import { type CommandRow, internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
 import { Rows } from '../state/rows.ts'
 import type { EngineStore, Row } from '../state/store.ts'
+import type { ReturnedRow } from './returned-rows.ts'
 import type { SnapshotCheck, WriteContext } from './write-context.ts'
 import type { WriteSet, WrittenRecord, WrittenRecords } from './write-set.ts'
 
@@ -52,6 +53,7 @@ export function localRead(run: (context: CommandContext) => void): Command {
 export interface PrivateState extends Pick<WriteContext, 'snapshot' | 'locks' | 'isDeferred'> {
   readonly writeSet: WriteSet
   readonly catalogue: Catalogue
+  readonly hasChangedSchema: boolean
   /** Returns the next provisional number. */
   readonly takeNumber: () => number
 }
@@ -70,14 +72,16 @@ export class PrivateContext implements WriteContext {
   readonly isMetered = true
   readonly replicated = null
   readonly #store: LayeredStore
+  readonly #hasChangedSchema: boolean
 
   constructor(
     base: CommandContext,
-    { writeSet, catalogue, locks, snapshot = null, isDeferred, takeNumber }: PrivateState,
+    { writeSet, catalogue, locks, snapshot = null, isDeferred, hasChangedSchema, takeNumber }: PrivateState,
   ) {
     this.#store = new LayeredStore(base.rows, writeSet)
     this.rows = new Rows(this.#store, base.work, base.meter)
     this.rows.begin(true)
+    this.#hasChangedSchema = hasChangedSchema
     this.meter = base.meter
     this.work = base.work
     this.locks = locks
@@ -106,11 +110,29 @@ export class PrivateContext implements WriteContext {
     return this.#store.stored.get(key) != null
   }
 
+  /**
+   * P12: after a rewrite or a validation, committed rows can reference an uncommitted one, whose loss would leave no
+   * trace in the net changes. It is kept in the range of the change log, which a write set does not otherwise use.
+   */
+  noteLost(keyspace: TableKeyspace, { key, bytes }: ReturnedRow): void {
+    const seq = seqOf(bytes)
+    if (this.#hasChangedSchema && seq >= PROVISIONAL_SEQ)
+      this.rows.putIndex(keyspace.change(seq) + key, bytes)
+  }
+
   /** Ends the run, and returns its changes. */
   finish(): WrittenRecords {
     this.rows.commit()
     return this.#store.written
   }
+}
+
+/** The rows that noteLost() has kept. */
+export function lostRows(writeSet: WriteSet, keyspace: TableKeyspace): ReturnedRow[] {
+  const { from, to } = keyspace.changes(0)
+  return [...writeSet.range(from, to)].flatMap(({ key, value: { bytes } }) =>
+    bytes === null ? [] : { key: key.slice(from.length), bytes },
+  )
 }
 
 class LayeredStore implements EngineStore {

@@ -1,10 +1,12 @@
 /** WriteContext: the state that a write plan runs on, at apply or privately in a transaction (P11). */
 
 import type { ByteString } from '../../lib/bytes.ts'
+import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { ForeignKeyDefinition } from '../../sql/schema/definition.ts'
 import type { CommandContext } from '../context.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
 import type { Tables } from '../tables/tables.ts'
+import type { ReturnedRow } from './returned-rows.ts'
 
 export interface WriteContext
   extends Pick<CommandContext, 'rows' | 'meter' | 'work' | 'stampMs' | 'isMetered'> {
@@ -15,6 +17,8 @@ export interface WriteContext
   readonly locks: LockCheck
   /** P12: the choice of SET CONSTRAINTS. If absent, each key has the timing that it was declared with. */
   readonly isDeferred?: ((key: ForeignKeyDefinition) => boolean) | undefined
+  /** P12: is told each parent row whose loss of a key awaits a deferred check. */
+  noteLost?(keyspace: TableKeyspace, row: ReturnedRow): void
   /** Null in a local run, which keeps no change log, tombstones or export counters, and emits no events. */
   readonly replicated: CommandContext | null
   /** Set under repeatable read and serializable. */

@@ -95,3 +95,36 @@ WITH gone AS (DELETE FROM a RETURNING id) SELECT * FROM gone;
 SELECT count(*) FROM b;
 --> count bigint
 --> 0
+
+-- Old rows can reference a parent that is no part of the transaction's net changes.
+CREATE TABLE owner (id int PRIMARY KEY, code int UNIQUE, n int);
+CREATE TABLE pet (owner int REFERENCES owner DEFERRABLE INITIALLY DEFERRED, code int);
+INSERT INTO owner VALUES (1, 1, 1);
+--> INSERT 0 1
+INSERT INTO pet VALUES (1, 2);
+--> INSERT 0 1
+BEGIN;
+ALTER TABLE owner ALTER n TYPE text;
+DELETE FROM owner;
+--> DELETE 1
+COMMIT;
+--> error 23503
+BEGIN;
+UPDATE owner SET code = 2;
+--> UPDATE 1
+ALTER TABLE pet ADD FOREIGN KEY (code) REFERENCES owner (code) DEFERRABLE INITIALLY DEFERRED;
+UPDATE owner SET code = 3;
+--> UPDATE 1
+SET CONSTRAINTS ALL IMMEDIATE;
+--> error 23503
+ROLLBACK;
+BEGIN;
+ALTER TABLE owner ALTER n TYPE text;
+DELETE FROM owner;
+--> DELETE 1
+INSERT INTO owner VALUES (1, 5, 'again');
+--> INSERT 0 1
+COMMIT;
+SELECT * FROM owner;
+--> id integer | code integer | n text
+--> 1 | 5 | again

@@ -3,6 +3,7 @@
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import type { TablesView } from '../../engine/tables/tables.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
+import { lostRows } from '../../engine/write-plans/private-context.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { encodeSchemaCommit, type SchemaCommit } from '../../sql/schema/schema-commit.ts'
@@ -84,11 +85,13 @@ export function committedTables(
   return [...writeSet.tableIds].flatMap((id): CommittedTable | [] => {
     const table = tables.catalogue.tableById(id)
     // If the table is gone, its lock was lost, and apply must refuse the commit.
-    if (table === null) return { table: id, rows: [] }
-    const { from, to } = TableKeyspace.visibleTo(owner, table).range(kinds.row)
+    if (table === null) return { table: id, rows: [], lost: [] }
+    const keyspace = TableKeyspace.visibleTo(owner, table)
+    const { from, to } = keyspace.range(kinds.row)
     const rows: CommittedRow[] = []
     for (const { key, value } of writeSet.range(from, to))
       if (value.bytes !== null || value.replacedSeq > 0) rows.push({ key: keySuffix(key), ...value })
-    return rows.length === 0 ? [] : { table: id, rows }
+    const lost = lostRows(writeSet, keyspace)
+    return rows.length + lost.length === 0 ? [] : { table: id, rows, lost }
   })
 }

@@ -59,12 +59,13 @@ export const setConstraints: SchemaRunner<'set constraints'> = (_host, call, { n
 function noteChanges(
   context: PrivateContext,
   tables: WritePlanTables,
-  { table: id, rows }: CommittedTable,
+  { table: id, rows, lost }: CommittedTable,
 ): void {
   const { committed, meter } = context
   const table = must(context.tables.catalogue.tableById(id), 'table of a write set')
   const { keyspace, onChange } = tables.open(id, table.version)
   committed.need(rows.filter(({ replacedSeq }) => replacedSeq > 0).map(({ key }) => keyspace.row(key)))
+  onChange?.(lost.map((before) => ({ key: '', before, after: null })))
   onChange?.(
     rows.map(({ key, replacedSeq, bytes }) => {
       const old = replacedSeq === 0 ? null : committed.get(keyspace.row(key))

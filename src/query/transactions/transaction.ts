@@ -173,6 +173,7 @@ export class Transaction {
       state: () => ({
         writeSet: this.#state.writeSet,
         catalogue: this.schema.newest,
+        hasChangedSchema: !this.#state.draft.isEmpty,
         snapshot: this.#snapshot,
         isDeferred: (key) => isDeferredIn(this.#state.constraints, key),
         takeNumber: () => ++this.#lastNumber,

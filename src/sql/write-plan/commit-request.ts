@@ -25,6 +25,8 @@ export interface CommittedRow {
 export interface CommittedTable {
   readonly table: number
   readonly rows: readonly CommittedRow[]
+  /** P12: uncommitted versions of rows that have lost a key, to which committed rows may still refer. */
+  readonly lost: readonly { readonly key: ByteString; readonly bytes: Buffer }[]
 }
 
 /** P17: what a serializable transaction has read of one table. */
@@ -55,13 +57,18 @@ export function sectionReader(section: Buffer): ByteReader {
   return new ByteReader(section.subarray(1))
 }
 
-export function encodeCommittedTable({ table, rows }: CommittedTable): Buffer {
+export function encodeCommittedTable({ table, rows, lost }: CommittedTable): Buffer {
   return encodeSection('rows', (writer) => {
     writer.u32(table)
     writer.list(rows, ({ key, replacedSeq, bytes }) => {
       writer.byteString(key)
       writer.u64(replacedSeq)
       writer.bytes(bytes ?? NOTHING)
+    })
+    if (lost.length === 0) return
+    writer.list(lost, ({ key, bytes }) => {
+      writer.byteString(key)
+      writer.bytes(bytes)
     })
   })
 }
@@ -72,7 +79,10 @@ export function readCommittedTable(reader: ByteReader): CommittedTable {
     const [key, replacedSeq, bytes] = [reader.byteString(), reader.u64(), reader.bytes()]
     return { key, replacedSeq, bytes: bytes.length === 0 ? null : bytes }
   })
-  return { table, rows }
+  const rest = reader.rest()
+  const more = new ByteReader(rest)
+  const lost = rest.length === 0 ? [] : more.list(() => ({ key: more.byteString(), bytes: more.bytes() }))
+  return { table, rows, lost }
 }
 
 export function encodeTableReads({ table, seq, ranges }: TableReads): Buffer {
