@@ -1,0 +1,15 @@
+/** Generated transactions against a real PostgreSQL. `npm run postgres:transactions` runs more of them. */
+import assert from 'node:assert/strict'
+import { after, test } from 'node:test'
+import { transactionDifference } from '../../testing/postgres/random-transactions.ts'
+import { startReferenceServer } from '../../testing/postgres/reference-server.ts'
+
+const server = await startReferenceServer()
+after(() => server?.stop())
+
+test('P11, P21: generated transactions that mix schema changes and writes', {
+  skip: server === null,
+}, async () => {
+  assert.ok(server)
+  for (let seed = 1; seed <= 6; seed++) assert.equal(await transactionDifference(server, seed), null)
+})

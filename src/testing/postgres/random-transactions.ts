@@ -1,0 +1,250 @@
+/**
+ * Generated transactions of one session, which mix schema changes, writes, savepoints and cursors. Every answer must be
+ * PostgreSQL's. Another session must not see their changes before the commit, and a replica must reach the same state.
+ */
+
+import { must } from '../../lib/assert.ts'
+import { postgresTypeText, typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
+import { SqlNode } from '../queries/sql-node.ts'
+import { SeededChoices } from '../random-choice.ts'
+import { LocalSession } from './local-session.ts'
+import { DIGIT_SCHEMA, DIGITS, type DigitTable, RandomStatements, TABLE_NAMES } from './random-statements.ts'
+import type { ReferenceServer } from './reference-server.ts'
+import { answerLines, type ScriptSession } from './scripts.ts'
+import type { WireAnswer } from './wire-client.ts'
+
+const TRANSACTIONS = 12
+
+class AnswersDiffer extends Error {}
+
+function codeOf(answer: WireAnswer): string {
+  return 'error' in answer ? (answer.error.C ?? '') : ''
+}
+
+/**
+ * PostgreSQL checks uniqueness after each row and not after the statement, and cannot alter a table that has deferred
+ * checks pending. Neither can it give a column that a view uses the type that it has.
+ */
+function failsOnlyInPostgres(sql: string, answer: WireAnswer): boolean {
+  return (
+    ['55006', '0A000'].includes(codeOf(answer)) ||
+    (codeOf(answer) === '23505' && /(^|; )(UPDATE|WITH)/.test(sql))
+  )
+}
+
+/** A statement that has several faults may report any of them. */
+function hasSeveralFaults(sql: string, codes: readonly string[]): boolean {
+  const isCompound = /^(ALTER|CREATE) TABLE .*(,[A-Z]|REFERENCES)/.test(sql)
+  return codes.every((code) => (isCompound ? /^[24]/ : /^2[13]/).test(code))
+}
+
+class TransactionComparison {
+  readonly transcript: string[] = []
+  readonly #random: SeededChoices
+  readonly #ours: LocalSession
+  readonly #theirs: ScriptSession
+  /** The expression that counts rows. */
+  readonly #count: string
+  #tables: readonly DigitTable[] = []
+  #isInBlock = false
+  #versionsAtBegin = ''
+
+  constructor(seed: number, ours: LocalSession, theirs: ScriptSession, count: string) {
+    this.#count = count
+    this.#random = new SeededChoices(seed)
+    this.#ours = ours
+    this.#theirs = theirs
+  }
+
+  async run(replica: SqlNode): Promise<void> {
+    const other = new LocalSession(this.#ours.node, { processId: 2 })
+    for (const sql of DIGIT_SCHEMA) await this.#both(sql)
+    for (let count = 0; count < TRANSACTIONS; count++) {
+      await this.#readSchema()
+      const reads = this.#fullReads()
+      const committed: WireAnswer[] = []
+      for (const sql of reads) committed.push(await this.#both(sql, false))
+      const compareWith = async (session: ScriptSession, who: string): Promise<void> => {
+        for (const [at, sql] of reads.entries())
+          this.#compare(`/* ${who} */ ${sql}`, must(committed[at], 'answer'), await session.query(sql))
+      }
+      await compareWith(new LocalSession(replica), 'replica')
+      if (this.#random.chance(40)) for (let left = 5; left > 0; left--) await this.#statement()
+      else await this.#block(() => compareWith(other, 'other session'))
+    }
+  }
+
+  async #block(beforeEnd: () => Promise<void>): Promise<void> {
+    const random = this.#random
+    await this.#both(
+      `BEGIN${random.pick(['', '', ' ISOLATION LEVEL REPEATABLE READ', ' ISOLATION LEVEL SERIALIZABLE'])}`,
+    )
+    this.#isInBlock = true
+    this.#versionsAtBegin = this.#versions()
+    await this.#both('SAVEPOINT s')
+    for (let left = 1 + random.below(20); left > 0; left--) {
+      await random.weighted<Promise<unknown>>(
+        [24, () => this.#statement()],
+        [2, () => this.#both('SAVEPOINT s')],
+        [1, () => this.#both('ROLLBACK TO s').then(() => this.#readSchema())],
+        [1, () => this.#setConstraints()],
+        [1, () => this.#cursor()],
+      )
+    }
+    for (const sql of this.#fullReads()) await this.#both(sql, false)
+    await beforeEnd()
+    await this.#both(random.chance(85) ? 'COMMIT' : 'ROLLBACK')
+    this.#isInBlock = false
+  }
+
+  async #statement(): Promise<void> {
+    const statements = new RandomStatements(this.#random, this.#tables)
+    const kind = this.#random.pick([
+      'write',
+      'write',
+      'write',
+      'schemaChange',
+      'schemaChange',
+      'read',
+    ] as const)
+    if (kind === 'schemaChange' && (await this.#hasPendingViolation())) return
+    // Several writes in one message can become one command.
+    const more = kind === 'write' && !this.#isInBlock ? this.#random.times(2, () => statements.write()) : []
+    if ((await this.#attempt([statements[kind](), ...more].join('; '))) && kind === 'schemaChange')
+      await this.#readSchema()
+  }
+
+  /** A schema change then fails at once here, and can make PostgreSQL forget the check. */
+  async #hasPendingViolation(): Promise<boolean> {
+    if (!this.#isInBlock) return false
+    const answer = await this.#theirs.query('SAVEPOINT probe; SET CONSTRAINTS ALL IMMEDIATE')
+    await this.#theirs.query('ROLLBACK TO probe; RELEASE probe')
+    return 'error' in answer
+  }
+
+  /** PostgreSQL does not undo this once its own savepoint is released, so no rollback may go further back. */
+  async #setConstraints(): Promise<void> {
+    await this.#attempt(`SET CONSTRAINTS ALL ${this.#random.pick(['DEFERRED', 'IMMEDIATE'])}`)
+    await this.#both('SAVEPOINT s')
+  }
+
+  /** A cursor must not see the writes between its declaration and its fetch. */
+  async #cursor(): Promise<void> {
+    const statements = new RandomStatements(this.#random, this.#tables)
+    const query = statements.read().replace(' FOR UPDATE', '')
+    if (!(await this.#attempt(`DECLARE r CURSOR FOR ${query}`))) return
+    await this.#attempt(statements.write())
+    await this.#both('FETCH ALL r')
+    await this.#both('CLOSE r')
+  }
+
+  /** Runs a statement that may fail, and leaves the block usable. Returns whether it has succeeded. */
+  async #attempt(sql: string): Promise<boolean> {
+    const [ours, theirs, isInBlock] = [this.#ours, this.#theirs, this.#isInBlock]
+    if (isInBlock) await this.#both('SAVEPOINT attempt', false)
+    else await theirs.query('BEGIN')
+    let expected = await theirs.query(sql)
+    if (!isInBlock && codeOf(expected) === '') {
+      const deferred = await theirs.query('SET CONSTRAINTS ALL IMMEDIATE')
+      if ('error' in deferred) expected = deferred
+    }
+    const found = failsOnlyInPostgres(sql, expected) ? expected : await ours.query(sql)
+    const codes = [expected, found].map(codeOf)
+    const hasFailed = codeOf(found) !== ''
+    this.transcript.push(hasFailed ? `-- ${codeOf(found)}: ${sql}` : `${sql};`)
+    // The removal of a dropped index is a schema change that a snapshot does not have.
+    const isRefused =
+      codeOf(found) === '0A000' || (codeOf(found) === '40001' && this.#versions() !== this.#versionsAtBegin)
+    if (!isRefused && !hasSeveralFaults(sql, codes)) this.#compare(sql, expected, found)
+    if (isInBlock) await this.#both(`${hasFailed ? 'ROLLBACK TO attempt; ' : ''}RELEASE attempt`, false)
+    else await theirs.query(hasFailed ? 'ROLLBACK' : 'COMMIT')
+    // A failed write draws no values here.
+    if (hasFailed && sql.includes('nextval')) await this.#both("SELECT setval('s', 0)")
+    return !hasFailed
+  }
+
+  #versions(): string {
+    return this.#ours.node.executor.engine.tables.catalogue.tables.map(({ version }) => version).join()
+  }
+
+  async #both(sql: string, isShown = true): Promise<WireAnswer> {
+    const [expected, found] = await Promise.all([this.#theirs.query(sql), this.#ours.query(sql)])
+    if (isShown) this.transcript.push(`${sql};`)
+    this.#compare(sql, expected, found)
+    return found
+  }
+
+  #compare(sql: string, ...answers: readonly WireAnswer[]): void {
+    const [expected, found] = answers.map((answer) => answerLines(sql, answer).join('\n'))
+    if (expected === found) return
+    const [theirs, ours] = answers.map((answer) => ('error' in answer ? answer.error.M : ''))
+    throw new AnswersDiffer([sql, expected, theirs, 'but found:', found, ours].filter(Boolean).join('\n'))
+  }
+
+  async #readSchema(): Promise<void> {
+    const tables: DigitTable[] = []
+    for (const name of TABLE_NAMES) {
+      const found = await this.#theirs.query(`SELECT to_regclass('${name}')`)
+      if ('error' in found || found.rows[0]?.[0] === null) continue
+      const answer = await this.#both(`SELECT * FROM ${name}`, false)
+      const columns = ('error' in answer ? [] : (answer.columns ?? [])).map(({ name, oid }) => {
+        const type = typeOfOid(oid)
+        return { name, type: type === null ? 'digit' : postgresTypeText(type) }
+      })
+      if (columns.length > 0) tables.push({ name, columns })
+    }
+    this.#tables = tables
+  }
+
+  /** Reads each table by a scan, and by every index that it may have. */
+  #fullReads(): string[] {
+    return this.#tables.flatMap(({ name, columns }) => [
+      `SELECT *, (SELECT ${this.#count} FROM ${name}) FROM ${name}`,
+      columns
+        .map(
+          (column) =>
+            `SELECT * FROM ${name} WHERE ${column.name} ${this.#random.pick([`IN (${DIGITS})`, `BETWEEN '0' AND '9'`, 'IS NULL'])}`,
+        )
+        .join(' UNION ALL '),
+    ])
+  }
+}
+
+/** A node that applies every write of `leader`, and has no other input. */
+function replicaOf(leader: SqlNode): SqlNode {
+  const replica = new SqlNode()
+  const [source, target] = [leader.executor.engine, replica.executor.engine]
+  const executeWrite = source.executeWrite.bind(source)
+  source.executeWrite = (...write) => {
+    target.beginEntry(source.stampMs)
+    target.executeWrite(...write)
+    return executeWrite(...write)
+  }
+  return replica
+}
+
+/** Makes the planner choose indexes, which it does not for a few rows. */
+function overstateRowCounts({ executor: { engine } }: SqlNode): void {
+  const rowsOf = engine.tables.rowsOf.bind(engine.tables)
+  engine.tables.rowsOf = (id) => rowsOf(id) && rowsOf(id) + 1_000
+}
+
+/** Returns a description of the first difference, or null. */
+export function transactionDifference(server: ReferenceServer, seed: number): Promise<string | null> {
+  return server.withDatabase(async (theirs) => {
+    const ours = new LocalSession()
+    const replica = replicaOf(ours.node)
+    const usesIndexes = seed % 3 > 0
+    if (usesIndexes) for (const node of [ours.node, replica]) overstateRowCounts(node)
+    const comparison = new TransactionComparison(seed, ours, theirs, usesIndexes ? 'sum(1)' : 'count(*)')
+    try {
+      await comparison.run(replica)
+      return null
+    } catch (error) {
+      const problem = error instanceof AnswersDiffer ? error.message : (error as Error).stack
+      return [`Seed ${seed}:`, ...comparison.transcript, 'The difference:', problem].join('\n')
+    } finally {
+      ;(await ours.connection()).close()
+    }
+  })
+}
