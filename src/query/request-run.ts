@@ -348,7 +348,9 @@ export class RequestRun {
     const { statement } = parsed
     const { session, describe } = this.#scope
     const { transaction } = session
-    if (transaction?.isStarted === false && describe === null && QUERIES.has(statement.kind)) {
+    const isQuery =
+      QUERIES.has(statement.kind) || (statement.kind === 'create table' && statement.contents !== undefined)
+    if (transaction?.isStarted === false && describe === null && isQuery) {
       return transaction.start(
         this.#ownsSession ? 'serializable' : session.isolation,
         this.#options,
