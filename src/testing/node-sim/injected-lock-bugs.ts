@@ -1,4 +1,4 @@
-/** Injected bugs of locks and transactions (see injected-bugs.ts): plausible implementations of P13 to P18 that fail. */
+/** Injected bugs of locks and transactions (see injected-bugs.ts): plausible but wrong versions of P13 to P18. */
 
 import type { CommandContext } from '../../engine/context.ts'
 import { lockCommands } from '../../engine/locks/commands.ts'
@@ -37,7 +37,7 @@ export const lockBugs = {
         return execute(context, args)
       }),
     ),
-  /** P14: a write plan is checked against the locks on the rows that it changes, but not on the keys that it references. */
+  /** P14: a write plan is checked against the locks on its own rows, but not on the keys that it references. */
   planChecksOnlyItsRows: () =>
     intercept(ConflictCheck.prototype, 'require', ({ original }, request) => {
       if (request.mode !== 'key share') original(request)
@@ -61,7 +61,7 @@ export const lockBugs = {
       const grants = request.lock.grants.filter(({ scope }) => scope === 'transaction')
       return original({ ...request, lock: { ...request.lock, grants } }, followed)
     }),
-  /** P18: a rollback does not wait for its `release`, so the next statement still finds the locks in the applied state. */
+  /** P18: a rollback does not wait for its `release`, so the next statement still finds the locks granted. */
   pipelinedRelease: () => {
     const states = new WeakMap<Holder, { isReleasing: boolean; readonly seen: Set<string> }>()
     const stateOf = (holder: Holder) => entryOf(states, holder, { isReleasing: false, seen: new Set() })

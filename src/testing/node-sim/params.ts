@@ -7,7 +7,7 @@ import { ENGINE_LEVEL, FIRST_LEVEL } from '../../engine/level.ts'
 import type { Random } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { pick } from '../random-choice.ts'
-import { TRANSACTION_MIXES } from './transactions/session-script.ts'
+import { TRANSACTION_MIXES } from './transactions/mixes.ts'
 
 export interface NodeSimParams {
   readonly nodes: number

@@ -11,7 +11,7 @@ import { type ClientWorld, pickMachine } from '../workload.ts'
 import { CANCELED, type ClientAnswer, ClientConnection, OUTCOME_UNKNOWN } from './client-connection.ts'
 import type { TransactionAttempt, TransactionOracle } from './oracle.ts'
 
-export interface ScriptStatement {
+export interface ClientStatement {
   readonly text: string
   /** The SQLSTATEs and constraint names that it may fail with, apart from interruptions and faults. */
   readonly mayFail?: readonly string[]
@@ -21,11 +21,11 @@ export interface ScriptStatement {
 }
 
 /** Yields statements and gets their answers. A failure is thrown into it as StatementFailed. */
-export type ClientScript<Result = void> = Generator<ScriptStatement, Result, ClientAnswer>
+export type ClientScript<Result = void> = Generator<ClientStatement, Result, ClientAnswer>
 
 export class StatementFailed extends Error {}
 
-/** No leader or quorum, a closed connection, an overloaded node, a full disk, and a snapshot that an install released. */
+/** No leader or quorum, a closed connection, an overloaded node, a full disk, and a snapshot that was released. */
 const FAULTS = ['57P03', '57P01', OUTCOME_UNKNOWN, '53000', '53100', '72000']
 const LOCK_TIMEOUT = '55P03'
 const RECONNECT_MS = 100
@@ -91,11 +91,11 @@ export class TransactionClient {
   #resume(
     connection: ClientConnection,
     script: ClientScript,
-    next: () => IteratorResult<ScriptStatement>,
+    next: () => IteratorResult<ClientStatement>,
   ): void {
     const { world, params } = this.#shared
     world.schedule(params.transactorThinkMs * this.#random.float() ** 3, 'client thinks', () => {
-      let step: IteratorResult<ScriptStatement>
+      let step: IteratorResult<ClientStatement>
       try {
         step = next()
       } catch (error) {
@@ -107,7 +107,7 @@ export class TransactionClient {
     })
   }
 
-  #send(connection: ClientConnection, script: ClientScript, statement: ScriptStatement): void {
+  #send(connection: ClientConnection, script: ClientScript, statement: ClientStatement): void {
     const { text, commits, isHttp = false, mayFail = [] } = statement
     const chance = isHttp ? 1 : this.#random.float()
     const interruption = chance < 0.015 ? 'disconnect' : chance < 0.06 ? 'cancel' : null

@@ -4,9 +4,10 @@ import type { Isolation } from '../../../query/transactions/transaction.ts'
 import type { SeededChoices } from '../../random-choice.ts'
 import { check } from '../violation.ts'
 import type { ClientWorld } from '../workload.ts'
-import { type ClientScript, type ScriptStatement, StatementFailed } from './client.ts'
+import { type ClientScript, type ClientStatement, StatementFailed } from './client.ts'
 import type { ClientConnection } from './client-connection.ts'
 import type { LockBelief, LockObserver } from './lock-observer.ts'
+import { TRANSACTION_MIXES } from './mixes.ts'
 import type { TransactionAttempt, TransactionOracle } from './oracle.ts'
 import {
   CREATE_TABLES,
@@ -20,17 +21,6 @@ import {
   teamOf,
 } from './statements.ts'
 
-/** The weights of the kinds of work. A seed uses one mix, so that the rare races of each kind occur. */
-export const TRANSACTION_MIXES = {
-  all: { lists: 6, families: 6, advisory: 2, skew: 2, queues: 1, schema: 1 },
-  lists: { lists: 6, families: 0, advisory: 0, skew: 0, queues: 0, schema: 0 },
-  families: { lists: 0, families: 6, advisory: 0, skew: 0, queues: 0, schema: 0 },
-  advisory: { lists: 3, families: 0, advisory: 6, skew: 0, queues: 0, schema: 0 },
-  skew: { lists: 1, families: 0, advisory: 0, skew: 6, queues: 0, schema: 0 },
-  queues: { lists: 1, families: 0, advisory: 0, skew: 0, queues: 12, schema: 0 },
-  schema: { lists: 4, families: 4, advisory: 0, skew: 0, queues: 0, schema: 4 },
-} as const
-
 export interface SessionScriptDeps {
   readonly shared: ClientWorld
   readonly oracle: TransactionOracle
@@ -39,8 +29,6 @@ export interface SessionScriptDeps {
 }
 
 const [DEADLOCK, NOT_SERIALIZABLE, LOCK_BUSY] = ['40P01', '40001', '55P03']
-/** A table accepts no other schema change while one is pending. */
-const SCHEMA_BUSY = '55006'
 const MOST_TRANSACTIONS = 12
 
 type Work = () => ClientScript
@@ -112,7 +100,7 @@ export class SessionScript {
       [lists + families + schema, () => this.#block(isolation, mixed)],
       [2 * lists, () => this.#appendAtOnce()],
       [2 * families, () => this.#atOnce([familyWrite(choices)])],
-      [2 * schema, () => this.#atOnce([{ text: schemaChange(choices), mayFail: [SCHEMA_BUSY] }])],
+      [2 * schema, () => this.#atOnce([schemaChange(choices)])],
       [4 * advisory, () => this.#underSessionLock()],
       [4 * skew, () => this.#skew()],
       [this.#guarded === null ? 4 * queues : 0, () => this.#queueCycle()],
@@ -131,6 +119,8 @@ export class SessionScript {
     // P15: the locks of a transaction rule out every other conflict.
     const mayFail = isolation === 'serializable' ? [NOT_SERIALIZABLE] : []
     if (this.#mix.families > 0) mayFail.push('deferred_key', DEADLOCK)
+    // Its rows may violate a unique index that is being backfilled.
+    if (this.#mix.schema > 0) mayFail.push('only_child')
     const { tag } = yield { text: 'COMMIT', mayFail, commits: this.#attempt }
     check(tag === 'COMMIT', () => `COMMIT was answered with ${tag}`)
     this.#oracle.count(`commits at ${isolation}`)
@@ -151,9 +141,10 @@ export class SessionScript {
       [2 * lists, () => () => this.#write(this.#append(list))],
       [2 * lists, () => () => this.#readAndWrite(list)],
       [lists, () => () => this.#read(`id = ${list}`)],
+      [lists / 2, () => () => this.#openCursor()],
       [6 * families, () => () => this.#write(familyWrite(choices))],
       [2 * advisory, () => () => this.#underTransactionLock()],
-      [2 * schema, () => () => this.#write({ text: schemaChange(choices), mayFail: [SCHEMA_BUSY] })],
+      [2 * schema, () => () => this.#write(schemaChange(choices))],
       [Math.min(schema, 1), () => () => this.#createTable()],
       [4, () => () => this.#notify()],
     )
@@ -175,7 +166,7 @@ export class SessionScript {
     if (this.#choices.chance(60)) yield* work()
   }
 
-  *#write({ text, mayFail = [] }: ScriptStatement): ClientScript {
+  *#write({ text, mayFail = [] }: ClientStatement): ClientScript {
     yield { text, mayFail: [...mayFail, ...this.#conflicts()] }
   }
 
@@ -196,6 +187,13 @@ export class SessionScript {
   *#read(condition: string): ClientScript {
     const { length } = yield* this.#select(condition)
     check(length === 1, () => `${length} lists have ${condition}`)
+  }
+
+  /** The cursor keeps a snapshot until something closes it. */
+  *#openCursor(): ClientScript {
+    const name = `cursor_${this.#oracle.nextNumber()}`
+    yield { text: `DECLARE ${name} CURSOR FOR SELECT id FROM lists, generate_series(1, 50)` }
+    yield { text: `FETCH 1 FROM ${name}` }
   }
 
   /** The client computes the new value, so only a lock or a snapshot keeps it from overwriting another's token. */
@@ -258,10 +256,10 @@ export class SessionScript {
   }
 
   /** Sends a whole transaction in one message or HTTP request. */
-  *#atOnce(statements: readonly ScriptStatement[]): ClientScript {
-    // A request could wait for a client that waits for this connection's session lock, and nobody would see the cycle.
-    const isHttp = this.#guarded === null && this.#choices.chance(40)
+  *#atOnce(statements: readonly ClientStatement[]): ClientScript {
     const joined = statements.map(({ text }) => text).join('; ')
+    // A request could wait for a client that waits for this connection's session lock, and nobody would see the cycle.
+    const isHttp = this.#guarded === null && !joined.includes('DO $$') && this.#choices.chance(40)
     const text = isHttp && statements.length > 1 ? `BEGIN; ${joined}; COMMIT` : joined
     const mayFail = statements.flatMap((statement) => statement.mayFail ?? [])
     // P11, P16: a request is retried after a deadlock.
@@ -303,7 +301,7 @@ export class SessionScript {
 
   // --- Statements that append a token ---
 
-  #append(list: number): ScriptStatement {
+  #append(list: number): ClientStatement {
     const team = teamOf(list)
     const isTeam = this.#choices.chance(30)
     const lists = Array.from({ length: LISTS }, (_none, id) => id)
@@ -316,13 +314,14 @@ export class SessionScript {
     const text = this.#choices.pick([
       `UPDATE lists ${change} WHERE id = ${list}`,
       `UPDATE lists ${change} WHERE id = ${list}`,
+      `DO $$ BEGIN UPDATE lists ${change} WHERE id = ${list}; END $$`,
       `UPDATE lists ${change} FROM (VALUES (${list})) wanted (id) WHERE lists.id = wanted.id`,
       `INSERT INTO lists (id, team, n, tokens) VALUES (${list}, 0, 0, '') ON CONFLICT (id) DO UPDATE ${change}`,
     ])
     return { text }
   }
 
-  #replace(list: number, before: string, lock: LockBelief['kind']): ScriptStatement {
+  #replace(list: number, before: string, lock: LockBelief['kind']): ClientStatement {
     const token = this.#newToken([list], lock)
     return { text: `UPDATE lists SET n = n + 1, tokens = '${before}${token}' WHERE id = ${list}` }
   }

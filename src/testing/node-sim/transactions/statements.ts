@@ -1,7 +1,7 @@
 /** The schema of the transaction workload, its invariants, and the statements that need no answer to be built. */
 
 import type { SeededChoices } from '../../random-choice.ts'
-import type { ScriptStatement } from './client.ts'
+import type { ClientStatement } from './client.ts'
 
 /** Lists below this id are protected by row locks. */
 export const LISTS = 6
@@ -39,7 +39,7 @@ export function teamOf(list: number): number {
 }
 
 /** A write to parents and children. Their few ids and codes make it conflict often. */
-export function familyWrite(choices: SeededChoices): Required<Pick<ScriptStatement, 'text' | 'mayFail'>> {
+export function familyWrite(choices: SeededChoices): Required<Pick<ClientStatement, 'text' | 'mayFail'>> {
   const [parent, other, child, code] = [4, 4, 4, 5].map((bound) => choices.below(bound))
   const text = choices.pick([
     `INSERT INTO parents (id, code) VALUES (${parent}, ${code})`,
@@ -58,11 +58,28 @@ export function familyWrite(choices: SeededChoices): Required<Pick<ScriptStateme
     `DELETE FROM children WHERE id = ${child}`,
     `DELETE FROM children USING parents WHERE parents.id = parent AND parents.code = ${code}`,
   ])
-  return { text, mayFail: ['23503', '23505'] }
+  return { text, mayFail: ['23503', '23505', '23514'] }
+}
+
+/** Fails with 55006 if the table has a pending change. */
+export function schemaChange(choices: SeededChoices): ClientStatement {
+  if (choices.chance(60)) return { text: harmlessChange(choices), mayFail: ['55006'] }
+  const text = choices.pick([
+    'CREATE UNIQUE INDEX IF NOT EXISTS only_child ON children (parent)',
+    'DROP INDEX IF EXISTS only_child',
+    'ALTER TABLE children DROP CONSTRAINT IF EXISTS low, ADD CONSTRAINT low CHECK (code < 3)',
+    'ALTER TABLE children DROP CONSTRAINT IF EXISTS low',
+    `ALTER TABLE children DROP CONSTRAINT IF EXISTS namesake,
+      ADD CONSTRAINT namesake FOREIGN KEY (id) REFERENCES parents`,
+    'ALTER TABLE children DROP CONSTRAINT IF EXISTS namesake',
+    'ALTER TABLE children ALTER id TYPE int USING 3 - id',
+    'TRUNCATE children',
+  ])
+  return { text, mayFail: ['55006', '23503', '23505', '23514'] }
 }
 
 /** A schema change that the existing rows always allow. */
-export function schemaChange(choices: SeededChoices): string {
+function harmlessChange(choices: SeededChoices): string {
   const table = choices.pick(['lists', 'parents'])
   return choices.pick([
     `CREATE INDEX IF NOT EXISTS ${table}_n ON ${table} (n)`,
@@ -80,7 +97,8 @@ export function skewingWrite(choices: SeededChoices): string {
   const [shift, room] = [choices.below(SHIFTS), choices.below(2)]
   return choices.pick([
     `UPDATE shifts SET is_on = false WHERE id = ${shift} AND (SELECT count(*) FROM shifts WHERE is_on) > 1`,
-    `UPDATE shifts SET is_on = NOT is_on WHERE id = ${shift} AND EXISTS (SELECT FROM shifts WHERE is_on AND id <> ${shift})`,
+    `UPDATE shifts SET is_on = NOT is_on WHERE id = ${shift}
+      AND EXISTS (SELECT FROM shifts WHERE is_on AND id <> ${shift})`,
     `INSERT INTO bookings (room) SELECT ${room} WHERE NOT EXISTS (SELECT FROM bookings WHERE room = ${room})`,
     `DELETE FROM bookings WHERE room = ${room}`,
   ])
