@@ -75,8 +75,8 @@ test('every kind of statement has a synopsis', () => {
   for (const [kind, example] of Object.entries(EXAMPLES)) {
     assert.equal(parse(example, kind === 'set' ? 'classic' : 'postgres')[0]?.statement.kind, kind)
     const keywords = example.match(/\b[A-Z]+\b/g) ?? []
-    // Only a brace or one optional word may come before the first keyword.
-    const pattern = new RegExp(`^(?:\\{ |\\[\\w+\\] )?${keywords.join('\\b.*\\b')}\\b`)
+    // Only a brace or one optional clause may come before the first keyword.
+    const pattern = new RegExp(`^(?:\\{ |\\[[\\w .]+\\] )?${keywords.join('\\b.*\\b')}\\b`)
     assert.ok(
       synopses.some((line) => pattern.test(line)),
       `${PAGE} has no synopsis for ${keywords.join(' ')}`,

@@ -287,6 +287,7 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|lock': 62,
     'internal|release': 63,
     'internal|endholders': 64,
+    'internal|commit': 61,
     'internal|held': 65,
     'internal|endbackfill': 66,
     'internal|reserveschemaids': 67,

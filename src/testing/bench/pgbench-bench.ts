@@ -41,11 +41,20 @@ const SCHEMA = [
   'INSERT INTO pgbench_branches VALUES (1, 0)',
 ]
 const VARIABLES = `\\set aid random(1, ${ACCOUNTS})\n\\set delta random(1, 5000)\n`
+const INSERT = 'INSERT INTO events (aid, delta) VALUES (:aid, :delta);'
+const UPDATE = 'UPDATE pgbench_accounts SET abalance = abalance + :delta WHERE aid = :aid;'
 /** Null is pgbench's own script, -S. */
 const SCRIPTS = {
   SELECT: null,
-  INSERT: 'INSERT INTO events (aid, delta) VALUES (:aid, :delta);',
-  UPDATE: 'UPDATE pgbench_accounts SET abalance = abalance + :delta WHERE aid = :aid;',
+  INSERT,
+  UPDATE,
+  Transaction: [
+    'BEGIN;',
+    UPDATE,
+    'SELECT abalance FROM pgbench_accounts WHERE aid = :aid;',
+    INSERT,
+    'COMMIT;',
+  ].join('\n'),
 }
 
 export async function pgbenchBench(options: PgbenchOptions, print: Print): Promise<object[]> {
