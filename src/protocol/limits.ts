@@ -163,7 +163,7 @@ export const limits = {
   sqlSettingsLength: 64 * KiB,
   /** Open transactions of the PostgreSQL connections of a node. An account with the role `user` gets a tenth. */
   sqlOpenTransactions: 5_000,
-  /** Memory for the open SQL transactions and the lock waits of a node. A small --memory lowers it, to 64mb at least. */
+  /** Memory for the transactions, lock waits, cursors and channels of a node. A small --memory lowers it. */
   sqlTransactionsBytes: 256 * MiB,
   /** The same for one account with the role `user`. These accounts together can fill three quarters of the node's. */
   sqlUserTransactionsBytes: 32 * MiB,

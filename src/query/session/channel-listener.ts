@@ -7,10 +7,13 @@ import type { ChannelNotification, SqlConnectionOptions } from '../../api/sql-co
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { actorOf } from '../actor.ts'
+import type { QueryMemory } from '../reads/query-memory.ts'
 import { scopeOf } from '../transactions/notifications.ts'
 import type { HubListener, NotificationHub, QueuedCommit } from './notification-hub.ts'
 
 const NO_CHANNELS: ReadonlySet<string> = new Set()
+/** The memory of a channel, here and in the hub. */
+const CHANNEL_BYTES = 400
 
 export class ChannelListener implements HubListener {
   /** The sets are never changed. `wanted` is what the open transaction has made of `channels`. */
@@ -20,6 +23,7 @@ export class ChannelListener implements HubListener {
   readonly #hub: NotificationHub
   readonly #client: SqlConnectionOptions
   readonly #database: string
+  readonly #memory: QueryMemory
   /** The channels for which the hub knows this listener, and their scope. */
   #registered = NO_CHANNELS
   #scope = ''
@@ -29,7 +33,8 @@ export class ChannelListener implements HubListener {
   /** How many notifications of the first commit have been looked at. */
   #taken = 0
 
-  constructor(hub: NotificationHub, client: SqlConnectionOptions, database: string) {
+  constructor(hub: NotificationHub, client: SqlConnectionOptions, database: string, memory: QueryMemory) {
+    this.#memory = memory
     this.#database = database
     this.#hub = hub
     this.#client = client
@@ -40,7 +45,9 @@ export class ChannelListener implements HubListener {
     if (this.wanted.has(channel)) return
     if (this.wanted.size >= limits.sqlChannels)
       throw new SqlFailure('CONNECTION_LIMIT', [`${limits.sqlChannels} channels`, 'sqlChannels'])
-    this.wanted = new Set([...this.wanted, channel])
+    this.#memory.take(CHANNEL_BYTES, 'LISTEN')
+    // A substring would keep its whole message in memory.
+    this.wanted = new Set([...this.wanted, structuredClone(channel)])
   }
 
   /** Null stands for all channels. */
@@ -56,6 +63,8 @@ export class ChannelListener implements HubListener {
   endTransaction(isCommitted: boolean): void {
     if (isCommitted) this.channels = this.wanted
     this.wanted = this.channels
+    const unused = this.#memory.bytes - CHANNEL_BYTES * this.channels.size
+    if (unused > 0) this.#memory.take(-unused, 'LISTEN')
     if (this.#registered !== this.channels) this.#register(this.channels)
   }
 

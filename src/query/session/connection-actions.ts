@@ -87,7 +87,8 @@ function declare(action: ActionOf<'declare'>, call: ActionCall): void {
   if (!action.isHoldable && !call.isInBlock) throw new SqlFailure('BLOCK_REQUIRED', ['DECLARE CURSOR'])
   const { portals } = state.block
   portals.makeRoom(action.name)
-  const cursor = new Cursor(state.host.clock, parsed.source, action)
+  const memory = state.host.transactionMemory.open(state.session.principal)
+  const cursor = new Cursor(state.host.clock, parsed.source, action, memory)
   portals.add(action.name, cursor)
   const done: CursorClient['done'] = (error) => (error === null ? call.complete(call.tag) : call.fail(error))
   cursor.open({ control, sink: null, done }, () => call.startCursor(query, cursor))

@@ -87,7 +87,12 @@ export class ConnectionState {
     for (const [name, value] of client.settings) session.set(name, value, false)
     session.keepAsDefaults()
     this.session = session
-    this.listener = new ChannelListener(hub, client, this.environment.database)
+    this.listener = new ChannelListener(
+      hub,
+      client,
+      this.environment.database,
+      host.transactionMemory.open(client.principal),
+    )
     this.block = new TransactionBlock({ host, session, listener: this.listener, reads: runners.reads, open })
   }
 

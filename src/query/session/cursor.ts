@@ -11,6 +11,7 @@ import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ConnectionAction } from '../../sql/parser/session-syntax.ts'
 import type { Value } from '../../sql/types/value.ts'
+import type { QueryMemory } from '../reads/query-memory.ts'
 import type { RunControl } from '../run-control.ts'
 
 type Declaration = Extract<ConnectionAction, { kind: 'declare' }>
@@ -26,6 +27,8 @@ export interface CursorClient {
 
 /** What a row that is only passed over adds to the weight of a time slice. */
 const SKIPPED_BYTES = 64
+/** Estimates of memory: a cursor, each character of its query, and the size from which its run counts the query. */
+const [CURSOR_BYTES, SYNTAX_BYTES, COUNTED_BYTES] = [8 * 1024, 32, 256 * 1024]
 
 export class Cursor implements RunOutput, OpenPortal {
   readonly text: string
@@ -34,6 +37,7 @@ export class Cursor implements RunOutput, OpenPortal {
   columns: readonly DescribedColumn[] | null = null
   readonly #declaration: Declaration
   readonly #clock: Clock
+  readonly #memory: QueryMemory
   #run: StatementRun | null = null
   #client: CursorClient | null = null
   #state: 'open' | 'ended' | 'failed' = 'open'
@@ -43,7 +47,11 @@ export class Cursor implements RunOutput, OpenPortal {
   #from = 0
   #to = 0
 
-  constructor(clock: Clock, text: string, declaration: Declaration) {
+  /** Throws SqlFailure if there is no memory for it. */
+  constructor(clock: Clock, text: string, declaration: Declaration, memory: QueryMemory) {
+    const syntaxBytes = Math.min(SYNTAX_BYTES * declaration.query.length, COUNTED_BYTES)
+    memory.take(CURSOR_BYTES + 2 * text.length + syntaxBytes, 'The cursor')
+    this.#memory = memory
     this.#clock = clock
     this.text = text
     this.isHoldable = declaration.isHoldable
@@ -61,7 +69,8 @@ export class Cursor implements RunOutput, OpenPortal {
   /** `client` is answered when the query has its snapshot. */
   open(client: CursorClient, start: () => StatementRun): void {
     this.#serve(client)
-    this.#run = start()
+    const run = start()
+    if (this.#state === 'open') this.#run = run
   }
 
   /** Throws SqlFailure. */
@@ -84,6 +93,7 @@ export class Cursor implements RunOutput, OpenPortal {
   }
 
   close(): void {
+    this.#memory.release()
     this.#run?.drop()
     this.end(reportOfFailure(new SqlFailure('PORTAL_FINISHED', [this.#declaration.name])))
   }
@@ -103,6 +113,7 @@ export class Cursor implements RunOutput, OpenPortal {
 
   end(error: ErrorReport | null): void {
     this.#state = error === null ? 'ended' : 'failed'
+    this.#run = null
     this.#answer(error)
   }
 

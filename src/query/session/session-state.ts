@@ -342,7 +342,8 @@ function withValue(values: SettingValues, key: string, value: string | undefined
   if (values.get(key) === value) return values
   const changed = new Map(values)
   if (value === undefined) changed.delete(key)
-  else changed.set(key, value)
+  // A substring would keep its whole message in memory.
+  else changed.set(...structuredClone<[string, string]>([key, value]))
   let length = 0
   for (const [name, text] of changed) length += ENTRY_LENGTH + name.length + text.length
   checkLength(length)

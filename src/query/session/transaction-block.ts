@@ -125,14 +125,24 @@ export class TransactionBlock {
     const last = savepoints.at(-1)
     const isSame =
       settings.values === last?.settings.values && settings.afterCommit === last.settings.afterCommit
-    const entries = (isSame ? 0 : settings.values.size) + (channels === last?.channels ? 0 : channels.size)
     const { functions } = this
     const hasOwnFunctions = functions !== (last?.functions ?? this.#committedFunctions)
-    const bytes =
-      SAVEPOINT_BYTES + ENTRY_BYTES * entries + (hasOwnFunctions ? 2 * limits.sqlFunctionsLength : 0)
+    let bytes = SAVEPOINT_BYTES + (hasOwnFunctions ? 2 * limits.sqlFunctionsLength : 0)
+    if (channels !== last?.channels) bytes += ENTRY_BYTES * channels.size
+    if (!isSame)
+      for (const [key, value] of settings.values) bytes += ENTRY_BYTES + 2 * (key.length + value.length)
     this.#memory.take(bytes, 'The list of savepoints')
     const work = session.transaction?.savepoint() ?? null
-    savepoints.push({ name, work, settings, channels, functions, portalMark: this.portals.mark, bytes })
+    // A substring would keep its whole message in memory.
+    savepoints.push({
+      name: structuredClone(name),
+      work,
+      settings,
+      channels,
+      functions,
+      portalMark: this.portals.mark,
+      bytes,
+    })
     session.hasSavepoints = true
   }
 

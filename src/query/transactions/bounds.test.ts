@@ -1,10 +1,11 @@
 /** What the transactions of one account can take from, or do to, the other clients of a node. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import type { AccountRole } from '../../engine/accounts/account.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
-import { exposeGc } from '../../server/gc-tuning.ts'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { patch } from '../../testing/patch.ts'
@@ -74,8 +75,9 @@ test("P11: a user's write sets and lock waits count toward that user's memory", 
   assert.equal(await waiting, 'INSERT 0 1')
 })
 
-test('P11: savepoints and lock waits keep little more memory than is counted', async (t) => {
-  const collect = exposeGc()
+test('P11: transactions and lock waits keep little more memory than is counted', async (t) => {
+  setFlagsFromString('--expose-gc')
+  const collect = runInNewContext('gc') as () => void
   const used = (): number => {
     collect()
     collect()
@@ -103,6 +105,22 @@ test('P11: savepoints and lock waits keep little more memory than is counted', a
   await check('schema changes', () =>
     root(list(600, (n) => `SAVEPOINT s; COMMENT ON TABLE t IS '${n}'`, ';')),
   )
+  const statements = [
+    'SAVEPOINT #',
+    "SAVEPOINT s; SET a.b = '#'",
+    'LISTEN #',
+    'CREATE TABLE # (id int)',
+    'DECLARE # CURSOR FOR SELECT FROM t FOR UPDATE',
+  ]
+  for (const statement of statements)
+    await check(statement, async () => {
+      for (let n = 0; n < 15; n++)
+        assert.doesNotMatch(
+          await root(`${statement.replace('#', `a_name_in_message_${n}`)} --${'x'.repeat(800_000)}`),
+          /ERROR/,
+        )
+    })
+  assert.equal(pool.bytes, 0)
   await check('a lock wait', async () => {
     await root('SELECT * FROM t FOR UPDATE')
     void connect()("BEGIN; UPDATE t SET v = repeat('x', 1500000)")
@@ -123,9 +141,9 @@ test("P17: an account with too many snapshots loses its own, and not another's",
   const asks = Array.from({ length: 5 }, () => connect(ann))
   for (const ask of asks) {
     nowMs += 2_000
-    await ask(
-      `BEGIN; ${list(210, (n) => `DECLARE c${n} CURSOR FOR SELECT * FROM notes, generate_series(1, 9999); FETCH c${n}`, ';')}`,
-    )
+    await ask('BEGIN')
+    for (let n = 0; n < 210; n++)
+      await ask(`DECLARE c${n} CURSOR FOR SELECT * FROM notes, generate_series(1, 999); FETCH c${n}`)
   }
   assert.equal(await root('SELECT count(*) FROM t'), '10')
   assert.equal(await asks[0]?.('FETCH c0'), 'ERROR 72000')

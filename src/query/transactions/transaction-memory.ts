@@ -1,6 +1,6 @@
 /**
- * TransactionMemory (P11): the memory of a node's open transactions, and of its statements that wait for a lock. A client
- * can keep both for as long as it likes, and neither can be taken back, so they do not share the pool of the queries.
+ * TransactionMemory (P11): the memory of a node's open transactions, lock waits, cursors and channels. A client can
+ * keep these for as long as it likes, and they cannot be taken back, so they do not share the pool of the queries.
  */
 
 import type { Principal } from '../../api/execute.ts'

@@ -14,6 +14,8 @@ import { encodeTable } from './definition-codec.ts'
 import { encodeObject } from './object-codec.ts'
 import { oidsFrom, oidsOfObject, oidsOfTable, TABLE_OIDS, withOids } from './oids.ts'
 import {
+  decodeSchemaChange,
+  encodeSchemaChange,
   limitFailure,
   type NamespaceReplacement,
   type ObjectReplacement,
@@ -280,7 +282,9 @@ function numbered(
     tables: tables.map((each) => ({ ...each, after: each.after && complete(each, each.after) })),
     objects,
   }
-  return { change, used: { oids: take(0) - firstOid, tableIds } }
+  // The names and texts of a plan are substrings, which would keep their whole message in memory.
+  const { epoch: _, ...copy } = decodeSchemaChange(encodeSchemaChange({ ...change, epoch: 0 }))
+  return { change: copy, used: { oids: take(0) - firstOid, tableIds } }
 }
 
 /**
