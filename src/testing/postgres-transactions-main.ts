@@ -1,4 +1,4 @@
-/** `npm run postgres:transactions -- [count] [first seed]`: compares the transactions of one session with PostgreSQL. */
+/** `npm run postgres:transactions -- [count] [first seed]`: compares generated transactions with PostgreSQL. */
 
 import { must } from '../lib/assert.ts'
 import { transactionDifference } from './postgres/random-transactions.ts'

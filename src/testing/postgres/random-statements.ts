@@ -161,7 +161,8 @@ export class RandomStatements {
     const parent = this.#table()
     const columns = random.chance(25) ? ` (${this.#column(parent).name})` : ''
     const timing = isDeferrable ? random.pick(['', ' DEFERRABLE', ' DEFERRABLE INITIALLY DEFERRED']) : ''
-    return `REFERENCES ${parent.name}${columns} ON DELETE ${random.pick(ACTIONS)} ON UPDATE ${random.pick(ACTIONS)}${timing}`
+    const actions = `ON DELETE ${random.pick(ACTIONS)} ON UPDATE ${random.pick(ACTIONS)}`
+    return `REFERENCES ${parent.name}${columns} ${actions}${timing}`
   }
 
   #condition(table: DigitTable, alias: string): string {
