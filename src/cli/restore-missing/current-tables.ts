@@ -10,6 +10,8 @@ export interface RestoreTableName {
 export interface KnownTable extends RestoreTableName, Named {
   /** Formatted like `created_at` in system.tables. */
   readonly createdAt: string
+  /** Distinguishes the tables that one transaction has created. Either both sides have it, or neither. */
+  readonly oid?: number | undefined
 }
 
 /** null: the table was dropped. `taken`: it was dropped, and an older table was renamed to its name. */
@@ -22,12 +24,12 @@ export function currentTables(
 ): ReadonlyMap<string, CurrentTable> {
   const [inRunning, inBackup] = [byName(running), byName(backup)]
   const identities = new Set(backup.map(identityOf))
-  // Tables created in the same millisecond, on either side, are ambiguous and are left out.
-  const renamed = uniqueByIdentity(running.filter((table) => !isSame(table, inBackup(table))))
-  const wanted = uniqueByIdentity(backup.filter((table) => !isSame(table, inRunning(table))))
+  // Without OIDs, tables created in the same millisecond, on either side, are left out as ambiguous.
+  const renamed = uniqueByIdentity(running.filter((table) => !isSameTable(table, inBackup(table))))
+  const wanted = uniqueByIdentity(backup.filter((table) => !isSameTable(table, inRunning(table))))
   const currentOf = (table: KnownTable): CurrentTable => {
     const named = inRunning(table)
-    if (isSame(table, named)) return named ?? null
+    if (isSameTable(table, named)) return named ?? null
     const other = wanted.has(identityOf(table)) ? renamed.get(identityOf(table)) : undefined
     if (other !== undefined) return other
     if (named === undefined) return null
@@ -55,11 +57,11 @@ function byName(tables: readonly KnownTable[]): (wanted: KnownTable) => KnownTab
 }
 
 /** The namespace is part of the identity, because a table never moves to another one. */
-function identityOf({ namespace, createdAt }: KnownTable): string {
-  return `${namespace.toLowerCase()} ${createdAt}`
+function identityOf({ namespace, createdAt, oid = 0 }: KnownTable): string {
+  return `${namespace.toLowerCase()} ${createdAt} ${oid}`
 }
 
-function isSame(table: KnownTable, other: KnownTable | undefined): boolean {
+export function isSameTable(table: KnownTable, other: KnownTable | undefined): boolean {
   return other !== undefined && identityOf(other) === identityOf(table)
 }
 

@@ -259,6 +259,17 @@ test('P6: a counter that is behind the restored rows is advanced, and one that i
   assert.deepEqual(next, [[3, 51]])
 })
 
+test('tables that one transaction has created are not mistaken for each other', async () => {
+  for (const node of [backup, running]) {
+    await node.rows(`BEGIN; CREATE TABLE shop.a (id INT PRIMARY KEY); CREATE TABLE shop.b (id INT PRIMARY KEY);
+      INSERT INTO shop.a VALUES (1), (2); INSERT INTO shop.b VALUES (3); COMMIT`)
+  }
+  await running.rows('DROP TABLE shop.b; DELETE FROM shop.a WHERE id = 2; ALTER TABLE shop.a RENAME TO b')
+  const { made, counts } = await bring()
+  assert.deepEqual([made, counts.failed], [[], 1])
+  assert.deepEqual(await running.rows('SELECT id FROM shop.b ORDER BY id'), [[1], [2]])
+})
+
 test('P12: rows come back after their parents, and a dropped table with its foreign keys', async () => {
   for (const node of [backup, running]) {
     for (const text of [

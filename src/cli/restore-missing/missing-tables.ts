@@ -16,6 +16,7 @@ import type { RestoreCounts } from './counts.ts'
 import {
   type CurrentTable,
   currentTables,
+  isSameTable,
   type KnownTable,
   nameOf,
   type RestoreTableName,
@@ -31,6 +32,8 @@ import { RowMultiset } from './row-multiset.ts'
 import type { SqlLink } from './sql-link.ts'
 
 const DIGITS = 12
+const TABLE_OIDS = `SELECT namespace_id, object_name, CAST(oid AS TEXT) FROM system.definitions
+  WHERE object_type = 'table'`
 
 /** The size of one read from the backup. */
 const PAGE = { rows: 5_000, bytes: 4 * 1024 * 1024 } as const
@@ -72,9 +75,10 @@ export class MissingTables {
   async run(tables: readonly TableDefinition[], isNamed: boolean): Promise<void> {
     const { sql, node, counts } = this.#task
     const { storages, catalogue } = node
-    const running = await runningTables(sql)
-    const all = catalogue.tables.map((table) => ({ ...table, createdAt: node.createdAt(table) }))
-    const present = currentTables(all, running)
+    const hasOids = catalogue.nextOid > 0
+    const running = await runningTables(sql, hasOids)
+    const known = (table: TableDefinition): KnownTable => ({ ...table, createdAt: node.createdAt(table) })
+    const present = currentTables(catalogue.tables.map(known), running)
     const presentOf = (table: TableDefinition): CurrentTable => present.get(nameOf(table)) ?? null
     const gone = tables.filter((table) => presentOf(table) === null)
     const wanted = (list: readonly string[], name: string): boolean => !isNamed || list.includes(name)
@@ -96,12 +100,12 @@ export class MissingTables {
       else if (found === 'taken')
         counts.failToCreate('another table now has this name', `table ${nameOf(table)}`, node.rowsOf(table))
       else if (found === null) await this.#recreate(table, unfinished)
-      else await this.#fill(table, found, found.createdAt === node.createdAt(table), isNamed)
+      else await this.#fill(table, found, isSameTable(known(table), found), isNamed)
     }
     await this.#postponed.finish()
     const recreated = tables.filter((table) => {
       const found = presentOf(table)
-      return found === null || (found !== 'taken' && found.createdAt !== node.createdAt(table))
+      return found === null || (found !== 'taken' && !isSameTable(known(table), found))
     })
     await this.#addForeignKeys(new Set(recreated.map(({ oid }) => oid)))
     if (!isNamed) await this.#objects.views()
@@ -276,12 +280,18 @@ function refusalOf(table: TableDefinition, { hasSameKey, hasSameTypes }: Matched
   return hasSameTypes ? null : 'the table has no primary key, and its column types have changed'
 }
 
-async function runningTables(sql: SqlLink): Promise<readonly KnownTable[]> {
+/** A backup from before cluster version 12 has no OIDs to compare with. */
+async function runningTables(sql: SqlLink, withOids: boolean): Promise<readonly KnownTable[]> {
   const rows = await sql.rows(
     "SELECT namespace_id, table_name, CAST(created_at AS TEXT) FROM system.tables WHERE table_type <> 'view'",
   )
+  const numbered = withOids ? await sql.rows(TABLE_OIDS) : []
+  const oids = new Map(
+    numbered.map(([namespace, name, oid]) => [JSON.stringify([namespace, name]), Number(oid)]),
+  )
   return rows.map(([namespace, name, createdAt]) => {
-    return { namespace: namespace ?? '', name: name ?? '', createdAt: createdAt ?? '' }
+    const oid = oids.get(JSON.stringify([namespace, name]))
+    return { namespace: namespace ?? '', name: name ?? '', createdAt: createdAt ?? '', oid }
   })
 }
 
