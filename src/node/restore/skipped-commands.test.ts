@@ -134,6 +134,21 @@ test('R21: a skip that is declined or names no command changes nothing', () => {
   assert.equal(valuesAt(cluster, leader), '*2 $1 3 $1 1 ')
 })
 
+test('R21: a skipped commit is described, and leaves neither its changes nor its locks', () => {
+  const cluster = new SmallCluster({ names: ['n1'], params: LARGE_MEMTABLE })
+  const { leader } = cluster
+  runSql(cluster, leader, 'CREATE NAMESPACE app; CREATE TABLE t (id INT PRIMARY KEY)')
+  const transaction = 'BEGIN; ALTER TABLE t ADD COLUMN n INT; INSERT INTO t VALUES (1, 1), (2, 2); COMMIT'
+  runSql(cluster, leader, transaction)
+  const index = must(leader.node, 'node').status().lastIndex
+  leader.kill()
+  const { skipped } = recover(leader, { skips: [{ index, command: 0 }] })
+  assert.equal(skipped[0]?.description, 'SQL COMMIT (schema changes; 2 row(s) of app.t)')
+  valuesAt(cluster, leader)
+  runSql(cluster, leader, transaction)
+  assert.deepEqual(runSql(cluster, leader, 'SELECT n FROM t ORDER BY id'), [[1], [2]])
+})
+
 test('R21: restore names the archived command that throws, and leaves it out', (t) => {
   const fixture = new BackupScheduleFixture({ log: true })
   const { cluster } = fixture

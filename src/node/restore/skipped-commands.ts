@@ -22,6 +22,7 @@ import { decodeInner } from '../../protocol/transaction.ts'
 import { type LogPosition, positionText } from '../../replica/apply-trace.ts'
 import { CommandCursor } from '../../replica/command-cursor.ts'
 import { decodeTemplate } from '../../sql/write-plan/codec.ts'
+import { readCommittedTable, SECTIONS, sectionReader } from '../../sql/write-plan/commit-request.ts'
 
 const ITEMS_SHOWN = 5
 const KEY_BYTES_SHOWN = 64
@@ -84,7 +85,7 @@ function describe(command: DecodedCommand, engine: Engine): string {
 }
 
 function describeArguments(name: string, { code, args }: DecodedCommand, engine: Engine): string {
-  const { once, held, exec } = internalCommands
+  const { once, held, exec, commit } = internalCommands
   if (code === once.code) return describe(decodeOnce(args).command, engine)
   if (code === held.code) return describe(decodeHeld(args).inner, engine)
   if (code === exec.code)
@@ -93,6 +94,12 @@ function describeArguments(name: string, { code, args }: DecodedCommand, engine:
     const templates = args.filter((_, at) => at % 2 === 1)
     return `SQL ${listed(templates, (template) => statementText(template, engine), '; ')}`
   }
+  if (code === commit.code)
+    return `SQL COMMIT (${listed(
+      args.slice(1).flatMap((section) => changesOf(section, engine)),
+      (text) => text,
+      '; ',
+    )})`
   if (KV_CODES.includes(code)) {
     const { then, otherwise } = decodeKv(args)
     return `HTTP write on ${listed([...then, ...otherwise], ({ key }) => keyText(key))}`
@@ -102,11 +109,22 @@ function describeArguments(name: string, { code, args }: DecodedCommand, engine:
   return keys.length === 0 ? name : `${name} on ${listed(keys, keyText)}`
 }
 
-function statementText(bytes: Buffer, { tables }: Engine): string {
+function statementText(bytes: Buffer, engine: Engine): string {
   const template = decodeTemplate(bytes)
   const id = template.kind === 'insert' ? template.table : template.target.table
+  return `${template.kind.toUpperCase()} on ${tableText(id, engine)}`
+}
+
+function changesOf(section: Buffer, engine: Engine): string[] {
+  if (section[0] === SECTIONS.schema) return ['schema changes']
+  if (section[0] !== SECTIONS.rows) return []
+  const { table, rows } = readCommittedTable(sectionReader(section))
+  return [`${rows.length} row(s) of ${tableText(table, engine)}`]
+}
+
+function tableText(id: number, { tables }: Engine): string {
   const table = tables.catalogue.tableById(id)
-  return `${template.kind.toUpperCase()} on ${table === null ? `table ${id}` : `${table.namespace}.${table.name}`}`
+  return table === null ? `table ${id}` : `${table.namespace}.${table.name}`
 }
 
 function keyText(key: Buffer): string {
