@@ -14,6 +14,7 @@ import { answerLines, type ScriptSession } from './scripts.ts'
 import type { WireAnswer } from './wire-client.ts'
 
 const TRANSACTIONS = 12
+const LOOKUPS = [`IN (${DIGITS})`, "BETWEEN '0' AND '9'", 'IS NULL']
 
 class AnswersDiffer extends Error {}
 
@@ -201,10 +202,7 @@ class TransactionComparison {
     return this.#tables.flatMap(({ name, columns }) => [
       `SELECT *, (SELECT ${this.#count} FROM ${name}) FROM ${name}`,
       columns
-        .map(
-          (column) =>
-            `SELECT * FROM ${name} WHERE ${column.name} ${this.#random.pick([`IN (${DIGITS})`, `BETWEEN '0' AND '9'`, 'IS NULL'])}`,
-        )
+        .map((column) => `SELECT * FROM ${name} WHERE ${column.name} ${this.#random.pick(LOOKUPS)}`)
         .join(' UNION ALL '),
     ])
   }
