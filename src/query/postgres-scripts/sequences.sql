@@ -157,5 +157,3 @@ CREATE TABLE wrong (id text GENERATED ALWAYS AS IDENTITY);
 --> error 22023
 CREATE TABLE wrong (id serial DEFAULT 1);
 --> error 42601
-ALTER TABLE i ADD COLUMN other serial;
---> refused

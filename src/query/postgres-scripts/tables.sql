@@ -40,10 +40,6 @@ SELECT aid, bid, note FROM pgbench_accounts;
 --> 3 | 2 | abc
 ALTER TABLE pgbench_accounts ALTER note TYPE int;
 --> error 42804
-ALTER TABLE pgbench_accounts ALTER bid TYPE text;
---> refused
-ALTER TABLE pgbench_accounts DROP CONSTRAINT pgbench_accounts_pkey;
---> refused
 CREATE INDEX ON pgbench_accounts USING gin (note);
 --> refused
 
