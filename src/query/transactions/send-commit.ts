@@ -73,7 +73,12 @@ export function sendCommit(
   sendWrite(host, { ...caller, options }, { spec: writePlanCommands.commit, database: 0, args }, (result) => {
     if ('kind' in result) done(result)
     else if (result.error !== null) done(clusterError(result.error))
-    else done(result.reply.equals(OK_REPLY) ? 'committed' : errorOfReply(result.reply))
+    else if (result.reply.equals(OK_REPLY)) done('committed')
+    else {
+      const error = errorOfReply(result.reply)
+      if (error.kind === 'sql' && error.failure.code === 'COMMIT_OUTDATED') host.onBug(error.failure)
+      done(error)
+    }
   })
 }
 
