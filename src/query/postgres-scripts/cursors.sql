@@ -162,3 +162,10 @@ EXECUTE one (1);
 --> error 26000
 EXPLAIN EXECUTE kept;
 --> refused
+
+-- A cursor cannot write, and one that outlives its transaction cannot lock rows.
+CREATE TABLE guarded (id int);
+DECLARE writing CURSOR WITH HOLD FOR WITH d AS (DELETE FROM guarded RETURNING id) SELECT * FROM d;
+--> error 0A000
+DECLARE locking CURSOR WITH HOLD FOR SELECT * FROM guarded FOR UPDATE;
+--> error 0A000

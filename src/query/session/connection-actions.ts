@@ -8,6 +8,7 @@ import type { ConnectionAction, SessionAction } from '../../sql/parser/session-s
 import { builtinOf, oidOfType, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
+import { hasWritingWith, isChange } from '../effect.ts'
 import { performCopy } from '../routines/copy.ts'
 import { performRoutine } from '../routines/plpgsql-actions.ts'
 import type { ActionCall } from './action-call.ts'
@@ -83,7 +84,10 @@ function blockFor({ state: { block } }: ActionCall, command: string): Connection
 function declare(action: ActionOf<'declare'>, call: ActionCall): void {
   const { state, parsed, control } = call
   const query = innerStatement(action.query, parsed.values)
-  if (query.statement.kind !== 'select') throw new SqlFailure('NOT_SUPPORTED', ['a cursor for a write', ''])
+  if (query.statement.kind !== 'select' || hasWritingWith(query))
+    throw new SqlFailure('NOT_SUPPORTED', ['a cursor for a write', ''])
+  if (action.isHoldable && isChange(query))
+    throw new SqlFailure('NOT_SUPPORTED', ['a locking clause in a cursor WITH HOLD', ''])
   if (!action.isHoldable && !call.isInBlock) throw new SqlFailure('BLOCK_REQUIRED', ['DECLARE CURSOR'])
   const { portals } = state.block
   portals.makeRoom(action.name)
