@@ -9,8 +9,9 @@ import type { Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { httpRequest } from '../clients/http-client.ts'
-import { rowsOf, runSql } from '../clients/sql-request.ts'
+import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'
 import type { TestArgument } from '../engine/engine-client.ts'
 import { LuaGenerator } from '../engine/lua-generator.ts'
 import { MixedGenerator } from '../engine/mixed-generator.ts'
@@ -145,6 +146,7 @@ class Traffic {
       connection.close()
       await this.#useHttp(node)
       await this.#useUsers(node)
+      await this.#useTransactions(node, isMixed)
     }
     await this.#compare()
   }
@@ -166,6 +168,23 @@ class Traffic {
   async #useUsers(node: NodeProcess): Promise<void> {
     await runSql(node, "CREATE USER IF NOT EXISTS ann WITH PASSWORD 'x'")
     assert.deepEqual(await rowsOf(node, 'SELECT CURRENT_USER()', { login: 'ann:x' }), [['ann']])
+  }
+
+  /** Locks, foreign keys and commits must not reach the log while an older node would have to apply them. */
+  async #useTransactions(node: NodeProcess, isMixed: boolean): Promise<void> {
+    const table = `tree_${this.#seed}`
+    const create = `CREATE TABLE ${table} (id INT PRIMARY KEY, up INT REFERENCES ${table} ON DELETE CASCADE)`
+    const requests = [
+      'SELECT pg_advisory_lock(1)',
+      'SELECT id FROM load.accounts FOR UPDATE',
+      `${create}; DROP TABLE ${table}`,
+      `BEGIN; ${create}; INSERT INTO ${table} VALUES (1, NULL), (2, 1); DELETE FROM ${table} WHERE id = 1; COMMIT`,
+    ]
+    for (const sql of requests) {
+      const { error } = await askSql(node, sql, { dialect: 'postgres' })
+      const isAllowed = !isMixed || RELEASED.engineLevel >= TRANSACTIONS_LEVEL
+      assert.equal(error === null, isAllowed, `${sql} at ${node.name}: ${error?.message}`)
+    }
   }
 
   /** Each node reads its own state. All must agree on every key, including its TTL. */
