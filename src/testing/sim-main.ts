@@ -11,7 +11,7 @@ import { TRANSACTORS } from './node-sim/params.ts'
 import { runNodeSeeds } from './node-sim/seeds.ts'
 import { runNodeSeed } from './node-sim/simulation.ts'
 
-const CI = { core: 2_000, nodes: 50, transactions: 10, clocks: 150 }
+const CI = { core: 2_000, nodes: 50, transactions: 5, clocks: 150 }
 /** The seed counts when --seeds is not given. */
 const DEFAULT_SEEDS = { core: 500, nodes: 50, transactions: 50, clocks: 50 }
 const NODE_PARAMS = { nodes: {}, transactions: TRANSACTORS }

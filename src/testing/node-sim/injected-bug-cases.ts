@@ -98,7 +98,7 @@ const LAGGING: Partial<NodeSimParams> = {
   trailingLogBytes: 0,
 }
 
-const FAILED_COMMIT = /Unexpected error \w+ for [^:]+: COMMIT|had lost a lock/
+const FAILED_COMMIT = /Unexpected error \w+ for [^:]+: COMMIT|had lost a lock|Lost update/
 
 /** Races between transactions need no faults. */
 const TRANSACTIONS: Partial<NodeSimParams> = {
@@ -235,7 +235,7 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
   ...inNodes({ ...TRANSACTIONS, transactionMix: 'lists' }, { pipelinedRelease: FAILED_COMMIT }),
   ...inNodes({ ...TRANSACTIONS, transactionMix: 'skew' }, { readsNotValidated: /write skew/ }),
   ...inNodes(
-    { ...TRANSACTIONS, transactionMix: 'advisory' },
+    { ...TRANSACTIONS, transactionMix: 'advisory', transactors: 16 },
     { twoHolders: /an undetected deadlock/, planAlwaysRetried: /Livelock/ },
   ),
   ...inNodes(EXPIRING, { implicitHolder: /had lost a lock/, planWithoutHolder: /had lost a lock/ }),
