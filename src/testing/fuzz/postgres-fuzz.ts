@@ -81,8 +81,10 @@ export class PostgresFuzz {
     for (const [, code = ''] of replies.matchAll(/ E\((\w{5})\)/g)) this.errors.add(code)
     const isAnswered =
       / (?:T\(mark:25\) D\(end\) C\(SELECT 1\) (?:[AS]\S+ )*Z(?:\(T\))?|E\(25P02\) Z\(E\))$/.test(replies)
+    // As in PostgreSQL, any other message during COPY FROM ends the connection.
+    const hasLeftCopy = replies.endsWith(' G E(08P01)')
     assert.ok(
-      (isAnswered || !isFramed) && !this.errors.has('XX000'),
+      (isAnswered || hasLeftCopy || !isFramed) && !this.errors.has('XX000'),
       `${replies} for ${sent.toString('hex')}`,
     )
   }
