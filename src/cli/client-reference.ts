@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { projectRoot } from './project-root.ts'
 
-const EXPORTS = /^export (?:type )?\{ (.+) \} from '\.\/(.+)\.[jt]s';$/gm
+const EXPORTS = /^export (?:type )?\{ (.+?),? \} from '\.\/(.+)\.[jt]s';$/gm
 const COMMENT = String.raw`\/\*\*((?:(?!\*\/)[\s\S])*)\*\/`
 /** Matches an optional comment and everything up to the next line with the same indentation. */
 const MEMBERS = new RegExp(String.raw`^ {4}(?:${COMMENT}\n {4})?(\S.*(?:\n(?: {5,}| {4}[})]).*)*)`, 'gm')
