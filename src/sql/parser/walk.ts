@@ -133,7 +133,8 @@ export function effectsOf(query: QuerySyntax): QueryEffects | null {
 
 /** The binder refuses a write in any WITH but that of the statement itself. */
 export function writesInWith(clause: WithClause): readonly WriteSyntax[] {
-  return clause.with.flatMap(({ query }) => (query.kind === 'query' ? [] : [query]))
+  // Every write comes here, and flatMap() is slow even for an empty list.
+  return clause.with.map(({ query }) => query).filter((query) => query.kind !== 'query')
 }
 
 export function callsFunction(statement: object, names: readonly string[]): boolean {
