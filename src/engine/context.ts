@@ -84,7 +84,7 @@ export class CommandContext {
   /** The executing command. Its name appears in error texts. */
   spec: CommandSpec
   /** For a write: the node session that sent it. */
-  sender: Pick<NodeSession, 'id' | 'peerId'> = { id: 0, peerId: 0 }
+  sender: Pick<NodeSession, 'id' | 'peerId' | 'claimRoom'> = { id: 0, peerId: 0, claimRoom: () => 0 }
   /** The logical database it works on. */
   database = 0
   /** The time: the entry's stamp for writes, the read's time for reads (R12). */

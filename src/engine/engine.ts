@@ -30,7 +30,6 @@ import { revisionAfterRestore } from './restore-revision.ts'
 import { checkRoomInEntry, execute, liftMeterIfExempt, runInner } from './run-command.ts'
 import { loadState, saveState } from './saved-state.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
-import type { NodeSession } from './sessions/session.ts'
 import { ABOVE_WINDOW_REPLY, BELOW_FLOOR_REPLY, CLOSED_SESSION_REPLY, Sessions } from './sessions/sessions.ts'
 import { SpilledReplies } from './sessions/spilled-replies.ts'
 import { CommandAborted, costLimitReply } from './state/abort.ts'
@@ -50,8 +49,6 @@ const UPGRADING = errorCodeReply('UPGRADING')
 export class KvEngine implements Engine {
   readonly #context: CommandContext
   readonly #sessions: Sessions
-  /** The session of the executing write. */
-  #session: NodeSession | null = null
   readonly #begin: BeginOptions
   #stampMs = 0
   #revision = 0
@@ -200,13 +197,13 @@ export class KvEngine implements Engine {
     if (session.replyOf(sequence) !== null) return must(this.storedReply(sessionId, sequence), 'reply')
     const state = session.stateOf(sequence)
     if (state !== 'fresh') return state === 'below' ? BELOW_FLOOR_REPLY : ABOVE_WINDOW_REPLY
-    this.#context.scripts.seeds.beginWrite(sessionId, sequence, this.#stampMs)
-    this.#session = session
-    this.#context.sender = session
+    const context = this.#context
+    context.scripts.seeds.beginWrite(sessionId, sequence, this.#stampMs)
+    context.sender = session
     const reply = this.#run(commandRow(command.code), command, this.#stampMs, true, isOwn)
-    session.record(sequence, reply, this.#context.isTaking, this.engineLevel)
-    this.#context.lockTable.store.renew(sessionId, this.#stampMs)
-    this.#context.scripts.emitCalls()
+    session.record(sequence, reply, context.isTaking, this.engineLevel)
+    context.lockTable.store.renew(sessionId, this.#stampMs)
+    context.scripts.emitCalls()
     this.#emitEffects()
     return reply
   }
@@ -362,7 +359,7 @@ export class KvEngine implements Engine {
             ? execute(context, row, command.args)
             : runWithAuthStamp(context, command.authStamp, execute, row, command.args)
       if (context.locks.hasConflicts) throw new CommandAborted(context.locks.reply())
-      if (writable && context.isTaking) context.rows.wrote(this.#session?.claimRoom(reply) ?? 0)
+      if (writable && context.isTaking) context.rows.wrote(context.sender.claimRoom(reply))
       if (writable) checkRoomInEntry(context)
     } catch (thrown) {
       const error = context.rows.miss ?? thrown
