@@ -371,9 +371,9 @@ export class RequestRun {
       run(this.#call(effective, parsed), (outcome) => {
         if (outcome.kind !== 'result') return done(outcome)
         const results = { kind: 'results', results: [outcome.result] } as const
+        if (!READS.has(kind) || this.#scope.describe !== null) return done(results)
         // A commit that changes nothing leaves no audit note, so a read as another user needs its own.
-        const isWrite = hasWritingWith(parsed) && (transaction === null || effective.note === null)
-        if (!READS.has(kind) || isWrite || this.#scope.describe !== null) return done(results)
+        if (hasWritingWith(parsed) && (transaction === null || effective.note === null)) return done(results)
         if (!isUnchanged(actor, this.#options.principal)) return done({ kind: 'again' })
         if (effective.note === null) return done(results)
         // If the impersonated user was dropped meanwhile, the purge may have removed rows before the read.

@@ -56,6 +56,7 @@ interface CommonSettings {
   readonly defaults: SettingValues
   readonly timeZone: string
   readonly statementTimeoutMs: number
+  readonly idleSessionTimeoutMs: number
   readonly isReadOnly: boolean
   readonly isolation: Isolation
   readonly consistency: Consistency | undefined
@@ -155,7 +156,7 @@ export class SessionState implements GatewaySession {
 
   /** 0 if there is none. */
   idleTimeoutMs(isInBlock: boolean): number {
-    if (!isInBlock) return Number(this.#values.get('idle_session_timeout') ?? 0)
+    if (!isInBlock) return this.#common.idleSessionTimeoutMs
     return Number(this.#values.get('idle_in_transaction_session_timeout') ?? IDLE_IN_TRANSACTION_MS)
   }
 
@@ -322,6 +323,7 @@ function commonSettings(values: SettingValues, defaults: SettingValues): CommonS
     values,
     defaults,
     timeZone: values.get('timezone') ?? 'UTC',
+    idleSessionTimeoutMs: Number(values.get('idle_session_timeout') ?? 0),
     statementTimeoutMs: Number(values.get('statement_timeout') ?? 0),
     isReadOnly: transactionMode(values, defaults, 'transaction_read_only') === 'on',
     isolation: isolation === 'repeatable read' || isolation === 'serializable' ? isolation : 'read committed',

@@ -8,7 +8,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { LONG_KINDS } from '../../sql/types/sql-type.ts'
 import { checkEncodedSize } from '../../sql/types/type-codec.ts'
 import type { ResultsSection } from '../../sql/write-plan/codec.ts'
-import { failureOfRow, type PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
+import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import { encodeResultQuery } from '../../sql/write-plan/result-query.ts'
 import { NO_MEMO } from '../../sql/write-plan/results-reply.ts'
 import { atStatement, errorOf, queryEffectsOf } from '../effect.ts'
@@ -21,7 +21,6 @@ import type {
   TransactionOutcome,
 } from '../host.ts'
 import { encodeMemo, type MemoEntry } from '../memo.ts'
-import type { BoundPlan } from '../plan-cache.ts'
 import type { SqlReads } from '../reads/reads.ts'
 import type { SelectPlans } from '../reads/select.ts'
 import { memoEntryOf } from '../stored-answer.ts'
@@ -72,36 +71,31 @@ export class SqlWrites {
     const context = new GatewayContext(this.#deps.host, call)
     const planned = this.#plans.get(call, context.meter)
     if (planned === null) return runQueryWrite(this.#deps, call, done)
-    this.#runPlan(planned, call, context, (outcome) => {
-      if (outcome.kind === 'error' && suitsQueryWrite(call, outcome.error))
-        continueWithQueryWrite(this.#deps, call, done)
-      else done(outcome)
-    })
-  }
-
-  #runPlan(
-    planned: BoundPlan<PreparedWrite>,
-    call: StatementCall,
-    context: GatewayContext,
-    done: (outcome: StatementOutcome) => void,
-  ): void {
     if (call.transaction !== null) {
       return inTransaction(
         this.#deps,
         call,
         (own, end) => runPartLocally(this.#deps, own, writePart(this.#deps, planned, own, context), end),
-        done,
+        (outcome) => this.#end(call, outcome, done),
       )
     }
     const part = writePart(this.#deps, planned, call, context)
     this.#execute([part], { call, context, isKept: true, messages: null }, (outcome) => {
       if (outcome.kind === 'error') {
         const step = must(part.step, 'plan step of a write')
-        return retryInBatches(this.#deps, call, planned.plan, step, context, outcome.error, done)
+        return retryInBatches(this.#deps, call, planned.plan, step, context, outcome.error, (last) =>
+          this.#end(call, last, done),
+        )
       }
       if (outcome.kind !== 'results') return done(outcome)
       done({ kind: 'result', result: outcome.results[0] as StatementResult })
     })
+  }
+
+  #end(call: StatementCall, outcome: StatementOutcome, done: (outcome: StatementOutcome) => void): void {
+    if (outcome.kind === 'error' && suitsQueryWrite(call, outcome.error))
+      continueWithQueryWrite(this.#deps, call, done)
+    else done(outcome)
   }
 
   /** SELECT. One that neither locks nor writes rows is delegated to `read`. */

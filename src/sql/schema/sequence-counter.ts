@@ -45,6 +45,7 @@ export function isSameCounter(a: SequenceCounter, b: SequenceCounter | undefined
 
 /** Records a value as the most recently drawn one. */
 export function noteDrawn(drawn: Map<number, Integer>, oid: number, value: Integer): void {
-  drawn.delete(oid)
+  // Deleting moves it to the end, but also makes a small map reallocate its table.
+  if (drawn.size > 1) drawn.delete(oid)
   drawn.set(oid, value)
 }
