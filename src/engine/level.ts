@@ -22,13 +22,14 @@
  *  12  the `postgres` dialect (POSTGRES_LEVEL in sql/environment.ts): its types, functions and definition format;
  *      databases, views, sequences and enums
  *  13  transactions (TRANSACTIONS_LEVEL in sql/environment.ts): write sets, foreign keys and the lock table
- *      (codes 61-68)
+ *      (codes 61-69)
+ *  14  large transactions (BULK_LOAD_LEVEL in sql/environment.ts); HSETEX, HGETEX and HGETDEL
  */
 
 /** The version of a new cluster, and of a node that reports none. */
 export const FIRST_LEVEL = 1
 /** The highest version that this binary can execute. */
-export const ENGINE_LEVEL = 13
+export const ENGINE_LEVEL = 14
 /** Adds scripts. */
 export const SCRIPTS_LEVEL = 2
 /** Adds the tracking of key creations. */

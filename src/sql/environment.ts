@@ -64,3 +64,6 @@ export function requestEnvironment(
 
 /** The cluster version that adds write sets, foreign keys and the lock table. */
 export const TRANSACTIONS_LEVEL = 13
+
+/** The cluster version that adds large transactions (P23). */
+export const BULK_LOAD_LEVEL = 14
