@@ -311,9 +311,11 @@ export class KvEngine implements Engine {
 
   /** P18: no lock outlives the process that held it. No command runs, so the meter must not refuse the work. */
   #endHoldersOfClosedSessions(): void {
-    const { lockTable, meter } = this.#context
+    const { lockTable, meter, rows } = this.#context
     meter.begin(false)
+    rows.begin(true)
     lockTable.end(lockTable.holders().filter(({ session }) => this.#sessions.get(session) === null))
+    rows.commit()
     lockTable.commit()
     this.#emitEffects()
   }

@@ -261,6 +261,8 @@ export const limits = {
   sqlChangedRows: 5_000,
   /** Total size of the rows that one SQL statement or transaction may change, including keys. */
   sqlChangedBytes: 16 * MiB,
+  /** Rows of a table that a larger transaction copies without having locked the table first. */
+  sqlCopiedRows: 100_000, // P23
   /** Total size of the matching rows that a SQL write reads or changes when it is applied. */
   sqlFoundBytes: 64 * MiB,
   /**

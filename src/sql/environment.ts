@@ -67,3 +67,8 @@ export const TRANSACTIONS_LEVEL = 13
 
 /** The cluster version that adds large transactions (P23). */
 export const BULK_LOAD_LEVEL = 14
+
+/** `classic` promises an error for a write that exceeds the limits of one command (Q8). */
+export function hasLargeTransactions({ dialect, clusterVersion }: SqlEnvironment): boolean {
+  return dialect === 'postgres' && clusterVersion >= BULK_LOAD_LEVEL
+}

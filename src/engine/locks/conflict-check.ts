@@ -33,6 +33,11 @@ export class ConflictCheck implements LockCheck {
     return this.#bytes > 0
   }
 
+  /** Whether the command runs as a holder that has this lock. */
+  holds(request: LockRequest): boolean {
+    return this.holder !== null && this.#table.holds(this.holder, request)
+  }
+
   /** What a command that has met conflicts replies instead of being applied. */
   reply(): Buffer {
     return conflictsReply([...this.#conflicts.values()])

@@ -25,7 +25,7 @@ export interface LockCheck {
   require(request: LockRequest, isMomentary?: boolean): void
 }
 
-export const LOCK_KINDS = { row: 'r', object: 'o', name: 'n', advisory: 'a' } as const
+export const LOCK_KINDS = { row: 'r', object: 'o', name: 'n', advisory: 'a', privateTable: 'p' } as const
 
 /** `storageKey` is that of a row or of a unique index entry. */
 export function rowLock(storageKey: ByteString, mode: RowLockMode): LockRequest {
@@ -40,6 +40,11 @@ export function objectLock(oid: number, mode: ObjectLockMode): LockRequest {
 /** On a name that CREATE or RENAME is about to take. `namespace` is '' for a namespace or a database. */
 export function nameLock(namespace: string, name: string): LockRequest {
   return { name: LOCK_KINDS.name + toByteString(Buffer.from(`${namespace}\0${name}`)), mode: 'exclusive' }
+}
+
+/** P23: on the id of a private table. Its records exist only as long as this lock does, unless they are committed. */
+export function privateTableLock(id: number): LockRequest {
+  return { name: LOCK_KINDS.privateTable + bigEndian32(id), mode: 'exclusive' }
 }
 
 const CONFLICTS: Readonly<Record<LockMode, readonly LockMode[]>> = {

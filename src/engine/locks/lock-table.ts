@@ -10,12 +10,13 @@
  * therefore needs no limit of its own.
  */
 
+import { readBigEndian32 } from '../../lib/big-endian.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { EffectsStage } from '../effects/effects.ts'
 import { DeadlockSearch } from './deadlock-search.ts'
 import type { LockOrder, LockRelease } from './lock-codec.ts'
-import { type LockMode, type LockRequest, modeCovers, modesConflict } from './lock-request.ts'
+import { LOCK_KINDS, type LockMode, type LockRequest, modeCovers, modesConflict } from './lock-request.ts'
 import {
   CLAIM_BYTES,
   compareHolders,
@@ -56,10 +57,16 @@ export class LockTable implements LocksView {
   readonly store = new LockStore()
   readonly #meter: Meter
   readonly #effects: Pick<EffectsStage, 'holder'>
+  readonly #onPrivateTableReleased: ((id: number) => void) | undefined
   #deadlocks = 0
   #committedDeadlocks = 0
 
-  constructor(meter: Meter, effects: Pick<EffectsStage, 'holder'>) {
+  constructor(
+    meter: Meter,
+    effects: Pick<EffectsStage, 'holder'>,
+    onPrivateTableReleased?: (id: number) => void,
+  ) {
+    this.#onPrivateTableReleased = onPrivateTableReleased
     this.#meter = meter
     this.#effects = effects
   }
@@ -269,6 +276,8 @@ export class LockTable implements LocksView {
     for (const lock of this.store.remove(holders, isReleased)) {
       this.#meter.charge(CLAIM_COST + sizeOf(lock) * STEP_COST)
       if (lock.queue.length > 0) this.grantWaiters(lock)
+      if (lock.name[0] === LOCK_KINDS.privateTable)
+        this.#onPrivateTableReleased?.(readBigEndian32(lock.name, 1))
     }
   }
 

@@ -10,6 +10,7 @@ import { sequenceOf } from '../../sql/schema/sequence-counter.ts'
 import { writeAuditRecord } from '../accounts/audit-log.ts'
 import type { CommandContext } from '../context.ts'
 import { replyToRepeat } from '../kv/once.ts'
+import { privateTableLock } from '../locks/lock-request.ts'
 import { locksOfSchemaChange } from '../locks/schema-locks.ts'
 import { DEFINITION_BYTE_COST, replaceDefinitions } from './change-schema.ts'
 
@@ -24,10 +25,10 @@ export function commitSchema(context: CommandContext, section: Buffer): void {
   // Another copy of the request has committed first. A retry gets its answer.
   if (idempotency !== null && replyToRepeat(context, idempotency) !== null)
     throw new SqlFailure('SCHEMA_CONFLICT')
-  // Under a new id, the indexes that the transaction has dropped have no stored entries.
+  // Under a new id, the indexes that the transaction has dropped have no stored entries, unless it staged them.
   const replacements = drafted.tables.map(({ after, ...rest }) => ({
     ...rest,
-    after: after && after.id !== rest.id ? emptied(after) : after,
+    after: after && after.id !== rest.id && !locks.holds(privateTableLock(after.id)) ? emptied(after) : after,
   }))
   const change = rebased({ ...drafted, tables: replacements }, tables.catalogue)
   if (locks.isChecking)

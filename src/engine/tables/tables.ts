@@ -145,13 +145,13 @@ export class Tables {
   }
 
   /** Counts a row change. `rowsChange` is 1 for an insert, -1 for a delete, and otherwise 0. */
-  count(id: number, rowsChange: number): void {
+  count(id: number, rowsChange: number, changes = 1): void {
     const counter = this.#counters.get(id)
     assert(counter !== undefined, () => `There is no table ${id}`)
     const last = this.#undo.at(-1)
     if (last?.counter !== counter) this.#undo.push({ counter, rows: counter.rows, changes: counter.changes })
     counter.rows += rowsChange
-    counter.changes++
+    counter.changes += changes
     assert(counter.rows >= 0, () => `Table ${id} has ${counter.rows} rows`)
   }
 

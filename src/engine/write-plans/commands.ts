@@ -1,6 +1,6 @@
 /** Internal commands that change table rows. Frontends never build them: query/ turns statements into write plans. */
 
-import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { BULK_LOAD_LEVEL, POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { internalCommand } from '../commands/command.ts'
 import { SQL_LEVEL } from '../level.ts'
 import { backfillRows } from './backfill.ts'
@@ -9,6 +9,7 @@ import { commitTransaction } from './commit.ts'
 import { drawValues } from './draw.ts'
 import { reserveIds } from './reserve-ids.ts'
 import { runWritePlans } from './run.ts'
+import { stageRecords } from './stage.ts'
 import { removeTombstones } from './tombstone-gc.ts'
 
 const changeRows = internalCommand(30, 'internal|changerows', {
@@ -38,6 +39,14 @@ const commit = internalCommand(61, 'internal|commit', {
   level: TRANSACTIONS_LEVEL,
   summary: 'Stores the changes of a transaction.',
   execute: commitTransaction,
+})
+
+const stage = internalCommand(70, 'internal|stage', {
+  syntax: 'table:string count:string records:string',
+  does: 'grow',
+  level: BULK_LOAD_LEVEL,
+  summary: 'Stores rows that a large transaction has yet to commit.',
+  execute: stageRecords,
 })
 
 const reserve = internalCommand(33, 'internal|reserveids', {
@@ -87,6 +96,7 @@ export const writePlanCommands = {
   changeRows,
   deleteRows,
   commit,
+  stage,
   backfillIndexes,
   buildIndex: build,
   tombstoneGc,

@@ -15,6 +15,7 @@ import {
   type CommittedTable,
   readAnswer,
   readCommittedTable,
+  readPrivateTable,
   readTableReads,
   SECTIONS,
   sectionReader,
@@ -23,6 +24,7 @@ import { readNotifications } from '../../sql/write-plan/committed-notifications.
 import { failedReply } from '../../sql/write-plan/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { replyToRepeat } from '../kv/once.ts'
+import { privateTableLock } from '../locks/lock-request.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { commitSchema } from '../tables/commit-schema.ts'
 import { ApplyStatementContext } from './apply-statement-context.ts'
@@ -53,6 +55,13 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
         case SECTIONS.schema:
           commitSchema(context, section)
           break
+        case SECTIONS.privateTable: {
+          const { table, rows } = readPrivateTable(reader)
+          if (!context.locks.holds(privateTableLock(table)))
+            throw new SqlFailure('COMMIT_OUTDATED', [`${table}`])
+          context.tables.count(table, rows, rows)
+          break
+        }
         case SECTIONS.rows:
           storeRows(context, tables, readCommittedTable(reader), statement, earlier)
           break

@@ -72,6 +72,7 @@ export class PrivateContext implements WriteContext {
   readonly isMetered = true
   readonly replicated = null
   readonly #store: LayeredStore
+  readonly #writeSet: WriteSet
   readonly #hasChangedSchema: boolean
 
   constructor(
@@ -81,6 +82,7 @@ export class PrivateContext implements WriteContext {
     this.#store = new LayeredStore(base.rows, writeSet)
     this.rows = new Rows(this.#store, base.work, base.meter)
     this.rows.begin(true)
+    this.#writeSet = writeSet
     this.#hasChangedSchema = hasChangedSchema
     this.meter = base.meter
     this.work = base.work
@@ -118,6 +120,11 @@ export class PrivateContext implements WriteContext {
     const seq = seqOf(bytes)
     if (this.#hasChangedSchema && seq >= PROVISIONAL_SEQ)
       this.rows.putIndex(keyspace.change(seq) + key, bytes)
+  }
+
+  /** Staged keys are final. A private table has no others, and those that the cluster assigns later are all higher. */
+  hiddenKeyIn(table: number): number {
+    return this.tables.takeIds(this.stampMs, 1) - (this.#writeSet.isPrivate(table) ? PROVISIONAL_SEQ : 0)
   }
 
   /** Ends the run, and returns its changes. */

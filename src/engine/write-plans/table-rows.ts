@@ -331,7 +331,10 @@ export class TableRows {
     const { hasKey, keyTypes } = this.shape
     if (hasKey) return this.keyOf(after)
     const { tables, stampMs } = this.#context
-    return before?.key ?? encodeKey(keyTypes, [seq || tables.takeIds(stampMs, 1)])
+    return (
+      before?.key ??
+      encodeKey(keyTypes, [seq || (this.#context.hiddenKeyIn?.(this.#id) ?? tables.takeIds(stampMs, 1))])
+    )
   }
 
   #indexEntryOf(index: IndexShape, row: Tuple, key: ByteString): IndexEntry | null {

@@ -19,6 +19,8 @@ export interface WriteContext
   readonly isDeferred?: ((key: ForeignKeyDefinition) => boolean) | undefined
   /** P12: is told each parent row whose loss of a key awaits a deferred check. */
   noteLost?(keyspace: TableKeyspace, row: ReturnedRow): void
+  /** P23: the key of a new row in a table without a primary key, if it is not to come from takeIds(). */
+  hiddenKeyIn?(table: number): number
   /** Null in a local run, which keeps no change log, tombstones or export counters, and emits no events. */
   readonly replicated: CommandContext | null
   /** Set under repeatable read and serializable. */

@@ -16,7 +16,7 @@ export interface WrittenRecord {
 
 export type WrittenRecords = readonly (readonly [ByteString, WrittenRecord])[]
 
-interface TableWrites {
+export interface TableWrites {
   readonly records: PersistentMap<WrittenRecord>
   /** The change of the table's row count. */
   readonly addedRows: number
@@ -24,14 +24,20 @@ interface TableWrites {
   readonly changedRows: number
   readonly changedBytes: number
   readonly heldBytes: number
+  /** Whether a row that other rows may reference was ever updated or deleted. */
+  readonly hasReplaced: boolean
+  /** P23: how often the records of a private table were moved to the store; null if the table is not private. */
+  readonly stagings: number | null
 }
 
-const NO_WRITES: TableWrites = {
+export const NO_WRITES: TableWrites = {
   records: new PersistentMap(),
   addedRows: 0,
   changedRows: 0,
   changedBytes: 0,
   heldBytes: 0,
+  hasReplaced: false,
+  stagings: null,
 }
 /** The memory of a tree node, its record and the objects of its key and buffer. */
 const RECORD_BYTES = 250
@@ -66,9 +72,23 @@ export class WriteSet {
     return this.#tables.get(table)?.addedRows ?? 0
   }
 
-  total(measure: 'changedRows' | 'changedBytes' | 'heldBytes'): number {
+  writesOf(table: number): TableWrites {
+    return this.#tables.get(table) ?? NO_WRITES
+  }
+
+  isPrivate(table: number): boolean {
+    return this.writesOf(table).stagings !== null
+  }
+
+  get privateIds(): number[] {
+    return [...this.#tables.keys()].filter((table) => this.isPrivate(table))
+  }
+
+  /** With `isPrivate`, it counts only the private tables, or only the others. */
+  total(measure: 'changedRows' | 'changedBytes' | 'heldBytes', isPrivate?: boolean): number {
     let sum = 0
-    for (const writes of this.#tables.values()) sum += writes[measure]
+    for (const writes of this.#tables.values())
+      if (isPrivate !== (writes.stagings === null)) sum += writes[measure]
     return sum
   }
 
@@ -103,11 +123,12 @@ export class WriteSet {
     return new WriteSet(tables, supersededBytes)
   }
 
-  /** For a table that the transaction drops, truncates or rewrites. */
-  without(table: number): WriteSet {
+  /** Replaces all changes of a table. `writes` is null if the transaction drops, truncates or rewrites it. */
+  withWrites(table: number, writes: TableWrites | null): WriteSet {
     const tables = new Map(this.#tables)
     const dropped = tables.get(table)?.heldBytes ?? 0
-    tables.delete(table)
+    if (writes === null) tables.delete(table)
+    else tables.set(table, writes)
     return new WriteSet(tables, this.supersededBytes + dropped)
   }
 }
@@ -120,7 +141,8 @@ function counted(
   record: WrittenRecord,
   sign: 1 | -1,
 ): TableWrites {
-  const isRow = kindAt(key) === kinds.row
+  const kind = kindAt(key)
+  const isRow = kind === kinds.row
   const [exists, existed] = [isRow && record.bytes !== null, record.replacedSeq > 0]
   return {
     records,
@@ -128,6 +150,8 @@ function counted(
     changedRows: writes.changedRows + sign * Number(exists || existed),
     changedBytes: writes.changedBytes + sign * (key.length + (isRow ? (record.bytes?.length ?? 0) : 0)),
     heldBytes: writes.heldBytes + sign * heldBytesOf(key, record),
+    hasReplaced: writes.hasReplaced || existed || kind === kinds.change,
+    stagings: writes.stagings,
   }
 }
 

@@ -36,6 +36,7 @@ const LOCK_TYPES: Readonly<Record<string, string>> = {
   [LOCK_KINDS.object]: 'relation',
   [LOCK_KINDS.name]: 'object',
   [LOCK_KINDS.advisory]: 'advisory',
+  [LOCK_KINDS.privateTable]: 'extend',
 }
 
 type Reader = Pick<StatementCall, 'actor' | 'catalogue' | 'options'>

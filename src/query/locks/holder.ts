@@ -100,6 +100,10 @@ export class Holder implements RegisteredHolder {
     return this.#lastCommand
   }
 
+  get lockCount(): number {
+    return this.#record?.grants.length ?? 0
+  }
+
   /** Whether a write may be sent without naming the holder. One that has lost its locks must not write at all. */
   get isIdle(): boolean {
     return this.#number === 0 && !this.#isBusy && this.#ended === null

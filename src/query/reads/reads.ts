@@ -215,7 +215,21 @@ export class SqlReads {
     if (kept != null) {
       const state = wasEvicted ? null : kept.open()
       if (state === null) return done(failed(new SqlFailure('SNAPSHOT_TOO_OLD')))
-      return this.#start(read, state, () => kept.close(), false)
+      if (!tables.some(({ id }) => caller.transaction?.state.writeSet.isPrivate(id)))
+        return this.#start(read, state, () => kept.close(), false)
+      // P23: the rows that the transaction has staged are newer than its snapshot.
+      return group.snapshot(
+        { ...caller.options, isProtected: true, makeRoom: this.paused.freeSnapshot },
+        (newest) => {
+          const release = (): void => {
+            kept.close()
+            if (typeof newest !== 'string') newest.release()
+          }
+          if (typeof newest !== 'string') return this.#start(read, state, release, false, newest)
+          release()
+          done(refusedWith(newest))
+        },
+      )
     }
     // Each STREAM table has its own barrier, which makes the expiry of its rows final (Q15).
     const streams = tables.filter(({ kind }) => kind === 'stream')
@@ -235,7 +249,13 @@ export class SqlReads {
     )
   }
 
-  #start(read: PinnedRead, state: ReadableState, release: () => void, wasEvicted: boolean): void {
+  #start(
+    read: PinnedRead,
+    state: ReadableState,
+    release: () => void,
+    wasEvicted: boolean,
+    newest = state,
+  ): void {
     const { caller, tables, begin, done } = read
     const { transaction } = caller
     const { catalogue } = transaction?.tables ?? this.#host.group.state.tables
@@ -245,7 +265,8 @@ export class SqlReads {
     }
     const stateOf = (table: TableDefinition | null): ReadableState => {
       const isOwn = transaction != null && table !== null && table.kind !== 'system'
-      return this.#hideExpired(isOwn ? transaction.viewOf(table.id, state) : state, table, caller.options)
+      const stored = isOwn && transaction.state.writeSet.isPrivate(table.id) ? newest : state
+      return this.#hideExpired(isOwn ? transaction.viewOf(table.id, stored) : state, table, caller.options)
     }
     new QueryTask(this.#host, this.paused, caller, true, (failure) => {
       release()

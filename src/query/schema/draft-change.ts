@@ -22,9 +22,10 @@ import { errorOf } from '../effect.ts'
 import type { FailedOutcome, QueryHost } from '../host.ts'
 import { holderOf } from '../transactions/holder.ts'
 import type { TransactionCall } from '../transactions/in-transaction.ts'
-import { inSequence, keyValidation, validationSteps } from './existing-rows.ts'
+import { makeRoom, mayBeLarge } from '../transactions/private-tables.ts'
+import { keyValidation, validationSteps } from './existing-rows.ts'
 import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
-import type { DdlRun, DdlStep } from './table-walk.ts'
+import { type DdlRun, type DdlStep, ddlRunOf, inSequence } from './table-walk.ts'
 
 export interface PlannedChange extends SchemaChange {
   /** For a table whose rows must be converted. */
@@ -40,16 +41,18 @@ export function draftChange(
   planned: PlannedChange,
   done: DraftDone,
 ): void {
-  // The audit note is recorded by the commit, and by no command before it.
-  const { note, ...options } = given.options
-  const call = { ...given, options: { ...options, consistency: 'linearizable' } } as const
+  const { note } = given.options
+  const run = ddlRunOf(host, given)
+  const { call } = run
   const { transaction } = call
   const { state } = transaction
   const again = (error: StatementError | null): void =>
     done(error === null ? { kind: 'again' } : { kind: 'error', error })
   if (call.catalogue !== transaction.schema.newest) return again(null)
   const applied = host.group.state.tables
-  const tables = planned.tables.map((table) => finished(table, applied.rowsOf(table.id) > 0))
+  const tables = planned.tables.map((table) =>
+    finished(table, applied.rowsOf(table.id) > 0 || state.writeSet.isPrivate(table.id)),
+  )
   const change = { ...planned, tables }
   const holder = holderOf(host, call.session)
   const end: DraftDone = (outcome) => {
@@ -58,15 +61,16 @@ export function draftChange(
   }
   const nextStep = (): (() => void) => {
     const { rewrite } = planned
-    if (rewrite !== undefined) checkRewritable(rewrite, call.tables.rowsOf(rewrite.table.id))
+    if (rewrite !== undefined && !mayBeLarge(call))
+      checkRewritable(rewrite, call.tables.rowsOf(rewrite.table.id))
     const draft = state.draft.with(applied.catalogue, change, note, Math.floor(host.group.logTimeMs()))
     if (!(draft instanceof SchemaDraft))
       return () => transaction.schema.nextBlock(draft, call.options, useBlock)
     const locks = locksOf(call.catalogue, change, draft.over(applied.catalogue))
     const missing = locks.filter((lock) => !holder.holds(lock))
     if (missing.length > 0) return () => holder.lock(call, missing, 'wait', again)
-    const steps = adopt({ host, reads: transaction.reads, call }, planned, draft)
-    return () => inSequence(steps)(end)
+    const steps = adopt(run, planned, draft)
+    return () => inSequence([...steps, makeRoom(run)])(end)
   }
   const useBlock = (block: IdBlock | StatementError): void => {
     if ('kind' in block) return again(block)
@@ -84,12 +88,12 @@ export function draftChange(
 
 /**
  * The definition as it will be once the rows have passed. A change that was planned for an empty table may not suit
- * the committed rows that the transaction has deleted, so the table gets a new id.
+ * the stored rows that the transaction has deleted, so the table gets a new id.
  */
-function finished(replacement: TableReplacement, hasCommittedRows: boolean): TableReplacement {
+function finished(replacement: TableReplacement, hasStoredRows: boolean): TableReplacement {
   const { after, isEmpty } = replacement
   if (after === null) return replacement
-  const isEmptied = replacement.isEmptied || (isEmpty && hasCommittedRows)
+  const isEmptied = replacement.isEmptied || (isEmpty && hasStoredRows)
   const ready = unvalidatedOf(after).length > 0 ? committed(after) : after
   return { ...replacement, isEmptied, after: isEmptied ? emptied(ready) : ready }
 }
@@ -117,7 +121,7 @@ function adopt(run: DdlRun, planned: PlannedChange, draft: SchemaDraft): readonl
     const before = catalogue.tableById(id)
     const table = schema.tableByOid(before?.oid ?? 0)
     const isWritten = writeSet.has(id)
-    if (table?.id !== id) writeSet = writeSet.without(id)
+    if (table?.id !== id) writeSet = writeSet.withWrites(id, null)
     if (table === null || after === null) continue
     const own = rewrite?.table === before ? rewrite : undefined
     if (own?.effects.narrowings.size) steps.push(checkNarrowings(run, own))

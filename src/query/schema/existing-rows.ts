@@ -37,32 +37,18 @@ import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import { errorOfAnyResult } from '../command-error.ts'
 import { failed } from '../host.ts'
 import { holderOf } from '../transactions/holder.ts'
-import type { LocalWork } from '../transactions/local-run.ts'
+import { stageIfDue } from '../transactions/staging.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
-import { type DdlRun, type DdlStep, rowRangeOf, TableWalk } from './table-walk.ts'
-
-export function inSequence(steps: readonly DdlStep[]): DdlStep {
-  const from =
-    (at: number): DdlStep =>
-    (done) =>
-      at === steps.length
-        ? done(null)
-        : steps[at]?.((failure) => (failure ? done(failure) : from(at + 1)(done)))
-  return from(0)
-}
-
-export function locally({ call }: DdlRun, work: LocalWork<void>): DdlStep {
-  return (done) =>
-    call.transaction.runLocally(
-      call,
-      work,
-      (outcome) => {
-        if (outcome.kind === 'again') done(failed(new SqlFailure('SCHEMA_CONFLICT')))
-        else done(outcome.kind === 'done' ? null : outcome)
-      },
-      true,
-    )
-}
+import {
+  currentTable,
+  type DdlRun,
+  type DdlStep,
+  inSequence,
+  locally,
+  rowRangeOf,
+  TableWalk,
+  type WalkedRow,
+} from './table-walk.ts'
 
 /** Reports violations as those of an existing row, and reveals nothing about the rows of other owners (Q12). */
 export function blamingRows(table: TableDefinition, step: DdlStep, index = ''): DdlStep {
@@ -111,11 +97,19 @@ function checkRows(run: DdlRun, table: TableDefinition): DdlStep {
 
 /** The committed rows come first, because only the transaction's own rows can be compared with both kinds. */
 function buildIndex(run: DdlRun, table: TableDefinition, index: IndexDefinition): DdlStep {
-  const own = indexOwnRows(run, table, index)
+  const { writeSet } = run.call.transaction.state
+  if (writeSet.isPrivate(table.id))
+    return new TableWalk(run, table).eachBatch((rows) =>
+      inSequence([indexRows(run, table, index, rows), stageIfDue(run)]),
+    )
+  const { from, to } = rowRangeOf(table)
+  const written = [...writeSet.range(from, to)].flatMap(({ key: storageKey, value: { bytes } }) =>
+    bytes === null || kindAt(storageKey) !== kinds.row ? [] : { storageKey, bytes },
+  )
+  const own = written.length === 0 ? inSequence([]) : indexRows(run, table, index, written)
   if (run.host.group.state.tables.rowsOf(table.id) === 0) return own
   // Rows expire whatever the locks are, and would leave their entries behind.
   if (table.kind === 'stream') return (done) => done(failed(new SqlFailure('STREAM_INDEX_IN_TRANSACTION')))
-  const { writeSet } = run.call.transaction.state
   const batches = new TableWalk(run, table, WriteSet.EMPTY).eachBatch((rows) => {
     const keys = rows
       .filter(({ storageKey }) => writeSet.get(storageKey) === undefined)
@@ -150,10 +144,13 @@ function storeEntries(
   }
 }
 
-function indexOwnRows(run: DdlRun, table: TableDefinition, index: IndexDefinition): DdlStep {
-  const { writeSet } = run.call.transaction.state
-  if (!writeSet.has(table.id)) return (done) => done(null)
-  const { from, to } = rowRangeOf(table)
+/** Adds the entries of these rows to the write set. */
+function indexRows(
+  run: DdlRun,
+  table: TableDefinition,
+  index: IndexDefinition,
+  rows: readonly WalkedRow[],
+): DdlStep {
   const shape = shapeOf(table)
   const built = must(
     shape.indexes.find(({ definition }) => definition === index),
@@ -161,18 +158,22 @@ function indexOwnRows(run: DdlRun, table: TableDefinition, index: IndexDefinitio
   )
   const keyspace = TableKeyspace.visibleTo(run.call.actor.owner, table)
   return locally(run, (context) => {
-    const found = [...writeSet.range(from, to)].flatMap(({ key, value: { bytes } }) =>
-      bytes === null || kindAt(key) !== kinds.row
-        ? []
-        : { key: keySuffix(key), row: new StoredRow(context.meter).set(table, key, bytes) },
-    )
+    const found = rows.map(({ storageKey, bytes }) => ({
+      key: keySuffix(storageKey),
+      row: new StoredRow(context.meter).set(table, storageKey, bytes),
+    }))
     new TableRows(context, shape, keyspace, new WriteBudget(), true).backfillIndex(built, found)
   })
 }
 
-/** Checks that each row of `table` has its parent. */
-export function keyValidation(run: DdlRun, table: TableDefinition, { name }: ForeignKeyDefinition): DdlStep {
-  const validate: DdlStep = (done) =>
+/** Checks that each row of the table has its parent. */
+export function keyValidation(
+  run: DdlRun,
+  planned: TableDefinition,
+  { name }: ForeignKeyDefinition,
+): DdlStep {
+  const validate: DdlStep = (done) => {
+    const table = currentTable(run, planned)
     new TableWalk(run, table).eachBatch((rows) =>
       locally(run, (context) => {
         const { catalogue } = context.tables
@@ -194,5 +195,6 @@ export function keyValidation(run: DdlRun, table: TableDefinition, { name }: For
         })
       }),
     )(done)
-  return blamingRows(table, validate)
+  }
+  return blamingRows(planned, validate)
 }

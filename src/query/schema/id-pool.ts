@@ -41,6 +41,15 @@ export class SchemaIdPool {
     })
   }
 
+  /** P23: an id that is never lent again, because its records are dropped some time after its transaction ends. */
+  takeTableId(options: ExecuteOptions, done: (id: number | StatementError) => void): void {
+    this.borrow({ oids: 0, tableIds: 1 }, options, (block) => {
+      if ('kind' in block) return done(block)
+      this.giveBack([{ ...block, firstTableId: block.firstTableId + 1, tableIds: block.tableIds - 1 }])
+      done(block.firstTableId)
+    })
+  }
+
   giveBack(blocks: readonly IdBlock[]): void {
     this.#free.push(...blocks.filter((block) => hasRoom(block, SMALLEST)))
   }

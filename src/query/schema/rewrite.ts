@@ -10,6 +10,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { compileOutput } from '../../sql/expression/compile.ts'
 import type { Evaluate } from '../../sql/expression/expression.ts'
 import { inSessionZone } from '../../sql/expression/session-zone.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDdlContext } from '../../sql/schema/constraints.ts'
 import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
@@ -17,19 +18,18 @@ import { pendingView } from '../../sql/schema/pending-change.ts'
 import { compareValues } from '../../sql/types/compare.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
+import type { BorrowedRow } from '../../storage/lsm/types.ts'
+import { makeRoom, mayBeLarge } from '../transactions/private-tables.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
-import { blamingRows, inSequence, locally } from './existing-rows.ts'
-import { type DdlRun, type DdlStep, TableWalk } from './table-walk.ts'
+import { blamingRows } from './existing-rows.ts'
+import { currentTable, type DdlRun, type DdlStep, inSequence, locally, TableWalk } from './table-walk.ts'
 
 export interface TableRewrite extends Pick<TableDdlContext, 'effects' | 'inputs'> {
   /** The definition before the change. */
   readonly table: TableDefinition
 }
 
-/** Rows are inserted in batches, because a local run cannot pause. */
-const BATCH_VALUES = 20_000
-
-/** Throws SqlFailure if one commit cannot hold that many rows. */
+/** For a transaction that cannot be large. Throws SqlFailure if one commit cannot hold that many rows. */
 export function checkRewritable({ table, effects }: TableRewrite, rows: number): void {
   if (effects.isRewritten && rows > limits.sqlChangedRows) throw tooManyRows(effects.rewriteCause, table)
 }
@@ -74,23 +74,25 @@ export function rewriteRows(
       ? compileOutput(inSessionZone(expression, call.environment.timeZone))
       : (row) => view(row).at(id)
   })
-  const converted: Value[][] = []
+  const stored = new StoredRow(context.meter)
   let bytes = 0
-  const read = new TableWalk(run, table).eachRow(context, (stored) => {
+  const convert = (record: BorrowedRow): readonly Value[] => {
     // Some values are views of the row's bytes.
-    const row = stored.copy()
-    const values = converters.map((convert) => convert(row, frame))
-    converted.push(values)
-    for (const value of values) bytes += sizeOfValue(value)
-    if (bytes <= limits.sqlChangedBytes) return
+    const row = stored.read(table, record).copy()
+    return converters.map((converter) => converter(row, frame))
+  }
+  const sizeOf = (values: readonly Value[]): number => {
+    const size = values.reduce<number>((sum, value) => sum + sizeOfValue(value), 0)
+    bytes += size
+    if (bytes <= limits.sqlChangedBytes || mayBeLarge(call)) return size
     const most = `${limits.sqlChangedBytes} bytes`
     throw new SqlFailure('TOO_LARGE_TO_REWRITE', [effects.rewriteCause, table.name, most, 'sqlChangedBytes'])
-  })
-  const shape = shapeOf(after)
+  }
   const assignments = carried.map(({ id }, at) => ({ column: id, value: (source: Tuple) => source.at(at) }))
   const insert = (batch: readonly (readonly Value[])[]): DdlStep =>
     locally(run, (local, statement) => {
-      const rows = new TableRows(local, shape, TableKeyspace.of(after, ''), new WriteBudget(), true)
+      const shape = shapeOf(currentTable(run, after))
+      const rows = new TableRows(local, shape, TableKeyspace.of(shape.table, ''), new WriteBudget(), true)
       const changes = batch.map((values) => {
         const source = { at: (column: number) => values[column] as Value }
         const row = NewRow.inserted(shape, assignments, source, { values: [], context: statement })
@@ -99,12 +101,10 @@ export function rewriteRows(
       })
       rows.change(changes)
     })
-  const insertAll: DdlStep = (done) => {
-    const size = Math.ceil(BATCH_VALUES / (shape.size + 10 * shape.indexes.length))
-    const starts = Array.from({ length: Math.ceil(converted.length / size) }, (_, at) => at * size)
-    inSequence(starts.map((start) => insert(converted.slice(start, start + size))))(done)
-  }
   const prepareIds: DdlStep = (done) =>
     reads.ids.prepare(call.options, (error) => done(error && { kind: 'error', error }))
-  return blamingRows(after, inSequence([prepareIds, read, insertAll]))
+  const batches = new TableWalk(run, table).eachBatchOf(context, convert, sizeOf, (batch) =>
+    inSequence([insert(batch), makeRoom(run), prepareIds]),
+  )
+  return blamingRows(after, inSequence([prepareIds, batches]))
 }

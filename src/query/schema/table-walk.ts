@@ -4,7 +4,9 @@
  */
 
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
+import { must } from '../../lib/assert.ts'
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import {
@@ -15,12 +17,13 @@ import {
   tableRange,
 } from '../../sql/rows/storage-keys.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
-import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
-import type { FailedOutcome } from '../host.ts'
+import type { BorrowedRow, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import { type FailedOutcome, failed, type QueryHost } from '../host.ts'
 import { metered } from '../reads/query-task.ts'
 import { RangeScan } from '../reads/range-scan.ts'
 import type { SqlReads } from '../reads/reads.ts'
 import type { TransactionCall } from '../transactions/in-transaction.ts'
+import type { LocalWork } from '../transactions/local-run.ts'
 import { withWriteSet } from '../transactions/merged-state.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
 
@@ -31,12 +34,52 @@ export interface DdlRun extends Pick<WriteDeps, 'host' | 'reads'> {
   readonly call: TransactionCall
 }
 
+/** The audit note is recorded by the commit, and by no command before it. */
+export function ddlRunOf(host: QueryHost, call: TransactionCall): DdlRun {
+  const { note: _note, ...options } = call.options
+  return {
+    host,
+    reads: call.transaction.reads,
+    call: { ...call, options: { ...options, consistency: 'linearizable' } },
+  }
+}
+
+export function inSequence(steps: readonly DdlStep[]): DdlStep {
+  const from =
+    (at: number): DdlStep =>
+    (done) =>
+      at === steps.length
+        ? done(null)
+        : steps[at]?.((failure) => (failure ? done(failure) : from(at + 1)(done)))
+  return from(0)
+}
+
+export function locally({ call }: DdlRun, work: LocalWork<void>): DdlStep {
+  return (done) =>
+    call.transaction.runLocally(
+      call,
+      work,
+      (outcome) => {
+        if (outcome.kind === 'again') done(failed(new SqlFailure('SCHEMA_CONFLICT')))
+        else done(outcome.kind === 'done' ? null : outcome)
+      },
+      true,
+    )
+}
+
+/** A locked table as it is now. It gets a new id when it becomes private (P23). */
+export function currentTable({ call }: DdlRun, { oid }: TableDefinition): TableDefinition {
+  return must(call.transaction.schema.newest.tableByOid(must(oid, 'OID of a table')), 'locked table')
+}
+
 export interface WalkedRow {
   readonly storageKey: ByteString
   readonly bytes: Buffer
 }
 
+/** A batch is the work of one local run, which cannot pause. An index entry counts as ten values. */
 const BATCH_ROWS = 1_000
+const BATCH_VALUES = 40_000
 const BATCH_BYTES = 2 * 1024 * 1024
 
 /** In a table with owners, the range has other records too. */
@@ -72,17 +115,35 @@ export class TableWalk {
 
   /** Runs a step for each batch of rows, up to the first failure. */
   eachBatch(stepFor: (rows: readonly WalkedRow[]) => DdlStep): DdlStep {
+    const keep = ({ key, bytes, start, end }: BorrowedRow): WalkedRow => ({
+      storageKey: key,
+      bytes: copyToKeep(bytes, start, end),
+    })
+    return this.eachBatchOf(null, keep, ({ bytes }) => bytes.length, stepFor)
+  }
+
+  /** The same for what `convert` makes of each row, in time slices. It may throw SqlFailure. */
+  eachBatchOf<Item>(
+    context: StatementContext | null,
+    convert: (record: BorrowedRow) => Item,
+    sizeOf: (item: Item) => number,
+    stepFor: (items: readonly Item[]) => DdlStep,
+  ): DdlStep {
+    const { columns, indexes } = this.#table
+    const most = Math.min(BATCH_ROWS, Math.ceil(BATCH_VALUES / (columns.length + 10 * indexes.length)))
     const next: DdlStep = (done) => {
-      const rows: WalkedRow[] = []
+      const items: Item[] = []
       let size = 0
-      const isFull = (): boolean => rows.length >= BATCH_ROWS || size >= BATCH_BYTES
-      this.#read(null, ({ key, bytes, start, end }) => {
-        rows.push({ storageKey: key, bytes: copyToKeep(bytes, start, end) })
-        size += end - start
+      const isFull = (): boolean => items.length >= most || size >= BATCH_BYTES
+      this.#read(context, (record) => {
+        context?.beginRow?.()
+        const item = convert(record)
+        items.push(item)
+        size += sizeOf(item)
         return !isFull()
       })((failure) => {
-        if (failure !== null || rows.length === 0) return done(failure)
-        stepFor(rows)((failure) => (failure === null && isFull() ? next(done) : done(failure)))
+        if (failure !== null || items.length === 0) return done(failure)
+        stepFor(items)((failure) => (failure === null && isFull() ? next(done) : done(failure)))
       })
     }
     return next

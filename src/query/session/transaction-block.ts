@@ -160,6 +160,8 @@ export class TransactionBlock {
   rollBackTo(name: string): void {
     const at = this.#indexOf(name)
     const savepoint = this.#savepoints[at] as NamedSavepoint
+    if (savepoint.work !== null && this.#deps.session.transaction?.canRestore(savepoint.work.state) === false)
+      throw new SqlFailure('SAVEPOINT_STAGED')
     this.#keepSavepoints(at + 1)
     this.portals.closeSince(savepoint.portalMark)
     this.#restore(savepoint)

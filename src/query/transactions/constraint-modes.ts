@@ -7,13 +7,16 @@ export interface ConstraintModes {
   readonly areAllDeferred: boolean | null
   /** Later choices for single keys, by OID. */
   readonly named: ReadonlyMap<number | undefined, boolean>
+  /** P23: the keys that the running statement checks only after its last batch. */
+  readonly postponed?: ReadonlySet<number | undefined>
 }
 
 export const DECLARED_MODES: ConstraintModes = { areAllDeferred: null, named: new Map() }
 
 export function isDeferredIn(
-  { areAllDeferred, named }: ConstraintModes,
+  { areAllDeferred, named, postponed }: ConstraintModes,
   { oid, timing }: ForeignKeyDefinition,
 ): boolean {
+  if (postponed?.has(oid)) return true
   return timing !== 'immediate' && (named.get(oid) ?? areAllDeferred ?? timing === 'deferred')
 }

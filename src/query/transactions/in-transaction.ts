@@ -2,7 +2,10 @@
 
 import { errorOf } from '../effect.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
+import { ddlRunOf } from '../schema/table-walk.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
+import { makeRoom } from './private-tables.ts'
+import { isStagingDue, stageAll } from './staging.ts'
 import { Transaction } from './transaction.ts'
 
 export type TransactionCall = StatementCall & { readonly transaction: Transaction }
@@ -19,9 +22,19 @@ export function inTransaction(
   // A write must not miss rows, whatever the session has chosen for its reads.
   const options = { ...call.options, consistency: 'linearizable' } as const
   const open = call.transaction
+  const runWithinLimits = (inner: TransactionCall, end: Done): void =>
+    run(inner, (outcome) =>
+      outcome.kind === 'result'
+        ? makeRoom(ddlRunOf(host, inner))((failure) => end(failure ?? outcome))
+        : end(outcome),
+    )
   if (open !== null) {
     const { state } = open
-    return run({ ...call, options, transaction: open }, (outcome) => {
+    const inner = { ...call, options, transaction: open }
+    // P23: a savepoint outlives this staging, but not one after the statement.
+    if (isStagingDue(open))
+      return stageAll(ddlRunOf(host, inner))((failure) => done(failure ?? { kind: 'again' }))
+    return runWithinLimits(inner, (outcome) => {
       if (outcome.kind !== 'result') open.restore(state)
       done(outcome)
     })
@@ -38,7 +51,7 @@ export function inTransaction(
     if (error !== null) return end({ kind: 'error', error })
     if (own.tables.catalogue !== call.catalogue) return end({ kind: 'again' })
     try {
-      run(own, end)
+      runWithinLimits(own, end)
     } catch (thrown) {
       if (isOver) throw thrown
       end({ kind: 'error', error: errorOf(host, thrown) })

@@ -14,6 +14,7 @@ import {
   type CommittedTable,
   encodeAnswer,
   encodeCommittedTable,
+  encodePrivateTable,
   encodeTableReads,
   type TableReads,
 } from '../../sql/write-plan/commit-request.ts'
@@ -41,7 +42,11 @@ export function sendCommit(
   done: (outcome: 'committed' | 'empty' | StatementError) => void,
 ): void {
   const { actor, control, environment } = caller
-  const changes = committedTables(content, actor.owner).map(encodeCommittedTable)
+  const { writeSet } = content.state
+  const changes = [
+    ...writeSet.privateIds.map((table) => encodePrivateTable({ table, rows: writeSet.addedRows(table) })),
+    ...committedTables(content, actor.owner).map(encodeCommittedTable),
+  ]
   const { messages } = content.state.notifications
   if (messages.length > 0) {
     const scope = scopeOf(environment.database, actor)
@@ -82,12 +87,13 @@ export function sendCommit(
   })
 }
 
-/** The net changes: a row that was inserted and deleted again is left out. */
+/** The net changes of the tables that are not private: a row that was inserted and deleted again is left out. */
 export function committedTables(
   { state: { writeSet }, tables }: Pick<CommitContent, 'state' | 'tables'>,
   owner: string,
 ): CommittedTable[] {
   return [...writeSet.tableIds].flatMap((id): CommittedTable | [] => {
+    if (writeSet.isPrivate(id)) return []
     const table = tables.catalogue.tableById(id)
     // If the table is gone, its lock was lost, and apply must refuse the commit.
     if (table === null) return { table: id, rows: [], lost: [] }

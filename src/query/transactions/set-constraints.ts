@@ -16,12 +16,14 @@ import type { CommittedTable } from '../../sql/write-plan/commit-request.ts'
 import { mayRead } from '../authorization.ts'
 import type { StatementCall } from '../host.ts'
 import { messageResult, type SchemaRunner } from '../schema/runner.ts'
+import { ddlRunOf } from '../schema/table-walk.ts'
 import { type ConstraintModes, isDeferredIn } from './constraint-modes.ts'
+import { checkPrivateKeys } from './private-tables.ts'
 import { committedTables } from './send-commit.ts'
 
 const DONE = 'SET CONSTRAINTS'
 
-export const setConstraints: SchemaRunner<'set constraints'> = (_host, call, { names, isDeferred }, done) => {
+export const setConstraints: SchemaRunner<'set constraints'> = (host, call, { names, isDeferred }, done) => {
   const { transaction, catalogue, actor } = call
   const keys = names?.flatMap((name) => keysNamed(call, name, isDeferred))
   if (transaction === null) {
@@ -33,12 +35,16 @@ export const setConstraints: SchemaRunner<'set constraints'> = (_host, call, { n
     keys === undefined
       ? { areAllDeferred: isDeferred, named: new Map() }
       : { ...before, named: new Map([...before.named, ...keys.map(({ oid }) => [oid, isDeferred] as const)]) }
-  const finish = (): void => {
-    transaction.restore({ ...transaction.state, constraints })
-    done(messageResult(DONE))
-  }
   const isDue = (key: ForeignKeyDefinition): boolean =>
     isDeferredIn(before, key) && !isDeferredIn(constraints, key)
+  const finish = (): void =>
+    checkPrivateKeys(
+      ddlRunOf(host, { ...call, transaction }),
+      isDue,
+    )((failure) => {
+      if (failure === null) transaction.restore({ ...transaction.state, constraints })
+      done(failure ?? messageResult(DONE))
+    })
   const changed = (isDeferred ? [] : committedTables(transaction, actor.owner)).filter(({ table: id }) => {
     const table = catalogue.tableById(id)
     const { outgoing = [], incoming = [] } = table === null ? {} : linksOf(catalogue, table)

@@ -7,11 +7,13 @@ import type { Principal } from '../../api/execute.ts'
 import type { TablesView } from '../../engine/tables/tables.ts'
 import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
 import type { SnapshotCheck } from '../../engine/write-plans/write-context.ts'
+import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
+import { tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
 import type { PausedQueries, PausedQuery } from '../reads/paused-queries.ts'
@@ -72,9 +74,24 @@ export class TransactionSnapshot implements PausedQuery, SnapshotCheck {
   /** Throws SqlFailure unless `row`, the newest version, is the transaction's own or is in the snapshot. */
   observe(storageKey: ByteString, row: Buffer | null): void {
     if (row === null) throw new SqlFailure('CONCURRENT_UPDATE', ['delete'])
+    this.checkUnchanged(row)
+    this.reads?.addKey(storageKey)
+  }
+
+  checkUnchanged(row: Buffer): void {
     const seq = seqOf(row)
     if (seq > this.lastSeq && seq < PROVISIONAL_SEQ) throw new SqlFailure('CONCURRENT_UPDATE', ['update'])
-    this.reads?.addKey(storageKey)
+  }
+
+  /** P23: the same check, except for private tables, which no other transaction can have changed. */
+  exceptPrivate(writeSet: WriteSet): SnapshotCheck {
+    return {
+      lastSeq: this.lastSeq,
+      isSerializable: this.isSerializable,
+      observe: (storageKey, row) => {
+        if (!writeSet.isPrivate(tableAt(storageKey))) this.observe(storageKey, row)
+      },
+    }
   }
 
   pausedMs(nowMs: number): number {

@@ -1,6 +1,6 @@
 /**
  * Transaction (P11): the changes that a session has made but not committed. They stay at the gateway node, protected by
- * replicated locks, and reach the log as one `commit` command.
+ * replicated locks, and reach the log as one `commit` command. Only those to private tables are stored earlier (P23).
  */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
@@ -8,26 +8,27 @@ import { clusterError, type StatementError } from '../../api/sql.ts'
 import type { TablesView } from '../../engine/tables/tables.ts'
 import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
 import { WriteSet } from '../../engine/write-plans/write-set.ts'
-import { limits } from '../../protocol/limits.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import { SchemaDraft } from '../../sql/schema/schema-draft.ts'
 import type { CommittedAnswer } from '../../sql/write-plan/commit-request.ts'
-import { failed, type QueryHost, type StatementCall } from '../host.ts'
+import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
 import type { ReadableState } from '../reads/keyspace-guard.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
 import type { SqlReads } from '../reads/reads.ts'
+import { ddlRunOf } from '../schema/table-walk.ts'
 import { TransactionSchema } from '../schema/transaction-schema.ts'
 import type { SessionState } from '../session/session-state.ts'
 import { type ConstraintModes, DECLARED_MODES, isDeferredIn } from './constraint-modes.ts'
-import type { HolderCaller } from './holder.ts'
 import { type LocalOutcome, LocalRun, type LocalRunOptions, type LocalWork } from './local-run.ts'
 import { withWriteSet } from './merged-state.ts'
 import { PendingNotifications } from './notifications.ts'
+import { excessOf, finishPrivateTables } from './private-tables.ts'
 import { ReadLog } from './read-log.ts'
 import { sendCommit } from './send-commit.ts'
 import { TransactionSnapshot } from './snapshot.ts'
+import { Stagings } from './stagings.ts'
 
 export type Isolation = 'read committed' | 'repeatable read' | 'serializable'
 
@@ -60,6 +61,7 @@ export class Transaction {
   /** The same without the snapshot, as schema changes see them. */
   readonly newestTables: TablesView
   readonly schema: TransactionSchema
+  readonly stagings = new Stagings()
   readonly #host: QueryHost
   readonly reads: SqlReads
   readonly #session: SessionState
@@ -89,6 +91,16 @@ export class Transaction {
   /** Null under read committed, and before start(). */
   get snapshot(): TransactionSnapshot | null {
     return this.#snapshot
+  }
+
+  /** Whether staging now would make its last savepoint useless. */
+  get hasWrittenSinceSavepoint(): boolean {
+    const { writeSet } = this.#state
+    const saved = this.#savepoints.at(-1)?.state.writeSet
+    const current = saved && this.stagings.current(saved)
+    const hasChanged = (id: number): boolean =>
+      current?.writesOf(id).records !== writeSet.writesOf(id).records
+    return current?.privateIds.some(hasChanged) === true
   }
 
   /** Whether its first query has begun, which fixes the isolation level. */
@@ -123,7 +135,6 @@ export class Transaction {
   update(change: Partial<TransactionState>): void {
     if (this.#isEnded) throw new SqlFailure('CANCELED')
     const state = { ...this.#state, ...change }
-    checkSize(state.writeSet)
     this.#memory.take(this.#heldBytes(state) - this.#memory.bytes, 'The transaction')
     this.#state = state
   }
@@ -133,11 +144,16 @@ export class Transaction {
     this.update({ notifications: this.#state.notifications.with(channel, payload) })
   }
 
-  /** Returns to an earlier state, and keeps all locks. */
+  /** P23: false if rows have been staged that `state` does not have. */
+  canRestore(state: TransactionState): boolean {
+    return this.stagings.current(state.writeSet) !== null
+  }
+
+  /** Returns to an earlier state, and keeps all locks. Unless canRestore() is true, only a rollback may follow. */
   restore(state: TransactionState): void {
     if (this.#isEnded) return
-    this.#state = state
-    this.#memory.take(Math.min(0, this.#heldBytes(state) - this.#memory.bytes), 'The transaction')
+    this.#state = { ...state, writeSet: this.stagings.current(state.writeSet) ?? state.writeSet }
+    this.#memory.take(Math.min(0, this.#heldBytes(this.#state) - this.#memory.bytes), 'The transaction')
   }
 
   /** Whether a read of the table may skip the snapshot, and use the applied state directly. */
@@ -150,7 +166,8 @@ export class Transaction {
   /** What a query that starts now sees of a table. Later changes of the transaction do not affect it. */
   viewOf(table: number, state: ReadableState): ReadableState {
     const { writeSet } = this.#state
-    const logged = this.#snapshot?.reads?.watch(state) ?? state
+    if (!this.canRestore(this.#state)) throw new SqlFailure('SAVEPOINT_STAGED')
+    const logged = (writeSet.isPrivate(table) ? null : this.#snapshot?.reads?.watch(state)) ?? state
     return writeSet.has(table) ? withWriteSet(logged, writeSet) : logged
   }
 
@@ -164,6 +181,7 @@ export class Transaction {
     const host = this.#host
     if (host.group.state.engineLevel < TRANSACTIONS_LEVEL)
       return done({ kind: 'error', error: clusterError('UPGRADING') })
+    if (!this.canRestore(this.#state)) return done(failed(new SqlFailure('SAVEPOINT_STAGED')))
     const options: LocalRunOptions<T> = {
       host,
       reads: this.reads,
@@ -174,7 +192,7 @@ export class Transaction {
         writeSet: this.#state.writeSet,
         catalogue: this.schema.newest,
         hasChangedSchema: !this.#state.draft.isEmpty,
-        snapshot: this.#snapshot,
+        snapshot: this.#snapshot?.exceptPrivate(this.#state.writeSet) ?? null,
         isDeferred: (key) => isDeferredIn(this.#state.constraints, key),
         takeNumber: () => ++this.#lastNumber,
       }),
@@ -209,9 +227,22 @@ export class Transaction {
 
   /** Ends the transaction, also if it fails. The effect of an error may be unknown (P20). */
   commit(
-    caller: HolderCaller,
+    call: StatementCall,
     done: (error: StatementError | null) => void,
     answer: CommittedAnswer | null = null,
+  ): void {
+    const { writeSet } = this.#state
+    const end = (failure: FailedOutcome | null): void =>
+      failure === null ? this.#sendCommit(call, done, answer) : this.rollBack(() => done(failure.error))
+    const refusal = this.canRestore(this.#state) ? excessOf(writeSet) : new SqlFailure('SAVEPOINT_STAGED')
+    if (refusal !== null || writeSet.privateIds.length === 0) return end(refusal && failed(refusal))
+    finishPrivateTables(ddlRunOf(this.#host, { ...call, transaction: this }))(end)
+  }
+
+  #sendCommit(
+    caller: StatementCall,
+    done: (error: StatementError | null) => void,
+    answer: CommittedAnswer | null,
   ): void {
     const snapshot = this.#snapshot
     const logged = snapshot?.reads?.toValidate(snapshot.lastSeq) ?? []
@@ -299,12 +330,4 @@ export class Transaction {
       parquet: applied.parquet,
     }
   }
-}
-
-/** Q8: the commit is one command, so the statement that makes it too large is the one that fails. */
-function checkSize(writeSet: WriteSet): void {
-  if (writeSet.total('changedRows') > limits.sqlChangedRows)
-    throw new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedRows}`, 'rows', 'sqlChangedRows'])
-  if (writeSet.total('changedBytes') > limits.sqlChangedBytes)
-    throw new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedBytes}`, 'bytes', 'sqlChangedBytes'])
 }

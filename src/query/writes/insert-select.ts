@@ -5,6 +5,7 @@
 
 import type { RowSink } from '../../api/sql.ts'
 import { limits } from '../../protocol/limits.ts'
+import { hasLargeTransactions } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Evaluate, StatementContext } from '../../sql/expression/expression.ts'
 import { evaluateHoisted } from '../../sql/expression/hoist.ts'
@@ -46,7 +47,9 @@ export class InsertSelectFinder implements InputFinder {
     // The last `_seq` of a state that is no newer than the one that will be read.
     const seq = host.group.state.tables.lastSeq
     const changes = this.#changes()
-    const rows = new InsertRowSink(this.#computed, this.#context)
+    // A large transaction takes over, so the number of rows is of no interest.
+    const counted = hasLargeTransactions(this.#call.environment) ? limits.sqlChangedRows : COUNTED_ROWS
+    const rows = new InsertRowSink(this.#computed, this.#context, counted)
     const parsed = { ...this.#call.parsed, statement: select }
     const call = { ...this.#call, parsed, rows: () => rows.clear() }
     const { plan: prepared, inputs } = selects.get(call)
@@ -83,11 +86,13 @@ export class InsertSelectFinder implements InputFinder {
 class InsertRowSink implements RowSink {
   readonly #columns: readonly Evaluate[]
   readonly #context: StatementContext
+  readonly #counted: number
   rows: InsertedRow[] = []
   count = 0
   bytes = 0
 
-  constructor({ columns }: ComputedRows, context: StatementContext) {
+  constructor({ columns }: ComputedRows, context: StatementContext, counted: number) {
+    this.#counted = counted
     this.#columns = columns
     this.#context = context
   }
@@ -100,8 +105,8 @@ class InsertRowSink implements RowSink {
   }
 
   add(row: readonly Value[]): number {
-    if (this.count === COUNTED_ROWS)
-      throw new SqlFailure('TOO_MANY_ROWS', [`more than ${COUNTED_ROWS}`, `${limits.sqlChangedRows}`])
+    if (this.count === this.#counted)
+      throw new SqlFailure('TOO_MANY_ROWS', [`more than ${this.#counted}`, `${limits.sqlChangedRows}`])
     if (++this.count > limits.sqlChangedRows) return 0
     const values = evaluateAll(this.#columns, { values: row, context: this.#context })
     this.rows.push({ form: 0, values })

@@ -10,11 +10,15 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { authorizeRowLocks } from '../authorization.ts'
-import { effectOfError, errorOf } from '../effect.ts'
+import { effectOfError, errorOf, hasWritingWith } from '../effect.ts'
 import { failed, refusedWith, type StatementCall, type StatementOutcome } from '../host.ts'
 import { prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
+import { ddlRunOf } from '../schema/table-walk.ts'
+import { holderOf } from '../transactions/holder.ts'
 import { inTransaction, type TransactionCall } from '../transactions/in-transaction.ts'
+import { mayBeLarge, mayBePrivate } from '../transactions/private-tables.ts'
+import { beginLargeWrite, cascadesOf, endLargeWrite, isSizeError } from './large-write.ts'
 import type { WriteDeps } from './statement-part.ts'
 import { runOnTables, TransactionWriter } from './transaction-writer.ts'
 
@@ -25,6 +29,7 @@ interface PreparedQuery {
   readonly prepared: CompiledPlan
   readonly frame: EvalFrame
   readonly returnsRows: boolean
+  readonly isLarge?: boolean
 }
 
 /** Throws SqlFailure if the statement cannot be planned. */
@@ -34,16 +39,15 @@ export function runQueryWrite(deps: WriteDeps, call: StatementCall, done: Done):
 
 /**
  * Whether a write plan has failed only because it is one. It may have met a value that replicas cannot convert, such as
- * a text with a named time zone, or its table may change faster than it can be searched without locks.
+ * a text with a named time zone. Its table may change faster than it can be searched without locks, or it is too large.
  */
-export function suitsQueryWrite(
-  { environment, record, session }: StatementCall,
-  error: StatementError,
-): boolean {
+export function suitsQueryWrite(call: StatementCall, error: StatementError): boolean {
+  const { environment, record, session, transaction } = call
+  if (environment.dialect !== 'postgres' || environment.clusterVersion < TRANSACTIONS_LEVEL) return false
+  if (effectOfError(error) !== 'none' || (session.allowsBatches && transaction === null)) return false
+  if (isSizeError(error)) return mayBeLarge(call)
   // The failure of a write with an idempotency key is already stored as its answer.
-  const mayRetry = environment.dialect === 'postgres' && record === null && !session.allowsBatches
-  if (!mayRetry || environment.clusterVersion < TRANSACTIONS_LEVEL) return false
-  const code = error.kind === 'sql' && effectOfError(error) === 'none' ? error.failure.code : null
+  const code = error.kind === 'sql' && record === null ? error.failure.code : null
   return code === 'NOT_SUPPORTED' || code === 'SEARCH_OVERTAKEN'
 }
 
@@ -73,7 +77,47 @@ function runPrepared(deps: WriteDeps, call: StatementCall, query: PreparedQuery,
   if (call.transaction === null && call.isRequest)
     return done(failed(new SqlFailure('NO_WRITE_PLAN', ['statement'])))
   const own = query.returnsRows ? call : { ...call, rows: () => ({ add: () => 0 }) }
-  inTransaction(deps, own, (inner, end) => lockTables(deps, inner, query, end), done)
+  inTransaction(deps, own, (inner, end) => runAtAnySize(deps, inner, query, end), done)
+}
+
+/** P23: a write that turns out to be too large for one step runs again, in batches on a private table. */
+function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQuery, done: Done): void {
+  const { transaction, session } = call
+  const { state } = transaction
+  const lastCommand = session.holder?.lastCommand ?? 0
+  lockTables(deps, call, query, (outcome) => {
+    const { write, usesSequences, usesAdvisoryLocks } = query.prepared.plan
+    if (outcome.kind !== 'error' || write === null || !isSizeError(outcome.error)) return done(outcome)
+    const run = ddlRunOf(deps.host, call)
+    const cascades = cascadesOf(call.catalogue, write)
+    // Such functions make a query run several times, but staged rows cannot be taken back.
+    const runsOnce = !usesSequences && !usesAdvisoryLocks && !hasWritingWith(call.parsed)
+    if (cascades === null || !runsOnce || !mayBePrivate(run, write.table)) return done(outcome)
+    transaction.restore(state)
+    // Two such statements would deadlock if both kept their shared locks on the table.
+    holderOf(deps.host, session).release(lastCommand, () =>
+      beginLargeWrite(
+        run,
+        write.table,
+        cascades,
+      )((failure) => (failure === null ? runLarge(deps, call, done) : done(failure))),
+    )
+  })
+}
+
+function runLarge(deps: WriteDeps, planned: TransactionCall, done: Done): void {
+  const { tables } = planned.transaction
+  const call = { ...planned, tables, catalogue: tables.catalogue }
+  let query: PreparedQuery
+  try {
+    query = { ...prepareQuery(deps, call), isLarge: true }
+  } catch (error) {
+    return done({ kind: 'error', error: errorOf(deps.host, error) })
+  }
+  lockTables(deps, call, query, (outcome) => {
+    if (outcome.kind !== 'result') return done(outcome)
+    endLargeWrite(ddlRunOf(deps.host, call))((failure) => done(failure ?? outcome))
+  })
 }
 
 /** P15: the snapshot must be taken after the table locks, so that it shows what their exclusive holder did. */
@@ -92,7 +136,7 @@ function lockTables(deps: WriteDeps, call: TransactionCall, query: PreparedQuery
 function execute(
   deps: WriteDeps,
   call: TransactionCall,
-  { prepared, frame }: PreparedQuery,
+  { prepared, frame, isLarge = false }: PreparedQuery,
   done: Done,
 ): void {
   const { transaction } = call
@@ -100,8 +144,9 @@ function execute(
   let current: TransactionWriter | null = null
   const openWriter: OpenWriter = (query) => {
     current?.close(() => {})
+    if (!transaction.canRestore(state)) throw new SqlFailure('SNAPSHOT_TOO_OLD')
     transaction.restore(state)
-    current = new TransactionWriter(deps, call, frame.context, query)
+    current = new TransactionWriter(deps, call, frame.context, query, isLarge)
     return current
   }
   const end: Done = (outcome) => {

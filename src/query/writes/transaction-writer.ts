@@ -27,15 +27,19 @@ import type {
   Waits,
 } from '../../sql/executor/operators/row-writer.ts'
 import type { EvalFrame, StatementContext } from '../../sql/expression/expression.ts'
-import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import { ROW_KEY_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
+import { ROW_KEY_COLUMN, SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
 import type { WaitingQuery } from '../reads/select-run.ts'
+import { ddlRunOf } from '../schema/table-walk.ts'
 import { holderOf } from '../transactions/holder.ts'
 import type { TransactionCall } from '../transactions/in-transaction.ts'
 import type { LocalOutcome } from '../transactions/local-run.ts'
+import { excessOf } from '../transactions/private-tables.ts'
+import { stageIfDue } from '../transactions/staging.ts'
+import { isSizeError } from './large-write.ts'
 import type { WriteDeps } from './statement-part.ts'
 
 const OPERATOR = 'The locked and written rows'
@@ -68,6 +72,9 @@ export function runOnTables<T>(
 export class TransactionWriter implements RowWriter {
   /** Why a lock or a write has failed. It replaces the outcome of the query, which only learns that it must stop. */
   failure: Exclude<LocalOutcome<never>, { readonly kind: 'done' }> | null = null
+  readonly isLarge: boolean
+  /** P23: a large statement begins with all rows of its table staged, so a higher `_seq` marks one that it wrote. */
+  readonly #lastSeq: number
   readonly #deps: WriteDeps
   readonly #call: TransactionCall
   readonly #context: StatementContext
@@ -82,7 +89,15 @@ export class TransactionWriter implements RowWriter {
   /** Set while a request is unanswered: what to call after it. */
   #afterRequest: (() => void) | null = null
 
-  constructor(deps: WriteDeps, call: TransactionCall, context: StatementContext, query: WaitingQuery) {
+  constructor(
+    deps: WriteDeps,
+    call: TransactionCall,
+    context: StatementContext,
+    query: WaitingQuery,
+    isLarge: boolean,
+  ) {
+    this.isLarge = isLarge
+    this.#lastSeq = isLarge ? deps.host.group.state.tables.lastSeq : Number.POSITIVE_INFINITY
     this.#deps = deps
     this.#call = call
     this.#context = context
@@ -105,6 +120,16 @@ export class TransactionWriter implements RowWriter {
     runOnTables(this.#call, this.#context.nowMicros, enforce, done)
   }
 
+  *endBatch(): Waits<void> {
+    this.#written.clear()
+    this.#memory.take(this.#lockedBytes - this.#memory.bytes, OPERATOR)
+    // Cascades may have filled tables that are not private.
+    const excess = excessOf(this.#call.transaction.state.writeSet)
+    if (excess !== null) throw excess
+    const staging = stageIfDue(ddlRunOf(this.#deps.host, this.#call))
+    yield* this.#request<null>((done) => staging((failure) => done(failure ?? { kind: 'done', value: null })))
+  }
+
   /** A canceled query can end while a request is unanswered. `done` is called once nothing can change the write set. */
   close(done: () => void): void {
     this.#memory.release()
@@ -125,7 +150,7 @@ export class TransactionWriter implements RowWriter {
       return own.flatMap((key) => {
         rows.observe(key)
         const bytes = rows.get(key)
-        return bytes === null ? [] : [{ key, bytes }]
+        return bytes === null || seqOf(bytes) > this.#lastSeq ? [] : [{ key, bytes }]
       })
     })
     this.#memory.take(-this.#lockedBytes, OPERATOR)
@@ -167,7 +192,39 @@ export class TransactionWriter implements RowWriter {
     return tried
   }
 
-  *insert(write: BoundWrite, given: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
+  insert(write: BoundWrite, rows: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
+    return this.#inParts(rows, (part) => this.#insert(write, part))
+  }
+
+  change(write: BoundWrite, rows: readonly TargetRow[]): Waits<readonly (Tuple | null)[]> {
+    return this.#inParts(rows, (part) => this.#change(write, part))
+  }
+
+  /** A batch of a large statement is halved if its rows, or those of its cascades, are too much for one local run. */
+  *#inParts<Row, Outcome>(
+    rows: readonly Row[],
+    write: (part: readonly Row[]) => Waits<readonly Outcome[]>,
+  ): Waits<readonly Outcome[]> {
+    try {
+      return yield* write(rows)
+    } catch (error) {
+      if (
+        !this.isLarge ||
+        rows.length < 2 ||
+        this.failure?.kind !== 'error' ||
+        !isSizeError(this.failure.error)
+      )
+        throw error
+      this.failure = null
+      const half = rows.length >> 1
+      return [
+        ...(yield* this.#inParts(rows.slice(0, half), write)),
+        ...(yield* this.#inParts(rows.slice(half), write)),
+      ]
+    }
+  }
+
+  *#insert(write: BoundWrite, given: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
     const { table, forms, conflict } = write
     const numbers = new Map(forms.map((cells, form) => [cells, form]))
     const rows = given.map(({ cells, values }) => ({ form: numbers.get(cells) as number, values }))
@@ -193,13 +250,17 @@ export class TransactionWriter implements RowWriter {
     this.#count(write, returned.length)
     const outcomes: (Tuple | RowConflict)[] = returned.map((row) => this.#noteWritten(table, row))
     for (const { existing, excluded, position } of conflicts.toReversed()) {
-      if (this.#written.has(this.#keyspaceOf(table).row(existing.key))) throw new SqlFailure('SECOND_CHANGE')
+      if (
+        this.#written.has(this.#keyspaceOf(table).row(existing.key)) ||
+        seqOf(existing.bytes) > this.#lastSeq
+      )
+        throw new SqlFailure('SECOND_CHANGE')
       outcomes.splice(position, 0, { existing: this.#kept(table, existing), excluded })
     }
     return outcomes
   }
 
-  *change(write: BoundWrite, given: readonly TargetRow[]): Waits<readonly (Tuple | null)[]> {
+  *#change(write: BoundWrite, given: readonly TargetRow[]): Waits<readonly (Tuple | null)[]> {
     const { table } = write
     const targets = new Map(given.filter(({ key }) => !this.#written.has(key)).map((row) => [row.key, row]))
     if (targets.size === 0) return given.map(() => null)
@@ -214,7 +275,7 @@ export class TransactionWriter implements RowWriter {
       const target = {
         table: table.id,
         version: table.version,
-        condition: (row: Tuple) => found.push(keyOf(row)) > 0,
+        condition: (row: Tuple) => Number(row.at(SEQ_COLUMN)) <= this.#lastSeq && found.push(keyOf(row)) > 0,
       }
       const plan =
         write.verb === 'delete'
@@ -249,14 +310,16 @@ export class TransactionWriter implements RowWriter {
     return new StoredRow().set(table, this.#keyspaceOf(table).row(key), copyToKeep(bytes, 0, bytes.length))
   }
 
-  /** Notes the changes for finish(), instead of enforcing their foreign keys. */
+  /** Notes the changes for finish(), instead of enforcing their foreign keys, unless the statement is large. */
   *#write<T>(table: TableDefinition, work: Work<T>): Waits<T> {
     this.#context.sequences?.beforeStoring?.()
     const { value, changes } = yield* this.#run((tables, frame) => {
       const rows = tables.open(table.id, table.version)
       const changes: KeyedChange[] = []
-      if (rows.onChange !== null) rows.onChange = (more) => void changes.push(...more)
-      return { value: work(tables, frame), changes }
+      if (rows.onChange !== null && !this.isLarge) rows.onChange = (more) => void changes.push(...more)
+      const value = work(tables, frame)
+      if (this.isLarge) tables.keys?.endStatement(frame.context)
+      return { value, changes }
     })
     if (changes.length === 0) return value
     this.#memory.take(

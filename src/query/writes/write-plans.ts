@@ -2,7 +2,7 @@
 
 import type { Meter } from '../../protocol/cost-meter.ts'
 import type { PlanContext } from '../../sql/binder/statement.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { hasLargeTransactions, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { planInsert } from '../../sql/write-plan/plan-insert.ts'
@@ -37,7 +37,9 @@ export function planWrite(statement: StatementSyntax, context: PlanContext): Pre
     if (context.inputs.environment.clusterVersion < TRANSACTIONS_LEVEL) return plan
     return plan.returning.every(({ expression }) => fitsResultQuery(expression)) ? plan : null
   } catch (error) {
-    if (error instanceof SqlFailure && error.code === 'NOT_SUPPORTED') return null
+    const code = error instanceof SqlFailure ? error.code : null
+    if (code === 'NOT_SUPPORTED') return null
+    if (code === 'TOO_MANY_ROWS' && hasLargeTransactions(context.inputs.environment)) return null
     throw error
   }
 }

@@ -168,6 +168,14 @@ const SEQ_AT = 4
 const BORN_AT = 11
 
 /** `start` is the offset of the row in the buffer. */
+/** A copy of an encoded row, as if it had been inserted with this `_seq`. */
+export function withSeq(row: Buffer, seq: number): Buffer {
+  const copy = Buffer.from(row)
+  writeU56(copy, SEQ_AT, seq)
+  writeU56(copy, BORN_AT, seq)
+  return copy
+}
+
 export function seqOf(row: Buffer, start = 0): number {
   return readU56(row, start + SEQ_AT)
 }

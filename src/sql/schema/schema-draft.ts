@@ -159,7 +159,7 @@ export class SchemaDraft {
   }
 
   #overlaid(base: Catalogue, change: SchemaChange): Schema | null {
-    return schemaOf(base).overlaid(rebased(change, base), this.#ids.firstOid)
+    return schemaOf(base).overlaid(rebased(change, base), this.#ids.firstOid || base.nextOid)
   }
 
   /** From now on, new objects are numbered from `block`. */
@@ -199,6 +199,17 @@ export class SchemaDraft {
     next.#bytes += ITEM_BYTES + (note?.length ?? 0)
     if (next.#bytes <= limits.sqlTransactionSchemaBytes) return next
     throw new SqlFailure('TOO_MUCH_DDL', [`${limits.sqlTransactionSchemaBytes}`])
+  }
+
+  /** P23: replaces `table` with `after`, whose id has been reserved and has no records yet. */
+  withCopy(base: Catalogue, table: TableDefinition, after: TableDefinition): SchemaDraft {
+    const current = this.over(base)
+    const tables = [{ id: table.id, before: table.version, after, isEmptied: true, isEmpty: false }]
+    const next = new SchemaDraft(this)
+    const schema = current.overlaid({ namespaces: [], tables }, current.nextOid)
+    next.#overlay = { base, schema: must(schema, 'schema of a transaction') }
+    next.#merge({ namespaces: [], tables }, current, base)
+    return next
   }
 
   /** What the transaction has both created and dropped leaves no trace. */

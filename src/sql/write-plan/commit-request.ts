@@ -11,7 +11,14 @@ import { decodeIdempotency, encodeIdempotency } from '../../protocol/once.ts'
 import type { StorageKeyRange } from '../rows/storage-keys.ts'
 
 /** These numbers are stored, and must never change. */
-export const SECTIONS = { reads: 1, schema: 2, rows: 3, notifications: 4, answer: 5 } as const
+export const SECTIONS = {
+  reads: 1,
+  schema: 2,
+  rows: 3,
+  notifications: 4,
+  answer: 5,
+  privateTable: 6,
+} as const
 
 export interface CommittedRow {
   /** The primary key. That of a new row in a table without one is provisional. */
@@ -27,6 +34,12 @@ export interface CommittedTable {
   readonly rows: readonly CommittedRow[]
   /** P12: uncommitted versions of rows that have lost a key, to which committed rows may still refer. */
   readonly lost: readonly { readonly key: ByteString; readonly bytes: Buffer }[]
+}
+
+/** P23: a table whose rows were all staged. The schema section gives it its definition. */
+export interface CommittedPrivateTable {
+  readonly table: number
+  readonly rows: number
 }
 
 /** P17: what a serializable transaction has read of one table. */
@@ -83,6 +96,17 @@ export function readCommittedTable(reader: ByteReader): CommittedTable {
   const more = new ByteReader(rest)
   const lost = rest.length === 0 ? [] : more.list(() => ({ key: more.byteString(), bytes: more.bytes() }))
   return { table, rows, lost }
+}
+
+export function encodePrivateTable({ table, rows }: CommittedPrivateTable): Buffer {
+  return encodeSection('privateTable', (writer) => {
+    writer.u32(table)
+    writer.u64(rows)
+  })
+}
+
+export function readPrivateTable(reader: ByteReader): CommittedPrivateTable {
+  return { table: reader.u32(), rows: reader.u64() }
 }
 
 export function encodeTableReads({ table, seq, ranges }: TableReads): Buffer {

@@ -1,18 +1,16 @@
 /** The VALUES list of an INSERT, whose cells are cast to their columns one by one and may be DEFAULT. */
 
-import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { ExpressionSyntax, InsertSyntax } from '../parser/query-syntax.ts'
 import type { ColumnDefinition } from '../schema/definition.ts'
 
 /** Returns null unless the source is a plain VALUES list. DEFAULT VALUES is one row without values. */
-export function valuesOf({ source, at }: InsertSyntax): readonly (readonly ExpressionSyntax[])[] | null {
+export function valuesOf({ source }: InsertSyntax): readonly (readonly ExpressionSyntax[])[] | null {
   if (source === 'default') return [[]]
   const { body, order, limit, offset } = source
   if (body.kind !== 'values' || source.with.length + order.length > 0 || limit !== null || offset !== null)
     return null
-  if (body.rows.length <= limits.sqlChangedRows) return body.rows
-  throw new SqlFailure('TOO_MANY_ROWS', [`${body.rows.length}`, `${limits.sqlChangedRows}`], at)
+  return body.rows
 }
 
 /** Without a column list, a row may leave out the last columns. */

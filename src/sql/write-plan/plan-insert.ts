@@ -1,5 +1,6 @@
 /** Planning of INSERT, with rows from VALUES or from a single-table query. */
 
+import { limits } from '../../protocol/limits.ts'
 import { checkRowLengths } from '../binder/set-operations.ts'
 import type { PlanContext } from '../binder/statement.ts'
 import { SqlFailure } from '../errors/failure.ts'
@@ -73,6 +74,8 @@ function sourceOf(
 ): InsertSource {
   const rows = valuesOf(syntax)
   if (rows === null) return planInsertSelect(syntax, columns, defaults, context, hoisted)
+  if (rows.length > limits.sqlChangedRows)
+    throw new SqlFailure('TOO_MANY_ROWS', [`${rows.length}`, `${limits.sqlChangedRows}`], syntax.at)
   checkRowLengths(rows)
   const forms = new Forms(columns, defaults, syntax, context)
   mapRows(rows, (row) => forms.add(row))

@@ -26,6 +26,10 @@ export interface RowConflict {
 
 /** The tuples that it returns stay valid, and have columns by id. */
 export interface RowWriter {
+  /** P23: the statement is too large for one step. It writes its rows in batches, and calls endBatch() after each. */
+  readonly isLarge: boolean
+  /** The tuples of the batch are no longer needed. */
+  endBatch(): Waits<void>
   /**
    * Locks rows by their storage keys, which must be distinct, and returns their newest versions. A row is null if it is
    * gone, skipped, or already written by this statement. With SKIP LOCKED it may stop after `most` locks, and then

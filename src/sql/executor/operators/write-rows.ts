@@ -1,6 +1,7 @@
 /**
  * The operator of INSERT, UPDATE and DELETE (P11). It collects all of its input and writes it in one step, so that
- * constraints hold for the statement and not for each row. Its output is the written rows, for RETURNING.
+ * constraints hold for the statement and not for each row. Only a large statement (P23) writes batch by batch. The
+ * output is the written rows, for RETURNING.
  */
 
 import { must } from '../../../lib/assert.ts'
@@ -19,14 +20,16 @@ import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.t
 import {
   BatchRow,
   type CompiledNode,
-  eachRow,
   type OperatorRun,
+  type PauseReason,
   type Pauses,
   type Steps,
 } from './operator-run.ts'
-import type { NewRowValues, RowConflict, TargetRow } from './row-writer.ts'
+import type { NewRowValues, RowConflict, RowWriter, TargetRow } from './row-writer.ts'
 
-const OPERATOR = 'The rows to write'
+export const WRITE_OPERATOR = 'The rows to write'
+/** The size of a large statement's batches. */
+const [BATCH_ROWS, BATCH_BYTES] = [1_000, 2 * 1024 * 1024]
 
 /** `kept` has the columns of other tables that RETURNING uses. An inserted row has neither those nor a key. */
 type InputRow = TargetRow & { readonly kept: readonly Value[] }
@@ -38,44 +41,35 @@ export function compileWrite(node: WriteNode, needed: Needed, compile: CompileNo
   const layout = new Layout(input.columns)
   const kept = layout.keep(needed)
   const own = [...needed].filter((column) => relationOf(column) === write.relation)
-  const keyAt = key === null ? null : layout.positionOf(key.column)
-  const newValues = compileNewValues(write, layout)
+  const collect = compileInput(node, input, layout, kept.positions)
   const update = write.conflict?.update ?? null
   const resolve = update && compileConflicts(update)
 
-  function* collect(operator: OperatorRun): Pauses<readonly InputRow[]> {
-    const rows: InputRow[] = []
-    const keys = new Set<ByteString>()
-    yield* eachRow(operator, operator.open(input), null, (row) => {
-      const key = keyAt === null ? '' : (row.at(keyAt) as ByteString)
-      // A row that a join gives several times is written once.
-      if (keyAt !== null && keys.has(key)) return true
-      const found = { ...newValues(row, operator.frame), key, kept: kept.positions.map((at) => row.at(at)) }
-      if (rows.length === limits.sqlChangedRows)
-        throw new SqlFailure('TOO_MANY_ROWS', [`more than ${rows.length}`, `${limits.sqlChangedRows}`])
-      operator.take(2 * key.length + sizeOfValues(found.values) + sizeOfValues(found.kept), OPERATOR)
-      keys.add(key)
-      rows.push(found)
-      return true
-    })
-    return rows
-  }
-
-  function* apply(operator: OperatorRun, rows: readonly InputRow[]): Pauses<Written> {
-    const writer = must(operator.execution.writer, 'writer of a writing query')
+  function* apply(operator: OperatorRun, writer: RowWriter, rows: readonly InputRow[]): Pauses<Written> {
     if (write.verb !== 'insert') return yield* writer.change(write, rows)
     const outcomes = yield* writer.insert(write, rows)
     if (resolve === null) return outcomes as Written
     const targets = yield* resolve(operator, outcomes.filter(isConflict))
     const updated = yield* writer.change(write, [...targets.values()])
+    for (const { values } of targets.values()) operator.take(-sizeOfValues(values), WRITE_OPERATOR)
     const byConflict = new Map([...targets.keys()].map((conflict, i) => [conflict, updated[i] ?? null]))
     return outcomes.map((outcome) => (isConflict(outcome) ? (byConflict.get(outcome) ?? null) : outcome))
   }
 
   function* run(operator: OperatorRun): Steps {
-    const rows = yield* collect(operator)
-    const written = yield* apply(operator, rows)
-    if (!node.isReturning) return
+    const writer = must(operator.execution.writer, 'writer of a writing query')
+    for (const rows of collect(operator, writer.isLarge)) {
+      if (typeof rows === 'string') {
+        yield rows
+        continue
+      }
+      const written = yield* apply(operator, writer, rows)
+      if (node.isReturning) yield* output(operator, rows, written)
+      if (writer.isLarge) yield* writer.endBatch()
+    }
+  }
+
+  function* output(operator: OperatorRun, rows: readonly InputRow[], written: Written): Steps {
     const out = new BatchBuilder(kept.columns.length + own.length, operator.wanted)
     let at = 0
     yield* operator.drive(out, () => {
@@ -90,6 +84,58 @@ export function compileWrite(node: WriteNode, needed: Needed, compile: CompileNo
   }
 
   return { node, columns: [...kept.columns, ...own], run }
+}
+
+/** The result yields all input rows as one list, or for a large statement as several. */
+function compileInput(
+  { write, key }: WriteNode,
+  input: CompiledNode,
+  layout: Layout,
+  kept: readonly number[],
+): (operator: OperatorRun, isLarge: boolean) => Generator<InputRow[] | PauseReason, void, void> {
+  const keyAt = key === null ? null : layout.positionOf(key.column)
+  const newValues = compileNewValues(write, layout)
+  return function* (operator, isLarge) {
+    let rows: InputRow[] = []
+    let bytes = 0
+    const keys = new Set<ByteString>()
+    const row = new BatchRow(operator)
+    const isFull = (): boolean => isLarge && (rows.length === BATCH_ROWS || bytes >= BATCH_BYTES)
+    const add = (): void => {
+      const key = keyAt === null ? '' : (row.at(keyAt) as ByteString)
+      // A row that a join gives several times is written once.
+      if (keyAt !== null && keys.has(key)) return
+      const found = { ...newValues(row, operator.frame), key, kept: kept.map((at) => row.at(at)) }
+      const size = 2 * key.length + sizeOfValues(found.values) + sizeOfValues(found.kept)
+      if (rows.length === limits.sqlChangedRows)
+        throw new SqlFailure('TOO_MANY_ROWS', [`more than ${rows.length}`, `${limits.sqlChangedRows}`])
+      operator.take(size, WRITE_OPERATOR)
+      bytes += size
+      keys.add(key)
+      rows.push(found)
+    }
+    for (const batch of operator.open(input)) {
+      if (typeof batch === 'string') {
+        yield batch
+        continue
+      }
+      row.columns = batch.columns
+      for (let at = 0; at < batch.count; ) {
+        yield* operator.drive(null, () => {
+          row.index = at
+          add()
+          return ++at < batch.count && !isFull()
+        })
+        if (!isFull()) continue
+        yield rows
+        operator.take(-bytes, WRITE_OPERATOR)
+        rows = []
+        bytes = 0
+        keys.clear()
+      }
+    }
+    yield rows
+  }
 }
 
 function isConflict(outcome: Tuple | RowConflict): outcome is RowConflict {
@@ -130,7 +176,7 @@ function compileConflicts(
         ])
         if (condition !== null && condition(row, operator.frame) !== true) return false
         const target = { ...newValues(row, operator.frame), key }
-        operator.take(sizeOfValues(target.values), OPERATOR)
+        operator.take(sizeOfValues(target.values), WRITE_OPERATOR)
         keys.add(key)
         targets.set(conflict, target)
         return false
