@@ -3,6 +3,15 @@ import type { Principal } from './execute.ts'
 
 export type BackendSignal = 'cancel' | 'terminate'
 
+/** For pg_stat_progress_copy. */
+export interface CopyProgress {
+  readonly command: 'COPY FROM' | 'COPY TO'
+  /** 0 for a query. */
+  readonly tableOid: number
+  readonly bytes: number
+  readonly rows: number
+}
+
 /** What a connection is doing, for pg_stat_activity. Times are those of its node's wall clock, in ms. */
 export interface BackendActivity {
   readonly database: string
@@ -16,6 +25,8 @@ export interface BackendActivity {
   readonly transactionMs: number | null
   readonly queryMs: number | null
   readonly stateMs: number
+  /** Present during a COPY. */
+  readonly copy?: CopyProgress | undefined
 }
 
 export interface ListedBackend extends BackendActivity {

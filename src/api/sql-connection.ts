@@ -86,18 +86,24 @@ export interface BoundPrepared {
 }
 
 export interface CopyReceiver {
+  /** It wants no data until it calls CopyChannel.resume(). */
+  readonly isFull: boolean
+  /** The number of rows that it has decoded. */
+  readonly rows: number
   /** `bytes` is valid only during the call. */
   data(bytes: Buffer): void
   /** `failure` is null unless the client has given up. */
   end(failure: SqlFailure | null): void
 }
 
-/** Both modes end with the statement. */
+/** Both modes end with the statement. `tableOid` is 0 for a query. */
 export interface CopyChannel {
   /** Asks the client for the input of COPY FROM. */
-  receive(format: CopyFormat, width: number, receiver: CopyReceiver): void
+  receive(format: CopyFormat, tableOid: number, width: number, receiver: CopyReceiver): void
+  /** The receiver is no longer full. */
+  resume(): void
   /** Makes the next result that of a COPY TO. */
-  send(format: CopyFormat): void
+  send(format: CopyFormat, tableOid: number): void
 }
 
 /** Receives the results of a run in order. `index` counts its statements from 0. */

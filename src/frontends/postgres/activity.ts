@@ -1,6 +1,6 @@
 /** ActivityTracker: the last statement of a connection and its times, for pg_stat_activity. */
 
-import type { BackendActivity } from '../../api/backends.ts'
+import type { BackendActivity, CopyProgress } from '../../api/backends.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { redactSql } from '../security/redaction.ts'
@@ -44,7 +44,7 @@ export class ActivityTracker {
     this.#stateMs = nowMs
   }
 
-  describe({ status, applicationName }: SqlConnection): BackendActivity {
+  describe({ status, applicationName }: SqlConnection, copy: CopyProgress | undefined): BackendActivity {
     const wall = (monotonicMs: number): number => monotonicMs + this.#wallOffsetMs
     const state = this.#isActive ? 'active' : idleState(status)
     return {
@@ -57,6 +57,7 @@ export class ActivityTracker {
       transactionMs: state === 'active' || state === 'idle in transaction' ? wall(this.#transactionMs) : null,
       queryMs: this.#queryMs === null ? null : wall(this.#queryMs),
       stateMs: wall(this.#stateMs),
+      copy,
     }
   }
 }

@@ -158,7 +158,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   }
 
   activity(): BackendActivity | null {
-    return this.#sql && this.#activity.describe(this.#sql)
+    return this.#sql && this.#activity.describe(this.#sql, this.#protocol?.copy.progress)
   }
 
   signal(action: BackendSignal): void {

@@ -1,5 +1,6 @@
 /** The COPY subprotocol (P24): passes a client's data to its statement, and writes the rows of COPY TO. */
 
+import type { CopyProgress } from '../../api/backends.ts'
 import type { CopyChannel, CopyReceiver, DescribedColumn } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { BINARY_SIGNATURE, type CopyFormat, fieldPrinter, forcedColumns } from '../../sql/copy/copy-format.ts'
@@ -10,6 +11,8 @@ import { ClientMessage, type MessageReader, protocolViolation } from './message-
 import { type MessageWriter, ServerMessage } from './message-writer.ts'
 import { type RowEncoder, RowFormat } from './row-format.ts'
 
+const MESSAGE_HEADER_BYTES = 5
+const NEWLINE = 10
 const ALL_BINARY = [1]
 const BINARY_HEADER = Buffer.concat([BINARY_SIGNATURE, Buffer.alloc(8)])
 const BINARY_TRAILER = Buffer.of(0xff, 0xff)
@@ -18,6 +21,11 @@ export class CopyProtocol implements CopyChannel {
   readonly #out: MessageWriter
   readonly #awaitInput: () => void
   #receiver: CopyReceiver | null = null
+  /** The client has sent all its data, but the statement still runs. */
+  #hasEnded = false
+  #tableOid = 0
+  #bytes = 0
+  #sentRows = 0
   /** The format of the next or current result, if that belongs to a COPY TO. */
   #format: CopyFormat | null = null
   /** What must precede the first binary row in its message, which is where clients look for it. */
@@ -29,30 +37,58 @@ export class CopyProtocol implements CopyChannel {
   }
 
   get isReceiving(): boolean {
-    return this.#receiver !== null
+    return this.#receiver !== null && !this.#hasEnded
   }
 
-  receive(format: CopyFormat, width: number, receiver: CopyReceiver): void {
+  get wantsInput(): boolean {
+    return this.isReceiving && this.#receiver?.isFull === false
+  }
+
+  get progress(): CopyProgress | undefined {
+    const receiver = this.#receiver
+    if (receiver === null && this.#format === null) return undefined
+    const command = receiver === null ? 'COPY TO' : 'COPY FROM'
+    return { command, tableOid: this.#tableOid, bytes: this.#bytes, rows: receiver?.rows ?? this.#sentRows }
+  }
+
+  receive(format: CopyFormat, tableOid: number, width: number, receiver: CopyReceiver): void {
+    this.reset()
     this.#receiver = receiver
+    this.#tableOid = tableOid
     this.#announce(ServerMessage.copyIn, format, width)
     this.#awaitInput()
   }
 
-  send(format: CopyFormat): void {
-    this.#format = format
+  resume(): void {
+    this.#awaitInput()
   }
 
-  /** Handles a message while `isReceiving`. Throws SqlFailure if it has no place here, which ends the connection. */
+  send(format: CopyFormat, tableOid: number): void {
+    this.reset()
+    this.#format = format
+    this.#tableOid = tableOid
+  }
+
+  /** Handles a message while `wantsInput`. Throws SqlFailure if it has no place here, which ends the connection. */
   handle(input: MessageReader): void {
     const receiver = this.#receiver
     const { type } = input
     // A client of the extended protocol sends these before it knows that the statement is a COPY.
     if (type === ClientMessage.flush || type === ClientMessage.sync) return
-    if (type === ClientMessage.copyData) return receiver?.data(input.bytes())
+    if (type === ClientMessage.copyData) return this.#pass(input)
     if (type !== ClientMessage.copyDone && type !== ClientMessage.copyFail)
       throw protocolViolation(`unexpected message type 0x${type.toString(16)} during COPY from stdin`)
-    this.#receiver = null
+    this.#hasEnded = true
     receiver?.end(type === ClientMessage.copyFail ? new SqlFailure('COPY_FAILED', [input.string()]) : null)
+  }
+
+  /** Many clients send a message for each row, so this takes all that have arrived. */
+  #pass(input: MessageReader): void {
+    do {
+      const bytes = input.bytes()
+      this.#bytes += bytes.length
+      this.#receiver?.data(bytes)
+    } while (this.wantsInput && input.nextType === ClientMessage.copyData && input.next())
   }
 
   /** Starts a result. Returns null unless it is that of a COPY. Throws SqlFailure. */
@@ -62,12 +98,20 @@ export class CopyProtocol implements CopyChannel {
     const writer = format.kind === 'binary' ? this.#binaryWriter(columns) : new LineWriter(format, columns)
     this.#announce(ServerMessage.copyOut, format, columns.length)
     if (writer instanceof LineWriter && format.header) writer.writeHeader(this.#out)
-    return writer
+    return {
+      writeRow: (out, row, timeZone) => {
+        const size = writer.writeRow(out, row, timeZone)
+        this.#bytes += size - MESSAGE_HEADER_BYTES
+        this.#sentRows++
+        return size
+      },
+    }
   }
 
   /** Ends a result, and returns its command tag. */
   complete(tag: string): string {
     const out = this.#out
+    this.#receiver = null
     if (this.#format === null) return tag
     if (this.#format.kind === 'binary') {
       const at = this.#beginBinary()
@@ -83,6 +127,9 @@ export class CopyProtocol implements CopyChannel {
   reset(): void {
     this.#receiver = null
     this.#format = null
+    this.#hasEnded = false
+    this.#bytes = 0
+    this.#sentRows = 0
   }
 
   #announce(type: number, { kind }: CopyFormat, width: number): void {
@@ -127,29 +174,26 @@ class LineWriter implements RowEncoder {
   }
 
   writeHeader(out: MessageWriter): void {
-    this.#writeLine(out, ({ name }) => this.#print(name, false))
+    const message = out.begin(ServerMessage.copyData)
+    out.text(`${this.#columns.map(({ name }) => this.#print(name, false)).join(this.#format.delimiter)}\n`)
+    out.end(message)
   }
 
   writeRow(out: MessageWriter, row: readonly Value[], timeZone: string): number {
-    return this.#writeLine(out, ({ type }, at) => {
-      const value = row[at] ?? null
-      if (value === null) return this.#format.nullText
-      return this.#print(postgresText(value, type, timeZone), this.#isQuoted[at] === true)
-    })
-  }
-
-  /** Returns the size of the message. If it throws, nothing was written. */
-  #writeLine(out: MessageWriter, fieldOf: (column: DescribedColumn, at: number) => string): number {
+    const { delimiter, nullText } = this.#format
     const start = out.length
     try {
       const message = out.begin(ServerMessage.copyData)
-      for (const [at, column] of this.#columns.entries()) {
-        if (at > 0) out.text(this.#format.delimiter)
-        out.text(fieldOf(column, at))
+      for (let at = 0; at < this.#columns.length; at++) {
+        const value = row[at] ?? null
+        const { type } = this.#columns[at] as DescribedColumn
+        if (at > 0) out.byte(delimiter.charCodeAt(0))
+        if (value === null) out.text(nullText)
+        else out.text(this.#print(postgresText(value, type, timeZone), this.#isQuoted[at] === true))
         if (out.length - start > limits.queryBytes)
           throw new SqlFailure('DATA_ROW_TOO_LARGE', [`${limits.queryBytes}`])
       }
-      out.text('\n')
+      out.byte(NEWLINE)
       out.end(message)
       return out.length - start
     } catch (error) {

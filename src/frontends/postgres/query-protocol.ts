@@ -89,7 +89,7 @@ export class QueryProtocol implements ResultHost {
 
   /** Whether the next message may be handled. */
   get wantsInput(): boolean {
-    return !this.isBusy || this.copy.isReceiving
+    return !this.isBusy || this.copy.wantsInput
   }
 
   get isFull(): boolean {

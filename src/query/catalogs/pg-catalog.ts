@@ -39,7 +39,10 @@ const none: CatalogRows = () => []
 
 export const pgCatalogRows: Readonly<
   Record<
-    Exclude<keyof typeof PG_CATALOG_COLUMNS, 'pg_locks' | 'pg_stat_activity' | 'pg_roles' | 'pg_user'>,
+    Exclude<
+      keyof typeof PG_CATALOG_COLUMNS,
+      'pg_locks' | 'pg_stat_activity' | 'pg_stat_progress_copy' | 'pg_roles' | 'pg_user'
+    >,
     CatalogRows
   >
 > = {

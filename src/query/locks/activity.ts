@@ -1,6 +1,7 @@
 /**
- * The rows of pg_locks and pg_stat_activity, and the functions that go with them. Both cover the whole cluster. An
- * account that is not an administrator sees only its own connections and locks, and no row shows a key (P13).
+ * The rows of pg_locks, pg_stat_activity and pg_stat_progress_copy, and the functions that go with them. All cover the
+ * whole cluster. An account that is not an administrator sees only its own connections and locks, and no row shows a
+ * key (P13).
  */
 
 import type { ListedBackend } from '../../api/backends.ts'
@@ -59,10 +60,14 @@ export function activitySource(
   host: QueryHost,
   { call, frame }: SelectRun,
 ): RowSource | null {
-  const isLocks = table.name === 'pg_locks'
-  if (!isLocks && table.name !== 'pg_stat_activity') return null
-  const rows = (): Iterable<SystemRow> =>
-    isLocks ? lockRows(host, call) : (frame.context.backends as ClusterActivity).rows()
+  const activity = (): ClusterActivity => frame.context.backends as ClusterActivity
+  const views: Readonly<Record<string, () => Iterable<SystemRow>>> = {
+    pg_locks: () => lockRows(host, call),
+    pg_stat_activity: () => activity().rows(),
+    pg_stat_progress_copy: () => activity().copyRows(),
+  }
+  const rows = views[table.name]
+  if (rows === undefined) return null
   return {
     rowCount: 0,
     read: (_request, visit) => new InMemoryRows(rows(), (row) => visit(catalogTuple(table, row))),
@@ -145,10 +150,34 @@ export class ClusterActivity implements BackendAccess {
       .map(({ client }) => client.processId)
   }
 
+  #visible(): ListedBackend[] {
+    const { actor } = this.#reader
+    return [...this.#backends.values()].filter(
+      ({ user }) => isAtLeast(actor.role, 'dba') || user === actor.user,
+    )
+  }
+
+  *copyRows(): Generator<SystemRow> {
+    for (const { processId, database, copy } of this.#visible()) {
+      if (copy === undefined) continue
+      yield {
+        pid: processId,
+        datid: databaseOid(this.#reader.catalogue, database),
+        datname: database,
+        relid: copy.tableOid,
+        command: copy.command,
+        type: 'PIPE',
+        bytes_processed: copy.bytes,
+        bytes_total: 0,
+        tuples_processed: copy.rows,
+        tuples_excluded: 0,
+      }
+    }
+  }
+
   *rows(): Generator<SystemRow> {
-    const { actor, catalogue } = this.#reader
-    for (const backend of this.#backends.values()) {
-      if (!isAtLeast(actor.role, 'dba') && backend.user !== actor.user) continue
+    const { catalogue } = this.#reader
+    for (const backend of this.#visible()) {
       const waiting = this.#holders.get(backend.processId)?.waiting ?? null
       const [wait_event_type, wait_event] =
         backend.state !== 'active'

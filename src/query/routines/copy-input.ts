@@ -19,6 +19,7 @@ const INPUT_BYTES = 2 * limits.sqlChangedBytes
 
 export class CopyInput implements CopyReceiver, PausedQuery {
   readonly hasSnapshot = false
+  readonly isFull = false
   /** The values of all rows, and the line on which each row ends. */
   readonly values: TypedValue[] = []
   readonly lines: number[] = []
@@ -40,17 +41,21 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     this.#decoder = new CopyDecoder(format, columns, run.state.session.timeZone)
   }
 
+  get rows(): number {
+    return this.lines.length
+  }
+
   get heldBytes(): number {
     return this.#run.memory.bytes
   }
 
   /** An error ends the statement at once, and the frontend discards the rest of the input. */
-  *receive(table: string): Routine {
+  *receive(table: string, oid: number): Routine {
     const run = this.#run
     const { clock } = run.state.host
     const { paused } = run.state.runners.reads
     let waitedMs = 0
-    must(run.state.output?.copy, 'channel for COPY').receive(this.#format, this.#columns.length, this)
+    must(run.state.output?.copy, 'channel for COPY').receive(this.#format, oid, this.#columns.length, this)
     try {
       for (;;) {
         if (this.#failure !== null) throw this.#failure

@@ -25,6 +25,7 @@ import { type Routine, RoutineError, RoutineRun } from './routine-run.ts'
 
 interface CopyTarget {
   readonly name: string
+  readonly oid: number
   readonly columns: readonly CopyColumn[]
 }
 
@@ -34,21 +35,24 @@ export function performCopy(action: CopyAction, call: ActionCall): void {
       const count = yield* copyFrom(run, action)
       return () => call.complete(`COPY ${count}`)
     }
-    const query = yield* queryOf(run, action)
+    const [query, oid] = yield* queryOf(run, action)
     return () => {
-      run.state.output?.copy?.send(action.format)
+      run.state.output?.copy?.send(action.format, oid)
       call.replace(query)
     }
   }).start()
 }
 
-function* queryOf(run: RoutineRun, action: CopyAction): Routine<ConnectionStatement> {
+function* queryOf(
+  run: RoutineRun,
+  action: CopyAction,
+): Routine<[query: ConnectionStatement, tableOid: number]> {
   if (action.query === null) {
-    const { columns } = yield* targetOf(run, action, innerStatement(`TABLE ${action.table}`, []))
-    return innerStatement(`SELECT ${listOf(columns)} FROM ${action.table}`, [])
+    const { columns, oid } = yield* targetOf(run, action, innerStatement(`TABLE ${action.table}`, []))
+    return [innerStatement(`SELECT ${listOf(columns)} FROM ${action.table}`, []), oid]
   }
   const query = innerStatement(action.query, [])
-  if (query.statement.kind === 'select' || writeOf(query)?.returning.length) return query
+  if (query.statement.kind === 'select' || writeOf(query)?.returning.length) return [query, 0]
   throw new SqlFailure('COPY_OPTION_USE', ['COPY query must have a RETURNING clause'])
 }
 
@@ -75,6 +79,7 @@ function* targetOf(run: RoutineRun, action: CopyAction, statement: ConnectionSta
     // The INSERT enforces lengths and precisions only where it has to cast.
     target = {
       name: table.name,
+      oid: table.oid ?? 0,
       columns: columns.map(({ name, type }) => ({ name, type: withoutModifiers(asPostgresType(type)) })),
     }
     done(messageResult(''))
@@ -88,7 +93,7 @@ function* copyFrom(run: RoutineRun, action: CopyAction): Routine<number> {
   const target = yield* targetOf(run, action, insert)
   if (run.state.session.isReadOnly) throw new SqlFailure('READ_ONLY', ['COPY FROM'])
   const input = new CopyInput(run, action.format, target.columns)
-  yield* input.receive(target.name)
+  yield* input.receive(target.name, target.oid)
   const { values, lines } = input
   if (lines.length === 0) return 0
 

@@ -1,25 +1,21 @@
 /** CopyDecoder: turns the input of COPY into rows. The bytes may arrive in pieces of any size. */
 
-import { limits } from '../../protocol/limits.ts'
-import { SqlFailure } from '../errors/failure.ts'
-import { readPostgresBinary } from '../types/postgres/binary-form.ts'
+import { isUtf8 } from 'node:buffer'
+import { copyInto } from '../../lib/bytes.ts'
+import type { SqlFailure } from '../errors/failure.ts'
+import { readText } from '../rows/short-texts.ts'
 import { textOfUtf8 } from '../types/postgres/bytes-input.ts'
-import { readPostgresText } from '../types/postgres/text-form.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
-import {
-  BINARY_SIGNATURE,
-  badFormat,
-  type CopyFormat,
-  END_MARKER,
-  forcedColumns,
-  splitLine,
-} from './copy-format.ts'
+import { BINARY_SIGNATURE, badFormat, type CopyFormat, fieldText, forcedColumns } from './copy-format.ts'
+import { FieldReader } from './copy-values.ts'
 
 export interface CopyColumn {
   readonly name: string
   readonly type: SqlType
 }
+
+type LineEnd = '' | '\n' | '\r' | '\r\n'
 
 const NEWLINE = 10
 const RETURN = 13
@@ -30,41 +26,71 @@ const SHOWN_LENGTH = 100
 /** The signature, the flags and the length of the extension. */
 const BINARY_HEADER_BYTES = BINARY_SIGNATURE.length + 8
 
+/** What a byte means to the search for the ends of fields and lines. `unusual` ones need a check of the encoding. */
+const ROLE = { data: 0, delimiter: 1, unusual: 2, syntax: 3 } as const
+
+interface DecodedColumn {
+  readonly name: string
+  readonly reader: FieldReader
+  readonly isNeverNull: boolean
+  readonly isNullIfQuoted: boolean
+}
+
 export class CopyDecoder {
   /** The number of the line that is being read, or was read last. In the binary format, each row is a line. */
   line = 0
   readonly #format: CopyFormat
-  readonly #columns: readonly CopyColumn[]
-  readonly #timeZone: string
-  readonly #isNeverNull: readonly boolean[]
-  readonly #isNullIfQuoted: readonly boolean[]
+  readonly #columns: readonly DecodedColumn[]
+  readonly #roles = new Uint8Array(256).fill(ROLE.unusual, 0x80)
+  readonly #nullBytes: Buffer
+  readonly #quotesWithDigits: boolean
   /** The unread input is from `#start` to `#end`. The search for the end of its first line has reached `#at`. */
   #bytes = Buffer.alloc(0)
   #start = 0
   #at = 0
   #end = 0
+  /** What that search has found: the ends of the first fields, counted from the start of the line, and their number. */
+  readonly #fieldEnds: Int32Array
+  #fields = 0
   #isQuoted = false
+  #hasEscapes = false
+  #hasUnusualBytes = false
   /** The first line determines how all lines end. */
-  #lineEnd: '' | '\n' | '\r' | '\r\n' = ''
+  #lineEnd: LineEnd = ''
   /** `marked`: the data has ended, although the input may continue. */
   #stage: 'header' | 'rows' | 'marked' = 'header'
   #isInLine = false
   #hasEnded = false
-  /** The column and the text that are being decoded. */
+  /** For an error: the column that is being decoded, and its text or that of the line. */
   #column = ''
   #text: string | null = null
 
   /** Throws SqlFailure. */
   constructor(format: CopyFormat, columns: readonly CopyColumn[], timeZone: string) {
+    const isNeverNull = forcedColumns(format.forceNotNull, columns, 'FORCE_NOT_NULL')
+    const isNullIfQuoted = forcedColumns(format.forceNull, columns, 'FORCE_NULL')
     this.#format = format
-    this.#columns = columns
-    this.#timeZone = timeZone
-    this.#isNeverNull = forcedColumns(format.forceNotNull, columns, 'FORCE_NOT_NULL')
-    this.#isNullIfQuoted = forcedColumns(format.forceNull, columns, 'FORCE_NULL')
+    this.#columns = columns.map(({ name, type }, at) => ({
+      name,
+      reader: new FieldReader(type, timeZone),
+      isNeverNull: isNeverNull[at] === true,
+      isNullIfQuoted: isNullIfQuoted[at] === true,
+    }))
+    this.#nullBytes = Buffer.from(format.nullText)
+    this.#quotesWithDigits = /[\d-]/.test(format.quote)
+    this.#fieldEnds = new Int32Array(columns.length)
+    this.#roles[0] = ROLE.unusual
+    this.#roles[format.delimiter.charCodeAt(0)] = ROLE.delimiter
+    for (const one of `\r\n${format.kind === 'csv' ? format.quote + format.escape : '\\'}`)
+      this.#roles[one.charCodeAt(0)] = ROLE.syntax
   }
 
   get heldBytes(): number {
     return this.#bytes.length
+  }
+
+  get unreadBytes(): number {
+    return this.#end - this.#start
   }
 
   /** After an error of next(): where it occurred, in the words of PostgreSQL. */
@@ -76,14 +102,19 @@ export class CopyDecoder {
 
   /** Copies the bytes. */
   push(bytes: Buffer): void {
-    if (this.#end + bytes.length > this.#bytes.length) {
-      const unread = this.#bytes.subarray(this.#start, this.#end)
-      this.#bytes = Buffer.allocUnsafeSlow(bytes.length + Math.ceil(1.5 * unread.length))
-      this.#end = unread.copy(this.#bytes)
-      this.#at -= this.#start
-      this.#start = 0
-    }
-    this.#end += bytes.copy(this.#bytes, this.#end)
+    if (this.#end + bytes.length > this.#bytes.length) this.#makeRoom(bytes.length)
+    copyInto(this.#bytes, this.#end, bytes)
+    this.#end += bytes.length
+  }
+
+  /** No value refers to the buffer, so it is reused. */
+  #makeRoom(added: number): void {
+    const old = this.#bytes
+    const size = added + Math.ceil(1.5 * this.unreadBytes)
+    if (size > old.length) this.#bytes = Buffer.allocUnsafeSlow(size)
+    this.#end = old.copy(this.#bytes, 0, this.#start, this.#end)
+    this.#at -= this.#start
+    this.#start = 0
   }
 
   end(): void {
@@ -111,79 +142,160 @@ export class CopyDecoder {
   }
 
   #textRow(): Value[] | 'header' | null {
-    const format = this.#format
-    const columns = this.#columns
-    const isFirst = this.#stage === 'header'
-    let bytes = this.#takeLine()
-    if (bytes === null) return null
-    if (isFirst && bytes.subarray(0, 3).equals(BYTE_ORDER_MARK)) bytes = bytes.subarray(3)
-    const line = textOfUtf8(bytes)
-    this.#stage = line === END_MARKER ? 'marked' : 'rows'
-    if (line === END_MARKER) return null
-    if (isFirst && format.header === true) return 'header'
-    this.#text = line
-    const fields = columns.length === 0 && line === '' ? [] : splitLine(line, format, columns.length + 1)
-    if (isFirst && format.header === 'match') {
-      if (fields.length !== columns.length) throw badFormat('wrong number of fields in header line')
-      const at = columns.findIndex(({ name }, index) => fields[index]?.text !== name)
-      if (at < 0) return 'header'
-      throw badFormat(`column name mismatch in header line field ${at + 1}: expected "${columns[at]?.name}"`)
-    }
-    if (fields.length > columns.length) throw badFormat('extra data after last expected column')
-    return columns.map(({ name, type }, at) => {
-      const field = fields[at]
-      this.#column = field === undefined ? '' : name
-      this.#text = field?.text ?? line
-      if (field === undefined) throw badFormat(`missing data for column "${name}"`)
-      const isNull = field.isNull
-        ? !this.#isNeverNull[at]
-        : this.#isNullIfQuoted[at] && field.text === format.nullText
-      if (isNull === true) return null
-      checkLength(field.text.length, type)
-      return readPostgresText(field.text, type, this.#timeZone)
-    })
-  }
-
-  /** Returns null if no line is complete. */
-  #takeLine(): Buffer | null {
-    const bytes = this.#bytes
-    const isCsv = this.#format.kind === 'csv'
-    const quote = isCsv ? this.#format.quote.charCodeAt(0) : -1
-    const escaping = isCsv ? this.#format.escape.charCodeAt(0) : BACKSLASH
-    for (; this.#at < this.#end; this.#at++) {
-      const at = this.#at
-      const byte = bytes[at]
-      if (byte !== quote && byte !== escaping && byte !== NEWLINE && byte !== RETURN) continue
-      const next = at + 1 < this.#end ? bytes[at + 1] : -1
-      if (next === -1 && !this.#hasEnded && byte !== NEWLINE) return null
-      if (byte === quote) this.#isQuoted = !this.#isQuoted
-      else if (byte === escaping && isCsv) {
-        if (this.#isQuoted && (next === quote || next === escaping)) this.#at++
-      } else if (byte === escaping) {
-        if (next === DOT && at > this.#start) throw badFormat('end-of-copy marker corrupt')
-        if (next !== -1) this.#at++
-      } else if (!this.#isQuoted)
-        return this.#endLine(byte === NEWLINE ? '\n' : next === NEWLINE ? '\r\n' : '\r')
-      else if (byte === (this.#lineEnd === '\n' ? NEWLINE : RETURN)) this.line++
-    }
-    return this.#hasEnded && this.#start < this.#end ? this.#endLine('') : null
-  }
-
-  #endLine(ending: '' | '\n' | '\r' | '\r\n'): Buffer {
-    const isCsv = this.#format.kind === 'csv'
-    this.#lineEnd ||= ending
-    if (ending !== '' && ending !== this.#lineEnd) {
-      const what = ending === '\n' || this.#lineEnd === '\r' ? 'newline' : 'carriage return'
-      throw badFormat(
-        `${isCsv ? 'unquoted' : 'literal'} ${what} found in data`,
-        'all lines must end as the first one does',
-      )
-    }
-    const line = this.#bytes.subarray(this.#start, this.#at)
-    if (!isCsv && line.length > 2 && line[0] === BACKSLASH && line[1] === DOT)
-      throw badFormat('end-of-copy marker corrupt')
+    const ending = this.#findLineEnd()
+    if (ending === null) return null
+    this.#checkEnding(ending)
+    const row = this.#decodeLine(this.#at)
     this.#skipTo(this.#at + ending.length)
-    return line
+    this.#fields = 0
+    this.#hasEscapes = false
+    this.#hasUnusualBytes = false
+    return row
+  }
+
+  /** Moves `#at` to the end of the line, and notes its fields. Returns null if no line is complete. */
+  #findLineEnd(): LineEnd | null {
+    const bytes = this.#bytes
+    const roles = this.#roles
+    const end = this.#end
+    for (let at = this.#at; at < end; at++) {
+      const role = roles[bytes[at] as number]
+      if (role === ROLE.data) continue
+      if (role === ROLE.delimiter) this.#endField(at)
+      else if (role === ROLE.unusual) this.#hasUnusualBytes = true
+      else {
+        this.#at = at
+        const found = this.#readSyntax(at)
+        if (typeof found !== 'number') return found
+        at += found
+      }
+    }
+    this.#at = end
+    return this.#hasEnded && this.#start < end ? '' : null
+  }
+
+  #endField(at: number): void {
+    if (this.#isQuoted) return
+    if (this.#fields < this.#fieldEnds.length) this.#fieldEnds[this.#fields] = at - this.#start
+    this.#fields++
+  }
+
+  /** Returns the line's ending, the number of further bytes to skip, or null if the next byte must arrive first. */
+  #readSyntax(at: number): LineEnd | number | null {
+    const byte = this.#bytes[at] as number
+    const next = at + 1 < this.#end ? (this.#bytes[at + 1] as number) : -1
+    if (next === -1 && !this.#hasEnded && byte !== NEWLINE) return null
+    if (byte === NEWLINE || byte === RETURN) {
+      if (!this.#isQuoted) return byte === NEWLINE ? '\n' : next === NEWLINE ? '\r\n' : '\r'
+      if (byte === (this.#lineEnd === '\n' ? NEWLINE : RETURN)) this.line++
+      return 0
+    }
+    const format = this.#format
+    this.#hasEscapes = true
+    if (format.kind === 'text') {
+      if (next === DOT && at > this.#start) throw badFormat('end-of-copy marker corrupt')
+      return next === -1 || this.#roles[next] === ROLE.unusual ? 0 : 1
+    }
+    const quote = format.quote.charCodeAt(0)
+    if (byte === quote) this.#isQuoted = !this.#isQuoted
+    else if (this.#isQuoted) return Number(next === quote || next === byte)
+    else if (byte === format.delimiter.charCodeAt(0)) this.#endField(at)
+    return 0
+  }
+
+  #checkEnding(ending: LineEnd): void {
+    this.#lineEnd ||= ending
+    if (ending === '' || ending === this.#lineEnd) return
+    const what = ending === '\n' || this.#lineEnd === '\r' ? 'newline' : 'carriage return'
+    throw badFormat(
+      `${this.#format.kind === 'csv' ? 'unquoted' : 'literal'} ${what} found in data`,
+      'all lines must end as the first one does',
+    )
+  }
+
+  /** Returns null for the end marker. */
+  #decodeLine(end: number): Value[] | 'header' | null {
+    const { header, kind } = this.#format
+    const bytes = this.#bytes
+    const isFirst = this.#stage === 'header'
+    let start = this.#start
+    if (this.#hasUnusualBytes) {
+      const line = bytes.subarray(start, end)
+      if (!isUtf8(line) || line.includes(0)) textOfUtf8(line)
+      if (isFirst && line.subarray(0, 3).equals(BYTE_ORDER_MARK)) start += 3
+    }
+    const isMarker = end - start >= 2 && bytes[start] === BACKSLASH && bytes[start + 1] === DOT
+    if (isMarker && end - start > 2 && kind === 'text') throw badFormat('end-of-copy marker corrupt')
+    this.#stage = isMarker && end - start === 2 ? 'marked' : 'rows'
+    if (this.#stage === 'marked') return null
+    if (isFirst && header === true) return 'header'
+    if (this.#isQuoted) throw this.#badLine(start, end, 'unterminated CSV quoted field')
+    if (this.#columns.length > 0 || end > start) this.#endField(end)
+    return isFirst && header === 'match' ? this.#matchHeader(start, end) : this.#decodeFields(start, end)
+  }
+
+  #matchHeader(start: number, end: number): 'header' {
+    if (this.#fields !== this.#columns.length)
+      throw this.#badLine(start, end, 'wrong number of fields in header line')
+    let from = start
+    for (const [at, { name }] of this.#columns.entries()) {
+      const to = this.#start + (this.#fieldEnds[at] as number)
+      if (this.#textOf(from, to) !== name)
+        throw this.#badLine(
+          start,
+          end,
+          `column name mismatch in header line field ${at + 1}: expected "${name}"`,
+        )
+      from = to + 1
+    }
+    return 'header'
+  }
+
+  #decodeFields(start: number, end: number): Value[] {
+    const columns = this.#columns
+    if (this.#fields > columns.length)
+      throw this.#badLine(start, end, 'extra data after last expected column')
+    const row = new Array<Value>(columns.length)
+    for (let at = 0, from = start; at < columns.length; at++) {
+      const column = columns[at] as DecodedColumn
+      if (at === this.#fields) throw this.#badLine(start, end, `missing data for column "${column.name}"`)
+      const to = this.#start + (this.#fieldEnds[at] as number)
+      row[at] = this.#valueOf(column, from, to)
+      from = to + 1
+    }
+    return row
+  }
+
+  #valueOf({ name, reader, isNeverNull, isNullIfQuoted }: DecodedColumn, from: number, to: number): Value {
+    if (!isNeverNull && this.#isNull(from, to)) return null
+    const integer = this.#quotesWithDigits ? null : reader.shortInteger(this.#bytes, from, to)
+    if (integer !== null) return integer
+    this.#column = ''
+    this.#text = null
+    const text = this.#textOf(from, to)
+    if (isNullIfQuoted && text === this.#format.nullText && !this.#isNull(from, to)) return null
+    this.#column = name
+    this.#text = text
+    return reader.ofText(text)
+  }
+
+  /** Whether the field is written exactly as the text for NULL. */
+  #isNull(from: number, to: number): boolean {
+    const wanted = this.#nullBytes
+    if (to - from !== wanted.length) return false
+    for (let at = 0; at < wanted.length; at++) if (this.#bytes[from + at] !== wanted[at]) return false
+    return true
+  }
+
+  #textOf(from: number, to: number): string {
+    const raw = readText(this.#bytes, from, to)
+    return this.#hasEscapes ? fieldText(raw, this.#format) : raw
+  }
+
+  #badLine(start: number, end: number, message: string): SqlFailure {
+    this.#column = ''
+    this.#text = this.#bytes.toString('utf8', start, end)
+    return badFormat(message)
   }
 
   #binaryRow(): Value[] | null {
@@ -209,11 +321,10 @@ export class CopyDecoder {
       fields.push(length === -1 ? null : bytes.subarray(at - length, at))
     }
     this.#skipTo(at)
-    return columns.map(({ name, type }, index) => {
+    return columns.map(({ name, reader }, index) => {
       const field = fields[index] ?? null
       this.#column = name
-      checkLength(field?.length ?? 0, type)
-      return field && readPostgresBinary(Buffer.from(field), type)
+      return field && reader.ofBinary(field)
     })
   }
 
@@ -242,14 +353,4 @@ export class CopyDecoder {
     this.#start = at
     this.#at = at
   }
-}
-
-/** The parser of a value cannot pause. */
-function checkLength(length: number, { kind }: SqlType): void {
-  if (kind !== 'text' && kind !== 'bytes' && length > limits.postgresParsedLength)
-    throw new SqlFailure('COPY_TOO_LARGE', [
-      `${limits.postgresParsedLength}`,
-      'bytes in one value',
-      'postgresParsedLength',
-    ])
 }

@@ -17,12 +17,6 @@ export interface CopyFormat {
   readonly forceNull: readonly string[]
 }
 
-export interface CopyField {
-  readonly text: string
-  /** It is written exactly as the text for NULL. */
-  readonly isNull: boolean
-}
-
 export const BINARY_SIGNATURE = Buffer.from('PGCOPY\n\xff\r\n\0', 'latin1')
 export const END_MARKER = '\\.'
 
@@ -54,7 +48,8 @@ export function fieldPrinter(format: CopyFormat, width: number): (text: string, 
   const { kind, delimiter, nullText, quote } = format
   if (kind === 'text') {
     const special = anyOf(`\\${CONTROLS}${delimiter}`)
-    return (text) => text.replace(special, (found) => `\\${LETTERS[CONTROLS.indexOf(found)] ?? found}`)
+    const escaped = (found: string): string => `\\${LETTERS[CONTROLS.indexOf(found)] ?? found}`
+    return (text) => (text.search(special) < 0 ? text : text.replace(special, escaped))
   }
   const special = anyOf(`\r\n${delimiter}${quote}`)
   const escaped = anyOf(quote + format.escape)
@@ -69,29 +64,10 @@ function anyOf(characters: string): RegExp {
   return new RegExp(`[${codes.join('')}]`, 'g')
 }
 
-/** Splits a line into its fields, but no more than `most`. Throws SqlFailure. */
-export function splitLine(line: string, format: CopyFormat, most: number): CopyField[] {
-  const fields: CopyField[] = []
-  for (let start = 0; start <= line.length && fields.length < most; ) {
-    const [text, end] = (format.kind === 'csv' ? readCsvField : readTextField)(line, start, format)
-    fields.push({
-      text,
-      isNull: end - start === format.nullText.length && line.startsWith(format.nullText, start),
-    })
-    start = end + 1
-  }
-  return fields
-}
-
-function readTextField(
-  line: string,
-  start: number,
-  { delimiter, nullText }: CopyFormat,
-): [text: string, end: number] {
-  let end = start
-  while (end < line.length && line[end] !== delimiter) end += line[end] === '\\' ? 2 : 1
-  const raw = line.slice(start, end)
-  return [raw === nullText ? raw : raw.replace(ESCAPES, unescaped), start + raw.length]
+/** The text of a field that may have escapes or quotes. Throws SqlFailure. */
+export function fieldText(raw: string, format: CopyFormat): string {
+  if (format.kind === 'csv') return raw.includes(format.quote) ? unquoted(raw, format) : raw
+  return raw.includes('\\') ? raw.replace(ESCAPES, unescaped) : raw
 }
 
 function unescaped(_all: string, bytes: string | undefined, letter: string): string {
@@ -103,21 +79,22 @@ function unescaped(_all: string, bytes: string | undefined, letter: string): str
 }
 
 /** As in PostgreSQL, quotes may begin and end anywhere in a field. */
-function readCsvField(line: string, start: number, format: CopyFormat): [text: string, end: number] {
-  const { delimiter, quote } = format
-  const parts: string[] = []
-  let from = start
-  let at = start
+function unquoted(raw: string, format: CopyFormat): string {
+  const quote = format.quote.charCodeAt(0)
+  const escaping = format.escape.charCodeAt(0)
+  let text = ''
+  let from = 0
   let isQuoted = false
-  for (; at < line.length && (isQuoted || line[at] !== delimiter); at++) {
-    const isEscape =
-      isQuoted && line[at] === format.escape && (line[at + 1] === quote || line[at + 1] === format.escape)
-    if (!isEscape && line[at] !== quote) continue
-    parts.push(line.slice(from, at))
+  for (let at = 0; at < raw.length; at++) {
+    const unit = raw.charCodeAt(at)
+    if (unit !== quote && unit !== escaping) continue
+    const next = raw[at + 1]
+    const isEscape = isQuoted && unit === escaping && (next === format.quote || next === format.escape)
+    if (!isEscape && unit !== quote) continue
+    text += raw.slice(from, at)
     from = at + 1
     if (isEscape) at++
     else isQuoted = !isQuoted
   }
-  if (isQuoted) throw badFormat('unterminated CSV quoted field')
-  return [parts.join('') + line.slice(from, at), at]
+  return text + raw.slice(from)
 }

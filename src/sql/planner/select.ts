@@ -13,6 +13,9 @@ import { columnsOfRelation, Planning, prepareBlock } from './planning.ts'
 import { planPrepared, planQuery } from './query-block.ts'
 import { onlyFilters, tableQueryOf } from './table-query.ts'
 
+/** Their rows come from all nodes. */
+const BACKEND_VIEWS = ['pg_stat_activity', 'pg_stat_progress_copy']
+
 /** Throws SqlFailure. */
 export function planSelect(syntax: QuerySyntax | WriteSyntax, context: PlanContext): QueryPlan {
   const { query, statement, untyped } = bindStatement(syntax, context)
@@ -46,7 +49,7 @@ export function planSelect(syntax: QuerySyntax | WriteSyntax, context: PlanConte
     usesAdvisoryLocks: context.inputs.bound.usesAdvisoryLocks === true,
     usesBackends:
       context.inputs.bound.usesBackends === true ||
-      [...statement.tables].some(({ kind, name }) => kind === 'system' && name === 'pg_stat_activity'),
+      [...statement.tables].some(({ kind, name }) => kind === 'system' && BACKEND_VIEWS.includes(name)),
   }
 }
 

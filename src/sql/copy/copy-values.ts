@@ -1,0 +1,70 @@
+/** Input functions of COPY: turn the text or the bytes of one field into a value of its column. */
+
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { isSameType } from '../expression/coerce.ts'
+import { readPostgresBinary } from '../types/postgres/binary-form.ts'
+import { asPostgresType } from '../types/postgres/builtin-types.ts'
+import { withoutModifiers } from '../types/postgres/cast-rules.ts'
+import { type CastSettings, postgresCast } from '../types/postgres/cast-value.ts'
+import { readPostgresText } from '../types/postgres/text-form.ts'
+import type { SqlType, TypeKind } from '../types/sql-type.ts'
+import type { Value } from '../types/value.ts'
+
+/** Every integer of at most this many digits fits into the type, and into a number. */
+const SAFE_DIGITS: Partial<Record<TypeKind, number>> = { smallint: 4, int: 9, bigint: 15 }
+const ZERO = 48
+const MINUS = 45
+
+export class FieldReader {
+  readonly #type: SqlType
+  /** The type without its length or precision. */
+  readonly #base: SqlType
+  readonly #needsCast: boolean
+  readonly #settings: CastSettings
+  readonly #safeDigits: number
+
+  constructor(type: SqlType, timeZone: string) {
+    this.#type = type
+    this.#base = withoutModifiers(asPostgresType(type))
+    this.#needsCast = !isSameType(this.#base, type)
+    this.#settings = { timeZone, isExplicit: false }
+    this.#safeDigits = SAFE_DIGITS[type.kind] ?? 0
+  }
+
+  /** Reads a short integer without making a string of it. Returns null for anything else. */
+  shortInteger(bytes: Buffer, start: number, end: number): number | null {
+    const first = bytes[start] === MINUS ? start + 1 : start
+    if (end <= first || end - first > this.#safeDigits) return null
+    let value = 0
+    for (let at = first; at < end; at++) {
+      const digit = (bytes[at] as number) - ZERO
+      if (digit < 0 || digit > 9) return null
+      value = 10 * value + digit
+    }
+    return first === start ? value : 0 - value
+  }
+
+  /** Throws SqlFailure. */
+  ofText(text: string): Value {
+    this.#checkLength(text.length)
+    return this.#fitted(readPostgresText(text, this.#base, this.#settings.timeZone))
+  }
+
+  /** Throws SqlFailure. */
+  ofBinary(bytes: Buffer): Value {
+    this.#checkLength(bytes.length)
+    return this.#fitted(readPostgresBinary(Buffer.from(bytes), this.#base))
+  }
+
+  #fitted(value: Value): Value {
+    return this.#needsCast ? postgresCast(value, this.#base, this.#type, this.#settings) : value
+  }
+
+  /** The parser of a value cannot pause. */
+  #checkLength(length: number): void {
+    const limit = limits.postgresParsedLength
+    if (length > limit && this.#base.kind !== 'text' && this.#base.kind !== 'bytes')
+      throw new SqlFailure('COPY_TOO_LARGE', [`${limit}`, 'bytes in one value', 'postgresParsedLength'])
+  }
+}
