@@ -8,6 +8,7 @@ import { type AccountRole, isAtLeast } from '../engine/accounts/account.ts'
 import { limits } from '../protocol/limits.ts'
 import { CLASSIC, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
+import type { GatewaySession } from '../sql/expression/gateway-state.ts'
 import type { SequenceOptions } from '../sql/parser/object-syntax.ts'
 import type { QualifiedName, WithClause } from '../sql/parser/query-syntax.ts'
 import type {
@@ -20,6 +21,7 @@ import { callsFunction, tablesInFrom, writesInWith } from '../sql/parser/walk.ts
 import {
   type AccessLevel,
   type Catalogue,
+  isOwned,
   isTable,
   keysOf,
   type NamespaceMember,
@@ -318,6 +320,23 @@ export function mayUseSequence(
   return isAtLeast(role, WRITER) && (table === null || mayRead(role, table))
 }
 
+/** The counter of a shared table tells nothing that its rows would hide, and a dump needs it. */
+export function mayReadSequence(
+  role: AccountRole,
+  catalogue: Catalogue,
+  sequence: SequenceDefinition,
+): boolean {
+  const table = catalogue.tableByOid(sequence.owner?.oid ?? 0)
+  return table?.kind === 'shared' ? mayRead(role, table) : mayUseSequence(role, catalogue, sequence)
+}
+
+/** As in PostgreSQL, a query fails under `row_security = off` if it would silently miss rows. pg_dump sets that. */
+export function checkRowSecurity(session: GatewaySession, tables: Iterable<TableDefinition>): void {
+  for (const table of tables)
+    if (isOwned(table) && session.setting('row_security') === 'off')
+      throw new SqlFailure('OWN_ROWS_ONLY', [table.kind.toUpperCase(), table.name])
+}
+
 /** The lowest role that may read a table. The standard catalogs show each account only what it may see. */
 function readerOf({ kind, namespace, options }: TableDefinition): AccountRole {
   if (kind === 'system') return namespace === 'system' ? 'dba' : 'user'
@@ -339,7 +358,7 @@ function authorizeObjectUse(
     object.kind === 'view'
       ? mayReadView(role, catalogue, object)
       : object.kind === 'sequence'
-        ? mayUseSequence(role, catalogue, object)
+        ? mayReadSequence(role, catalogue, object)
         : isAtLeast(role, WRITER)
   if (!isReadable && role === 'user') throw new SqlFailure('TABLE_HIDDEN', [], at)
   if (isReadable && (use === 'read' || isAtLeast(role, WRITER))) return
@@ -410,10 +429,10 @@ function ownUses(statement: StatementSyntax): TableUse[] {
       return [{ name, use: changes.every(isExtension) ? 'extend' : 'alter' }, ...referenceUses(added)]
     }
     case 'lock table':
-      // P13: only a shared lock leaves the other users of a table alone.
+      // P13: only a shared lock leaves the other users of a table alone. A reader's is authorized when it is taken.
       return statement.tables.map((name) => ({
         name,
-        use: statement.mode === 'shared' ? 'write to' : 'alter',
+        use: statement.mode === 'read' ? 'read' : statement.mode === 'shared' ? 'write to' : 'alter',
       }))
     case 'create view':
       return statement.isReplace ? [{ name: statement.view, use: 'alter' }] : []

@@ -7,6 +7,7 @@ import { isTable } from '../../sql/schema/definition.ts'
 import { findRelation } from '../../sql/schema/find-table.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { foldViews } from '../../sql/schema/views.ts'
+import { authorizeStatement } from '../authorization.ts'
 import type { StatementCall } from '../host.ts'
 import { messageResult, type SchemaRunner } from '../schema/runner.ts'
 import { holderOf } from '../transactions/holder.ts'
@@ -17,15 +18,21 @@ const oidsOfView = foldViews<readonly number[]>(
   (inputs, { oid }) => [...new Set([oid, ...inputs.flat()])],
 )
 
-export const lockTable: SchemaRunner<'lock table'> = (host, call, { tables, mode, isNowait }, done) => {
+export const lockTable: SchemaRunner<'lock table'> = (host, call, statement, done) => {
+  const { tables, mode, isNowait } = statement
   if (call.transaction === null) throw new SqlFailure('BLOCK_REQUIRED', ['LOCK TABLE'])
-  const requests = tables
-    .flatMap((name) => oidsOf(call, name))
-    .flatMap((oid): LockRequest[] => {
-      const shared = objectLock(oid, 'shared')
-      if (mode === 'single') return [shared, { name: `${shared.name}+`, mode: 'exclusive' }]
-      return [objectLock(oid, mode)]
-    })
+  const oids = tables.flatMap((name) => oidsOf(call, name))
+  if (mode === 'read') {
+    // P17: the snapshot already keeps the tables as they are, so a dump neither waits for writers nor delays them.
+    if (call.session.isReadOnly && call.transaction.snapshot !== null)
+      return done(messageResult('LOCK TABLE'))
+    authorizeStatement(call.actor, { ...statement, mode: 'shared' }, call)
+  }
+  const requests = oids.flatMap((oid): LockRequest[] => {
+    const shared = objectLock(oid, 'shared')
+    if (mode === 'single') return [shared, { name: `${shared.name}+`, mode: 'exclusive' }]
+    return [mode === 'exclusive' ? objectLock(oid, mode) : shared]
+  })
   holderOf(host, call.session).lock(call, requests, isNowait ? 'nowait' : 'wait', (error) => {
     if (error !== null) return done({ kind: 'error', error })
     // The names may have come to mean other tables during the wait.

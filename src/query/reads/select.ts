@@ -13,6 +13,7 @@ import type { TableQuery } from '../../sql/planner/plan.ts'
 import { planSelect } from '../../sql/planner/select.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { checkRowSecurity } from '../authorization.ts'
 import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
 import { activitySource, ClusterActivity } from '../locks/activity.ts'
 import { runAdvisoryQuery } from '../locks/advisory-query.ts'
@@ -64,6 +65,7 @@ export function selectRunner(host: QueryHost, reads: SqlReads, plans: SelectPlan
   return (call, done) => {
     const { prepared, frame } = prepare(host, reads, plans, call)
     call.resultType?.check(prepared.plan.columns)
+    checkRowSecurity(call.session, prepared.plan.tables.keys())
     runSelect(host, reads, call, prepared, frame, done)
   }
 }

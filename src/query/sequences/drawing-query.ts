@@ -70,7 +70,14 @@ function sendDraws(
   const args = [encodeDraws(draws), ...(isDrafted ? [Buffer.alloc(0)] : [])]
   const command = { spec: writePlanCommands.draw, database: 0, args }
   host.group.execute(command, call.options, (result) => {
-    if (result.reply.equals(PLAN_AGAIN)) return done({ kind: 'again' })
+    if (result.reply.equals(PLAN_AGAIN)) {
+      // With a snapshot, planning again would use the same outdated definition.
+      if (call.transaction?.snapshot == null) return done({ kind: 'again' })
+      return done({
+        kind: 'error',
+        error: { kind: 'sql', failure: new SqlFailure('CONCURRENT_UPDATE', ['schema change']) },
+      })
+    }
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
     const { isApplied, counters } = decodeDrawReply(result.reply)

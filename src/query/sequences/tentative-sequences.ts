@@ -16,7 +16,7 @@ import {
 import { integerOf } from '../../sql/types/integer.ts'
 import type { Integer } from '../../sql/types/value.ts'
 import type { SequenceDraw } from '../../sql/write-plan/draw-request.ts'
-import { mayUseSequence } from '../authorization.ts'
+import { mayReadSequence, mayUseSequence } from '../authorization.ts'
 
 /** One command draws all values of a query. */
 const USES_MAX = 100_000
@@ -80,7 +80,7 @@ export class TentativeSequences implements SequenceAccess {
   }
 
   read(oid: number): SequenceCounter {
-    return this.#use(oid, true).counter
+    return this.#use(oid, true, mayReadSequence).counter
   }
 
   /** A value that is set may have been computed from any counter that the query saw, so all of those must hold. */
@@ -105,15 +105,15 @@ export class TentativeSequences implements SequenceAccess {
     })
   }
 
-  #use(oid: number, observes: boolean): SequenceUse {
+  #use(oid: number, observes: boolean, isAllowed = mayUseSequence): SequenceUse {
     let use = this.#uses.get(oid)
     if (++this.#calls > USES_MAX || (use === undefined && this.#uses.size === SEQUENCES_MAX))
       throw new SqlFailure('TOO_MANY_DRAWS', [`${SEQUENCES_MAX}`, `${USES_MAX}`])
+    const sequence = use?.sequence ?? sequenceOf(this.#catalogue, oid)
+    // Authorization sees neither the views that a statement reads nor the names that it computes.
+    if (!isAllowed(this.#role, this.#catalogue, sequence))
+      throw new SqlFailure('NOT_PERMITTED', ['use this sequence directly'])
     if (use === undefined) {
-      const sequence = sequenceOf(this.#catalogue, oid)
-      // Authorization sees neither the views that a statement reads nor the names that it computes.
-      if (!mayUseSequence(this.#role, this.#catalogue, sequence))
-        throw new SqlFailure('NOT_PERMITTED', ['use this sequence directly'])
       const start = this.#startOf(sequence)
       use = { sequence, start, counter: start, count: 0, isSet: false, isObserved: false }
       this.#uses.set(oid, use)

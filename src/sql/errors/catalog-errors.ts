@@ -1,4 +1,4 @@
-/** SQL errors about binary values and PostgreSQL's catalogs: numbers 1200 to 1249. */
+/** SQL errors about binary values and PostgreSQL's catalogs: numbers 1200 to 1249, and 1710 to 1729. */
 
 import type { SqlErrorSpecs } from './error-spec.ts'
 
@@ -8,5 +8,17 @@ export const catalogErrors = {
     number: 1202,
     state: '42804',
     text: 'binary data has array element type {0} instead of expected {1}',
+  },
+  OWN_ROWS_ONLY: {
+    number: 1710,
+    state: '42501',
+    text: 'query would be affected by row-level security: the {0} table "{1}" shows each account only its own rows',
+    hint: 'run pg_dump with --enable-row-security to dump those rows, or with --exclude-table-data to dump none',
+  },
+  SCHEMA_NOT_DUMPED: {
+    number: 1711,
+    state: '0A000',
+    text: 'pg_dump would skip the schema "{0}", because PostgreSQL reserves the prefix "pg_"',
+    hint: 'rename it with ALTER SCHEMA',
   },
 } as const satisfies SqlErrorSpecs

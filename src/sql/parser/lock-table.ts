@@ -6,7 +6,7 @@ import type { TokenReader } from './token-reader.ts'
 
 /** PostgreSQL's modes, by what they become (P13). SHARE UPDATE EXCLUSIVE admits writers, but not itself. */
 const MODES = [
-  ['access share', 'shared'],
+  ['access share', 'read'],
   ['row share', 'shared'],
   ['row exclusive', 'shared'],
   ['share update exclusive', 'single'],

@@ -193,8 +193,8 @@ export type StatementSyntax = Positioned &
     | {
         readonly kind: 'lock table'
         readonly tables: readonly QualifiedName[]
-        /** `single` is a shared lock that only one transaction can have. */
-        readonly mode: 'shared' | 'single' | 'exclusive'
+        /** `read` is the shared lock of a reader, and `single` one that only one transaction can have. */
+        readonly mode: 'read' | 'shared' | 'single' | 'exclusive'
         readonly isNowait: boolean
       }
     | {
