@@ -3,9 +3,10 @@
  * reference for replies), postgresql-15 (likewise),
  * iproute2 (network namespaces), chromium (EventSource), prometheus, haproxy and systemd (to
  * test deploy/), and the tools that the docs use: curl, jq, nc, openssl. From conda-forge, into this checkout:
- * redis-server of the version that Kvorum reports, DuckDB, which reads the files of FLUSH TABLE, and an S3 server for
- * backups. From npm, into .tmp/: the packages listed in src/testing/programs/, runners/ and runtimes/. If something
- * cannot be installed, the script reports that, and the affected tests are skipped with a reason.
+ * redis-server of the version that Kvorum reports, newer versions and Valkey as sources of imports, DuckDB, which reads
+ * the files of FLUSH TABLE, and an S3 server for backups. From npm, into .tmp/: the packages listed in
+ * src/testing/programs/, runners/ and runtimes/. If something cannot be installed, the script reports that, and the
+ * affected tests are skipped with a reason.
  *
  * `install-test-packages.mjs kubernetes` instead installs the Kubernetes servers (650 MB) for npm run test:deploy.
  * `programs` installs Celery, RQ, Sidekiq, psycopg, JDBC with Java, and the ORMs (2 GB) for npm run test:programs.
@@ -34,6 +35,9 @@ const WANTED = [
 /** Each gets its own directory, where tests look for it: src/testing/redis-server.ts, duckdb.ts, s3-server.ts. */
 const FROM_CONDA = [
   { package: 'redis-server=7.4', folder: join(ROOT, '.tmp', 'redis-7.4'), program: 'redis-server' },
+  { package: 'redis-server=8.6', folder: join(ROOT, '.tmp', 'redis-8.6'), program: 'redis-server' },
+  { package: 'redis-server=8.8', folder: join(ROOT, '.tmp', 'redis-8.8'), program: 'redis-server' },
+  { package: 'valkey-server=9.1', folder: join(ROOT, '.tmp', 'valkey-9.1'), program: 'valkey-server' },
   { package: 'duckdb-cli=1.5.1', folder: join(ROOT, '.tmp', 'duckdb'), program: 'duckdb' },
   { package: 'minio-server=2025.01.20', folder: join(ROOT, '.tmp', 'minio'), program: 'minio' },
 ]
@@ -111,9 +115,10 @@ function install(packages) {
   if (run('apt-get', args, { env }) !== 0) say('the installation failed: some tests will be skipped')
 }
 
-function installFromConda({ package: name, folder }) {
+function installFromConda({ package: name, folder, program }) {
   if (spawnSync('micromamba', ['--version'], { stdio: 'ignore' }).status !== 0) {
-    say(`cannot install ${name} (needs micromamba): some tests will be skipped`)
+    const remedy = `install micromamba, or put ${name} at ${join(folder, 'bin', program)}`
+    say(`cannot install ${name}, so some tests will be skipped: ${remedy}`)
     return
   }
   say(`installing ${name} for tests...`)

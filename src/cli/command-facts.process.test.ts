@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { type Reply, ReplyParser } from '../client/reply.ts'
 import { RespTestClient } from '../testing/clients/resp-client.ts'
 import { openFixture } from '../testing/frontends/frontend-fixture.ts'
-import { findRedisServer, startRedisServer } from '../testing/redis-server.ts'
+import { findRedisServer, skipWithout, startRedisServer } from '../testing/redis-server.ts'
 
 /** Indexes among a command's ten fields. Tips are ignored, and subcommands are queried separately by name. */
 const TIPS = 7
@@ -15,32 +15,37 @@ const SUBCOMMANDS = 9
 /** DEBUG is not meant for users, and Redis' command table omits its subcommands. */
 const OTHERWISE = new Set(['debug'])
 
-test('COMMAND tells the facts of each command as redis-server does', async (t) => {
-  const path = findRedisServer('7.4')
-  if (path === null && process.env.CI === undefined) return t.skip('redis-server is not installed')
-  const redis = await startRedisServer(path ?? '')
-  const fixture = await openFixture()
-  const ours = await RespTestClient.connect(fixture.frontends.redisPort)
-  try {
-    for (const client of [ours, redis.client]) await client.command('HELLO', '3')
-    const names = parse(await ours.command('COMMAND', 'LIST')) as string[]
-    const different: string[] = []
-    let compared = 0
-    for (const name of names.filter((name) => !OTHERWISE.has(name))) {
-      const [actual, expected] = [await factsOf(ours, name), await factsOf(redis.client, name)]
-      if (expected === null) continue
-      compared++
-      if (actual !== expected) different.push(`${name}: ${actual}\n  instead of ${expected}`)
+for (const [version, isCompared, least] of [
+  ['7.4', (name: string) => !OTHERWISE.has(name), 150],
+  ['8.8', (name: string) => /^h(setex|getex|getdel)$/.test(name), 3],
+] as const) {
+  const path = findRedisServer(version)
+  test(`COMMAND tells the facts of each command as redis-server ${version} does`, {
+    skip: skipWithout(path),
+  }, async () => {
+    const redis = await startRedisServer(path)
+    const fixture = await openFixture()
+    const ours = await RespTestClient.connect(fixture.frontends.redisPort)
+    try {
+      for (const client of [ours, redis.client]) await client.command('HELLO', '3')
+      const names = parse(await ours.command('COMMAND', 'LIST')) as string[]
+      const different: string[] = []
+      let compared = 0
+      for (const name of names.filter(isCompared)) {
+        const [actual, expected] = [await factsOf(ours, name), await factsOf(redis.client, name)]
+        if (expected === null) continue
+        compared++
+        if (actual !== expected) different.push(`${name}: ${actual}\n  instead of ${expected}`)
+      }
+      assert.deepEqual(different, [])
+      assert.ok(compared >= least, `${compared} were compared`)
+    } finally {
+      ours.close()
+      await fixture.close()
+      await redis.stop()
     }
-    assert.deepEqual(different, [])
-    assert.ok(compared > 150, `${compared} were compared`)
-  } finally {
-    ours.close()
-    await fixture.close()
-    await redis.stop()
-  }
-  return undefined
-})
+  })
+}
 
 /** The command's metadata as one line, or null if the server has no such command. */
 async function factsOf(client: RespTestClient, name: string): Promise<string | null> {

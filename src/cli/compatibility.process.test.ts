@@ -54,7 +54,7 @@ test('COMMAND GETKEYSANDFLAGS names the keys and their uses as redis-server does
   try {
     const different: string[] = []
     for (const spec of publicSpecs()) {
-      if (spec.keys[0] === 0 || spec.name === 'delete') continue
+      if (spec.keys[0] === 0 || spec.name === 'delete' || spec.since.startsWith('8.')) continue
       const words = spec.name.split('|')
       const args = Array.from({ length: Math.abs(spec.arity) - words.length }, (_, i) =>
         i === spec.keyCount ? '1' : `k${i}`,

@@ -20,35 +20,35 @@ import { StreamGenerator } from '../testing/engine/stream-generator.ts'
 import { StringGenerator } from '../testing/engine/string-generator.ts'
 
 const COMMANDS = 3_000
+const OPTIONS = ['--notify-keyspace-events', 'EAn', ...SAME_VALUE_LIMIT]
 
-describeWithRedis(
-  'notices are those of redis-server',
-  '7.4',
-  ['--notify-keyspace-events', 'EAn', ...SAME_VALUE_LIMIT],
-  (redis) => {
-    for (const [name, script] of [
-      ['keys and counters', new CommandGenerator(21)],
-      ['strings, bits and databases', new StringGenerator(22)],
-      ['hashes', new HashGenerator(23)],
-      ['sets', new SetGenerator(24)],
-      ['streams', new StreamGenerator(25)],
-      ['lists', new ListGenerator(26)],
-      ['sorted sets', new SortedSetGenerator(27, true)],
-      ['keys of every type', new CrossTypeGenerator(28, true)],
-    ] as const) {
-      test(`for ${COMMANDS} random commands on ${name}`, async () => {
-        await redis.client.command('FLUSHALL')
-        const commands = Array.from({ length: COMMANDS }, () => script.command())
-        const expected = await notificationsOfRedis(redis, commands)
-        const actual = notificationsOfEngine(commands)
-        for (const [i, words] of commands.entries()) {
-          assert.deepEqual(actual[i], expected[i], `command ${i}: ${JSON.stringify(words)}`)
-        }
-        assert.ok(actual.flat().length > COMMANDS / 4)
-      })
+describeWithRedis('notices are those of redis-server', '7.4', OPTIONS, (redis) => {
+  compare(redis, 'keys and counters', new CommandGenerator(21))
+  compare(redis, 'strings, bits and databases', new StringGenerator(22))
+  compare(redis, 'hashes', new HashGenerator(23))
+  compare(redis, 'sets', new SetGenerator(24))
+  compare(redis, 'streams', new StreamGenerator(25))
+  compare(redis, 'lists', new ListGenerator(26))
+  compare(redis, 'sorted sets', new SortedSetGenerator(27, true))
+  compare(redis, 'keys of every type', new CrossTypeGenerator(28, true))
+})
+
+describeWithRedis('notifications of newer commands are those of redis-server', '8.8', OPTIONS, (redis) => {
+  compare(redis, 'hashes', new HashGenerator(29, true))
+})
+
+function compare(redis: RedisOracle, name: string, script: { command(): TestArgument[] }): void {
+  test(`for ${COMMANDS} random commands on ${name}`, async () => {
+    await redis.client.command('FLUSHALL')
+    const commands = Array.from({ length: COMMANDS }, () => script.command())
+    const expected = await notificationsOfRedis(redis, commands)
+    const actual = notificationsOfEngine(commands)
+    for (const [i, words] of commands.entries()) {
+      assert.deepEqual(actual[i], expected[i], `command ${i}: ${JSON.stringify(words)}`)
     }
-  },
-)
+    assert.ok(actual.flat().length > COMMANDS / 4)
+  })
+}
 
 /** The notifications of each command, as 'database event key'. */
 async function notificationsOfRedis(

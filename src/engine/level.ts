@@ -23,7 +23,8 @@
  *      databases, views, sequences and enums
  *  13  transactions (TRANSACTIONS_LEVEL in sql/environment.ts): write sets, foreign keys and the lock table
  *      (codes 61-69)
- *  14  large transactions (BULK_LOAD_LEVEL in sql/environment.ts); HSETEX, HGETEX and HGETDEL
+ *  14  large transactions (BULK_LOAD_LEVEL in sql/environment.ts); HSETEX, HGETEX and HGETDEL; RESTORE accepts dumps
+ *      of Redis 8.8 and Valkey 9
  */
 
 /** The version of a new cluster, and of a node that reports none. */
@@ -72,3 +73,5 @@ export const ERROR_TEXTS_LEVEL = 10
 export const SLOTS_LEVEL = 11
 /** Adds the command that joins the queue of a lock. */
 export const LOCKS_LEVEL = 11
+/** Adds HSETEX, HGETEX and HGETDEL. RESTORE reads the dumps of Redis 8.8 and Valkey 9. */
+export const REDIS_8_LEVEL = 14

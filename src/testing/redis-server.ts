@@ -1,5 +1,5 @@
 /**
- * redis-server launcher for comparison tests. It uses the system's server, or the version that Kvorum reports, which
+ * redis-server launcher for comparison tests. It uses the system's server, or a version of Redis or Valkey that
  * scripts/install-test-packages.mjs installs into this checkout. Each server is its own process on a free port, with no
  * files.
  */
@@ -10,8 +10,7 @@ import { RespTestClient } from './clients/resp-client.ts'
 import { freePorts } from './free-ports.ts'
 import { until } from './processes/wait.ts'
 
-const INSTALLED = fileURLToPath(new URL('../../.tmp/redis-7.4/bin/redis-server', import.meta.url))
-const PATHS = ['/usr/bin/redis-server', '/usr/local/bin/redis-server', '/opt/homebrew/bin/redis-server']
+const SYSTEM_DIRECTORIES = ['/usr/bin', '/usr/local/bin', '/opt/homebrew/bin']
 
 /** A running server and a connection to it. */
 export interface RedisServer {
@@ -21,16 +20,17 @@ export interface RedisServer {
   stop(): Promise<void>
 }
 
-/** The path of redis-server, or null if there is none. `version` requires a version with that prefix. */
-export function findRedisServer(version = ''): string | null {
-  const paths = version === '' ? PATHS : [INSTALLED, ...PATHS]
+/** The path of the server, or null if there is none. `version` requires a version with that prefix. */
+export function findRedisServer(version = '', product: 'redis' | 'valkey' = 'redis'): string | null {
+  const installed = fileURLToPath(new URL(`../../.tmp/${product}-${version}/bin`, import.meta.url))
+  const paths = [installed, ...SYSTEM_DIRECTORIES].map((directory) => `${directory}/${product}-server`)
   return paths.find((path) => existsSync(path) && (version === '' || isOfVersion(path, version))) ?? null
 }
 
 /** The skip reason for node:test if `path` is null. In CI the tests fail instead. */
 export function skipWithout(path: string | null): string | false {
   if (path !== null || process.env.CI !== undefined) return false
-  return 'no such redis-server here: `node scripts/install-test-packages.mjs` installs it, with micromamba 7.4 as well'
+  return 'this version of Redis or Valkey is missing: `node scripts/install-test-packages.mjs` installs it with micromamba'
 }
 
 function isOfVersion(path: string, version: string): boolean {

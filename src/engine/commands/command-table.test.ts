@@ -293,6 +293,7 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|reserveschemaids': 67,
     'internal|buildindex': 68,
   },
+  14: { 'internal|stage': 70, hsetex: 425, hgetex: 426, hgetdel: 427 },
 }
 
 const rowOf = (name: string) => must(commandTable.get(name), name)

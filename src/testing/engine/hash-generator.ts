@@ -68,10 +68,13 @@ export class HashGenerator {
   readonly #numbers: StringGenerator
   readonly #makers: readonly (() => TestArgument[])[]
 
-  constructor(seed: number) {
+  /** `isRedis8`: the redis-server has HSETEX, HGETEX and HGETDEL. */
+  constructor(seed: number, isRedis8 = false) {
     this.#draw = new SeededChoices(seed)
     this.#numbers = new StringGenerator(seed)
-    this.#makers = [...this.#plain(), ...this.#timed()]
+    this.#makers = isRedis8
+      ? [...this.#combined(), ...this.#observing()]
+      : [...this.#plain(), ...this.#timed()]
   }
 
   command(): TestArgument[] {
@@ -159,6 +162,69 @@ export class HashGenerator {
       () => ['HPEXPIREAT', key(), this.#draw.pick([2 ** 46 - 1, 2 ** 46]), ...fields()],
       () => [this.#draw.pick(['HTTL', 'HEXPIRETIME']), key(), ...fields()],
       () => ['HPERSIST', key(), ...fields()],
+    ]
+  }
+
+  #combined(): (() => TestArgument[])[] {
+    const [draw, key] = [this.#draw, this.#key]
+    const fields = (each: () => TestArgument[]): TestArgument[] => {
+      const named = [each(), ...draw.times(3, each)]
+      const count = draw.below(15) === 0 ? draw.pick(['0', 'x', '2', '3000000000']) : named.length
+      return [draw.below(30) === 0 ? 'FIELD' : draw.pick(['FIELDS', 'fields']), count, ...named.flat()]
+    }
+    const names = () => fields(() => [this.#field()])
+    const pairs = () => fields(() => [this.#field(), this.#value()])
+    const far = () => FAR_SECONDS + draw.below(20)
+    const expiry = (word: string): TestArgument[] =>
+      draw.pick([
+        [],
+        [word],
+        [word.toLowerCase()],
+        ['EXAT', far()],
+        ['pxat', far() * 1_000],
+        ['PXAT', draw.pick([1, 2 ** 46 - 1, 2 ** 46])],
+        [draw.pick(['EX', 'PX', 'EXAT']), draw.pick(['0', '0', '-1', 'x', '99999999999999'])],
+      ])
+    const odd = () =>
+      draw.below(8) > 0 ? [] : [draw.pick(['EX', 'FIELDS', 'KEEPTTL', 'PERSIST', 'FXX', 'NX', 'a\0b'])]
+    const condition = () => draw.pick([[], [], ['FNX'], ['fxx']])
+    const inAnyOrder = (...parts: TestArgument[][]): TestArgument[] => {
+      const first = draw.below(parts.length)
+      return [...parts.slice(first), ...parts.slice(0, first)].flat()
+    }
+    const hsetex = () => ['HSETEX', key(), ...inAnyOrder(condition(), expiry('KEEPTTL'), pairs(), odd())]
+    const many = (words: readonly TestArgument[], width: number) => ['FIELDS', words.length / width, ...words]
+    const manyNames = () =>
+      many(
+        this.#pairs().filter((_, at) => at % 2 === 0),
+        1,
+      )
+    return [
+      hsetex,
+      hsetex,
+      hsetex,
+      () => ['HGETEX', key(), ...inAnyOrder(expiry('PERSIST'), names(), odd())],
+      () => ['HGETEX', key(), ...expiry('PERSIST'), ...names()],
+      () => ['HGETDEL', key(), ...names()],
+      () => ['HSETEX', draw.pick(LARGE), ...expiry('KEEPTTL'), ...many(this.#pairs(), 2)],
+      () => ['HGETEX', draw.pick(LARGE), ...expiry('PERSIST'), ...manyNames()],
+      () => ['HGETDEL', draw.pick(LARGE), ...manyNames()],
+    ]
+  }
+
+  /** Commands that show or prepare what the combined ones do, and that are the same in Redis 7.4 and 8. */
+  #observing(): (() => TestArgument[])[] {
+    const key = this.#key
+    return [
+      () => ['HSET', key(), this.#field(), this.#value()],
+      () => ['HGETALL', key()],
+      () => ['HPEXPIRETIME', key(), 'FIELDS', FIELDS.length, ...FIELDS],
+      () =>
+        this.#draw.pick([
+          ['DEL', key()],
+          ['SET', 'string', '1'],
+          ['OBJECT', 'ENCODING', key()],
+        ]),
     ]
   }
 }

@@ -1,5 +1,6 @@
 /** A paged reader for collections of any size, from a cluster or Redis. The collection may change meanwhile. */
 import type { Reply } from '../../../client/reply.ts'
+import { FIELD_TIME_MAX_MS } from '../../../engine/values/hash/expire.ts'
 import { CliError, exitCodes } from '../../exit.ts'
 import {
   BEGINNING,
@@ -20,13 +21,15 @@ import {
   type PartRecord,
   PartSplitter,
   type StreamMetadata,
+  type TextOrBytes,
   type TransferCollectionType,
 } from './key-record.ts'
 
 export type RunCommand = (words: CommandArgs) => Promise<Reply>
 
 export const WITHOUT_GROUPS = 'Consumer groups of streams are not copied'
-/** The first page is small, because the size of the entries is not known yet. */
+export const WITHOUT_PRODUCERS = 'The idempotency state of streams (XADD IDMP) is not copied'
+/** By default the first page is small, because the size of the entries is not known yet. */
 const FIRST_PAGE_ENTRIES = 8
 const PAGE_BYTES = 2 * 1024 * 1024
 /** HPEXPIRETIME's result for a field that no longer exists. */
@@ -37,11 +40,12 @@ export async function* pagedCollection(
   head: KeyHead,
   type: TransferCollectionType,
   tally: TransferStats,
+  firstPageEntries = FIRST_PAGE_ENTRIES,
 ): AsyncGenerator<PartRecord[]> {
   const form = copiers[type] as CollectionCopier
   const key = bytesOf(head.key)
   const parts = new PartSplitter(head, type)
-  let limit = FIRST_PAGE_ENTRIES
+  let limit = firstPageEntries
   let count = 0
   for (let cursor: CollectionCursor | null = BEGINNING; cursor !== null; ) {
     const page = await ask(form.read(key, cursor, limit))
@@ -52,17 +56,32 @@ export async function* pagedCollection(
       continue
     }
     const entries = form.entriesIn(page)
-    cursor = form.next(page, cursor, entries)
+    const isAtEnd = (type === 'list' || type === 'stream') && entries.length < limit
+    cursor = isAtEnd ? null : form.next(page, cursor, entries)
     count += entries.length
     const bytes = entries.flat().reduce((sum, { length }) => sum + length, 1)
     limit = Math.max(1, Math.min(PART_ENTRIES, 8 * limit, Math.floor((limit * PAGE_BYTES) / bytes)))
-    yield parts.add(type === 'hash' ? await withFieldExpiries(ask, key, entries) : entries)
+    yield parts.add(type === 'hash' ? await withFieldExpiries(ask, key, entries, tally) : entries)
   }
   const info = type === 'stream' ? requirePermission(key, await ask(['XINFO', 'STREAM', key])) : null
   if (info?.kind === 'error' && count === 0) return
   const facts = info === null ? null : infoIn(info)
   if (Number(facts?.get('groups')) > 0) tally.warn(WITHOUT_GROUPS, `key ${quoteValue(key)}`)
+  if (Number(facts?.get('pids-tracked')) > 0) tally.warn(WITHOUT_PRODUCERS, `key ${quoteValue(key)}`)
   yield parts.end(streamMetadataIn(facts, count))
+}
+
+/** Valkey allows later expiry times for hash fields than Redis and Kvorum do. */
+export function limitFieldTime(
+  expiresAt: number,
+  key: TextOrBytes,
+  tally: TransferStats,
+  latest = FIELD_TIME_MAX_MS,
+): number {
+  if (expiresAt <= latest) return expiresAt
+  const year = new Date(latest).getUTCFullYear()
+  tally.warn(`Later expiry times of hash fields were moved to the year ${year}`, `key ${quoteValue(key)}`)
+  return latest
 }
 
 /** Other errors mean that there is nothing to read, but a permission error hides existing data. */
@@ -76,6 +95,7 @@ async function withFieldExpiries(
   ask: RunCommand,
   key: Buffer,
   fields: readonly CollectionEntry[],
+  tally: TransferStats,
 ): Promise<readonly CollectionEntry[]> {
   if (fields.length === 0) return fields
   const names = fields.map(([name]) => name as Buffer)
@@ -85,7 +105,9 @@ async function withFieldExpiries(
   return fields.flatMap(([name, value], at) => {
     const time = times[at]
     const expiresAt = time?.kind === 'integer' ? Number(time.value) : 0
-    return expiresAt === NO_FIELD ? [] : [fieldEntry(name as Buffer, value as Buffer, Math.max(0, expiresAt))]
+    return expiresAt === NO_FIELD
+      ? []
+      : [fieldEntry(name as Buffer, value as Buffer, limitFieldTime(Math.max(0, expiresAt), key, tally))]
   })
 }
 

@@ -55,6 +55,12 @@ export class ByteSource {
     return this.#bytes.subarray(this.#at - count, this.#at)
   }
 
+  /** Returns up to `count` bytes without consuming them. */
+  async peek(count: number): Promise<Buffer> {
+    await this.has(count)
+    return this.#bytes.subarray(this.#at, this.#at + count)
+  }
+
   async byte(): Promise<number> {
     if (this.buffered === 0 && !(await this.has(1))) throw truncatedError()
     return this.#bytes[this.#at++] as number

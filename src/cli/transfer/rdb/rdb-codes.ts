@@ -13,11 +13,18 @@ export const RdbType = {
   listOfListpacks: 18,
   stream: 19,
   streamFrom72: 21,
+  /** Valkey's types are those of Redis only up to 21. */
+  valkeyHashExpiring: 22,
   hashExpiring: 24,
   hashListpackExpiring: 25,
+  streamFrom86: 26,
+  streamFrom88: 27,
+  array: 28,
 } as const
 
 export const Opcode = {
+  /** Valkey uses this value for a slot import instead. */
+  keyMetadata: 0xf3,
   slot: 0xf4,
   functions: 0xf5,
   moduleData: 0xf7,

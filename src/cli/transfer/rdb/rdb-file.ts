@@ -1,5 +1,6 @@
-/** The RDB file reader, for the format that Redis up to 7.4 saves and sends to replicas. */
-import { BadInput, type RecordBatches, withInputPosition } from '../bad-input.ts'
+/** The RDB file reader, for the format that Redis up to 8.8 and Valkey 9 save and send to replicas. */
+import { NEWEST_REDIS_RDB, VALKEY_RDB } from '../../../engine/values/any/rdb/dump-format.ts'
+import { BadInput, quoteValue, type RecordBatches, withInputPosition } from '../bad-input.ts'
 import type { ImportInput } from '../files/input.ts'
 import { approximateSize, type TransferKey } from '../keys/key-record.ts'
 import { interruptedError, TransferStats, type TransferTask } from '../task.ts'
@@ -9,8 +10,11 @@ import { Opcode, RdbType } from './rdb-codes.ts'
 import { damaged, RdbPrimitives } from './rdb-primitives.ts'
 import { isKnownType, RdbValue } from './rdb-value.ts'
 
-const NEWEST_VERSION = 12
+const HEADER_BYTES = 9
+const HEADER = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/
 const FIRST_WITH_CHECKSUM = 5
+/** The name, version and flags of a class of key metadata. */
+const METADATA_CLASS_BYTES = 4
 const BATCH_KEYS = 4_000
 const BATCH_BYTES = 1024 * 1024
 /** The EOF marker that Redis sends after a diskless snapshot. `redis-cli --rdb -` passes it through. */
@@ -36,6 +40,14 @@ async function* wholeFile(input: ImportInput, tally: TransferStats): RecordBatch
     const what = 'there is more data after the end of the RDB data, as in an append-only file'
     throw new BadInput(what, 'run SAVE on the Redis server to create a complete RDB file', offset)
   }
+}
+
+/** Explains why the RDB version at the start of `source` cannot be read, or returns null. Consumes nothing. */
+export async function versionProblem(source: ByteSource): Promise<string | null> {
+  const [, redis, valkey] = HEADER.exec((await source.peek(HEADER_BYTES)).toString('latin1')) ?? []
+  if (Number(redis ?? 0) <= NEWEST_REDIS_RDB && Number(valkey ?? VALKEY_RDB) === VALKEY_RDB) return null
+  const supported = `up to ${NEWEST_REDIS_RDB} (Redis 8.8), and ${VALKEY_RDB} (Valkey 9)`
+  return `RDB version ${Number(redis ?? valkey)} is not supported; the supported versions are those ${supported}`
 }
 
 /** Receives the file's auxiliary fields. */
@@ -89,37 +101,46 @@ class FileReader {
 
   async begin(): Promise<void> {
     this.#source.beginChecksum()
-    const head = (await this.#source.has(9)) ? (await this.#source.take(9)).toString('latin1') : ''
-    if (!/^(?:REDIS\d|VALKEY)\d{3}$/.test(head))
-      throw new BadInput('not an RDB file: it does not start with REDIS')
-    this.#version = Number(head.slice(-3))
-    if (this.#version > NEWEST_VERSION) {
-      const what = `RDB version ${this.#version} is not supported; the newest supported version is ${NEWEST_VERSION}`
-      throw new BadInput(what, 'kvorum import redis://HOST --scan')
+    const head = HEADER.exec((await this.#source.peek(HEADER_BYTES)).toString('latin1'))
+    if (head === null) throw new BadInput('not an RDB file: it does not start with REDIS or VALKEY')
+    const problem = await versionProblem(this.#source)
+    if (problem !== null) {
+      throw new BadInput(problem, 'load the file into its server, and run kvorum import redis://HOST')
     }
+    this.#version = Number(head[1] ?? head[2])
+    await this.#source.skip(HEADER_BYTES)
   }
 
   /** Returns null after the last key. */
   async nextKey(): Promise<{ readonly code: number; readonly value: RdbValue } | null> {
     const source = this.#source
+    const isValkey = this.#version === VALKEY_RDB
     let expiresAt = 0
+    let hasMetadata = false
     for (;;) {
       if (expiresAt === 0) this.position = source.offset
       const code = await source.byte()
       if (code === Opcode.end) return null
-      if (isKnownType(code)) {
+      if (isKnownType(code, isValkey)) {
         const head = {
           position: this.position,
           database: this.#database,
           key: await this.#primitives.string(),
           expiresAt,
         }
+        if (hasMetadata)
+          this.#tally.warn('Key metadata of modules is not imported', `key ${quoteValue(head.key)}`)
         return { code, value: new RdbValue(this.#primitives, code, head) }
       }
       if (code === Opcode.expiryMs) expiresAt = expiryOf(Number((await source.take(8)).readBigInt64LE()))
       else if (code === Opcode.expirySeconds)
         expiresAt = expiryOf((await source.take(4)).readInt32LE() * 1000)
-      else await this.#other(code)
+      else if (code !== Opcode.keyMetadata) await this.#other(code)
+      else if (isValkey) await this.#skipSlotImport()
+      else {
+        await this.#skipKeyMetadata()
+        hasMetadata = true
+      }
     }
   }
 
@@ -149,18 +170,32 @@ class FileReader {
       case Opcode.frequency:
         return this.#source.skip(1)
       case Opcode.idleTime:
-        return this.#skipLengths(1)
+        return words.skipLengths(1)
       case Opcode.sizes:
-        return this.#skipLengths(2)
+        return words.skipLengths(2)
       case Opcode.slot:
-        return this.#skipLengths(3)
+        return words.skipLengths(3)
       default:
         throw damaged(`unknown value type ${code}`)
     }
   }
 
-  async #skipLengths(count: number): Promise<void> {
-    for (let left = count; left > 0; left--) await this.#primitives.length()
+  async #skipKeyMetadata(): Promise<void> {
+    for (let classes = await this.#primitives.length(); classes > 0; classes--) {
+      await this.#source.skip(METADATA_CLASS_BYTES)
+      await this.#primitives.skipModuleFields()
+    }
+  }
+
+  /** A migration's name, and the slot ranges that this shard is receiving. */
+  async #skipSlotImport(): Promise<void> {
+    await this.#primitives.string()
+    for (let ranges = await this.#primitives.length(); ranges > 0; ranges--) {
+      this.#tally.warn(
+        'The source was still receiving hash slots, so import their keys from the shard that owns them afterwards',
+        `slots ${await this.#primitives.length()}-${await this.#primitives.length()}`,
+      )
+    }
   }
 }
 

@@ -43,6 +43,10 @@ export class RdbPrimitives {
       : BigInt(await this.length(first))
   }
 
+  async skipLengths(count: number): Promise<void> {
+    for (let left = count; left > 0; left--) await this.length()
+  }
+
   async string(): Promise<Buffer> {
     const { source } = this
     const first = await source.byte()
@@ -68,6 +72,15 @@ export class RdbPrimitives {
   /** Skips a module's data and returns the name of its type. */
   async module(): Promise<string> {
     const id = await this.exact()
+    await this.skipModuleFields()
+    // The ID is nine 6-bit characters followed by a 10-bit version.
+    return Array.from(
+      { length: 9 },
+      (_, at) => MODULE_LETTERS[Number((id >> BigInt(58 - 6 * at)) & 63n)],
+    ).join('')
+  }
+
+  async skipModuleFields(): Promise<void> {
     for (let field = await this.length(); field !== ModuleField.end; field = await this.length()) {
       if (field === ModuleField.signed || field === ModuleField.unsigned) await this.length()
       else if (field === ModuleField.string) await this.string()
@@ -75,10 +88,5 @@ export class RdbPrimitives {
       else await this.source.skip(field === ModuleField.float ? 4 : 8)
     }
     this.tooLong = 0
-    // The ID is nine 6-bit characters followed by a 10-bit version.
-    return Array.from(
-      { length: 9 },
-      (_, at) => MODULE_LETTERS[Number((id >> BigInt(58 - 6 * at)) & 63n)],
-    ).join('')
   }
 }

@@ -2,14 +2,14 @@
  * The RDB value reader: yields one key's value in parts. A value may be larger than any dump, so each packed node is
  * wrapped as a dump of its own and passed to the engine's decoder.
  */
-import { decodeDump } from '../../../engine/values/any/rdb/dump-format.ts'
+import { decodeDump, valkeyFieldTime } from '../../../engine/values/any/rdb/dump-format.ts'
 import { readListpack } from '../../../engine/values/any/rdb/listpack.ts'
 import { writeLength } from '../../../engine/values/any/rdb/rdb-string.ts'
 import { ID_SIZE } from '../../../engine/values/stream/ids.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
 import type { CollectionEntry } from '../../restore-missing/collection-copiers.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
-import { WITHOUT_GROUPS } from '../keys/collection-pages.ts'
+import { limitFieldTime, WITHOUT_GROUPS, WITHOUT_PRODUCERS } from '../keys/collection-pages.ts'
 import { entriesOf, fieldEntry, scoredEntry } from '../keys/dump-values.ts'
 import {
   type KeyHead,
@@ -29,8 +29,20 @@ const CODES: Readonly<
   list: { counted: [RdbType.list, RdbType.listOfZiplists, RdbType.listOfListpacks], packed: [10] },
   set: { counted: [RdbType.set], packed: [11, 20] },
   zset: { counted: [RdbType.zsetOfTexts, RdbType.zset], packed: [12, 17] },
-  hash: { counted: [RdbType.hash, RdbType.hashExpiring], packed: [9, 13, 16, RdbType.hashListpackExpiring] },
-  stream: { counted: [RdbType.streamBefore7, RdbType.stream, RdbType.streamFrom72], packed: [] },
+  hash: {
+    counted: [RdbType.hash, RdbType.valkeyHashExpiring, RdbType.hashExpiring],
+    packed: [9, 13, 16, RdbType.hashListpackExpiring],
+  },
+  stream: {
+    counted: [
+      RdbType.streamBefore7,
+      RdbType.stream,
+      RdbType.streamFrom72,
+      RdbType.streamFrom86,
+      RdbType.streamFrom88,
+    ],
+    packed: [],
+  },
 }
 const FORMS = new Map<number, { readonly type: TransferCollectionType; readonly isPacked: boolean }>(
   Object.entries(CODES).flatMap(([type, { counted, packed }]) =>
@@ -43,13 +55,16 @@ const FORMS = new Map<number, { readonly type: TransferCollectionType; readonly 
 /** Special values of the length byte of a textual score. */
 const SCORE_WORDS: Readonly<Record<number, string>> = { 254: 'inf', 255: '-inf' }
 const TIME_BYTES = 8
+/** How an element of an array is stored. Numbers take eight bytes. */
+const ArrayTag = { string: 0, integer: 1, double: 2, shortString: 3 } as const
 /** The highest possible stream ID, encoded as two lengths. */
 const HIGHEST_ID = Buffer.alloc(2 * 9, 0xff)
   .fill(LENGTH_64, 0, 1)
   .fill(LENGTH_64, 9, 10)
 
-export function isKnownType(code: number): boolean {
-  return code === RdbType.string || code === RdbType.module || FORMS.has(code)
+export function isKnownType(code: number, isValkey: boolean): boolean {
+  if (isValkey ? code > RdbType.valkeyHashExpiring : code === RdbType.valkeyHashExpiring) return false
+  return code === RdbType.string || code === RdbType.module || code === RdbType.array || FORMS.has(code)
 }
 
 export class RdbValue {
@@ -75,7 +90,11 @@ export class RdbValue {
   async *parts(tally: TransferStats): AsyncGenerator<TransferKey | BadInput> {
     const form = FORMS.get(this.#code)
     if (form === undefined) {
-      this.#refusal = `it has the module type ${await this.#primitives.module()}, and modules are not supported`
+      if (this.#code === RdbType.array) {
+        await this.#skipArray()
+        this.#refusal = 'it has the type array, which is not supported'
+      } else
+        this.#refusal = `it has the module type ${await this.#primitives.module()}, and modules are not supported`
       return yield this.#problem() as BadInput
     }
     const parts = new PartSplitter(this.#head, form.type)
@@ -84,7 +103,7 @@ export class RdbValue {
     for (let left = form.isPacked ? 1 : await this.#primitives.length(); left > 0; left--) {
       const entries = form.isPacked
         ? this.#unpacked(this.#code, firstTime, lengthPrefixed(await this.#primitives.string()))
-        : await this.#entries(firstTime)
+        : await this.#entries(firstTime, tally)
       if (this.#refusal !== '' || this.#primitives.tooLong > 0) continue
       for (const part of parts.add(entries)) yield part
     }
@@ -106,7 +125,7 @@ export class RdbValue {
   }
 
   /** Reads the next counted item: one entry, or a packed string of entries. */
-  async #entries(firstTime: Buffer): Promise<readonly CollectionEntry[]> {
+  async #entries(firstTime: Buffer, tally: TransferStats): Promise<readonly CollectionEntry[]> {
     const primitives = this.#primitives
     switch (this.#code) {
       case RdbType.list:
@@ -118,6 +137,11 @@ export class RdbValue {
         const time = await primitives.length()
         const expiresAt = time === 0 ? 0 : Number(firstTime.readBigUInt64LE()) + time - 1
         return [fieldEntry(await primitives.string(), await primitives.string(), expiresAt)]
+      }
+      case RdbType.valkeyHashExpiring: {
+        const [name, value] = [await primitives.string(), await primitives.string()]
+        const expiresAt = valkeyFieldTime(await primitives.source.take(TIME_BYTES))
+        return [fieldEntry(name, value, limitFieldTime(expiresAt, this.#head.key, tally))]
       }
       case RdbType.zset:
         return [scoredEntry(await primitives.string(), (await primitives.source.take(8)).readDoubleLE())]
@@ -174,23 +198,59 @@ export class RdbValue {
     const groups = await primitives.length()
     if (groups > 0) tally.warn(WITHOUT_GROUPS, `key ${quoteValue(this.#head.key)}`)
     for (let left = groups; left > 0; left--) await this.#skipGroup(isOld)
+    if (this.#code >= RdbType.streamFrom86 && (await this.#skipProducers()) > 0) {
+      tally.warn(WITHOUT_PRODUCERS, `key ${quoteValue(this.#head.key)}`)
+    }
     return { lastId, highestDeletedId, added }
   }
 
-  /** Skips a consumer group: its name, read position, pending entries, and consumers with theirs. */
+  /** Skips a consumer group: name, position, pending entries, consumers with theirs, and those released by XNACK. */
   async #skipGroup(isOld: boolean): Promise<void> {
     const primitives = this.#primitives
     await primitives.string()
-    for (let left = isOld ? 2 : 3; left > 0; left--) await primitives.length()
+    await primitives.skipLengths(isOld ? 2 : 3)
     for (let left = await primitives.length(); left > 0; left--) {
       await primitives.source.skip(ID_SIZE + TIME_BYTES)
       await primitives.length()
     }
     for (let left = await primitives.length(); left > 0; left--) {
       await primitives.string()
-      await primitives.source.skip(this.#code === RdbType.streamFrom72 ? 2 * TIME_BYTES : TIME_BYTES)
+      await primitives.source.skip(this.#code >= RdbType.streamFrom72 ? 2 * TIME_BYTES : TIME_BYTES)
       await primitives.source.skip(ID_SIZE * (await primitives.length()))
     }
+    if (this.#code >= RdbType.streamFrom88)
+      await primitives.source.skip(ID_SIZE * (await primitives.length()))
+  }
+
+  /** Skips the state of XADD IDMP: two settings, producers with their entries, and two counters. Counts the producers. */
+  async #skipProducers(): Promise<number> {
+    const primitives = this.#primitives
+    await primitives.skipLengths(2)
+    const producers = await primitives.length()
+    for (let left = producers; left > 0; left--) {
+      await primitives.string()
+      for (let entries = await primitives.length(); entries > 0; entries--) {
+        await primitives.string()
+        await primitives.skipLengths(2)
+      }
+    }
+    await primitives.skipLengths(2)
+    return producers
+  }
+
+  /** Skips an array: its size, an optional insert position, and each element's index, tag and value. */
+  async #skipArray(): Promise<void> {
+    const primitives = this.#primitives
+    const count = await primitives.length()
+    if ((await primitives.length()) !== 0) await primitives.length()
+    for (let left = count; left > 0; left--) {
+      await primitives.length()
+      const tag = await primitives.length()
+      if (tag === ArrayTag.integer || tag === ArrayTag.double) await primitives.source.skip(8)
+      else if (tag === ArrayTag.string || tag === ArrayTag.shortString) await primitives.string()
+      else throw damaged(`an array element has the unknown tag ${tag}`)
+    }
+    primitives.tooLong = 0
   }
 }
 

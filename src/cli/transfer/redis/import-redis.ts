@@ -1,24 +1,20 @@
 /** Live migration from Redis: as a replica if the source allows it, otherwise with SCAN. */
 import type { ServerUrl } from '../../../client/url.ts'
-import { encodeDump } from '../../../engine/values/any/rdb/dump-format.ts'
-import { FIRST_ID } from '../../../engine/values/stream/ids.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'
 import { bytesText } from '../../progress.ts'
-import { mapRecords, quoteValue, type RecordBatches } from '../bad-input.ts'
-import { WITHOUT_GROUPS } from '../keys/collection-pages.ts'
+import { mapRecords, type RecordBatches } from '../bad-input.ts'
 import { type KeyImportOptions, loadKeys } from '../keys/import-keys.ts'
-import { type CommandArgs, KeyCommands, SCRIPT_WORDS_MAX } from '../keys/key-commands.ts'
-import type { ImportSink, Loader, SendResult } from '../loader.ts'
+import { KeyCommands } from '../keys/key-commands.ts'
+import type { Loader } from '../loader.ts'
 import { flagText, type ImportOptions } from '../options.ts'
 import { amount } from '../summary.ts'
 import { type TransferTask, unlessStopped } from '../task.ts'
-import { RedisReplica, type ReplicatedCommand } from './redis-replica.ts'
+import { ChangeSink, translatedChanges } from './change-sink.ts'
+import { ChangeTranslator } from './change-translator.ts'
+import { RedisReplica } from './redis-replica.ts'
 import { RedisSource, sourceUrl } from './redis-source.ts'
 import { databasesIn, scannedKeys } from './scanned-keys.ts'
-import { resumeTtls, suspendedExpiry, withSuspendedTtl } from './suspended-ttls.ts'
-
-const REQUEST_CHANGES = 1_000
-const REQUEST_BYTES = 512 * 1024
+import { SuspendedTtls } from './suspended-ttls.ts'
 
 /** The replication stream covers all keys, under their original names. */
 const NOT_WITH_FOLLOW = ['scan', 'dryRun', 'match', 'database', 'keyPrefix'] as const
@@ -53,15 +49,17 @@ export async function importRedis(
     const refusal = await withSource(migration, true, (source) => replicate(migration, source))
     if (refusal === null) return
     if (options.follow === true) {
-      const remedy =
-        'connect as a user that may run PSYNC and REPLCONF, or stop all writes to the source and import without --follow'
+      const otherUser = refusal.startsWith('NOPERM')
+        ? 'connect as a user that may run PSYNC and REPLCONF, or '
+        : ''
+      const remedy = `${otherUser}stop all writes to the source and import without --follow`
       throw new CliError(
         exitCodes.failed,
-        `Cannot use --follow, because the source refused replication: ${refusal}`,
+        `Cannot use --follow, because the source cannot be replicated: ${refusal}`,
         remedy,
       )
     }
-    task.listener.note(`Falling back to SCAN, because the source refused to send a snapshot: ${refusal}`)
+    task.listener.note(`Falling back to SCAN, because the source cannot be replicated: ${refusal}`)
   }
   await withSource(migration, false, (source) => scan(migration, source))
 }
@@ -121,7 +119,7 @@ async function scan(migration: Migration, source: RedisSource): Promise<void> {
   await loadKeys(task, loader, withProgress(task, keys, total), keyOptions)
 }
 
-/** Returns the source's error if it refuses replication, or null on success. */
+/** Returns the reason if the source cannot be replicated, or null on success. */
 async function replicate(migration: Migration, source: RedisSource): Promise<string | null> {
   const { task, loader, keyOptions } = migration
   const { total } = await survey(migration, source)
@@ -136,13 +134,10 @@ async function replicate(migration: Migration, source: RedisSource): Promise<str
     const keys = withProgress(task, replica.snapshot(task.tally), total)
     if (keyOptions.follow !== true) await loadKeys(task, loader, keys, keyOptions)
     else {
-      await withSuspendedTtls(task, async () => {
-        const suspendedKeys = mapRecords(keys, (record) => ({
-          ...record,
-          expiresAt: suspendedExpiry(record.expiresAt),
-        }))
+      await withSuspendedTtls(task, async (ttls) => {
+        const suspendedKeys = mapRecords(keys, (record) => ttls.record(record))
         await loadKeys(task, loader, suspendedKeys, keyOptions)
-        await follow(migration, replica)
+        await follow(migration, replica, ttls)
       }).finally(() => source.close())
     }
     return null
@@ -151,16 +146,20 @@ async function replicate(migration: Migration, source: RedisSource): Promise<str
   }
 }
 
-async function withSuspendedTtls(task: TransferTask, run: () => Promise<void>): Promise<void> {
+async function withSuspendedTtls(
+  task: TransferTask,
+  run: (ttls: SuspendedTtls) => Promise<void>,
+): Promise<void> {
+  const ttls = new SuspendedTtls(task)
   const release = (): Promise<void> =>
-    resumeTtls(task).catch((error) => {
+    ttls.resume().catch((error) => {
       task.tally.warn(
         'TTLs could not be restored, so some keys will not expire: run FLUSHALL and import again',
       )
       throw error
     })
   try {
-    await run()
+    await run(ttls)
   } catch (error) {
     await release().catch(() => {})
     throw error
@@ -169,7 +168,11 @@ async function withSuspendedTtls(task: TransferTask, run: () => Promise<void>): 
 }
 
 /** Applies changes until Ctrl-C, then catches up to the source's offset at that time. */
-async function follow({ task, loader, url, keyOptions }: Migration, replica: RedisReplica): Promise<void> {
+async function follow(
+  { task, loader, url, keyOptions }: Migration,
+  replica: RedisReplica,
+  ttls: SuspendedTtls,
+): Promise<void> {
   const { listener, tally, stop, abort } = task
   const finish = async (): Promise<void> => {
     const source = await RedisSource.open(url, keyOptions, false, abort).catch(() => null)
@@ -186,7 +189,8 @@ async function follow({ task, loader, url, keyOptions }: Migration, replica: Red
   if (stop.aborted) void finish()
   else stop.addEventListener('abort', finish)
   try {
-    await loader.load(replica.changes(), new ChangeSink(task, replica, keyOptions.nowMs), abort)
+    const changes = translatedChanges(replica, new ChangeTranslator(ttls, tally, keyOptions.nowMs))
+    await loader.load(changes, new ChangeSink(task, replica), abort)
   } finally {
     clearInterval(timer)
     stop.removeEventListener('abort', finish)
@@ -202,99 +206,4 @@ async function* withProgress<T>(
     yield batch
     listener.progress('Importing', tally.written + tally.skipped, total, (count) => amount(count, 'key'))
   }
-}
-
-/** Commands that change no data. */
-const IGNORED = new Set(['PING', 'REPLCONF', 'SELECT', 'MULTI', 'EXEC', 'PUBLISH', 'SPUBLISH'])
-/** Commands that change state which is not imported. */
-const UNSUPPORTED: ReadonlyMap<string, string> = new Map([
-  ...['XGROUP', 'XCLAIM', 'XAUTOCLAIM', 'XACK'].map((name) => [name, WITHOUT_GROUPS] as const),
-  ['FUNCTION', 'Redis functions are not imported'],
-])
-/** Commands that a script cannot call. Redis before 7 may replicate scripts instead of their effects. */
-const NOT_IN_SCRIPTS = new Set(['EVAL', 'EVALSHA', 'SCRIPT'])
-const WITHOUT_KEY = new Set(['FLUSHALL', 'FLUSHDB', 'SWAPDB', 'BITOP'])
-const MAKE_STREAM =
-  "if redis.call('EXISTS', KEYS[1]) == 0 then redis.call('RESTORE', KEYS[1], 0, ARGV[1]) end"
-const EMPTY_STREAM = encodeDump({
-  type: 'stream',
-  entries: [],
-  lastId: FIRST_ID,
-  highestDeletedId: FIRST_ID,
-  added: 0,
-})
-
-/** The sink for a Redis replication stream: applies each change once, in order, and transactions atomically. */
-class ChangeSink implements ImportSink<ReplicatedCommand> {
-  /** Larger than a normal request, so that transactions up to this size are not split. */
-  readonly recordsMax = 10 * REQUEST_CHANGES
-  readonly #task: TransferTask
-  readonly #commands: KeyCommands
-  readonly #replica: RedisReplica
-  readonly #nowMs: () => number
-
-  constructor(task: TransferTask, replica: RedisReplica, nowMs: () => number) {
-    this.#task = task
-    this.#commands = new KeyCommands(task.link)
-    this.#replica = replica
-    this.#nowMs = nowMs
-  }
-
-  fitting(changes: readonly ReplicatedCommand[]): number {
-    let bytes = 0
-    for (const [at, change] of changes.entries()) {
-      if (needsOwnRequest(change)) return Math.max(1, at)
-      for (const { length } of change.args) bytes += length
-      if (!change.isOpen && (at >= REQUEST_CHANGES || bytes > REQUEST_BYTES)) return at + 1
-    }
-    return changes.length
-  }
-
-  async send(changes: readonly ReplicatedCommand[]): Promise<SendResult> {
-    const wanted = changes.filter((change) => this.#isWanted(change))
-    const sent = await this.#apply(wanted)
-    const refused = sent.refusal === null ? undefined : wanted[sent.done]
-    const isAny = sent.refusal !== null && sent.of === 'any'
-    const done = refused === undefined ? changes.length : isAny ? 0 : changes.indexOf(refused)
-    this.#task.tally.changes += sent.done
-    this.#replica.applied = changes[done - 1]?.position ?? this.#replica.applied
-    if (changes.some(({ name }) => name === 'REPLCONF')) this.#replica.acknowledge()
-    if (sent.refusal === null || refused === undefined) return { done, refusal: null }
-    const message = `${refused.name} ${quoteValue(refused.args[0] ?? '')}: ${sent.refusal.message}`
-    return { done, refusal: { message, remedy: 'use --max-errors N to skip it' }, of: sent.of }
-  }
-
-  #isWanted(change: ReplicatedCommand): boolean {
-    const loss = UNSUPPORTED.get(change.name)
-    if (loss !== undefined) this.#task.tally.warn(loss)
-    return makesStream(change) || (loss === undefined && !IGNORED.has(change.name))
-  }
-
-  async #apply(changes: readonly ReplicatedCommand[]): Promise<SendResult> {
-    const [first] = changes
-    if (first === undefined) return { done: 0, refusal: null }
-    if (needsOwnRequest(first)) return this.#commands.write(first.database, this.#wordsOf(first), 1)
-    const commands = changes.flatMap((change, at) => {
-      const isElsewhere = change.database !== (changes[at - 1] ?? first).database
-      return [...(isElsewhere ? [['SELECT', `${change.database}`]] : []), this.#wordsOf(change)]
-    })
-    const keys = changes
-      .filter(({ name, database }) => database === first.database && !WITHOUT_KEY.has(name))
-      .flatMap(({ args }) => args.slice(0, 1))
-    return this.#commands.runBatch(first.database, commands, keys, 'replace')
-  }
-
-  #wordsOf(change: ReplicatedCommand): CommandArgs {
-    if (makesStream(change)) return ['EVAL', MAKE_STREAM, '1', change.args[1] ?? '', EMPTY_STREAM]
-    return withSuspendedTtl(change, this.#nowMs())
-  }
-}
-
-/** XGROUP CREATE … MKSTREAM: the group is not imported, but the stream is. */
-function makesStream({ name, args }: ReplicatedCommand): boolean {
-  return name === 'XGROUP' && args.slice(4).some((word) => /^mkstream$/i.test(word.toString()))
-}
-
-function needsOwnRequest(change: ReplicatedCommand): boolean {
-  return NOT_IN_SCRIPTS.has(change.name) || change.args.length > SCRIPT_WORDS_MAX || makesStream(change)
 }

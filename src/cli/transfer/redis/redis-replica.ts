@@ -3,11 +3,13 @@ import { CliError, exitCodes } from '../../exit.ts'
 import { itemsOf } from '../../restore-missing/collection-copiers.ts'
 import type { RecordBatches } from '../bad-input.ts'
 import type { TransferKey } from '../keys/key-record.ts'
-import { END_MARK_BYTES, keysInRdb } from '../rdb/rdb-file.ts'
+import { END_MARK_BYTES, keysInRdb, versionProblem } from '../rdb/rdb-file.ts'
 import type { TransferStats } from '../task.ts'
 import type { RedisSource } from './redis-source.ts'
 
 const ACKNOWLEDGE_MS = 1_000
+/** Valkey sends the newest RDB version that a replica of this version reads. Older ones have no field TTLs. */
+const VALKEY_VERSION = '9.0.0'
 const BATCH_CHANGES = 2_000
 const BATCH_BYTES = 512 * 1024
 /** A transaction is buffered in memory until its EXEC. */
@@ -28,6 +30,7 @@ export interface ReplicatedCommand {
 export class RedisReplica {
   readonly #source: RedisSource
   readonly #timer: NodeJS.Timeout
+  readonly #hasEndMark: boolean
   /** Converts the connection's byte count to a replication offset. Set after the snapshot. */
   #shift = 0
   #offset: number
@@ -37,18 +40,26 @@ export class RedisReplica {
   /** The offset applied to the cluster. It is acknowledged to Redis, and counts for WAIT. */
   applied = 0
 
-  /** Returns the error text if Redis refuses. */
+  /** Waits for the start of the snapshot. Returns the reason if there is none that can be read. */
   static async begin(source: RedisSource): Promise<RedisReplica | string> {
     // Without this capability Redis must save a file. Versions too old for it do so anyway.
     await source.ask(['REPLCONF', 'capa', 'eof'])
+    await source.ask(['REPLCONF', 'version', VALKEY_VERSION])
     const reply = await source.ask(['PSYNC', '?', '-1'])
     const text = reply.kind === 'status' || reply.kind === 'error' ? reply.text : 'unexpected reply to PSYNC'
     const offset = /^FULLRESYNC \S+ (\d+)/.exec(text)?.[1]
-    return offset === undefined ? text : new RedisReplica(source, Number(offset))
+    if (offset === undefined) return text
+    const head = await source.line()
+    if (!head.startsWith('$')) return head.replace(/^-/, '')
+    return (
+      (await versionProblem(source.bytes)) ??
+      new RedisReplica(source, Number(offset), head.startsWith('$EOF:'))
+    )
   }
 
-  private constructor(source: RedisSource, offset: number) {
+  private constructor(source: RedisSource, offset: number, hasEndMark: boolean) {
     this.#source = source
+    this.#hasEndMark = hasEndMark
     this.#offset = offset
     this.#timer = setInterval(() => this.acknowledge(), ACKNOWLEDGE_MS)
   }
@@ -63,21 +74,18 @@ export class RedisReplica {
   }
 
   async *snapshot(tally: TransferStats): RecordBatches<TransferKey> {
-    const { bytes, name } = this.#source
-    const head = await this.#source.line()
-    if (!head.startsWith('$'))
-      throw new CliError(exitCodes.failed, `${name} did not send a snapshot: ${head}`, '--scan')
+    const { bytes } = this.#source
     yield* keysInRdb(bytes, tally, (field, value) => {
       if (field === 'repl-stream-db') this.#database = Number(value)
     })
-    if (head.startsWith('$EOF:')) await bytes.skip(END_MARK_BYTES)
+    if (this.#hasEndMark) await bytes.skip(END_MARK_BYTES)
     this.#shift = this.#offset - bytes.offset
     // Redis only starts sending changes once the snapshot has been acknowledged.
     this.acknowledge()
   }
 
   /** Yields whole transactions as soon as they arrive, up to the offset set by endAt(). */
-  async *changes(): RecordBatches<ReplicatedCommand> {
+  async *changes(): AsyncGenerator<readonly ReplicatedCommand[]> {
     const { bytes } = this.#source
     let batch: ReplicatedCommand[] = []
     let isOpen = false

@@ -46,6 +46,8 @@ export class RedisSource {
   /** Only for a replica, because Redis disconnects one that does not read promptly. */
   readonly spool: Spool | null
   readonly #socket: Socket
+  /** The reply to the latest ask(). The next one is read after it. */
+  #lastReply: Promise<unknown> = Promise.resolve()
 
   /** Connects and logs in. */
   static async open(
@@ -104,9 +106,14 @@ export class RedisSource {
     if (this.#socket.writable) this.#socket.write(Buffer.concat(commands.map(encodeWords)))
   }
 
+  /** Concurrent calls are pipelined. */
   ask(words: CommandArgs): Promise<Reply> {
+    this.#socket.cork()
+    process.nextTick(() => this.#socket.uncork())
     this.send([words])
-    return this.reply()
+    const reply = this.#lastReply.then(() => this.reply())
+    this.#lastReply = reply
+    return reply
   }
 
   async askAll(commands: readonly CommandArgs[]): Promise<Reply[]> {

@@ -1,5 +1,7 @@
-/** A SCAN reader for a Redis that refuses replication. Each key is read as it is when the scan reaches it. */
-
+/**
+ * A SCAN reader for a Redis that cannot be replicated. Each key is read as it is when the scan reaches it. Only ordinary
+ * read commands are used, because DUMP may be refused or have an unknown format.
+ */
 import type { Reply } from '../../../client/reply.ts'
 import { DATABASE_COUNT } from '../../../protocol/commands.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -13,15 +15,13 @@ import {
   type TransferCollectionType,
   type TransferKey,
 } from '../keys/key-record.ts'
-import { ByteSource } from '../rdb/byte-source.ts'
-import { RdbType } from '../rdb/rdb-codes.ts'
-import { RdbPrimitives } from '../rdb/rdb-primitives.ts'
-import { isKnownType, RdbValue } from '../rdb/rdb-value.ts'
 import type { TransferStats } from '../task.ts'
 import type { RedisSource } from './redis-source.ts'
 
 const SCAN_COUNT = '500'
 const BATCH_BYTES = 1024 * 1024
+/** Small collections with this many entries in total share their round trips. */
+const PIPELINED_ENTRIES = 5 * PART_ENTRIES
 /** The command that returns the size of each type. */
 const SIZES: ReadonlyMap<string, string> = new Map(
   Object.entries({
@@ -106,22 +106,52 @@ async function* recordsOf(
   found: readonly ScannedKey[],
   tally: TransferStats,
 ): RecordBatches<TransferKey> {
-  const isSmall = ({ type, size }: ScannedKey): boolean =>
-    SIZES.has(type) && size <= (type === 'string' ? limits.valueBytes : PART_ENTRIES)
-  const small = found.filter(isSmall)
-  const others = found.filter((one) => !isSmall(one))
-  source.send(small.map(({ head, type }) => [type === 'string' ? 'GET' : 'DUMP', head.key]))
+  const pagesOf = ({ head, type }: ScannedKey, firstPageEntries?: number): AsyncGenerator<TransferKey[]> =>
+    pagedCollection(
+      (words) => source.ask(words),
+      head,
+      type as TransferCollectionType,
+      tally,
+      firstPageEntries,
+    )
+  const readWhole = async (one: ScannedKey): Promise<TransferKey[]> => {
+    const parts: TransferKey[] = []
+    for await (const page of pagesOf(one, one.size + 1)) parts.push(...page)
+    return parts
+  }
+  const strings: KeyHead[] = []
+  let small: ScannedKey[] = []
+  let entries = 0
+  for (const one of found) {
+    const { head, type, size } = one
+    if (!SIZES.has(type)) yield [leftOut(head, `type ${type} is not supported`)]
+    else if (type === 'string' && size > limits.valueBytes)
+      yield [leftOut(head, `the value is ${size} bytes long; the limit is ${limits.valueBytes}`)]
+    else if (type === 'string') strings.push(head)
+    else if (size > PART_ENTRIES) yield* pagesOf(one)
+    else {
+      small.push(one)
+      entries += size
+      if (entries < PIPELINED_ENTRIES) continue
+      yield (await Promise.all(small.map(readWhole))).flat()
+      small = []
+      entries = 0
+    }
+  }
+  yield (await Promise.all(small.map(readWhole))).flat()
+  yield* stringsOf(source, strings)
+}
+
+/** Replies are read one at a time, because each may be large. */
+async function* stringsOf(source: RedisSource, heads: readonly KeyHead[]): RecordBatches<TransferKey> {
+  source.send(heads.map(({ key }) => ['GET', key]))
   let batch: (TransferKey | BadInput)[] = []
   let bytes = 0
-  for (const one of small) {
+  for (const head of heads) {
     const reply = await source.reply()
-    const { head, type } = one
     if (reply.kind === 'null') continue
-    if (type === 'string' && reply.kind === 'error') batch.push(leftOut(head, reply.text))
-    else if (type === 'string') batch.push({ ...head, type, value: bulkBytes(reply), mediaType: null })
-    // DUMP may be refused, or use a format that is too new for this version.
-    else if (!isKnownType(bulkBytes(reply)[0] ?? -1)) others.push(one)
-    else batch.push(...(await dumped(head, bulkBytes(reply), tally)))
+    if (reply.kind === 'error') batch.push(leftOut(head, reply.text))
+    else batch.push({ ...head, type: 'string', value: bulkBytes(reply), mediaType: null })
     bytes += bulkBytes(reply).length
     if (bytes < BATCH_BYTES) continue
     yield batch
@@ -129,26 +159,6 @@ async function* recordsOf(
     bytes = 0
   }
   yield batch
-  for (const { head, type, size } of others) {
-    if (type === 'string')
-      yield [leftOut(head, `the value is ${size} bytes long; the limit is ${limits.valueBytes}`)]
-    else if (!SIZES.has(type)) yield [leftOut(head, `type ${type} is not supported`)]
-    else yield* pagedCollection((words) => source.ask(words), head, type as TransferCollectionType, tally)
-  }
-}
-
-async function dumped(
-  head: KeyHead,
-  dump: Buffer,
-  tally: TransferStats,
-): Promise<(TransferKey | BadInput)[]> {
-  const bytes = new ByteSource([dump].values())
-  const code = await bytes.byte()
-  const value = new RdbValue(new RdbPrimitives(bytes), code, head)
-  const records: (TransferKey | BadInput)[] = []
-  for await (const record of code === RdbType.string ? [value.string()] : value.parts(tally))
-    records.push(record)
-  return records
 }
 
 function leftOut({ key }: KeyHead, why: string): BadInput {

@@ -9,7 +9,7 @@ import type { CommandContext } from '../../context.ts'
 import { decodeHead, hasOrder } from '../../keyspace/collections/head.ts'
 import { anyExpiry, MILLISECOND_MS } from '../../keyspace/expiry-time.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
-import { COLLECTIONS_LEVEL, DUMP_12_LEVEL } from '../../level.ts'
+import { COLLECTIONS_LEVEL } from '../../level.ts'
 import type { HashField } from '../hash/fields.ts'
 import { STRING_BYTES_MAX, STRING_TOO_LONG } from '../string/strings.ts'
 import { type FullValue, putCollection, readFullValue } from './full-value.ts'
@@ -81,7 +81,7 @@ export function restore(context: CommandContext, args: readonly Buffer[]): Buffe
   if (ms === null) return NOT_AN_INTEGER
   if (ms < 0) return INVALID_TTL
   context.work.charge(payload.length * DUMP_BYTE_PRICE)
-  if (!isDump(payload, context.engineLevel >= DUMP_12_LEVEL ? 12 : 11)) return WRONG_PAYLOAD
+  if (!isDump(payload, context.engineLevel)) return WRONG_PAYLOAD
   const fullValue = decodeDump(payload, context.engineLevel, context.work)
   if (Buffer.isBuffer(fullValue)) return fullValue
   if (fullValue.type === 'string' && fullValue.value.length > STRING_BYTES_MAX) return STRING_TOO_LONG

@@ -1,5 +1,6 @@
 /** The hash commands. */
 import type { CommandRow } from '../../commands/command.ts'
+import { combinedCommands } from './combined.ts'
 import { expireCommands } from './expire.ts'
 import { incrementCommands } from './increment.ts'
 import { randomCommands } from './random.ts'
@@ -16,4 +17,5 @@ export const hashCommands: readonly CommandRow[] = [
   ...incrementCommands,
   ...expireCommands,
   ...ttlCommands,
+  ...combinedCommands,
 ]

@@ -26,6 +26,11 @@ export function convertBeforeSet(
   }
 }
 
+/** Updates the encoding before a command gives a field an expiry time. */
+export function convertBeforeExpire(head: CollectionHead): void {
+  if (head.encoding === Encoding.listpack) head.encoding = Encoding.listpackex
+}
+
 /** Updates the encoding after the fields are set. */
 export function convertAfterSet(context: CommandContext, head: CollectionHead): void {
   if (head.members > listpackLimits(context).entries) head.encoding = Encoding.hashtable

@@ -4,16 +4,16 @@ import { parseInteger } from '../../../protocol/integers.ts'
 import { errorReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
-import { Encoding } from '../../keyspace/collections/head.ts'
 import { MILLISECOND_MS, SECOND_MS } from '../../keyspace/expiry-time.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
+import { convertBeforeExpire } from './encoding.ts'
 import { findField, openHash, removeField, setFieldTime } from './fields.ts'
 import { FIELDS, parseFields, replyPerField } from './named-fields.ts'
 
 const NO_COUNT = errorReply('ERR Parameter `numFields` should be greater than 0')
 const NEGATIVE_TIME = errorReply('ERR invalid expire time, must be >= 0')
 /** The latest expiry time that Redis accepts for a field, in Unix milliseconds. */
-const TIME_MAX_MS = 2 ** 46 - 1
+export const FIELD_TIME_MAX_MS = 2 ** 46 - 1
 const NOT_MET = 0
 const SET = 1
 const DELETED = 2
@@ -52,7 +52,7 @@ function setTimes(context: CommandContext, args: readonly Buffer[], unitMs: numb
   const [key, time, ...words] = args as [Buffer, Buffer, ...Buffer[]]
   const hash = openHash(context, key)
   if (Buffer.isBuffer(hash)) return hash
-  const expiresAt = parseTime(context, time, unitMs, fromMs)
+  const expiresAt = parseFieldTime(context, time, unitMs, fromMs)
   if (Buffer.isBuffer(expiresAt)) return expiresAt
   const allows = conditions[optionWord(words[0] as Buffer)]
   const names = parseFields(allows === undefined ? words : words.slice(1), NO_COUNT)
@@ -64,7 +64,7 @@ function setTimes(context: CommandContext, args: readonly Buffer[], unitMs: numb
     const field = hash === null ? null : findField(context, hash, name)
     if (hash === null || field === null) return null
     if (allows !== undefined && !allows(field.expiresAt, expiresAt)) return NOT_MET
-    if (hash.head.encoding === Encoding.listpack) hash.head.encoding = Encoding.listpackex
+    convertBeforeExpire(hash.head)
     if (expiresAt <= context.nowMs) {
       removeField(context, hash, name)
       deleted++
@@ -79,12 +79,19 @@ function setTimes(context: CommandContext, args: readonly Buffer[], unitMs: numb
 }
 
 /** Converts the time argument to log time, or returns an error reply. */
-function parseTime(context: CommandContext, word: Buffer, unitMs: number, fromMs: number): number | Buffer {
+export function parseFieldTime(
+  context: CommandContext,
+  word: Buffer,
+  unitMs: number,
+  fromMs: number,
+): number | Buffer {
   const amount = parseInteger(word)
   if (amount === null) return NOT_AN_INTEGER
   if (amount < 0) return NEGATIVE_TIME
   const expiresAt = Number(amount) * unitMs + fromMs
-  return expiresAt - context.wallTime.offsetMs > TIME_MAX_MS ? invalidExpireTime(context.spec) : expiresAt
+  return expiresAt - context.wallTime.offsetMs > FIELD_TIME_MAX_MS
+    ? invalidExpireTime(context.spec)
+    : expiresAt
 }
 
 /** HPERSIST key FIELDS numfields field...: replies 1 for each field whose TTL was removed. */

@@ -6,6 +6,7 @@ import { bulkReply, integerReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { FRAME_BYTES } from '../../../protocol/reply-writer.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
+import type { Collection } from '../../keyspace/collections/collection.ts'
 import type { FieldRest } from '../../keyspace/collections/entries.ts'
 import { RowKind } from '../../keyspace/collections/row-keys.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
@@ -22,12 +23,27 @@ function hget(context: CommandContext, [key, name]: readonly Buffer[]): Buffer {
 /** HMGET key field...: replies null for each missing field. */
 function hmget(context: CommandContext, [key, ...names]: readonly Buffer[]): Buffer {
   const hash = openHash(context, key as Buffer)
-  if (Buffer.isBuffer(hash)) return hash
+  return Buffer.isBuffer(hash) ? hash : valuesReply(context, hash, names, false)
+}
+
+/**
+ * The values of the named fields, or an error if they are too large. With `isDeleting` the caller deletes the fields, so
+ * a name that is repeated has no value the second time.
+ */
+export function valuesReply(
+  context: CommandContext,
+  hash: Collection | null,
+  names: readonly Buffer[],
+  isDeleting: boolean,
+): Buffer {
   hash?.names.need(names)
+  const deleted = new Set<string>()
   let bytes = 0
   const fields: (FieldRest | null)[] = names.map((name) => {
     const field = hash === null ? null : findField(context, hash, name)
-    bytes += field === null ? 0 : field.value.length
+    if (field === null) return null
+    if (isDeleting && deleted.size === deleted.add(context.work.keyOf(name)).size) return null
+    bytes += field.value.length
     return field
   })
   // One field may be named a million times.

@@ -1,4 +1,4 @@
-/** HSET, HMSET, HSETNX and HDEL, and the helper with which other commands store field values. */
+/** HSET, HMSET, HSETNX and HDEL, and the helpers with which other commands store and delete fields. */
 import { refuseLongNames, wrongArity } from '../../../protocol/arguments.ts'
 import { integerReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
@@ -59,6 +59,11 @@ function hdel(context: CommandContext, [key, ...names]: readonly Buffer[]): Buff
   if (Buffer.isBuffer(hash)) return hash
   if (hash === null) return integerReply(0)
   hash.names.need(names)
+  return integerReply(deleteFields(context, hash, names))
+}
+
+/** Removes those of the fields that exist, and saves the hash. Returns their number. */
+export function deleteFields(context: CommandContext, hash: Collection, names: readonly Buffer[]): number {
   let removed = 0
   for (const name of names) {
     if (findField(context, hash, name) === null) continue
@@ -66,7 +71,7 @@ function hdel(context: CommandContext, [key, ...names]: readonly Buffer[]): Buff
     removed++
   }
   if (removed > 0) hash.saveAfterRemoval('hdel')
-  return integerReply(removed)
+  return removed
 }
 
 function setAll(context: CommandContext, args: readonly Buffer[]): number | Buffer {

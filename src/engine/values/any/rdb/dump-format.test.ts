@@ -25,6 +25,10 @@ function sealedHex(text: string): Buffer {
   return sealed(...Buffer.from(text.replaceAll(' ', ''), 'hex'))
 }
 
+function versionOf(dump: Buffer): number {
+  return dump.readUInt16LE(dump.length - 10)
+}
+
 function stringOf(dump: Buffer): string | null {
   const whole = decodeDump(dump)
   return Buffer.isBuffer(whole) || whole.type !== 'string' ? null : whole.value.toString()
@@ -98,15 +102,17 @@ test('every string comes back as it was dumped', () => {
   const texts = ['', '01', '-0', '1.5', ...[63, 64, 16_383, 16_384].map((size) => 'x'.repeat(size))]
   for (const text of [...integers, ...texts]) {
     const dump = encodeDump({ type: 'string', value: Buffer.from(text) })
-    assert(isDump(dump, DumpVersion.plain))
+    assert(isDump(dump))
+    assert.equal(versionOf(dump), DumpVersion.plain)
     assert.equal(stringOf(dump), text)
   }
 })
 
 test('collections and fields that expire come back as they were dumped', () => {
   for (const whole of ALL) assert.deepEqual(decodeDump(encodeDump(whole)), whole)
-  for (const whole of [HASH, SET, LIST, SORTED_SET]) assert(isDump(encodeDump(whole), DumpVersion.plain))
-  assert(!isDump(encodeDump(EXPIRING), DumpVersion.strings))
+  for (const whole of [HASH, SET, LIST, SORTED_SET])
+    assert.equal(versionOf(encodeDump(whole)), DumpVersion.plain)
+  assert(!isDump(encodeDump(EXPIRING), DUMP_12_LEVEL - 1))
 })
 
 test('what is compressed is read', () => {
@@ -153,8 +159,8 @@ test('what is damaged, cut off or newer is refused and harms nothing', () => {
   for (let i = 0; i < dump.length; i++) {
     const damaged = Buffer.from(dump)
     damaged[i] = (damaged[i] as number) ^ 1
-    assert(!isDump(damaged, DumpVersion.plain))
-    assert(!isDump(dump.subarray(0, i), DumpVersion.plain))
+    assert(!isDump(damaged))
+    assert(!isDump(dump.subarray(0, i)))
   }
   for (const text of [
     '',
@@ -190,7 +196,7 @@ test('cut and changed dumps are read or refused, and nothing else happens', () =
     const client = new EngineClient()
     const reply = client.run('RESTORE', 'k', 0, sealed(...body))
     if (reply === '+OK\r\n') assert.notEqual(client.run('DUMP', 'k'), '')
-    else assert.match(reply, /^-ERR Bad data format|: RESTORE accepts at most/)
+    else assert.match(reply, /^-ERR Bad data format|: RESTORE accepts at most|not supported: this dump/)
   }
 })
 

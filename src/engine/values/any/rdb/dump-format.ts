@@ -1,12 +1,19 @@
 /**
  * The RDB payload format of DUMP and RESTORE: a type byte, the value, a u16 LE version, and a CRC-64 of all preceding
  * bytes. The encoder writes only the plain encodings, which any Redis that knows the type can read. The decoder also
- * reads the compact encodings that Redis up to 7.4 writes for small collections.
+ * reads the compact encodings that Redis up to 8.8 and Valkey 9 write.
  */
 import { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { toByteString } from '../../../../lib/bytes.ts'
 import { crc64 } from '../../../../lib/crc64.ts'
-import { COLLECTIONS_LEVEL, ENGINE_LEVEL, ORDERS_LEVEL } from '../../../level.ts'
+import { errorReply } from '../../../../protocol/reply.ts'
+import {
+  COLLECTIONS_LEVEL,
+  DUMP_12_LEVEL,
+  ENGINE_LEVEL,
+  ORDERS_LEVEL,
+  REDIS_8_LEVEL,
+} from '../../../level.ts'
 import type { Work } from '../../../state/work.ts'
 import type { HashField } from '../../hash/fields.ts'
 import type { ScoredMember } from '../../zset/members.ts'
@@ -24,10 +31,14 @@ import {
 import { readListpack, readZiplist } from './listpack.ts'
 import { checkCount, checkNames, DumpError, RdbReader } from './rdb-reader.ts'
 import { readLength, readLongLength, readString, writeLength, writeString } from './rdb-string.ts'
-import { readStream, writeStream } from './stream-format.ts'
+import { readStream, readStreamWithProducers, writeStream } from './stream-format.ts'
 
 /** RDB versions. Redis 7.2 writes 11, which 7.0 rejects. Our stream encoding needs 10, and field TTLs need 12. */
 export const DumpVersion = { plain: 9, streams: 10, strings: 11, expiringFields: 12 } as const
+/** The newest RDB version of Redis that can be read, which Redis 8.8 writes. */
+export const NEWEST_REDIS_RDB = 14
+/** The RDB version of Valkey 9. Its types are those of Redis only up to 21. */
+export const VALKEY_RDB = 80
 
 const FOOTER_SIZE = 10
 /** Redis stores field expiry times in 48 bits. */
@@ -39,6 +50,7 @@ const RdbType = {
   sortedSetBefore5: 3,
   hash: 4,
   sortedSet: 5,
+  module: 7,
   hashZipmap: 9,
   listZiplist: 10,
   setIntset: 11,
@@ -52,9 +64,20 @@ const RdbType = {
   stream: 19,
   setListpack: 20,
   streamFrom72: 21,
+  valkeyHashExpiring: 22,
   hashExpiring: 24,
   hashListpackExpiring: 25,
+  streamFrom86: 26,
+  streamFrom88: 27,
+  array: 28,
+  keyMetadata: 243,
 } as const
+const UNSUPPORTED: ReadonlyMap<number, Buffer> = new Map([
+  [RdbType.module, errorReply('ERR modules are not supported: this dump has a module type')],
+  [RdbType.array, errorReply('ERR arrays are not supported: this dump has one')],
+  [RdbType.keyMetadata, errorReply('ERR modules are not supported: this dump has key metadata of a module')],
+])
+const TIME_TOO_LATE = errorReply('ERR a hash field in this dump expires too far in the future')
 
 /** Field expiry times must be wall-clock times here. `stringVersion` applies only to strings. */
 export function encodeDump(fullValue: FullValue, stringVersion: number = DumpVersion.plain): Buffer {
@@ -102,11 +125,16 @@ function writeFields(writer: ByteWriter, fields: readonly HashField[], isExpirin
   }
 }
 
-/** Whether the footer has a version up to `newest` and a valid checksum. */
-export function isDump(bytes: Buffer, newest: number): boolean {
+/** Whether the footer has a valid checksum, and an RDB version that this cluster version reads. */
+export function isDump(bytes: Buffer, level: number = ENGINE_LEVEL): boolean {
   const end = bytes.length - FOOTER_SIZE
-  if (end < 0 || bytes.readUInt16LE(end) > newest) return false
+  if (end < 0 || !isReadable(bytes.readUInt16LE(end), level)) return false
   return crc64(bytes.subarray(0, end + 2)).equals(bytes.subarray(end + 2))
+}
+
+function isReadable(version: number, level: number): boolean {
+  if (level >= REDIS_8_LEVEL) return version <= NEWEST_REDIS_RDB || version === VALKEY_RDB
+  return version <= (level >= DUMP_12_LEVEL ? DumpVersion.expiringFields : DumpVersion.strings)
 }
 
 /**
@@ -121,11 +149,33 @@ export function decodeDump(
   try {
     const reader = new RdbReader(bytes.subarray(0, bytes.length - FOOTER_SIZE), work)
     if (level < COLLECTIONS_LEVEL && reader.peek() !== RdbType.string) throw new DumpError()
-    return readValue(reader, level)
+    const isValkey = bytes.readUInt16LE(bytes.length - FOOTER_SIZE) === VALKEY_RDB
+    return isValkey ? readValkeyValue(reader, level) : readValue(reader, level)
   } catch (error) {
     if (error instanceof DumpError) return error.reply
     throw error
   }
+}
+
+function readValkeyValue(reader: RdbReader, level: number): FullValue {
+  if (reader.peek() < RdbType.valkeyHashExpiring) return readValue(reader, level)
+  if (reader.u8() !== RdbType.valkeyHashExpiring) throw new DumpError()
+  const count = readLength(reader)
+  checkCount(count)
+  const fields = Array.from({ length: count }, () => {
+    const [name, value] = [readString(reader), readString(reader)]
+    const expiresAt = valkeyFieldTime(reader.raw(8))
+    if (expiresAt > FIELD_TIME_MAX) throw new DumpError(TIME_TOO_LATE)
+    return { name, value, expiresAt }
+  })
+  checkNames(fields.map(({ name }) => name))
+  return { type: 'hash', fields }
+}
+
+/** Valkey follows each field with a signed 64-bit expiry time, or -1 for no TTL. */
+export function valkeyFieldTime(bytes: Buffer): number {
+  const time = Number(bytes.readBigInt64LE())
+  return time === -1 ? 0 : Math.max(time, 1)
 }
 
 function readValue(reader: RdbReader, level: number): FullValue {
@@ -170,8 +220,12 @@ function readValue(reader: RdbReader, level: number): FullValue {
     case RdbType.streamFrom72:
       if (level < ORDERS_LEVEL) throw new DumpError()
       return readStream(reader, type === RdbType.streamBefore7)
+    case RdbType.streamFrom86:
+    case RdbType.streamFrom88:
+      if (level < REDIS_8_LEVEL) throw new DumpError()
+      return readStreamWithProducers(reader)
     default:
-      throw new DumpError()
+      throw new DumpError(level < REDIS_8_LEVEL ? undefined : UNSUPPORTED.get(type))
   }
 }
 

@@ -6,7 +6,8 @@
  *   flags (1 = deleted, 2 = the same names), ms, sequence, [fields,] [names and] values, elements of this entry
  *
  * After the listpacks come the entry count and the last id; from type 19 on also the first id, the highest deleted id
- * and the number of entries ever added; then the number of consumer groups, which must be zero.
+ * and the number of entries ever added; then the number of consumer groups, which must be zero. From type 26
+ * on, the state of XADD IDMP follows: two settings, the number of producers, which must be zero, and two counters.
  */
 import type { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { errorReply } from '../../../../protocol/reply.ts'
@@ -28,6 +29,7 @@ const ELEMENT_BYTES = 64
 const HALF_SIZE = 8
 const LENGTH_64 = 0x81
 const GROUPS = errorReply('ERR streams with consumer groups are not supported yet: this dump has some')
+const PRODUCERS = errorReply('ERR streams with idempotent producers are not supported: this dump has some')
 
 export function writeStream(
   writer: ByteWriter,
@@ -67,6 +69,14 @@ export function readStream(reader: RdbReader, isOld: boolean): FullStream {
   )
   if (count !== entries.length || !isOrdered || !Number.isSafeInteger(added)) throw new DumpError()
   return { type: 'stream', entries, lastId, highestDeletedId, added }
+}
+
+/** Reads type 26 or 27. They differ only in their consumer groups. */
+export function readStreamWithProducers(reader: RdbReader): FullStream {
+  const stream = readStream(reader, false)
+  const [, , producers] = Array.from({ length: 3 }, () => readLongLength(reader))
+  if (producers !== 0) throw new DumpError(PRODUCERS)
+  return stream
 }
 
 interface Node {
