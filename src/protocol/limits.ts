@@ -257,11 +257,11 @@ export const limits = {
   tableFiles: 1_000,
   /** Users whose Parquet files are written and committed in one batch, for a USER table. */
   fileOwners: 250,
-  /** Rows that one SQL statement or transaction may change. */
+  /** Rows that one SQL statement or transaction may change, unless it becomes a large transaction. */
   sqlChangedRows: 5_000,
   /** Total size of the rows that one SQL statement or transaction may change, including keys. */
   sqlChangedBytes: 16 * MiB,
-  /** Rows of a table that a larger transaction copies without having locked the table first. */
+  /** Rows of a table that a large transaction copies without `LOCK TABLE`. */
   sqlCopiedRows: 100_000, // P23
   /** Total size of the matching rows that a SQL write reads or changes when it is applied. */
   sqlFoundBytes: 64 * MiB,

@@ -13,6 +13,8 @@ export class RunControl {
   isWriting = false
   /** The statement was planned again after a read barrier, so its schema is recent enough. */
   hasRecentSchema = false
+  /** A scan has shown that a lower limit of a column changes values, so its table must be rewritten after all (P22). */
+  mustRewrite = false
   /** How long pg_sleep() has asked the query to pause. The query's task resets it. */
   sleepMs = 0
   /** The receiver of the rows that the current statement streams, if it does. */

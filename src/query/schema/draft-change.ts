@@ -57,7 +57,11 @@ export function draftChange(
   const holder = holderOf(host, call.session)
   const end: DraftDone = (outcome) => {
     if (outcome !== null) transaction.restore(state)
-    done(outcome)
+    const error = outcome?.kind === 'error' ? outcome.error : null
+    if (error?.kind !== 'sql' || error.failure.code !== 'TOO_LARGE_TO_REWRITE' || !mayBeLarge(call))
+      return done(outcome)
+    call.control.mustRewrite = true
+    again(null)
   }
   const nextStep = (): (() => void) => {
     const { rewrite } = planned

@@ -98,12 +98,10 @@ test('P21: a transaction may drop and create an index more often than a table ma
     assert.equal(await run(session, 'CREATE INDEX i ON t (v)', 'DROP INDEX i'), '')
 })
 
-test('P22: a table that is too large to rewrite still gets unique indexes and other limits', async () => {
+test('P22: a large table gets unique indexes and other limits without a rewrite, unless values change', async () => {
   const session = await withRows(limits.sqlChangedRows + 1)
   const { id } = session.node.table('t')
-  assert.equal(await run(session, 'ALTER TABLE t ALTER v TYPE int USING v::int'), '54000')
   assert.equal(await run(session, 'ALTER TABLE t ALTER v TYPE varchar(3)'), '22001')
-  assert.equal(await run(session, 'ALTER TABLE t ALTER v TYPE varchar(3) USING v::varchar(3)'), '54000')
   assert.equal(
     await run(session, 'ALTER TABLE t ALTER v TYPE varchar(4)', "UPDATE t SET v = '12345' WHERE id = 1"),
     '22001',
@@ -117,6 +115,9 @@ test('P22: a table that is too large to rewrite still gets unique indexes and ot
   assert.equal(await run(session, 'BEGIN', ...migration, "SELECT id FROM t WHERE v = '4321'"), '4321')
   assert.equal(await run(session, 'COMMIT', "INSERT INTO t VALUES (0, '5001')"), '23505')
   assert.equal(session.node.table('t').id, id)
+  const shorter = 'ALTER TABLE t ALTER v TYPE varchar(3) USING v::varchar(3)'
+  await run(session, 'DROP INDEX t_v_idx')
+  assert.equal(await run(session, shorter, 'SELECT v FROM t WHERE id = 4321'), '432')
 })
 
 test('P22: a rewrite with an idempotency key happens once', async () => {

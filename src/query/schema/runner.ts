@@ -230,7 +230,7 @@ export function ddlContext(
   const { sequences } = call.tables
   const rows = table === null ? 0 : call.tables.rowsOf(table.id)
   const mayRewriteRows = table?.kind === 'shared' && environment.clusterVersion >= TRANSACTIONS_LEVEL
-  const effects = new DdlSideEffects(catalogue, rows, mayRewriteRows)
+  const effects = new DdlSideEffects(catalogue, rows, mayRewriteRows, call.control.mustRewrite)
   return {
     catalogue,
     namespace: call.namespace,

@@ -73,7 +73,8 @@ test('P11: generated keys stay the same across attempts, and the commit assigns 
 })
 
 test('Q8: the statement that makes a write set too large fails, and a savepoint keeps the rest', async () => {
-  const [a] = await twoSessions('CREATE TABLE t (id int PRIMARY KEY, v text)')
+  const [a] = await twoSessions()
+  await a.node.rows('CREATE USER TABLE t (id INT PRIMARY KEY, v TEXT)')
   await rows(a, 'BEGIN')
   await rows(a, `INSERT INTO t SELECT generate_series(1, ${limits.sqlChangedRows})`)
   await rows(a, 'SAVEPOINT s')

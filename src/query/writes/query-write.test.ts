@@ -70,7 +70,10 @@ test('P15: a long queue is neither scanned nor sorted, and only the jobs that ar
 })
 
 test('Q8: a statement that would change too many rows fails, and keeps neither locks nor memory', async () => {
-  const session = await withJobs(limits.sqlChangedRows + 1)
+  const session = await withJobs(
+    limits.sqlChangedRows + 1,
+    new LocalSession(new SqlNode({ engineLevel: 13 }).withBackfill()),
+  )
   const endless = 'WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r)'
   assert.deepEqual(await cells(session, `${endless} INSERT INTO jobs SELECT 'r' || n FROM r`), ['54000'])
   assert.deepEqual(await cells(session, 'UPDATE jobs SET runs = (SELECT 1)'), ['54000'])

@@ -29,6 +29,7 @@ import { runPartLocally } from '../transactions/local-write.ts'
 import { retryInBatches } from './batched-write.ts'
 import { explainWriteRunner } from './explain.ts'
 import { GatewayContext } from './gateway-context.ts'
+import { isSizeError } from './large-write.ts'
 import { continueWithQueryWrite, runQueryWrite, suitsQueryWrite } from './query-write.ts'
 import { deliverResult, type MakeResult, makeResults } from './results.ts'
 import { selectPart } from './select-part.ts'
@@ -72,11 +73,19 @@ export class SqlWrites {
     const planned = this.#plans.get(call, context.meter)
     if (planned === null) return runQueryWrite(this.#deps, call, done)
     if (call.transaction !== null) {
+      const lastCommand = call.session.holder?.lastCommand ?? 0
       return inTransaction(
         this.#deps,
         call,
         (own, end) => runPartLocally(this.#deps, own, writePart(this.#deps, planned, own, context), end),
-        (outcome) => this.#end(call, outcome, done),
+        (outcome) => {
+          const { holder } = call.session
+          const end = (): void => this.#end(call, outcome, done)
+          // P23: the next attempt needs room for its table locks.
+          if (holder !== null && outcome.kind === 'error' && isSizeError(outcome.error))
+            holder.release(lastCommand, end)
+          else end()
+        },
       )
     }
     const part = writePart(this.#deps, planned, call, context)

@@ -12,6 +12,7 @@ export class DdlSideEffects {
   readonly #catalogue: Catalogue
   readonly #rows: number
   readonly #mayRewriteRows: boolean
+  readonly #mustRewrite: boolean
   /** By OID; null if it is dropped. */
   readonly #objects = new Map<number, SchemaObject | null>()
   readonly takeOids: TakeOids
@@ -22,7 +23,8 @@ export class DdlSideEffects {
   /** By column id: conversions that need no rewrite, provided that they change no value of any row. */
   readonly narrowings = new Map<number, Expression>()
 
-  constructor(catalogue: Catalogue, rows: number, mayRewriteRows = false) {
+  constructor(catalogue: Catalogue, rows: number, mayRewriteRows = false, mustRewrite = false) {
+    this.#mustRewrite = mustRewrite
     this.#mayRewriteRows = mayRewriteRows
     this.#catalogue = catalogue
     this.#rows = rows
@@ -47,9 +49,9 @@ export class DdlSideEffects {
     return this.rewriteCause !== ''
   }
 
-  /** Whether only the number of rows stands in the way of a rewrite. */
+  /** Whether the table has so many rows that a scan is tried in place of a rewrite. */
   get isTooLargeToRewrite(): boolean {
-    return this.#mayRewriteRows && this.#rows > limits.sqlChangedRows
+    return this.#mayRewriteRows && !this.#mustRewrite && this.#rows > limits.sqlChangedRows
   }
 
   /** Throws SqlFailure, which names `what`, if the table has rows that cannot be rewritten. */
