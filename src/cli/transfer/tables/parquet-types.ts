@@ -1,151 +1,154 @@
-/**
- * Type mapping from Parquet to SQL, and conversion of values to cells. Values are read in their physical form, because
- * the library would convert decimals to doubles and microseconds to milliseconds.
- */
-import type { SchemaElement, SchemaTree } from 'hyparquet'
+/** Type mapping from Parquet's primitive types to SQL, and conversion of their stored bytes to text. */
+import { isUtf8 } from 'node:buffer'
+import { parseFloat16 } from 'hyparquet/src/convert.js'
 import { decimalText, MAX_PRECISION } from '../../../sql/types/decimal.ts'
 import { singleText } from '../../../sql/types/double.ts'
 import { integerOf } from '../../../sql/types/integer.ts'
+import { intervalText } from '../../../sql/types/interval.ts'
 import { printValue } from '../../../sql/types/print.ts'
 import type { PlainKind, SqlType } from '../../../sql/types/sql-type.ts'
+import { DATE_INFINITY, DAY, dateText, TIMESTAMP_INFINITY } from '../../../sql/types/times.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
-import type { FileCell } from '../files/rows.ts'
-import { NUMBER_KINDS } from './cell-reader.ts'
+import type { ParquetField } from '../parquet/footer.ts'
 
 /** The metadata key under which an exported file records its table's types and primary key. */
 export const TABLE_METADATA_KEY = 'kvorum.table'
 
-export interface ParquetColumnDecoder {
+export interface ParquetLeafDecoder {
   readonly type: SqlType
-  /** Converts a non-null value. */
-  readonly cell: (value: unknown) => NonNullable<FileCell>
-}
-
-interface LeafDecoder {
-  readonly type: SqlType
-  readonly text: (value: unknown) => string | Buffer
+  /** Returns bytes for a binary value, and for text that is not UTF-8. Throws BadInput for an impossible value. */
+  readonly text: (bytes: Buffer) => string | Buffer
 }
 
 const NANOS: Readonly<Record<string, bigint>> = { MILLIS: 1_000_000n, MICROS: 1_000n, NANOS: 1n }
-const PLAIN: Readonly<Record<string, PlainKind>> = {
-  BOOLEAN: 'boolean',
-  INT32: 'int',
-  INT64: 'bigint',
-  DOUBLE: 'double',
-}
-/** Annotations for which the library's own conversion is the desired one. */
-const KEPT = /^(?:UTF8|STRING|UUID|FLOAT16|UINT_\d+|INT_\d+|INTEGER)$/
+const JULIAN_DAY_OF_1970 = 2_440_588
+/** Printing a number takes more than linear time. No writer has more than 76 digits. */
+const DECIMAL_SIZE_MAX = 1_000
+const REMEDY = 'cast it to text when you create the file, or exclude it with --columns'
 
-/** The schema element to pass to the library, stripped of other annotations. */
-export function asStored(element: SchemaElement): SchemaElement {
-  const { converted_type, logical_type, ...stored } = element
-  return element.type === undefined || KEPT.test(annotationOf(element)) ? element : stored
-}
-
-function annotationOf({ converted_type, logical_type }: SchemaElement): string {
-  return converted_type ?? logical_type?.type ?? ''
-}
-
-/** Nested types become JSON. Throws BadInput for an unsupported type. */
-export function decoderOf(tree: SchemaTree): ParquetColumnDecoder {
-  if (tree.children.length === 0 && tree.element.repetition_type !== 'REPEATED') {
-    const { type, text } = leafDecoder(tree.element)
-    const isJson = NUMBER_KINDS.has(type.kind)
-    return { type, cell: isJson ? (value) => ({ json: `${text(value)}` }) : text }
+/** Throws BadInput for an unsupported type. `onTruncated` is called for each value that loses nanoseconds. */
+export function leafDecoder(field: ParquetField, onTruncated: () => void): ParquetLeafDecoder {
+  const { type, width } = field
+  // A column of the type NULL has no values.
+  const annotation = field.annotation === 'NULL' ? '' : field.annotation
+  const isInteger = type === 'INT32' || type === 'INT64'
+  const isBinary = type === 'BYTE_ARRAY' || type === 'FIXED_LEN_BYTE_ARRAY'
+  if (isInteger && /^(?:U?INT_(?:8|16|32|64))?$/.test(annotation)) return integerDecoder(annotation, width)
+  if (annotation === 'DECIMAL' && (isInteger || isBinary)) return decimalDecoder(field, isInteger)
+  if (annotation === 'DATE' && type === 'INT32') return plain('date', dayText)
+  if (isInteger ? /^TIME(?:STAMP)?_[A-Z]+$/.test(annotation) : type === 'INT96' && annotation === '')
+    return temporalDecoder(field, onTruncated)
+  if (isBinary) {
+    if (/^(?:BSON|GEOMETRY|GEOGRAPHY)?$/.test(annotation))
+      return plain('bytes', (bytes) => Buffer.from(bytes))
+    if (annotation === 'UTF8' || annotation === 'ENUM') return plain('text', utf8Text)
+    if (annotation === 'JSON') return plain('json', utf8Text)
+    if (annotation === 'UUID' && width === 16) return plain('uuid', uuidText)
+    if (annotation === 'INTERVAL' && width === 12) return plain('text', durationText)
+    if (annotation === 'FLOAT16' && width === 2)
+      return floatDecoder('float', (bytes) => parseFloat16(bytes) as number)
+  } else if (annotation === '') {
+    if (type === 'BOOLEAN') return plain('boolean', (bytes) => `${bytes[0] === 1}`)
+    if (type === 'FLOAT') return floatDecoder('float', (bytes) => bytes.readFloatLE())
+    if (type === 'DOUBLE') return floatDecoder('double', (bytes) => bytes.readDoubleLE())
   }
-  const json = jsonDecoder(tree)
-  return { type: { kind: 'json' }, cell: (value) => ({ json: json(value) }) }
+  throw unsupportedType(field)
 }
 
-function jsonDecoder(tree: SchemaTree): (value: unknown) => string {
-  const { children, element } = tree
-  const isWrapper = children.length === 1 && /^(?:LIST|MAP)/.test(annotationOf(element))
-  const inner = isWrapper ? (children[0] as SchemaTree) : tree
-  if (element.logical_type?.type === 'VARIANT') throw unreadable(element)
-  const leaf = children.length === 0 ? leafDecoder(element) : null
-  const isPassed = isWrapper && inner.children.length === (element.converted_type === 'LIST' ? 1 : 2)
-  const all = isPassed ? jsonDecoder(inner.children.at(-1) as SchemaTree) : null
-  const members = new Map(children.map((child) => [child.element.name, all ?? jsonDecoder(child)]))
-  const only = all ?? (isWrapper ? jsonDecoder(inner) : null)
-  const json = (value: unknown): string => {
-    if (value === null || value === undefined) return 'null'
-    if (Array.isArray(value)) return `[${value.map(only ?? json).join(',')}]`
-    if (leaf !== null) return leafJson(leaf, value)
-    const texts = Object.entries(value).map(([name, member]) => {
-      return `${JSON.stringify(name)}:${(only ?? members.get(name) ?? JSON.stringify)(member)}`
-    })
-    return `{${texts.join(',')}}`
+export function unsupportedType({ path, annotation, type }: ParquetField, what = annotation): BadInput {
+  const stored = type === null ? '' : ` (stored as ${type})`
+  return new BadInput(
+    `column ${quoteValue(path.join('.'))} has the unsupported type ${what}${stored}`,
+    REMEDY,
+  )
+}
+
+function plain(kind: PlainKind, text: ParquetLeafDecoder['text']): ParquetLeafDecoder {
+  return { type: { kind }, text }
+}
+
+function signed(bytes: Buffer): bigint {
+  return bytes.length === 4 ? BigInt(bytes.readInt32LE()) : bytes.readBigInt64LE()
+}
+
+function integerDecoder(annotation: string, width: number): ParquetLeafDecoder {
+  const isUnsigned = annotation.startsWith('U')
+  const bits = Number(annotation.split('_')[1] ?? 8 * width) + Number(isUnsigned)
+  const text = (bytes: Buffer): string => {
+    if (width === 4) return `${isUnsigned ? bytes.readUInt32LE() : bytes.readInt32LE()}`
+    return `${isUnsigned ? bytes.readBigUInt64LE() : bytes.readBigInt64LE()}`
   }
-  return json
+  if (bits > 64) return { type: { kind: 'decimal', precision: 20, scale: 0 }, text }
+  return plain(bits <= 16 ? 'smallint' : bits <= 32 ? 'int' : 'bigint', text)
 }
 
-function leafJson({ type: { kind }, text }: LeafDecoder, value: unknown): string {
-  const given = text(value)
-  if (typeof given !== 'string') return JSON.stringify(printValue(given, { kind: 'bytes' }))
-  const isBare = kind === 'boolean' || kind === 'json' || (NUMBER_KINDS.has(kind) && /\d$/.test(given))
-  return isBare ? given : JSON.stringify(given)
-}
-
-function leafDecoder(element: SchemaElement): LeafDecoder {
-  const { type = '', logical_type: logical } = element
-  const annotation = annotationOf(element)
-  const plain = (kind: PlainKind): LeafDecoder => ({
-    type: { kind },
-    text: (value) => (Object.is(value, -0) ? '-0' : `${value}`),
+function floatDecoder(kind: 'float' | 'double', read: (bytes: Buffer) => number): ParquetLeafDecoder {
+  return plain(kind, (bytes) => {
+    const value = read(bytes)
+    return Object.is(value, -0) ? '-0' : kind === 'float' ? singleText(value) : `${value}`
   })
-  if (annotation === 'DECIMAL') return decimalDecoder(element)
-  if (type === 'INT96' || /^(?:DATE|TIME)/.test(annotation)) return temporalDecoder(element)
-  if (annotation === 'UUID') return plain('uuid')
-  if (annotation === 'UTF8' || annotation === 'STRING') return plain('text')
-  if (annotation === 'JSON' || annotation === 'ENUM') {
-    return {
-      type: { kind: annotation === 'JSON' ? 'json' : 'text' },
-      text: (value) => bytesOf(value).toString(),
-    }
-  }
-  if (type === 'FLOAT' || annotation === 'FLOAT16') {
-    return { type: { kind: 'float' }, text: (value) => singleText(value as number) }
-  }
-  if (annotation === 'INTERVAL') throw unreadable(element)
-  if (type.endsWith('BYTE_ARRAY')) return { type: { kind: 'bytes' }, text: bytesOf }
-  const bits = logical?.type === 'INTEGER' ? logical.bitWidth : Number(/\d+/.exec(annotation || type)?.[0])
-  const isUnsigned = logical?.type === 'INTEGER' ? !logical.isSigned : annotation.startsWith('UINT')
-  const needed = type.startsWith('INT') ? bits + Number(isUnsigned) : Number.NaN
-  if (needed > 64) return { ...plain('bigint'), type: { kind: 'decimal', precision: 20, scale: 0 } }
-  return plain(needed <= 16 ? 'smallint' : needed > 32 ? 'bigint' : (PLAIN[type] ?? 'text'))
 }
 
-function decimalDecoder({ logical_type, ...element }: SchemaElement): LeafDecoder {
-  const { precision = MAX_PRECISION, scale = 0 } = logical_type?.type === 'DECIMAL' ? logical_type : element
+function decimalDecoder(field: ParquetField, isInteger: boolean): ParquetLeafDecoder {
+  const { scale } = field
+  const precision = field.precision || MAX_PRECISION
+  if (scale < 0 || scale > precision || precision > DECIMAL_SIZE_MAX)
+    throw unsupportedType(field, `DECIMAL(${precision}, ${scale})`)
   return {
     type: precision > MAX_PRECISION ? { kind: 'text' } : { kind: 'decimal', precision, scale },
-    text: (value) => {
-      if (!(value instanceof Uint8Array)) return decimalText({ units: BigInt(value as bigint), scale })
-      const units = BigInt.asIntN(8 * value.length, BigInt(`0x0${bytesOf(value).toString('hex')}`))
-      return decimalText({ units, scale })
+    text: (bytes) => {
+      if (isInteger) return decimalText({ units: signed(bytes), scale })
+      if (bytes.length > DECIMAL_SIZE_MAX) throw new BadInput(`a decimal has ${bytes.length} bytes`, REMEDY)
+      return decimalText({
+        units: BigInt.asIntN(8 * bytes.length, BigInt(`0x0${bytes.toString('hex')}`)),
+        scale,
+      })
     },
   }
 }
 
-/** Nanoseconds are truncated. */
-function temporalDecoder(element: SchemaElement): LeafDecoder {
-  const { logical_type: logical } = element
-  const [name, unit = 'NANOS'] = (annotationOf(element) || 'TIMESTAMP').split('_')
-  if (name === 'DATE')
-    return { type: { kind: 'date' }, text: (days) => printValue(days as number, { kind: 'date' }) }
-  const isTimed = logical?.type === 'TIME' || logical?.type === 'TIMESTAMP'
-  const nanos = NANOS[isTimed ? logical.unit : unit] ?? 1n
-  const isInUtc = isTimed ? logical.isAdjustedToUTC : element.type !== 'INT96'
-  const type: SqlType = { kind: name === 'TIME' ? 'time' : isInUtc ? 'datetime' : 'timestamp' }
-  return { type, text: (value) => printValue(integerOf((BigInt(value as bigint) * nanos) / 1000n), type) }
+/** DuckDB writes infinite dates and timestamps as the largest integer and its negation. */
+function dayText(bytes: Buffer): string {
+  const days = bytes.readInt32LE()
+  return days === -DATE_INFINITY ? '-infinity' : dateText(days)
 }
 
-function bytesOf(value: unknown): Buffer {
-  const { buffer, byteOffset, byteLength } = value as Uint8Array
-  return Buffer.from(buffer, byteOffset, byteLength)
+function temporalDecoder(field: ParquetField, onTruncated: () => void): ParquetLeafDecoder {
+  const [name, unit = 'NANOS'] = field.annotation.split('_')
+  const isLegacy = field.type === 'INT96'
+  const kind = name === 'TIME' ? 'time' : field.isUtc && !isLegacy ? 'datetime' : 'timestamp'
+  const factor = NANOS[unit] as bigint
+  const day = BigInt(DAY)
+  return plain(kind, (bytes) => {
+    const stored = isLegacy
+      ? BigInt(bytes.readInt32LE(8) - JULIAN_DAY_OF_1970) * day * 1000n + bytes.readBigInt64LE()
+      : signed(bytes)
+    if (kind !== 'time' && (stored === TIMESTAMP_INFINITY || stored === -TIMESTAMP_INFINITY))
+      return stored > 0n ? 'infinity' : '-infinity'
+    const nanos = stored * factor
+    // Dropping digits rounds down, also before 1970.
+    const dropped = ((nanos % 1000n) + 1000n) % 1000n
+    if (dropped > 0n) onTruncated()
+    const micros = (nanos - dropped) / 1000n
+    const [min, max] = kind === 'time' ? [0n, day] : [-TIMESTAMP_INFINITY, TIMESTAMP_INFINITY - 1n]
+    if (micros < min || micros > max) throw new BadInput(`${stored} is out of range for its type`, REMEDY)
+    return printValue(integerOf(micros), { kind })
+  })
 }
 
-function unreadable(element: SchemaElement): BadInput {
-  const what = `column ${quoteValue(element.name)} has the unsupported type ${annotationOf(element)}`
-  return new BadInput(what, 'cast it to text when you create the file, or exclude it with --columns')
+function utf8Text(bytes: Buffer): string | Buffer {
+  const text = bytes.toString()
+  return !text.includes('\ufffd') || isUtf8(bytes) ? text : Buffer.from(bytes)
+}
+
+function uuidText(bytes: Buffer): string {
+  return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+}
+
+function durationText(bytes: Buffer): string {
+  return intervalText({
+    months: bytes.readUInt32LE(0),
+    days: bytes.readUInt32LE(4),
+    micros: 1000 * bytes.readUInt32LE(8),
+  })
 }
