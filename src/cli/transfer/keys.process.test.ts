@@ -2,19 +2,16 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { after, before, beforeEach, describe, test } from 'node:test'
-import { type Argument, Connection } from '../../client/connection.ts'
+import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
 import { crc64 } from '../../lib/crc64.ts'
 import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
 import { until } from '../../testing/processes/wait.ts'
-import { findRedisServer, skipWithout, startRedisServer } from '../../testing/redis-server.ts'
+import { findRedisServer, skipWithout } from '../../testing/redis-server.ts'
 import { runCli, startCli } from '../testing/run-cli.ts'
+import { fill, LATER, MANY, withRedis, withRoughExpiry } from './testing/redis-sources.ts'
 import { errorsOf, follow, keysIn, testContext, Workbench } from './testing/workbench.ts'
 
-const LATER = Date.now() + 3_600_000
-const BYTES = Buffer.of(0xff, 0, 0x22, 0x0a)
-/** Enough entries for more than two parts. */
-const MANY = Array.from({ length: 2_100 }, (_, number) => number)
 const REDIS = { '7.4': findRedisServer('7.4'), system: findRedisServer() }
 
 let cluster: TestCluster
@@ -35,59 +32,6 @@ after(async () => {
 const get = async (key: string): Promise<string | null> => replyText(await node.command('GET', key))
 const size = async (): Promise<number> => Number(replyText(await node.command('DBSIZE')))
 const http = (path: string): string => `http://127.0.0.1:${cluster.node(0).options.httpPort}/v1/kv/${path}`
-
-/** Writes every type, small and large. Redis before 7.4 rejects the commands for field expiry. */
-async function fill(server: Connection): Promise<void> {
-  const commands: Argument[][] = [
-    ['MSET', 'text', 'Zoë, "😀"\r\n', '', '', BYTES, BYTES, 'number', -70_000, 'long', 'ab'.repeat(5_000)],
-    ['SET', 'ending', 'v', 'PXAT', LATER],
-    ['HSET', 'hash', 'a', 1, '__proto__', 'x'],
-    ['HSET', 'odd hash', BYTES, BYTES, 'ends', ''],
-    ['HPEXPIREAT', 'odd hash', LATER, 'FIELDS', 1, 'ends'],
-    ['SADD', 'set', 'a', BYTES],
-    ['SADD', 'integers', 1, -2, 2 ** 40],
-    ['RPUSH', 'list', 'b', 'a', 'b', '', BYTES, 7],
-    ['ZADD', 'zset', '-inf', 'low', 0.1, BYTES, 1e300, 'far', 'inf', 'high'],
-    ['XADD', 'stream', '1-1', 'f', BYTES, 'f', 'twice'],
-    ['XADD', 'stream', '18446744073709551614-5', 'g', 'gone'],
-    ['XDEL', 'stream', '18446744073709551614-5'],
-    ['XADD', 'empty stream', 'MAXLEN', 0, '5-5', 'f', 'v'],
-    ['SELECT', 3],
-    ['HSET', 'hash', ...MANY.flatMap((number) => [`f${number}`, number])],
-    ['HPEXPIREAT', 'hash', LATER + 5, 'FIELDS', 2, 'f7', 'f2000'],
-    ['SADD', 'set', ...MANY.map((number) => `m${number}`)],
-    ['RPUSH', 'list', ...MANY.map((number) => `element ${number % 50}`)],
-    ['PEXPIREAT', 'list', LATER],
-    ['ZADD', 'zset', ...MANY.flatMap((number) => [number / 7, `m${number}`])],
-    ...MANY.slice(0, 1_100).map((number) => ['XADD', 'stream', `${number + 1}-0`, 'n', number]),
-    ['XDEL', 'stream', '5-0', '1100-0'],
-    ['SELECT', 0],
-  ]
-  await Promise.all(commands.map((words) => server.send(words)))
-}
-
-async function withRedis(
-  path: string | null,
-  flags: readonly string[],
-  use: (redis: Connection, url: string) => Promise<void>,
-): Promise<void> {
-  const server = await startRedisServer(path, [
-    '--dir',
-    bench.folder,
-    '--repl-diskless-sync-delay',
-    '0',
-    ...flags,
-  ])
-  const url = `redis://127.0.0.1:${server.port}`
-  const redis = await Connection.open(url, { commandTimeoutMs: 0 })
-  try {
-    await until('Redis to have loaded its file', () => redis.command('DBSIZE'))
-    await use(redis, url)
-  } finally {
-    redis.close()
-    await server.stop()
-  }
-}
 
 describe('export, then import', () => {
   test('is the identity for every type, as JSON lines and as RDB', async () => {
@@ -329,7 +273,7 @@ describe('RDB files', () => {
       skip: skipWithout(path),
     }, async () => {
       let wanted: unknown
-      await withRedis(path, ['--dbfilename', `theirs-${version}.rdb`], async (redis) => {
+      await withRedis(path, bench.folder, ['--dbfilename', `theirs-${version}.rdb`], async (redis) => {
         await fill(redis)
         await redis.command('XGROUP', 'CREATE', 'stream', 'workers', 0)
         await redis.command('XREADGROUP', 'GROUP', 'workers', 'ann', 'STREAMS', 'stream', '>')
@@ -349,7 +293,7 @@ describe('RDB files', () => {
       ])
       assert.deepEqual(await keysIn(node), wanted)
       await bench.export(`ours-${version}.rdb`)
-      await withRedis(path, ['--dbfilename', `ours-${version}.rdb`], async (redis) => {
+      await withRedis(path, bench.folder, ['--dbfilename', `ours-${version}.rdb`], async (redis) => {
         assert.deepEqual(await keysIn(redis), wanted)
       })
     })
@@ -358,7 +302,7 @@ describe('RDB files', () => {
 
 describe('a running Redis', { skip: skipWithout(REDIS['7.4']) }, () => {
   test('is moved by its snapshot, saved or not, and key by key where it gives none', async () => {
-    await withRedis(REDIS['7.4'], ['--dbfilename', 'sync.rdb'], async (redis, url) => {
+    await withRedis(REDIS['7.4'], bench.folder, ['--dbfilename', 'sync.rdb'], async (redis, url) => {
       await fill(redis)
       const wanted = await keysIn(redis)
       for (const diskless of ['yes', 'no']) {
@@ -374,19 +318,14 @@ describe('a running Redis', { skip: skipWithout(REDIS['7.4']) }, () => {
       const summary = await bench.import(url.replace('//', '//ann:s3cret@'))
       assert.doesNotMatch(JSON.stringify([refused, summary]), /s3cret|wr0ng/)
       assert.match(summary.warnings.join(), /not from a snapshot/)
-      // Expiry is read as a remaining TTL, so it is only approximate.
-      const roughly = (keys: unknown): string =>
-        JSON.stringify(keys, (name, value) =>
-          name === 'expiresAt' ? Math.abs(value - LATER) < 60_000 : value,
-        )
-      assert.deepEqual(JSON.parse(roughly(await keysIn(node))), JSON.parse(roughly(wanted)))
+      assert.deepEqual(withRoughExpiry(await keysIn(node)), withRoughExpiry(wanted))
     })
   })
 
   test('that is a replica itself is followed in the database that its master is in', async () => {
-    await withRedis(REDIS['7.4'], [], async (master, masterUrl) => {
+    await withRedis(REDIS['7.4'], bench.folder, [], async (master, masterUrl) => {
       const flags = ['--dbfilename', 'replica.rdb', '--replicaof', '127.0.0.1', new URL(masterUrl).port]
-      await withRedis(REDIS['7.4'], flags, async (replica, url) => {
+      await withRedis(REDIS['7.4'], bench.folder, flags, async (replica, url) => {
         for (const server of [master, replica]) await server.command('SELECT', 3)
         const passOn = async (value: string): Promise<void> => {
           await master.command('SET', 'k', value)
@@ -402,7 +341,7 @@ describe('a running Redis', { skip: skipWithout(REDIS['7.4']) }, () => {
   })
 
   test('is followed up to Ctrl-C, and alone says when a key is over', async () => {
-    await withRedis(REDIS['7.4'], [], async (redis, url) => {
+    await withRedis(REDIS['7.4'], bench.folder, [], async (redis, url) => {
       await redis.command('SET', 'session', 'v', 'PXAT', LATER)
       const following = await follow(url, bench.target)
       assert.ok(Number(replyText(await node.command('PEXPIRETIME', 'session'))) > 2 ** 52)

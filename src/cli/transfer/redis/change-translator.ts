@@ -38,6 +38,7 @@ const CONDITIONS = new Set(['NX', 'XX', 'FNX', 'FXX', 'GET'])
 const COMPARISONS = new Set(['IFEQ', 'IFNE', 'IFDEQ', 'IFDNE'])
 const BIT_OPERATORS = new Set(['AND', 'OR', 'XOR', 'NOT'])
 const NEEDS_GROUPS = 'which entries it deletes depends on consumer groups, which are not copied'
+const DISTANCES_DIFFER = 'The distances of STOREDIST were computed again, so their last digits may differ'
 const MAKE_STREAM =
   "if redis.call('EXISTS', KEYS[1]) == 0 then redis.call('RESTORE', KEYS[1], 0, ARGV[1]) end"
 const EMPTY_STREAM = encodeDump({
@@ -93,6 +94,8 @@ export class ChangeTranslator {
       }
       case 'HSETNX':
         return [['HSET', ...args]]
+      case 'HGETDEL':
+        return [['HDEL', key, ...args.slice(3)]]
       case 'HSETEX': {
         const { options, fields } = splitFields(args.slice(1), 2)
         return [[name, key, ...this.#setOptions(name, key, options), ...fields]]
@@ -115,6 +118,11 @@ export class ChangeTranslator {
       case 'BITOP':
         if (BIT_OPERATORS.has(optionWord(key))) break
         throw notReproducible(name, second, `the operator ${quoteValue(key)} is not supported`)
+      case 'GEOSEARCHSTORE':
+      case 'GEORADIUS':
+      case 'GEORADIUSBYMEMBER':
+        if (args.some((word) => optionWord(word) === 'STOREDIST')) this.#tally.warn(DISTANCES_DIFFER)
+        break
       case 'ZUNIONSTORE':
       case 'ZINTERSTORE':
         if (!args.slice(2 + Number(second)).some((word) => optionWord(word) === 'COUNT')) break

@@ -24,13 +24,19 @@ export function testContext(listener: Partial<TransferReporter> = {}, stop?: Abo
 export async function follow(
   url: string,
   target: TargetOptions,
+  options: ImportOptions = {},
 ): Promise<{ stop(): Promise<ImportSummary> }> {
   const interruption = new AbortController()
   let note = (_text: string): void => {}
   const isFollowing = new Promise<void>((resolve) => {
     note = (text) => text.includes('following') && resolve()
   })
-  const summary = runImport(url, { follow: true }, target, testContext({ note }, interruption.signal))
+  const summary = runImport(
+    url,
+    { ...options, follow: true },
+    target,
+    testContext({ note }, interruption.signal),
+  )
   await Promise.race([isFollowing, summary])
   return {
     stop: () => {

@@ -273,3 +273,49 @@ describe('fields that expire', () => {
     )
   })
 })
+
+describe('HSETEX, HGETEX and HGETDEL', () => {
+  test('treat an expired field as missing before it is removed', () => {
+    const client = script([['HSETEX h PX 10 FIELDS 3 a 1 b 2 c 3', ':1']])
+    client.nowMs += 10
+    script(
+      [
+        ['HGETEX h PERSIST FIELDS 1 a', '*1\r\n$-1'],
+        ['HGETDEL h FIELDS 1 a', '*1\r\n$-1'],
+        ['HSETEX h FXX FIELDS 1 a 4', ':0'],
+        ['HSETEX h FNX KEEPTTL FIELDS 1 b 5', ':1'],
+        ['HSETEX h PX 20 FIELDS 1 c 6', ':1'],
+        ['HPTTL h FIELDS 3 a b c', '*3\r\n:-2\r\n:-1\r\n:20'],
+      ],
+      client,
+    )
+  })
+
+  test('R12: take absolute times from the wall clock', () => {
+    const client = script([['HSET h a 1', ':1']])
+    client.engine.beginEntry(client.nowMs)
+    client.engine.setWallTime(client.nowMs, client.nowMs - 300_000)
+    client.nowMs += 1_000
+    script(
+      [
+        ['HSETEX h PXAT 800000 FIELDS 1 b 2', ':1'],
+        ['HGETEX h EXAT 900 FIELDS 1 a', strings('*', '1')],
+        ['HPTTL h FIELDS 2 a b', '*2\r\n:199000\r\n:99000'],
+      ],
+      client,
+    )
+  })
+
+  test('change nothing when the reply or a name is too large', () => {
+    const client = new EngineClient()
+    const size = 2 ** 20
+    const names = Array<string>(limits.multipleReplyBytes / size + 1).fill('a')
+    client.run('HSET', 'h', 'a', 'x'.repeat(size))
+    assert.match(client.run('HGETEX', 'h', 'EX', 5, 'FIELDS', names.length, ...names), /^-/)
+    assert.match(
+      client.run('HSETEX', 'h', 'EX', 5, 'FIELDS', 2, 'a', 1, 'n'.repeat(limits.keyBytes + 1), 2),
+      /^-/,
+    )
+    script([['HTTL h FIELDS 1 a', '*1\r\n:-1']], client)
+  })
+})

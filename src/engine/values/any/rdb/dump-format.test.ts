@@ -6,7 +6,7 @@ import { SeededRandom } from '../../../../lib/random.ts'
 import { limits } from '../../../../protocol/limits.ts'
 import { EngineClient } from '../../../../testing/engine/engine-client.ts'
 import { script } from '../../../../testing/engine/engine-script.ts'
-import { COLLECTIONS_LEVEL, DUMP_12_LEVEL } from '../../../level.ts'
+import { COLLECTIONS_LEVEL, DUMP_12_LEVEL, REDIS_8_LEVEL } from '../../../level.ts'
 import type { FullValue } from '../full-value.ts'
 import { DumpVersion, decodeDump, encodeDump, isDump } from './dump-format.ts'
 import { RdbReader } from './rdb-reader.ts'
@@ -254,6 +254,33 @@ test('R7: before the level of collections their dumps are none, and strings are 
     const dump = encodeDump({ type: 'string', value: Buffer.from('v') }, version)
     assert.equal(client.run('DUMP', 'k'), `$${dump.length}\r\n${dump.toString('latin1')}\r\n`)
   }
+})
+
+test('R7: dumps of Redis 8.8 and Valkey 9 are read from cluster version 14 on', () => {
+  const withVersion = (version: number, hex: string): Buffer => {
+    const body = Buffer.concat([Buffer.from(hex.replaceAll(' ', ''), 'hex'), Buffer.of(version, 0)])
+    return Buffer.concat([body, crc64(body)])
+  }
+  const wrongVersion = '-ERR DUMP payload version or checksum are wrong\r\n'
+  const valkeyHash = '16 02 0161 0162 00409452a3030000 0163 0164 ffffffffffffffff'
+  const emptyStream = '1b 00 00 0505 0000 0000 01 00 4064 4064 00 00 00'
+  for (const dump of [
+    withVersion(13, '00 0161'),
+    withVersion(14, emptyStream),
+    withVersion(80, valkeyHash),
+  ]) {
+    assert.equal(restoreAt(REDIS_8_LEVEL, dump), '+OK\r\n')
+    assert.equal(restoreAt(REDIS_8_LEVEL - 1, dump), wrongVersion)
+  }
+  assert.equal(shown(withVersion(80, valkeyHash)), 'a=b@4000000000000 c=d')
+  for (const version of [15, 79, 81])
+    assert.equal(restoreAt(REDIS_8_LEVEL, withVersion(version, '00 0161')), wrongVersion)
+  // From 22 on, the two servers number their types independently.
+  for (const dump of [withVersion(14, valkeyHash), withVersion(80, emptyStream)])
+    assert.equal(shown(dump), 'refused')
+  assert.match(shown(withVersion(80, '16 01 0161 0162 0000000000000100')), /expires too far in the future/)
+  for (const hex of [emptyStream, '07 00', '1c 00'])
+    assert.equal(restoreAt(REDIS_8_LEVEL - 1, withVersion(12, hex)), BAD_FORMAT)
 })
 
 function restoreAt(level: number, dump: Buffer): string {
