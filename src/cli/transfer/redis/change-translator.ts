@@ -113,6 +113,16 @@ export class ChangeTranslator {
         return this.#streamWrite(name, args)
       case 'XDELEX':
         return this.#xdelex(args)
+      default:
+        this.#checkUnchanged(name, args)
+        return [[name, ...args]]
+    }
+  }
+
+  /** Reports the commands that would not have the source's effect, or that would fail with an unhelpful error. */
+  #checkUnchanged(name: string, args: readonly Buffer[]): void {
+    const [key = NOTHING, second = NOTHING] = args
+    switch (name) {
       case 'XACKDEL':
         throw notReproducible(name, key, NEEDS_GROUPS)
       case 'BITOP':
@@ -128,7 +138,6 @@ export class ChangeTranslator {
         if (!args.slice(2 + Number(second)).some((word) => optionWord(word) === 'COUNT')) break
         throw notReproducible(name, key, 'AGGREGATE COUNT is not supported')
     }
-    return [[name, ...args]]
   }
 
   /** The options of SET, MSETEX or HSETEX, without conditions. */
