@@ -45,7 +45,7 @@ async function recordTransactions(): Promise<RecordedSqlSession> {
   const { LocalSession }: typeof sessions = await import(
     pathToFileURL(resolve(dist, 'testing/postgres/local-session.js')).href
   )
-  return playTransactions((other) => new LocalSession(other?.node))
+  return playTransactions((other) => new LocalSession(other?.node), level)
 }
 
 const kinds: Readonly<Record<string, () => Promise<void>>> = {
@@ -74,10 +74,10 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
       if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'table')
       if (level >= LEASES_LEVEL) await fillLeases(node, 'table')
       if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'table')
-      if (hasTransactions) await fillTransactions(node, 'early')
-      const holder = hasTransactions ? await holdLocks(port) : null
+      if (hasTransactions) await fillTransactions(node, 'early', level)
+      const holder = hasTransactions ? await holdLocks(port, level) : null
       await fill(node, level)
-      if (hasTransactions) await fillTransactions(node, 'late')
+      if (hasTransactions) await fillTransactions(node, 'late', level)
       await fillTables(node, level)
       if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'log', 'table')
       if (level >= LEASES_LEVEL) await fillLeases(node, 'log')

@@ -48,7 +48,7 @@ async function restored(kind: 'backup' | 'encrypted', level: number): Promise<vo
       assert.deepEqual(found.leases, leases, `made by ${writtenBy}`)
       if (level >= LEASES_LEVEL) await renewAndRevoke(cluster.node(0), leases)
       if (level >= SLOTS_LEVEL) await useSlotsAndLocks(cluster.node(0), ['table', 'later'])
-      if (level >= TRANSACTIONS_LEVEL) await useTransactions(cluster.node(0))
+      if (level >= TRANSACTIONS_LEVEL) await useTransactions(cluster.node(0), level)
     })
   })
 }

@@ -46,7 +46,7 @@ export async function makeBackup(
       if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(cluster.node(0), 'table')
       await fill(cluster.node(0), level)
       if (level >= SQL_LEVEL) await fillTables(cluster.node(0), level)
-      if (level >= TRANSACTIONS_LEVEL) await fillTransactions(cluster.node(0), 'early')
+      if (level >= TRANSACTIONS_LEVEL) await fillTransactions(cluster.node(0), 'early', level)
     })
     const held = await withCluster({ ...node, flags: { ...SMALL_FILES, ...backups } }, (cluster) =>
       awaitBackupAndLog(cluster.node(0), level, destination),
@@ -73,7 +73,7 @@ async function awaitBackupAndLog(
   if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'later', 'table')
   if (level >= LEASES_LEVEL) await fillLeases(node, 'later')
   if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'later')
-  if (level >= TRANSACTIONS_LEVEL) await fillTransactions(node, 'late')
+  if (level >= TRANSACTIONS_LEVEL) await fillTransactions(node, 'late', level)
   const { commitIndex } = await node.status()
   await until('the log to be there', async (saw) => {
     const names = await filesIn(destination)
@@ -93,7 +93,7 @@ export async function readNodeContents(node: NodeProcess, level: number): Promis
     contents: await contentsOf(node),
     tables: {
       ...(level >= SQL_LEVEL && (await tablesOf(node, level))),
-      ...(level >= TRANSACTIONS_LEVEL && (await transactionsOf(node))),
+      ...(level >= TRANSACTIONS_LEVEL && (await transactionsOf(node, level))),
     },
     orders: level >= ORDERS_LEVEL ? await orderedCollectionsOf(node) : {},
     leases: await leasesOf(node),

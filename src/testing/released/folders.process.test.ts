@@ -42,7 +42,7 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
       await verify(node)
       if (level >= LEASES_LEVEL) await renewAndRevoke(node, leases)
       if (level >= SLOTS_LEVEL) await useSlotsAndLocks(node, ['table', 'log'])
-      if (level >= TRANSACTIONS_LEVEL) await useTransactions(node)
+      if (level >= TRANSACTIONS_LEVEL) await useTransactions(node, level)
     })
   })
 

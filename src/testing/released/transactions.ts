@@ -1,9 +1,10 @@
 /**
  * Fixtures of cluster version 13: foreign keys, commits with schema changes, and lock holders in the stored data
- * directories, backups and logs.
+ * directories, backups and logs. Version 14 adds large transactions.
  */
 import assert from 'node:assert/strict'
 import type { DecodedCommand } from '../../protocol/commands.ts'
+import { BULK_LOAD_LEVEL } from '../../sql/environment.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import type { FakeExecutor } from '../frontends/fake-executor.ts'
 import type { LocalSession } from '../postgres/local-session.ts'
@@ -20,7 +21,11 @@ type Part = (typeof PARTS)[number]
 const POSTGRES = { dialect: 'postgres' } as const
 
 /** Each text is one transaction. Together they use every new field of a definition, an index build and a rewrite. */
-function transactions(part: Part): readonly string[] {
+function transactions(part: Part, level: number): readonly string[] {
+  const large = [
+    `CREATE TABLE ${part}.loaded (n int UNIQUE, note text); ${load(part)};
+    UPDATE ${part}.loaded SET n = 10, note = 'changed' WHERE n = 0; DELETE FROM ${part}.loaded WHERE n = 1`,
+  ]
   return [
     `CREATE SCHEMA ${part};
     CREATE TYPE ${part}.state AS ENUM ('open', 'paid');
@@ -37,48 +42,67 @@ function transactions(part: Part): readonly string[] {
     ALTER TABLE ${part}.customers ALTER visits DROP DEFAULT, ALTER visits TYPE int USING visits::int;
     UPDATE ${part}.customers SET email = 'anne' WHERE id = 1`,
     `DELETE FROM ${part}.customers WHERE id = 3`,
+    ...(level >= BULK_LOAD_LEVEL ? large : []),
   ].map((text) => `BEGIN; ${text}; COMMIT`)
 }
 
-/** Takes a lock of each kind, and never commits. */
-const UNFINISHED = `SELECT pg_advisory_lock(13); COMMIT; BEGIN;
-  UPDATE early.customers SET email = 'uncommitted' WHERE id = 2; SELECT FROM early.customers WHERE id = 1 FOR SHARE`
+/** Its input is large enough to make the table private, but it stores only a few rows. */
+function load(part: Part): string {
+  return `INSERT INTO ${part}.loaded SELECT n % 4 FROM generate_series(0, 5000) n ON CONFLICT DO NOTHING`
+}
 
-export async function fillTransactions(node: NodeProcess, part: Part): Promise<void> {
-  for (const sql of transactions(part)) await runSql(node, sql, POSTGRES)
+/** Takes a lock of each kind, and never commits. */
+function unfinished(level: number): string {
+  return `SELECT pg_advisory_lock(13); COMMIT; BEGIN;
+  UPDATE early.customers SET email = 'uncommitted' WHERE id = 2; SELECT FROM early.customers WHERE id = 1 FOR SHARE;
+  ${level >= BULK_LOAD_LEVEL ? load('early') : ''}`
+}
+
+export async function fillTransactions(node: NodeProcess, part: Part, level: number): Promise<void> {
+  for (const sql of transactions(part, level)) await runSql(node, sql, POSTGRES)
 }
 
 /** Leaves a transaction open, after the part `early`. The caller must close the connection. */
-export async function holdLocks(port: number): Promise<WireClient> {
+export async function holdLocks(port: number, level: number): Promise<WireClient> {
   const client = await WireClient.open({ host: '127.0.0.1', port }, { user: 'root', database: 'kvorum' })
-  await succeed(client, UNFINISHED)
+  await succeed(client, unfinished(level))
   return client
 }
 
 /** The results of the queries on this node's local state, keyed by query. */
-export async function transactionsOf(node: NodeProcess): Promise<Readonly<Record<string, unknown>>> {
+export async function transactionsOf(
+  node: NodeProcess,
+  level: number,
+): Promise<Readonly<Record<string, unknown>>> {
   const found: Record<string, unknown> = {}
   const queries = PARTS.flatMap((part) => [
     `SELECT *, _seq FROM ${part}.customers ORDER BY id`,
     `SELECT *, _seq FROM ${part}.orders WHERE email > '' ORDER BY email`,
     `SELECT oid, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = '${part}.orders'::regclass ORDER BY 1`,
+    ...(level >= BULK_LOAD_LEVEL
+      ? [`SELECT *, _seq FROM ${part}.loaded`, `SELECT count(*) FROM ${part}.loaded`]
+      : []),
   ])
   for (const sql of queries) found[sql] = await rowsOf(node, sql, { ...POSTGRES, isStale: true })
   return found
 }
 
 /** The locks of the former process must be gone, and the foreign keys must act. */
-export async function useTransactions(node: NodeProcess): Promise<void> {
+export async function useTransactions(node: NodeProcess, level: number): Promise<void> {
   assert.deepEqual(await rowsOf(node, 'SELECT pg_try_advisory_lock(13)', POSTGRES), [[true]])
   for (const part of PARTS) {
     await runSql(node, `DELETE FROM ${part}.customers WHERE id = 2`, POSTGRES)
     assert.deepEqual(await rowsOf(node, `SELECT id, email FROM ${part}.orders`, POSTGRES), [[1, 'anne']])
+    if (level < BULK_LOAD_LEVEL) continue
+    await runSql(node, `INSERT INTO ${part}.loaded VALUES (0), (10) ON CONFLICT DO NOTHING`, POSTGRES)
+    assert.deepEqual((await rowsOf(node, `SELECT n FROM ${part}.loaded`, POSTGRES)).flat(), [10, 2, 3, 0])
   }
 }
 
 /** Records the log of a new node, which may come from another build. `open` connects to it, or to a new one. */
 export async function playTransactions(
   open: (other?: LocalSession) => LocalSession,
+  level: number,
 ): Promise<RecordedSqlSession> {
   const session = open()
   const { engine } = session.node.executor
@@ -89,13 +113,13 @@ export async function playTransactions(
     commands.push({ code: command.code, args, stampMs: engine.stampMs })
     return execute(command, ...rest)
   }
-  for (const sql of transactions('early')) await succeed(session, sql)
+  for (const sql of transactions('early', level)) await succeed(session, sql)
   await succeed(
     session,
     `BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE early.orders; NOTIFY news, 'text';
     UPDATE early.orders SET state = 'paid' WHERE id = 1; COMMIT`,
   )
-  await succeed(open(session), UNFINISHED)
+  await succeed(open(session), unfinished(level))
   assert.ok('error' in (await session.query('BEGIN; LOCK early.customers NOWAIT')))
   await succeed(session, 'ROLLBACK')
   assert.ok('error' in (await session.query('INSERT INTO early.orders (id, customer) VALUES (4, 4)')))
