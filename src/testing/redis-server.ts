@@ -30,7 +30,7 @@ export function findRedisServer(version = '', product: 'redis' | 'valkey' = 'red
 /** The skip reason for node:test if `path` is null. In CI the tests fail instead. */
 export function skipWithout(path: string | null): string | false {
   if (path !== null || process.env.CI !== undefined) return false
-  return 'this version of Redis or Valkey is missing: `node scripts/install-test-packages.mjs` installs it with micromamba'
+  return 'no such Redis or Valkey here: `node scripts/install-test-packages.mjs` installs it with micromamba'
 }
 
 function isOfVersion(path: string, version: string): boolean {

@@ -8,8 +8,8 @@ import { crc64 } from '../../lib/crc64.ts'
 import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
 import { until } from '../../testing/processes/wait.ts'
 import { findRedisServer, skipWithout } from '../../testing/redis-server.ts'
+import { fill, LATER, MANY, withRedis, withRoughExpiry } from '../../testing/redis-sources.ts'
 import { runCli, startCli } from '../testing/run-cli.ts'
-import { fill, LATER, MANY, withRedis, withRoughExpiry } from './testing/redis-sources.ts'
 import { errorsOf, follow, keysIn, testContext, Workbench } from './testing/workbench.ts'
 
 const REDIS = { '7.4': findRedisServer('7.4'), system: findRedisServer() }

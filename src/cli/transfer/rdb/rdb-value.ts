@@ -222,7 +222,7 @@ export class RdbValue {
       await primitives.source.skip(ID_SIZE * (await primitives.length()))
   }
 
-  /** Skips the state of XADD IDMP: two settings, producers with their entries, and two counters. Counts the producers. */
+  /** Skips the state of XADD IDMP: two settings, the producers, and two counters. Returns the producer count. */
   async #skipProducers(): Promise<number> {
     const primitives = this.#primitives
     await primitives.skipLengths(2)

@@ -1,7 +1,7 @@
 /**
  * The translator of a replication stream: turns each command of Redis or Valkey into commands that have the same effect
- * here, with TTLs suspended. A source replicates only writes that took place, so conditions such as IFEQ can be dropped.
- * Other commands pass unchanged, and the cluster rejects those that it does not know.
+ * here, with TTLs suspended. A source replicates only writes that took place, so conditions such as IFEQ can be
+ * dropped. Other commands pass unchanged, and the cluster rejects those that it does not know.
  */
 import { encodeDump } from '../../../engine/values/any/rdb/dump-format.ts'
 import { FIRST_ID } from '../../../engine/values/stream/ids.ts'

@@ -1,4 +1,4 @@
-/** Tests of imports from Redis 8 and Valkey 9: RDB files, snapshots, scans, dumps and replication. All share one node. */
+/** Tests of imports from Redis 8 and Valkey 9: files, snapshots, scans, dumps and --follow. All share one node. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
@@ -19,8 +19,8 @@ import { StringGenerator } from '../../../testing/engine/string-generator.ts'
 import { openCluster, type TestCluster } from '../../../testing/processes/cluster.ts'
 import { until } from '../../../testing/processes/wait.ts'
 import { findRedisServer, skipWithout } from '../../../testing/redis-server.ts'
+import { fill, LATER, MANY, withRedis, withRoughExpiry } from '../../../testing/redis-sources.ts'
 import { bulkBytes } from '../../restore-missing/collection-copiers.ts'
-import { fill, LATER, MANY, withRedis, withRoughExpiry } from '../testing/redis-sources.ts'
 import { errorsOf, follow, keysIn, testContext, Workbench } from '../testing/workbench.ts'
 
 const REDIS = findRedisServer('8.8')
@@ -214,7 +214,8 @@ describe('Redis 8.8', { skip: skipWithout(REDIS) }, () => {
       await run(redis, `${STREAM_STATE}; XACK jobs workers 2-1; MSET x ab y c; ZADD z 1 a`)
       const following = await follow(url, bench.target, { maxErrors: 99 })
       const commands = `XDELEX jobs ACKED IDS 1 2-1; XACKDEL jobs workers IDS 1 1-1; XADD jobs ACKED MAXLEN 1 * a 1
-        BITOP DIFF bits x y; ZUNIONSTORE counts 1 z AGGREGATE COUNT; ARSET array 0 a; VADD vectors VALUES 1 1 a; PFADD seen a`
+        BITOP DIFF bits x y; ZUNIONSTORE counts 1 z AGGREGATE COUNT
+        ARSET array 0 a; VADD vectors VALUES 1 1 a; PFADD seen a`
       await run(redis, commands)
       assert.deepEqual(
         errorsOf(await following.stop()).map((text) => /\w+ "\w+"/.exec(text)?.[0]),
@@ -236,8 +237,8 @@ describe('Redis 8.8', { skip: skipWithout(REDIS) }, () => {
     await withSource(REDIS, async (redis, url) => {
       await run(
         redis,
-        `ARSET array 0 short 1 3.5 a-longer-string; ARINSERT array x; ARSET array 99999999999 y; VADD vectors VALUES 1 1 a
-        XADD events IDMP producer first * a 1; SELECT 3; SET last 1; SELECT 0`,
+        `ARSET array 0 short 1 3.5 a-longer-string; ARINSERT array x; ARSET array 99999999999 y
+        VADD vectors VALUES 1 1 a; XADD events IDMP producer first * a 1; SELECT 3; SET last 1; SELECT 0`,
       )
       for (const options of [{}, { scan: true }]) {
         await node.command('FLUSHALL')

@@ -1,6 +1,6 @@
 /**
- * A SCAN reader for a Redis that cannot be replicated. Each key is read as it is when the scan reaches it. Only ordinary
- * read commands are used, because DUMP may be refused or have an unknown format.
+ * A SCAN reader for a Redis that cannot be replicated. Each key is read as it is when the scan reaches it. Only
+ * ordinary read commands are used, because DUMP may be refused or have an unknown format.
  */
 import type { Reply } from '../../../client/reply.ts'
 import { DATABASE_COUNT } from '../../../protocol/commands.ts'

@@ -1,7 +1,7 @@
 /**
  * TTL suspension for `import --follow`. As for any replica, only the source decides when a key or a hash field expires:
- * one that expired here would be missing when its renewal arrives from the backlog. So expiry times are shifted far into
- * the future, and shifted back at the end.
+ * one that expired here would be missing when its renewal arrives from the backlog. So expiry times are shifted far
+ * into the future, and shifted back at the end.
  */
 import { decodeDump, encodeDump, isDump } from '../../../engine/values/any/rdb/dump-format.ts'
 import { CliError, exitCodes } from '../../exit.ts'

@@ -27,8 +27,8 @@ function hmget(context: CommandContext, [key, ...names]: readonly Buffer[]): Buf
 }
 
 /**
- * The values of the named fields, or an error if they are too large. With `isDeleting` the caller deletes the fields, so
- * a name that is repeated has no value the second time.
+ * The values of the named fields, or an error if they are too large. With `isDeleting` the caller deletes the fields,
+ * so a name that is repeated has no value the second time.
  */
 export function valuesReply(
   context: CommandContext,

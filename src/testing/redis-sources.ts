@@ -1,7 +1,7 @@
 /** Test fixtures for imports of keys: a Redis or Valkey server, and data of every type. */
-import { type Argument, Connection } from '../../../client/connection.ts'
-import { until } from '../../../testing/processes/wait.ts'
-import { startRedisServer } from '../../../testing/redis-server.ts'
+import { type Argument, Connection } from '../client/connection.ts'
+import { until } from './processes/wait.ts'
+import { startRedisServer } from './redis-server.ts'
 
 export const LATER = Date.now() + 3_600_000
 const BYTES = Buffer.of(0xff, 0, 0x22, 0x0a)
