@@ -2,7 +2,7 @@
  * Infinite dates and timestamps in the statements of import, export and restore. Those use `classic`, which every node
  * has and which reaches every database. It cannot read `infinity`, so a statement that contains one uses `postgres`.
  */
-import { DEFAULT_DATABASE } from '../../sql/environment.ts'
+import { DEFAULT_DATABASE, type Dialect } from '../../sql/environment.ts'
 import { printName } from '../../sql/expression/print.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { ObjectDdl } from '../../sql/schema/object-ddl.ts'
@@ -22,11 +22,19 @@ export function isInfinite(text: string | null | undefined, type: SqlType | unde
 
 /** Where to send a statement with the values in `rows`, which have the given `types`. */
 export function targetFor(
-  { namespace, name }: { readonly namespace: string; readonly name: string },
+  table: { readonly namespace: string; readonly name: string },
   types: readonly (SqlType | undefined)[],
   rows: readonly (readonly (string | null | undefined)[])[],
 ): RowsTarget {
   const isPostgres = types.some((type, at) => rows.some((row) => isInfinite(row[at], type)))
+  return targetIn(isPostgres ? 'postgres' : 'classic', table)
+}
+
+export function targetIn(
+  dialect: Dialect,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+): RowsTarget {
+  const isPostgres = dialect === 'postgres'
   const schema = isPostgres ? namespace.slice(namespace.indexOf('.') + 1) : namespace
   const table = `${printName(schema)}.${printName(name)}`
   return isPostgres

@@ -22,7 +22,7 @@ function addImportCommand(program: Command): void {
   const command = program
     .command('import <source>')
     .description(
-      "Import keys or rows from a CSV, JSON Lines, RDB, SQL or Parquet file ('-' is standard input), or migrate a running Redis server.",
+      "Import keys or rows from a CSV, JSON, RDB, SQL or Parquet file ('-' is standard input), or migrate a running Redis server.",
     )
     .action(async (source: string, options: ImportOptions, given: Command) => {
       const { importCommand } = await import('./console.ts')
@@ -47,6 +47,11 @@ function addImportCommand(program: Command): void {
     .option('--resume-at <number>', 'Resume a stopped import at this line, row or offset.', inputPosition)
     .option('--create', 'Create the table from the columns of the file if it does not exist.')
     .option('--primary-key <columns>', 'Primary key of the table that --create creates. Default: id.', names)
+    .option(
+      '--column-type <column=type>',
+      'Type of a column that --create creates, such as zip=TEXT. Repeat it for more columns.',
+      (choice: string, earlier: readonly string[] = []) => [...earlier, choice],
+    )
     .option(
       '--columns <columns>',
       'Import only these columns. With --no-header, name the columns of the file.',
@@ -77,6 +82,8 @@ function withTextFileOptions(command: Command): Command {
       'CSV: line number of the header. Earlier lines are skipped.',
       wholeNumber(1),
     )
+    .option('--quotes', 'CSV: quotes enclose cells, even where they look like stray quotes.')
+    .option('--no-quotes', 'CSV: quotes are ordinary characters, as in many TSV files.')
     .option('--null <text>', 'CSV: treat cells with this text as NULL, like empty cells.')
     .option('--encoding <name>', 'Encoding of a file that is not UTF-8 or UTF-16, such as windows-1252.')
     .addOption(
@@ -115,6 +122,10 @@ function addExportCommand(program: Command): void {
   )
     .option('--query <sql>', 'Export the result of this SELECT.')
     .addOption(new Option('--type <type>', 'Export only keys of this type.').choices(KEY_TYPES))
+    .option(
+      '--escape-formulas',
+      'CSV: put an apostrophe before cells that a spreadsheet would run as formulas.',
+    )
     .option('--force', 'Overwrite the file if it exists.')
     .option('--dry-run', 'Read the data without writing a file.')
   withExamples(command, [

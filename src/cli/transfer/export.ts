@@ -2,6 +2,7 @@
 import { usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { ClusterLink } from './cluster-link.ts'
+import { csvWriter } from './files/csv.ts'
 import { checkOutput, type ExportContent, writeOutput } from './files/output.ts'
 import { keysAsCsv } from './keys/csv-keys.ts'
 import { keysAsJson } from './keys/json-keys.ts'
@@ -68,20 +69,20 @@ export async function runExport(
 async function contentOf(
   task: TransferTask,
   work: TransferKind,
-  options: ExportOptions & { delimiter: string },
+  options: ExportOptions,
 ): Promise<ExportContent> {
-  const { table = '', query, delimiter } = options
+  const { table = '', query } = options
   if (work === 'sql rows') return tablesAsSql(task, options)
   if (work.endsWith('keys')) {
     const keys = listedKeys(task, options)
-    if (work === 'csv keys') return keysAsCsv(keys, delimiter)
+    if (work === 'csv keys') return keysAsCsv(keys, csvWriter(options, task.tally))
     return work === 'rdb keys' ? keysAsRdb(keys, task.tally) : keysAsJson(keys)
   }
   const rows =
     query === undefined
       ? tableRows(task, await describeTable(task.link, tableNamed(table)))
       : await queryRows(task, query)
-  if (work === 'csv rows') return rowsAsCsv(rows, delimiter)
+  if (work === 'csv rows') return rowsAsCsv(rows, csvWriter(options, task.tally))
   if (work === 'jsonl rows') return rowsAsJson(rows)
   const { rowsAsParquet } = await import('./tables/parquet-writer.ts')
   return rowsAsParquet(rows)

@@ -83,7 +83,6 @@ async function summarized(
   run: (loader: Loader) => Promise<void>,
 ): Promise<ImportSummary> {
   const sinceMs = performance.now()
-  const positionUnit = positionUnitOf(work)
   const errors: ImportSummary['errors'][number][] = []
   const loader = new Loader({
     errorsMax: options.maxErrors ?? (isDryRun ? Number.POSITIVE_INFINITY : 0),
@@ -91,6 +90,7 @@ async function summarized(
     onError: (error) => {
       if (errors.length === ERRORS_KEPT) return
       const { message, remedy, position } = error
+      const positionUnit = positionUnitOf(work, input)
       const hasPosition = positionUnit !== null && position > 0
       errors.push({ ...(hasPosition && { [positionUnit]: position }), message, remedy })
       listener.error(hasPosition ? positionText(name, positionUnit, position) : name, error)
@@ -107,6 +107,7 @@ async function summarized(
     tally.warn(`Found nothing to import in ${name}`)
   }
   const { written, skipped, expired, changes, warnings } = tally
+  const positionUnit = positionUnitOf(work, input)
   const seconds = (performance.now() - sinceMs) / 1000
   return {
     source: name,
@@ -129,10 +130,10 @@ async function summarized(
   }
 }
 
-function positionUnitOf(work: TransferKind): PositionUnit | null {
+function positionUnitOf(work: TransferKind, input: ImportInput | null): PositionUnit | null {
   if (work === 'redis keys') return null
   if (work === 'rdb keys') return 'offset'
-  return work === 'parquet rows' ? 'row' : 'line'
+  return work === 'parquet rows' || input?.isArray === true ? 'row' : 'line'
 }
 
 function failureOf(error: unknown, loader: Loader): CliError {

@@ -27,12 +27,16 @@ export interface ImportOptions extends SharedOptions {
   readonly resumeAt?: number
   readonly create?: boolean
   readonly primaryKey?: readonly string[]
+  /** Each is COLUMN=TYPE. */
+  readonly columnType?: readonly string[]
   readonly columns?: readonly string[]
   readonly keyColumn?: string
   readonly valueColumn?: string
   readonly keyPrefix?: string
   readonly header?: boolean
   readonly headerLine?: number
+  /** Unless this is given, quotes enclose cells, but those that look like stray ones are reported. */
+  readonly quotes?: boolean
   readonly null?: string
   readonly encoding?: string
   readonly dialect?: Dialect
@@ -49,6 +53,7 @@ export interface ExportOptions extends SharedOptions {
   readonly query?: string
   readonly type?: TransferKeyType
   readonly force?: boolean
+  readonly escapeFormulas?: boolean
 }
 
 const EXTENSIONS: ReadonlyMap<string, TransferFormat> = new Map([
@@ -102,11 +107,11 @@ const FLAG_SCOPES: readonly (readonly [readonly Flag[], RegExp, string])[] = [
   [['match', 'database', 'type', 'keyPrefix'], /keys/, 'keys'],
   [['keyColumn', 'valueColumn'], /(csv|jsonl) keys/, 'keys in CSV or JSON Lines'],
   [
-    ['create', 'primaryKey', 'columns', 'decimal', 'dateOrder'],
+    ['create', 'primaryKey', 'columnType', 'columns', 'decimal', 'dateOrder'],
     /(csv|jsonl|parquet) rows/,
     'CSV, JSON Lines or Parquet files with --table',
   ],
-  [['delimiter', 'headerLine'], /csv/, 'CSV'],
+  [['delimiter', 'headerLine', 'quotes', 'escapeFormulas'], /csv/, 'CSV'],
   [['null'], /csv rows/, 'CSV with --table'],
   [['encoding'], /csv|jsonl|sql/, 'text files'],
   [['dialect'], /sql/, 'SQL files'],
@@ -121,6 +126,7 @@ const FLAG_SCOPES: readonly (readonly [readonly Flag[], RegExp, string])[] = [
 
 export function checkFlags(work: TransferKind, options: ImportOptions & ExportOptions): void {
   if (options.header === false && !work.startsWith('csv')) throw usageError('--no-header applies only to CSV')
+  if (options.quotes === false && !work.startsWith('csv')) throw usageError('--no-quotes applies only to CSV')
   for (const [flags, pattern, what] of FLAG_SCOPES) {
     const given = flags.find((flag) => options[flag] !== undefined)
     if (given !== undefined && !pattern.test(work))

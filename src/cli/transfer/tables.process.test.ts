@@ -8,8 +8,9 @@ import { askDuckDb, skipWithoutDuckDb } from '../../testing/duckdb.ts'
 import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
 import { BadInput } from './bad-input.ts'
 import type { ImportOptions } from './options.ts'
-import { inferTable } from './tables/schema-inference.ts'
-import { errorsOf, Workbench } from './testing/workbench.ts'
+import { inferSchema } from './tables/schema-inference.ts'
+import { TransferStats } from './task.ts'
+import { errorsOf, testContext, Workbench } from './testing/workbench.ts'
 
 const file = (size: number): string =>
   JSON.stringify({ id: '1', sub: 'f0001', name: 'a.png', size, mime: 'image/png', sha256: '0'.repeat(64) })
@@ -197,7 +198,7 @@ describe('an import of rows', () => {
   })
 
   test('makes a table whose types change no value', async () => {
-    const content = `ID,Zip Code,n,When,ok,Amount,us,long,fine
+    const content = `ID,Zip_Code,n,When,ok,Amount,us,long,fine
 1,00123,1,2024-01-01,true,"1,5",01/02/2024,1.5,0.30000000000000004
 2,12345,2.5,2024-01-01 10:00,FALSE,2,,12345678901234567,99999999999999.999\n`
     assert.deepEqual(await load('new.csv', content, { table: 'fresh.a', create: true, dryRun: true }), [])
@@ -205,7 +206,8 @@ describe('an import of rows', () => {
     assert.deepEqual(await load('new.csv', content, { table: 'fresh.a', create: true }), [])
     assert.equal(
       (await typesOf('fresh.a')).join(', '),
-      'id BIGINT KEY, zip_code TEXT, n DOUBLE, when TIMESTAMP, ok BOOLEAN, amount TEXT, us TEXT, long TEXT, fine TEXT',
+      'id BIGINT KEY, zip_code TEXT, n DOUBLE, when TIMESTAMP, ok BOOLEAN, amount TEXT, us TEXT, ' +
+        'long DECIMAL(38, 1), fine DECIMAL(38, 17)',
     )
     await load('new.jsonl', '{"a":"1","b":1}\n{"a":"2","c":{"d":[]}}\n', { table: 'fresh.b', create: true })
     assert.deepEqual(await typesOf('fresh.b'), ['a TEXT', 'b BIGINT', 'c JSON'])
@@ -218,7 +220,9 @@ describe('an import of rows', () => {
       ['2', '007'].map((cell, at) => ({ position: 2 + at, names, cells: [cell, null] })),
     ]
     const file = { names, namesAt: 0, rows: Readable.from(batches) }
-    const { rows } = await inferTable({ namespace: 't', name: 'guessed' }, file, {})
+    const task = { ...testContext(), tally: new TransferStats() }
+    const source = { task, input: { isArray: false }, file, options: {} }
+    const { rows } = await inferSchema(source, { namespace: 't', name: 'guessed' })
     const errors = (await Readable.from(rows).toArray()).flat().filter((row) => row instanceof BadInput)
     assert.match(
       errors.map(({ position, message }) => `${position}: ${message}`).join(),

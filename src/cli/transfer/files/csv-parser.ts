@@ -8,6 +8,8 @@ export interface CsvDialect {
   readonly lineEnd: '\n' | '\r'
   /** The file has a space after each delimiter, as in hand-written files. */
   readonly isSpaced: boolean
+  /** False if a quote is an ordinary character. */
+  readonly hasQuotes: boolean
   /** Unquoted cells with these values are NULL, like empty cells. */
   readonly nulls: readonly string[]
   /** Called for each line that is skipped because all its cells are empty, with the number of cells. */
@@ -17,12 +19,15 @@ export interface CsvDialect {
 export interface CsvRecord {
   readonly position: number
   readonly cells: (string | null)[]
+  /** The source lines of a record that has several. */
+  readonly lines?: readonly string[]
 }
 
 const QUOTE = '"'
 /** An incomplete record longer than this is only parsed again once its length has doubled. */
 const SHORT_LENGTH = 256 * 1024
-const DOUBLE_IT = 'write a quote inside a quoted cell as two quotes: ""'
+export const NO_QUOTES = 'use --no-quotes if quotes are ordinary characters in this file'
+const DOUBLE_IT = `write a quote inside a quoted cell as two quotes (""), or ${NO_QUOTES}`
 
 export class CsvParser {
   readonly #dialect: CsvDialect
@@ -44,7 +49,7 @@ export class CsvParser {
     const records = this.#records()
     const { length } = this.#text
     if (length > RECORD_LENGTH_MAX && records.length === 0) {
-      throw new BadInput(TOO_LONG, 'check for an unclosed quote', this.line)
+      throw new BadInput(TOO_LONG, `check for an unclosed quote, or ${NO_QUOTES}`, this.line)
     }
     this.#reparseLength = length < SHORT_LENGTH ? 0 : Math.min(2 * length, RECORD_LENGTH_MAX)
     return records
@@ -59,12 +64,14 @@ export class CsvParser {
   }
 
   #records(): (CsvRecord | BadInput)[] {
-    const { delimiter, lineEnd } = this.#dialect
+    const { delimiter, lineEnd, hasQuotes } = this.#dialect
     const text = this.#text
     const records: (CsvRecord | BadInput)[] = []
     for (let end = text.indexOf(lineEnd); end >= 0; end = text.indexOf(lineEnd, this.#at)) {
+      // A file that starts with CR line ends may go on with CRLF.
+      if (lineEnd === '\r' && text[this.#at] === '\n') this.#at++
       const line = withoutReturn(text.slice(this.#at, end))
-      if (line.includes(QUOTE)) {
+      if (hasQuotes && line.includes(QUOTE)) {
         const record = this.#quotedRecord()
         if (record === null) break
         records.push(record)
@@ -106,9 +113,12 @@ export class CsvParser {
       at = (isLast ? end : next) + 1
     }
     for (let from = this.#at; from < at; from = text.indexOf(lineEnd, from) + 1) this.line++
+    const lastLine = this.line - 1
+    const lines = lastLine > position ? text.slice(this.#at, at - 1).split(lineEnd) : null
     this.#at = at
-    if (stray === '') return { position, cells }
-    return new BadInput(`unexpected ${quoteValue(stray)} after a closing quote`, DOUBLE_IT, position)
+    if (stray === '') return lines === null ? { position, cells } : { position, cells, lines }
+    const where = lines === null ? '' : `, in a record that runs to line ${lastLine}`
+    return new BadInput(`unexpected ${quoteValue(stray)} after a closing quote${where}`, DOUBLE_IT, position)
   }
 
   #unquotedCell(cell: string): string | null {

@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { BadInput } from '../bad-input.ts'
 import type { ImportOptions } from '../options.ts'
+import { TransferStats } from '../task.ts'
 import { csvLine, NULL_MARK, openCsv } from './csv.ts'
 import { textOf } from './text.ts'
 
@@ -16,7 +17,7 @@ async function read(content: string | Buffer, options: ImportOptions = {}, size 
   const found: unknown[] = []
   const errorText = ({ position, message }: BadInput): string => `${position}: ${message}`
   try {
-    const wishes = { nulls: [NULL_MARK], namesOf: () => ['a', 'b'] }
+    const wishes = { tally: new TransferStats(), nulls: [NULL_MARK], namesOf: () => ['a', 'b'] }
     const { names, rows } = await openCsv(textOf(chunks(), options.encoding), options, wishes)
     found.push(names)
     for await (const batch of rows) {

@@ -1,14 +1,16 @@
 /** The CSV reader and writer, with detection of the dialect and the column names. */
+import { escapeFormula, isFormula } from '../../../lib/spreadsheet-formula.ts'
 import { BadInput, mapRecords, quoteValue, withInputPosition } from '../bad-input.ts'
-import type { ImportOptions } from '../options.ts'
-import { type CsvDialect, CsvParser, type CsvRecord } from './csv-parser.ts'
+import type { ExportOptions, ImportOptions } from '../options.ts'
+import type { TransferStats } from '../task.ts'
+import { type CsvDialect, CsvParser, type CsvRecord, NO_QUOTES } from './csv-parser.ts'
 import { prepend } from './input.ts'
 import type { FileRow, RowFile } from './rows.ts'
 
 /** The NULL marker for where an empty cell cannot express it, as in PostgreSQL and MySQL. */
 export const NULL_MARK = '\\N'
 
-const DELIMITERS = ['\t', ';', ',', '|']
+export const DELIMITERS = ['\t', ';', ',', '|']
 /** The maximum number of characters searched for the end of the first line. */
 const HEAD_LENGTH_MAX = 1024 * 1024
 /** A quoted cell, or as much of it as has been read. */
@@ -17,6 +19,7 @@ const QUOTED_CELL = /(?<=^|[\t;,|])(?:"[^"]*(?:"|$))+/g
 const SEPARATOR_LINE = /^"?sep=(.)"?$/i
 
 export interface CsvReadOptions {
+  readonly tally: TransferStats
   readonly nulls: readonly string[]
   /** Supplies the column names for a file without a header. */
   readonly namesOf: (width: number) => readonly string[]
@@ -27,7 +30,7 @@ export interface CsvReadOptions {
 export async function openCsv(
   texts: AsyncGenerator<string>,
   options: ImportOptions,
-  { nulls, namesOf, onEmpty }: CsvReadOptions,
+  { tally, nulls, namesOf, onEmpty }: CsvReadOptions,
 ): Promise<RowFile> {
   const { text, line, width, dialect } = await headOf(texts, options)
   const onAnyEmpty = (at: number, cells: number): void => {
@@ -48,8 +51,37 @@ export async function openCsv(
   if (first instanceof BadInput) throw first
   const hasHeader = options.header !== false
   const names = hasHeader ? first.cells.map((name) => name?.trim() ?? '') : namesOf(first.cells.length)
-  const rows = mapRecords(prepend(batch.slice(hasHeader ? 1 : 0), records), (record) => rowOf(record, names))
-  return { names, namesAt: first.position, hasSemicolons: dialect.delimiter === ';', rows }
+  const { delimiter } = dialect
+  const checkQuotes = (record: CsvRecord): void => {
+    if (options.quotes === undefined) checkStrayQuote(record, delimiter, tally)
+  }
+  if (hasHeader) checkQuotes(first)
+  const rows = mapRecords(prepend(batch.slice(hasHeader ? 1 : 0), records), (record) => {
+    const row = rowOf(record, names)
+    checkQuotes(record)
+    if (hasHeader && names.length > 1 && names.every((name, at) => name === (row.cells[at] ?? '')))
+      tally.warn('Read lines that repeat the header as data', `line ${row.position}`)
+    return row
+  })
+  return { names, namesAt: first.position, delimiter, rows }
+}
+
+/**
+ * Two stray quotes turn the lines between them into one valid cell. The sign of it is that each line would also be a
+ * complete row. That is an error with tabs, which text rarely contains and whose writers often do not quote.
+ */
+function checkStrayQuote(
+  { position, cells, lines }: CsvRecord,
+  delimiter: string,
+  tally: TransferStats,
+): void {
+  const isRow = (line: string): boolean => line.trim() === '' || line.split(delimiter).length === cells.length
+  if (lines === undefined || !lines.every(isRow)) return
+  const range = `lines ${position} to ${position + lines.length - 1}`
+  const remedy = `${NO_QUOTES}, or --quotes if they enclose cells`
+  if (delimiter === '\t' && cells.length > 1)
+    throw new BadInput(`quotes join ${range} into one row, but each line could be a row`, remedy, position)
+  tally.warn(`Quotes joined lines that could each be a row (${remedy})`, range)
 }
 
 interface Head {
@@ -64,12 +96,13 @@ interface Head {
 async function headOf(texts: AsyncGenerator<string>, options: ImportOptions): Promise<Head> {
   let { delimiter } = options
   const hasHeader = options.header !== false
+  const hasQuotes = options.quotes !== false
   let text = ''
   let isEnded = false
   for (let line = 1; ; ) {
     // A line break in a quoted column name does not end the header.
     const isHeader = hasHeader && line >= (options.headerLine ?? 1)
-    const masked = isHeader ? text.replace(QUOTED_CELL, (cell) => '"'.repeat(cell.length)) : text
+    const masked = isHeader && hasQuotes ? text.replace(QUOTED_CELL, (cell) => '"'.repeat(cell.length)) : text
     const found = /\r*\n|\r(?=[^\r\n])/.exec(masked)
     if (found === null && !isEnded && text.length < HEAD_LENGTH_MAX) {
       const { done, value } = await texts
@@ -88,7 +121,7 @@ async function headOf(texts: AsyncGenerator<string>, options: ImportOptions): Pr
       line++
       continue
     }
-    const bare = first.replace(/"[^"]*"/g, '""')
+    const bare = hasQuotes ? first.replace(/"[^"]*"/g, '""') : first
     delimiter ??= delimiterOf(bare, hasHeader, line)
     const others = bare.split(delimiter).slice(1)
     const isSpaced = hasHeader && others.length > 0 && others.every((name) => name.startsWith(' '))
@@ -96,7 +129,7 @@ async function headOf(texts: AsyncGenerator<string>, options: ImportOptions): Pr
       text,
       line,
       width: others.length + 1,
-      dialect: { delimiter, lineEnd: found?.[0] === '\r' ? '\r' : '\n', isSpaced },
+      dialect: { delimiter, lineEnd: found?.[0] === '\r' ? '\r' : '\n', isSpaced, hasQuotes },
     }
   }
 }
@@ -127,22 +160,52 @@ async function* recordsOf(
   yield parser.end()
 }
 
-/** Spreadsheets leave empty cells after the last column and in unnamed columns, so those are accepted. */
-function rowOf({ position, cells }: CsvRecord, names: readonly string[]): FileRow {
+/**
+ * Spreadsheets leave empty cells after the last column and in unnamed columns, so those are accepted. Only the first
+ * columns may have values without a name: that is how data frames write their index.
+ */
+function rowOf({ position, cells, lines }: CsvRecord, names: readonly string[]): FileRow {
+  const misfit = (what: string, remedy: string): BadInput =>
+    lines === undefined
+      ? new BadInput(what, remedy)
+      : new BadInput(`${what}; quotes extend the record to line ${position + lines.length - 1}`, NO_QUOTES)
   if (cells.length < names.length && names.slice(cells.length).some((name) => name !== '')) {
     const what = `expected ${names.length} cells, but found ${cells.length}: ${quoteValue(cells.join(','))}`
-    throw new BadInput(what, 'keep the delimiters of empty cells, and quote cells that contain line breaks')
+    throw misfit(what, 'keep the delimiters of empty cells, and quote cells that contain line breaks')
   }
-  for (let at = 0; at < cells.length; at++) {
+  const firstNamed = names.findIndex((name) => name !== '')
+  for (let at = Math.max(0, firstNamed); at < cells.length; at++) {
     const cell = cells[at] ?? ''
     if (cell === '' || (names[at] ?? '') !== '') continue
     const remedy =
       'quote cells that contain the delimiter, or use --header-line N if a title precedes the header'
-    throw new BadInput(`cell ${at + 1} (${quoteValue(cell)}) has no column name in the header`, remedy)
+    throw misfit(`cell ${at + 1} (${quoteValue(cell)}) has no column name in the header`, remedy)
   }
   return { position, names, cells }
 }
 
+export type CsvWriter = (cells: readonly (string | null)[]) => string
+
+/** Returns a formatter for the lines of one file, which escapes formulas or warns about them. */
+export function csvWriter(
+  { delimiter = ',', escapeFormulas }: ExportOptions,
+  tally: TransferStats,
+): CsvWriter {
+  if (escapeFormulas === true)
+    return (cells) =>
+      csvLine(
+        cells.map((cell) => cell && escapeFormula(cell)),
+        delimiter,
+      )
+  return (cells) => {
+    for (const cell of cells) {
+      if (cell !== null && isFormula(cell)) tally.warn(FORMULA_WARNING, quoteValue(cell))
+    }
+    return csvLine(cells, delimiter)
+  }
+}
+
+const FORMULA_WARNING = 'A spreadsheet would run some cells as formulas (--escape-formulas keeps them text)'
 const UNUSUAL = /["\r\n]|^\s|\s$|^$|^\\N$/
 
 /** Formats a row with its line feed. NULL is an empty cell, and the empty string is quoted. */

@@ -23,6 +23,8 @@ export class ImportInput {
   /** The stored size in bytes, or 0 for a stream, which can only be read once. */
   readonly size: number
   position = 0
+  /** Set once the content turns out to be a JSON array, whose records are counted as rows instead of lines. */
+  isArray = false
   /** Null for standard input. */
   readonly file: FileHandle | null
   #isRead = false

@@ -1,12 +1,28 @@
-/** The JSON Lines reader: one object per line, with member values kept as source text. */
-import { BadInput, quoteValue, type RecordBatches } from '../bad-input.ts'
+/** The JSON reader: one object per line, or an array of objects. Member values are kept as source text. */
+import { BadInput, quoteValue, type RecordBatches, withInputPosition } from '../bad-input.ts'
+import { type ImportInput, prepend } from './input.ts'
+import { elementsOf } from './json-array.ts'
 import type { FileCell, FileRow, RowFile } from './rows.ts'
-import { type InputLine, linesOf } from './text.ts'
+import { type InputLine, linesOf, RECORD_LENGTH_MAX } from './text.ts'
 
 const LONE_SURROGATE = /\p{Surrogate}/u
 
-export function openJsonLines(texts: AsyncIterable<string>): RowFile {
-  return { names: null, namesAt: 0, rows: rowsOf(linesOf(texts)) }
+export function openJsonLines(texts: AsyncGenerator<string>, input: Pick<ImportInput, 'isArray'>): RowFile {
+  return { names: null, namesAt: 0, rows: rowsOf(recordsOf(texts, input)) }
+}
+
+async function* recordsOf(
+  texts: AsyncGenerator<string>,
+  input: Pick<ImportInput, 'isArray'>,
+): RecordBatches<InputLine> {
+  let head = ''
+  while (head.trim() === '' && head.length < RECORD_LENGTH_MAX) {
+    const { done, value } = await texts.next().catch((error) => Promise.reject(withInputPosition(error, 1)))
+    if (done === true) return
+    head += value
+  }
+  input.isArray = head.trimStart().startsWith('[')
+  yield* (input.isArray ? elementsOf : linesOf)(prepend(head, texts))
 }
 
 async function* rowsOf(lines: RecordBatches<InputLine>): RecordBatches<FileRow> {
@@ -17,11 +33,10 @@ async function* rowsOf(lines: RecordBatches<InputLine>): RecordBatches<FileRow> 
       // This also strips the byte order marks in concatenated files.
       const line = text.trim()
       if (line === '') continue
-      if (names === null && (line.startsWith('[') || line === '{')) {
-        const remedy = `jq -c '${line === '{' ? '.' : '.[]'}' FILE | kvorum import - --format jsonl`
+      if (names === null && line === '{') {
         throw new BadInput(
-          'the file is a JSON document, not JSON Lines (one object per line)',
-          remedy,
+          'the file is neither JSON Lines (one object per line) nor an array of objects',
+          "jq -c . FILE | kvorum import - --format jsonl, with '.NAME[]' for the . if the records are in a member",
           position,
         )
       }
@@ -37,7 +52,7 @@ function rowOf(line: string, position: number, before: readonly string[]): FileR
   try {
     JSON.parse(line)
   } catch (error) {
-    const remedy = 'put one complete object on each line, without a trailing comma'
+    const remedy = 'write one complete object per line or array element, without comments or trailing commas'
     return new BadInput(
       `${quoteValue(line)} is not valid JSON: ${(error as Error).message}`,
       remedy,
@@ -54,11 +69,23 @@ function rowOf(line: string, position: number, before: readonly string[]): FileR
     const end = endOfValue(line, from)
     const json = line.slice(from, end).trim()
     names.push(stringIn(line.slice(at, nameEnd)))
-    cells.push(json === 'null' ? null : { json })
+    cells.push(json === 'null' ? null : { json: json.includes('\n') ? compact(json) : json })
     at = line.indexOf('"', end)
   }
   const isSame = names.length === before.length && names.every((name, at) => name === before[at])
   return { position, names: isSame ? before : names, cells }
+}
+
+/** Removes the white space between tokens. */
+function compact(json: string): string {
+  let result = ''
+  for (let at = 0; ; ) {
+    const opening = json.indexOf('"', at)
+    result += json.slice(at, opening < 0 ? json.length : opening).replace(/\s+/g, '')
+    if (opening < 0) return result
+    at = endOfString(json, opening)
+    result += json.slice(opening, at)
+  }
 }
 
 /** The offset after the closing quote. */

@@ -2,9 +2,10 @@
 import { isUtf8 } from 'node:buffer'
 import { CliError, exitCodes } from '../../exit.ts'
 import { mapRecords, quoteValue, type RecordBatches, withInputPosition } from '../bad-input.ts'
-import { csvLine } from '../files/csv.ts'
+import type { CsvWriter } from '../files/csv.ts'
 import type { ExportContent } from '../files/output.ts'
-import type { RowFile } from '../files/rows.ts'
+import { type RowFile, spelledName, UNNAMED_IGNORED } from '../files/rows.ts'
+import type { TransferStats } from '../task.ts'
 import type { KeyImportOptions } from './import-keys.ts'
 import { formatExpiry, KeyColumns } from './key-columns.ts'
 import type { TextOrBytes, TransferKey } from './key-record.ts'
@@ -16,23 +17,28 @@ const WRITTEN_NAMES = ['key', 'value', 'expires_at', 'db', 'media_type']
 export async function* keysInCsv(
   { names, namesAt, rows }: RowFile,
   options: KeyImportOptions,
+  tally: TransferStats,
 ): RecordBatches<TransferKey> {
   if (names === null || names.length === 0) return
+  const isIndexKey = names[0] === '' && options.keyColumn === spelledName('', 0)
   let columns: KeyColumns
   try {
-    columns = new KeyColumns(names, options)
+    columns = new KeyColumns(isIndexKey ? names.with(0, spelledName('', 0)) : names, options)
   } catch (error) {
     throw withInputPosition(error, namesAt)
   }
-  yield* mapRecords(rows, (row) => columns.record(row))
+  yield* mapRecords(rows, (row) => {
+    if (columns.names[0] === '' && row.cells[0] !== null) tally.warn(UNNAMED_IGNORED)
+    return columns.record(row)
+  })
 }
 
 export async function* keysAsCsv(
   keys: AsyncIterable<readonly TransferKey[]>,
-  delimiter: string,
+  lineOf: CsvWriter,
 ): ExportContent {
-  yield csvLine(WRITTEN_NAMES, delimiter)
-  for await (const batch of keys) yield batch.map((record) => csvLine(cellsOf(record), delimiter)).join('')
+  yield lineOf(WRITTEN_NAMES)
+  for await (const batch of keys) yield batch.map((record) => lineOf(cellsOf(record))).join('')
 }
 
 function cellsOf(record: TransferKey): (string | null)[] {

@@ -30,11 +30,16 @@ export async function importKeyFile(
   if (work === 'rdb keys') records = keysInRdbFile(task, input)
   else {
     const texts = textOf(input.chunks(), options.encoding)
-    const csv = { nulls: [], namesOf: (width: number) => POSITIONAL_NAMES.slice(0, Math.max(2, width)) }
+    const { tally } = task
+    const csv = {
+      tally,
+      nulls: [],
+      namesOf: (width: number) => POSITIONAL_NAMES.slice(0, Math.max(2, width)),
+    }
     records =
       work === 'csv keys'
-        ? keysInCsv(await unlessStopped(openCsv(texts, options, csv), task.stop), keyOptions)
-        : keysInJson(openJsonLines(texts), keyOptions)
+        ? keysInCsv(await unlessStopped(openCsv(texts, options, csv), task.stop), keyOptions, tally)
+        : keysInJson(openJsonLines(texts, input), keyOptions)
   }
   await loadKeys(task, loader, records, keyOptions)
 }

@@ -94,7 +94,10 @@ class LineReader {
       throw new BadInput(`unknown type ${quoteValue(declared)}`, `use one of ${KEY_TYPES.join(', ')}`)
     const value = columns.cell(row, 'value')
     if (value === null && row.names.includes('value'))
-      throw new BadInput('value is null', 'use "" for an empty value')
+      throw new BadInput(
+        'value is null',
+        'use "" for an empty value, or "null" with the media_type application/json',
+      )
     if (type === 'string') return [columns.record(row)]
     const head = columns.head(row)
 

@@ -17,6 +17,7 @@ const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1e3, m: 6e4, h: 36
 const FIRST_MS = 1e11
 /** The end of the year 9999. */
 const LAST_DATE_MS = 253_402_300_799_999
+const JSON_TYPE = 'application/json'
 const MEDIA_TYPE = /^[\x20-\x7e]{1,255}$/
 
 /** Locates the cells in rows that share the same column names. */
@@ -76,7 +77,8 @@ export class KeyColumns {
       if (entries.length === 0) throw new BadInput(`key ${quoteValue(key)} has no value in any column`)
       return { position, database, key, expiresAt, type: 'hash', entries, part: 1, isLast: true, facts: null }
     }
-    const mediaType = this.text(row, 'media_type') || null
+    const mediaType =
+      this.text(row, 'media_type') || (isJsonValue(this.cell(row, 'value')) ? JSON_TYPE : null)
     if (mediaType !== null && !MEDIA_TYPE.test(mediaType)) {
       throw new BadInput(`invalid media_type ${quoteValue(mediaType)}`, 'use a media type such as text/plain')
     }
@@ -105,7 +107,7 @@ export class KeyColumns {
     if (!this.#has('key')) {
       throw missing(
         keyColumn,
-        'use --key-column NAME to choose the key column, --table NAME to import rows, or --no-header if the CSV file has no header',
+        'use --key-column NAME to choose the key column, --table NAME to import rows, --no-header if the CSV file has no header, or --header-line N if it starts with a title',
       )
     }
     const other = this.names[this.#fields[0] ?? -1]
@@ -129,7 +131,11 @@ export class KeyColumns {
 
   #word(row: FileRow, role: 'key' | 'value'): TextOrBytes | null {
     const encoded = this.text(row, role === 'key' ? 'key_base64' : 'value_base64')
-    return encoded === null ? this.text(row, role) : fromBase64(encoded)
+    const text = this.text(row, role)
+    if (encoded === null) return text
+    if (text !== null)
+      throw new BadInput(`the record has both ${role} and ${role}_base64`, 'remove one of them')
+    return fromBase64(encoded)
   }
 
   #expiresAt(row: FileRow): number {
@@ -146,6 +152,11 @@ export class KeyColumns {
       'use a positive number of seconds or a duration such as 1500ms, 5m, 2h or 1d; leave it empty for no expiry',
     )
   }
+}
+
+/** The client's set() stores anything but a string as JSON, and get() parses only what has that media type. */
+function isJsonValue(cell: FileCell): boolean {
+  return isJsonCell(cell) && !cell.json.startsWith('"')
 }
 
 function cellText(cell: FileCell): string | null {

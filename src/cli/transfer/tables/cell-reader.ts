@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { castValue } from '../../../sql/types/cast.ts'
+import { readDecimal } from '../../../sql/types/decimal.ts'
 import { isPostgresOnly } from '../../../sql/types/postgres/cast-rules.ts'
 import { readPostgresText } from '../../../sql/types/postgres/text-form.ts'
 import { typeText } from '../../../sql/types/print.ts'
@@ -12,8 +13,7 @@ import { listText } from '../../sql/cells.ts'
 import { isInfinite } from '../../sql/infinity.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
 import { jsonText } from '../files/json-lines.ts'
-import { type FileCell, isJsonCell } from '../files/rows.ts'
-import type { ImportOptions } from '../options.ts'
+import { type CellLocale, type FileCell, isJsonCell } from '../files/rows.ts'
 import type { SqlText } from './sql-requests.ts'
 import type { TransferColumn } from './table.ts'
 
@@ -30,16 +30,16 @@ export const NUMBER_KINDS: ReadonlySet<TypeKind> = new Set([
 export const JSON_KINDS: ReadonlySet<TypeKind> = new Set(['json', 'file', 'jsonb'])
 const DATE_KINDS: ReadonlySet<TypeKind> = new Set(['date', 'timestamp', 'datetime'])
 
-const WITH_POINT = /^[+-]?\d{1,3}(?:[,'\s]\d{3})+(?:\.\d*)?$/
-const WITH_COMMA = /^[+-]?(?:\d*|\d{1,3}(?:[.'\s]\d{3})+)(?:,\d*)?(?:[eE][+-]?\d+)?$/
+const WITH_POINT = /^[+-]?[1-9]\d{0,2}(?:[,'’\s]\d{3})+(?:\.\d*)?$/
+const WITH_COMMA = /^[+-]?(?:\d*|[1-9]\d{0,2}(?:[.'’\s]\d{3})+)(?:,\d*)?(?:[eE][+-]?\d+)?$/
 const POINT_OR_THOUSANDS = /^[+-]?[1-9]\d{0,2}\.\d{3}$/
 const YEAR_LAST = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4})(?!\d)/
-const NULL_WORD = /^(?:null|nil|none|na|n\/a|nan|#n\/a|-)$/i
-
-/** How a file writes numbers and dates. */
-export interface CellLocale extends Pick<ImportOptions, 'decimal' | 'dateOrder'> {
-  readonly hasSemicolons?: boolean
-}
+const MONTHS = 'january february march april may june july august september october november december'.split(
+  ' ',
+)
+/** 31 Jan 2024, 31-Jan-2024 or January 31, 2024. */
+const MONTH_NAMED = /^(?:(\d\d?)[- ]([a-z]{3,9})\.?|([a-z]{3,9})\.? (\d\d?),?)[- ](\d{4})(?!\d)/i
+export const NULL_WORD = /^(?:null|nil|none|na|n\/a|nan|#n\/a|-)$/i
 
 /** Throws BadInput. */
 export function readCell(
@@ -101,28 +101,38 @@ function elementText(item: Json): SqlText {
   return item === null || typeof item === 'string' ? item : writeJson(item)
 }
 
+/** The part of a valid literal that SQL drops without an error, or null if the type keeps all of it. */
+export function lostDetail(text: string, type: SqlType): string | null {
+  if (type.kind === 'decimal') {
+    const { units = 0n, scale = 0 } = readDecimal(text) ?? {}
+    return scale > type.scale && units % 10n ** BigInt(scale - type.scale) !== 0n ? 'decimal places' : null
+  }
+  if (type.kind === 'date') return /[T\s](?=\d+:)[0:.]*[1-9]/i.test(text) ? 'the time of day' : null
+  if (type.kind !== 'time' && !DATE_KINDS.has(type.kind)) return null
+  return /:\d+\.\d{6}0*[1-9]/.test(text) ? 'fractions of a microsecond' : null
+}
+
 /** Rewrites a value in the form that SQL parses. Throws BadInput if it is ambiguous. */
-export function normalizeLiteral(
+function normalizeLiteral(
   given: string,
   { kind }: SqlType,
-  { decimal, dateOrder, hasSemicolons }: CellLocale,
+  { decimal, dateOrder, delimiter }: CellLocale,
 ): string {
   if (kind === 'uuid') return given.trim()
-  if (DATE_KINDS.has(kind) && dateOrder !== undefined) {
-    return given.trim().replace(YEAR_LAST, dateOrder === 'dmy' ? '$4-$3-$1' : '$4-$1-$3')
-  }
+  if (DATE_KINDS.has(kind)) return yearFirst(given.trim(), dateOrder)
   if (!NUMBER_KINDS.has(kind)) return given
-  let text = given.trim()
+  let text = given.trim().replace(/^\u2212/, '-')
   if (decimal === 'comma') {
-    if (WITH_COMMA.test(text)) text = text.replace(/[.'\s]/g, '').replace(',', '.')
+    if (WITH_COMMA.test(text)) text = text.replace(/[.'’\s]/g, '').replace(',', '.')
     else if (text.includes('.'))
       throw new BadInput(
         `${quoteValue(given)} contains a point that is not a thousands separator`,
         '--decimal point',
       )
   } else if (decimal === 'point') {
-    if (WITH_POINT.test(text)) text = text.replace(/[,'\s]/g, '')
-  } else if (POINT_OR_THOUSANDS.test(text) && (hasSemicolons === true || INTEGER_KINDS.has(kind))) {
+    if (WITH_POINT.test(text)) text = text.replace(/[,'’\s]/g, '')
+  } else if (POINT_OR_THOUSANDS.test(text) && (delimiter === ';' || INTEGER_KINDS.has(kind))) {
+    // Files use semicolons where the comma is the decimal separator.
     const both = `${Number(text)} or ${text.replace('.', '')}`
     throw new BadInput(
       `${quoteValue(given)} is ambiguous: it could be ${both}`,
@@ -131,6 +141,15 @@ export function normalizeLiteral(
   }
   // Data frames write integers like 1.0 once a column has missing values.
   return INTEGER_KINDS.has(kind) ? text.replace(/(?<=\d)\.0+$/, '') : text
+}
+
+function yearFirst(text: string, order: CellLocale['dateOrder']): string {
+  const [named, day, name, nameFirst = '', dayLast, year] = MONTH_NAMED.exec(text) ?? []
+  if (named !== undefined) {
+    const month = MONTHS.findIndex((one) => one.startsWith((name ?? nameFirst).toLowerCase())) + 1
+    return month === 0 ? text : `${year}-${month}-${day ?? dayLast}${text.slice(named.length)}`
+  }
+  return order === undefined ? text : text.replace(YEAR_LAST, order === 'dmy' ? '$4-$3-$1' : '$4-$1-$3')
 }
 
 const EXAMPLES: Readonly<Partial<Record<TypeKind, string>>> = {
@@ -151,7 +170,7 @@ const EXAMPLES: Readonly<Partial<Record<TypeKind, string>>> = {
 function remedyFor(text: string, { kind }: SqlType): string {
   if (NULL_WORD.test(text)) return `use --null '${text}' if this text means NULL in a CSV file`
   if (DATE_KINDS.has(kind) && YEAR_LAST.test(text)) return 'use --date-order dmy or --date-order mdy'
-  if (NUMBER_KINDS.has(kind) && /\d[,'\s]\d/.test(text))
+  if (NUMBER_KINDS.has(kind) && /\d[,'’\s]\d/.test(text))
     return 'use --decimal comma for 1.234,5 or --decimal point for 1,234.5'
   const number = INTEGER_KINDS.has(kind)
     ? "an integer within the type's range"

@@ -9,13 +9,15 @@ import { BadInput, mapRecords, quoteValue, withInputPosition } from '../bad-inpu
 import { NULL_MARK, openCsv } from '../files/csv.ts'
 import type { ImportInput } from '../files/input.ts'
 import { openJsonLines } from '../files/json-lines.ts'
-import { normalizeName, type RowFile } from '../files/rows.ts'
+import { type RowFile, spelledName } from '../files/rows.ts'
 import { textOf } from '../files/text.ts'
 import type { ImportSink, Loader, SendResult } from '../loader.ts'
 import type { ConflictRule, ImportOptions, TransferKind } from '../options.ts'
 import { type TransferTask, unlessStopped } from '../task.ts'
+import { indexOfName } from './column-names.ts'
+import { createTable } from './create-table.ts'
 import { RowMapper, type TableRow } from './row-reader.ts'
-import { createTable, inferTable } from './schema-inference.ts'
+import { inferSchema, localeOf } from './schema-inference.ts'
 import {
   runSql,
   SqlState,
@@ -41,16 +43,19 @@ export async function importRows(
   const name = tableNamed(options.table ?? '')
   if (options.primaryKey !== undefined && options.create !== true)
     throw usageError('--primary-key requires --create')
+  if (options.columnType !== undefined && options.create !== true)
+    throw usageError('--column-type requires --create')
   const existing = await (options.create === true
     ? findTable(link, name)
     : describeTable(link, name, 'use --create to create it from the file'))
   const file = await unlessStopped(openRows(task, input, work, options, existing), stop)
   try {
-    const { table, rows } =
-      existing === null
-        ? await unlessStopped(inferTable(name, file, options), stop)
-        : { table: existing, rows: file.rows }
-    const reader = new RowMapper(table, options.columns, { ...file, ...options }, tally)
+    const locale = localeOf(file, options)
+    const { table, rows, locales } =
+      existing === null || options.create === true
+        ? await unlessStopped(inferSchema({ task, input, file, options }, existing ?? name), stop)
+        : { table: existing, rows: file.rows, locales: () => locale }
+    const reader = new RowMapper(table, options.columns, locales, tally)
     checkNames(file, reader, options)
     const sink = new InsertSink(
       task,
@@ -79,24 +84,23 @@ async function openRows(
   if (work === 'parquet rows')
     return (await import('./parquet-reader.ts')).openParquet(input, options.columns)
   const texts = textOf(input.chunks(), options.encoding)
-  if (work === 'jsonl rows') return openJsonLines(texts)
+  if (work === 'jsonl rows') return openJsonLines(texts, input)
   return openCsv(texts, options, {
+    tally,
     nulls: [NULL_MARK, ...(options.null === undefined ? [] : [options.null])],
     onEmpty: (line) =>
       tally.warn('Skipped empty rows (write \\N in a cell to import a row of NULLs)', `line ${line}`),
     namesOf: (width) =>
       options.columns ??
       table?.columns.map(({ name }) => name) ??
-      Array.from({ length: width }, (_, at) => `column${at + 1}`),
+      Array.from({ length: width }, (_, at) => spelledName('', at)),
   })
 }
 
 /** Validates the header, so that a problem is reported once instead of for every row. */
 function checkNames({ names, namesAt }: RowFile, reader: RowMapper, { columns = [] }: ImportOptions): void {
   if (names === null || names.length === 0) return
-  const missing = columns.find(
-    (wanted) => !names.some((name) => normalizeName(name) === normalizeName(wanted)),
-  )
+  const missing = columns.find((wanted) => indexOfName(names.map(spelledName), wanted) < 0)
   if (missing !== undefined) throw new BadInput(`the file has no column ${quoteValue(missing)}`, '', namesAt)
   try {
     reader.layoutOf(names)

@@ -1,18 +1,24 @@
 /** Row mapping: assigns each cell of a file row to a table column and validates it. */
 import { nearestWord } from '../../../lib/suggest.ts'
+import { typeText } from '../../../sql/types/print.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
 import { jsonText } from '../files/json-lines.ts'
-import { type FileRow, isJsonCell, normalizeName } from '../files/rows.ts'
+import {
+  AS_TEXT,
+  type CellLocale,
+  type FileRow,
+  isJsonCell,
+  spelledName,
+  UNNAMED_IGNORED,
+} from '../files/rows.ts'
 import type { TransferStats } from '../task.ts'
-import { type CellLocale, readCell } from './cell-reader.ts'
+import { lostDetail, readCell } from './cell-reader.ts'
+import { DELETED, indexOfName, isImported, plainName } from './column-names.ts'
 import type { SqlText } from './sql-requests.ts'
 import { isGenerated, type TransferColumn, type TransferTable } from './table.ts'
 
-/** A suffix for JSON Lines member names: the string is the value's text form, whatever the column type. */
-export const AS_TEXT = ':text'
-/** System columns in the files of FLUSH TABLE and in KalamDB-style `SELECT *` results. */
-const DELETED = '_deleted'
-const SYSTEM_COLUMNS = new Set(['_seq', DELETED, '_row_id'])
+/** The locale of a column, given its name in the file. */
+export type ColumnLocales = (name: string) => CellLocale
 
 export interface TableRow {
   readonly position: number
@@ -22,18 +28,16 @@ export interface TableRow {
   readonly given: readonly number[]
 }
 
-/** Converts a name in the file to a valid column name. Returns null if the column is ignored. */
+/** Returns null if the column is ignored. */
 export function columnName(name: string, only: readonly string[] | undefined): string | null {
-  const plain = normalizeName(name.endsWith(AS_TEXT) ? name.slice(0, -AS_TEXT.length) : name)
-  const isWanted = only === undefined || only.some((one) => normalizeName(one) === plain)
-  if (name === '' || SYSTEM_COLUMNS.has(plain) || !isWanted) return null
-  return plain.replace(/^_+/, '').replace(/^\d/, 'c_$&')
+  return isImported(name, only) ? plainName(name) : null
 }
 
 interface Layout {
   readonly names: readonly string[]
   /** For each cell, the index of its column, or -1. */
   readonly columnIndexes: readonly number[]
+  readonly locales: readonly CellLocale[]
   readonly given: readonly number[]
   readonly deletedAt: number
 }
@@ -41,19 +45,19 @@ interface Layout {
 export class RowMapper {
   readonly #table: TransferTable
   readonly #only: readonly string[] | undefined
-  readonly #locale: CellLocale
+  readonly #localeOf: ColumnLocales
   readonly #tally: TransferStats
   #layout: Layout | null = null
 
   constructor(
     table: TransferTable,
     only: readonly string[] | undefined,
-    locale: CellLocale,
+    localeOf: ColumnLocales,
     tally: TransferStats,
   ) {
     this.#table = table
     this.#only = only
-    this.#locale = locale
+    this.#localeOf = localeOf
     this.#tally = tally
   }
 
@@ -61,8 +65,8 @@ export class RowMapper {
   layoutOf(names: readonly string[]): Layout {
     if (this.#layout?.names === names) return this.#layout
     const { columns } = this.#table
-    const columnIndexes = names.map((name) => {
-      const index = this.#columnIndexOf(name, names)
+    const columnIndexes = names.map((_, at) => {
+      const index = this.#columnIndexOf(names, at)
       const column = columns[index]
       if (column === undefined || !isGenerated(column)) return index
       this.#tally.warn('Ignored the values of generated columns, which the cluster computes', column.name)
@@ -80,13 +84,14 @@ export class RowMapper {
       )
     if (given.length === 0) throw new BadInput("the record has none of the table's columns")
     const deletedAt = columns.some(({ name }) => name === DELETED) ? -1 : names.indexOf(DELETED)
-    this.#layout = { names, columnIndexes, given, deletedAt }
+    const locales = names.map((name, at) => this.#localeOf(spelledName(name, at)))
+    this.#layout = { names, columnIndexes, locales, given, deletedAt }
     return this.#layout
   }
 
   /** Returns null for the tombstone of a deleted row. Throws BadInput. */
   read({ position, names, cells }: FileRow): TableRow | null {
-    const { columnIndexes, given, deletedAt } = this.layoutOf(names)
+    const { columnIndexes, locales, given, deletedAt } = this.layoutOf(names)
     const { columns } = this.#table
     const deleted = cells[deletedAt] ?? null
     if ((isJsonCell(deleted) ? deleted.json : deleted) === 'true') {
@@ -96,10 +101,19 @@ export class RowMapper {
     const values = new Array<SqlText | undefined>(columns.length)
     for (const [at, index] of columnIndexes.entries()) {
       const column = columns[index]
-      if (column === undefined) continue
       const cell = cells[at] ?? null
+      if (column === undefined) {
+        if (names[at] === '' && cell && this.#only === undefined) this.#tally.warn(UNNAMED_IGNORED)
+        continue
+      }
       const isText = isJsonCell(cell) && names[at]?.endsWith(AS_TEXT) === true
-      const value = readCell(isText ? jsonText(cell.json) : cell, column, this.#locale)
+      const value = readCell(isText ? jsonText(cell.json) : cell, column, locales[at] ?? {})
+      const lost = value === null ? null : lostDetail(value, column.type)
+      if (lost !== null)
+        this.#tally.warn(
+          `Column ${column.name} is ${typeText(column.type)}, which dropped ${lost}`,
+          quoteValue(value ?? ''),
+        )
       if (value === null && isRequired(column)) {
         throw new BadInput(
           `column ${column.name} is NOT NULL but has no value`,
@@ -111,16 +125,17 @@ export class RowMapper {
     return { position, values, given }
   }
 
-  #columnIndexOf(name: string, names: readonly string[]): number {
+  #columnIndexOf(names: readonly string[], at: number): number {
     const { columns, namespace, name: table } = this.#table
-    const exact = columns.findIndex((column) => [column.name, column.name + AS_TEXT].includes(name))
-    if (exact >= 0 && (this.#only === undefined || this.#only.includes(name))) return exact
-    const known = columns.map((column) => column.name.toLowerCase())
-    const wanted = columnName(name, this.#only)
-    const index = known.indexOf(wanted ?? '')
-    if (wanted === null || index >= 0) return index
-    const near = nearestWord(wanted, known)
-    const isNone = near === null && !names.some((other) => known.includes(columnName(other, undefined) ?? ''))
+    const known = columns.map((column) => column.name)
+    const given = names[at] as string
+    const name = known.includes(given) ? given : spelledName(given, at)
+    if (known.includes(name) && (this.#only?.includes(name) ?? true)) return known.indexOf(name)
+    if (!isImported(name, this.#only)) return -1
+    const index = indexOfName(known, name)
+    if (index >= 0 || given === '') return index
+    const near = nearestWord(plainName(name), known)
+    const isNone = near === null && names.every((other) => indexOfName(known, other) < 0)
     const remedy = isNone
       ? 'for CSV, use --no-header if this line is data, --header-line N if it is a title, or --delimiter if the names were not split'
       : `${near === null ? '' : `rename it to ${near}, or `}use --columns to choose from: ${known.join(', ')}`

@@ -1,8 +1,8 @@
 /** The CSV and JSON Lines writers for rows. Importing their output yields the same rows. */
-import { csvLine } from '../files/csv.ts'
+import type { CsvWriter } from '../files/csv.ts'
 import type { ExportContent } from '../files/output.ts'
+import { AS_TEXT } from '../files/rows.ts'
 import { JSON_KINDS, NUMBER_KINDS } from './cell-reader.ts'
-import { AS_TEXT } from './row-reader.ts'
 import type { SqlText } from './sql-requests.ts'
 import type { TransferColumn } from './table.ts'
 import type { ExportRows } from './table-rows.ts'
@@ -10,12 +10,9 @@ import type { ExportRows } from './table-rows.ts'
 /** JSON text that would not round-trip if it were embedded in the line. */
 const NOT_EMBEDDED = /[\r\n]|^\s|\s$|^null$/
 
-export async function* rowsAsCsv({ columns, pages }: ExportRows, delimiter: string): ExportContent {
-  yield csvLine(
-    columns.map(({ name }) => name),
-    delimiter,
-  )
-  for await (const rows of pages) yield rows.map((row) => csvLine(row, delimiter)).join('')
+export async function* rowsAsCsv({ columns, pages }: ExportRows, lineOf: CsvWriter): ExportContent {
+  yield lineOf(columns.map(({ name }) => name))
+  for await (const rows of pages) yield rows.map(lineOf).join('')
 }
 
 export async function* rowsAsJson({ columns, pages }: ExportRows): ExportContent {

@@ -1,145 +1,234 @@
-/** Schema inference for --create: uses the types that the file declares, or ones that fit all of its first rows. */
+/** Schema inference for --create: uses the types that are declared, or ones that fit all of the file's first rows. */
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import { printName } from '../../../sql/expression/print.ts'
-import { checkQuotedName } from '../../../sql/schema/names.ts'
-import { castValue } from '../../../sql/types/cast.ts'
+import { parseTypeName } from '../../../sql/parser/name-text.ts'
+import { classicType } from '../../../sql/types/classic-type.ts'
 import { typeText } from '../../../sql/types/print.ts'
-import type { PlainKind } from '../../../sql/types/sql-type.ts'
-import { CliError, exitCodes, usageError } from '../../exit.ts'
+import { usageError } from '../../exit.ts'
 import { BadInput, mapRecords, quoteValue, type RecordBatches } from '../bad-input.ts'
-import { jsonText } from '../files/json-lines.ts'
-import { type FileCell, type FileRow, isJsonCell, type RowFile } from '../files/rows.ts'
+import { DELIMITERS } from '../files/csv.ts'
+import type { ImportInput } from '../files/input.ts'
+import {
+  AS_TEXT,
+  type CellLocale,
+  type FileRow,
+  isJsonCell,
+  type RowFile,
+  spelledName,
+} from '../files/rows.ts'
 import type { ImportOptions } from '../options.ts'
 import type { TransferTask } from '../task.ts'
-import { type CellLocale, normalizeLiteral, TEXT_TYPE } from './cell-reader.ts'
-import { AS_TEXT, columnName } from './row-reader.ts'
-import { resultOf, runSql, textsOf } from './sql-requests.ts'
-import {
-  namesText,
-  plainColumn,
-  type TransferColumn,
-  type TransferTable,
-  type TransferTableName,
-  tableText,
-} from './table.ts'
+import { indexOfName, isImported, newColumnNames, plainName } from './column-names.ts'
+import type { ColumnLocales } from './row-reader.ts'
+import { plainColumn, type TransferColumn, type TransferTable, type TransferTableName } from './table.ts'
+import { detectLocale, fitsInferred, inferType, isBlank, type SampledCell } from './type-inference.ts'
 
 /** The sample is held in memory until the table exists. */
 const SAMPLE_ROWS = 100_000
 const SAMPLE_LENGTH = 16 * 1024 * 1024
+/** PostgreSQL's limit. More names than this in a JSON file are data, not columns. */
+const COLUMNS_MAX = 1_600
 
-const CLOCK = /\d{1,2}:\d\d(?::\d\d(?:\.\d{1,6})?)?/.source
-const DAY = /\d{4}-\d\d?-\d\d?/.source
-/** The first match wins. A value that the type would print differently does not match: 007 and +49 are text. */
-const SHAPES: readonly (readonly [PlainKind, RegExp])[] = [
-  ['bigint', /^(?:0|-?[1-9]\d*)$/],
-  ['double', /^-?(?:0|[1-9]\d*)(?:\.\d+(?:[eE][+-]?\d+)?|[eE][+-]\d+)$/],
-  ['boolean', /^(?:true|false)$/i],
-  ['date', new RegExp(`^${DAY}$`)],
-  ['timestamp', new RegExp(`^${DAY}[T ]${CLOCK}$`)],
-  ['datetime', new RegExp(`^${DAY}[T ]${CLOCK} ?(?:Z|UTC|[+-]\\d\\d(?::?\\d\\d)?)$`)],
-  ['time', /^\d\d:\d\d:\d\d(?:\.\d{1,6})?$/],
-  ['uuid', /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/],
-]
-/** The common type of two types, keyed by their names in alphabetical order. The fallback is TEXT. */
-const WIDER: Readonly<Record<string, PlainKind>> = {
-  'bigint double': 'double',
-  'date timestamp': 'timestamp',
+export interface InferenceSource {
+  readonly task: Pick<TransferTask, 'tally' | 'listener'>
+  readonly input: Pick<ImportInput, 'isArray'>
+  readonly file: RowFile
+  readonly options: ImportOptions
 }
-/** A DOUBLE distinguishes all numbers with this many digits. */
-const DOUBLE_DIGITS = 15
 
-export interface InferredTable {
+export interface InferredSchema {
   readonly table: TransferTable
   /** All rows, including the sample. */
   readonly rows: RecordBatches<FileRow>
+  readonly locales: ColumnLocales
 }
 
-export async function inferTable(
-  name: TransferTableName,
-  file: RowFile,
-  options: ImportOptions,
-): Promise<InferredTable> {
+/** A column of the file, with its values in the sample. */
+interface SampledColumn {
+  readonly name: string
+  /** The index in the header. */
+  readonly at: number
+  readonly cells: SampledCell[]
+  isUnnamed: boolean
+  /** Some value is in a member with the suffix AS_TEXT. */
+  isJson: boolean
+}
+
+export function localeOf({ delimiter }: RowFile, { decimal, dateOrder }: ImportOptions): CellLocale {
+  return { ...(delimiter && { delimiter }), ...(decimal && { decimal }), ...(dateOrder && { dateOrder }) }
+}
+
+/** For a table that exists, only the locales are inferred, so that a resumed import reads as the first one did. */
+export async function inferSchema(
+  source: InferenceSource,
+  target: TransferTableName | TransferTable,
+): Promise<InferredSchema> {
+  const { task, file, options } = source
   const { sample, rows } = await sampleOf(file.rows)
-  const [first] = sample
+  const sampled = columnsIn(file, sample, options)
+  const common = localeOf(file, options)
+  const detected = detectLocales(sampled, common, task)
+  const locales: ColumnLocales = (name) => detected.get(name) ?? common
+  if ('columns' in target) {
+    if (options.columnType !== undefined) task.tally.warn('Ignored --column-type, because the table exists')
+    return { table: target, rows, locales }
+  }
   // The file is probably being parsed wrongly, so the inferred table would be wrong too.
-  if (first instanceof BadInput) throw first
-  const seen = new Map<string, ObservedTypes>()
-  const seenIn = (names: readonly string[]): (ObservedTypes | undefined)[] =>
-    names.map((given) => {
-      const column = columnName(given, options.columns)
-      if (column === null) return undefined
-      if (!seen.has(column))
-        seen.set(checkedName(column, given, file.namesAt), { kinds: new Set(), isLong: false })
-      return seen.get(column)
+  if (sample[0] instanceof BadInput) throw sample[0]
+  if (sampled.length === 0) throw new BadInput('the file has no columns to create a table from')
+  const columns = columnsFor(source, sampled, locales)
+  const table = withKey(
+    { ...target, columns: columns.map(({ column }) => column) },
+    options.primaryKey,
+    file.primaryKey,
+  )
+  const inferred = new Map(
+    columns.filter(({ isInferred }) => isInferred).map(({ name, column }) => [name, column]),
+  )
+  return { table, rows: enforceTypes(rows, sample.at(-1)?.position ?? 0, inferred, locales), locales }
+}
+
+function columnsIn(
+  file: RowFile,
+  sample: readonly (FileRow | BadInput)[],
+  options: ImportOptions,
+): SampledColumn[] {
+  const found = new Map<string, SampledColumn>()
+  const byPlainName = new Map<string, SampledColumn>()
+  const columnsOf = (names: readonly string[]): (SampledColumn | null)[] => {
+    const spelled = names.map(spelledName)
+    return spelled.map((name, at) => {
+      // The objects of a JSON file may spell a name differently. Within one object, such names are different columns.
+      const similar = found.get(name) ?? byPlainName.get(plainName(name))
+      const isSame = similar !== undefined && (similar.name === name || !spelled.includes(similar.name))
+      if (!isSame && !isImported(name, options.columns)) return null
+      const column = isSame ? similar : { name, at, cells: [], isUnnamed: true, isJson: false }
+      found.set(column.name, column)
+      if (!isSame) byPlainName.set(plainName(name), column)
+      if (found.size > COLUMNS_MAX)
+        throw new BadInput(`the file has more than ${COLUMNS_MAX} columns`, 'choose some with --columns')
+      column.isUnnamed &&= names[at] === ''
+      column.isJson ||= file.names === null && names[at]?.endsWith(AS_TEXT) === true
+      return column
     })
-  const names = file.names ?? []
-  let last = { names, columns: seenIn(names) }
-  const locale = { ...file, ...options }
+  }
+  let names = file.names ?? []
+  let columns = columnsOf(names)
   for (const row of file.types === undefined ? sample : []) {
     if (row instanceof BadInput) continue
-    if (row.names !== last.names) last = { names: row.names, columns: seenIn(row.names) }
-    for (const [at, column] of last.columns.entries()) {
-      if (row.names[at]?.endsWith(AS_TEXT) === true) column?.kinds.add('json')
-      else if (column !== undefined) observe(column, row.cells[at] ?? null, locale)
+    if (row.names !== names) [names, columns] = [row.names, columnsOf(row.names)]
+    for (const [at, cell] of row.cells.entries()) {
+      if (!isBlank(cell)) columns[at]?.cells.push({ position: row.position, cell })
     }
   }
-  const declared = (column: string) =>
-    file.types?.[names.findIndex((one) => columnName(one, undefined) === column)]
-  const columns = Array.from(seen, ([column, facts]) =>
-    plainColumn(column, declared(column) ?? { kind: kindOf(facts) }),
-  )
-  if (columns.length === 0) throw new BadInput('the file has no columns to create a table from')
-  const table = withKey({ ...name, columns }, options.primaryKey, file.primaryKey)
-  if (file.types !== undefined) return { table, rows }
-  return {
-    table,
-    rows: enforceInferredTypes(rows, sample.at(-1)?.position ?? 0, table, options.columns, locale),
-  }
+  return [...found.values()].filter(({ isUnnamed, cells }) => !isUnnamed || cells.length > 0)
 }
 
-/** An inferred type must not change any value, but SQL would cast 007 to BIGINT and drop a DATE's time. */
-function enforceInferredTypes(
+function detectLocales(
+  sampled: readonly SampledColumn[],
+  common: CellLocale,
+  { listener }: InferenceSource['task'],
+): Map<string, CellLocale> {
+  const locales = new Map<string, CellLocale>()
+  const hasCommas = sampled.some(({ cells }) => detectLocale(cells, common).decimal === 'comma')
+  // Next to a column with decimal commas, 1.234 is as ambiguous as in a file with semicolons.
+  const base = hasCommas ? { ...common, delimiter: ';' } : common
+  for (const { name, cells } of sampled) {
+    const { decimal, dateOrder } = detectLocale(cells, base)
+    locales.set(name, { ...base, ...(decimal && { decimal }), ...(dateOrder && { dateOrder }) })
+    const flag = decimal === undefined ? dateOrder && `--date-order ${dateOrder}` : `--decimal ${decimal}`
+    if (flag !== undefined) listener.note(`Reading column ${quoteValue(name)} as with ${flag}`)
+  }
+  return locales
+}
+
+function columnsFor(
+  { task: { tally }, input, file, options }: InferenceSource,
+  sampled: readonly SampledColumn[],
+  locales: ColumnLocales,
+): { name: string; column: TransferColumn; isInferred: boolean }[] {
+  const given = sampled.map(({ name }) => name)
+  const names = newColumnNames(given, options.columns)
+  const chosen = chosenTypes(given, options.columnType ?? [])
+  if (chosen.size === 0) checkIsSplit(sampled, file)
+  return sampled.map(({ name, at, cells, isJson }, index) => {
+    const columnName = names[index] as string
+    if (columnName.length < name.length && name.startsWith(columnName))
+      tally.warn('Shortened column names to 63 bytes', quoteValue(name))
+    const declared = file.types?.[at] ?? (isJson ? { kind: 'json' } : undefined)
+    const fixed = chosen.get(index) ?? (declared && { type: declared, maxLength: 0 })
+    if (fixed)
+      return { name, column: { ...plainColumn(columnName, fixed.type), ...fixed }, isInferred: false }
+    const { type, hint } = inferType(columnName, cells, locales(name), input.isArray ? 'row' : 'line')
+    if (hint !== '') tally.warn(`Column ${quoteValue(columnName)} ${hint}`)
+    if (file.names !== null && type.kind !== 'text' && fitsInferred(name, type, locales(name)))
+      tally.warn('The header looks like data (use --no-header if it is)', quoteValue(name))
+    return { name, column: plainColumn(columnName, type), isInferred: type.kind !== 'text' }
+  })
+}
+
+/** Parses the values of --column-type, and returns them by column index. */
+function chosenTypes(
+  names: readonly string[],
+  choices: readonly string[],
+): Map<number, Pick<TransferColumn, 'type' | 'maxLength'>> {
+  const example = '--column-type zip=TEXT'
+  return new Map(
+    choices.map((choice) => {
+      const [, name, text] = /^(.+)=(.+)$/s.exec(choice) ?? []
+      if (name === undefined || text === undefined)
+        throw usageError(`--column-type requires COLUMN=TYPE, not ${quoteValue(choice)}`, example)
+      const index = indexOfName(names, name.trim())
+      if (index < 0) throw usageError(`The file has no column ${quoteValue(name)} for --column-type`)
+      try {
+        const syntax = parseTypeName(text)
+        const type = classicType(syntax)
+        return [index, { type, maxLength: type.kind === 'text' ? (syntax.parameters[0] ?? 0) : 0 }]
+      } catch (error) {
+        if (!(error instanceof SqlFailure)) throw error
+        throw usageError(`--column-type ${quoteValue(choice)}: ${error.message}`, example)
+      }
+    }),
+  )
+}
+
+/** A title above the header, or the wrong delimiter, makes a CSV file look like one column of text. */
+function checkIsSplit(sampled: readonly SampledColumn[], { names, namesAt, delimiter }: RowFile): void {
+  const [{ cells }] = sampled as [SampledColumn]
+  if (names?.length !== 1 || delimiter === undefined || cells.length < 2) return
+  const other = DELIMITERS.find((one) => {
+    const count = cells.filter(({ cell }) => `${cell}`.includes(one)).length
+    return one !== delimiter && 2 * count > cells.length
+  })
+  if (other === undefined) return
+  throw new BadInput(
+    `the header has one column, but most lines contain ${quoteValue(other)}`,
+    'use --header-line N if this line is a title, --delimiter to split the lines, or --column-type COLUMN=TEXT to keep them whole',
+    namesAt,
+  )
+}
+
+/** The rows after the sample must fit the inferred types as exactly as the sample does. */
+function enforceTypes(
   rows: RecordBatches<FileRow>,
   sampledTo: number,
-  { columns }: TransferTable,
-  only: ImportOptions['columns'],
-  locale: CellLocale,
+  inferred: ReadonlyMap<string, TransferColumn>,
+  locales: ColumnLocales,
 ): RecordBatches<FileRow> {
-  let last: { names: FileRow['names']; columns: (TransferColumn | undefined)[] } = { names: [], columns: [] }
   return mapRecords(rows, (row) => {
-    const { position, names, cells } = row
-    if (position <= sampledTo) return row
-    if (names !== last.names) {
-      last = {
-        names,
-        columns: names.map((given) => columns.find(({ name }) => name === columnName(given, only))),
-      }
-    }
-    for (const [at, column] of last.columns.entries()) {
-      if (column === undefined || column.type.kind === 'text') continue
-      const seen = { kinds: new Set([column.type.kind as PlainKind]), isLong: false }
-      const cell = cells[at] ?? null
-      observe(seen, cell, locale)
-      if (cell === null || kindOf(seen) === column.type.kind) continue
-      const given = quoteValue(isJsonCell(cell) ? cell.json : cell)
-      const what = `${given} does not fit ${typeText(column.type)}, the type inferred from the first rows`
+    if (row.position <= sampledTo) return row
+    for (const [at, given] of row.names.entries()) {
+      const name = spelledName(given, at)
+      const column = inferred.get(name)
+      const cell = row.cells[at] ?? null
+      if (column === undefined || cell === null || fitsInferred(cell, column.type, locales(name))) continue
+      const value = quoteValue(isJsonCell(cell) ? cell.json : cell)
       throw new BadInput(
-        `column ${column.name}: ${what}`,
-        'create the table yourself, with a type that fits all values',
+        `column ${column.name}: ${value} does not fit ${typeText(column.type)}, the type inferred from the first rows`,
+        'drop the table, and use --column-type with a type that fits all values',
       )
     }
     return row
   })
-}
-
-function checkedName(column: string, given: string, position: number): string {
-  try {
-    checkQuotedName({ text: column, at: -1 })
-    return column
-  } catch (error) {
-    const what = `${quoteValue(given)} is not a valid column name: ${(error as Error).message}`
-    throw new BadInput(what, 'rename it in the file, or exclude it with --columns', position)
-  }
 }
 
 function withKey(
@@ -147,15 +236,13 @@ function withKey(
   wanted: readonly string[] | undefined,
   declared: readonly string[] | undefined,
 ): TransferTable {
-  const isThere = (name: string): boolean => table.columns.some((column) => column.name === name)
-  const plain = (names: readonly string[]): string[] =>
-    names.map((name) => columnName(name, undefined) ?? name)
-  const own = plain(declared ?? ['id'])
-  const primaryKey =
-    wanted === undefined ? (own.every(isThere) ? own : []) : plain(wanted.filter((name) => name !== ''))
-  const missing = primaryKey.find((name) => !isThere(name))
-  if (missing !== undefined)
+  const known = table.columns.map(({ name }) => name)
+  const names = wanted?.filter((name) => name !== '') ?? declared ?? ['id']
+  const missing = names.find((name) => indexOfName(known, name) < 0)
+  if (missing !== undefined && wanted !== undefined)
     throw usageError(`The file has no column ${quoteValue(missing)} for the primary key`)
+  const primaryKey =
+    missing === undefined ? names.map((name) => known[indexOfName(known, name)] as string) : []
   const columns = table.columns.map((column) => ({
     ...column,
     isNullable: !primaryKey.includes(column.name),
@@ -184,82 +271,4 @@ async function sampleOf(
     yield* { [Symbol.asyncIterator]: () => batches }
   }
   return { sample: taken.flat(), rows: again() }
-}
-
-interface ObservedTypes {
-  readonly kinds: Set<PlainKind>
-  /** The column has an integer too long for a DOUBLE. */
-  isLong: boolean
-}
-
-function observe(seen: ObservedTypes, cell: FileCell, locale: CellLocale): void {
-  if (cell === null || cell === '' || Buffer.isBuffer(cell)) return
-  if (isJsonCell(cell) && /^[[{]/.test(cell.json)) return void seen.kinds.add('json')
-  if (seen.kinds.has('text')) return
-  try {
-    const text = isJsonCell(cell) ? jsonText(cell.json) : cell
-    const kind = shapeOf(text, isJsonCell(cell) ? {} : locale)
-    // JSON has its own types, so a quoted number or boolean is text.
-    const isQuoted =
-      isJsonCell(cell) && cell.json.startsWith('"') && ['bigint', 'double', 'boolean'].includes(kind)
-    seen.kinds.add(isQuoted ? 'text' : kind)
-    seen.isLong ||= kind === 'bigint' && text.length > DOUBLE_DIGITS
-  } catch (error) {
-    if (!(error instanceof BadInput || error instanceof SqlFailure)) throw error
-    seen.kinds.add('text')
-  }
-}
-
-function shapeOf(given: string, locale: CellLocale): PlainKind {
-  const dated = normalizeLiteral(given, { kind: 'date' }, locale)
-  const text =
-    /^[-\d.,' ]+$/.test(dated) && dated === given
-      ? normalizeLiteral(given, { kind: 'double' }, locale)
-      : dated
-  const [kind = 'text'] = SHAPES.find(([, shape]) => shape.test(text)) ?? []
-  if (kind === 'double' && !isExactDouble(text)) return 'text'
-  castValue(text, TEXT_TYPE, { kind })
-  return kind
-}
-
-/** Whether the digits round-trip through a DOUBLE, printed in shortest form or with the same precision. */
-function isExactDouble(text: string): boolean {
-  const digitsOf = (number: string): string => number.replace(/[eE].*|\D/g, '').replace(/^0+|0+$/g, '')
-  const digits = digitsOf(text)
-  if (digits.length <= DOUBLE_DIGITS) return true
-  const value = Number(text)
-  return [`${value}`, value.toPrecision(Math.min(digits.length, DOUBLE_DIGITS + 2))]
-    .map(digitsOf)
-    .includes(digits)
-}
-
-function kindOf({ kinds, isLong }: ObservedTypes): PlainKind {
-  if (kinds.has('json')) return 'json'
-  const [only = 'text'] = kinds
-  if (kinds.size <= 1) return only
-  return (isLong ? undefined : WIDER[[...kinds].sort().join(' ')]) ?? 'text'
-}
-
-/** Creates the table, and its namespace if necessary. A dry run only prints the definition. */
-export async function createTable(
-  { link, listener, isDryRun }: TransferTask,
-  table: TransferTable,
-): Promise<void> {
-  const { namespace, columns, primaryKey } = table
-  const parts = columns.map(({ name, type }) => `${printName(name)} ${typeText(type)}`)
-  if (primaryKey.length > 0) parts.push(`PRIMARY KEY (${namesText(primaryKey)})`)
-  const definition = `${tableText(table)} (${parts.join(', ')})`
-  if (isDryRun) return listener.note(`Would create table ${definition}`)
-  const question = 'SELECT schema_name FROM information_schema.schemata WHERE lower(schema_name) = lower($1)'
-  // These statements need no idempotency key: they are safe to repeat, even after a node died during one.
-  if ((await textsOf(link, question, namespace)).length === 0) {
-    await resultOf(link, { sql: `CREATE SCHEMA IF NOT EXISTS ${printName(namespace)}` })
-  }
-  const { refusal } = await runSql(link, { sql: `CREATE TABLE IF NOT EXISTS ${definition}` }, 'read')
-  if (refusal === null) return listener.note(`Created table ${definition}`)
-  const remedy =
-    primaryKey.length === 0
-      ? 'use --primary-key COLUMN, or create the table in a new namespace'
-      : refusal.hint
-  throw new CliError(exitCodes.failed, `Cannot create the table: ${refusal.message}`, remedy)
 }
