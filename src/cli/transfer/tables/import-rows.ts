@@ -82,7 +82,7 @@ async function openRows(
   table: TransferTable | null,
 ): Promise<RowFile> {
   if (work === 'parquet rows')
-    return (await import('./parquet-reader.ts')).openParquet(input, options.columns)
+    return (await import('./parquet-reader.ts')).openParquet(input, options.columns, tally)
   const texts = textOf(input.chunks(), options.encoding)
   if (work === 'jsonl rows') return openJsonLines(texts, input)
   return openCsv(texts, options, {

@@ -20,9 +20,9 @@ import {
   type SeekableFile,
 } from '../parquet/footer.ts'
 import type { TransferStats } from '../task.ts'
+import { isImported } from './column-names.ts'
 import { cellReader, type ParquetCellReader, type ParquetRowState } from './parquet-cells.ts'
 import { TABLE_METADATA_KEY } from './parquet-types.ts'
-import { columnName } from './row-reader.ts'
 
 const BATCH_ROWS = 5_000
 const BATCH_BYTES = 1024 * 1024
@@ -33,16 +33,16 @@ type OpenFile = SeekableFile & { close(): void }
 export async function openParquet(
   input: ImportInput,
   only: readonly string[] | undefined,
-  tally?: Pick<TransferStats, 'warn'>,
+  tally: Pick<TransferStats, 'warn'>,
 ): Promise<RowFile> {
   const file = await seekable(input)
   try {
     const footer = footerOf(file)
     const columns = footer.columns.filter(({ name }) => {
-      return columnName(name, only) !== null || columnName(name, undefined) === null
+      return isImported(name, only) || !isImported(name, undefined)
     })
     const onTruncated = ({ path }: ParquetField): void =>
-      tally?.warn('Truncated nanoseconds to microseconds', `column ${path.join('.')}`)
+      tally.warn('Truncated nanoseconds to microseconds', `column ${path.join('.')}`)
     const row: ParquetRowState = { cursors: new Map(), length: 0, problem: null, onTruncated }
     const readers = columns.map((column) => cellReader(column, row))
     const names = columns.map(({ name }) => name)
