@@ -34,6 +34,8 @@ export interface StoredClaim extends LockClaim {
   readonly lock: StoredLock
   /** While it waits: lower ranks come first in the queue. */
   readonly rank: number
+  /** False once it has been removed. */
+  isCounted: boolean
 }
 
 /** It exists while it has a grant or a waiting request. */
@@ -124,18 +126,24 @@ export class LockStore {
   }
 
   setResult(holder: StoredHolder, result: LockResult): void {
-    this.#assign(holder, 'result', result)
+    const before = holder.result
+    holder.result = result
+    this.#undo.push(() => {
+      holder.result = before
+    })
   }
 
-  /** Adds a request to the queue of its lock. Every request starts there, even if it is granted at once. */
-  enqueue(holder: StoredHolder, request: LockClaim, isFirst: boolean, stampMs: number): StoredClaim {
+  grantAtOnce(holder: StoredHolder, request: LockClaim): void {
+    this.#addGrant(this.#claim(holder, this.#open(request.name), request, 0))
+  }
+
+  /** Adds a request to the queue of its lock. */
+  enqueue(holder: StoredHolder, request: LockClaim, isFirst: boolean, stampMs: number): void {
     const lock = this.#open(request.name)
     const rank = (isFirst ? lock.queue[0] : lock.queue.at(-1))?.rank ?? MIDDLE_RANK
     const claim = this.#claim(holder, lock, request, isFirst ? rank - 1 : rank + 1)
-    this.#assign(lock, 'queue', isFirst ? [claim].concat(lock.queue) : lock.queue.concat(claim))
-    this.#setWaiting(holder, claim)
-    this.#assign(holder, 'waitingSinceMs', stampMs)
-    return claim
+    this.#setClaims(lock, lock.grants, isFirst ? [claim, ...lock.queue] : [...lock.queue, claim])
+    this.#setWaiting(holder, claim, stampMs)
   }
 
   /** Turns waiting requests of one lock into grants. */
@@ -144,18 +152,21 @@ export class LockStore {
       this.#setWaiting(claim.holder, null)
       this.#addGrant(claim)
     }
-    this.#assign(lock, 'queue', lock.queue.filter(isWaiting))
+    this.#setClaims(lock, lock.grants, lock.queue.filter(isWaiting))
   }
 
   /** Removes the holders' waiting requests and the grants that `isReleased` selects. Returns the locks that had any. */
   remove(holders: readonly StoredHolder[], isReleased: (grant: LockClaim) => boolean): Set<StoredLock> {
-    const removed = new Set<StoredClaim>()
-    const isKept = (claim: StoredClaim): boolean => !removed.has(claim)
+    const removed: StoredClaim[] = []
     for (const holder of holders) {
-      if (holder.waiting !== null) removed.add(holder.waiting)
-      for (const grant of holder.grants) if (isReleased(grant)) removed.add(grant)
+      const { waiting, grants } = holder
+      if (waiting !== null) removed.push(waiting)
       this.#setWaiting(holder, null)
-      this.#assign(holder, 'grants', holder.grants.filter(isKept))
+      holder.grants = []
+      for (const grant of grants) (isReleased(grant) ? removed : holder.grants).push(grant)
+      this.#undo.push(() => {
+        holder.grants = grants
+      })
     }
     const locks = new Set<StoredLock>()
     for (const claim of removed) {
@@ -166,8 +177,8 @@ export class LockStore {
       for (const claim of removed) this.#count(claim, 1)
     })
     for (const lock of locks) {
-      this.#assign(lock, 'grants', lock.grants.filter(isKept))
-      if (lock.queue.length > 0) this.#assign(lock, 'queue', lock.queue.filter(isKept))
+      const { grants, queue } = lock
+      this.#setClaims(lock, grants.filter(isCounted), queue.length > 0 ? queue.filter(isCounted) : queue)
       if (lock.grants.length > 0 || lock.queue.length > 0) continue
       this.#locks.delete(lock.name)
       this.#undo.push(() => this.#locks.set(lock.name, lock))
@@ -219,10 +230,10 @@ export class LockStore {
     }
     reader.list(() => this.#addGrant(loadClaim(0)))
     if (reader.u8() === 1) {
-      holder.waitingSinceMs = reader.u64()
+      const sinceMs = reader.u64()
       const claim = loadClaim(reader.u64())
       claim.lock.queue.push(claim)
-      this.#setWaiting(holder, claim)
+      this.#setWaiting(holder, claim, sinceMs)
     }
     this.commit()
   }
@@ -242,7 +253,7 @@ export class LockStore {
     { mode, scope, command }: LockClaim,
     rank: number,
   ): StoredClaim {
-    const claim = { name: lock.name, mode, scope, command, holder, lock, rank }
+    const claim = { name: lock.name, mode, scope, command, holder, lock, rank, isCounted: false }
     this.#count(claim, 1)
     this.#undo.push(() => this.#count(claim, -1))
     return claim
@@ -261,17 +272,27 @@ export class LockStore {
     })
   }
 
-  #setWaiting(holder: StoredHolder, claim: StoredClaim | null): void {
-    if (holder.waiting === claim) return
-    this.#assign(this.totals, 'waiters', this.totals.waiters + (claim === null ? -1 : 1))
-    this.#assign(holder, 'waiting', claim)
+  #setWaiting(holder: StoredHolder, claim: StoredClaim | null, sinceMs = 0): void {
+    const { waiting, waitingSinceMs } = holder
+    if (waiting === claim) return
+    const added = claim === null ? -1 : 1
+    this.totals.waiters += added
+    holder.waiting = claim
+    holder.waitingSinceMs = sinceMs
+    this.#undo.push(() => {
+      this.totals.waiters -= added
+      holder.waiting = waiting
+      holder.waitingSinceMs = waitingSinceMs
+    })
   }
 
-  #assign<T, K extends keyof T>(target: T, key: K, value: T[K]): void {
-    const before = target[key]
-    target[key] = value
+  #setClaims(lock: StoredLock, newGrants: StoredClaim[], newQueue: StoredClaim[]): void {
+    const { grants, queue } = lock
+    lock.grants = newGrants
+    lock.queue = newQueue
     this.#undo.push(() => {
-      target[key] = before
+      lock.grants = grants
+      lock.queue = queue
     })
   }
 
@@ -289,7 +310,9 @@ export class LockStore {
     this.#countBytes(holder, -HOLDER_BYTES)
   }
 
-  #count({ holder, name }: StoredClaim, sign: 1 | -1): void {
+  #count(claim: StoredClaim, sign: 1 | -1): void {
+    const { holder, name } = claim
+    claim.isCounted = sign === 1
     holder.claims += sign
     this.totals.claims += sign
     this.#countBytes(holder, sign * (CLAIM_BYTES + name.length))
@@ -310,22 +333,33 @@ export function compareHolders(a: HolderId, b: HolderId): number {
   return a.session - b.session || a.number - b.number
 }
 
-/** The holder's grants on a lock. A table's lock may have a grant for every holder, so this is a binary search. */
-export function grantsOf(lock: StoredLock, holder: HolderId): readonly StoredClaim[] {
-  const end = endOfGrants(lock, holder)
-  let start = end
-  while (start > 0 && compareHolders((lock.grants[start - 1] as StoredClaim).holder, holder) === 0) start--
-  return lock.grants.slice(start, end)
+/** A table's lock may have a grant for every holder, so this is a binary search. */
+export function hasGrant(
+  lock: StoredLock,
+  holder: HolderId,
+  matches: (grant: LockClaim) => boolean,
+): boolean {
+  for (let at = endOfGrants(lock, holder) - 1; at >= 0; at--) {
+    const grant = lock.grants[at] as StoredClaim
+    if (compareHolders(grant.holder, holder) !== 0) break
+    if (matches(grant)) return true
+  }
+  return false
 }
 
 function endOfGrants({ grants }: StoredLock, holder: HolderId): number {
-  let [low, high] = [0, grants.length]
+  let low = 0
+  let high = grants.length
   while (low < high) {
     const middle = (low + high) >> 1
     if (compareHolders((grants[middle] as StoredClaim).holder, holder) <= 0) low = middle + 1
     else high = middle
   }
   return low
+}
+
+function isCounted(claim: StoredClaim): boolean {
+  return claim.isCounted
 }
 
 function isWaiting(claim: StoredClaim): boolean {

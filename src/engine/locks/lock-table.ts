@@ -20,8 +20,8 @@ import { LOCK_KINDS, type LockMode, type LockRequest, modeCovers, modesConflict 
 import {
   CLAIM_BYTES,
   compareHolders,
-  grantsOf,
   HOLDER_BYTES,
+  hasGrant,
   LockStore,
   type StoredClaim,
   type StoredHolder,
@@ -96,7 +96,7 @@ export class LockTable implements LocksView {
     const lock = this.store.lock(name)
     const suffices = (grant: LockClaim): boolean =>
       grant.scope === scope && (scope === 'session' ? grant.mode === mode : modeCovers(grant.mode, mode))
-    return lock !== null && grantsOf(lock, holder).some(suffices)
+    return lock !== null && hasGrant(lock, holder, suffices)
   }
 
   conflicts(request: LockRequest, holder: HolderId | null = null): boolean {
@@ -193,15 +193,17 @@ export class LockTable implements LocksView {
     if (isBlocked && !mayWait) return { status: 'busy', cycle: [] }
     const limit = this.#limitFor(holder, CLAIM_BYTES + request.name.length)
     if (limit !== null) return { status: limit, cycle: [] }
-    const claim = this.store.enqueue(holder, request, isFirst, stampMs)
-    if (isBlocked) return this.resolveDeadlocks(holder)
-    this.store.grant(claim.lock, [claim])
-    return DONE
+    if (!isBlocked) {
+      this.store.grantAtOnce(holder, request)
+      return DONE
+    }
+    this.store.enqueue(holder, request, isFirst, stampMs)
+    return this.resolveDeadlocks(holder)
   }
 
   /** The waiting requests may be waiting for this very holder, so queueing behind them would be a deadlock. */
   goesFirst(holder: StoredHolder, lock: StoredLock): boolean {
-    return grantsOf(lock, holder).length > 0
+    return hasGrant(lock, holder, () => true)
   }
 
   /** P16: the graph had no cycle before the holder's request was queued, so every cycle goes through the holder. */

@@ -50,7 +50,7 @@ export function localRead(run: (context: CommandContext) => void): Command {
   return { spec, database: 0, args: [] }
 }
 
-export interface PrivateState extends Pick<WriteContext, 'snapshot' | 'locks' | 'isDeferred'> {
+export interface PrivateState extends Pick<WriteContext, 'snapshot' | 'isDeferred'> {
   readonly writeSet: WriteSet
   readonly catalogue: Catalogue
   readonly hasChangedSchema: boolean
@@ -77,7 +77,8 @@ export class PrivateContext implements WriteContext {
 
   constructor(
     base: CommandContext,
-    { writeSet, catalogue, locks, snapshot = null, isDeferred, hasChangedSchema, takeNumber }: PrivateState,
+    { writeSet, catalogue, snapshot = null, isDeferred, hasChangedSchema, takeNumber }: PrivateState,
+    locks: LockCheck,
   ) {
     this.#store = new LayeredStore(base.rows, writeSet)
     this.rows = new Rows(this.#store, base.work, base.meter)

@@ -7,7 +7,7 @@ import type { Backend, BackendActivity, BackendKey, BackendSignal } from '../../
 import type { Principal, Session } from '../../api/execute.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
-import type { Timer } from '../../lib/clock.ts'
+import { LazyTimer } from '../../lib/lazy-timer.ts'
 import type { Priority, Task } from '../../lib/scheduler.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -76,7 +76,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   /** When the running statement was received, or -1. */
   #startedAtMs = -1
   #isWrite = false
-  #idleTimer: Timer | null = null
+  readonly #idleTimer: LazyTimer
 
   constructor(frontend: FrontendContext, login: LoggedIn, onClosed: () => void) {
     const { socket, identity } = login
@@ -91,6 +91,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.connectedAtMs = frontend.clock.monotonicMs()
     this.lastActiveMs = this.connectedAtMs
     this.#activity = new ActivityTracker(frontend.clock, login.database, this.peer)
+    this.#idleTimer = new LazyTimer(frontend.clock)
     this.#session = frontend.executor.openSession()
     this.#key = frontend.executor.backends.add(this)
     this.#output = new ConnectionOutput(frontend, socket, () => this.destroy())
@@ -226,7 +227,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   }
 
   limitIdleTime(ms: number, error: 'IDLE_SESSION' | 'IDLE_IN_TRANSACTION'): void {
-    this.#idleTimer = this.#frontend.clock.setTimer(ms, () => {
+    this.#idleTimer.start(ms, () => {
       // The client is not to blame if its next message has arrived and waits for this node.
       const isHeldUp = this.#backpressure.isCongested && !this.#output.isFull
       if (isHeldUp) this.limitIdleTime(ms, error)
@@ -353,8 +354,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
         break
       }
       if (type === ClientMessage.terminate) return this.#closeAfterOutput()
-      this.#idleTimer?.cancel()
-      this.#idleTimer = null
+      this.#idleTimer.stop()
       protocol.handle(input)
       this.#output.sendIfLarge()
       if (protocol.wantsInput && input.pendingBytes > SYNC_BYTES) this.#yieldIfDue()
@@ -439,7 +439,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.#stage = 'finishing'
     const { executor, gate } = this.#frontend
     this.#unwatch()
-    this.#idleTimer?.cancel()
+    this.#idleTimer.close()
     this.#sql?.close()
     this.#protocol = null
     this.#input.discard()

@@ -297,9 +297,9 @@ export class Holder implements RegisteredHolder {
     const command = ++this.#lastCommand
     const order = lockCommand({ holder: this.#number, command, client, scope, policy, wanted, requests })
     // The audit note belongs to the statement's change.
-    const { note: _note, ...plain } = call.options
-    const send = (onResult: OnResult): void =>
-      group.execute(order, { ...plain, awaitsOutcome: true }, onResult)
+    const { session, consistency, deadlineMs, principal } = call.options
+    const options = { session, consistency, deadlineMs, principal, awaitsOutcome: true }
+    const send = (onResult: OnResult): void => group.execute(order, options, onResult)
     this.#send(call, send, (result) => {
       const record = this.#record
       const isRefused = result.reply.equals(NO_ROOM_FOR_HOLDER)
@@ -396,7 +396,7 @@ export class Holder implements RegisteredHolder {
     const after = keepsLocks ? 'keep' : hasSessionLocks ? 'release' : 'end'
     const order = { holder: this.#number, command: ++this.#lastCommand, after } as const
     const sent = this.#number === 0 ? command : heldCommand(order, command)
-    const options = { ...call.options, awaitsOutcome: this.#number !== 0 }
+    const options = { awaitsOutcome: this.#number !== 0, ...call.options }
     this.#send(
       call,
       // The authorization stamp has the account as it is at this attempt, and not as it was when the write was planned.

@@ -6,10 +6,12 @@
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { decodeRows, keysToRead, rangeToRead } from '../../engine/tables/read-rows.ts'
+import type { WriteSet } from '../../engine/write-plans/write-set.ts'
+import type { ByteString } from '../../lib/bytes.ts'
 import { isPointLookup, keyRanges } from '../../sql/executor/key-ranges.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
-import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { kinds, type StorageKeyRange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { errorOfResult } from '../command-error.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
@@ -18,13 +20,16 @@ import { isCurrent, type SqlReadOutcome } from './reads.ts'
 /** The most rows that one command reads. */
 const ROWS_MAX = 256
 
-/** The arguments of the command that reads `owner`'s rows; null if there may be too many. */
-export function pointReadArgs(
+/** The storage keys of rows, in order, or their range. */
+export type PointReadTarget = readonly ByteString[] | StorageKeyRange
+
+/** Where the query finds `owner`'s rows; null if there may be too many. */
+export function pointReadTarget(
   source: TableQuery,
   owner: string,
   tableRows: number,
   frame: EvalFrame,
-): Buffer[] | null {
+): PointReadTarget | null {
   const { table, access, isDeleted } = source
   if (isDeleted || access.index !== null) return null
   const isKeyLookup = isPointLookup(table, access)
@@ -33,13 +38,11 @@ export function pointReadArgs(
   if (!isSmall && Math.min(access.rows, tableRows, spanOf(source, frame)) > ROWS_MAX) return null
   const ranges = keyRanges(table, access, frame)
   const keyspace = TableKeyspace.visibleTo(owner, table)
-  if (isKeyLookup)
-    return ranges.length > ROWS_MAX ? null : keysToRead(ranges.map(({ from }) => keyspace.row(from)))
+  if (isKeyLookup) return ranges.length > ROWS_MAX ? null : ranges.map(({ from }) => keyspace.row(from))
   const [range] = ranges
-  if (range === undefined) return keysToRead([])
+  if (range === undefined) return []
   if (ranges.length > 1) return null
-  const { from, to } = keyspace.range(kinds.row, range.from, range.to)
-  return rangeToRead(from, to, ROWS_MAX)
+  return keyspace.range(kinds.row, range.from, range.to)
 }
 
 /** The number of values between the bounds on the last key column, if that column is an integer. */
@@ -64,10 +67,16 @@ export type PointReadOutcome =
 export function pointRead(
   host: QueryHost,
   { table }: TableQuery,
-  args: readonly Buffer[],
-  { options, tables }: StatementCall,
+  target: PointReadTarget,
+  { options, tables, transaction }: StatementCall,
   done: (outcome: PointReadOutcome) => void,
 ): void {
+  const writeSet = transaction?.state.writeSet
+  if (writeSet?.has(table.id) === true) {
+    if ('from' in target || table.kind === 'stream') return done({ kind: 'many' })
+    if (target.some((key) => writeSet.get(key) !== undefined)) return done(writtenRows(writeSet, target))
+  }
+  const args = 'from' in target ? rangeToRead(target.from, target.to, ROWS_MAX) : keysToRead(target)
   const command = { spec: internalCommands.readRows, database: 0, args }
   host.group.execute(command, options, (result) => {
     const error = errorOfResult(result)
@@ -76,4 +85,15 @@ export function pointRead(
     const rows = decodeRows(result.reply)
     done(rows === null ? { kind: 'many' } : { kind: 'rows', rows })
   })
+}
+
+/** P11: a transaction has locked its own rows and their table, so it needs no read barrier for them. */
+function writtenRows(writeSet: WriteSet, keys: readonly ByteString[]): PointReadOutcome {
+  const rows: Row[] = []
+  for (const key of keys) {
+    const written = writeSet.get(key)
+    if (written === undefined) return { kind: 'many' }
+    if (written.bytes !== null) rows.push({ key, value: written.bytes })
+  }
+  return { kind: 'rows', rows }
 }

@@ -20,7 +20,7 @@ import { runAdvisoryQuery } from '../locks/advisory-query.ts'
 import { PlanCache } from '../plan-cache.ts'
 import { runDrawingQuery } from '../sequences/drawing-query.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
-import { pointRead, pointReadArgs } from './point-read.ts'
+import { type PointReadTarget, pointRead, pointReadTarget } from './point-read.ts'
 import type { QueryExecution } from './query-task.ts'
 import { isCurrent, type SqlReadOutcome, type SqlReads } from './reads.ts'
 import { type OpenWriter, SelectRun } from './select-run.ts'
@@ -207,16 +207,16 @@ function readOneTable(
       else answer(fetchedSource(table, [], tables.rowsOf(table.id)))
     })
   }
-  let pointArgs: Buffer[] | null
+  let target: PointReadTarget | null
   try {
-    pointArgs = pointReadArgs(query, call.actor.owner, tables.rowsOf(table.id), frame)
+    target = pointReadTarget(query, call.actor.owner, tables.rowsOf(table.id), frame)
   } catch (error) {
     // The run must end to release its plan, and after a wait for ids no caller would catch the error.
     if (error instanceof SqlFailure) return end({ kind: 'error', error: { kind: 'sql', failure: error } })
     throw error
   }
-  if (pointArgs === null) return readTables(host, reads, run, end)
-  pointRead(host, query, pointArgs, call, (outcome) => {
+  if (target === null) return readTables(host, reads, run, end)
+  pointRead(host, query, target, call, (outcome) => {
     if (outcome.kind === 'many') readTables(host, reads, run, end)
     else if (outcome.kind !== 'rows') end(outcome)
     else if (outcome.rows.length > 1 || run.counts !== null) answer(fetchedSource(table, outcome.rows))

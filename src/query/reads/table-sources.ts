@@ -41,11 +41,8 @@ export function storedSource(
   log: ReadLog | null = null,
 ): RowSource {
   const keyspace = TableKeyspace.visibleTo(owner, table)
-  return {
-    get rowCount() {
-      log?.addTable(table.id)
-      return rowCount
-    },
+  const source: RowSource = {
+    rowCount,
     read: ({ access, ranges, isDeleted, frame, memory, visitSpan }, onRow) => {
       const row = isDeleted ? new DeletedRow() : new StoredRow(frame.context.meter)
       const visit: VisitBorrowedRow = (record) => {
@@ -56,6 +53,14 @@ export function storedSource(
       const read = { table, keyspace, access, ranges, tableRows: rowCount, frame, memory, visit }
       return (isDeleted ? scanDeleted : scanByAccess)(read, state, ready)
     },
+  }
+  if (log === null) return source
+  return {
+    get rowCount() {
+      log.addTable(table.id)
+      return rowCount
+    },
+    read: source.read,
   }
 }
 

@@ -19,12 +19,12 @@ export const COMMIT: RequestStatement = {
 
 export function commitRunner(block: TransactionBlock): RunStatement {
   return (call, done) => {
-    const outdated = failed(new SqlFailure('PRIVILEGES_CHANGED'))
-    if (block.actor === null || !isUnchanged(block.actor, call.options.principal)) return done(outdated)
+    const refuse = (): void => done(failed(new SqlFailure('PRIVILEGES_CHANGED')))
+    if (block.actor === null || !isUnchanged(block.actor, call.options.principal)) return refuse()
     must(call.transaction, 'open transaction').commit(call, (error) => {
       if (error === null) done(messageResult('COMMIT'))
       // The request would try again, but the transaction has ended.
-      else if (error.kind === 'cluster' && error.code === 'ACCOUNT_CHANGED') done(outdated)
+      else if (error.kind === 'cluster' && error.code === 'ACCOUNT_CHANGED') refuse()
       else done({ kind: 'error', error })
     })
   }

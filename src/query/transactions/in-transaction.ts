@@ -4,7 +4,7 @@ import { errorOf } from '../effect.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 import { ddlRunOf } from '../schema/table-walk.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
-import { makeRoom } from './private-tables.ts'
+import { makeRoom, needsRoom } from './private-tables.ts'
 import { isStagingDue, stageAll } from './staging.ts'
 import { Transaction } from './transaction.ts'
 
@@ -24,7 +24,7 @@ export function inTransaction(
   const open = call.transaction
   const runWithinLimits = (inner: TransactionCall, end: Done): void =>
     run(inner, (outcome) =>
-      outcome.kind === 'result'
+      outcome.kind === 'result' && needsRoom(inner)
         ? makeRoom(ddlRunOf(host, inner))((failure) => end(failure ?? outcome))
         : end(outcome),
     )

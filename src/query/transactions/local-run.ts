@@ -43,7 +43,7 @@ export interface LocalRunOptions<T> {
   readonly call: StatementCall
   readonly work: LocalWork<T>
   /** The state of the transaction at the time of an attempt. */
-  readonly state: () => Omit<PrivateState, 'locks'>
+  readonly state: () => PrivateState
   /** Adds the changes to the write set. Throws SqlFailure. */
   readonly keep: (records: WrittenRecords) => void
   /** The statement has already passed a read barrier. */
@@ -104,7 +104,7 @@ export class LocalRun<T> {
     const { host, call, work } = this.#options
     const state = this.#options.state()
     const locks = new NeededLocks(this.#holder, state.catalogue)
-    const context = new PrivateContext(base, { ...state, locks })
+    const context = new PrivateContext(base, state, locks)
     // The statement has been authorized, and a column's default needs no privilege on its sequence.
     const sequences = new TentativeSequences(
       state.catalogue,

@@ -25,7 +25,7 @@ import { failed, type StatementCall } from '../host.ts'
 import { keyValidation } from '../schema/existing-rows.ts'
 import { type DdlRun, type DdlStep, inSequence, locally, TableWalk } from '../schema/table-walk.ts'
 import { holderOf } from './holder.ts'
-import { stageAll, stageIfDue } from './staging.ts'
+import { isStagingDue, stageAll, stageIfDue } from './staging.ts'
 
 /** A holder with fewer free locks than this makes its tables private, while it can still lock them. */
 const SPARE_LOCKS = 256
@@ -59,8 +59,7 @@ export function makeRoom(run: DdlRun): DdlStep {
   const step: DdlStep = (done) => {
     const { writeSet } = transaction.state
     const excess = excessOf(writeSet)
-    const needsLocks = (session.holder?.lockCount ?? 0) > limits.sqlHolderLocks - SPARE_LOCKS
-    if (excess === null && !needsLocks) return stageIfDue(run)(done)
+    if (excess === null && !needsLocks(session)) return stageIfDue(run)(done)
     const candidates = [...writeSet.tableIds]
       .flatMap((id) => (writeSet.isPrivate(id) ? [] : (transaction.schema.newest.tableById(id) ?? [])))
       .filter((table) => mayBePrivate(run, table))
@@ -72,6 +71,15 @@ export function makeRoom(run: DdlRun): DdlStep {
     done(failed((candidates[0] && copyRefusal(run, candidates[0])) ?? excess))
   }
   return step
+}
+
+/** Whether makeRoom() has anything to do. */
+export function needsRoom({ transaction, session }: DdlRun['call']): boolean {
+  return excessOf(transaction.state.writeSet) !== null || needsLocks(session) || isStagingDue(transaction)
+}
+
+function needsLocks({ holder }: StatementCall['session']): boolean {
+  return (holder?.lockCount ?? 0) > limits.sqlHolderLocks - SPARE_LOCKS
 }
 
 /** Why the tables that are not private do not fit into one commit; null if they do. */

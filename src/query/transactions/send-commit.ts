@@ -73,9 +73,8 @@ export function sendCommit(
   const args = [header, ...answer, ...reads, ...changes]
   control.isWriting = true
   // The schema section has the audit notes.
-  const { note: _note, ...plain } = caller.options
-  const options = content.schema === null ? caller.options : plain
-  sendWrite(host, { ...caller, options }, { spec: writePlanCommands.commit, database: 0, args }, (result) => {
+  const sender = content.schema === null ? caller : withoutNote(caller)
+  sendWrite(host, sender, { spec: writePlanCommands.commit, database: 0, args }, (result) => {
     if ('kind' in result) done(result)
     else if (result.error !== null) done(clusterError(result.error))
     else if (result.reply.equals(OK_REPLY)) done('committed')
@@ -89,20 +88,32 @@ export function sendCommit(
 
 /** The net changes of the tables that are not private: a row that was inserted and deleted again is left out. */
 export function committedTables(
-  { state: { writeSet }, tables }: Pick<CommitContent, 'state' | 'tables'>,
+  { state: { writeSet, draft }, tables }: Pick<CommitContent, 'state' | 'tables'>,
   owner: string,
 ): CommittedTable[] {
-  return [...writeSet.tableIds].flatMap((id): CommittedTable | [] => {
-    if (writeSet.isPrivate(id)) return []
+  const committed: CommittedTable[] = []
+  for (const id of writeSet.tableIds) {
+    if (writeSet.isPrivate(id)) continue
     const table = tables.catalogue.tableById(id)
     // If the table is gone, its lock was lost, and apply must refuse the commit.
-    if (table === null) return { table: id, rows: [], lost: [] }
+    if (table === null) {
+      committed.push({ table: id, rows: [], lost: [] })
+      continue
+    }
     const keyspace = TableKeyspace.visibleTo(owner, table)
     const { from, to } = keyspace.range(kinds.row)
     const rows: CommittedRow[] = []
-    for (const { key, value } of writeSet.range(from, to))
-      if (value.bytes !== null || value.replacedSeq > 0) rows.push({ key: keySuffix(key), ...value })
-    const lost = lostRows(writeSet, keyspace)
-    return rows.length + lost.length === 0 ? [] : { table: id, rows, lost }
-  })
+    for (const { key, value } of writeSet.range(from, to)) {
+      const { replacedSeq, bytes } = value
+      if (bytes !== null || replacedSeq > 0) rows.push({ key: keySuffix(key), replacedSeq, bytes })
+    }
+    const lost = draft.isEmpty ? [] : lostRows(writeSet, keyspace)
+    if (rows.length + lost.length > 0) committed.push({ table: id, rows, lost })
+  }
+  return committed
+}
+
+function withoutNote(caller: HolderCaller): HolderCaller {
+  const { note: _note, ...options } = caller.options
+  return { ...caller, options }
 }

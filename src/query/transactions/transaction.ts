@@ -10,7 +10,6 @@ import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
 import { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
 import { SchemaDraft } from '../../sql/schema/schema-draft.ts'
 import type { CommittedAnswer } from '../../sql/write-plan/commit-request.ts'
 import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
@@ -29,6 +28,7 @@ import { ReadLog } from './read-log.ts'
 import { sendCommit } from './send-commit.ts'
 import { TransactionSnapshot } from './snapshot.ts'
 import { Stagings } from './stagings.ts'
+import { TransactionTables } from './transaction-tables.ts'
 
 export type Isolation = 'read committed' | 'repeatable read' | 'serializable'
 
@@ -80,8 +80,8 @@ export class Transaction {
     this.#memory = host.transactionMemory.open(session.principal)
     const applied = host.group.state.tables
     this.schema = new TransactionSchema(applied, reads.schemaIds, () => this.#state.draft)
-    this.tables = this.#tablesView(applied, () => this.#snapshot)
-    this.newestTables = this.#tablesView(applied, () => null)
+    this.tables = new TransactionTables(applied, this, true)
+    this.newestTables = new TransactionTables(applied, this, false)
   }
 
   get state(): TransactionState {
@@ -156,11 +156,11 @@ export class Transaction {
     this.#memory.take(Math.min(0, this.#heldBytes(this.#state) - this.#memory.bytes), 'The transaction')
   }
 
-  /** Whether a read of the table may skip the snapshot, and use the applied state directly. */
+  /** Whether a read of the table may skip the snapshot, and use the applied state and the write set directly. */
   allowsFastPath(table: number): boolean {
     const isPublic =
       this.schema.newest.tableById(table) === this.#host.group.state.tables.catalogue.tableById(table)
-    return isPublic && this.#snapshot === null && !this.#state.writeSet.has(table)
+    return isPublic && this.#snapshot === null
   }
 
   /** What a query that starts now sees of a table. Later changes of the transaction do not affect it. */
@@ -302,32 +302,5 @@ export class Transaction {
   #withVersions<Part extends WriteSet | SchemaDraft>(part: Part, oldest = part): number {
     const kept = this.#savepoints.length * Math.max(part.heldBytes, oldest.heldBytes)
     return part.heldBytes + Math.min(kept, part.supersededBytes - oldest.supersededBytes)
-  }
-
-  #tablesView(applied: TablesView, snapshotOf: () => TransactionSnapshot | null): TablesView {
-    const catalogue = (): Catalogue => {
-      const snapshot = snapshotOf()
-      return (
-        (snapshot && this.#state.draft.overSnapshot(snapshot.catalogue, snapshot.rowCounts)) ??
-        this.schema.newest
-      )
-    }
-    return {
-      get catalogue() {
-        return catalogue()
-      },
-      get lastSeq() {
-        return applied.lastSeq
-      },
-      rowsOf: (id) =>
-        (snapshotOf() === null ? applied.rowsOf(id) : (snapshotOf()?.rowCounts.get(id) ?? 0)) +
-        this.#state.writeSet.addedRows(id),
-      changesOf: (id) => applied.changesOf(id),
-      seqAt: (ms) => applied.seqAt(ms),
-      timeOf: (seq) => applied.timeOf(seq),
-      expiredSeq: (table, ms) => applied.expiredSeq(table, ms),
-      sequences: this.schema,
-      parquet: applied.parquet,
-    }
   }
 }

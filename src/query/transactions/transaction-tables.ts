@@ -1,0 +1,71 @@
+/**
+ * TransactionTables: the schema and the row counts as a transaction sees them.
+ *
+ * This must be a class. V8 puts the getters of an object literal into the old generation, where they would keep every
+ * finished transaction alive until the next full garbage collection.
+ */
+
+import type { TablesView } from '../../engine/tables/tables.ts'
+import type { WriteSet } from '../../engine/write-plans/write-set.ts'
+import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import type { SchemaDraft } from '../../sql/schema/schema-draft.ts'
+import type { TransactionSchema } from '../schema/transaction-schema.ts'
+import type { TransactionSnapshot } from './snapshot.ts'
+
+interface ViewedTransaction {
+  readonly schema: TransactionSchema
+  readonly snapshot: TransactionSnapshot | null
+  readonly state: { readonly writeSet: WriteSet; readonly draft: SchemaDraft }
+}
+
+export class TransactionTables implements TablesView {
+  readonly sequences: TablesView['sequences']
+  readonly parquet: TablesView['parquet']
+  readonly #applied: TablesView
+  readonly #transaction: ViewedTransaction
+  readonly #usesSnapshot: boolean
+
+  constructor(applied: TablesView, transaction: ViewedTransaction, usesSnapshot: boolean) {
+    this.sequences = transaction.schema
+    this.parquet = applied.parquet
+    this.#applied = applied
+    this.#transaction = transaction
+    this.#usesSnapshot = usesSnapshot
+  }
+
+  get catalogue(): Catalogue {
+    const { schema, state } = this.#transaction
+    const snapshot = this.#snapshot
+    return (snapshot && state.draft.overSnapshot(snapshot.catalogue, snapshot.rowCounts)) ?? schema.newest
+  }
+
+  get lastSeq(): number {
+    return this.#applied.lastSeq
+  }
+
+  rowsOf(id: number): number {
+    const snapshot = this.#snapshot
+    const committed = snapshot === null ? this.#applied.rowsOf(id) : (snapshot.rowCounts.get(id) ?? 0)
+    return committed + this.#transaction.state.writeSet.addedRows(id)
+  }
+
+  changesOf(id: number): number {
+    return this.#applied.changesOf(id)
+  }
+
+  seqAt(ms: number): number {
+    return this.#applied.seqAt(ms)
+  }
+
+  timeOf(seq: number): ReturnType<TablesView['timeOf']> {
+    return this.#applied.timeOf(seq)
+  }
+
+  expiredSeq(table: TableDefinition, ms: number): number {
+    return this.#applied.expiredSeq(table, ms)
+  }
+
+  get #snapshot(): TransactionSnapshot | null {
+    return this.#usesSnapshot ? this.#transaction.snapshot : null
+  }
+}
