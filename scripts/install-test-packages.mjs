@@ -28,6 +28,7 @@ const WANTED = [
   { package: 'systemd', file: '/usr/bin/systemd-analyze' },
   { package: 'curl', file: '/usr/bin/curl' },
   { package: 'jq', file: '/usr/bin/jq' },
+  { package: 'sqlite3', file: '/usr/bin/sqlite3' },
   { package: 'netcat-openbsd', file: '/usr/bin/nc', alternative: '/bin/nc' },
   { package: 'openssl', file: '/usr/bin/openssl' },
 ]

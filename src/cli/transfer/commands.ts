@@ -58,7 +58,14 @@ function addImportCommand(program: Command): void {
       names,
     )
     .addOption(
-      new Option('--dialect <dialect>', 'Dialect of a SQL file. Default: classic.').choices(DIALECTS),
+      new Option(
+        '--dialect <dialect>',
+        'Dialect of a SQL file. Default: classic, unless it is a dump.',
+      ).choices(DIALECTS),
+    )
+    .option(
+      '--skip-unsupported',
+      'Restore a dump of PostgreSQL or SQLite without the features that Kvorum lacks.',
     )
     .option('--key-column <name>', 'Column that contains the keys. Default: key.')
     .option('--value-column <name>', 'Column that contains the values. Default: value.')
@@ -69,6 +76,7 @@ function addImportCommand(program: Command): void {
     'kvorum import keys.csv                                  columns: key, value, ttl (optional)',
     'kvorum import items.csv --table shop.items --dry-run    list every error with its line number',
     'kvorum import items.parquet --table shop.items --create',
+    'kvorum import dump.sql --dry-run                        the output of pg_dump or sqlite3 .dump',
     'kvorum import dump.rdb',
     'kvorum import redis://old:6379 --follow                 password in KVORUM_SOURCE_PASSWORD',
   ])

@@ -31,6 +31,7 @@ export async function importCommand(
   if (stopped?.reason.startsWith('Stopped') === true)
     note(`${[stopped.reason, stopped.remedy].filter(Boolean).join(': ')}.`)
   else if (stopped !== null) reportError(stopped.reason, stopped.remedy)
+  reportWarnings((summary.left_out ?? []).map(({ line, message }) => `${summary.source}:${line}: ${message}`))
   reportWarnings(summary.warnings)
   print(importText(summary))
 }

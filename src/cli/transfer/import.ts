@@ -3,6 +3,7 @@ import { CliError, exitCodeOf, exitCodes, usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { BadInput } from './bad-input.ts'
 import { ClusterLink, UnknownOutcome } from './cluster-link.ts'
+import { importSql } from './dumps/import-dump.ts'
 import { ImportInput } from './files/input.ts'
 import { importKeyFile } from './keys/import-keys.ts'
 import { databaseIn } from './keys/key-record.ts'
@@ -19,7 +20,6 @@ import { importRedis } from './redis/import-redis.ts'
 import { sourceName } from './redis/redis-source.ts'
 import { type ImportSummary, type PositionUnit, positionText } from './summary.ts'
 import { importRows } from './tables/import-rows.ts'
-import { importStatements } from './tables/import-statements.ts'
 import { type TransferContext, TransferStats, type TransferTask } from './task.ts'
 
 /** The number of errors that are reported and kept. The rest are only counted. */
@@ -46,7 +46,7 @@ export async function runImport(
   try {
     return await summarized(task, { name, work, input }, options, (loader) => {
       if (input === null) return importRedis(task, loader, source, options)
-      if (work === 'sql rows') return importStatements(task, loader, input, options)
+      if (work === 'sql rows') return importSql(task, loader, input, options)
       return (work.endsWith('keys') ? importKeyFile : importRows)(task, loader, input, work, options)
     })
   } finally {
@@ -114,8 +114,9 @@ async function summarized(
     unit: work === 'sql rows' ? 'statement' : work.endsWith('keys') ? 'key' : 'row',
     dry_run: isDryRun,
     ...{ written, skipped, expired, changes },
+    ...(tally.isDump && tally.dump),
     seconds: Number(seconds.toFixed(3)),
-    per_second: Math.round((written + skipped) / seconds),
+    per_second: Math.round((written + skipped + tally.dump.rows) / seconds),
     error_count: loader.errors,
     errors,
     warnings,

@@ -40,6 +40,7 @@ export interface ImportOptions extends SharedOptions {
   readonly null?: string
   readonly encoding?: string
   readonly dialect?: Dialect
+  readonly skipUnsupported?: boolean
   readonly decimal?: 'point' | 'comma'
   readonly dateOrder?: (typeof DATE_ORDERS)[number]
   readonly follow?: boolean
@@ -114,7 +115,7 @@ const FLAG_SCOPES: readonly (readonly [readonly Flag[], RegExp, string])[] = [
   [['delimiter', 'headerLine', 'quotes', 'escapeFormulas'], /csv/, 'CSV'],
   [['null'], /csv rows/, 'CSV with --table'],
   [['encoding'], /csv|jsonl|sql/, 'text files'],
-  [['dialect'], /sql/, 'SQL files'],
+  [['dialect', 'skipUnsupported'], /sql/, 'SQL files'],
   [['onConflict'], /^(?!sql)/, 'formats other than SQL; in a SQL file, use ON CONFLICT'],
   [['resumeAt', 'format'], /^(?!redis)/, 'files'],
   [

@@ -23,6 +23,9 @@ export interface ImportSummary extends Summary {
   readonly skipped: number
   readonly expired: number
   readonly changes: number
+  /** These two are present for a dump of PostgreSQL or SQLite. */
+  readonly rows?: number
+  readonly left_out?: readonly { readonly line: number; readonly message: string }[]
   readonly error_count: number
   readonly errors: readonly ({ readonly message: string; readonly remedy: string } & {
     readonly [name in PositionUnit]?: number
@@ -47,20 +50,22 @@ export function positionText(source: string, name: PositionUnit, position: numbe
 }
 
 export function importText(summary: ImportSummary): string {
-  const { dry_run, written, skipped, expired, changes, error_count, unit } = summary
+  const { dry_run, written, skipped, expired, changes, error_count, unit, rows, left_out = [] } = summary
+  const what = amount(written, unit) + (rows === undefined ? '' : ` and ${amount(rows, 'row')}`)
   const others = [
     skipped > 0 ? `${grouped(skipped)} already existed` : '',
     expired > 0 ? `${grouped(expired)} expired` : '',
     changes > 0 ? `${amount(changes, 'change')} applied afterward` : '',
+    left_out.length > 0 ? `${amount(left_out.length, 'unsupported part')} left out` : '',
     error_count > 0 ? amount(error_count, 'error') : '',
   ].filter((part) => part !== '')
   const head = dry_run
-    ? `Dry run, nothing written: ${amount(written, unit)} would be imported`
-    : `Imported ${amount(written, unit)} ${speedText(summary)}`
+    ? `Dry run, nothing written: ${what} would be imported`
+    : `Imported ${what} ${speedText(summary)}`
   return [`${[head, ...others].join('; ')}.`, ...stopText(summary)].join('\n')
 }
 
-function stopText({ stopped, dry_run, written, skipped, errors }: ImportSummary): string[] {
+function stopText({ stopped, dry_run, written, skipped, rows = 0, errors }: ImportSummary): string[] {
   if (stopped === null || dry_run) return []
   const { place: unit, resume_at, unknown_to } = stopped
   if (unit === null) return written > 0 || unknown_to !== null ? ['The import is incomplete.'] : []
@@ -72,7 +77,9 @@ function stopText({ stopped, dry_run, written, skipped, errors }: ImportSummary)
       `${before}. Records from there to ${unit} ${unknown_to} may or may not have been imported, and later ones were not.`,
     ]
   }
-  return written + skipped === 0 ? [] : [`${before}. To continue from there, use --resume-at ${resume_at}.`]
+  return written + skipped + rows === 0
+    ? []
+    : [`${before}. To continue from there, use --resume-at ${resume_at}.`]
 }
 
 export function exportText(summary: ExportSummary): string {

@@ -245,8 +245,7 @@ describe('an import of rows', () => {
       "--\n\n\\restrict k\n\nSET row_security = off;\nSELECT pg_catalog.set_config('search_path', '', false);"
     assert.deepEqual(await dumped(`${head}\n${insert}\n--\n\n\\unrestrict k\n\n`), [])
     assert.deepEqual(await items(), [[1, '\nCOPY a FROM stdin;\n', null, null]])
-    assert.deepEqual(await dumped('--\nCOPY a (b) FROM stdin;\n1\n'), ['2: COPY is not supported'])
-    assert.match(`${await dumped('PRAGMA foreign_keys=OFF;\n')}`, /^1: SQLite dumps are not supported/)
+    assert.match(`${await dumped('-- MySQL dump 10.13\n')}`, /^1: MySQL dumps are not supported/)
     assert.deepEqual(await dumped(`BEGIN;\nDELETE FROM ${table};\n`, true), [
       '1: the transaction has no COMMIT',
     ])

@@ -41,6 +41,9 @@ export class TransferStats {
   expired = 0
   /** Commands applied from a Redis replication stream. */
   changes = 0
+  /** What a dump has besides its statements: its rows, and what --skip-unsupported has left out. */
+  readonly dump = { rows: 0, left_out: [] as { readonly line: number; readonly message: string }[] }
+  isDump = false
   readonly #warnings = new Map<string, { first: string; count: number }>()
 
   /** Records that something was not transferred faithfully. Only the first `example` is reported. */

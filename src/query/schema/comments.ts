@@ -2,6 +2,7 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { BUILT_IN_EXTENSIONS } from '../../sql/parser/databases.ts'
 import { type Commented, databaseNamed, schemaNamed, withComment } from '../../sql/schema/comments.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { findRelation } from '../../sql/schema/find-table.ts'
@@ -16,7 +17,7 @@ export const comment: SchemaRunner<'comment'> = (host, call, { target, text, at 
     throw new SqlFailure('SCHEMA_LIMIT', ['bytes in a comment', `${sqlCommentBytes}`, 'sqlCommentBytes'], at)
   const answer = messageResult(text === '' ? 'Comment removed' : 'Comment set')
   // A dump repeats the comment that the extension comes with.
-  if (target.kind === 'extension' && target.name.text === 'uuid-ossp') return done(answer)
+  if (target.kind === 'extension' && BUILT_IN_EXTENSIONS.includes(target.name.text)) return done(answer)
   const after = withComment(call, target, text)
   if ('kind' in after && isTable(after) && isBeingChanged(after)) return waitForTable(host, call, after, done)
   changeSchema(host, call, replacing(after), done, () => done(answer))
@@ -41,4 +42,4 @@ export const owner: SchemaRunner<'owner'> = (_host, call, { target, ifExists }, 
 }
 
 export const createExtension: SchemaRunner<'create extension'> = (_host, _call, _statement, done) =>
-  done(messageResult('The functions of uuid-ossp are built in'))
+  done(messageResult('The extension is built in'))

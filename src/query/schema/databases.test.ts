@@ -36,7 +36,7 @@ test('P3: databases have the same names side by side, and classic reaches them a
   ])
 
   assert.equal(await run(main, 'CREATE DATABASE shop'), '42P04')
-  assert.equal(await run(main, "CREATE DATABASE other LC_COLLATE 'en_US.UTF-8'"), '0A000')
+  assert.equal(await run(main, "CREATE DATABASE other ENCODING 'LATIN1'"), '0A000')
   assert.equal(await run(shop, 'DROP DATABASE shop'), '55006')
   assert.equal(await run(shop, 'DROP DATABASE postgres'), '55006')
   assert.equal(await run(shop, 'CREATE VIEW v AS TABLE t'), '')

@@ -21,7 +21,7 @@ const COMPATIBLE = namespaceOptions({ compatibility: 'postgresql' }, [])
 export const createDatabase: SchemaRunner<'create database'> = (
   host,
   call,
-  { name: { text: name, at } },
+  { name: { text: name, at }, locale },
   done,
 ) => {
   const { catalogue } = call
@@ -47,7 +47,13 @@ export const createDatabase: SchemaRunner<'create database'> = (
     namespaces: [{ name: after.name, before: 0, after }],
     objects: [{ oid: database.oid, after: database }],
   }
-  changeSchema(host, call, change, done, () => done(messageResult(`Database '${name}' created successfully`)))
+  const caveat = locale && `the locale "${locale}" is not supported, so text is sorted by its bytes`
+  const message = `Database '${name}' created successfully${caveat && `; ${caveat}`}`
+  const answer = messageResult(
+    message,
+    caveat === '' ? undefined : { severity: 'WARNING', code: '01000', message: caveat },
+  )
+  changeSchema(host, call, change, done, () => done(answer))
 }
 
 /** Connections of other sessions stay open, and find no schemas from then on. */

@@ -185,6 +185,7 @@ const ROWS: readonly (readonly [name: string, kind: Kind, description: string])[
   ['transaction_deferrable', flag('off'), NO_EFFECT],
   ['transaction_isolation', oneOf(...ISOLATION), 'The isolation level of the current transaction.'],
   ['transaction_read_only', flag('off'), 'Whether the current transaction is read-only.'],
+  ['transaction_timeout', only(timeout), 'A setting of PostgreSQL 17, which its dumps turn off.'],
   [WIDE_STATEMENTS, oneOf('refuse', 'batches'), 'What happens to an UPDATE or DELETE that is too large.'],
   ['work_mem', integer(65_536, 64, INT_MAX, 'kB'), NO_EFFECT],
   ['xmloption', oneOf('content', 'document'), NO_EFFECT],

@@ -4,12 +4,11 @@ import {
   isConstraintNext,
   parseColumn,
   parseConstraint,
-  parseDefault,
   parseIdentity,
   parseWhenGenerated,
+  parseWrittenDefault,
 } from './columns.ts'
 import { parseTiming } from './foreign-keys.ts'
-import { parseWritten } from './indexes.ts'
 import { parseOptions, parseTableSettings, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
 import { takeOwner } from './schema-objects.ts'
@@ -18,6 +17,13 @@ import type { StatementSyntax, TableChange } from './syntax.ts'
 import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseCollation, parseType } from './types.ts'
+
+/** P26: storage options, and actions that ask for what is already so. DISABLE TRIGGER ALL would affect foreign keys. */
+const WITHOUT_EFFECT = [
+  ...['without oids', 'without cluster', 'logged', 'unlogged'].map((words) => `set ${words}`),
+  ...['default', 'full', 'nothing'].map((word) => `replica identity ${word}`),
+  ...['enable trigger all', 'enable trigger user', 'disable trigger user', 'disable row level security'],
+]
 
 /** Called after ALTER. */
 export function parseAlterTable(reader: TokenReader, at: number): StatementSyntax {
@@ -76,6 +82,8 @@ function parseChange(reader: TokenReader): TableChange {
     case 'no':
       if (reader.word === 'row')
         reader.unsupported('row-level security', 'a USER table shows each user only their rows', at)
+      if (reader.is('trigger') || reader.is('partition'))
+        reader.unsupported(`ALTER TABLE … ${word} ${reader.word}`.toUpperCase(), '', at)
       return reader.unsupported(`ALTER TABLE … ${word.toUpperCase()}`, '', at)
   }
   reader.moveTo(at)
@@ -84,7 +92,11 @@ function parseChange(reader: TokenReader): TableChange {
 }
 
 function takeWithoutEffect(reader: TokenReader): boolean {
-  if (!reader.take('reset')) return takeOwner(reader) || reader.takeAll('set without oids')
+  if (reader.takeAll('cluster on') || reader.takeAll('replica identity using index')) {
+    reader.name('an index name')
+    return true
+  }
+  if (!reader.take('reset')) return takeOwner(reader) || WITHOUT_EFFECT.some((words) => reader.takeAll(words))
   const [option] = parseTableSettings(reader)
   return option === undefined || reader.unsupported(`RESET (${option.name})`, 'use SET (…)', option.at)
 }
@@ -95,6 +107,8 @@ function parseNullable(reader: TokenReader): boolean | null {
 }
 
 function parseAdd(reader: TokenReader, at: number): TableChange {
+  if (reader.dialect === 'postgres' && reader.takeAll('not null'))
+    reader.unsupported('ADD NOT NULL', 'use ALTER COLUMN … SET NOT NULL')
   if (isConstraintNext(reader)) {
     const constraint = parseConstraint(reader)
     if (reader.takeAll('not valid')) reader.unsupported('NOT VALID')
@@ -188,7 +202,7 @@ function parseColumnChange(reader: TokenReader, column: Name, isSet: boolean, at
     }
   }
   reader.expect('default')
-  const written = isSet ? parseWritten(reader, parseDefault) : null
+  const written = isSet ? parseWrittenDefault(reader) : null
   return { kind: 'default', column, value: written?.expression ?? null, text: written?.text ?? '', at }
 }
 

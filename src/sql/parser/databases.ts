@@ -2,6 +2,10 @@
 
 import type { NameStatementSyntax, ObjectName } from './name-syntax.ts'
 import { parseOptions, parseValue } from './options.ts'
+import type { Name } from './query-syntax.ts'
+import { withoutEffect } from './schema-objects.ts'
+import type { StatementSyntax } from './syntax.ts'
+import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** The values of each option of CREATE DATABASE that describe what every database is. */
@@ -20,16 +24,41 @@ const DATABASE_OPTIONS: ReadonlyMap<string, RegExp> = new Map([
   ['allow_connections', /^true$/],
   ['is_template', /^false$/],
 ])
-/** Its functions are built in. */
-const UUID_EXTENSION = 'uuid-ossp'
+/** These name a locale. A database with another one is still created, with a warning, so that dumps restore. */
+const LOCALE_OPTION = /^(lc_collate|lc_ctype|locale_provider|(icu_|builtin_)?locale)$/
+export const BUILT_IN_EXTENSIONS: readonly string[] = ['uuid-ossp', 'plpgsql']
+/** No such object can exist, so DROP … IF EXISTS has nothing to do. */
+const ABSENT_KINDS = [
+  'trigger',
+  'policy',
+  'rule',
+  'function',
+  'procedure',
+  'aggregate',
+  'statistics',
+  'publication',
+]
 const OWNED = ['table', 'view', 'schema', 'database']
 
 /** Returns null if another statement follows. */
-export function parseDatabaseStatement(reader: TokenReader): NameStatementSyntax | null {
+export function parseDatabaseStatement(reader: TokenReader): StatementSyntax | null {
   const { at } = reader
   if (reader.dialect !== 'postgres') return null
   if (reader.takeAll('create database')) return parseCreateDatabase(reader, at)
   if (reader.takeAll('create extension')) return parseCreateExtension(reader, at)
+  if (reader.takeAll('drop extension')) {
+    const ifExists = reader.takeAll('if exists')
+    const name = reader.name('an extension name')
+    if (!ifExists) checkExtension(reader, name)
+    if (parseCascade(reader) && BUILT_IN_EXTENSIONS.includes(name.text))
+      reader.unsupported('DROP EXTENSION … CASCADE')
+    return withoutEffect('DROP EXTENSION', at)
+  }
+  if (reader.is('drop') && ABSENT_KINDS.includes(reader.peek()) && reader.peek(2) === 'if') {
+    const tag = `DROP ${reader.peek().toUpperCase()}`
+    while (!reader.isEnd()) reader.advance()
+    return withoutEffect(tag, at)
+  }
   if (reader.takeAll('comment on')) {
     const target = parseObjectName(reader)
     reader.expect('is')
@@ -53,6 +82,7 @@ export function parseDatabaseStatement(reader: TokenReader): NameStatementSyntax
 
 function parseCreateDatabase(reader: TokenReader, at: number): NameStatementSyntax {
   const name = reader.name('a database name')
+  let locale = ''
   reader.take('with')
   while (!reader.isEnd()) {
     const position = reader.at
@@ -60,16 +90,24 @@ function parseCreateDatabase(reader: TokenReader, at: number): NameStatementSynt
     reader.take('=')
     const value = parseValue(reader)
     if (DATABASE_OPTIONS.get(option)?.test(value) === true) continue
+    if (LOCALE_OPTION.test(option)) {
+      locale = value
+      continue
+    }
     const hint = 'a new database is empty, and has the encoding UTF8 and the collation C'
     reader.unsupported(`CREATE DATABASE with ${option.toUpperCase()} ${value}`, hint, position)
   }
-  return { kind: 'create database', name, at }
+  return { kind: 'create database', name, locale, at }
+}
+
+function checkExtension(reader: TokenReader, { text, at }: Name): void {
+  if (!BUILT_IN_EXTENSIONS.includes(text)) reader.unsupported(`the extension ${text}`, '', at)
 }
 
 function parseCreateExtension(reader: TokenReader, at: number): NameStatementSyntax {
   reader.takeAll('if not exists')
   const name = reader.name('an extension name')
-  if (name.text !== UUID_EXTENSION) reader.unsupported(`the extension ${name.text}`, '', name.at)
+  checkExtension(reader, name)
   reader.take('with')
   while (!reader.isEnd())
     if (reader.expectOne(['schema', 'version', 'cascade']) !== 'cascade') parseValue(reader)
@@ -114,6 +152,8 @@ function parseObjectName(reader: TokenReader): ObjectName {
     case 'constraint': {
       const part = reader.name('a constraint name')
       reader.expect('on')
+      if (reader.is('domain') && reader.peek() !== 'is' && reader.peek() !== '.')
+        reader.unsupported('a domain')
       return { kind, name: reader.qualified(), part }
     }
     default:

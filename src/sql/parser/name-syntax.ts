@@ -40,7 +40,8 @@ export type NameStatementSyntax = Positioned &
         /** RESTRICT was written, rather than implied. */
         readonly isRestrict: boolean
       }
-    | { readonly kind: 'create database'; readonly name: Name }
+    /** `locale` is '' unless the statement asks for another one than C. */
+    | { readonly kind: 'create database'; readonly name: Name; readonly locale: string }
     | { readonly kind: 'drop database'; readonly name: Name; readonly ifExists: boolean }
     | { readonly kind: 'alter schema'; readonly name: Name; readonly to: Name }
     /** An empty text removes the comment. */

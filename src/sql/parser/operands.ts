@@ -147,8 +147,8 @@ function parseNamed(reader: TokenReader): ExpressionSyntax {
     name = reader.anyName('a column name').text
     if (reader.is('(') && reader.dialect === 'postgres') {
       if (table === 'pg_temp') throw misplacedFunction(at)
-      // The functions of uuid-ossp are built in, but are written with the schema that the extension was created in.
-      if (!name.startsWith('uuid_'))
+      // The UUID functions of uuid-ossp and pgcrypto are built in, but are written with the schema of their extension.
+      if (!name.startsWith('uuid_') && name !== 'gen_random_uuid')
         throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [`${table}.${name}`], at)
       reader.moveTo(reader.at - 1)
       return parseCall(reader)

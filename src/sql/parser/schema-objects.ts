@@ -1,15 +1,17 @@
 /** Grammar of the statements about sequences, enums and index names. */
 
-import type { EnumChange, ObjectStatementSyntax, SequenceChange } from './object-syntax.ts'
+import type { EnumChange, SequenceChange } from './object-syntax.ts'
+import { parseValue } from './options.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
+import type { StatementSyntax } from './syntax.ts'
 import { parseCascade, parseTables } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** Returns null if another statement follows. */
-export function parseObjectStatement(reader: TokenReader): ObjectStatementSyntax | null {
+export function parseObjectStatement(reader: TokenReader): StatementSyntax | null {
   const { at } = reader
   if (reader.dialect !== 'postgres') return null
-  if (reader.takeAll('create sequence')) {
+  if (reader.takeAll('create sequence') || reader.takeAll('create unlogged sequence')) {
     const ifNotExists = reader.takeAll('if not exists')
     const name = reader.qualified('a sequence name')
     return { kind: 'create sequence', name, ifNotExists, settings: parseSequenceOptions(reader), at }
@@ -26,6 +28,13 @@ export function parseObjectStatement(reader: TokenReader): ObjectStatementSyntax
   if (reader.takeAll('alter index')) {
     const ifExists = reader.takeAll('if exists')
     const name = reader.qualified('an index name')
+    // P26: a statistics target has no effect.
+    if (reader.takeAll('alter column') && reader.peek(2) === 'statistics') {
+      reader.integer()
+      reader.takeAll('set statistics')
+      parseValue(reader)
+      return withoutEffect('ALTER INDEX', at)
+    }
     if (!reader.takeAll('rename to')) reader.unsupported(`ALTER INDEX … ${reader.word.toUpperCase()}`)
     return { kind: 'alter index', name, ifExists, to: reader.name(), at }
   }
@@ -39,9 +48,14 @@ export function parseObjectStatement(reader: TokenReader): ObjectStatementSyntax
 
 function parseSequenceChange(reader: TokenReader): SequenceChange {
   if (reader.takeAll('rename to')) return { kind: 'rename', to: reader.name() }
+  if (reader.takeAll('set logged') || reader.takeAll('set unlogged')) return { kind: 'options', options: {} }
   if (reader.is('set')) reader.unsupported(`ALTER SEQUENCE … SET ${reader.peek().toUpperCase()}`)
   if (reader.isEnd()) reader.fail('an option is expected')
   return { kind: 'options', options: takeOwner(reader) ? {} : parseSequenceOptions(reader) }
+}
+
+export function withoutEffect(tag: string, at: number): StatementSyntax {
+  return { kind: 'session', tag, action: { kind: 'nothing', tables: [] }, at }
 }
 
 /** P26: OWNER TO has no effect. */

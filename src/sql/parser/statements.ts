@@ -133,6 +133,8 @@ function isUserNext(reader: TokenReader): boolean {
 function parseCreate(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.advance()
+  // P26: UNLOGGED is a storage option. Every table is logged and replicated.
+  reader.take('unlogged')
   if (isUserNext(reader)) return parseCreateUser(reader, at)
   if (TABLE_WORDS.includes(reader.word)) return parseCreateTable(reader, at)
   switch (reader.word) {

@@ -33,6 +33,8 @@ export function parseCreateTable(reader: TokenReader, at: number): CreateTableSy
       ...parseContents(reader),
       at,
     }
+  if (reader.is('of')) reader.unsupported('a typed table')
+  if (reader.is('partition')) reader.unsupported('PARTITION in CREATE TABLE')
   if (reader.word !== '(')
     reader.fail('a column list in parentheses is expected, such as (id BIGINT PRIMARY KEY, …)')
   reader.advance()

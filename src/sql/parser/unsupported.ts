@@ -1,5 +1,6 @@
 /** Unsupported statements that the parser recognizes, each with a hint about what to use instead. */
 
+import { END } from './lexer.ts'
 import type { StatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
@@ -47,6 +48,11 @@ const OBJECTS: Hints = {
   local: '',
   global: '',
   unlogged: 'all tables are logged and replicated',
+  'foreign table': '',
+  'foreign data wrapper': '',
+  'large object': '',
+  'user mapping for': '',
+  'user mapping if': '',
   'access method': '',
   cast: '',
   collation: 'strings are always sorted by their bytes',
@@ -118,15 +124,38 @@ const IN_POSTGRES: ReadonlySet<string> = new Set(['type', 'sequence', 'database'
 export function parseUnsupported(reader: TokenReader): StatementSyntax | null {
   const { at, word } = reader
   const keyword = word === 'create' || word === 'alter' || word === 'drop' ? word : ''
+  if (reader.dialect === 'postgres' && reader.peek() === 'unlogged' && reader.peek(2) === 'table') return null
   const first = keyword === '' ? 0 : reader.peek() === 'or' ? 3 : 1
   const hints = keyword === '' ? STATEMENTS : OBJECTS
   const found = findWords(reader, first, hints)
   if (found === null) return null
-  while (!reader.isEnd()) reader.advance()
+  skipStatement(reader)
   let hint = hints[found] ?? ''
   if (IN_POSTGRES.has(found))
     hint = reader.dialect === 'postgres' ? '' : `${hint && `${hint}, or `}use the postgres dialect`
-  return { kind: 'unsupported', what: `${keyword} ${found}`.trim().toUpperCase(), hint, at }
+  return {
+    kind: 'unsupported',
+    what: `${keyword} ${found.replace(/ (for|if)$/, '')}`.trim().toUpperCase(),
+    hint,
+    at,
+  }
+}
+
+/** The actions of a rule and the body of BEGIN ATOMIC contain semicolons. */
+function skipStatement(reader: TokenReader): void {
+  let isRule = false
+  for (let depth = 0; reader.kind !== END && (depth > 0 || !reader.isEnd()); reader.advance()) {
+    isRule ||= reader.is('rule')
+    if (
+      reader.is('begin')
+        ? reader.peek() === 'atomic'
+        : isRule
+          ? reader.is('(')
+          : depth > 0 && reader.is('case')
+    )
+      depth++
+    else if (depth > 0 && reader.is(isRule ? ')' : 'end')) depth--
+  }
 }
 
 /** The longest sequence of up to three next words that is a key of `hints`. */

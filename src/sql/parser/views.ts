@@ -2,6 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { NameStatementSyntax, ViewChange } from './name-syntax.ts'
+import { parseOptions } from './options.ts'
 import { parseCascade } from './tables.ts'
 import type { TokenReader } from './token-reader.ts'
 
@@ -31,8 +32,17 @@ export function parseViewStatement(reader: TokenReader): NameStatementSyntax | n
 function parseCreateView(reader: TokenReader, isReplace: boolean, at: number): NameStatementSyntax {
   const view = reader.qualified('a view name')
   const columns = reader.is('(') ? reader.names() : []
-  if (reader.is('with'))
-    reader.unsupported('an option of a view', 'a view is always read with the privileges of its reader')
+  // Every view is read with the privileges of its reader, so it has nothing to hide from them either.
+  const options = reader.dialect === 'postgres' && reader.take('with') ? parseOptions(reader) : []
+  const other = options.find(
+    ({ name, value }) => !/^security_(barrier=|invoker=(true|on|1)$)/.test(`${name}=${value}`),
+  )
+  if (other !== undefined || reader.is('with'))
+    reader.unsupported(
+      'an option of a view',
+      'a view is always read with the privileges of its reader',
+      other?.at,
+    )
   reader.expect('as')
   const textAt = reader.at
   const query = reader.grammar.query(reader)

@@ -14,7 +14,8 @@ const LINE_FEED = 0x0a
 const BINARY: readonly (readonly [RegExp, string])[] = [
   [/^REDIS\d/, '--format rdb'],
   [/^PAR1\p{Cc}/u, '--format parquet'],
-  [/^PGDMP\p{Cc}/u, 'create a plain-text dump with pg_dump --data-only --rows-per-insert=500'],
+  [/^PGDMP\p{Cc}/u, 'use pg_restore, or pg_restore -f - FILE | kvorum import - --format sql'],
+  [/^SQLite format 3\p{Cc}/u, 'sqlite3 FILE .dump | kvorum import - --format sql'],
 ]
 
 /** Throws BadInput, without a position, after the last readable line. */
@@ -23,7 +24,7 @@ export async function* textOf(
   encoding: string | undefined,
 ): AsyncGenerator<string> {
   const { value: head = Buffer.alloc(0) } = await chunks.next()
-  const [, remedy] = BINARY.find(([pattern]) => pattern.test(head.toString('latin1', 0, 6))) ?? []
+  const [, remedy] = BINARY.find(([pattern]) => pattern.test(head.toString('latin1', 0, 16))) ?? []
   if (remedy !== undefined) throw new BadInput('the file is not a text file', remedy)
   const decoder = decoderOf(markOf(head)?.encoding ?? encoding ?? unmarkedEncoding(head))
   const all = prepend<Buffer>(head, chunks)

@@ -1,6 +1,5 @@
 /** The import of a SQL file. Each statement is applied once, and consecutive INSERTs share a commit. */
 import { limits } from '../../../protocol/limits.ts'
-import type { ImportInput } from '../files/input.ts'
 import { linesOf, textOf } from '../files/text.ts'
 import type { ImportSink, Loader, SendResult } from '../loader.ts'
 import type { ImportOptions } from '../options.ts'
@@ -17,10 +16,10 @@ const SHARED_LENGTH = 128 * 1024
 export async function importStatements(
   task: TransferTask,
   loader: Loader,
-  input: ImportInput,
+  chunks: AsyncGenerator<Buffer>,
   options: ImportOptions,
 ): Promise<void> {
-  const statements = statementsIn(linesOf(textOf(input.chunks(), options.encoding)), options.dialect)
+  const statements = statementsIn(linesOf(textOf(chunks, options.encoding)), options.dialect)
   const sink = new StatementSink(task)
   try {
     await loader.load(statements, sink, task.stop)

@@ -17,6 +17,7 @@ export interface SqlRefusal {
   readonly state: string
   /** The line within the request, or 0 if there is none. */
   readonly line: number
+  readonly column?: number
 }
 
 export interface TransferSqlResult {
@@ -24,12 +25,15 @@ export interface TransferSqlResult {
   readonly refusal: SqlRefusal | null
   /** The size of the response. */
   readonly bytes: number
+  /** The id of the interactive transaction, while it is open. */
+  readonly transaction?: string | undefined
 }
 
 export interface TransferSqlRequest extends DialectChoice {
   readonly sql: string
   readonly params?: readonly SqlText[]
   readonly namespace_id?: string
+  readonly transaction?: string
 }
 
 export const SqlState = { duplicate: '23505', alwaysGenerated: '428C9', undefinedTable: '42P01' } as const
@@ -40,11 +44,12 @@ export async function runSql(
   retryMode: RetryMode,
 ): Promise<TransferSqlResult> {
   const { text, isLost } = await link.post('/v1/api/sql', request, retryMode)
-  const { results = [], error } = readJson(text) as unknown as SqlApiResponse
-  if (error == null || isLost) return { results, refusal: null, bytes: text.length }
-  const { hint = '', line = 0, sqlstate = '' } = error as typeof error & { sqlstate?: string }
+  const { results = [], error, transaction } = readJson(text) as unknown as SqlApiResponse
+  const result = { results, bytes: text.length, transaction: transaction?.id }
+  if (error == null || isLost) return { ...result, refusal: null }
+  const { hint = '', line = 0, column = 0, sqlstate = '' } = error as typeof error & { sqlstate?: string }
   const message = error.message.replace(/^Statement \d+ failed: /, '').replace(/ \(row 1\)$/, '')
-  return { results, refusal: { message, hint, state: sqlstate, line }, bytes: text.length }
+  return { ...result, refusal: { message, hint, state: sqlstate, line, column } }
 }
 
 /** Returns the single result of a statement, and throws if it fails. */

@@ -28,12 +28,8 @@ const SKIPPED_STATEMENTS = [
 /** The generated IDs of `classic` use no sequence. */
 const SETVAL = /^SELECT pg_catalog\.setval\(/
 const DIRECTIVE = /^\\(dialect|database)\b\s*(.*?)\s*$/
-const BY_CSV = 'export each table as CSV and run kvorum import FILE --table NAME --create'
-/** Recognized by their first line. Their dialects differ, and MySQL's string escapes would be misread. */
-const OTHER_DUMPS: readonly (readonly [RegExp, string, string])[] = [
-  [/^PRAGMA foreign_keys=OFF;/, 'SQLite', 'sqlite3 -header -csv'],
-  [/^(?:-- (?:MySQL|MariaDB) dump |\/\*M?!\d+)/, 'MySQL', 'a MySQL client'],
-]
+/** Its dialect differs, and its string escapes would be misread. */
+const MYSQL_DUMP = /^(?:-- (?:MySQL|MariaDB) dump |\/\*M?!\d+)/
 
 /** What the earlier lines of a file have set, with USE, `\dialect` and `\database`. */
 export interface FileContext {
@@ -66,8 +62,8 @@ export async function* statementsIn(
     // The lines that follow are data, not SQL.
     if (/^COPY\b[^;]*\bFROM stdin\b/i.test(text)) {
       throw new BadInput(
-        'COPY is not supported',
-        `create the dump with pg_dump --data-only --rows-per-insert=500, or ${BY_CSV}`,
+        'COPY is supported only in a dump of PostgreSQL',
+        'omit --dialect classic, and start the file with the line "-- PostgreSQL database dump"',
         position,
       )
     }
@@ -122,13 +118,9 @@ export function requestContext(context: FileContext): Omit<TransferSqlRequest, '
 }
 
 function checkDialect(firstLine: string): void {
-  const [, system, tool] = OTHER_DUMPS.find(([pattern]) => pattern.test(firstLine)) ?? []
-  if (system !== undefined)
-    throw new BadInput(
-      `${system} dumps are not supported, because their SQL dialect differs`,
-      `use ${tool} to ${BY_CSV}`,
-      1,
-    )
+  if (!MYSQL_DUMP.test(firstLine)) return
+  const remedy = 'export each table as CSV and run kvorum import FILE --table NAME --create'
+  throw new BadInput('MySQL dumps are not supported, because their SQL dialect differs', remedy, 1)
 }
 
 function tooLong(position: number): BadInput {

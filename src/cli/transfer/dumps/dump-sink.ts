@@ -1,0 +1,175 @@
+/** The sink of a dump: statements run one by one, and rows are written with multi-row INSERTs. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { asPostgresType } from '../../../sql/types/postgres/builtin-types.ts'
+import { readPostgresText } from '../../../sql/types/postgres/text-form.ts'
+import type { SqlType } from '../../../sql/types/sql-type.ts'
+import type { ImportSink, RecordRejection, SendResult } from '../loader.ts'
+import { runSql, type SqlText, type TransferSqlResult, textsOf, typeIn } from '../tables/sql-requests.ts'
+import { type FileContext, requestContext, withLine } from '../tables/statement-file.ts'
+import { type TransferTask, unlessStopped } from '../task.ts'
+import type { DumpRecord, DumpRow, DumpStatement, RowTarget } from './dump-records.ts'
+import { DUPLICATE_STATES, type DumpSession, type Omission, SchemaRestorer } from './schema-restorer.ts'
+
+/** Statements are bounded, because a node does nothing else while it applies one. */
+const STATEMENT_VALUES = 20_000
+const STATEMENT_LENGTH = 256 * 1024
+const JOB_POLL_MS = 1_000
+const CLEAN = 'drop it first, or make the dump with pg_dump --clean'
+
+interface CheckedColumn {
+  readonly name: string
+  readonly type: SqlType
+}
+
+export class DumpSink implements ImportSink<DumpRecord> {
+  readonly recordsMax = 1_000
+  readonly #task: TransferTask
+  readonly #rehearsal: DumpSession | null
+  readonly #restorer: SchemaRestorer
+  readonly #omit: (omission: Omission) => boolean
+  /** The target of the last row. Its columns are null if its rows are skipped. */
+  #current: { readonly target: RowTarget; readonly columns: readonly CheckedColumn[] | null } | null = null
+
+  /** With a rehearsal, rows are only checked against the types of their columns. */
+  constructor(task: TransferTask, rehearsal: DumpSession | null, omit: (omission: Omission) => boolean) {
+    this.#task = task
+    this.#rehearsal = rehearsal
+    this.#omit = omit
+    const run = (text: string, context: FileContext): Promise<TransferSqlResult> =>
+      runToEnd(task, text, context)
+    this.#restorer = new SchemaRestorer(rehearsal ?? { run, query: run }, task.tally, omit)
+  }
+
+  fitting(records: readonly DumpRecord[]): number {
+    const [first] = records as [DumpRecord]
+    if (!('target' in first) || first.values.length === 0) return 1
+    let [values, length] = [0, 0]
+    const end = records.findIndex((record) => {
+      if (!('target' in record) || record.target !== first.target) return true
+      values += record.values.length
+      for (const value of record.values) length += value?.length ?? 0
+      return values > STATEMENT_VALUES || length > STATEMENT_LENGTH
+    })
+    return end < 0 ? records.length : Math.max(1, end)
+  }
+
+  async send(records: readonly DumpRecord[]): Promise<SendResult> {
+    const [first] = records as [DumpRecord]
+    if (!('target' in first)) return this.#run(first)
+    const refusal = first.target === this.#current?.target ? null : await this.#open(first)
+    if (refusal !== null) return { done: 0, refusal, of: 'next' }
+    const columns = this.#current?.columns ?? null
+    if (columns === null) return { done: records.length, refusal: null }
+    const rows = records as readonly DumpRow[]
+    return this.#rehearsal === null ? this.#insert(rows) : this.#check(rows, columns)
+  }
+
+  async #run(statement: DumpStatement): Promise<SendResult> {
+    const outcome = await this.#restorer.run(statement)
+    if (outcome === 'done') this.#task.tally.written++
+    if (typeof outcome === 'string') return { done: 1, refusal: null }
+    const line = statement.line - statement.position + Math.max(1, outcome.line)
+    const message =
+      line < 1
+        ? `line ${statement.line}: ${outcome.message}`
+        : withLine(outcome.message, statement.position, line)
+    const remedy = DUPLICATE_STATES.test(outcome.state) ? CLEAN : outcome.hint
+    return { done: 0, refusal: { message, remedy }, of: 'next' }
+  }
+
+  /** A problem with the table is reported once, and not for each of its rows. */
+  async #open({ target, position }: DumpRow): Promise<RecordRejection | null> {
+    const { table, columns, context } = target
+    this.#current = { target, columns: null }
+    const omittedAt = this.#restorer.omittedAt(table, context)
+    if (omittedAt !== undefined) {
+      const message = `the table ${table} from line ${omittedAt} is not supported`
+      this.#omit({ line: position, message, consequence: 'all of its rows are left out' })
+      return null
+    }
+    const sql = `SELECT ${columns.join(', ') || '*'} FROM ${table} LIMIT 0`
+    const { results, refusal } = await (this.#rehearsal?.query(sql, context) ??
+      runSql(this.#task.link, { sql, ...requestContext(context) }, 'read'))
+    if (refusal !== null)
+      return { message: `no rows of ${table} can be imported: ${refusal.message}`, remedy: refusal.hint }
+    const described = (results[0]?.schema ?? []).map((column) => ({
+      name: column.name,
+      type: column.sql_type?.startsWith('interval')
+        ? intervalType(column.sql_type)
+        : asPostgresType(typeIn(column)),
+    }))
+    this.#current = { target, columns: described }
+    return null
+  }
+
+  #check(rows: readonly DumpRow[], columns: readonly CheckedColumn[]): SendResult {
+    const { tally } = this.#task
+    for (const [done, { values }] of rows.entries()) {
+      for (const [at, { name, type }] of columns.entries()) {
+        const value = values[at]
+        try {
+          if (typeof value === 'string') readPostgresText(value, type, 'UTC')
+        } catch (error) {
+          if (!(error instanceof SqlFailure)) throw error
+          return {
+            done,
+            refusal: { message: `column ${name}: ${error.message}`, remedy: error.hint },
+            of: 'next',
+          }
+        }
+      }
+      tally.dump.rows++
+    }
+    return { done: rows.length, refusal: null }
+  }
+
+  async #insert(rows: readonly DumpRow[]): Promise<SendResult> {
+    const { link, tally } = this.#task
+    const { table, columns, skipsConflicts, context } = (rows[0] as DumpRow).target
+    const params: SqlText[] = []
+    const tuples = rows.map(
+      ({ values }) =>
+        `(${values.map((value) => (value === undefined ? 'DEFAULT' : `$${params.push(value)}`))})`,
+    )
+    const source = tuples[0] === '()' ? 'DEFAULT VALUES' : `OVERRIDING SYSTEM VALUE VALUES ${tuples}`
+    const list = columns.length > 0 ? `(${columns})` : ''
+    const sql = `INSERT INTO ${table} ${list} ${source}${skipsConflicts ? ' ON CONFLICT DO NOTHING' : ''}`
+    const { results, refusal } = await runSql(link, { sql, params, ...requestContext(context) }, 'once')
+    if (refusal !== null)
+      return { done: 0, refusal: { message: refusal.message, remedy: refusal.hint }, of: 'any' }
+    const written = Number(
+      (skipsConflicts && /(\d+) row/.exec(results[0]?.message ?? '')?.[1]) || rows.length,
+    )
+    tally.dump.rows += written
+    tally.skipped += rows.length - written
+    return { done: rows.length, refusal: null }
+  }
+}
+
+function intervalType(name: string): SqlType {
+  return name.endsWith('[]') ? { kind: 'array', element: { kind: 'interval' } } : { kind: 'interval' }
+}
+
+/** An index or constraint on a large table can take longer than a request. Its job continues, and is awaited. */
+async function runToEnd(
+  { link, stop }: TransferTask,
+  sql: string,
+  context: FileContext,
+): Promise<TransferSqlResult> {
+  const result = await runSql(link, { sql, ...requestContext(context) }, 'once, slowly')
+  const { refusal } = result
+  const job = refusal?.state === '57014' ? /job (\S+) in system\.jobs/.exec(refusal.hint)?.[1] : undefined
+  if (refusal === null || job === undefined) return result
+  for (;;) {
+    await unlessStopped(pause(JOB_POLL_MS), stop)
+    const [[status, error] = []] = await textsOf(
+      link,
+      'SELECT status, error_message FROM system.jobs WHERE job_id = $1',
+      job,
+    )
+    if (status === 'completed') return { ...result, refusal: null }
+    if (status === undefined || status === 'failed' || status === 'cancelled')
+      return { ...result, refusal: { ...refusal, message: error ?? refusal.message } }
+  }
+}

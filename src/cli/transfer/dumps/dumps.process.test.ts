@@ -1,0 +1,195 @@
+/** Tests restores of what the real pg_dump and sqlite3 write, by comparing the rows with those of the source. */
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { after, before, test } from 'node:test'
+import { promisify } from 'node:util'
+import { gzipSync } from 'node:zlib'
+import { startPostgres } from '../../../testing/bench/postgres.ts'
+import { openCluster, type TestCluster } from '../../../testing/processes/cluster.ts'
+import { until } from '../../../testing/processes/wait.ts'
+import { testDirectory } from '../../../testing/test-directory.ts'
+import { errorsOf, Workbench } from '../testing/workbench.ts'
+
+const BIN = '/usr/lib/postgresql/15/bin'
+const SHOP = String.raw`
+CREATE SCHEMA shop; CREATE EXTENSION "uuid-ossp"; CREATE TYPE mood AS ENUM ('sad', 'ok');
+CREATE TABLE shop."User" (id serial PRIMARY KEY, name varchar(20) COLLATE "C" UNIQUE CHECK (name <> ''), m mood,
+  tags text[], data jsonb, b bytea, f float8, at timestamptz, wait interval, day date DEFAULT ('now'::text)::date,
+  u uuid DEFAULT uuid_generate_v4());
+CREATE UNLOGGED TABLE shop.orders (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+  buyer int REFERENCES shop."User", total numeric(8,2), twice numeric GENERATED ALWAYS AS (total * 2) STORED);
+INSERT INTO shop."User" (name, m, tags, data, b, f, at, wait) VALUES
+  (E'a\t''b;\n\\.\r\n', 'ok', '{x,"y z",NULL}', '{"a": 1.50}', '\x00ff', 'NaN', 'infinity', '-1 year 2 days'),
+  ('\N', NULL, '{}', 'null', '', -1e-300, '2024-02-29 12:00:00.000001+02', NULL);
+INSERT INTO shop.orders (buyer, total) SELECT 1 + n % 2, n / 4.0 - 9 FROM generate_series(1, 1500) n;
+CREATE INDEX ON shop.orders (total DESC) WHERE total > 0; COMMENT ON TABLE shop.orders IS 'a; b';
+ALTER TABLE shop.orders CLUSTER ON orders_pkey, REPLICA IDENTITY FULL;
+CREATE VIEW shop.totals WITH (security_invoker) AS
+  SELECT u.id, u.name, sum(total) FROM shop."User" u JOIN shop.orders ON buyer = u.id GROUP BY u.id;`
+const SHOP_ROWS = `SELECT * FROM shop."User" ORDER BY id; SELECT * FROM shop.orders ORDER BY id;
+  SELECT * FROM shop.totals ORDER BY id; SELECT last_value FROM pg_sequences ORDER BY sequencename;
+  SELECT indexdef FROM pg_indexes WHERE schemaname = 'shop' ORDER BY 1;
+  SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'shop.orders'::regclass ORDER BY 1`
+const FILMS = `
+CREATE DOMAIN year AS int CHECK (VALUE > 1900);
+CREATE FUNCTION next(n int) RETURNS int LANGUAGE sql BEGIN ATOMIC SELECT 1; SELECT CASE WHEN n > 0 THEN n END; END;
+CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN new; END; $$;
+CREATE TABLE film (id int PRIMARY KEY DEFAULT next(1), made year, words tsvector, title text CHECK (title ~ '^A'));
+CREATE INDEX ON film USING gin (words); CREATE VIEW sequels AS SELECT next(id) FROM film;
+CREATE TRIGGER film BEFORE UPDATE ON film FOR EACH ROW EXECUTE FUNCTION touch();
+CREATE TABLE payment (id int PRIMARY KEY, film int REFERENCES film) PARTITION BY RANGE (id);
+CREATE TABLE early PARTITION OF payment FOR VALUES FROM (0) TO (10); CREATE TABLE late (film int, id int NOT NULL);
+ALTER TABLE payment ATTACH PARTITION late DEFAULT; CREATE TABLE short () INHERITS (film);
+INSERT INTO film VALUES (1, 2006, 'a b', 'Alien'); INSERT INTO short (id) VALUES (2);
+INSERT INTO payment VALUES (2, 1), (20, 1); REVOKE USAGE ON SCHEMA public FROM PUBLIC;`
+const MUSIC = String.raw`
+CREATE TABLE [Album] ([AlbumId] INTEGER, Title NVARCHAR(3), by INTEGER, price NUMERIC(4,1) DEFAULT 0.99,
+  CONSTRAINT [PK] PRIMARY KEY ([AlbumId]), FOREIGN KEY (by) REFERENCES artist ON DELETE SET NULL);
+CREATE TABLE artist (id INTEGER PRIMARY KEY AUTOINCREMENT, "Name" TEXT UNIQUE NOT NULL, -- a; comment
+  active BOOLEAN DEFAULT 1 CHECK (active IN (0, 1)), seen DATETIME DEFAULT CURRENT_TIMESTAMP, x, b BLOB, r REAL);
+CREATE TABLE mixed (k TEXT PRIMARY KEY, n INT, day DATE) WITHOUT ROWID;
+CREATE TABLE exact (v ANY) STRICT;
+INSERT INTO artist VALUES (1, 'a''b;' || char(10, 13) || '\n', 1, '2024-02-29 12:00:00', 1, x'00ff', 0.1),
+  (2, 'ü', 0, NULL, 2.5, NULL, 1e999), (7, 'gone', 1, NULL, 1, NULL, 1);
+DELETE FROM artist WHERE id = 7;
+INSERT INTO Album VALUES (1, 'A long title', 1, 0.99), (9007199254740993, 'orphan', 77, 10);
+INSERT INTO mixed VALUES ('a', 1, '2024-02-30'), ('b', 'two', NULL); INSERT INTO exact VALUES (-5);
+CREATE UNIQUE INDEX names ON artist (lower(name) DESC) WHERE active = 1;
+CREATE VIEW titles AS SELECT title, ifnull(name, '') AS n, CAST(price AS INTEGER) AS p
+  FROM ALBUM LEFT JOIN artist ON id == by WHERE title LIKE 'a%';
+CREATE TRIGGER t AFTER INSERT ON artist BEGIN UPDATE mixed SET n = CASE WHEN 1 THEN 2 END; DELETE FROM exact; END;
+CREATE VIRTUAL TABLE words USING fts5(body); ANALYZE;`
+
+const folder = testDirectory()
+let cluster: TestCluster
+let files: Workbench
+let port: number
+let source: NonNullable<Awaited<ReturnType<typeof startPostgres>>>
+
+async function output(program: string, ...args: string[]): Promise<string> {
+  return (await promisify(execFile)(program, args)).stdout
+}
+
+const inPostgres = (database: string): string => `postgres://postgres@127.0.0.1:${source.port}/${database}`
+const inKvorum = (database: string): string => `postgres://root@127.0.0.1:${port}/${database}`
+const psql = (url: string, ...args: string[]): Promise<string> =>
+  output(`${BIN}/psql`, '-XAtq', '-v', 'ON_ERROR_STOP=1', url, ...args)
+const dump = (database: string, ...args: string[]): Promise<string> =>
+  output(`${BIN}/pg_dump`, inPostgres(database), ...args)
+
+before(async () => {
+  const [opened, started] = await Promise.all([
+    openCluster({ size: 1, flags: { 'postgres-port': 0 } }),
+    startPostgres(['fsync=off', 'timezone=UTC']),
+  ])
+  cluster = opened
+  const node = cluster.node(0)
+  port = await until(
+    'the port is logged',
+    () => Number(/postgresPort\W+(\d+)/.exec(node.output)?.[1] ?? 0) || null,
+  )
+  assert.ok(started !== null, 'PostgreSQL 15 must be installed')
+  source = started
+  files = new Workbench(folder, cluster.node(0).options.redisPort)
+  await psql(inPostgres('postgres'), '-c', 'CREATE DATABASE shop', '-c', 'CREATE DATABASE films')
+  await Promise.all([psql(inPostgres('shop'), '-c', SHOP), psql(inPostgres('films'), '-c', FILMS)])
+})
+after(() => {
+  source?.stop()
+  return cluster?.close()
+})
+
+test('P23: a dump restores by psql, by pg_restore and by kvorum import', async () => {
+  const expected = await psql(inPostgres('shop'), '-c', SHOP_ROWS)
+  const check = async (how: string): Promise<void> =>
+    assert.equal(await psql(inKvorum('shop'), '-c', SHOP_ROWS), expected, how)
+  await psql(inKvorum('postgres'), '-f', files.write('psql.sql', await dump('shop', '--create')))
+  await check('psql')
+  const archive = files.path('shop.dump')
+  await dump('shop', '-Fc', '-f', archive)
+  for (const mode of ['-1', '-j2']) {
+    await output(`${BIN}/pg_restore`, mode, '--clean', '--if-exists', '-d', inKvorum('shop'), archive)
+    await check(mode)
+  }
+  assert.match((await files.import(archive, { format: 'sql' })).errors[0]?.remedy ?? '', /pg_restore/)
+  const windows = `\uFEFF${await dump('shop', '--create', '--clean')}`.replaceAll('\n', '\r\n')
+  const inserts = await dump('shop', '--create', '--clean', '--rows-per-insert=400')
+  for (const path of [files.write('copy.sql.gz', gzipSync(windows)), files.write('inserts.sql', inserts)]) {
+    await psql(inKvorum('shop'), '-c', 'TRUNCATE shop.orders')
+    const summary = await files.import(path)
+    assert.deepEqual([errorsOf(summary), summary.rows, summary.warnings], [[], 1502, []])
+    await check(path)
+  }
+})
+
+test('P26: what is unsupported is listed with its line before anything changes', async () => {
+  const text = await dump('films', '--inserts')
+  const path = files.write('films.sql', text)
+  const tables = (): Promise<string> =>
+    psql(inKvorum('postgres'), '-c', "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'")
+  const [dry, refused] = [await files.import(path, { dryRun: true }), await files.import(path)]
+  assert.deepEqual(
+    dry.errors.map(({ line = 0 }) => text.split('\n')[line - 1]?.trim().split(' ', 3).join(' ')),
+    [
+      ...['CREATE DOMAIN public.year', 'CREATE FUNCTION public.next(n', 'CREATE FUNCTION public.touch()'],
+      ...[
+        'PARTITION BY RANGE',
+        'id integer DEFAULT',
+        'made public.year,',
+        'words tsvector,',
+        'CONSTRAINT film_title_check CHECK',
+      ],
+      ...['CREATE VIEW public.sequels', 'CREATE TABLE public.short', 'INSERT INTO public.short'],
+      ...['CREATE INDEX film_words_idx', 'CREATE TRIGGER film', 'REVOKE USAGE ON'],
+    ],
+  )
+  assert.deepEqual([refused.errors, refused.exit_status, await tables()], [dry.errors, 1, '0\n'])
+  const summary = await files.import(path, { skipUnsupported: true })
+  assert.deepEqual(errorsOf(summary), [])
+  assert.deepEqual(
+    summary.left_out?.map(({ line }) => line),
+    dry.errors.map(({ line }) => line),
+  )
+  const rows = 'SELECT *, made + 1 FROM ONLY film; SELECT * FROM payment ORDER BY id'
+  assert.equal(await psql(inKvorum('postgres'), '-c', rows), await psql(inPostgres('films'), '-c', rows))
+  assert.match(`${errorsOf(await files.import(path, { skipUnsupported: true }))}`, /"film" already exists/)
+})
+
+test('a truncated dump, or a value that Kvorum cannot hold, changes nothing', async () => {
+  const head =
+    '-- PostgreSQL database dump\nCREATE TABLE public.cut (n numeric);\nCOPY public.cut (n) FROM stdin;\n1\n'
+  const errors = async (text: string): Promise<string> =>
+    `${errorsOf(await files.import(files.write('cut.sql', text)))}`
+  assert.match(await errors(head), /^3: the data of COPY has no end marker$/)
+  assert.match(
+    await errors(`${head}NaN\n1\t2\n\\.\n`),
+    /^5: column n: .*,6: the row has more .*,7: .* is missing$/,
+  )
+  assert.match(await errors('PRAGMA foreign_keys=OFF;\nCREATE TABLE cut (n);\n'), /does not end with COMMIT/)
+  assert.equal(await psql(inKvorum('postgres'), '-c', "SELECT to_regclass('cut')"), '\n')
+})
+
+test('a dump of SQLite keeps every value, and new rows get fresh ids', async () => {
+  const text = await output('sqlite3', ':memory:', MUSIC, '.dump')
+  const summary = await files.import(files.write('music.sql', text), { skipUnsupported: true })
+  assert.deepEqual(errorsOf(summary), [])
+  assert.deepEqual(
+    summary.left_out?.map(
+      ({ line }) => /CREATE (?:TRIGGER|VIRTUAL)/.exec(text.split('\n')[line - 1] ?? '')?.[0],
+    ),
+    ['CREATE VIRTUAL', 'CREATE TRIGGER'],
+  )
+  assert.match(`${summary.warnings}`, /mixed\.n gets the type text.*mixed\.day gets the type text.*NOT VALID/)
+  const rows = `SELECT * FROM album ORDER BY 1; SELECT * FROM mixed ORDER BY 1; SELECT * FROM exact;
+    SELECT * FROM titles;
+    SELECT id, "Name", seen, x, CASE WHEN active THEN 'yes' END FROM artist ORDER BY 1;
+    INSERT INTO artist ("Name") VALUES ('new') RETURNING id; INSERT INTO album (by) VALUES (2) RETURNING *`
+  assert.equal(
+    await psql(inKvorum('postgres'), '-c', rows),
+    await output('sqlite3', ':memory:', MUSIC.replace(/CREATE TRIGGER.*/, ''), rows),
+  )
+  assert.equal(
+    await psql(inKvorum('postgres'), '-c', 'SELECT b, r FROM artist WHERE id < 3 ORDER BY id'),
+    '\\x00ff|0.1\n|Infinity\n',
+  )
+})

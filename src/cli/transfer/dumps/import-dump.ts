@@ -1,0 +1,155 @@
+/**
+ * The import of SQL files, which recognizes the dumps of PostgreSQL and SQLite. A restore begins with a dry run, so
+ * that a dump which cannot be restored completely changes nothing.
+ */
+import { CliError, exitCodes } from '../../exit.ts'
+import { BadInput, type RecordBatches } from '../bad-input.ts'
+import { type ImportInput, prepend } from '../files/input.ts'
+import { TemporaryFile } from '../files/spool.ts'
+import { linesOf, textOf } from '../files/text.ts'
+import { Loader } from '../loader.ts'
+import type { ImportOptions } from '../options.ts'
+import { amount } from '../summary.ts'
+import { importStatements } from '../tables/import-statements.ts'
+import { TransferStats, type TransferTask, unlessStopped } from '../task.ts'
+import { DumpLexer, type DumpSystem } from './dump-lexer.ts'
+import { type DumpReader, type DumpRecord, recordsOf } from './dump-records.ts'
+import { DumpSink } from './dump-sink.ts'
+import { COPY_FROM_STDIN, DUMP_HEADER, EMPTY_SEARCH_PATH, postgresDump } from './postgres-dump.ts'
+import { Rehearsal } from './rehearsal.ts'
+import type { Omission } from './schema-restorer.ts'
+import { sqliteDump } from './sqlite-dump.ts'
+
+const SPOOL_READ_BYTES = 512 * 1024
+const SQLITE_HEADER = /^(?:\/\*.*\*\/\r?\n)?PRAGMA foreign_keys=OFF;/
+/** PostgreSQL's names that differ from those of TextDecoder. SQL_ASCII says nothing about the bytes. */
+const ENCODINGS: Readonly<Record<string, string>> = {
+  SQL_ASCII: 'utf-8',
+  LATIN9: 'iso-8859-15',
+  KOI8R: 'koi8-r',
+}
+
+type Chunks = () => AsyncGenerator<Buffer>
+
+export async function importSql(
+  task: TransferTask,
+  loader: Loader,
+  input: ImportInput,
+  options: ImportOptions,
+): Promise<void> {
+  const stream = input.chunks()
+  const { value: head = Buffer.alloc(0) } = await unlessStopped(stream.next(), task.stop)
+  const start = head.toString(head[0] === 0xff ? 'utf16le' : 'utf8').replace(/^\uFEFF/, '')
+  const system = options.dialect === 'classic' ? null : systemOf(start)
+  if (system === null) {
+    if (options.skipUnsupported)
+      throw new CliError(
+        exitCodes.failed,
+        '--skip-unsupported applies only to dumps of PostgreSQL and SQLite',
+        'use --max-errors',
+      )
+    return importStatements(task, loader, prepend(head, stream), options)
+  }
+  const dumpOptions = { ...encodingIn(start), ...options }
+  if (input.size > 0) {
+    await stream.return(undefined)
+    return restore(task, loader, input, system, () => input.chunks(), dumpOptions)
+  }
+  const copy = new TemporaryFile()
+  try {
+    const fill = async (): Promise<void> => {
+      for await (const chunk of prepend(head, stream)) copy.append(chunk)
+    }
+    await unlessStopped(fill(), task.stop)
+    const chunks: Chunks = async function* () {
+      for (let at = 0; at < copy.size; at += SPOOL_READ_BYTES) {
+        input.position = at
+        yield copy.read(at, SPOOL_READ_BYTES)
+      }
+    }
+    await restore(task, loader, input, system, chunks, dumpOptions)
+  } finally {
+    copy.close()
+  }
+}
+
+/** A part of a dump has no header, and is recognized by statements that only psql can run. */
+function systemOf(start: string): DumpSystem | null {
+  if (SQLITE_HEADER.test(start)) return 'SQLite'
+  if (start.startsWith('PGDMP')) return null
+  const lexer = new DumpLexer('PostgreSQL')
+  for (const line of start.split('\n')) {
+    if (lexer.pendingLine === null && line.startsWith('\\')) {
+      if (/^\\(?:dialect|database)\b/.test(line)) return null
+    } else if (lexer.pendingLine === null && DUMP_HEADER.test(line)) return 'PostgreSQL'
+    else if (
+      lexer.add(line, 0).some(({ text }) => COPY_FROM_STDIN.test(text) || EMPTY_SEARCH_PATH.test(text))
+    )
+      return 'PostgreSQL'
+  }
+  return null
+}
+
+function encodingIn(start: string): Pick<ImportOptions, 'encoding'> {
+  const name = /^SET client_encoding = '(\w+)';/m.exec(start)?.[1]
+  if (name === undefined) return {}
+  return { encoding: ENCODINGS[name] ?? name.replace(/^WIN/, 'windows-').replace('_', '-') }
+}
+
+async function restore(
+  task: TransferTask,
+  loader: Loader,
+  input: ImportInput,
+  system: DumpSystem,
+  chunks: Chunks,
+  { encoding, skipUnsupported = false, maxErrors, resumeAt }: ImportOptions,
+): Promise<void> {
+  const { tally, listener, stop, isDryRun } = task
+  tally.isDump = true
+  const format = system === 'SQLite' ? sqliteDump(tally) : postgresDump()
+  const read = (reader: DumpReader): RecordBatches<DumpRecord> =>
+    recordsOf(linesOf(textOf(chunks(), encoding)), reader)
+  for await (const _ of read(format.survey)) {
+    listener.progress('Reading', input.position, input.size)
+    await unlessStopped(Promise.resolve(), stop)
+  }
+  const leaveOut = ({ line, message, consequence }: Omission): boolean => {
+    if (skipUnsupported) tally.dump.left_out.push({ line, message: `${message}; ${consequence}` })
+    return skipUnsupported
+  }
+  const rehearse = async (own: TransferTask, ownLoader: Loader): Promise<void> => {
+    const rehearsal = new Rehearsal(own)
+    const omit = (omission: Omission): boolean => {
+      const { line, message, consequence } = omission
+      if (!skipUnsupported)
+        loader.reportError(new BadInput(message, `with --skip-unsupported, ${consequence}`, line))
+      else if (isDryRun) leaveOut(omission)
+      return true
+    }
+    await ownLoader
+      .load(read(format.reader()), new DumpSink(own, rehearsal, omit), stop)
+      .finally(() => rehearsal.close())
+  }
+  if (isDryRun) return rehearse(task, loader)
+  if (maxErrors === undefined && resumeAt === undefined) {
+    const checker = new Loader({
+      errorsMax: Number.POSITIVE_INFINITY,
+      resumeAt: 0,
+      onError: (error) => loader.reportError(error),
+      onProgress: () => listener.progress('Checking', input.position, input.size),
+    })
+    await rehearse({ ...task, tally: new TransferStats() }, checker)
+    if (loader.errors > 0) {
+      const remedy =
+        checker.errors > 0
+          ? 'fix them, or use --max-errors N to continue past them'
+          : 'use --skip-unsupported to restore the rest'
+      throw new CliError(
+        exitCodes.failed,
+        `Stopped before changing anything, because the dump has ${amount(loader.errors, 'problem')}`,
+        remedy,
+      )
+    }
+  }
+  await loader.load(read(format.reader()), new DumpSink(task, null, leaveOut), stop)
+}

@@ -1,0 +1,230 @@
+/** The reader of the plain-text output of pg_dump. It does what psql would: COPY blocks and backslash commands. */
+import { type CopyFormat, END_MARKER, fieldText } from '../../../sql/copy/copy-format.ts'
+import { DEFAULT_DATABASE } from '../../../sql/environment.ts'
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { unquote, unquoteName } from '../../../sql/parser/literals.ts'
+import { parse } from '../../../sql/parser/parse.ts'
+import { BadInput } from '../bad-input.ts'
+import type { InputLine } from '../files/text.ts'
+import type { SqlText } from '../tables/sql-requests.ts'
+import type { FileContext } from '../tables/statement-file.ts'
+import { DumpLexer, type DumpToken, type LexedStatement, listAt, spanText, tokensOf } from './dump-lexer.ts'
+import type { DumpFormat, DumpReader, DumpRecords, DumpRow, RowTarget } from './dump-records.ts'
+import { DUMPED_NAME, PostgresSurvey } from './postgres-survey.ts'
+
+export const DUMP_HEADER = /^-- PostgreSQL database (?:cluster )?dump\r?$/m
+const DUMP_TRAILER = /^-- PostgreSQL database (?:cluster )?dump complete$/
+export const COPY_FROM_STDIN = /^COPY\b[^;]*\bFROM\s+stdin\b/i
+export const EMPTY_SEARCH_PATH = /^SELECT pg_catalog\.set_config\('search_path', '',/
+const TRUNCATED = 'the file is truncated: create the dump again'
+/** Statements about the session, owners, transactions and the planner. An import has none of these. */
+const WITHOUT_EFFECT = [
+  EMPTY_SEARCH_PATH,
+  /^SET (?:\w+_timeout|client_encoding|check_function_bodies|xmloption|client_min_messages|row_security) = /,
+  /^SET (?:default_table\w+ = |standard_conforming_strings = on$)|^(?:RE)?SET SESSION AUTHORIZATION\b/,
+  /^(?:BEGIN|START TRANSACTION|COMMIT|END)$/i,
+  /^SELECT (?:\* FROM )?pg_catalog\.(?:pg_restore_\w+_stats|lo_open|lowrite|lo_close|lo_unlink)\(/,
+  new RegExp(`^ALTER TABLE ${DUMPED_NAME} (?:DIS|EN)ABLE TRIGGER ALL$`),
+]
+
+export function postgresDump(): DumpFormat {
+  const survey = new PostgresSurvey()
+  return { survey: new PostgresDumpReader(survey, true), reader: () => new PostgresDumpReader(survey, false) }
+}
+
+class PostgresDumpReader implements DumpReader {
+  readonly #lexer = new DumpLexer('PostgreSQL')
+  readonly #survey: PostgresSurvey
+  readonly #isSurvey: boolean
+  #context: FileContext = { namespace: 'default', dialect: 'postgres', database: DEFAULT_DATABASE }
+  /** The open COPY block. Without a target, its lines are skipped. */
+  #copy: {
+    readonly line: number
+    readonly target: RowTarget | null
+    readonly format: CopyFormat | null
+  } | null = null
+  #insert: { readonly key: string; readonly target: RowTarget } | null = null
+  /** The number of headers that still lack their trailer. */
+  #openDumps = 0
+
+  constructor(survey: PostgresSurvey, isSurvey: boolean) {
+    this.#survey = survey
+    this.#isSurvey = isSurvey
+  }
+
+  add({ text, position }: InputLine, records: DumpRecords): void {
+    const copy = this.#copy
+    if (copy !== null) {
+      if (text === END_MARKER) this.#copy = null
+      else if (copy.target !== null)
+        records.push(copiedRow(text, position, copy.target, copy.format as CopyFormat))
+      return
+    }
+    if (this.#lexer.pendingLine === null) {
+      if (text.startsWith('\\')) return this.#command(text, position)
+      this.#openDumps += Number(DUMP_HEADER.test(text)) - Number(DUMP_TRAILER.test(text))
+    }
+    for (const statement of this.#lexer.add(text, position)) this.#statement(statement, records)
+  }
+
+  end(position: number, records: DumpRecords): void {
+    if (this.#copy !== null)
+      throw new BadInput('the data of COPY has no end marker', TRUNCATED, this.#copy.line)
+    const { pendingLine } = this.#lexer
+    if (pendingLine !== null) throw new BadInput('the statement has no semicolon', TRUNCATED, pendingLine)
+    if (this.#openDumps > 0)
+      records.push(
+        new BadInput('the line "-- PostgreSQL database dump complete" is missing', TRUNCATED, position),
+      )
+  }
+
+  #command(text: string, position: number): void {
+    const [, name, argument = ''] = /^\\(\S*)\s*(.*)$/s.exec(text) ?? []
+    if (name === 'connect' || name === 'c')
+      this.#context = { ...this.#context, namespace: 'default', database: connectedDatabase(argument) }
+    else if (!/^(?:(?:un)?restrict|encoding|echo)$/.test(name ?? '') && !/^\\set ON_ERROR_STOP\b/.test(text))
+      throw new BadInput(`psql's command \\${name} is not supported`, 'run the file with psql', position)
+  }
+
+  #statement(statement: LexedStatement, records: DumpRecords): void {
+    const { line, text, tokens } = statement
+    const context = this.#context
+    const record = { position: line, line, text, context }
+    if (COPY_FROM_STDIN.test(text)) this.#beginCopy(statement, records)
+    else if (this.#isSurvey) this.#survey.note(statement, context)
+    else if (tokens[0]?.word === 'insert')
+      for (const row of this.#insertedRows(statement) ?? [record]) records.push(row)
+    else if (/^SET search_path\b/i.test(text)) {
+      const schema = nameOf(tokens[3])
+      this.#context = { ...context, namespace: schema === 'public' || schema === '' ? 'default' : schema }
+    } else if (/^(?:ROLLBACK|ABORT)\b/i.test(text))
+      throw new BadInput('ROLLBACK cannot undo a part of an import', 'run the file with psql', line)
+    else if (/^SET (?:TIME ZONE|(?:timezone|datestyle|intervalstyle)\b)/i.test(text))
+      records.push({ ...record, lacks: 'a SET that changes how an import reads times' })
+    else if (/^SELECT pg_catalog\.lo_create\(/.test(text))
+      records.push({ ...record, lacks: 'a large object' })
+    else if (!WITHOUT_EFFECT.some((pattern) => pattern.test(text)))
+      records.push(...this.#survey.adapted(statement, context))
+  }
+
+  #beginCopy({ line, text }: LexedStatement, records: DumpRecords): void {
+    this.#copy = { line, target: null, format: null }
+    if (this.#isSurvey) return
+    try {
+      const statement = parse(text, 'postgres')[0]?.statement
+      if (statement?.kind !== 'session' || statement.action.kind !== 'copy from')
+        throw new SqlFailure('SYNTAX', [text, ''])
+      const { table, columns, format } = statement.action
+      if (format.kind !== 'text' || format.header !== false)
+        throw new SqlFailure('NOT_SUPPORTED', [
+          'COPY with a format or header in an import',
+          'run the file with psql',
+        ])
+      const quoted = columns.map((name) => `"${name.replaceAll('"', '""')}"`)
+      const target = { table, columns: quoted, skipsConflicts: false, context: this.#context }
+      this.#copy = { line, target: this.#survey.redirected(target), format }
+    } catch (error) {
+      records.push(asBadInput(error, line))
+    }
+  }
+
+  /** Returns null unless the INSERT consists of constants, and each row has a line at which an import can resume. */
+  #insertedRows({ line, text, tokens }: LexedStatement): DumpRow[] | null {
+    const valuesAt = tokens.findIndex(({ word }) => word === 'values')
+    const head = tokens.slice(2, tokens[valuesAt - 3]?.word === 'overriding' ? valuesAt - 3 : valuesAt)
+    if (valuesAt < 3 || tokens[valuesAt + 1]?.word !== '(') return null
+    const rows: Omit<DumpRow, 'target'>[] = []
+    let at = valuesAt
+    do {
+      const { items, end } = listAt(tokens, at + 1)
+      const position = rows.length === 0 ? line : (tokens[at + 1]?.line ?? 0)
+      const values = items.map(constantOf)
+      if (values.includes(false) || position === rows.at(-1)?.position) return null
+      rows.push({ position, values: values as DumpRow['values'] })
+      at = end
+    } while (tokens[at]?.word === ',')
+    const tail = tokens
+      .slice(at)
+      .map(({ word }) => word)
+      .join(' ')
+    if (at > tokens.length || (tail !== '' && tail !== 'on conflict do nothing')) return null
+    const key = `${spanText(text, head)} ${tail}`
+    if (this.#insert?.key !== key || this.#insert.target.context !== this.#context) {
+      const open = head.findIndex(({ word }) => word === '(')
+      const columns = open < 0 ? [] : listAt(head, open).items.map((item) => spanText(text, item))
+      const table = spanText(text, open < 0 ? head : head.slice(0, open))
+      const target = { table, columns, skipsConflicts: tail !== '', context: this.#context }
+      this.#insert = { key, target: this.#survey.redirected(target) }
+    }
+    const { target } = this.#insert
+    return rows.map((row) => ({ ...row, target }))
+  }
+}
+
+function copiedRow(
+  text: string,
+  position: number,
+  target: RowTarget,
+  format: CopyFormat,
+): DumpRow | BadInput {
+  const { length } = target.columns
+  try {
+    const fields = length === 0 && text === '' ? [] : fieldsOf(text, format)
+    if (length > 0 && fields.length !== length)
+      return new BadInput(
+        `the row has ${fields.length > length ? 'more' : 'fewer'} than ${length} values`,
+        '',
+        position,
+      )
+    return {
+      position,
+      target,
+      values: fields.map((field) => (field === format.nullText ? null : fieldText(field, format))),
+    }
+  } catch (error) {
+    return asBadInput(error, position)
+  }
+}
+
+/** A delimiter after an odd number of backslashes is part of its field. */
+function fieldsOf(line: string, { delimiter }: CopyFormat): string[] {
+  if (!line.includes(`\\${delimiter}`)) return line.split(delimiter)
+  const fields: string[] = []
+  for (let start = 0, at = 0; at <= line.length; at++) {
+    if (line[at] === '\\' && at + 1 < line.length) at++
+    else if (at === line.length || line[at] === delimiter) {
+      fields.push(line.slice(start, at))
+      start = at + 1
+    }
+  }
+  return fields
+}
+
+/** Returns false for an expression other than the constants that pg_dump writes. */
+function constantOf(item: readonly DumpToken[]): SqlText | undefined | false {
+  const [first, second] = item as [DumpToken, DumpToken?]
+  if (item.length === 2 && first.word === '-' && second?.kind === 'number') return `-${second.text}`
+  if (item.length === 2 && first.word === 'b' && second?.kind === 'string') return second.text.slice(1, -1)
+  if (item.length > 1) return false
+  if (first.kind === 'number' || first.word === 'true' || first.word === 'false') return first.text
+  if (first.kind === 'string') return first.text[0] === "'" && unquote(first.text, -1)
+  return first.word === 'null' ? null : first.word === 'default' && undefined
+}
+
+function nameOf(token: DumpToken | undefined): string {
+  if (token?.kind === 'name') return unquoteName(token.text, -1)
+  return token?.kind === 'string' ? token.text.slice(1, -1) : (token?.word ?? '')
+}
+
+/** A name with unusual characters is written as -reuse-previous=on "dbname='…'". */
+function connectedDatabase(argument: string): string {
+  const [token] = tokensOf(argument.replace(/^-reuse-previous=\S+\s+/, ''), 'PostgreSQL')
+  const name = token?.kind === 'name' ? nameOf(token) : (/^[^\s;]*/.exec(argument)?.[0] ?? '')
+  const given = /^dbname='(.*)'$/s.exec(name)?.[1]?.replace(/\\(.)/gs, '$1') ?? name
+  return given === 'template1' ? DEFAULT_DATABASE : given
+}
+
+function asBadInput(error: unknown, position: number): BadInput {
+  if (!(error instanceof SqlFailure)) throw error
+  return new BadInput(error.message, error.hint, position)
+}

@@ -1,0 +1,125 @@
+/**
+ * The rehearsal of a restore: the cluster runs the schema changes of a dump in a transaction that is never committed.
+ * Statements that a rollback would not undo, or that would read the rows of an existing table, are only parsed.
+ */
+import { TRANSACTION_LEASE_MS } from '../../../protocol/transaction-lease.ts'
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { parse } from '../../../sql/parser/parse.ts'
+import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
+import type { StatementSyntax } from '../../../sql/parser/syntax.ts'
+import { runSql, type SqlRefusal, type TransferSqlResult } from '../tables/sql-requests.ts'
+import { type FileContext, requestContext } from '../tables/statement-file.ts'
+import type { TransferTask } from '../task.ts'
+import { DUPLICATE_STATES, type DumpSession } from './schema-restorer.ts'
+
+const ACCEPTED: TransferSqlResult = { results: [], refusal: null, bytes: 0 }
+const ONLY_PARSED = /^(?:select|insert|update|delete|truncate|\w+ (?:database|user))$/
+/** The transaction has reached a limit of its own, or has waited for another one. */
+const EXHAUSTED = /^(?:53|54000|55P03|57|40|72)/
+
+export class Rehearsal implements DumpSession {
+  readonly #task: TransferTask
+  readonly #timer = setInterval(() => this.#send('SELECT 1').catch(() => {}), TRANSACTION_LEASE_MS / 3)
+  readonly #tables = new Set<string>()
+  /** A transaction cannot create a database, so the default one stands in for these. */
+  readonly #newDatabases = new Set<string>()
+  #context: FileContext | null = null
+  #id: string | null = null
+  #isAbandoned = false
+  #queue: Promise<unknown> = Promise.resolve()
+
+  constructor(task: TransferTask) {
+    this.#task = task
+  }
+
+  async run(text: string, context: FileContext): Promise<TransferSqlResult> {
+    const statement = statementOf(text)
+    if ('state' in statement) return { ...ACCEPTED, refusal: statement }
+    const { kind } = statement
+    if (kind === 'create database') this.#newDatabases.add(statement.name.text)
+    if (kind === 'comment' || kind === 'owner') if (statement.target.kind === 'database') return ACCEPTED
+    const table = 'table' in statement ? `${statement.table?.namespace}.${statement.table?.name}` : ''
+    const isExisting = (kind === 'alter table' || kind === 'create index') && !this.#tables.has(table)
+    if (ONLY_PARSED.test(kind) || isExisting) return ACCEPTED
+    // The constraints that a dump drops first are still there.
+    const isRestricted =
+      kind.startsWith('drop') && 'isCascade' in statement && !/(?:cascade|restrict)$/i.test(text)
+    const result = await this.query(isRestricted ? `${text} CASCADE` : text, context)
+    if (kind === 'create table' && result.refusal === null) this.#tables.add(table)
+    return result
+  }
+
+  async query(text: string, context: FileContext): Promise<TransferSqlResult> {
+    const isStandIn = this.#newDatabases.has(context.database)
+    if (this.#context?.database !== context.database) {
+      await this.#rollBack()
+      this.#isAbandoned = false
+      this.#context = context
+      const database = isStandIn ? {} : { database: context.database }
+      const begun = await runSql(
+        this.#task.link,
+        { sql: 'BEGIN', dialect: 'postgres', ...database, transaction: 'new' },
+        'read',
+      )
+      this.#id = begun.transaction ?? null
+      if (this.#id === null) return this.#abandon(begun.refusal)
+    }
+    if (this.#isAbandoned) return ACCEPTED
+    const result = await this.#send(`SAVEPOINT dump;\n${text}\n;RELEASE dump`, context)
+    const { refusal } = result
+    if (refusal === null) return { ...result, results: result.results.slice(1) }
+    if (
+      result.transaction === undefined ||
+      EXHAUSTED.test(refusal.state) ||
+      (isStandIn && DUPLICATE_STATES.test(refusal.state))
+    )
+      return this.#abandon(refusal)
+    await this.#send('ROLLBACK TO dump; RELEASE dump')
+    return { ...result, refusal: { ...refusal, line: Math.max(0, refusal.line - 1) } }
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#timer)
+    await this.#rollBack().catch(() => {})
+  }
+
+  async #abandon(refusal: SqlRefusal | null): Promise<TransferSqlResult> {
+    this.#isAbandoned = true
+    if (this.#task.isDryRun)
+      this.#task.tally.warn(
+        'The dry run is incomplete. It checked only syntax after this error in its transaction',
+        refusal?.message,
+      )
+    await this.#rollBack()
+    return ACCEPTED
+  }
+
+  async #rollBack(): Promise<void> {
+    await this.#send('ROLLBACK')
+    this.#id = null
+    this.#tables.clear()
+  }
+
+  /** A transaction takes one request at a time. */
+  #send(sql: string, context = this.#context): Promise<TransferSqlResult> {
+    const transaction = this.#id
+    if (transaction === null || context === null) return Promise.resolve(ACCEPTED)
+    const request = { sql, namespace_id: requestContext(context).namespace_id ?? '', transaction }
+    const result = this.#queue.then(() => runSql(this.#task.link, request, 'read'))
+    this.#queue = result.catch(() => {})
+    return result
+  }
+}
+
+function statementOf(text: string): StatementSyntax | SqlRefusal {
+  try {
+    const statement = parse(text, 'postgres')[0]?.statement as StatementSyntax
+    if (statement.kind === 'unsupported')
+      throw new SqlFailure('NOT_SUPPORTED', [statement.what, statement.hint])
+    return statement
+  } catch (error) {
+    if (!(error instanceof SqlFailure)) throw error
+    const { line, column } = error.at < 0 ? { line: 0, column: 0 } : sourcePositionOf(text, error.at)
+    return { message: error.message, hint: error.hint, state: error.form.state, line, column }
+  }
+}

@@ -1,0 +1,162 @@
+/**
+ * SchemaRestorer: runs the statements of a dump, and tells what Kvorum lacks from other errors. The source accepted
+ * each statement, so an unknown type, function or syntax is an unsupported feature, and no mistake of the user.
+ */
+import type { SqlRefusal, TransferSqlResult } from '../tables/sql-requests.ts'
+import type { FileContext } from '../tables/statement-file.ts'
+import type { TransferStats } from '../task.ts'
+import type { DumpStatement } from './dump-records.ts'
+import { DUMPED_NAME as NAME, objectKey } from './postgres-survey.ts'
+import { baseTypeOf, reduced } from './reduced-statement.ts'
+
+/** The cluster itself, or a rehearsal. */
+export interface DumpSession {
+  run(text: string, context: FileContext): Promise<TransferSqlResult>
+  query(text: string, context: FileContext): Promise<TransferSqlResult>
+}
+
+export interface Omission {
+  readonly line: number
+  readonly message: string
+  /** What happens if the import continues without it. */
+  readonly consequence: string
+}
+
+export const DUPLICATE_STATES = /^(?:42P04|42P06|42P07|42710|42701)$/
+const MISSING_STATES = /^(?:42P01|3F000|3D000|42704)$/
+const UNSUPPORTED_STATES = /^(?:0A000|(?!42P01|42P04|42P06|42P07|42P16|42710|42701)42)/
+/** Dumps write keywords in upper case, and names in lower case or in quotes. */
+const SUBJECT = new RegExp(
+  `^(?:CREATE|ALTER|COMMENT|REFRESH|SELECT)(?: [A-Z]+)* (?:pg_catalog\\.setval\\(')?(${NAME})`,
+)
+const INDEXED = new RegExp(`^CREATE (?:UNIQUE )?INDEX ${NAME} ON (?:ONLY )?(${NAME})`)
+const IDENTITY_SEQUENCE = new RegExp(`^ALTER TABLE .*\\s+SEQUENCE NAME (${NAME})`)
+const ATTRIBUTE = /^COMMENT ON |^ALTER .* OWNER TO \S+$/
+/** These can refer to tables that are not part of the dump. */
+const REFERRING = /^CREATE (?:OR REPLACE )?VIEW |^ALTER TABLE .* FOREIGN KEY /s
+const CONSTRAINT = new RegExp(`^ALTER TABLE .*\\sADD CONSTRAINT (${NAME})`, 's')
+/** Objects of these kinds can have the name of a table. */
+const SHARES_NAMES = /\b(?:TRIGGER|POLICY|RULE|INDEX)\b/
+const SETVAL = /^SELECT pg_catalog\.setval\(/
+
+export class SchemaRestorer {
+  readonly #session: DumpSession
+  readonly #tally: TransferStats
+  readonly #omit: (omission: Omission) => boolean
+  /** The lines of the objects that were left out, by objectKey(). */
+  readonly #omitted = new Map<string, number>()
+  readonly #domains = new Map<string, string>()
+  #hasOmitted = false
+
+  /** `omit` returns whether the import continues without it. */
+  constructor(session: DumpSession, tally: TransferStats, omit: (omission: Omission) => boolean) {
+    this.#session = session
+    this.#tally = tally
+    this.#omit = omit
+  }
+
+  /** The line of the object if it was left out. */
+  omittedAt(name: string, context: FileContext): number | undefined {
+    return this.#omitted.get(objectKey(name, context))
+  }
+
+  async run(statement: DumpStatement): Promise<SqlRefusal | 'done' | 'left out'> {
+    const { line, lacks, context } = statement
+    const subject = SUBJECT.exec(statement.text)?.[1] ?? ''
+    if (lacks !== undefined)
+      return this.#leaveOut(statement, { message: `${lacks} is not supported`, hint: '', state: '', line: 0 })
+    if (!statement.text.startsWith('CREATE') && this.omittedAt(subject, context) !== undefined) {
+      const sequence = IDENTITY_SEQUENCE.exec(statement.text)?.[1]
+      if (sequence !== undefined) this.#omitted.set(objectKey(sequence, context), line)
+      return 'left out'
+    }
+    const table = INDEXED.exec(statement.text)?.[1] ?? ''
+    if (this.omittedAt(table, context) !== undefined)
+      return this.#leaveOut(statement, {
+        message: `relation ${table} does not exist`,
+        hint: '',
+        state: '',
+        line: 0,
+      })
+    for (let { text } = statement; ; ) {
+      const refusal = reworded((await this.#session.run(text, context)).refusal)
+      if (refusal === null && /^CREATE DATABASE .*(?:LOCALE|COLLATE) = '(?!C'|C\.|POSIX')/.test(text))
+        this.#tally.warn(`Line ${line}: the locale is not supported, so text is sorted by its bytes`)
+      if (refusal === null) return 'done'
+      if (this.#isHarmless(text, refusal)) return 'left out'
+      if (refusal.state === '23503' && statement.unvalidated !== undefined) {
+        this.#tally.warn(
+          `Line ${line}: the foreign key is NOT VALID, and applies only to new rows: ${refusal.message}`,
+        )
+        return this.run({ position: statement.position, line, context, text: statement.unvalidated })
+      }
+      const isDependent =
+        MISSING_STATES.test(refusal.state) && (REFERRING.test(text) || this.#causeOf(statement) !== '')
+      if (!UNSUPPORTED_STATES.test(refusal.state) && !isDependent) return refusal
+      const smaller = reduced(text, refusal, this.#domains)
+      if (smaller === null) return this.#leaveOut(statement, refusal)
+      const { message } = refusal
+      if (
+        !this.#omit({ line: line + Math.max(0, refusal.line - 1), message, consequence: smaller.consequence })
+      )
+        return unsupported(refusal)
+      text = smaller.text
+    }
+  }
+
+  /** Whether the statement has failed only because there is nothing for it to do. */
+  #isHarmless(text: string, { state, message }: SqlRefusal): boolean {
+    const isAbsent = MISSING_STATES.test(state) || UNSUPPORTED_STATES.test(state)
+    // A dump made with --clean drops its objects first.
+    if (/^DROP |^ALTER TABLE .* DROP (?:CONSTRAINT|DEFAULT)\b/.test(text)) return isAbsent
+    if (text === 'CREATE SCHEMA public') return DUPLICATE_STATES.test(state)
+    // The generated ids of `classic` use no sequence.
+    if (SETVAL.test(text) && MISSING_STATES.test(state)) {
+      this.#tally.warn('Skipped the values of sequences that do not exist', message)
+      return true
+    }
+    return ATTRIBUTE.test(text) && isAbsent && this.#hasOmitted
+  }
+
+  #leaveOut(statement: DumpStatement, refusal: SqlRefusal): SqlRefusal | 'left out' {
+    const { line, text, context, instead } = statement
+    const [head = '', name = ''] = SUBJECT.exec(text) ?? []
+    const isCreation = head.startsWith('CREATE') && name !== ''
+    const constraint = CONSTRAINT.exec(text)?.[1]
+    const what = isCreation
+      ? name
+      : constraint === undefined
+        ? 'the statement'
+        : `the constraint ${constraint} of ${name}`
+    const message = refusal.message + (refusal.state === '0A000' ? '' : this.#causeOf(statement))
+    if (!this.#omit({ line, message, consequence: instead ?? `${what} is left out` }))
+      return unsupported(refusal)
+    this.#hasOmitted = true
+    if (isCreation && !SHARES_NAMES.test(head)) {
+      const isRoutine = /^CREATE (?:FUNCTION|PROCEDURE|AGGREGATE) /.test(head)
+      this.#omitted.set(objectKey(isRoutine ? `${name}(` : name, context), line)
+    }
+    if (head.startsWith('CREATE DOMAIN')) this.#domains.set(name, baseTypeOf(text))
+    return 'left out'
+  }
+
+  /** Names the object that was left out and that the statement uses, or returns ''. */
+  #causeOf({ text, context }: DumpStatement): string {
+    for (const name of text.match(/(?:"[^"]*"|[\w$\x80-\uffff]+|\.)+\(?/g) ?? []) {
+      // The second form is the table of a column.
+      for (const used of [name, name.replace(/\.[^.]*$/, '')]) {
+        const line = this.omittedAt(used, context)
+        if (line !== undefined) return ` (it needs ${used.replace(/\($/, '')} from line ${line})`
+      }
+    }
+    return ''
+  }
+}
+
+function reworded(refusal: SqlRefusal | null): SqlRefusal | null {
+  return refusal && { ...refusal, message: refusal.message.replace(/^syntax error/, 'unsupported syntax') }
+}
+
+function unsupported(refusal: SqlRefusal): SqlRefusal {
+  return { ...refusal, hint: 'use --skip-unsupported to continue without it' }
+}
