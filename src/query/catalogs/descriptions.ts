@@ -1,7 +1,8 @@
 /** The comments of a schema object and of its parts, as pg_description lists them. */
 
-import type { NamespaceDefinition, NamespaceMember } from '../../sql/schema/definition.ts'
-import { columnsOf, constraintsOf, relationsOf } from './objects.ts'
+import type { NamespaceMember } from '../../sql/schema/definition.ts'
+import { PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
+import { type CatalogObjects, columnsOf, constraintsOf, relationsOf } from './objects.ts'
 
 export interface ObjectDescription {
   readonly catalog: 'pg_class' | 'pg_constraint' | 'pg_type' | 'pg_namespace'
@@ -11,13 +12,19 @@ export interface ObjectDescription {
   readonly text: string
 }
 
-export function descriptionsOf(object: NamespaceMember | NamespaceDefinition): ObjectDescription[] {
+/** Without PostgreSQL's comment on `public`, a dump would have a statement that removes it. */
+export function schemaDescriptions(objects: CatalogObjects, namespace: string): ObjectDescription[] {
+  const { oid = 0, comment } = objects.reader.catalogue.namespace(namespace, 'postgres') ?? {}
+  const text = comment ?? (objects.schemaName(namespace) === PUBLIC_SCHEMA ? 'standard public schema' : null)
+  return text === null ? [] : [{ catalog: 'pg_namespace', oid, column: 0, text }]
+}
+
+export function descriptionsOf(object: NamespaceMember): ObjectDescription[] {
   const found: ObjectDescription[] = []
   const add = (catalog: ObjectDescription['catalog'], oid = 0, text?: string, column = 0): void => {
     if (text !== undefined) found.push({ catalog, oid, column, text })
   }
-  if (!('kind' in object)) add('pg_namespace', object.oid, object.comment)
-  else if (object.kind === 'enum') add('pg_type', object.oid, object.comment)
+  if (object.kind === 'enum') add('pg_type', object.oid, object.comment)
   else {
     for (const { oid, comment } of relationsOf(object)) add('pg_class', oid, comment)
     for (const { id, comment } of columnsOf({ member: object })) add('pg_class', object.oid, comment, id)

@@ -15,8 +15,9 @@ import {
   type CatalogObjects,
   columnsOf,
   constrainedColumns,
+  hasDefault,
 } from './objects.ts'
-import { type CatalogRows, hasDefault } from './pg-catalog.ts'
+import type { CatalogRows } from './pg-catalog.ts'
 
 export const informationSchemaRows: Readonly<Record<keyof typeof INFORMATION_SCHEMA_COLUMNS, CatalogRows>> = {
   check_constraints: checks,

@@ -4,7 +4,7 @@
  */
 
 import type { Catalogue, ColumnDefinition, NamespaceMember } from '../../sql/schema/definition.ts'
-import { CATALOGS, constraintsOf, relationsOf } from './objects.ts'
+import { CATALOGS, constraintsOf, FIRST_DEFAULT_OID, relationsOf } from './objects.ts'
 
 type NameIndex = ReadonlyMap<string, readonly NamespaceMember[]>
 
@@ -20,8 +20,10 @@ export function candidatesFor(
   { name, type }: ColumnDefinition,
   keys: readonly string[],
 ): ReadonlySet<NamespaceMember> | undefined {
-  // 0 stands for no object, and is in many rows.
-  if (type.kind === 'oid' && keys.includes('0')) return undefined
+  // 0 stands for no object, and is in many rows. The OID of a default does not lead to its table.
+  const isOpen = (key: string): boolean =>
+    key === '0' || (name === 'objid' && Number(key) >= FIRST_DEFAULT_OID)
+  if (type.kind === 'oid' && keys.some(isOpen)) return undefined
   const found = new Set<NamespaceMember>()
   const addOwner = (oid: number): void => {
     const owner = CATALOGS.get(oid) ?? catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)

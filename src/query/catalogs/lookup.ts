@@ -34,10 +34,11 @@ import type { TypeVariant } from '../../sql/types/sql-type.ts'
 import { direction } from './deparse/calls.ts'
 import { printStored } from './deparse/stored-text.ts'
 import { printView, type ViewStyle } from './deparse/view-text.ts'
-import { descriptionsOf } from './descriptions.ts'
-import { type CatalogIndex, type CatalogObjects, indexesOf, ROOT_OID } from './objects.ts'
+import { descriptionsOf, schemaDescriptions } from './descriptions.ts'
+import { extensionNamespace, UUID_FUNCTION } from './extensions.ts'
+import { type CatalogIndex, type CatalogObjects, DATABASE_OWNER, indexesOf, ROOT_OID } from './objects.ts'
 import { hasPrivilege } from './privileges.ts'
-import { estimatedSize } from './sizes.ts'
+import { databaseSize, estimatedSize } from './sizes.ts'
 import { procedureName, procedureOid } from './type-rows.ts'
 
 type Placed = Pick<NamespaceMember, 'namespace' | 'name'>
@@ -113,7 +114,7 @@ export class SchemaLookup implements CatalogLookup {
       case 'regproc':
         return procedureName(oid) ?? null
       default:
-        return oid === ROOT_OID ? 'root' : null
+        return oid === ROOT_OID ? 'root' : oid === DATABASE_OWNER.oid ? DATABASE_OWNER.name : null
     }
   }
 
@@ -154,9 +155,13 @@ export class SchemaLookup implements CatalogLookup {
       owner === null
         ? [...objects.namespaces()].find((name) => objects.namespaceOid(name) === oid)
         : undefined
+    if (catalog === 'pg_database') {
+      const database = objects.reader.catalogue.objectByOid(oid)
+      return database?.kind === 'database' ? (database.comment ?? null) : null
+    }
     const described =
-      owner ?? (schema === undefined ? null : objects.reader.catalogue.namespace(schema, 'postgres'))
-    const found = (described === null ? [] : descriptionsOf(described)).find(
+      owner !== null ? descriptionsOf(owner) : schema === undefined ? [] : schemaDescriptions(objects, schema)
+    const found = described.find(
       (each) => each.oid === oid && each.column === column && (catalog ?? each.catalog) === each.catalog,
     )
     return found?.text ?? null
@@ -186,6 +191,10 @@ export class SchemaLookup implements CatalogLookup {
       type: (type) => this.typeText(oidOfType(type), modifierOf(type)) ?? postgresTypeText(type),
       relation: (oid) => this.nameOf('regclass', oid) ?? `${oid}`,
       input: (input) => this.#qualified(input),
+      function: (name) =>
+        name === UUID_FUNCTION
+          ? this.#qualified({ namespace: extensionNamespace(this.#objects), name })
+          : quoteIdentifier(name),
     }
   }
 
@@ -224,7 +233,10 @@ export class SchemaLookup implements CatalogLookup {
     const found =
       owner === null ? undefined : this.#objects.constraintsOf(owner).find((each) => each.oid === oid)
     if (found === undefined) return null
-    if (found.kind === 'c') return `CHECK (${this.storedText(found.check.condition, found.table, isPretty)})`
+    if (found.kind === 'c') {
+      const { condition, state } = found.check
+      return `CHECK (${this.storedText(condition, found.table, isPretty)})${state === 'ready' ? '' : ' NOT VALID'}`
+    }
     if (found.kind === 'f') {
       const { catalogue } = this.#objects.reader
       return foreignKeyText(
@@ -247,6 +259,10 @@ export class SchemaLookup implements CatalogLookup {
   viewText(oid: number, isPretty: boolean): string | null {
     const view = this.#objects.owner(oid)
     return view?.kind === 'view' ? printView(view, this.#objects, this.#style(isPretty)) : null
+  }
+
+  databaseSize(database: string | number): number | null {
+    return databaseSize(this.#objects, database)
   }
 
   size(oid: number, part: SizePart): number | null {

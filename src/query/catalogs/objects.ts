@@ -3,12 +3,14 @@
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
+import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { columnsOf as columnsUsedBy } from '../../sql/expression/conditions.ts'
 import { parseExpressionText } from '../../sql/parser/name-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import { FIRST_VIEW_OID } from '../../sql/schema/catalog-columns.ts'
 import { keyName, numbered } from '../../sql/schema/constraints.ts'
 import {
+  type Catalogue,
   type CheckDefinition,
   type ColumnDefinition,
   type ForeignKeyDefinition,
@@ -27,7 +29,7 @@ import {
   POSTGRES_INFORMATION_SCHEMA,
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
-import { INDEX_OIDS, TABLE_OIDS } from '../../sql/schema/oids.ts'
+import { DEFAULT_DATABASE_OID, INDEX_OIDS, oidsFrom, TABLE_OIDS } from '../../sql/schema/oids.ts'
 import { schemasOf } from '../../sql/schema/resolver.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
@@ -39,6 +41,10 @@ export type CatalogReader = Pick<StatementCall, 'catalogue' | 'environment' | 'a
 
 /** Root owns every object. */
 export const ROOT_OID = 10
+/** As in PostgreSQL, this role owns the schema `public`. It stands for the owner of the database. */
+export const DATABASE_OWNER = { oid: 6_171, name: 'pg_database_owner' } as const
+/** Column defaults have no OIDs, so they are numbered from here on. */
+export const FIRST_DEFAULT_OID = 0x8000_0000
 export const SYSTEM_SCHEMAS = [PG_CATALOG, POSTGRES_INFORMATION_SCHEMA]
 
 /** By OID. */
@@ -167,6 +173,11 @@ export class CatalogObjects {
     return table.kind === 'shared' || isAtLeast(actor.role, 'dba') ? tables.rowsOf(table.id) : null
   }
 
+  /** It is unique in pg_attrdef, but another schema may number the same default differently. */
+  defaultOid({ oid = 0 }: TableDefinition, column: number): number {
+    return (firstDefaultOids(this.reader.catalogue).get(oid) ?? 0) + column
+  }
+
   /** The unique index that a foreign key refers to. */
   referencedIndex({ parent, parentIndex }: ForeignKeyDefinition): CatalogIndex {
     const table = must(this.reader.catalogue.tableByOid(parent), 'referenced table')
@@ -181,6 +192,28 @@ export class CatalogObjects {
     const children = this.reader.catalogue.tablesReferencing(table.oid ?? 0)
     return keysOf(table).length > 0 || children.some((child) => this.maySee(child))
   }
+}
+
+const defaultOids = new WeakMap<Catalogue, Map<number, number>>()
+
+/** By the OIDs of the tables. */
+function firstDefaultOids(catalogue: Catalogue): ReadonlyMap<number, number> {
+  let firsts = defaultOids.get(catalogue)
+  if (firsts === undefined) {
+    const take = oidsFrom(FIRST_DEFAULT_OID)
+    firsts = new Map(catalogue.tables.map(({ oid = 0, columns }) => [oid, take(columns.length)]))
+    defaultOids.set(catalogue, firsts)
+  }
+  return firsts
+}
+
+/** The default database has the name that the session has connected with, which current_database() returns. */
+export function databasesOf({
+  catalogue,
+  environment: { database },
+}: CatalogReader): readonly { readonly oid: number; readonly name: string }[] {
+  const name = canonicalDatabase(database) === DEFAULT_DATABASE ? database : DEFAULT_DATABASE
+  return [{ oid: DEFAULT_DATABASE_OID, name }, ...catalogue.objects.filter(({ kind }) => kind === 'database')]
 }
 
 /**
@@ -277,6 +310,11 @@ export function columnsOf({
   })
   const names = numbered(columns.map(({ name }) => name))
   return columns.map(({ type }, at) => ({ id: at + 1, name: names[at] as string, type }))
+}
+
+/** The default of an identity column is not shown. */
+export function hasDefault(column: CatalogColumn): boolean {
+  return column.identity === undefined && Boolean(column.generated ?? column.default)
 }
 
 function declaredType({ type, maxLength }: ColumnDefinition): SqlType {

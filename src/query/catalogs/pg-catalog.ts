@@ -1,22 +1,28 @@
 /** The rows of the tables in pg_catalog (P25). A column that a row omits is false, 0 or NULL, according to its type. */
 
-import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { CATALOG_OIDS, type PG_CATALOG_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isTable } from '../../sql/schema/definition.ts'
-import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
-import { DEFAULT_DATABASE_OID, TABLE_OIDS } from '../../sql/schema/oids.ts'
+import type { EMPTY_CATALOG_COLUMNS } from '../../sql/schema/empty-catalogs.ts'
+import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
+import { TABLE_OIDS } from '../../sql/schema/oids.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import { modifierOf, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
-import { mayUseSequence } from '../authorization.ts'
+import { mayReadSequence } from '../authorization.ts'
 import type { SystemRow } from '../system/system-row.ts'
-import { descriptionsOf } from './descriptions.ts'
+import { dependencyRows } from './dependencies.ts'
+import { descriptionsOf, type ObjectDescription, schemaDescriptions } from './descriptions.ts'
+import { extensionRows } from './extensions.ts'
 import { nodeTree, SchemaLookup } from './lookup.ts'
 import {
   type CatalogColumn,
   type CatalogConstraint,
   type CatalogObjects,
+  type CatalogRelation,
   columnsOf,
   constrainedColumns,
+  DATABASE_OWNER,
+  databasesOf,
+  hasDefault,
   indexesOf,
   ROOT_OID,
 } from './objects.ts'
@@ -26,6 +32,7 @@ import {
   operatorClassOid,
   operatorClassRows,
 } from './operator-classes.ts'
+import { checkSchemaName } from './portability.ts'
 import { COLLATIONS, collationOf, enumRows, procedureRows, storageOf, typeRows } from './type-rows.ts'
 
 export type CatalogRows = (objects: CatalogObjects) => Iterable<SystemRow>
@@ -34,14 +41,17 @@ const { heap: HEAP, btree: BTREE, hash: HASH } = ACCESS_METHODS
 const DEFAULT_TABLESPACE = 1_663
 const UTF8 = 6
 
-/** The catalogs of the features that we refuse. */
-const none: CatalogRows = () => []
-
 export const pgCatalogRows: Readonly<
   Record<
     Exclude<
       keyof typeof PG_CATALOG_COLUMNS,
-      'pg_locks' | 'pg_stat_activity' | 'pg_stat_progress_copy' | 'pg_roles' | 'pg_user'
+      | 'pg_locks'
+      | 'pg_stat_activity'
+      | 'pg_stat_progress_copy'
+      | 'pg_roles'
+      | 'pg_authid'
+      | 'pg_user'
+      | keyof typeof EMPTY_CATALOG_COLUMNS
     >,
     CatalogRows
   >
@@ -53,7 +63,6 @@ export const pgCatalogRows: Readonly<
   ],
   pg_attrdef: defaults,
   pg_attribute: attributes,
-  pg_auth_members: none,
   pg_class: classes,
   pg_collation: collations,
   pg_constraint: constraints,
@@ -65,55 +74,47 @@ export const pgCatalogRows: Readonly<
       creation_time: openedMs * 1000,
     })),
   pg_database: databases,
-  pg_depend: dependencies,
+  pg_depend: dependencyRows,
   pg_description: descriptions,
   pg_enum: enumRows,
-  pg_extension: extensions,
-  pg_foreign_table: none,
+  pg_extension: extensionRows,
   pg_index: indexes,
   pg_indexes: indexView,
-  pg_inherits: none,
   pg_language: () => [
     { oid: 12, lanname: 'internal', lanowner: ROOT_OID },
     { oid: 13_563, lanname: 'plpgsql', lanowner: ROOT_OID, lanispl: true, lanpltrusted: true },
   ],
-  pg_matviews: none,
   pg_namespace: namespaces,
   pg_opclass: operatorClassRows,
-  pg_partitioned_table: none,
-  pg_policies: none,
-  pg_policy: none,
   pg_proc: procedureRows,
-  pg_publication: none,
-  pg_publication_namespace: none,
-  pg_publication_rel: none,
-  pg_range: none,
-  pg_rewrite: none,
+  pg_rewrite: rules,
   pg_sequence: sequences,
   pg_sequences: sequenceView,
   pg_settings: settings,
   pg_stat_user_indexes: indexStatistics,
   pg_stat_user_tables: tableStatistics,
   pg_statio_all_tables: tableStatistics,
-  pg_statistic_ext: none,
   pg_tables: tableView,
   pg_tablespace: () => [{ oid: DEFAULT_TABLESPACE, spcname: 'pg_default', spcowner: ROOT_OID }],
-  pg_trigger: none,
   pg_type: typeRows,
   pg_views: viewView,
 }
 
 function* namespaces(objects: CatalogObjects): Generator<SystemRow> {
-  for (const name of objects.namespaces())
-    yield { oid: objects.namespaceOid(name), nspname: objects.schemaName(name), nspowner: ROOT_OID }
+  const owner = DATABASE_OWNER.name
+  const ofPublic = { nspowner: DATABASE_OWNER.oid, nspacl: [`${owner}=UC/${owner}`, `=U/${owner}`] }
+  for (const name of objects.namespaces()) {
+    const nspname = objects.schemaName(name)
+    if (name !== PG_CATALOG) checkSchemaName(objects.reader.session, nspname)
+    const owned = nspname === PUBLIC_SCHEMA ? ofPublic : { nspowner: ROOT_OID }
+    yield { oid: objects.namespaceOid(name), nspname, ...owned }
+  }
 }
 
 function* databases({ reader }: CatalogObjects): Generator<SystemRow> {
-  const created = reader.catalogue.objects.filter(({ kind }) => kind === 'database')
   const locale = { encoding: UTF8, datlocprovider: 'c', datcollate: 'C', datctype: 'C' }
   const rest = { datdba: ROOT_OID, datallowconn: true, datconnlimit: -1, dattablespace: DEFAULT_TABLESPACE }
-  for (const { oid, name } of [{ oid: DEFAULT_DATABASE_OID, name: DEFAULT_DATABASE }, ...created])
-    yield { oid, datname: name, ...locale, ...rest }
+  for (const { oid, name } of databasesOf(reader)) yield { oid, datname: name, ...locale, ...rest }
 }
 
 function* classes(objects: CatalogObjects): Generator<SystemRow> {
@@ -141,21 +142,27 @@ function* classes(objects: CatalogObjects): Generator<SystemRow> {
   }
 }
 
-/** The default of an identity column is not shown. */
-export function hasDefault(column: CatalogColumn): boolean {
-  return column.identity === undefined && Boolean(column.generated ?? column.default)
+/** pg_dump requires the numbers of the columns to have no gaps. */
+function withDropped(relation: CatalogRelation): readonly CatalogColumn[] {
+  const { kind, member } = relation
+  const live = columnsOf(relation)
+  if (kind !== 'r' || !isTable(member) || member.columns.length === live.length) return live
+  const dropped = member.columns
+    .filter(({ droppedIn }) => droppedIn !== 0)
+    .map(({ id, type, droppedIn }) => ({ id, name: `........pg.dropped.${id}........`, type, droppedIn }))
+  return [...live, ...dropped].sort((a, b) => a.id - b.id)
 }
 
 function* attributes(objects: CatalogObjects): Generator<SystemRow> {
   for (const relation of objects.relations()) {
-    for (const column of columnsOf(relation)) {
-      const { id, name, type, isNullable, identity, generated } = column
+    for (const column of withDropped(relation)) {
+      const { id, name, type, isNullable, identity, generated, droppedIn = 0 } = column
       const { length, isByValue, alignment, storage } = storageOf(type)
       yield {
         attrelid: relation.oid,
         attname: name,
-        atttypid: oidOfType(type),
-        attstattarget: -1,
+        atttypid: droppedIn === 0 ? oidOfType(type) : 0,
+        attstattarget: droppedIn === 0 ? -1 : 0,
         attlen: length,
         attnum: id,
         attndims: type.kind === 'array' ? 1 : 0,
@@ -168,6 +175,7 @@ function* attributes(objects: CatalogObjects): Generator<SystemRow> {
         atthasdef: hasDefault(column),
         attidentity: identity === undefined ? '' : identity === 'always' ? 'a' : 'd',
         attgenerated: generated === undefined ? '' : 's',
+        attisdropped: droppedIn !== 0,
         attislocal: true,
         attcollation: collationOf(type),
       }
@@ -177,10 +185,23 @@ function* attributes(objects: CatalogObjects): Generator<SystemRow> {
 
 function* defaults(objects: CatalogObjects): Generator<SystemRow> {
   for (const member of objects.members()) {
+    if (!isTable(member)) continue
     const { oid: adrelid = 0 } = member
-    for (const { id } of isTable(member) ? columnsOf({ member }).filter(hasDefault) : [])
-      yield { adrelid, adnum: id, adbin: nodeTree('default', adrelid, id) }
+    for (const { id } of columnsOf({ member }).filter(hasDefault))
+      yield {
+        oid: objects.defaultOid(member, id),
+        adrelid,
+        adnum: id,
+        adbin: nodeTree('default', adrelid, id),
+      }
   }
+}
+
+/** In PostgreSQL, the query of a view is a rule on SELECT. */
+function* rules(objects: CatalogObjects): Generator<SystemRow> {
+  for (const { kind, oid = 0 } of objects.members())
+    if (kind === 'view')
+      yield { oid, rulename: '_RETURN', ev_class: oid, ev_type: '1', ev_enabled: 'O', is_instead: true }
 }
 
 function* indexes(objects: CatalogObjects): Generator<SystemRow> {
@@ -303,31 +324,17 @@ function* sequenceView(objects: CatalogObjects): Generator<SystemRow> {
       increment_by: integerOf(member.increment),
       cycle: member.isCyclic,
       cache_size: integerOf(member.cache),
-      last_value: isCalled && mayUseSequence(actor.role, catalogue, member) ? integerOf(value) : null,
+      last_value: isCalled && mayReadSequence(actor.role, catalogue, member) ? integerOf(value) : null,
     }
   }
 }
 
-/** Only the dependencies of sequences on the columns that own them. */
-function* dependencies(objects: CatalogObjects): Generator<SystemRow> {
-  const classes = { classid: CATALOG_OIDS.pg_class, refclassid: CATALOG_OIDS.pg_class }
-  for (const member of objects.members()) {
-    if (member.kind !== 'sequence' || member.owner === undefined) continue
-    const { oid, column } = member.owner
-    const owning = objects.reader.catalogue.tableByOid(oid)?.columns.find(({ id }) => id === column)
-    const deptype = owning?.identity === undefined ? 'a' : 'i'
-    yield { ...classes, objid: member.oid, refobjid: oid, refobjsubid: column, deptype }
-  }
-}
-
 function* descriptions(objects: CatalogObjects): Generator<SystemRow> {
-  const schemas = [...objects.namespaces()].flatMap(
-    (name) => objects.reader.catalogue.namespace(name, 'postgres') ?? [],
-  )
-  for (const list of [schemas, objects.members()])
-    for (const object of list)
-      for (const { catalog, oid, column, text } of descriptionsOf(object))
-        yield { objoid: oid, classoid: CATALOG_OIDS[catalog], objsubid: column, description: text }
+  const rowOf = ({ catalog, oid, column, text }: ObjectDescription): SystemRow => {
+    return { objoid: oid, classoid: CATALOG_OIDS[catalog], objsubid: column, description: text }
+  }
+  for (const name of objects.namespaces()) yield* schemaDescriptions(objects, name).map(rowOf)
+  for (const member of objects.members()) yield* descriptionsOf(member).map(rowOf)
 }
 
 function* collations(objects: CatalogObjects): Generator<SystemRow> {
@@ -340,11 +347,6 @@ function* collations(objects: CatalogObjects): Generator<SystemRow> {
       collprovider: collname === 'default' ? 'd' : 'c',
       collisdeterministic: true,
     }
-}
-
-function extensions(objects: CatalogObjects): SystemRow[] {
-  const extnamespace = objects.namespaceOid(PG_CATALOG)
-  return [{ oid: 13_559, extname: 'plpgsql', extowner: ROOT_OID, extnamespace, extversion: '1.0' }]
 }
 
 /** Scans and blocks are not counted, so their columns are NULL. */

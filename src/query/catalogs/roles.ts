@@ -1,5 +1,5 @@
 /**
- * The rows of pg_roles and pg_user. An account that is not an administrator sees only itself and root, who owns every
+ * The rows of pg_roles, pg_authid and pg_user. An account that is not an administrator sees only itself and root, who owns every
  * object.
  */
 
@@ -13,7 +13,7 @@ import {
 import type { StoredSystemTable } from '../accounts/stored-tables.ts'
 import type { Actor } from '../actor.ts'
 import type { SystemRow } from '../system/system-row.ts'
-import { ROOT_OID } from './objects.ts'
+import { DATABASE_OWNER, ROOT_OID } from './objects.ts'
 
 /** Accounts have no OIDs, so one is derived from the name. It is in the upper half, which objects do not reach. */
 export function roleOid(name: string): number {
@@ -39,6 +39,11 @@ function roleRow(oid: number, rolname: string, role: AccountRole, rolcanlogin: b
   }
 }
 
+/** Passwords never leave the cluster. */
+function authidRow(...role: Parameters<typeof roleRow>): SystemRow {
+  return { ...roleRow(...role), rolpassword: null }
+}
+
 function userRow(usesysid: number, usename: string, role: AccountRole): SystemRow {
   const isAdmin = isAtLeast(role, 'dba')
   return { usename, usesysid, usecreatedb: isAdmin, usesuper: isAdmin, passwd: '********' }
@@ -46,15 +51,19 @@ function userRow(usesysid: number, usename: string, role: AccountRole): SystemRo
 
 /** Returns undefined for the other tables of pg_catalog. */
 export function rolesTable(reader: Actor, table: string): StoredSystemTable | undefined {
-  if (table !== 'pg_roles' && table !== 'pg_user') return undefined
-  const rowOf = table === 'pg_roles' ? roleRow : userRow
+  const rowOf = { pg_roles: roleRow, pg_authid: authidRow, pg_user: userRow }[table as 'pg_roles']
+  if (rowOf === undefined) return undefined
+  const isOfLogins = table === 'pg_user'
   return {
     range: ACCOUNTS_RANGE,
-    first: () => [rowOf(ROOT_OID, 'root', 'system', true)],
+    first: () => [
+      rowOf(ROOT_OID, 'root', 'system', true),
+      ...(isOfLogins ? [] : [rowOf(DATABASE_OWNER.oid, DATABASE_OWNER.name, 'user', false)]),
+    ],
     rowOf: (_host, { key, value }) => {
       const { name, role, isOn, droppedMs } = decodeAccount(nameAt(key), value)
       const isShown = droppedMs === 0 && (isAtLeast(reader.role, 'dba') || name === reader.user)
-      return isShown && (isOn || table === 'pg_roles') ? rowOf(roleOid(name), name, role, isOn) : null
+      return isShown && (isOn || !isOfLogins) ? rowOf(roleOid(name), name, role, isOn) : null
     },
   }
 }

@@ -1,6 +1,7 @@
 /** PostgreSQL's catalogs as sources of rows, and the names that results show for values of reg types. */
 
 import type { ResultColumn, RowSink } from '../../api/sql.ts'
+import { TABLE_OID_COLUMN } from '../../sql/binder/table-columns.ts'
 import { keyRanges } from '../../sql/executor/key-ranges.ts'
 import type { ReadRequest } from '../../sql/executor/operators/row-source.ts'
 import { objectNames } from '../../sql/expression/catalog-lookup.ts'
@@ -37,7 +38,7 @@ export function* catalogTuples(
   }
   // The catalogs without keys are small, and some show the session.
   const isCached = candidates === undefined && table.indexes.length > 0 && !UNCACHED.includes(table.name)
-  for (const values of isCached ? cache.rows(table, reader, build) : build()) yield tupleOf(values)
+  for (const values of isCached ? cache.rows(table, reader, build) : build()) yield tupleOf(table, values)
 }
 
 function candidatesOf(
@@ -52,12 +53,14 @@ function candidatesOf(
 }
 
 export function catalogTuple(table: TableDefinition, row: SystemRow): Tuple {
-  return tupleOf(valuesOf(table, row))
+  return tupleOf(table, valuesOf(table, row))
 }
 
 /** As in a stored table, _seq shows an outer join that there is a row. */
-function tupleOf(values: readonly Value[]): Tuple {
-  return { at: (id) => (id === SEQ_COLUMN ? 0 : (values[id - 1] ?? null)) }
+function tupleOf({ oid = 0 }: TableDefinition, values: readonly Value[]): Tuple {
+  return {
+    at: (id) => (id === SEQ_COLUMN ? 0 : id === TABLE_OID_COLUMN.column ? oid : (values[id - 1] ?? null)),
+  }
 }
 
 function valuesOf({ namespace, columns }: TableDefinition, row: SystemRow): Value[] {

@@ -1,13 +1,17 @@
 /** Size estimates for pg_table_size() and its kin. All tables share the store's files, so only rows are counted. */
 
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SizePart } from '../../sql/expression/catalog-lookup.ts'
 import { isTable } from '../../sql/schema/definition.ts'
-import { type CatalogObjects, type CatalogRelation, columnsOf, relationsOf } from './objects.ts'
+import { hasDatabase } from '../../sql/schema/namespace-names.ts'
+import { CatalogObjects, type CatalogRelation, columnsOf, databasesOf, relationsOf } from './objects.ts'
 import { storageOf } from './type-rows.ts'
 
 const PAGE_BYTES = 8_192
 /** What is assumed for a row's key and header, and for a value of variable length. */
 const [ROW_BYTES, VALUE_BYTES] = [24, 32]
+/** Units of the cost meter for the size of one table. */
+const MEMBER_COST = 5_000
 
 export function estimatedSize(objects: CatalogObjects, oid: number, part: SizePart): number | null {
   const relation = objects.relation(oid)
@@ -21,6 +25,20 @@ export function estimatedSize(objects: CatalogObjects, oid: number, part: SizePa
     (sum, each) => sum + bytesOf(each, rows),
     0,
   )
+}
+
+/** Counts the tables that the user may see. As in PostgreSQL, an unknown name is an error. */
+export function databaseSize({ reader, meter }: CatalogObjects, given: string | number): number | null {
+  const { catalogue, environment } = reader
+  const database =
+    typeof given === 'string' ? given : databasesOf(reader).find(({ oid }) => oid === given)?.name
+  if (database === undefined) return null
+  if (!hasDatabase(catalogue, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database])
+  const objects = new CatalogObjects({ ...reader, environment: { ...environment, database } })
+  meter?.charge(MEMBER_COST * (catalogue.tableCount + catalogue.objects.length))
+  let bytes = 0
+  for (const { oid = 0 } of objects.members()) bytes += estimatedSize(objects, oid, 'total') ?? 0
+  return bytes
 }
 
 function bytesOf(relation: CatalogRelation, rows: number): number {

@@ -16,6 +16,7 @@ import type { QueryPlan, TableQuery } from '../../sql/planner/plan.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import { isUnchanged } from '../actor.ts'
+import { withDumpChecks } from '../catalogs/portability.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 import { withoutProvisionalSeq } from '../transactions/provisional-seq.ts'
@@ -176,7 +177,8 @@ export class SelectRun {
     const sink = this.call.rows(columns)
     if (sink.isOver === true) throw new SqlFailure('QUERY_TOO_LARGE', ['The result', `${limits.queryBytes}`])
     const isStreaming = sink.isStreaming === true
-    const named = withoutProvisionalSeq(withObjectNames(sink, columns, this.call), columns, this.call)
+    const checked = withDumpChecks(withObjectNames(sink, columns, this.call), columns, this.call)
+    const named = withoutProvisionalSeq(checked, columns, this.call)
     const add: RowSink['add'] = (row) => {
       // A row that has been sent cannot be withheld at the end of the statement.
       if (isStreaming && !isUnchanged(this.call.actor, this.call.options.principal))

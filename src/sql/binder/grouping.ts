@@ -176,6 +176,16 @@ export function groupedBy(block: QueryBlock, clauses: GroupClauses, statement: S
   const having = clauses.having.map(over)
   const windows = block.windows.map((window) => mapWindow(window, over))
   const dependent = [...keys.all.keys()].slice(declared)
+  const { onGroupedByKey } = statement.context
+  if (onGroupedByKey !== undefined) {
+    const used = new Set(
+      keys.all
+        .slice(declared)
+        .map(({ expression: part }) => part.kind === 'column' && relationOf(part.column)),
+    )
+    for (const leaf of leavesOf(block.from))
+      if (leaf.kind === 'table' && used.has(leaf.relation)) onGroupedByKey(leaf.table)
+  }
   meter.hold(KEY_BYTES * sets.length * dependent.length)
   const isPlain = clauses.sets === null && groupings.size === 0
   const grouping = {

@@ -8,10 +8,11 @@ import { fullNameOf } from '../expression/qualifier.ts'
 import type { Name, QualifiedName } from '../parser/query-syntax.ts'
 import { type ColumnDefinition, liveColumns, SEQ_COLUMN, type TableDefinition } from '../schema/definition.ts'
 import { localName } from '../schema/name-match.ts'
+import { PG_CATALOG } from '../schema/namespace-names.ts'
 import type { SourceColumn } from '../schema/objects.ts'
 import type { OutputColumn } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
-import { SYSTEM_COLUMNS, tableColumn, type VisibleColumn } from './table-columns.ts'
+import { SYSTEM_COLUMNS, TABLE_OID_COLUMN, tableColumn, type VisibleColumn } from './table-columns.ts'
 
 export interface NamedColumn {
   readonly shown: OutputColumn
@@ -128,6 +129,7 @@ export function tableNames(
   const system = SYSTEM_COLUMNS.filter(({ name }) => !declared.some(({ shown }) => shown.name === name)).map(
     (column) => named(column, false),
   )
+  if (table.namespace === PG_CATALOG) system.push(named(TABLE_OID_COLUMN, false))
   return referencedNames(table, reference, isPlain ? own : [...own, ...system], isPlain ? system : [])
 }
 

@@ -39,6 +39,8 @@ export interface PlanContext {
   readonly observer?: BindingObserver
   /** Is told the names that each part of a FROM clause provides. */
   readonly onSource?: (syntax: SourceSyntax, names: SourceNames) => void
+  /** Is told of a table with a column that needs no GROUP BY only because its primary key is there. */
+  readonly onGroupedByKey?: (table: TableDefinition) => void
 }
 
 /** Learns what a query uses, for the dependencies of a view. It is not told what the views in that query use. */

@@ -59,6 +59,14 @@ export function tableColumn(
   return { column: id, name, type, isKey, isRequired: !isNullable, isUnique, origin }
 }
 
+/** Only PostgreSQL's catalogs have it. pg_dump identifies an object by this column and its OID. */
+export const TABLE_OID_COLUMN: VisibleColumn = {
+  column: SEQ_COLUMN - 1,
+  name: 'tableoid',
+  type: { kind: 'oid' },
+  ...COMPUTED,
+}
+
 export const SYSTEM_COLUMNS: readonly VisibleColumn[] = [
   { column: SEQ_COLUMN, name: '_seq', type: { kind: 'bigint' }, ...COMPUTED },
   { column: DELETED_COLUMN, name: '_deleted', type: { kind: 'boolean' }, ...COMPUTED },

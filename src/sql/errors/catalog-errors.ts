@@ -21,4 +21,10 @@ export const catalogErrors = {
     text: 'pg_dump would skip the schema "{0}", because PostgreSQL reserves the prefix "pg_"',
     hint: 'rename it with ALTER SCHEMA',
   },
+  COLUMN_NOT_DUMPED: {
+    number: 1712,
+    state: '0A000',
+    text: 'PostgreSQL could not restore column "{0}" of table "{1}", because {2}',
+    hint: '{3}',
+  },
 } as const satisfies SqlErrorSpecs

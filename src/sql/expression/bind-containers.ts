@@ -160,9 +160,14 @@ export function bindSubscript(binder: Binder, syntax: Of<'subscript'>): Expressi
   const operand = isVector ? coerce(given, asPostgresType(given.type), 'implicit', at) : given
   const { type } = operand
   if (type.kind === 'jsonb') return bindJsonbSubscript(binder, operand, syntax)
+  const [first, second] = subscripts
+  const isOneIndex = first?.isSlice === false && second === undefined && assigned === null
+  if (type.kind === 'text' && type.variant === 'name' && isOneIndex && first.from !== null) {
+    const args = [operand, arrayIndex(binder, first.from)]
+    return { kind: 'call', type: { kind: 'text', variant: 'char' }, function: FUNCTION.nameByte, args, at }
+  }
   if (type.kind !== 'array')
     throw new SqlFailure('CANNOT_SUBSCRIPT', [postgresTypeText(type), 'it does not support subscripting'], at)
-  const [first, second] = subscripts
   if (first === undefined || second !== undefined) throw multidimensional(at)
   const bound = (index: ExpressionSyntax | null, otherwise: number): Expression =>
     index === null ? integer(otherwise) : arrayIndex(binder, index)

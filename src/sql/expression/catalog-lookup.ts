@@ -22,6 +22,8 @@ export interface CatalogLookup {
   viewText(oid: number, isPretty: boolean): string | null
   /** An estimate in bytes. */
   size(oid: number, part: SizePart): number | null
+  /** The same for a database, which is given by its name or its OID. */
+  databaseSize(database: string | number): number | null
   /** Whether the user has any of the privileges. Throws SqlFailure if a name is unknown. */
   hasPrivilege(question: PrivilegeQuestion): boolean | null
 }

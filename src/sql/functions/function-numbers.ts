@@ -46,6 +46,7 @@ export const FUNCTION = {
   postgresTryCast: 1004,
   nameToOid: 1950,
   oidToName: 1951,
+  nameByte: 3020,
 } as const
 
 /** The casts of both dialects that fail on invalid input. The first argument is the operand. */

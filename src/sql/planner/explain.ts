@@ -12,6 +12,7 @@ import {
   relationOf,
   renumbered,
 } from '../binder/column-numbers.ts'
+import { TABLE_OID_COLUMN } from '../binder/table-columns.ts'
 import type { NodeCounts } from '../executor/operators/operator-run.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression/hoist.ts'
@@ -361,6 +362,7 @@ function windowCallText({ callee, args, filter, frame }: WindowCall, print: Prin
 export function nameOf(table: TableDefinition, column: number): string {
   if (column === SEQ_COLUMN) return '_seq'
   if (column === DELETED_COLUMN) return '_deleted'
+  if (table.kind === 'system' && column === TABLE_OID_COLUMN.column) return TABLE_OID_COLUMN.name
   return printName(
     must(
       table.columns.find(({ id }) => id === column),

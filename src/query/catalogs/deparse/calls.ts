@@ -54,7 +54,7 @@ export function callTerm(printer: TermPrinter, syntax: CallSyntax): PrintedTerm 
   const terms = argumentsOf(printer, syntax)
   return call(
     specialSpelling(printer, syntax, terms) ?? [
-      quoteIdentifier(name),
+      build.style.function(name),
       '(',
       argumentList(printer, syntax, terms),
       ')',

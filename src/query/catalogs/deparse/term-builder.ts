@@ -15,6 +15,7 @@ export interface PrintStyle {
   readonly isPretty: boolean
   type(type: SqlType): string
   relation(oid: number): string
+  function(name: string): string
 }
 
 function baseOf(type: SqlType): SqlType {

@@ -9,7 +9,7 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { isRowIndependent } from '../../../sql/expression/call.ts'
 import { BOOLEAN, commonType, TEXT } from '../../../sql/expression/coerce.ts'
 import type { Expression } from '../../../sql/expression/expression.ts'
-import { inputsOf } from '../../../sql/expression/inputs.ts'
+import { inputsOf, type StatementInputs } from '../../../sql/expression/inputs.ts'
 import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
 import { parseViewQuery } from '../../../sql/parser/parse.ts'
 import type {
@@ -22,7 +22,7 @@ import type {
 } from '../../../sql/parser/query-syntax.ts'
 import type { Catalogue } from '../../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../../sql/schema/objects.ts'
-import { inputOf, sourceColumns, type ViewInput, viewText } from '../../../sql/schema/views.ts'
+import { inputOf, isIntact, sourceColumns, type ViewInput, viewText } from '../../../sql/schema/views.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { CatalogObjects } from '../objects.ts'
 import { BoundText, unprintable } from './bound-text.ts'
@@ -42,11 +42,34 @@ export interface ViewStyle extends PrintStyle {
 export function printView(view: ViewDefinition, objects: CatalogObjects, style: ViewStyle): string {
   let text: string | null = null
   try {
-    if (view.queryDialect === 'postgres') text = render(new ViewPrinter(view, objects, style).text())
+    // The text of `classic` is read as `postgres` too, which adds the quotes that its names need there.
+    text = render(new ViewPrinter({ ...view, queryDialect: 'postgres' }, objects, style).text())
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
   }
   return `${text ?? ` ${viewText(objects.reader.catalogue, view)}`};`
+}
+
+/** The OIDs of the tables without whose primary keys the view's GROUP BY clauses would be incomplete. */
+export function groupingKeysOf(view: ViewDefinition, { reader, meter }: CatalogObjects): ReadonlySet<number> {
+  const { catalogue, environment } = reader
+  const found = new Set<number>()
+  if (!/group/i.test(view.text) || !isIntact(catalogue, view)) return found
+  const { query, literals } = parseViewQuery(view.text, view.queryDialect)
+  const inputs = inputsOf(literals, [], meter, viewEnvironment(view, environment), catalogue)
+  bindQueryOf(view, query, catalogue, inputs, { onGroupedByKey: ({ oid = 0 }) => found.add(oid) })
+  return found
+}
+
+function bindQueryOf(
+  { namespace, sources }: ViewDefinition,
+  query: QuerySyntax,
+  catalogue: Catalogue,
+  inputs: StatementInputs,
+  listeners: Pick<Parameters<typeof bindStatement>[1], 'onSource' | 'onGroupedByKey'>,
+): void {
+  const context = { catalogue, namespace, inputs, rowsOf: () => 0, isInView: true, ...listeners }
+  bindStatement(query, context, (name) => sources.find(({ at }) => at === name.at) ?? unprintable())
 }
 
 /** What the user of a query expects of its columns. */
@@ -107,18 +130,10 @@ class ViewPrinter {
   }
 
   text(): TextLayout {
-    const { namespace, sources, columns } = this.#view
-    const { inputs } = this.#source
-    const onSource = (syntax: SourceSyntax, names: SourceNames): unknown => this.#names.set(syntax, names)
-    const context = {
-      catalogue: this.#catalogue,
-      namespace,
-      inputs,
-      rowsOf: () => 0,
-      isInView: true,
-      onSource,
-    }
-    bindStatement(this.#query, context, (name) => sources.find(({ at }) => at === name.at) ?? unprintable())
+    const { columns } = this.#view
+    bindQueryOf(this.#view, this.#query, this.#catalogue, this.#source.inputs, {
+      onSource: (syntax, names) => this.#names.set(syntax, names),
+    })
     return this.#queryText(this.#query, { names: columns.map(({ name }) => name), isNamed: true }).text
   }
 

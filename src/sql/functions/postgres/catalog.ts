@@ -8,6 +8,7 @@ import {
   type SizePart,
 } from '../../expression/catalog-lookup.ts'
 import type { CallExpression, StatementContext } from '../../expression/expression.ts'
+import { NAME_BYTES } from '../../schema/names.ts'
 import { decimalText, powerOfTen } from '../../types/decimal.ts'
 import { regVariant } from '../../types/postgres/builtin-types.ts'
 import type { TypeVariant } from '../../types/sql-type.ts'
@@ -115,6 +116,54 @@ function prettySize(size: Integer | Decimal): string {
   return `${units < 0n ? '-' : ''}${(halves + 1n) / 2n} ${SIZE_UNITS[unit]}`
 }
 
+/** The privileges of an owner, and those of everyone, by the letter that acldefault() takes for the kind of object. */
+const DEFAULT_PRIVILEGES: ReadonlyMap<string, readonly string[]> = new Map(
+  Object.entries({
+    c: [],
+    r: ['arwdDxt'],
+    s: ['rwU'],
+    d: ['CTc', 'Tc'],
+    f: ['X', 'X'],
+    l: ['U', 'U'],
+    L: ['rw'],
+    n: ['UC'],
+    t: ['C'],
+    F: ['U'],
+    S: ['U'],
+    T: ['U', 'U'],
+    p: ['sA'],
+  }),
+)
+
+function defaultPrivileges(kind: string, owner: string): string[] {
+  const privileges = DEFAULT_PRIVILEGES.get(kind)
+  if (privileges === undefined)
+    throw new SqlFailure('INVALID_ARGUMENT', [`unrecognized objtype abbreviation: ${kind}`])
+  return privileges.map((letters, at) => `${at === 0 ? owner : ''}=${letters}/${owner}`).reverse()
+}
+
+/** A name is subscripted like an array of 64 bytes, which starts at 0 and is padded with zeros. */
+function nameByte(name: string, at: number): string | null {
+  if (at < 0 || at > NAME_BYTES) return null
+  const byte = Buffer.from(name)[at]
+  return byte === undefined ? '' : String.fromCharCode(byte)
+}
+
+/** Each option is written as name=value. */
+function optionRows([options]: [readonly (string | null)[]]): Value[][] {
+  return options.map((option) => {
+    const at = option?.indexOf('=') ?? -1
+    return option === null || at < 0 ? [option, null] : [option.slice(0, at), option.slice(at + 1)]
+  })
+}
+
+function exportSnapshot(): never {
+  throw new SqlFailure('NOT_SUPPORTED', [
+    'sharing a snapshot between connections',
+    'run pg_dump without --jobs',
+  ])
+}
+
 export const catalogSet: FunctionSet = {
   title: 'Catalogs',
   hides: [],
@@ -201,6 +250,21 @@ export const catalogSet: FunctionSet = {
       'oid -> text',
     ),
     absent(2202, 'pg_get_partkeydef,pg_get_function_sqlbody', 'oid -> text'),
+    absent(3021, 'pg_operator_is_visible', 'oid -> boolean'),
+    define(FUNCTION.nameByte, 'subscript', 'name int -> char', strict(nameByte), {
+      isFrozen: false,
+      isSpecialForm: true,
+    }),
+    catalogFunction<[string, number]>(3022, 'acldefault', 'char oid -> text[]', (lookup, [kind, owner]) =>
+      defaultPrivileges(kind, lookup.nameOf('regrole', owner) ?? `${owner}`),
+    ),
+    catalogFunction(3023, 'pg_export_snapshot', '-> text', exportSnapshot),
+    catalogFunction<[string | number]>(
+      3024,
+      'pg_database_size',
+      'name -> bigint, oid -> bigint',
+      (lookup, [database]) => lookup.databaseSize(database),
+    ),
     catalogFunction<[number]>(2203, 'pg_function_is_visible', 'oid -> boolean', (lookup, [oid]) =>
       lookup.nameOf('regproc', oid) === null ? null : true,
     ),
@@ -238,6 +302,9 @@ export const catalogSet: FunctionSet = {
   ],
   setFunctions: [
     keywordList,
+    defineSet('pg_options_to_table', 'text[] -> text', optionRows, {
+      columns: ['option_name', 'option_value'],
+    }),
     // No table is a partition.
     defineSet('pg_partition_ancestors', 'regclass -> regclass', () => [], { columns: ['relid'] }),
   ],

@@ -1,0 +1,101 @@
+/**
+ * The rows of pg_depend, from which pg_dump derives the order of a dump. An object depends on another normally ('n'),
+ * is dropped with it ('a'), or is a part of it ('i').
+ */
+
+import { CATALOG_OIDS, type CatalogName } from '../../sql/schema/catalog-columns.ts'
+import { isTable, type StoredExpression, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { Dependency, SequenceDefinition, ViewDefinition } from '../../sql/schema/objects.ts'
+import { TABLE_OIDS } from '../../sql/schema/oids.ts'
+import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
+import { hasKind } from '../../sql/types/sql-type.ts'
+import type { SystemRow } from '../system/system-row.ts'
+import { groupingKeysOf } from './deparse/view-text.ts'
+import { type CatalogObjects, columnsOf, constrainedColumns, hasDefault, indexesOf } from './objects.ts'
+import { isPortable } from './portability.ts'
+
+type Address = readonly [catalog: CatalogName, oid: number, column?: number]
+
+function dependency(from: Address, on: Address, deptype: 'n' | 'a' | 'i' = 'n'): SystemRow {
+  const [catalog, objid, objsubid = 0] = from
+  const [refcatalog, refobjid, refobjsubid = 0] = on
+  const classes = { classid: CATALOG_OIDS[catalog], refclassid: CATALOG_OIDS[refcatalog] }
+  return { ...classes, objid, objsubid, refobjid, refobjsubid, deptype }
+}
+
+export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
+  for (const member of objects.members()) {
+    if (member.kind === 'system') continue
+    const { oid = 0, namespace } = member
+    const schema: Address = ['pg_namespace', objects.namespaceOid(namespace)]
+    yield dependency([member.kind === 'enum' ? 'pg_type' : 'pg_class', oid], schema)
+    if (member.kind === 'enum') yield dependency(['pg_type', oid + 1], ['pg_type', oid], 'i')
+    else if (member.kind === 'sequence') yield* ofSequence(objects, member)
+    else {
+      for (const { id, type } of columnsOf({ member }))
+        if (hasKind(type, 'enum')) yield dependency(['pg_class', oid, id], ['pg_type', oidOfType(type)])
+      yield* isTable(member) ? ofTable(objects, member) : ofView(objects, member)
+    }
+  }
+}
+
+function* ofSequence(objects: CatalogObjects, { oid, owner }: SequenceDefinition): Generator<SystemRow> {
+  if (owner === undefined) return
+  const column = objects.reader.catalogue.tableByOid(owner.oid)?.columns.find(({ id }) => id === owner.column)
+  yield dependency(['pg_class', oid], ['pg_class', owner.oid, owner.column], column?.identity ? 'i' : 'a')
+}
+
+/** As in PostgreSQL, it is the view's rule that uses other objects. The rule has the OID of its view. */
+function* ofView(objects: CatalogObjects, view: ViewDefinition): Generator<SystemRow> {
+  const rule: Address = ['pg_rewrite', view.oid]
+  yield dependency(rule, ['pg_class', view.oid], 'i')
+  yield* onObjects(objects, rule, view.dependsOn)
+  for (const table of groupingKeysOf(view, objects))
+    yield dependency(rule, ['pg_constraint', table + TABLE_OIDS.primaryKeyConstraint])
+}
+
+function* ofTable(objects: CatalogObjects, table: TableDefinition): Generator<SystemRow> {
+  const { oid = 0 } = table
+  const rowType: Address = ['pg_type', oid + TABLE_OIDS.rowType]
+  function* onColumns(from: Address, ids: readonly number[]): Generator<SystemRow> {
+    for (const id of new Set(ids.length === 0 ? [0] : ids)) yield dependency(from, ['pg_class', oid, id], 'a')
+  }
+  // A dependency on the table's own row type makes pg_dump move a default or a check out of CREATE TABLE. If PostgreSQL
+  // then rejects the expression, it still gets the table and its rows.
+  function* ofExpression(from: Address, stored: StoredExpression): Generator<SystemRow> {
+    yield* onObjects(objects, from, stored.dependsOn)
+    if (!isPortable(stored)) yield dependency(from, rowType)
+  }
+
+  yield dependency(rowType, ['pg_class', oid], 'i')
+  for (const column of columnsOf({ member: table }).filter(hasDefault)) {
+    const from: Address = ['pg_attrdef', objects.defaultOid(table, column.id)]
+    yield dependency(from, ['pg_class', oid, column.id], column.generated === undefined ? 'a' : 'i')
+    if (column.default && column.generated === undefined) yield* ofExpression(from, column.default)
+  }
+  for (const index of indexesOf(table))
+    if (!index.isPrimary && index.isConstraint !== true)
+      yield* onColumns(['pg_class', index.oid], index.columns)
+  for (const constraint of objects.constraintsOf(table)) {
+    const from: Address = ['pg_constraint', constraint.oid]
+    yield* onColumns(from, constrainedColumns(constraint))
+    if (constraint.kind === 'c') yield* ofExpression(from, constraint.check.condition)
+    else if (constraint.kind !== 'f') yield dependency(['pg_class', constraint.index.oid], from, 'i')
+    else {
+      const { key } = constraint
+      for (const id of key.parentColumns) yield dependency(from, ['pg_class', key.parent, id])
+      yield dependency(from, ['pg_class', objects.referencedIndex(key).oid])
+    }
+  }
+}
+
+function* onObjects(
+  objects: CatalogObjects,
+  from: Address,
+  used: readonly Dependency[] = [],
+): Generator<SystemRow> {
+  for (const { oid, column } of used) {
+    const kind = objects.owner(oid)?.kind
+    if (kind !== undefined) yield dependency(from, [kind === 'enum' ? 'pg_type' : 'pg_class', oid, column])
+  }
+}

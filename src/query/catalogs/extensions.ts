@@ -1,0 +1,39 @@
+/**
+ * Extensions. The function of uuid-ossp is built in, so CREATE EXTENSION stores nothing. PostgreSQL needs the extension
+ * before it can restore a definition that calls the function, so it is listed while there is such a definition.
+ */
+
+import { isTable, liveColumns, type NamespaceMember } from '../../sql/schema/definition.ts'
+import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
+import { LAST_OID } from '../../sql/schema/oids.ts'
+import { lookUpNamespace } from '../../sql/schema/resolver.ts'
+import type { SystemRow } from '../system/system-row.ts'
+import { type CatalogObjects, ROOT_OID } from './objects.ts'
+
+export const UUID_FUNCTION = 'uuid_generate_v4'
+const PLPGSQL_OID = 13_559
+/** pg_dump skips an extension with the OID of a built-in object. This one is the last that an object could get. */
+const UUID_OSSP_OID = LAST_OID
+
+/** The namespace in which uuid-ossp appears. */
+export function extensionNamespace({ reader }: CatalogObjects): string {
+  return lookUpNamespace(reader, PUBLIC_SCHEMA)?.name ?? PG_CATALOG
+}
+
+export function* extensionRows(objects: CatalogObjects): Generator<SystemRow> {
+  const row = (oid: number, extname: string, namespace: string, extversion: string): SystemRow => {
+    return { oid, extname, extowner: ROOT_OID, extnamespace: objects.namespaceOid(namespace), extversion }
+  }
+  yield row(PLPGSQL_OID, 'plpgsql', PG_CATALOG, '1.0')
+  if ([...objects.members()].some(callsUuidFunction))
+    yield { ...row(UUID_OSSP_OID, 'uuid-ossp', extensionNamespace(objects), '1.1'), extrelocatable: true }
+}
+
+function callsUuidFunction(member: NamespaceMember): boolean {
+  const texts = isTable(member)
+    ? liveColumns(member).map((column) => column.default?.source ?? '')
+    : member.kind === 'view'
+      ? [member.text]
+      : []
+  return texts.some((text) => text.toLowerCase().includes(UUID_FUNCTION))
+}

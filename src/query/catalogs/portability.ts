@@ -1,0 +1,75 @@
+/**
+ * Portability: what PostgreSQL cannot restore from a dump as it is. A dump must never lack rows silently, so pg_dump
+ * gets an error where some would be lost. An expression that PostgreSQL may reject must not take its table with it.
+ */
+
+import type { RowSink } from '../../api/sql.ts'
+import type { OutputColumn } from '../../sql/binder/bound-query.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { SqlTokens } from '../../sql/parser/lexer.ts'
+import type { StoredExpression } from '../../sql/schema/definition.ts'
+import { POSTGRES_SYSTEM_COLUMNS } from '../../sql/schema/names.ts'
+import type { SessionState } from '../session/session-state.ts'
+import type { CatalogReader } from './objects.ts'
+
+/** The functions of our `postgres` dialect that PostgreSQL 15 lacks. A test compares the list with a real server. */
+export const OWN_FUNCTIONS: ReadonlySet<string> = new Set(
+  `any_value approx_distinct approx_median approx_percentile_cont cosine_distance covar ends_with ifnull inner_product
+  instr json_as_text json_contains json_get json_get_bool json_get_float json_get_int json_get_json json_get_str
+  json_length l2_distance log2 mean median nvl pg_sequence_counter quantile_cont snowflake_id to_timestamp_millis today
+  ulid uuid uuid_v7 uuidv4 uuidv7 var var_population var_sample`.split(/\s+/),
+)
+
+function callsOwnFunction(text: string): boolean {
+  const tokens = new SqlTokens()
+  tokens.read(text, 'postgres')
+  for (let at = 1; at < tokens.count; at++)
+    if (tokens.slice(at) === '(' && OWN_FUNCTIONS.has(tokens.slice(at - 1).toLowerCase())) return true
+  return false
+}
+
+/** Whether PostgreSQL surely accepts it. A call that `classic` has bound may have arguments that only it allows. */
+export function isPortable(stored: StoredExpression): boolean {
+  if (stored.source === undefined) return stored.expression.kind !== 'call'
+  return !callsOwnFunction(stored.source)
+}
+
+function isDump(session: SessionState): boolean {
+  return session.setting('application_name') === 'pg_dump'
+}
+
+/** pg_dump takes every schema with this prefix for a system schema, and skips it. Only `classic` allows the prefix. */
+export function checkSchemaName(session: SessionState, name: string): void {
+  if (name.startsWith('pg_') && isDump(session)) throw new SqlFailure('SCHEMA_NOT_DUMPED', [name])
+}
+
+/** Wraps the sink of a query, so that pg_dump fails on the rows of a table that PostgreSQL could not store. */
+export function withDumpChecks(
+  sink: Pick<RowSink, 'add'>,
+  columns: readonly OutputColumn[],
+  { session, catalogue }: CatalogReader,
+): Pick<RowSink, 'add'> {
+  if (!isDump(session)) return sink
+  const refuse = ({ name, origin }: OutputColumn, reason: string, hint: string): never => {
+    const table = catalogue.tableByOid(origin?.tableOid ?? 0)
+    throw new SqlFailure('COLUMN_NOT_DUMPED', [name, table?.name ?? '', reason, hint])
+  }
+  for (const column of columns)
+    if (
+      POSTGRES_SYSTEM_COLUMNS.has(column.name) &&
+      catalogue.tableByOid(column.origin?.tableOid ?? 0) !== null
+    )
+      refuse(column, 'it has the name of a system column', 'rename the column')
+  return {
+    add: (row) => {
+      const at = row.findIndex((value) => typeof value === 'string' && value.includes('\0'))
+      if (at >= 0)
+        refuse(
+          columns[at] as OutputColumn,
+          'a value has a NUL character',
+          'remove it, or store such values as bytea',
+        )
+      return sink.add(row)
+    },
+  }
+}
