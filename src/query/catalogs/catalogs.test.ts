@@ -133,13 +133,15 @@ test('Q11: a definition whose text would be huge is shown as it was written', as
   assert.equal(text.replaceAll(' ', ''), `CHECK${nested.replaceAll(' ', '')}`)
 })
 
-test('Q12: pg_sequences shows the last value only to those who may use the sequence', async () => {
+test('Q12: pg_sequences shows the last value only to those who may read all rows of its table', async () => {
   const root = await withSecrets()
   await rowsOf(root, "CREATE TABLE open (id serial PRIMARY KEY) WITH (access_level = 'public')")
-  await rowsOf(root, 'INSERT INTO open DEFAULT VALUES')
+  await rowsOf(root, 'CREATE USER TABLE own (id serial PRIMARY KEY)')
+  await rowsOf(root, 'INSERT INTO open DEFAULT VALUES; INSERT INTO own DEFAULT VALUES')
   const ann = new LocalSession(root.node, { principal: await root.node.principalOf('ann') })
-  const text = "SELECT last_value FROM pg_sequences WHERE sequencename = 'open_id_seq'"
-  assert.deepEqual([await rowsOf(root, text), await rowsOf(ann, text)], [[['1']], [[null]]])
+  const text = "SELECT last_value FROM pg_sequences WHERE sequencename LIKE 'o%' ORDER BY sequencename"
+  assert.deepEqual(await rowsOf(root, text), [['1'], ['1']])
+  assert.deepEqual(await rowsOf(ann, text), [['1'], [null]])
 })
 
 test('Q12: the sequence and the primary key of a table are protected like the table', async () => {
