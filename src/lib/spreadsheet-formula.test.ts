@@ -1,3 +1,4 @@
+/** Tests of formula escaping. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { escapeFormula } from './spreadsheet-formula.ts'

@@ -23,6 +23,7 @@ export interface CsvRecord {
   readonly lines?: readonly string[]
 }
 
+export const DELIMITERS = ['\t', ';', ',', '|']
 const QUOTE = '"'
 /** An incomplete record longer than this is only parsed again once its length has doubled. */
 const SHORT_LENGTH = 256 * 1024
@@ -117,8 +118,11 @@ export class CsvParser {
     const lines = lastLine > position ? text.slice(this.#at, at - 1).split(lineEnd) : null
     this.#at = at
     if (stray === '') return lines === null ? { position, cells } : { position, cells, lines }
+    const remedy = DELIMITERS.includes(stray.charAt(0))
+      ? `check --delimiter, use --header-line N if a title precedes the header, or ${NO_QUOTES}`
+      : DOUBLE_IT
     const where = lines === null ? '' : `, in a record that runs to line ${lastLine}`
-    return new BadInput(`unexpected ${quoteValue(stray)} after a closing quote${where}`, DOUBLE_IT, position)
+    return new BadInput(`unexpected ${quoteValue(stray)} after a closing quote${where}`, remedy, position)
   }
 
   #unquotedCell(cell: string): string | null {

@@ -3,18 +3,19 @@ import { escapeFormula, isFormula } from '../../../lib/spreadsheet-formula.ts'
 import { BadInput, mapRecords, quoteValue, withInputPosition } from '../bad-input.ts'
 import type { ExportOptions, ImportOptions } from '../options.ts'
 import type { TransferStats } from '../task.ts'
-import { type CsvDialect, CsvParser, type CsvRecord, NO_QUOTES } from './csv-parser.ts'
+import { type CsvDialect, CsvParser, type CsvRecord, DELIMITERS, NO_QUOTES } from './csv-parser.ts'
 import { prepend } from './input.ts'
 import type { FileRow, RowFile } from './rows.ts'
 
 /** The NULL marker for where an empty cell cannot express it, as in PostgreSQL and MySQL. */
 export const NULL_MARK = '\\N'
 
-export const DELIMITERS = ['\t', ';', ',', '|']
 /** The maximum number of characters searched for the end of the first line. */
 const HEAD_LENGTH_MAX = 1024 * 1024
 /** A quoted cell, or as much of it as has been read. */
 const QUOTED_CELL = /(?<=^|[\t;,|])(?:"[^"]*(?:"|$))+/g
+/** A CR ends a line by itself only once it is clear that no LF follows. Repeated conversions leave CR CR LF. */
+const LINE_END = /\r{0,3}\n|\r(?=\r{0,2}[^\r\n]|\r{3})/
 /** Excel's `sep=` directive on the first line. */
 const SEPARATOR_LINE = /^"?sep=(.)"?$/i
 
@@ -34,7 +35,7 @@ export async function openCsv(
 ): Promise<RowFile> {
   const { text, line, width, dialect } = await headOf(texts, options)
   const onAnyEmpty = (at: number, cells: number): void => {
-    if (cells === width) onEmpty?.(at)
+    if (cells === width && text !== '') onEmpty?.(at)
   }
   const records = recordsOf(
     new CsvParser({ ...dialect, nulls, onEmpty: onAnyEmpty }, line),
@@ -103,7 +104,7 @@ async function headOf(texts: AsyncGenerator<string>, options: ImportOptions): Pr
     // A line break in a quoted column name does not end the header.
     const isHeader = hasHeader && line >= (options.headerLine ?? 1)
     const masked = isHeader && hasQuotes ? text.replace(QUOTED_CELL, (cell) => '"'.repeat(cell.length)) : text
-    const found = /\r*\n|\r(?=[^\r\n])/.exec(masked)
+    const found = LINE_END.exec(masked)
     if (found === null && !isEnded && text.length < HEAD_LENGTH_MAX) {
       const { done, value } = await texts
         .next()

@@ -107,7 +107,8 @@ export class KeyColumns {
     if (!this.#has('key')) {
       throw missing(
         keyColumn,
-        'use --key-column NAME to choose the key column, --table NAME to import rows, --no-header if the CSV file has no header, or --header-line N if it starts with a title',
+        'use --key-column NAME to choose the key column, or --table NAME to import rows; ' +
+          'for CSV, use --no-header if this line is data, --header-line N if it is a title, or --delimiter',
       )
     }
     const other = this.names[this.#fields[0] ?? -1]

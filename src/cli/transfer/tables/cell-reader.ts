@@ -170,7 +170,7 @@ const EXAMPLES: Readonly<Partial<Record<TypeKind, string>>> = {
 function remedyFor(text: string, { kind }: SqlType): string {
   if (NULL_WORD.test(text)) return `use --null '${text}' if this text means NULL in a CSV file`
   if (DATE_KINDS.has(kind) && YEAR_LAST.test(text)) return 'use --date-order dmy or --date-order mdy'
-  if (NUMBER_KINDS.has(kind) && /\d[,'’\s]\d/.test(text))
+  if (NUMBER_KINDS.has(kind) && /\d[,'’\s]\d|\.\d{3}\./.test(text))
     return 'use --decimal comma for 1.234,5 or --decimal point for 1,234.5'
   const number = INTEGER_KINDS.has(kind)
     ? "an integer within the type's range"

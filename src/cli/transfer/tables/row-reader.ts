@@ -20,17 +20,14 @@ import { isGenerated, type TransferColumn, type TransferTable } from './table.ts
 /** The locale of a column, given its name in the file. */
 export type ColumnLocales = (name: string) => CellLocale
 
+const NAMES_KEPT = 10_000
+
 export interface TableRow {
   readonly position: number
   /** Indexed by table column. Undefined means the column's default. */
   readonly values: readonly (SqlText | undefined)[]
   /** The indexes of the columns that the file provides for this row. */
   readonly given: readonly number[]
-}
-
-/** Returns null if the column is ignored. */
-export function columnName(name: string, only: readonly string[] | undefined): string | null {
-  return isImported(name, only) ? plainName(name) : null
 }
 
 interface Layout {
@@ -47,6 +44,8 @@ export class RowMapper {
   readonly #only: readonly string[] | undefined
   readonly #localeOf: ColumnLocales
   readonly #tally: TransferStats
+  /** The objects of a JSON file may each have other names, so a name is matched only once. */
+  readonly #indexes = new Map<string, number>()
   #layout: Layout | null = null
 
   constructor(
@@ -65,8 +64,9 @@ export class RowMapper {
   layoutOf(names: readonly string[]): Layout {
     if (this.#layout?.names === names) return this.#layout
     const { columns } = this.#table
-    const columnIndexes = names.map((_, at) => {
-      const index = this.#columnIndexOf(names, at)
+    const columnIndexes = names.map((name, at) => {
+      const index = this.#indexes.get(name) ?? this.#columnIndexOf(names, at)
+      if (name !== '' && index >= 0 && this.#indexes.size < NAMES_KEPT) this.#indexes.set(name, index)
       const column = columns[index]
       if (column === undefined || !isGenerated(column)) return index
       this.#tally.warn('Ignored the values of generated columns, which the cluster computes', column.name)

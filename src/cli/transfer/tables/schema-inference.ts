@@ -5,7 +5,7 @@ import { classicType } from '../../../sql/types/classic-type.ts'
 import { typeText } from '../../../sql/types/print.ts'
 import { usageError } from '../../exit.ts'
 import { BadInput, mapRecords, quoteValue, type RecordBatches } from '../bad-input.ts'
-import { DELIMITERS } from '../files/csv.ts'
+import { DELIMITERS } from '../files/csv-parser.ts'
 import type { ImportInput } from '../files/input.ts'
 import {
   AS_TEXT,

@@ -51,15 +51,19 @@ const CANDIDATES: ReadonlyMap<PlainKind | 'decimal', (text: string, given: strin
   ['time', (text) => /^\s*\d\d?:\d\d(?::\d\d(?:\.\d+)?)?\s*(?:[ap]m)?\s*$/i.test(text)],
   ['uuid', (text) => /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/.test(text)],
 ])
+/** A number with a currency or percent sign. */
+const AMOUNT = /^-?\p{Sc} ?-?\d[\d.,]*$|^-?\d[\d.,]*\s?[\p{Sc}%]$/u
 const WIDEST_DECIMAL: SqlType = { kind: 'decimal', precision: MAX_PRECISION, scale: MAX_PRECISION / 2 }
 /** The types that a hint can suggest. */
 const FAMILIES: readonly SqlType[] = (
   ['bigint', 'double', 'boolean', 'date', 'timestamp', 'time'] as const
 ).map((kind) => ({ kind }))
 /** A hint is based on this many values, because each one that does not fit costs an exception. */
-const HINT_CELLS = 100
+const HINT_CELLS = 20
+/** A cheap test that most ordinary text fails. */
+const MAYBE_TYPED = /^\W?\d|^\w+\.? \d\d?,? \d{4}|^(?:true|false|yes|no|on|off|[tfyn]|-?inf|-?infinity)$/i
 
-/** Whether a cell can go into a column whose type was inferred. SQL would cast 007 to BIGINT, and drop a DATE's time. */
+/** Whether a cell fits an inferred type exactly. SQL would cast 007 to BIGINT, and drop a DATE's time. */
 export function fitsInferred(cell: FileCell, type: SqlType, locale: CellLocale): boolean {
   const isLossless = CANDIDATES.get(type.kind as PlainKind)
   if (isLossless === undefined || isBlank(cell)) return true
@@ -193,13 +197,15 @@ const READINGS: readonly LocaleReading[] = [
   { choice: { dateOrder: 'mdy' }, type: { kind: 'timestamp' }, flag: '--date-order mdy' },
 ]
 
+/** A cheap test that passes every value which one of those flags may be needed for. */
+const LOCALIZED = /^\W?\d*(?:[,'’\s]\d|\.\d{3}(?!\d))|^\d\d?[-/.]\d\d?[-/.]\d{4}/
+
 /** The flags that would make all values readable. There are none if they are readable as they are. */
 function readingsOf(cells: readonly SampledCell[], locale: CellLocale): LocaleReading[] {
   const isReadable = (type: SqlType, how: CellLocale): boolean =>
     cells.every(({ cell }) => literalOf(cell, type, how) !== null)
-  if (cells.every(({ cell }) => /^-?\d+$/.test(textOf(cell))) || isReadable({ kind: 'double' }, locale))
-    return []
-  if (isReadable({ kind: 'timestamp' }, locale)) return []
+  if (!cells.some(({ cell }) => LOCALIZED.test(textOf(cell)))) return []
+  if (isReadable({ kind: 'double' }, locale) || isReadable({ kind: 'timestamp' }, locale)) return []
   return READINGS.filter(({ choice, type }) => isReadable(type, { ...choice, ...locale }))
 }
 
@@ -234,9 +240,15 @@ function whyText(
     return `${shown(example)} is ambiguous; to convert it, use ${readings.map(({ flag }) => flag).join(' or ')}`
   }
   const head = all.slice(0, HINT_CELLS)
+  if (head[0] !== undefined && head.every(({ cell }) => AMOUNT.test(textOf(cell))))
+    return `${shown(head[0])} has a unit; to import numbers, remove it in the file`
   const values = head.filter(({ cell }) => !NULL_WORD.test(textOf(cell)))
+  if (2 * values.filter(({ cell }) => MAYBE_TYPED.test(textOf(cell))).length < values.length) return null
   const fitting = (type: SqlType, how: CellLocale): number =>
-    values.filter(({ cell }) => literalOf(cell, type, how) !== null).length
+    values.filter(({ cell }) => {
+      const text = literalOf(cell, type, how)
+      return text !== null && (type.kind !== 'date' || lostDetail(text, type) === null)
+    }).length
   const guesses = [
     ...FAMILIES.map((type) => ({ type, how: locale })),
     ...READINGS.map(({ type, choice }) => ({ type, how: { ...choice, ...locale } })),

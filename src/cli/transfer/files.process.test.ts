@@ -1,0 +1,60 @@
+/** Tests of what only a node can show about imported files: names, media types and resuming. All share one node. */
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { connect } from '../../client/client.ts'
+import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import { errorsOf, Workbench } from './testing/workbench.ts'
+
+let cluster: TestCluster
+let bench: Workbench
+
+before(async () => {
+  cluster = await openCluster({ size: 1 })
+  bench = new Workbench(cluster.folder, cluster.node(0).options.redisPort)
+})
+after(() => cluster.close())
+
+test('the client reads JSON values as values, also after an export and another import', async (t) => {
+  const client = await connect(`http://127.0.0.1:${cluster.node(0).options.httpPort}`)
+  t.after(() => client.close())
+  const values = [{ a: 1 }, 5, [true], false, '5']
+  const lines = values.map((value, at) => `${JSON.stringify({ key: `k${at}`, value, ttl: 600 })}\n`)
+  await bench.import(bench.write('values.jsonl', lines.join('')))
+  for (const name of ['again.jsonl', 'again.csv']) await bench.export(name)
+  await bench.import(bench.path('again.jsonl'), { keyPrefix: 'json:' })
+  await bench.import(bench.path('again.csv'), { keyPrefix: 'csv:' })
+  for (const prefix of ['', 'json:', 'csv:'])
+    assert.deepEqual(await Promise.all(values.map((_, at) => client.get(`${prefix}k${at}`))), values)
+  assert.equal(await client.command(['GET', 'k0']), '{"a":1}')
+})
+
+test('P2: a table with any names is created, updated and exported', async () => {
+  const content = 'Nr.,Straße,"a ""b""",When,=x\n1,Weg,t,2024-01-31 10:00:00+00,1.5\n2,=1+1,f,,\n'
+  const path = bench.write('names.csv', content)
+  for (const [table, primaryKey] of [
+    ['"Größen"', ['nr']],
+    ['n.keyless', []],
+  ] as const) {
+    assert.deepEqual(errorsOf(await bench.import(path, { table, create: true, primaryKey })), [])
+    if (primaryKey.length > 0)
+      assert.deepEqual(errorsOf(await bench.import(path, { table, onConflict: 'replace' })), [])
+    const { warnings } = await bench.export('out.csv', { table, force: true })
+    assert.equal(bench.read('out.csv'), content.replace(',t,', ',true,').replace(',f,', ',false,'))
+    assert.match(warnings.join(), /--escape-formulas.*"=x" and 1 more/)
+  }
+  const { warnings } = await bench.export('safe.csv', { table: 'n.keyless', escapeFormulas: true })
+  assert.deepEqual([warnings, bench.read('safe.csv').match(/'=\w/g)], [[], ["'=x", "'=1"]])
+})
+
+test('an array on one line is resumed by element, with the same reading of its dates', async () => {
+  const rows = [1, 1, 2].map((id, at) => ({ id, day: at === 0 ? '31/01/2024' : '01/02/2024' }))
+  const path = bench.write('array.json', JSON.stringify(rows))
+  const options = { table: 'n.days', create: true }
+  const { stopped } = await bench.import(path, options)
+  assert.deepEqual([stopped?.place, stopped?.resume_at], ['row', 2])
+  assert.deepEqual(errorsOf(await bench.import(path, { ...options, resumeAt: 3 })), [])
+  assert.deepEqual(await bench.sql('SELECT CAST(day AS TEXT) FROM n.days ORDER BY id'), [
+    ['2024-01-31'],
+    ['2024-02-01'],
+  ])
+})
