@@ -9,21 +9,23 @@ import { sha1Hex } from './sha1.ts'
 export const HASHED_LENGTH_MAX = 16_383
 
 export class StringMap<V> {
-  readonly #short = new Map<string, V>()
+  /** Created on demand, because many of these maps stay empty. */
+  #short: Map<string, V> | null = null
   /** Maps the first chunk of a long key to a map of the remainders. */
   #long: Map<string, StringMap<V>> | null = null
 
   get isEmpty(): boolean {
-    return this.#short.size === 0 && (this.#long === null || this.#long.size === 0)
+    return (this.#short?.size ?? 0) + (this.#long?.size ?? 0) === 0
   }
 
   get(key: string): V | undefined {
-    if (key.length <= HASHED_LENGTH_MAX) return this.#short.get(key)
+    if (key.length <= HASHED_LENGTH_MAX) return this.#short?.get(key)
     return this.#long?.get(key.slice(0, HASHED_LENGTH_MAX))?.get(key.slice(HASHED_LENGTH_MAX))
   }
 
   set(key: string, value: V): void {
     if (key.length <= HASHED_LENGTH_MAX) {
+      this.#short ??= new Map()
       this.#short.set(key, value)
       return
     }
@@ -36,7 +38,7 @@ export class StringMap<V> {
 
   delete(key: string): void {
     if (key.length <= HASHED_LENGTH_MAX) {
-      this.#short.delete(key)
+      this.#short?.delete(key)
       return
     }
     const chunk = key.slice(0, HASHED_LENGTH_MAX)
@@ -46,13 +48,13 @@ export class StringMap<V> {
   }
 
   clear(): void {
-    this.#short.clear()
+    this.#short?.clear()
     this.#long = null
   }
 
   /** In no particular order. */
   *values(): Generator<V> {
-    yield* this.#short.values()
+    yield* this.#short?.values() ?? []
     for (const rest of this.#long?.values() ?? []) yield* rest.values()
   }
 }

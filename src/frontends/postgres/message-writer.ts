@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net'
 import { copyInto } from '../../lib/bytes.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
+import { writeDirectly } from '../connection/direct-write.ts'
 
 /** The type bytes of the messages that the server sends. */
 export const ServerMessage = {
@@ -136,9 +137,10 @@ export class MessageWriter {
     return this.#bytes.subarray(from, to)
   }
 
-  /** Hands everything to the socket in one write. */
+  /** Hands everything to the socket. */
   sendTo(socket: Socket): void {
-    socket.write(this.view())
+    const written = writeDirectly(socket, this.#bytes, this.length)
+    if (written < this.length) socket.write(this.view(written))
     this.length = 0
     // Unless the write completed at once, the socket still refers to the buffer.
     if (socket.writableLength > 0 || this.#bytes.length > KEPT_SIZE) this.#bytes = NOTHING

@@ -83,8 +83,9 @@ export class TransactionSchema {
 
   /** Null if the transaction has run no schema change. */
   toCommit(): SchemaCommit | null {
-    const { isEmpty, change, notes } = this.#draft()
-    if (isEmpty) return null
+    const draft = this.#draft()
+    if (draft.isEmpty) return null
+    const { change, notes } = draft
     const counters = change.objects.flatMap(({ oid, after }) =>
       after?.kind === 'sequence' && this.countsHere(oid) ? [[oid, this.counterOf(after)] as const] : [],
     )

@@ -156,3 +156,22 @@ test('P17: a key that was deleted since the snapshot cannot be inserted while th
   await rows(a, 'INSERT INTO t VALUES (1), (2), (4)')
   assert.equal(await errorCode(a, 'INSERT INTO t VALUES (3)'), '40001')
 })
+
+test('P11: reads by key see own rows, committed rows and both together', async () => {
+  const [a, b] = await twoSessions(
+    'CREATE TABLE t (id int PRIMARY KEY, v text)',
+    "INSERT INTO t SELECT n, 'old' FROM generate_series(1, 4) n",
+  )
+  await rows(a, "BEGIN; UPDATE t SET v = 'own' WHERE id = 1; DELETE FROM t WHERE id = 2")
+  await rows(a, "SAVEPOINT s; INSERT INTO t VALUES (5, 'new')")
+  await rows(b, "UPDATE t SET v = 'other' WHERE id = 3")
+  const read = async (rest: string) => (await rows(a, `SELECT v FROM t WHERE id ${rest}`)).flat()
+  assert.deepEqual(await read('= 1'), ['own'])
+  assert.deepEqual(await read('= 2'), [])
+  assert.deepEqual(await read('= 3'), ['other'])
+  assert.deepEqual(await read('IN (1, 2, 5) ORDER BY id DESC'), ['new', 'own'])
+  assert.deepEqual(await read('IN (1, 2, 3, 6) ORDER BY id'), ['own', 'other'])
+  assert.deepEqual(await read('BETWEEN 2 AND 5 ORDER BY id'), ['other', 'old', 'new'])
+  await rows(a, 'ROLLBACK TO s')
+  assert.deepEqual(await read('= 5'), [])
+})

@@ -54,6 +54,9 @@ export interface StorageKeyRange {
 export class TableKeyspace {
   /** The prefix of all of these keys. */
   readonly prefix: ByteString
+  /** A write asks for the key of one row many times, and V8 would flatten and hash each new string again. */
+  #lastKey: ByteString | null = null
+  #lastRow: ByteString = ''
 
   private constructor(table: number, owner: string) {
     this.prefix = bigEndian32(table) + (owner === '' ? OWNER_END : encodeKeyPrefix(OWNER, [owner]))
@@ -90,7 +93,11 @@ export class TableKeyspace {
 
   /** `key` must come from encodeKey(). */
   row(key: ByteString): ByteString {
-    return this.#begin(kinds.row) + key
+    if (key !== this.#lastKey) {
+      this.#lastKey = key
+      this.#lastRow = this.#begin(kinds.row) + key
+    }
+    return this.#lastRow
   }
 
   deleted(key: ByteString): ByteString {

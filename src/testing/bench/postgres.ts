@@ -18,8 +18,10 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { must } from '../../lib/assert.ts'
 import { freePorts } from '../free-ports.ts'
 import { cpuUs, exitedChildrenUs } from '../processes/statistics.ts'
+import { until } from '../processes/wait.ts'
 
 const VERSIONS = '/usr/lib/postgresql'
 /** What psql prints for NULL, and after the last row of a result. */
@@ -48,9 +50,14 @@ export interface PostgresServer {
 
 /**
  * Starts a server with `settings` (`name=value`). Its data is temporary, unless `kept` names a directory for it, which
- * may be left from an earlier run. Returns null if PostgreSQL is not installed.
+ * may be left from an earlier run. With `primary` it is a standby of that server. Returns null if PostgreSQL is not
+ * installed.
  */
-export async function startPostgres(settings: readonly string[], kept = ''): Promise<PostgresServer | null> {
+export async function startPostgres(
+  settings: readonly string[],
+  kept = '',
+  primary: PostgresServer | null = null,
+): Promise<PostgresServer | null> {
   const version = existsSync(VERSIONS) ? readdirSync(VERSIONS).sort().at(-1) : undefined
   if (version === undefined || !existsSync(join(VERSIONS, version, 'bin', 'pgbench'))) return null
   const folder = kept === '' ? mkdtempSync(join(tmpdir(), 'kvorum-postgres-')) : kept
@@ -66,9 +73,11 @@ export async function startPostgres(settings: readonly string[], kept = ''): Pro
     return done.stdout
   }
   const data = join(folder, 'data')
-  const to = ['-h', '127.0.0.1', '-p', `${port}`, '-U', 'postgres']
+  const to = connectionArgs(port)
   const psql = [...to, '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1', 'postgres']
-  if (!existsSync(data))
+  if (primary !== null)
+    run('pg_basebackup', [...connectionArgs(primary.port), '-D', data, '-R', '--checkpoint=fast'])
+  else if (!existsSync(data))
     run('initdb', ['-D', data, '-U', 'postgres', '--auth=trust', '--encoding=UTF8', '--locale=C'])
   const own = ['listen_addresses=127.0.0.1', "unix_socket_directories=''", 'max_connections=200']
   const options = [`-p ${port}`, ...[...own, ...settings].map((setting) => `-c ${setting}`)].join(' ')
@@ -95,6 +104,32 @@ export async function startPostgres(settings: readonly string[], kept = ''): Pro
       if (kept === '') rmSync(folder, { recursive: true, force: true })
     },
   }
+}
+
+/** Calls `use` with a primary whose commits wait for a standby's disk too, and with the CPU time of both servers. */
+export async function withSynchronousStandby<T>(
+  use: (primary: PostgresServer, cpuUs: () => number) => Promise<T>,
+): Promise<T> {
+  const primary = must(
+    await startPostgres(['synchronous_standby_names=walreceiver']),
+    'PostgreSQL installation',
+  )
+  try {
+    const standby = must(await startPostgres([], '', primary), 'standby')
+    try {
+      const state = (): string => primary.sql('SELECT sync_state FROM pg_stat_replication').trim()
+      await until('the standby is synchronous', () => state() === 'sync')
+      return await use(primary, () => primary.cpuUs() + standby.cpuUs())
+    } finally {
+      standby.stop()
+    }
+  } finally {
+    primary.stop()
+  }
+}
+
+function connectionArgs(port: number): string[] {
+  return ['-h', '127.0.0.1', '-p', `${port}`, '-U', 'postgres']
 }
 
 function openSession(psql: string, args: readonly string[]): PostgresSession {
