@@ -101,7 +101,8 @@ class SqliteDumpReader implements DumpReader {
   #indexText(tokens: readonly DumpToken[]): string {
     const on = tokens.findIndex(({ word }) => word === 'on')
     const table = this.#tables.get(keyOf(tokens[on + 1]))
-    const head = `CREATE ${tokens[1]?.word === 'unique' ? 'UNIQUE ' : ''}INDEX ${declaredName(tokens[on - 1] as DumpToken)}`
+    const name = declaredName(tokens[on - 1] as DumpToken)
+    const head = `CREATE ${tokens[1]?.word === 'unique' ? 'UNIQUE ' : ''}INDEX ${name}`
     const scope = table?.scope ?? this.#scope()
     const { items, end } = listAt(tokens, on + 2)
     const keys = items.map((item) => {
