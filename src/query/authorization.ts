@@ -416,7 +416,10 @@ function ownUses(statement: StatementSyntax): TableUse[] {
       return [{ name: statement.table, use: 'write to' }, ...writtenBy(statement)]
     case 'create table':
       if (statement.contents !== undefined) return writtenBy(statement.contents.query)
-      return referenceUses([...statement.columns.flatMap(({ checks }) => checks), ...statement.constraints])
+      return [
+        ...(statement.likes ?? []).map(({ table }) => ({ name: table, use: 'read' as const })),
+        ...referenceUses([...statement.columns.flatMap(({ checks }) => checks), ...statement.constraints]),
+      ]
     case 'alter table': {
       const { table: name, changes } = statement
       const added = changes.flatMap((change) =>

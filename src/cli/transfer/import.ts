@@ -56,7 +56,9 @@ export async function runImport(
 }
 
 function fileFormat(path: string, options: ImportOptions): ReturnType<typeof formatOf> {
-  const format = formatOf(path, options)
+  // For an archive of pg_dump or a database of SQLite, the reader of SQL says what to do.
+  const isDump = options.format === undefined && /^(?:dump|backup|pgsql|db|sqlite3?)$/.test(extensionOf(path))
+  const format = formatOf(path, isDump ? { format: 'sql' } : options)
   if (format === 'sql' && options.table !== undefined)
     throw usageError('--table cannot be used with a SQL file, because its statements name the tables')
   return format

@@ -48,3 +48,37 @@ ALTER TABLE cache ADD CONSTRAINT c UNIQUE (id, day WITHOUT OVERLAPS);
 --> refused
 ALTER TABLE cache ADD CONSTRAINT c NOT NULL k NOT VALID;
 --> refused
+-- LIKE
+CREATE TABLE model (id int GENERATED ALWAYS AS IDENTITY (START 5) PRIMARY KEY, name varchar(3) DEFAULT 'x' UNIQUE,
+  n numeric(4,1) NOT NULL DEFAULT 1.5 CHECK (n > 0), twice numeric GENERATED ALWAYS AS (n * 2) STORED);
+SELECT 1; CREATE TABLE bare (first text DEFAULT 'a', LIKE model, last int DEFAULT 7);
+INSERT INTO bare (id, n) VALUES (1, -1), (1, -1) RETURNING *;
+--> first text | id integer | name character varying(3) | n numeric(4,1) | twice numeric | last integer
+--> a | 1 | NULL | -1.0 | NULL | 7
+--> a | 1 | NULL | -1.0 | NULL | 7
+INSERT INTO bare (id) VALUES (2);
+--> error 23502
+CREATE TABLE whole (LIKE model INCLUDING ALL);
+INSERT INTO whole DEFAULT VALUES RETURNING *;
+--> id integer | name character varying(3) | n numeric(4,1) | twice numeric
+--> 5 | x | 1.5 | 3.0
+INSERT INTO whole DEFAULT VALUES;
+--> error 23505
+SELECT conname, contype FROM pg_constraint WHERE conrelid = 'whole'::regclass;
+--> conname name | contype "char"
+--> model_n_check | c
+--> whole_name_key | u
+--> whole_pkey | p
+CREATE TABLE part (LIKE model INCLUDING ALL EXCLUDING INDEXES EXCLUDING GENERATED);
+INSERT INTO part (n) VALUES (1), (2) RETURNING *;
+--> id integer | name character varying(3) | n numeric(4,1) | twice numeric
+--> 5 | x | 1.0 | NULL
+--> 6 | x | 2.0 | NULL
+INSERT INTO part (n) VALUES (-1);
+--> error 23514
+CREATE TABLE twice (LIKE model, LIKE model);
+--> error 42701
+CREATE TABLE missing (LIKE nothing);
+--> error 42P01
+CREATE TABLE indexed (LIKE cache INCLUDING INDEXES);
+--> refused

@@ -16,6 +16,7 @@ import { continueWithQueryWrite } from '../writes/query-write.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
 import { type StatementCallback, withNewestSchema } from './runner.ts'
+import { createTableLike } from './table-like.ts'
 import { createTable } from './tables.ts'
 
 /** The runner of every CREATE TABLE. */
@@ -23,7 +24,8 @@ export function createTableRunner(deps: WriteDeps): RunStatement {
   const { host, reads } = deps
   return (call, done) => {
     const statement = call.parsed.statement as CreateTableSyntax
-    const { contents } = statement
+    const { contents, likes } = statement
+    if (likes !== undefined) return createTableLike(host, withNewestSchema(call), likes, done)
     if (contents === undefined) return createTable(host, withNewestSchema(call), statement, done)
     if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
     inSchemaTransaction(

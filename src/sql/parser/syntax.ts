@@ -85,6 +85,17 @@ export interface CreateTableSyntax extends Positioned {
   readonly options: readonly OptionSyntax[]
   /** For CREATE TABLE AS and SELECT INTO, whose `columns` are empty. */
   readonly contents?: TableContents
+  readonly likes?: readonly LikeSyntax[]
+}
+
+/** LIKE table [INCLUDING …] */
+export interface LikeSyntax {
+  readonly table: QualifiedName
+  /** Words such as `defaults` and `indexes`. */
+  readonly included: readonly string[]
+  /** Its offsets in the text of the statement. */
+  readonly start: number
+  readonly end: number
 }
 
 export interface TableContents {

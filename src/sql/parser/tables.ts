@@ -7,12 +7,15 @@ import type {
   ColumnSyntax,
   ConstraintSyntax,
   CreateTableSyntax,
+  LikeSyntax,
   OptionSyntax,
   StatementSyntax,
 } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
 const KINDS = ['user', 'shared', 'stream'] as const
+const LIKE_OPTIONS =
+  'comments compression constraints defaults generated identity indexes statistics storage'.split(' ')
 
 /** Called after CREATE. */
 export function parseCreateTable(reader: TokenReader, at: number): CreateTableSyntax {
@@ -38,15 +41,42 @@ export function parseCreateTable(reader: TokenReader, at: number): CreateTableSy
   if (reader.word !== '(')
     reader.fail('a column list in parentheses is expected, such as (id BIGINT PRIMARY KEY, …)')
   reader.advance()
+  const likes: LikeSyntax[] = []
   if (!reader.take(')')) {
     do {
-      if (isConstraintNext(reader)) constraints.push(parseConstraint(reader))
+      if (reader.dialect === 'postgres' && reader.is('like')) likes.push(parseLike(reader, at))
+      else if (isConstraintNext(reader)) constraints.push(parseConstraint(reader))
       else columns.push(parseColumn(reader))
     } while (reader.take(','))
     reader.expect(')')
   }
   const options = parseTableOptions(reader)
-  return { kind: 'create table', table, tableKind, ifNotExists, columns, constraints, options, at }
+  return {
+    kind: 'create table',
+    table,
+    tableKind,
+    ifNotExists,
+    columns,
+    constraints,
+    options,
+    ...(likes.length > 0 && { likes }),
+    at,
+  }
+}
+
+function parseLike(reader: TokenReader, statementAt: number): LikeSyntax {
+  const { starts, ends } = reader.tokens
+  const base = starts[statementAt] as number
+  const start = (starts[reader.at] as number) - base
+  reader.expect('like')
+  const table = reader.qualified()
+  let included: readonly string[] = []
+  while (reader.is('including') || reader.is('excluding')) {
+    const isIncluding = reader.expectOne(['including', 'excluding']) === 'including'
+    const words = reader.take('all') ? LIKE_OPTIONS : [reader.expectOne(LIKE_OPTIONS)]
+    included = [...included.filter((word) => !words.includes(word)), ...(isIncluding ? words : [])]
+  }
+  return { table, included, start, end: (ends[reader.at - 1] as number) - base }
 }
 
 /** A column definition has a type after its name. */

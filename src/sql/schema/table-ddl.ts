@@ -1,6 +1,8 @@
 /** DDL generation for tables: the statements that recreate a definition with its indexes and comments. */
 
+import { SqlFailure } from '../errors/failure.ts'
 import { printName, printText } from '../expression/print.ts'
+import type { LikeSyntax } from '../parser/syntax.ts'
 import {
   type ColumnDefinition,
   type IndexDefinition,
@@ -69,6 +71,40 @@ export class TableDdl {
       ...others.map((index) => this.#index(index)),
       ...this.#owners(),
       ...this.comments(),
+    ]
+  }
+
+  /** The columns and constraints that LIKE copies. Throws SqlFailure for what a CREATE TABLE cannot declare. */
+  likeElements({ included, table: { at } }: LikeSyntax): string[] {
+    const table = this.#table
+    const has = (option: string): boolean => included.includes(option)
+    const indexes = has('indexes') ? liveIndexes(table) : []
+    if (!indexes.every((index) => this.#isConstraint(index)))
+      throw new SqlFailure(
+        'NOT_SUPPORTED',
+        ['LIKE with an index that is no constraint', 'add EXCLUDING INDEXES'],
+        at,
+      )
+    if (has('comments') && this.comments().length > commentOn('', table.comment).length)
+      throw new SqlFailure('NOT_SUPPORTED', ['LIKE with comments', 'add EXCLUDING COMMENTS'], at)
+    const columns = liveColumns(table).map(({ generated, identity, ...column }) => {
+      const sequence = this.#sequences.find(({ owner }) => owner?.column === column.id)
+      const text = this.#columnDefinition({
+        ...column,
+        default: has('defaults') && identity === undefined ? column.default : null,
+        ...(has('generated') && generated !== undefined && { generated }),
+      })
+      if (!has('identity') || identity === undefined || sequence === undefined) return text
+      return `${text} GENERATED ${identity.toUpperCase()} AS IDENTITY (${sequenceOptionsText(sequence)})`
+    })
+    const list = (ids: readonly number[]): string => ids.map((id) => this.#column(id)).join(', ')
+    return [
+      ...columns,
+      ...(has('indexes') && table.primaryKey.length > 0 ? [`PRIMARY KEY (${list(table.primaryKey)})`] : []),
+      ...indexes.map((index) => `UNIQUE (${list(index.columns)})${this.#include(index.included)}`),
+      ...table.checks
+        .filter(({ state }) => has('constraints') && state !== 'failed')
+        .map(({ name, condition }) => `CONSTRAINT ${printName(name)} CHECK (${this.#expression(condition)})`),
     ]
   }
 

@@ -1,6 +1,7 @@
 /** Tests restores of what the real pg_dump and sqlite3 write, by comparing the rows with those of the source. */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
+import { createHash } from 'node:crypto'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
@@ -111,7 +112,7 @@ test('P23: a dump restores by psql, by pg_restore and by kvorum import', async (
     await output(`${BIN}/pg_restore`, mode, '--clean', '--if-exists', '-d', inKvorum('shop'), archive)
     await check(mode)
   }
-  assert.match((await files.import(archive, { format: 'sql' })).errors[0]?.remedy ?? '', /pg_restore/)
+  assert.match((await files.import(archive)).errors[0]?.remedy ?? '', /pg_restore/)
   const windows = `\uFEFF${await dump('shop', '--create', '--clean')}`.replaceAll('\n', '\r\n')
   const inserts = await dump('shop', '--create', '--clean', '--rows-per-insert=400')
   for (const path of [files.write('copy.sql.gz', gzipSync(windows)), files.write('inserts.sql', inserts)]) {
@@ -155,6 +156,22 @@ test('P26: what is unsupported is listed with its line before anything changes',
   assert.match(`${errorsOf(await files.import(path, { skipUnsupported: true }))}`, /"film" already exists/)
 })
 
+test('a compressed dump that is larger than one read is restored, and can be resumed', async () => {
+  const rows = Array.from(
+    { length: 30 },
+    (_, id) =>
+      `${id % 29}\t${createHash('shake128', { outputLength: 50_000 }).update(`${id}`).digest('hex')}\n`,
+  )
+  const head =
+    'CREATE TABLE public.wide (id int PRIMARY KEY, body text);\nCOPY public.wide (id, body) FROM stdin;\n'
+  const path = files.write('wide.sql.gz', gzipSync(`${head}${rows.join('')}30\tlast\n\\.\n`))
+  const { stopped, rows: written } = await files.import(path)
+  assert.deepEqual([stopped?.resume_at, written], [32, 29])
+  assert.deepEqual(errorsOf(await files.import(path, { resumeAt: 33 })), [])
+  const stored = await psql(inKvorum('postgres'), '-c', 'SELECT count(*), sum(length(body)) FROM wide')
+  assert.equal(stored, '30|2900004\n')
+})
+
 test('a truncated dump, or a value that Kvorum cannot hold, changes nothing', async () => {
   const head =
     '-- PostgreSQL database dump\nCREATE TABLE public.cut (n numeric);\nCOPY public.cut (n) FROM stdin;\n1\n'
@@ -179,7 +196,7 @@ test('a dump of SQLite keeps every value, and new rows get fresh ids', async () 
     ),
     ['CREATE VIRTUAL', 'CREATE TRIGGER'],
   )
-  assert.match(`${summary.warnings}`, /mixed\.n gets the type text.*mixed\.day gets the type text.*NOT VALID/)
+  assert.match(`${summary.warnings}`, /no bigint get the type text: mixed\.n .*no date .*NOT VALID/)
   const rows = `SELECT * FROM album ORDER BY 1; SELECT * FROM mixed ORDER BY 1; SELECT * FROM exact;
     SELECT * FROM titles;
     SELECT id, "Name", seen, x, CASE WHEN active THEN 'yes' END FROM artist ORDER BY 1;

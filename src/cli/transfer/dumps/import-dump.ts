@@ -52,13 +52,17 @@ export async function importSql(
   }
   const dumpOptions = { ...encodingIn(start), ...options }
   if (input.size > 0) {
-    await stream.return(undefined)
-    return restore(task, loader, input, system, () => input.chunks(), dumpOptions)
+    // The first pass continues the stream that has been opened, because only one can read the input at a time.
+    const opened = [prepend(head, stream)]
+    return restore(task, loader, input, system, () => opened.pop() ?? input.chunks(), dumpOptions)
   }
   const copy = new TemporaryFile()
   try {
     const fill = async (): Promise<void> => {
-      for await (const chunk of prepend(head, stream)) copy.append(chunk)
+      for await (const chunk of prepend(head, stream)) {
+        copy.append(chunk)
+        task.listener.progress('Receiving', copy.size, 0)
+      }
     }
     await unlessStopped(fill(), task.stop)
     const chunks: Chunks = async function* () {

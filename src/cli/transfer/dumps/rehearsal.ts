@@ -36,7 +36,8 @@ export class Rehearsal implements DumpSession {
     const statement = statementOf(text)
     if ('state' in statement) return { ...ACCEPTED, refusal: statement }
     const { kind } = statement
-    if (kind === 'create database') this.#newDatabases.add(statement.name.text)
+    if (kind === 'drop database') this.#newDatabases.add(statement.name.text)
+    if (kind === 'create database') return this.#createDatabase(statement.name.text)
     if (kind === 'comment' || kind === 'owner') if (statement.target.kind === 'database') return ACCEPTED
     const table = 'table' in statement ? `${statement.table?.namespace}.${statement.table?.name}` : ''
     const isExisting = (kind === 'alter table' || kind === 'create index') && !this.#tables.has(table)
@@ -81,6 +82,15 @@ export class Rehearsal implements DumpSession {
   async close(): Promise<void> {
     clearInterval(this.#timer)
     await this.#rollBack().catch(() => {})
+  }
+
+  async #createDatabase(name: string): Promise<TransferSqlResult> {
+    const request = { sql: 'SELECT 1', dialect: 'postgres', database: name } as const
+    const exists =
+      !this.#newDatabases.has(name) && (await runSql(this.#task.link, request, 'read')).refusal === null
+    this.#newDatabases.add(name)
+    const refusal = { message: `database "${name}" already exists`, hint: '', state: '42P04', line: 0 }
+    return exists ? { ...ACCEPTED, refusal } : ACCEPTED
   }
 
   async #abandon(refusal: SqlRefusal | null): Promise<TransferSqlResult> {

@@ -17,27 +17,22 @@ const AGAIN = 'create the dump again'
 
 export function sqliteDump(tally: TransferStats): DumpFormat {
   const tables = new Map<string, SqliteTable>()
-  const shown = new Set<string>()
-  const warn = (text: string): void => {
-    if (!shown.has(text)) tally.warn(text)
-    shown.add(text)
-  }
-  return { survey: new SqliteDumpReader(tables, null), reader: () => new SqliteDumpReader(tables, warn) }
+  return { survey: new SqliteDumpReader(tables, tally), reader: () => new SqliteDumpReader(tables, null) }
 }
 
 class SqliteDumpReader implements DumpReader {
   readonly #lexer = new DumpLexer('SQLite')
   readonly #tables: Map<string, SqliteTable>
-  /** Null in the survey, which only fills `#tables`. */
-  readonly #warn: ((text: string) => void) | null
+  /** Only the survey has this. It fills `#tables` and reports the warnings, and its records are not used. */
+  readonly #tally: TransferStats | null
   readonly #foreignKeys: Omit<DumpStatement, 'position'>[] = []
   readonly #views = new Map<string, string>()
   #target: (RowTarget & { readonly source: readonly SqliteColumn[] }) | null = null
   #isCommitted = false
 
-  constructor(tables: Map<string, SqliteTable>, warn: ((text: string) => void) | null) {
+  constructor(tables: Map<string, SqliteTable>, tally: TransferStats | null) {
     this.#tables = tables
-    this.#warn = warn
+    this.#tally = tally
   }
 
   add({ text, position }: InputLine, records: DumpRecords): void {
@@ -51,6 +46,10 @@ class SqliteDumpReader implements DumpReader {
         `the file is truncated: ${AGAIN}`,
         this.#lexer.pendingLine ?? position,
       )
+    const subjects = new Map<string, string[]>()
+    for (const [text, subject] of [...this.#tables.values()].flatMap(({ changes }) => changes))
+      subjects.set(text, [...(subjects.get(text) ?? []), subject])
+    for (const [text, all] of subjects) this.#tally?.warn(text, all.join(', '))
     for (const key of this.#foreignKeys) records.push({ ...key, position })
   }
 
@@ -72,7 +71,6 @@ class SqliteDumpReader implements DumpReader {
     else if (first !== 'create')
       records.push(new BadInput('the statement is not part of a SQLite dump', '', line))
     else if (second === 'table') this.#createTable(statement, emit)
-    else if (this.#warn === null) return
     else if (second === 'index' || second === 'unique') emit({ text: this.#indexText(tokens) })
     else if (second === 'view') emit({ text: this.#viewText(tokens) })
     else
@@ -84,13 +82,12 @@ class SqliteDumpReader implements DumpReader {
 
   #createTable(statement: LexedStatement, emit: (part: Partial<DumpStatement>) => void): void {
     const parsed = new SqliteTable(statement)
-    if (this.#warn === null) return void this.#tables.set(parsed.key, parsed)
+    if (this.#tally !== null) return void this.#tables.set(parsed.key, parsed)
     const table = this.#tables.get(parsed.key) ?? parsed
-    const { text, foreignKeys, unsupported, warnings } = table.translate(this.#tables)
+    const { text, foreignKeys, unsupported } = table.translate(this.#tables)
     emit({ text })
     for (const { line, what } of unsupported)
       emit({ line, lacks: what, instead: 'the constraint is created without it' })
-    warnings.forEach(this.#warn)
     for (const { line, name, text } of foreignKeys) {
       // All keys have the same position, so an import that resumes there repeats some.
       const add = `ALTER TABLE ${table.name} DROP CONSTRAINT IF EXISTS ${name}, ADD CONSTRAINT ${name} ${text}`
@@ -117,7 +114,7 @@ class SqliteDumpReader implements DumpReader {
     const at = tokens[2]?.word === 'if' ? 5 : 2
     const name = declaredName(tokens[at] as DumpToken)
     this.#views.set(keyOf(tokens[at]), name)
-    this.#warn?.(
+    this.#tally?.warn(
       "Views now follow PostgreSQL's rules, which differ for mixed types and for the order of NULL",
     )
     return `CREATE VIEW ${name} ${translated(tokens.slice(at + 1), this.#scope(new Set(tokens.map(keyOf))))}`
@@ -157,7 +154,7 @@ class SqliteDumpReader implements DumpReader {
         new BadInput(`the statement is not one row of ${columns.length} constants`, '', line),
       )
     const source = columns as readonly SqliteColumn[]
-    if (this.#warn === null) return table.observe(source, values as SqliteValue[], line)
+    if (this.#tally !== null) return table.observe(source, values as SqliteValue[], line)
     if (this.#target?.source !== source)
       this.#target = {
         table: table.name,

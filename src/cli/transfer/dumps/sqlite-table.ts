@@ -19,7 +19,6 @@ export interface TranslatedTable {
   /** They are added after all rows, because a table may refer to a later one. */
   readonly foreignKeys: readonly { readonly line: number; readonly name: string; readonly text: string }[]
   readonly unsupported: readonly { readonly line: number; readonly what: string }[]
-  readonly warnings: readonly string[]
 }
 
 /** A constraint of the table or of one of its columns. */
@@ -116,6 +115,24 @@ export class SqliteTable {
     if (id > this.lastId) this.lastId = id
   }
 
+  /** How the table differs from its declaration: a text that all tables share, and what it applies to. */
+  get changes(): (readonly [text: string, subject: string])[] {
+    const changes = this.columns.flatMap((column): [string, string][] => {
+      const { declared, type, misfitLine } = column.values
+      const name = `${this.name}.${column.name}`
+      const reason = declared === null ? 'values of several kinds' : `a value that is no ${declared}`
+      if (misfitLine > 0)
+        return [[`Columns with ${reason} get the type ${type}`, `${name} (line ${misfitLine})`]]
+      return declared !== null || this.stored.includes(column)
+        ? []
+        : [['Generated columns without a type get the type text', name]]
+    })
+    const hasNull = this.#primaryKey.some(({ values }) => values.hasNull)
+    return hasNull
+      ? [...changes, ['Primary keys that contain NULL become unique constraints', this.name]]
+      : changes
+  }
+
   get scope(): SqliteScope {
     const booleans = this.columns.filter(({ values }) => values.type === 'boolean').map(({ key }) => key)
     return {
@@ -132,16 +149,6 @@ export class SqliteTable {
     }))
     const foreignKeys: TranslatedTable['foreignKeys'][number][] = []
     const unsupported: TranslatedTable['unsupported'][number][] = []
-    const warnings = this.columns
-      .filter(({ values }) => values.declared !== null && values.type !== values.declared)
-      .map(
-        ({ name, values }) =>
-          `The column ${this.name}.${name} gets the type ${values.type}, because its value on line ${values.misfitLine} is no ${values.declared}`,
-      )
-    for (const column of this.columns) {
-      if (column.values.declared === null && !this.stored.includes(column))
-        warnings.push(`The generated column ${this.name}.${column.name} declares no type, and gets text`)
-    }
     for (const constraint of this.#constraints) {
       const { tokens, name } = constraint
       const { word, line } = tokens[0] as DumpToken
@@ -154,10 +161,6 @@ export class SqliteTable {
       if (word === 'check') elements.push({ line, text: named + translated(tokens, scope) })
       else if (word === 'primary' || word === 'unique') {
         const isKey = word === 'primary' && !columns.some(({ values }) => values.hasNull)
-        if (word === 'primary' && !isKey)
-          warnings.push(
-            `The primary key of ${this.name} becomes a unique constraint, because it contains NULL`,
-          )
         if (constraint.column === null && tokens.some((token) => token.word === 'collate'))
           unsupported.push({ line, what: 'COLLATE in a constraint' })
         // SQLite allows the same name in several tables, so PostgreSQL's default name is used.
@@ -186,7 +189,7 @@ export class SqliteTable {
         })
       }
     }
-    return { text: this.#statementText(elements), foreignKeys, unsupported, warnings }
+    return { text: this.#statementText(elements), foreignKeys, unsupported }
   }
 
   /** Each element is on the line that it has in the dump. */

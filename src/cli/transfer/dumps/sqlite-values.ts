@@ -59,9 +59,11 @@ const CANDIDATES: readonly (readonly [RegExp, readonly SqliteColumnType[]])[] = 
 export class SqliteColumnValues {
   /** The type that the declaration suggests, or null if only the values decide. */
   readonly declared: SqliteColumnType | null
-  /** The line of the first value that does not fit that type. */
+  /** The line of the first value that does not fit that type, or the earlier values. 0 if there is none. */
   misfitLine = 0
   hasNull = false
+  /** The kinds of its values, in which all numbers count as one. */
+  readonly #kinds = new Set<string>()
   #candidates: readonly SqliteColumnType[]
   /** The type of a column without values, or null once it has some. */
   #whenEmpty: SqliteColumnType | null
@@ -84,7 +86,9 @@ export class SqliteColumnValues {
     else {
       this.#whenEmpty = null
       this.#candidates = this.#candidates.filter((type) => FITS[type](value))
-      if (this.type !== this.declared) this.misfitLine ||= line
+      this.#kinds.add(value.kind === 'real' ? 'integer' : value.kind)
+      if (this.declared === null ? this.#kinds.size > 1 : this.type !== this.declared)
+        this.misfitLine ||= line
     }
   }
 }
@@ -139,7 +143,8 @@ function constantOf(token: DumpToken, sign: string): SqliteValue | undefined {
   if (/^\d+$/.test(text)) return { kind: 'integer', text: sign + text }
   // sqlite3 prints 0.1 as 0.10000000000000000555. The shortest text of the same double is what was stored.
   const number = Number(sign + text)
-  return { kind: /^0x/i.test(text) ? 'integer' : 'real', text: Object.is(number, -0) ? '-0' : `${number}` }
+  if (/^0x/i.test(text)) return { kind: 'integer', text: sign + BigInt(text) }
+  return { kind: 'real', text: Object.is(number, -0) ? '-0.0' : `${number}`.replace(/^-?\d+$/, '$&.0') }
 }
 
 /** The functions with which sqlite3 writes control characters. */
