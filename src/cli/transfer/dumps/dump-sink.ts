@@ -169,7 +169,7 @@ async function runToEnd(
       job,
     )
     if (status === 'completed') return { ...result, refusal: null }
-    if (status === undefined || status === 'failed' || status === 'cancelled')
+    if (status !== 'running' && status !== 'queued')
       return { ...result, refusal: { ...refusal, message: error ?? refusal.message } }
   }
 }

@@ -15,11 +15,11 @@ const BIN = '/usr/lib/postgresql/15/bin'
 const SHOP = String.raw`
 CREATE SCHEMA shop; CREATE EXTENSION "uuid-ossp"; CREATE TYPE mood AS ENUM ('sad', 'ok');
 CREATE TABLE shop."User" (id serial PRIMARY KEY, name varchar(20) COLLATE "C" UNIQUE CHECK (name <> ''), m mood,
-  tags text[], data jsonb, b bytea, f float8, at timestamptz, wait interval, day date DEFAULT ('now'::text)::date,
+  tags text[], data jsonb, b bytea, f float8, at timestamptz, "wait;" interval, day date DEFAULT ('now'::text)::date,
   u uuid DEFAULT uuid_generate_v4());
 CREATE UNLOGGED TABLE shop.orders (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
   buyer int REFERENCES shop."User", total numeric(8,2), twice numeric GENERATED ALWAYS AS (total * 2) STORED);
-INSERT INTO shop."User" (name, m, tags, data, b, f, at, wait) VALUES
+INSERT INTO shop."User" (name, m, tags, data, b, f, at, "wait;") VALUES
   (E'a\t''b;\n\\.\r\n', 'ok', '{x,"y z",NULL}', '{"a": 1.50}', '\x00ff', 'NaN', 'infinity', '-1 year 2 days'),
   ('\N', NULL, '{}', 'null', '', -1e-300, '2024-02-29 12:00:00.000001+02', NULL);
 INSERT INTO shop.orders (buyer, total) SELECT 1 + n % 2, n / 4.0 - 9 FROM generate_series(1, 1500) n;

@@ -15,7 +15,7 @@ import { TransferStats, type TransferTask, unlessStopped } from '../task.ts'
 import { DumpLexer, type DumpSystem } from './dump-lexer.ts'
 import { type DumpReader, type DumpRecord, recordsOf } from './dump-records.ts'
 import { DumpSink } from './dump-sink.ts'
-import { COPY_FROM_STDIN, DUMP_HEADER, EMPTY_SEARCH_PATH, postgresDump } from './postgres-dump.ts'
+import { DUMP_HEADER, EMPTY_SEARCH_PATH, isCopyFromStdin, postgresDump } from './postgres-dump.ts'
 import { Rehearsal } from './rehearsal.ts'
 import type { Omission } from './schema-restorer.ts'
 import { sqliteDump } from './sqlite-dump.ts'
@@ -86,9 +86,7 @@ function systemOf(start: string): DumpSystem | null {
     if (lexer.pendingLine === null && line.startsWith('\\')) {
       if (/^\\(?:dialect|database)\b/.test(line)) return null
     } else if (lexer.pendingLine === null && DUMP_HEADER.test(line)) return 'PostgreSQL'
-    else if (
-      lexer.add(line, 0).some(({ text }) => COPY_FROM_STDIN.test(text) || EMPTY_SEARCH_PATH.test(text))
-    )
+    else if (lexer.add(line, 0).some((one) => isCopyFromStdin(one) || EMPTY_SEARCH_PATH.test(one.text)))
       return 'PostgreSQL'
   }
   return null

@@ -14,7 +14,6 @@ import { DUMPED_NAME, PostgresSurvey } from './postgres-survey.ts'
 
 export const DUMP_HEADER = /^-- PostgreSQL database (?:cluster )?dump\r?$/m
 const DUMP_TRAILER = /^-- PostgreSQL database (?:cluster )?dump complete$/
-export const COPY_FROM_STDIN = /^COPY\b[^;]*\bFROM\s+stdin\b/i
 export const EMPTY_SEARCH_PATH = /^SELECT pg_catalog\.set_config\('search_path', '',/
 const TRUNCATED = 'the file is truncated: create the dump again'
 /** Statements about the session, owners, transactions and the planner. An import has none of these. */
@@ -30,6 +29,13 @@ const WITHOUT_EFFECT = [
 export function postgresDump(): DumpFormat {
   const survey = new PostgresSurvey()
   return { survey: new PostgresDumpReader(survey, true), reader: () => new PostgresDumpReader(survey, false) }
+}
+
+export function isCopyFromStdin({ tokens }: LexedStatement): boolean {
+  return (
+    tokens[0]?.word === 'copy' &&
+    tokens.some(({ word }, at) => word === 'from' && tokens[at + 1]?.word === 'stdin')
+  )
 }
 
 class PostgresDumpReader implements DumpReader {
@@ -90,7 +96,7 @@ class PostgresDumpReader implements DumpReader {
     const { line, text, tokens } = statement
     const context = this.#context
     const record = { position: line, line, text, context }
-    if (COPY_FROM_STDIN.test(text)) this.#beginCopy(statement, records)
+    if (isCopyFromStdin(statement)) this.#beginCopy(statement, records)
     else if (this.#isSurvey) this.#survey.note(statement, context)
     else if (tokens[0]?.word === 'insert')
       for (const row of this.#insertedRows(statement) ?? [record]) records.push(row)
