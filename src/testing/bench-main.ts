@@ -12,6 +12,7 @@
  *   npm run bench -- --embedded         the start of an embedded server (embedded-bench.ts)
  *   npm run bench -- --sql              SQL, compared with PostgreSQL (sql-bench.ts)
  *   npm run bench -- --pgbench          the PostgreSQL port, compared with PostgreSQL (pgbench-bench.ts)
+ *   npm run bench -- --copy             COPY of five million rows, compared with PostgreSQL (copy-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
  *   npm run bench -- --tpch             22 queries derived from TPC-H, compared with PostgreSQL (tpch/tpch-bench.ts)
  *   npm run bench -- --live             live queries (live-bench.ts)
@@ -19,8 +20,8 @@
  *   npm run bench -- --restore          a restore of ten million keys (restore-bench.ts)
  *
  * All take --quick (a short, rough run) and --json FILE. --turns may be repeated. It, --caches, --http, --sql, --scans,
- * --pgbench and the default take --rounds N. --growth takes --folder DIR, where the data is kept, and --minutes N,
- * after which the next run resumes. --collections takes --members N,N… and --types list,set,hash,zset. --tpch takes
+ * --pgbench, --copy and the default take --rounds N. --growth takes --folder DIR, where the data is kept, and --minutes
+ * N, after which the next run resumes. --collections takes --members N,N… and --types list,set,hash,zset. --tpch takes
  * --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next run.
  */
 import assert from 'node:assert/strict'
@@ -32,6 +33,7 @@ import { cachesBench } from './bench/caches-bench.ts'
 import { clientBench } from './bench/client-bench.ts'
 import { collectionsBench } from './bench/collections-bench.ts'
 import { commandsBench } from './bench/commands-bench.ts'
+import { copyBench } from './bench/copy-bench.ts'
 import { embeddedBench } from './bench/embedded-bench.ts'
 import { growthBench } from './bench/growth-bench.ts'
 import { httpBench } from './bench/http-bench.ts'
@@ -63,6 +65,7 @@ const { values } = parseArgs({
     embedded: { type: 'boolean', default: false },
     sql: { type: 'boolean', default: false },
     pgbench: { type: 'boolean', default: false },
+    copy: { type: 'boolean', default: false },
     scans: { type: 'boolean', default: false },
     tpch: { type: 'boolean', default: false },
     scale: { type: 'string' },
@@ -102,6 +105,7 @@ function bench(): Promise<readonly object[]> {
   const sqlOptions = { rounds, statements: 12_800 * share, rows: MILLION * share }
   if (sql) return sqlBench(sqlOptions, print)
   if (values.pgbench) return pgbenchBench({ rounds, seconds: quick ? 1 : 3 }, print)
+  if (values.copy) return copyBench({ rounds, rows: 5 * MILLION * share }, print)
   if (values.scans) return scanBench(sqlOptions, print)
   if (values.tpch) {
     const scales = (values.scale ?? (quick ? '0.01' : '0.1')).split(',').map(Number)

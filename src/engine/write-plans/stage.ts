@@ -25,33 +25,62 @@ const [COMMAND_RECORDS, COMMAND_BYTES] = [2_500, 512 * 1024]
 const FLAGS = { hasValue: 1, replacesRow: 2 } as const
 
 /**
- * Yields the arguments of the commands that store the rows and index entries of one shared table.
+ * Builds the arguments of the commands that store rows and index entries of one shared table.
  *
  *   table u32;  for each record: kind u8 | flags u8 | key suffix | [`_seq` of the staged row it replaces] | [value]
  */
+export class StageWriter {
+  readonly #head = Buffer.alloc(4)
+  readonly #commands: Buffer[][] = []
+  #writer = new ByteWriter()
+  #count = 0
+
+  constructor(table: number) {
+    this.#head.writeUInt32LE(table)
+  }
+
+  /** Null deletes the record. */
+  add(kind: number, suffix: ByteString, bytes: Buffer | null, replacedSeq = 0): void {
+    const writer = this.#writer
+    writer.u8(kind)
+    writer.u8((bytes === null ? 0 : FLAGS.hasValue) | (replacedSeq === 0 ? 0 : FLAGS.replacesRow))
+    writer.byteString(suffix)
+    if (replacedSeq !== 0) writer.u64(replacedSeq)
+    if (bytes !== null) writer.bytes(bytes)
+    if (++this.#count === COMMAND_RECORDS || writer.size >= COMMAND_BYTES) this.#endCommand()
+  }
+
+  /** Takes the commands that are complete. */
+  take(): Buffer[][] {
+    return this.#commands.splice(0)
+  }
+
+  finish(): Buffer[][] {
+    if (this.#count > 0) this.#endCommand()
+    return this.take()
+  }
+
+  #endCommand(): void {
+    this.#commands.push([this.#head, Buffer.from(`${this.#count}`), this.#writer.finish()])
+    this.#writer = new ByteWriter()
+    this.#count = 0
+  }
+}
+
+/** Yields the commands for a part of a write set. */
 export function* encodeStages(
   table: number,
   records: Iterable<MapEntry<WrittenRecord>>,
 ): Generator<Buffer[], undefined> {
-  const head = Buffer.alloc(4)
-  head.writeUInt32LE(table)
-  let writer = new ByteWriter()
-  let count = 0
+  const writer = new StageWriter(table)
   for (const { key, value } of records) {
     const { bytes, replacedSeq } = value
     const kind = key.charCodeAt(SHARED_START - 1)
     if (kind !== kinds.index && (kind !== kinds.row || (bytes === null && replacedSeq === 0))) continue
-    writer.u8(kind)
-    writer.u8((bytes === null ? 0 : FLAGS.hasValue) | (replacedSeq === 0 ? 0 : FLAGS.replacesRow))
-    writer.byteString(key.slice(SHARED_START))
-    if (replacedSeq !== 0) writer.u64(replacedSeq)
-    if (bytes !== null) writer.bytes(bytes)
-    if (++count < COMMAND_RECORDS && writer.size < COMMAND_BYTES) continue
-    yield [head, Buffer.from(`${count}`), writer.finish()]
-    writer = new ByteWriter()
-    count = 0
+    writer.add(kind, key.slice(SHARED_START), bytes, replacedSeq)
+    yield* writer.take()
   }
-  if (count > 0) yield [head, Buffer.from(`${count}`), writer.finish()]
+  yield* writer.finish()
 }
 
 export function stageRecords(context: CommandContext, args: readonly Buffer[]): Buffer {

@@ -1,102 +1,120 @@
-/** CopyInput: collects the rows of a COPY FROM, within the limits of one write (Q8) and of query memory (Q11). */
+/**
+ * CopyInput: decodes the input of a COPY FROM into batches of rows. It works one batch ahead of its statement, and
+ * then stops the client, so its memory (Q11) does not depend on the size of the input.
+ */
 
-import type { CopyReceiver } from '../../api/sql-connection.ts'
+import type { CopyChannel, CopyReceiver } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type CopyColumn, CopyDecoder } from '../../sql/copy/copy-decoder.ts'
 import type { CopyFormat } from '../../sql/copy/copy-format.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { TypedValue } from '../../sql/expression/inputs.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import type { PausedQuery } from '../reads/paused-queries.ts'
-import type { Routine, RoutineRun } from './routine-run.ts'
+import { type Routine, type RoutineError, type RoutineRun, VALUE_BYTES } from './routine-run.ts'
 
-/** The memory of a value and of its place in the INSERT, apart from its contents. */
-const CELL_BYTES = 128
-/** The text of a value can be longer than the value: that of bytea is twice as long. */
-const INPUT_BYTES = 2 * limits.sqlChangedBytes
+/** A batch ends with the row that reaches one of these sizes, because it is decoded and written without a pause. */
+const [BATCH_ROWS, BATCH_VALUES, BATCH_BYTES] = [2_500, 40_000, 512 * 1024]
+/** Less input than this waits for the rest of the client's messages that have arrived. */
+const DECODED_FROM = 32 * 1024
+
+export interface CopyTarget {
+  readonly name: string
+  readonly oid: number
+  readonly columns: readonly CopyColumn[]
+}
+
+export interface CopyBatch {
+  readonly rows: Value[][]
+  /** The line on which each row ends. */
+  readonly lines: number[]
+  inputBytes: number
+  heldBytes: number
+}
+
+function emptyBatch(): CopyBatch {
+  return { rows: [], lines: [], inputBytes: 0, heldBytes: 0 }
+}
 
 export class CopyInput implements CopyReceiver, PausedQuery {
   readonly hasSnapshot = false
-  readonly isFull = false
-  /** The values of all rows, and the line on which each row ends. */
-  readonly values: TypedValue[] = []
-  readonly lines: number[] = []
+  /** The batch is complete, or there will be no other. */
+  isFull = false
+  rows = 0
   readonly #run: RoutineRun
-  readonly #format: CopyFormat
-  readonly #columns: readonly CopyColumn[]
+  readonly #target: CopyTarget
+  readonly #channel: CopyChannel
   readonly #decoder: CopyDecoder
-  #inputBytes = 0
-  #rowBytes = 0
-  #failure: unknown = null
-  /** When its pauses would have begun if they were one. */
+  readonly #batchRows: number
+  #batch = emptyBatch()
+  #bufferBytes = 0
+  #isScheduled = false
+  #isDone = false
+  #failure: RoutineError | null = null
   #pausedSinceMs = 0
 
-  /** Throws SqlFailure. */
-  constructor(run: RoutineRun, format: CopyFormat, columns: readonly CopyColumn[]) {
+  /** Asks the client for its data. Throws SqlFailure. */
+  constructor(run: RoutineRun, format: CopyFormat, target: CopyTarget) {
+    const { columns, oid } = target
     this.#run = run
-    this.#format = format
-    this.#columns = columns
+    this.#target = target
     this.#decoder = new CopyDecoder(format, columns, run.state.session.timeZone)
-  }
-
-  get rows(): number {
-    return this.lines.length
+    this.#batchRows = Math.min(BATCH_ROWS, Math.ceil(BATCH_VALUES / columns.length))
+    this.#channel = must(run.state.output?.copy, 'channel for COPY')
+    this.#channel.receive(format, oid, columns.length, this)
   }
 
   get heldBytes(): number {
     return this.#run.memory.bytes
   }
 
-  /** An error ends the statement at once, and the frontend discards the rest of the input. */
-  *receive(table: string, oid: number): Routine {
+  /** Returns null after the last batch. After an error, the frontend discards the rest of the input. */
+  *next(): Routine<CopyBatch | null> {
     const run = this.#run
-    const { clock } = run.state.host
     const { paused } = run.state.runners.reads
-    let waitedMs = 0
-    must(run.state.output?.copy, 'channel for COPY').receive(this.#format, oid, this.#columns.length, this)
+    this.#pausedSinceMs = run.state.host.clock.monotonicMs()
+    // A client that stops sending must not keep memory that other queries need.
+    paused.add(this)
     try {
-      for (;;) {
-        if (this.#failure !== null) throw this.#failure
-        const row = this.#decoder.next()
-        if (row === 'done') return
-        if (row !== 'more') {
-          this.#add(row)
-          yield* run.pause()
-          continue
-        }
-        // A client that stops sending must not keep memory that other queries need.
-        this.#pausedSinceMs = clock.monotonicMs() - waitedMs
-        paused.add(this)
-        yield* run.pause('wait')
-        paused.delete(this)
-        waitedMs = this.pausedMs(clock.monotonicMs())
-      }
+      while (!this.isFull) yield* run.pause('wait')
     } catch (thrown) {
-      throw run.errorOf(thrown, `COPY ${table}, ${this.#decoder.context}`)
+      throw this.#errorOf(thrown)
     } finally {
       paused.delete(this)
     }
+    if (this.#failure !== null) throw this.#failure
+    const batch = this.#batch
+    this.#batch = emptyBatch()
+    if (!this.#isDone) {
+      this.isFull = false
+      this.#schedule()
+    }
+    return batch.rows.length === 0 ? null : batch
+  }
+
+  /** The batch has been written. */
+  release(batch: CopyBatch): void {
+    batch.rows.length = 0
+    if (this.#failure === null) this.#run.memory.take(-batch.heldBytes, 'COPY')
+  }
+
+  /** The statement has ended, and its memory with it. */
+  close(): void {
+    this.isFull = true
+    this.#isDone = true
   }
 
   data(bytes: Buffer): void {
-    if (this.#failure !== null) return
-    try {
-      this.#inputBytes += bytes.length
-      checkLimit(this.#inputBytes, INPUT_BYTES, 'bytes', 'twice sqlChangedBytes')
-      this.#run.state.runners.reads.paused.delete(this)
-      this.#decoder.push(bytes)
-      this.#account()
-    } catch (thrown) {
-      this.#failure = thrown
-    }
-    this.#run.wake()
+    this.#decoder.push(bytes)
+    if (this.#decoder.unreadBytes >= DECODED_FROM) this.#decode()
+    else this.#schedule()
   }
 
   end(failure: SqlFailure | null): void {
-    this.#failure ??= failure
-    this.#decoder.end()
+    if (failure === null) this.#decoder.end()
+    this.#decode()
+    if (failure === null) return
+    this.#fail(failure)
     this.#run.wake()
   }
 
@@ -106,30 +124,60 @@ export class CopyInput implements CopyReceiver, PausedQuery {
 
   evict(): void {
     const run = this.#run
-    this.#failure = new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`])
+    this.#fail(new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`]))
     run.memory.release()
     run.state.host.clock.defer(() => run.wake())
   }
 
-  #add(row: readonly Value[]): void {
-    this.lines.push(this.#decoder.line)
-    for (const [at, { type }] of this.#columns.entries()) {
-      const value = row[at] ?? null
-      this.values.push({ type, value })
-      this.#rowBytes += sizeOfValue(value)
+  #schedule(): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    this.#run.state.host.clock.defer(() => {
+      this.#isScheduled = false
+      this.#decode()
+      if (!this.isFull) this.#channel.resume()
+    })
+  }
+
+  #decode(): void {
+    if (this.isFull) return
+    try {
+      this.#fillBatch()
+    } catch (thrown) {
+      this.#fail(thrown)
     }
-    checkLimit(this.lines.length, limits.sqlChangedRows, 'rows', 'sqlChangedRows')
-    checkLimit(this.values.length, limits.sqlTokens, 'values', 'sqlTokens')
-    checkLimit(this.#rowBytes, limits.sqlChangedBytes, 'bytes', 'sqlChangedBytes')
-    this.#account()
+    if (this.isFull) this.#run.wake()
   }
 
-  #account(): void {
-    const bytes = this.#decoder.heldBytes + this.#rowBytes + CELL_BYTES * this.values.length
-    this.#run.memory.take(bytes - this.heldBytes, 'COPY')
+  #fillBatch(): void {
+    const decoder = this.#decoder
+    const batch = this.#batch
+    const { rows, lines } = batch
+    const inputEnd = batch.inputBytes + decoder.unreadBytes
+    const before = rows.length
+    while (!this.isFull) {
+      const row = decoder.next()
+      if (row === 'more') break
+      if (row === 'done') this.close()
+      else {
+        lines.push(decoder.line)
+        this.isFull = rows.push(row) === this.#batchRows || inputEnd - decoder.unreadBytes >= BATCH_BYTES
+      }
+    }
+    this.rows += rows.length - before
+    batch.inputBytes = inputEnd - decoder.unreadBytes
+    const held = batch.heldBytes + this.#bufferBytes
+    batch.heldBytes = batch.inputBytes + VALUE_BYTES * rows.length * (this.#target.columns.length + 2)
+    this.#bufferBytes = decoder.heldBytes
+    this.#run.memory.take(batch.heldBytes + this.#bufferBytes - held, 'COPY')
   }
-}
 
-function checkLimit(count: number, limit: number, unit: string, name: string): void {
-  if (count > limit) throw new SqlFailure('COPY_TOO_LARGE', [`${limit}`, unit, name])
+  #fail(thrown: unknown): void {
+    this.#failure ??= this.#errorOf(thrown)
+    this.close()
+  }
+
+  #errorOf(thrown: unknown): RoutineError {
+    return this.#run.errorOf(thrown, `COPY ${this.#target.name}, ${this.#decoder.context}`)
+  }
 }

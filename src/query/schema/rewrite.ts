@@ -5,6 +5,7 @@ import { checkRow } from '../../engine/write-plans/constraints.ts'
 import { NewRow } from '../../engine/write-plans/new-row.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { shapeOf } from '../../engine/write-plans/table-shape.ts'
+import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { compileOutput } from '../../sql/expression/compile.ts'
@@ -19,7 +20,8 @@ import { compareValues } from '../../sql/types/compare.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import type { BorrowedRow } from '../../storage/lsm/types.ts'
-import { makeRoom, mayBeLarge } from '../transactions/private-tables.ts'
+import { makePrivate, makeRoom, mayBeLarge, mayBePrivate } from '../transactions/private-tables.ts'
+import { type MakeRow, TableAppender } from '../transactions/table-appender.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
 import { blamingRows } from './existing-rows.ts'
 import { currentTable, type DdlRun, type DdlStep, inSequence, locally, TableWalk } from './table-walk.ts'
@@ -89,22 +91,33 @@ export function rewriteRows(
     throw new SqlFailure('TOO_LARGE_TO_REWRITE', [effects.rewriteCause, table.name, most, 'sqlChangedBytes'])
   }
   const assignments = carried.map(({ id }, at) => ({ column: id, value: (source: Tuple) => source.at(at) }))
-  const insert = (batch: readonly (readonly Value[])[]): DdlStep =>
-    locally(run, (local, statement) => {
-      const shape = shapeOf(currentTable(run, after))
+  const makeRow: MakeRow<readonly Value[]> = (shape, values, statement) => {
+    const source = { at: (column: number) => values[column] as Value }
+    return NewRow.inserted(shape, assignments, source, { values: [], context: statement })
+  }
+  const appender = new TableAppender(false)
+  const insert = (batch: readonly (readonly Value[])[]): DdlStep => {
+    const shape = shapeOf(currentTable(run, after))
+    if (call.transaction.state.writeSet.isPrivate(shape.table.id))
+      return appender.append(run, shape.table, batch, makeRow)
+    return locally(run, (local, statement) => {
       const rows = new TableRows(local, shape, TableKeyspace.of(shape.table, ''), new WriteBudget(), true)
       const changes = batch.map((values) => {
-        const source = { at: (column: number) => values[column] as Value }
-        const row = NewRow.inserted(shape, assignments, source, { values: [], context: statement })
+        const row = makeRow(shape, values, statement)
         checkRow(row, rows, statement)
         return { before: null, after: row }
       })
       rows.change(changes)
     })
+  }
   const prepareIds: DdlStep = (done) =>
     reads.ids.prepare(call.options, (error) => done(error && { kind: 'error', error }))
   const batches = new TableWalk(run, table).eachBatchOf(context, convert, sizeOf, (batch) =>
     inSequence([insert(batch), makeRoom(run), prepareIds]),
   )
-  return blamingRows(after, inSequence([prepareIds, batches]))
+  // A table that is private from its first row on can be appended to without lookups.
+  const isLarge = call.transaction.newestTables.rowsOf(table.id) > limits.sqlChangedRows
+  const begin =
+    isLarge && mayBePrivate(run, after) ? [makePrivate(run, must(after.oid, 'OID of a table'))] : []
+  return blamingRows(after, inSequence([...begin, prepareIds, batches]))
 }

@@ -270,6 +270,10 @@ export class ConnectionRun implements StatementRun {
     const { statement } = parsed
     const { hasQueried } = session
     if (!NOT_QUERIES.has(statement.kind)) session.hasQueried = true
+    if (this.#copiesInBatches(parsed)) {
+      this.#isChange = true
+      return true
+    }
     const isNeeded = session.transaction === null && needsTransaction(parsed, hasTransactions)
     if (session.transaction === null && (isInBlock || isNeeded || this.#kind === 'open')) {
       const outline = this.#outline()
@@ -293,6 +297,15 @@ export class ConnectionRun implements StatementRun {
     }
     if (session.transaction !== null) checkUndoable(parsed)
     return true
+  }
+
+  /** P23: only a COPY that is the rest of an implicit transaction can commit its own batches. */
+  #copiesInBatches({ statement }: ConnectionStatement): boolean {
+    const { session, block } = this.#state
+    if (!session.allowsBatches || statement.kind !== 'session' || statement.action.kind !== 'copy from')
+      return false
+    const isLast = this.#kind !== 'open' && this.#at === this.#statements.length - 1
+    return isLast && block.status === 'idle' && session.transaction === null
   }
 
   #outline(): TransactionOutline {
@@ -377,7 +390,9 @@ export class ConnectionRun implements StatementRun {
           this.#steps.next()
         }),
       fail: (error) =>
-        end(() => this.#answer(control.failure === null ? error : state.reportOf(control.failure))),
+        end(() =>
+          this.#answer(control.failure === null || this.#isChange ? error : state.reportOf(control.failure)),
+        ),
     }
     this.#running = 1
     control.output = action.kind === 'fetch' && !action.isMove ? this.#output : null

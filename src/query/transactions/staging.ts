@@ -2,6 +2,7 @@
 
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { encodeStages } from '../../engine/write-plans/stage.ts'
+import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorOfAnyResult } from '../command-error.ts'
 import { failed } from '../host.ts'
@@ -32,28 +33,60 @@ export function stageIfDue(run: DdlRun): DdlStep {
   return (done) => (isStagingDue(run.call.transaction) ? stageAll(run)(done) : done(null))
 }
 
-function stage({ host, call }: DdlRun, table: number): DdlStep {
-  const { transaction, control } = call
+function stage(run: DdlRun, table: number): DdlStep {
+  const { transaction } = run.call
   return (done) => {
     const writes = transaction.state.writeSet.writesOf(table)
     if (writes.heldBytes === 0) return done(null)
-    const commands = encodeStages(table, writes.records.range('', null))
     const finish = transaction.stagings.begin(table, writes)
-    const next = (): void => {
-      if (control.failure !== null) return done(failed(control.failure))
-      const args = commands.next().value
-      if (args === undefined) {
-        finish()
-        transaction.restore(transaction.state)
-        return done(null)
-      }
-      const command = { spec: writePlanCommands.stage, database: 0, args }
-      holderOf(host, call.session).writeKeepingLocks(call, command, (result) => {
-        const error = 'kind' in result ? result : errorOfAnyResult(result)
-        if (error === null) next()
-        else done({ kind: 'error', error: { ...error, effect: 'none' } })
-      })
-    }
-    next()
+    send(
+      run,
+      encodeStages(table, writes.records.range('', null)),
+    )((failure) => {
+      if (failure !== null) return done(failure)
+      finish()
+      transaction.restore(transaction.state)
+      done(null)
+    })
   }
+}
+
+/** Stages rows that were never in the write set, so no earlier version of that is of use afterward. */
+export function stageNewRows(
+  run: DdlRun,
+  table: number,
+  rows: number,
+  commands: readonly Buffer[][],
+): DdlStep {
+  const { transaction } = run.call
+  return (done) => {
+    const writes = transaction.state.writeSet.writesOf(table)
+    transaction.stagings.begin(table, writes)
+    send(
+      run,
+      commands.values(),
+    )((failure) => {
+      if (failure !== null) return done(failure)
+      const stagings = must(writes.stagings, 'stagings of a private table') + 1
+      const next = { ...writes, addedRows: writes.addedRows + rows, stagings }
+      const { state } = transaction
+      transaction.restore({ ...state, writeSet: state.writeSet.withWrites(table, next) })
+      done(null)
+    })
+  }
+}
+
+function send({ host, call }: DdlRun, commands: Iterator<Buffer[], undefined>): DdlStep {
+  const next: DdlStep = (done) => {
+    if (call.control.failure !== null) return done(failed(call.control.failure))
+    const args = commands.next().value
+    if (args === undefined) return done(null)
+    const command = { spec: writePlanCommands.stage, database: 0, args }
+    holderOf(host, call.session).writeKeepingLocks(call, command, (result) => {
+      const error = 'kind' in result ? result : errorOfAnyResult(result)
+      if (error === null) next(done)
+      else done({ kind: 'error', error: { ...error, effect: 'none' } })
+    })
+  }
+  return next
 }

@@ -26,6 +26,7 @@ import type { SelectPlans } from '../reads/select.ts'
 import { memoEntryOf } from '../stored-answer.ts'
 import { inTransaction } from '../transactions/in-transaction.ts'
 import { runPartLocally } from '../transactions/local-write.ts'
+import { insertInBatches } from './batched-insert.ts'
 import { retryInBatches } from './batched-write.ts'
 import { explainWriteRunner } from './explain.ts'
 import { GatewayContext } from './gateway-context.ts'
@@ -71,7 +72,10 @@ export class SqlWrites {
   readonly run: RunStatement = (call, done) => {
     const context = new GatewayContext(this.#deps.host, call)
     const planned = this.#plans.get(call, context.meter)
-    if (planned === null) return runQueryWrite(this.#deps, call, done)
+    if (planned === null) {
+      if (!insertInBatches(this.#deps, call, done)) runQueryWrite(this.#deps, call, done)
+      return
+    }
     if (call.transaction !== null) {
       const lastCommand = call.session.holder?.lastCommand ?? 0
       return inTransaction(
@@ -91,6 +95,7 @@ export class SqlWrites {
     const part = writePart(this.#deps, planned, call, context)
     this.#execute([part], { call, context, isKept: true, messages: null }, (outcome) => {
       if (outcome.kind === 'error') {
+        if (isSizeError(outcome.error) && insertInBatches(this.#deps, call, done)) return
         const step = must(part.step, 'plan step of a write')
         return retryInBatches(this.#deps, call, planned.plan, step, context, outcome.error, (last) =>
           this.#end(call, last, done),

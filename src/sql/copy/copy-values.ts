@@ -65,6 +65,6 @@ export class FieldReader {
   #checkLength(length: number): void {
     const limit = limits.postgresParsedLength
     if (length > limit && this.#base.kind !== 'text' && this.#base.kind !== 'bytes')
-      throw new SqlFailure('COPY_TOO_LARGE', [`${limit}`, 'bytes in one value', 'postgresParsedLength'])
+      throw new SqlFailure('VALUE_TOO_LONG_TO_PARSE', [`${limit}`])
   }
 }

@@ -1,4 +1,4 @@
-/** SQL errors of PL/pgSQL and COPY: numbers 1550 to 1599. */
+/** SQL errors of PL/pgSQL and COPY: numbers 1550 to 1599, and 1690 to 1709. */
 
 import type { SqlErrorSpecs } from './error-spec.ts'
 
@@ -26,7 +26,18 @@ export const routineErrors = {
   COPY_TOO_LARGE: {
     number: 1575,
     state: '54000',
-    text: 'the input of COPY has more than {0} {1} (limit {2}): nothing was changed',
-    hint: 'split the input, or load the file with kvorum import',
+    text: 'the input of COPY has more than {0} {1} (limit {2})',
+    hint: "outside a transaction, SET wide_statements = 'batches' commits any number of rows in parts",
+  },
+  VALUE_TOO_LONG_TO_PARSE: {
+    number: 1690,
+    state: '54000',
+    text: 'a value in the input of COPY has more than {0} bytes (limit postgresParsedLength)',
+  },
+  INSERTED_IN_PART: {
+    number: 1691,
+    state: '57014',
+    text: '{0} row(s) were inserted and committed in {1} batch(es) before this error: {2}',
+    hint: 'the batches ran in the order of the input',
   },
 } as const satisfies SqlErrorSpecs

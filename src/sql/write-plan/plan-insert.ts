@@ -28,7 +28,7 @@ import { hoistForReplicas, targetOf } from './plan-target.ts'
 import { planAssignments } from './plan-update-delete.ts'
 import type { ComputedRows, TargetAccess } from './prepared-write.ts'
 import { compileAll, type PlannedRow, type PreparedWrite } from './prepared-write.ts'
-import type { ReadBasis, WriteTarget } from './write-plan.ts'
+import type { ReadBasis, WriteTarget, WriteTemplate } from './write-plan.ts'
 import { type ColumnAssignment, EXCLUDED_COLUMNS, type OnConflictRule } from './write-plan.ts'
 import { planReturning, writableTable } from './written-table.ts'
 import { type ZonedDefault, zonedDefaults } from './zoned-defaults.ts'
@@ -62,6 +62,33 @@ export function planInsert(syntax: InsertSyntax, context: PlanContext): Prepared
     access: source.access,
     computed: source.computed,
     returning: planReturning(syntax, table, context),
+  }
+}
+
+/** Each row of a COPY has a value of the exact type for each of `columns`. The results of `defaults` must follow. */
+export function planCopy(
+  table: TableDefinition,
+  columns: readonly ColumnDefinition[],
+  inputs: StatementInputs,
+): { readonly template: WriteTemplate; readonly defaults: readonly Evaluate[] } {
+  const form = columns.map(
+    ({ id, type }, index): ColumnAssignment => ({ column: id, value: { kind: 'value', type, index } }),
+  )
+  const values = new Array<Evaluate>(columns.length)
+  for (const { column, value } of zonedDefaults(table, inputs))
+    if (!columns.some(({ id }) => id === column)) form.push({ column, value: hoistedCell(value, values, -1) })
+  const { id, version } = table
+  return {
+    template: {
+      kind: 'insert',
+      table: id,
+      version,
+      forms: [form],
+      conflict: null,
+      source: null,
+      basis: null,
+    },
+    defaults: values.slice(columns.length),
   }
 }
 

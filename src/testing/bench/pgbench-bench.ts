@@ -8,21 +8,11 @@ import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { freePorts } from '../free-ports.ts'
 import { WireClient } from '../postgres/wire-client.ts'
-import { withCluster } from '../processes/cluster.ts'
-import { cpuUs } from '../processes/statistics.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { interleave } from './interleave.ts'
 import { type Print, printTable, withCommas } from './markdown-table.ts'
-import { startPostgres } from './postgres.ts'
-
-interface PgbenchTarget {
-  readonly name: string
-  readonly port: number
-  readonly user: string
-  cpuUs(): number
-}
+import { HOST, type PortTarget, withPortTargets } from './port-targets.ts'
 
 export interface PgbenchOptions {
   readonly rounds: number
@@ -32,7 +22,6 @@ export interface PgbenchOptions {
 /** pgbench's scale 1. */
 const ACCOUNTS = 100_000
 const ROWS_PER_INSERT = 2_500
-const HOST = '127.0.0.1'
 
 const SCHEMA = [
   'CREATE TABLE pgbench_branches (bid integer PRIMARY KEY, bbalance integer, filler char(88))',
@@ -57,34 +46,15 @@ const SCRIPTS = {
   ].join('\n'),
 }
 
-export async function pgbenchBench(options: PgbenchOptions, print: Print): Promise<object[]> {
-  const postgres = await startPostgres([])
-  assert.ok(postgres !== null, 'PostgreSQL is not installed')
-  try {
-    const peer = { name: 'PostgreSQL', port: postgres.port, user: 'postgres', cpuUs: postgres.cpuUs }
-    return await withKvorum(1, (one) =>
-      withKvorum(3, async (three) => {
-        for (const target of [peer, one, three]) await load(target)
-        postgres.sql('VACUUM ANALYZE; CHECKPOINT')
-        return withTemporaryFolder('pgbench', (folder) => compare([peer, one, three], folder, options, print))
-      }),
-    )
-  } finally {
-    postgres.stop()
-  }
-}
-
-async function withKvorum<T>(size: number, use: (target: PgbenchTarget) => Promise<T>): Promise<T> {
-  const first = await freePorts(size)
-  const nodeFlags = Array.from({ length: size }, (_, at) => ({ 'postgres-port': first + at }))
-  return withCluster({ size, nodeFlags }, async (cluster) => {
-    const port = first + cluster.nodes.indexOf(await cluster.leader())
-    const name = size === 1 ? 'One node' : 'Three nodes'
-    return use({ name, port, user: 'root', cpuUs: () => cpuUs(cluster.nodes.map(({ pid }) => pid)) })
+export function pgbenchBench(options: PgbenchOptions, print: Print): Promise<object[]> {
+  return withPortTargets(async (targets, postgres) => {
+    for (const target of targets) await load(target)
+    postgres.sql('VACUUM ANALYZE; CHECKPOINT')
+    return withTemporaryFolder('pgbench', (folder) => compare(targets, folder, options, print))
   })
 }
 
-async function load({ port, user }: PgbenchTarget): Promise<void> {
+async function load({ port, user }: PortTarget): Promise<void> {
   const client = await WireClient.open({ host: HOST, port }, { user, database: 'postgres' })
   const inserts = Array.from({ length: ACCOUNTS / ROWS_PER_INSERT }, (_, at) => {
     const series = `generate_series(${at * ROWS_PER_INSERT + 1}, ${(at + 1) * ROWS_PER_INSERT})`
@@ -98,7 +68,7 @@ async function load({ port, user }: PgbenchTarget): Promise<void> {
 }
 
 async function compare(
-  targets: readonly PgbenchTarget[],
+  targets: readonly PortTarget[],
   folder: string,
   { rounds, seconds }: PgbenchOptions,
   print: Print,
@@ -127,7 +97,7 @@ async function compare(
 }
 
 async function measure(
-  target: PgbenchTarget,
+  target: PortTarget,
   args: readonly string[],
 ): Promise<{ perSecond: number; serverCpuUs: number }> {
   const before = target.cpuUs()

@@ -1,0 +1,227 @@
+/**
+ * CopyLoad: writes the rows of a COPY FROM. Input that fits into one write (Q8) is one INSERT. Larger input is appended
+ * to a private table (P23), or committed in batches if the session asks for that. No lock is taken before it is known
+ * which applies, because two loads that both held a shared lock on the table would deadlock.
+ */
+
+import { type CompiledInsert, compiledTemplate } from '../../engine/write-plans/compiled.ts'
+import { NewRow } from '../../engine/write-plans/new-row.ts'
+import { must } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
+import { reportOfFailure } from '../../sql/errors/error-report.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { isSameType } from '../../sql/expression/coerce.ts'
+import { NO_ROW } from '../../sql/expression/compile.ts'
+import { inputsOf } from '../../sql/expression/inputs.ts'
+import type { InsertSyntax } from '../../sql/parser/query-syntax.ts'
+import { type ColumnDefinition, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { Value } from '../../sql/types/value.ts'
+import { planCopy } from '../../sql/write-plan/plan-insert.ts'
+import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
+import type { WritePlan } from '../../sql/write-plan/write-plan.ts'
+import { writableTable } from '../../sql/write-plan/written-table.ts'
+import { type FailedOutcome, failed, type RunStatement, type StatementCall } from '../host.ts'
+import { messageResult } from '../schema/runner.ts'
+import { type DdlRun, ddlRunOf } from '../schema/table-walk.ts'
+import type { ConnectionStatement } from '../session/connection-state.ts'
+import { reportOfWrite } from '../session/reports.ts'
+import { inTransaction } from '../transactions/in-transaction.ts'
+import { runWritePlanLocally } from '../transactions/local-write.ts'
+import { mayBePrivate } from '../transactions/private-tables.ts'
+import { TableAppender } from '../transactions/table-appender.ts'
+import { CommittedBatches } from '../writes/committed-batches.ts'
+import { GatewayContext } from '../writes/gateway-context.ts'
+import { beginLargeWrite, endLargeWrite, isSizeError } from '../writes/large-write.ts'
+import type { CopyBatch, CopyInput, CopyTarget } from './copy-input.ts'
+import { type Routine, RoutineError, type RoutineRun } from './routine-run.ts'
+
+/** The text of a value can be longer than the value: that of bytea is twice as long. */
+const INPUT_BYTES = 2 * limits.sqlChangedBytes
+
+export interface LoadedTable extends CopyTarget {
+  readonly columns: readonly ColumnDefinition[]
+}
+
+type StepDone = (outcome: FailedOutcome | { readonly kind: 'again' } | null) => void
+type LoadStep = (call: StatementCall, table: TableDefinition, done: StepDone) => void
+
+export class CopyLoad {
+  readonly #run: RoutineRun
+  /** Each step is authorized as this statement. */
+  readonly #insert: ConnectionStatement
+  readonly #target: LoadedTable
+  readonly #input: CopyInput
+  /** Null if the rows belong to a transaction. */
+  readonly #committed: CommittedBatches | null
+  readonly #appender = new TableAppender()
+  /** The batches that were read before the first write. */
+  readonly #buffered: CopyBatch[] = []
+  /** All rows share one NOW(). */
+  #nowMs: number | null = null
+
+  constructor(run: RoutineRun, insert: ConnectionStatement, target: LoadedTable, input: CopyInput) {
+    this.#run = run
+    this.#insert = insert
+    this.#target = target
+    this.#input = input
+    this.#committed = run.state.session.transaction === null ? new CommittedBatches(run.state.host) : null
+  }
+
+  /** Throws RoutineError. */
+  *load(): Routine {
+    try {
+      const excess = (yield* this.#readFirstBatches()) ?? (yield* this.#insertAtOnce())
+      if (excess === null) return
+      if (this.#committed === null) yield* this.#append(excess)
+      else yield* this.#eachBatch((rows) => this.#commit(rows))
+    } catch (thrown) {
+      throw this.#withCommittedRows(this.#run.errorOf(thrown))
+    } finally {
+      this.#input.close()
+    }
+  }
+
+  /** Reads until the input ends, or returns the limit of one write that it exceeds. */
+  *#readFirstBatches(): Routine<SqlFailure | null> {
+    const exceeded = (limit: number, unit: string, name: string): SqlFailure =>
+      new SqlFailure('COPY_TOO_LARGE', [`${limit}`, unit, name])
+    for (let rows = 0, bytes = 0; ; ) {
+      const batch = yield* this.#input.next()
+      if (batch === null) return null
+      this.#buffered.push(batch)
+      rows += batch.rows.length
+      bytes += batch.inputBytes
+      if (rows > limits.sqlChangedRows) return exceeded(limits.sqlChangedRows, 'rows', 'sqlChangedRows')
+      if (bytes > INPUT_BYTES) return exceeded(INPUT_BYTES, 'bytes', 'twice sqlChangedBytes')
+      if (rows * this.#target.columns.length > limits.sqlTokens)
+        return exceeded(limits.sqlTokens, 'values', 'sqlTokens')
+    }
+  }
+
+  /** Returns the error of a write that has turned out to be too large, and has changed nothing. */
+  *#insertAtOnce(): Routine<SqlFailure | null> {
+    const rows = this.#buffered.flatMap((batch) => batch.rows)
+    if (rows.length === 0) return null
+    const lines = this.#buffered.flatMap((batch) => batch.lines)
+    if (this.#committed !== null) {
+      yield* this.#perform(this.#commit(rows), lines)
+      return null
+    }
+    const deps = { host: this.#run.state.host, reads: this.#run.state.runners.reads }
+    let excess: SqlFailure | null = null
+    const insert: LoadStep = (call, table, done) => {
+      const plan = this.#planOf(call, table, rows)
+      inTransaction(
+        deps,
+        call,
+        (own, end) =>
+          runWritePlanLocally(own, plan, false, (outcome) => {
+            if (outcome.kind === 'error' && outcome.error.kind === 'sql' && isSizeError(outcome.error))
+              excess = outcome.error.failure
+            end(outcome.kind === 'done' ? messageResult('') : outcome)
+          }),
+        (outcome) => done(outcome.kind === 'result' || excess !== null ? null : outcome),
+      )
+    }
+    yield* this.#perform(insert, lines)
+    return excess
+  }
+
+  *#append(excess: SqlFailure): Routine {
+    yield* this.#perform((call, table, done) => {
+      const run = this.#ddlRunOf(call)
+      if (mayBePrivate(run, table)) beginLargeWrite(run, table)(done)
+      else done(failed(excess))
+    })
+    yield* this.#eachBatch((batch) => (call, table, done) => {
+      const { template, inputs } = this.#planOf(call, table, batch)
+      const [form = []] = (compiledTemplate(template) as CompiledInsert).forms
+      this.#appender.append(this.#ddlRunOf(call), table, inputs.rows, (shape, { values }, context) =>
+        NewRow.inserted(shape, form, NO_ROW, { values, context }),
+      )(done)
+    })
+    yield* this.#perform((call, _table, done) => endLargeWrite(this.#ddlRunOf(call))(done))
+  }
+
+  #commit(rows: readonly Value[][]): LoadStep {
+    return (call, table, done) => {
+      const plan = this.#planOf(call, table, rows)
+      must(this.#committed, 'batches').insert(call, plan, must(this.#nowMs, 'time of COPY'), done)
+    }
+  }
+
+  *#eachBatch(stepFor: (rows: readonly Value[][]) => LoadStep): Routine {
+    for (;;) {
+      const batch = this.#buffered.shift() ?? (yield* this.#input.next())
+      if (batch === null) return
+      yield* this.#perform(stepFor(batch.rows), batch.lines)
+      this.#input.release(batch)
+    }
+  }
+
+  /** `lines` are those of the rows that the step writes. */
+  *#perform(step: LoadStep, lines: readonly number[] = []): Routine {
+    const runner: RunStatement = (call, done) => {
+      const { transaction, session, options } = call
+      if (transaction?.isStarted === false)
+        return transaction.start(session.isolation, options, (error) =>
+          done(error === null ? { kind: 'again' } : { kind: 'error', error }),
+        )
+      step(call, this.#tableOf(call), (outcome) => done(outcome ?? messageResult('')))
+    }
+    try {
+      yield* this.#run.execute(this.#insert, 0, runner)
+    } catch (thrown) {
+      const line = lines[lines.length === 1 ? 0 : thrown instanceof RoutineError ? thrown.row : -1]
+      throw this.#run.errorOf(
+        thrown,
+        line === undefined ? undefined : `COPY ${this.#target.name}, line ${line}`,
+      )
+    }
+  }
+
+  /** Until it is locked, the table can change under the rows that were decoded for it. Throws SqlFailure. */
+  #tableOf(call: StatementCall): TableDefinition {
+    const name = (this.#insert.statement as InsertSyntax).table
+    const table = writableTable('insert', name, { ...call, inputs: inputsFor(call), rowsOf: () => 0 }, [])
+    const types = new Map(liveColumns(table).map(({ id, type }) => [id, type]))
+    const isSame = ({ id, type }: ColumnDefinition): boolean => {
+      const now = types.get(id)
+      return now !== undefined && isSameType(now, type)
+    }
+    if ((table.oid ?? 0) === this.#target.oid && this.#target.columns.every(isSame)) return table
+    throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
+  }
+
+  /** Throws SqlFailure. */
+  #planOf(call: StatementCall, table: TableDefinition, given: readonly Value[][]): WritePlan {
+    const context = new GatewayContext(this.#run.state.host, call)
+    const { template, defaults } = planCopy(table, this.#target.columns, inputsFor(call))
+    const rows = given.map((values) => ({
+      form: 0,
+      values: defaults.length === 0 ? values : values.concat(evaluateAll(defaults, { values: [], context })),
+    }))
+    this.#nowMs ??= context.nowMs
+    return { template, inputs: { values: [], rows, keys: [], found: null } }
+  }
+
+  #ddlRunOf(call: StatementCall): DdlRun {
+    return ddlRunOf(this.#run.state.host, { ...call, transaction: must(call.transaction, 'transaction') })
+  }
+
+  #withCommittedRows(error: RoutineError): RoutineError {
+    const committed = this.#committed
+    const { report } = error
+    if (committed?.isInDoubt === true) {
+      const message = committed.endedBy(report.message)?.message ?? report.message
+      return new RoutineError(reportOfWrite({ ...report, message }, 'unknown'), false)
+    }
+    const failure = committed?.endedBy(report.message) ?? null
+    if (failure === null) return error
+    return new RoutineError({ ...report, ...reportOfFailure(failure), severity: report.severity }, false)
+  }
+}
+
+function inputsFor({ environment, catalogue }: StatementCall): ReturnType<typeof inputsOf> {
+  return inputsOf([], [], undefined, environment, catalogue)
+}

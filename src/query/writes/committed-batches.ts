@@ -1,0 +1,64 @@
+/**
+ * CommittedBatches (P23): with SET wide_statements = 'batches', a COPY or INSERT outside a transaction commits its rows
+ * batch by batch, in their order. It needs no table lock and no copy. An error says how many rows were committed.
+ */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { WritePlan } from '../../sql/write-plan/write-plan.ts'
+import { effectOfError } from '../effect.ts'
+import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
+import { isSizeError } from './large-write.ts'
+import { sendWritePlans } from './send.ts'
+
+/** 'again' means that the schema has changed, and that none of the rows was inserted. */
+export type BatchDone = (outcome: FailedOutcome | { readonly kind: 'again' } | null) => void
+
+export class CommittedBatches {
+  rows = 0
+  batches = 0
+  /** The batch that failed may still have been committed. */
+  isInDoubt = false
+  readonly #host: QueryHost
+
+  constructor(host: QueryHost) {
+    this.#host = host
+  }
+
+  /** Commits the rows of an INSERT plan, in halves if they are too much for one write. */
+  insert(call: StatementCall, plan: WritePlan, nowMs: number, done: BatchDone): void {
+    const { rows } = plan.inputs
+    const batchesBefore = this.batches
+    const send = (from: number, size: number): void => {
+      if (from >= rows.length) return done(null)
+      const inputs = { ...plan.inputs, rows: rows.slice(from, from + size) }
+      const sent = { plans: [{ ...plan, inputs }], wantsRows: false, results: undefined, nowMs, isKept: true }
+      sendWritePlans(this.#host, call, sent, (outcome) => {
+        if (outcome.kind === 'done') {
+          this.batches++
+          this.rows += outcome.counts[0] ?? 0
+          return send(from + size, size)
+        }
+        if (outcome.kind !== 'error')
+          return done(
+            this.batches === batchesBefore ? { kind: 'again' } : failed(new SqlFailure('SCHEMA_CHANGES')),
+          )
+        const { error } = outcome
+        if (size > 1 && isSizeError(error)) return send(from, size >> 1)
+        this.isInDoubt = effectOfError(error) !== 'none'
+        const row = error.kind !== 'sql' ? -1 : inputs.rows.length === 1 ? 0 : error.failure.row
+        done(
+          error.kind === 'sql' && row >= 0
+            ? failed(error.failure.inRow(from + row))
+            : { kind: 'error', error },
+        )
+      })
+    }
+    send(0, rows.length)
+  }
+
+  /** The error of a statement that fails for `reason`; null if it has committed nothing. */
+  endedBy(reason: string): SqlFailure | null {
+    if (this.batches === 0) return null
+    return new SqlFailure('INSERTED_IN_PART', [`${this.rows}`, `${this.batches}`, reason])
+  }
+}

@@ -1,0 +1,49 @@
+/** The servers that benchmarks of the PostgreSQL port compare. All have their default settings, and sync every write. */
+
+import assert from 'node:assert/strict'
+import { freePorts } from '../free-ports.ts'
+import { withCluster } from '../processes/cluster.ts'
+import { cpuUs, memoryBytes } from '../processes/statistics.ts'
+import { type PostgresServer, startPostgres } from './postgres.ts'
+
+export const HOST = '127.0.0.1'
+
+export interface PortTarget {
+  readonly name: string
+  readonly port: number
+  readonly user: string
+  cpuUs(): number
+  /** The most memory that one of its nodes has had. Null for PostgreSQL, whose processes share theirs. */
+  readonly peakBytes: (() => number) | null
+}
+
+/** The targets are PostgreSQL, one Kvorum node and the leader of three. */
+export async function withPortTargets<T>(
+  use: (targets: readonly PortTarget[], postgres: PostgresServer) => Promise<T>,
+): Promise<T> {
+  const postgres = await startPostgres([])
+  assert.ok(postgres !== null, 'PostgreSQL is not installed')
+  try {
+    const { port, cpuUs } = postgres
+    const peer = { name: 'PostgreSQL', port, user: 'postgres', cpuUs, peakBytes: null }
+    return await withKvorum(1, (one) => withKvorum(3, (three) => use([peer, one, three], postgres)))
+  } finally {
+    postgres.stop()
+  }
+}
+
+export async function withKvorum<T>(size: number, use: (target: PortTarget) => Promise<T>): Promise<T> {
+  const first = await freePorts(size)
+  const nodeFlags = Array.from({ length: size }, (_, at) => ({ 'postgres-port': first + at }))
+  return withCluster({ size, nodeFlags }, async (cluster) => {
+    const port = first + cluster.nodes.indexOf(await cluster.leader())
+    const pids = cluster.nodes.map(({ pid }) => pid)
+    return use({
+      name: size === 1 ? 'One node' : 'Three nodes',
+      port,
+      user: 'root',
+      cpuUs: () => cpuUs(pids),
+      peakBytes: () => Math.max(...pids.map((pid) => memoryBytes(pid, 'VmHWM'))),
+    })
+  })
+}
