@@ -154,7 +154,7 @@ const ROWS: readonly (readonly [name: string, kind: Kind, description: string])[
   ['plan_cache_mode', oneOf('auto', 'force_generic_plan', 'force_custom_plan'), NO_EFFECT],
   ['read_consistency', oneOf('linearizable', 'leader', 'stale'), 'How recent the data of a read must be.'],
   ['role', only(text('none')), 'The current role.'],
-  ['row_security', flag('on'), NO_EFFECT],
+  ['row_security', flag('on'), 'If off, queries on USER and STREAM tables fail.'],
   [
     'search_path',
     text(DEFAULT_PATH, (value) => (readNameList(value) === null ? null : value)),
