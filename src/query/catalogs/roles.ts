@@ -1,6 +1,6 @@
 /**
- * The rows of pg_roles, pg_authid and pg_user. An account that is not an administrator sees only itself and root, who owns every
- * object.
+ * The rows of pg_roles, pg_authid and pg_user. An account that is not an administrator sees only itself
+ * and root, who owns every object.
  */
 
 import {
