@@ -1,6 +1,6 @@
 /**
- * Batched inserts (P23): with SET wide_statements = 'batches', an INSERT that is too large for one write runs as a query
- * on one snapshot, and commits its rows as they come.
+ * Batched inserts (P23): with SET wide_statements = 'batches', an INSERT that is too large for one write runs as a
+ * query on one snapshot, and commits its rows as they come.
  */
 
 import { must } from '../../lib/assert.ts'

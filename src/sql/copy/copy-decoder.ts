@@ -1,6 +1,5 @@
 /** CopyDecoder: turns the input of COPY into rows. The bytes may arrive in pieces of any size. */
 
-import { isUtf8 } from 'node:buffer'
 import { copyInto } from '../../lib/bytes.ts'
 import type { SqlFailure } from '../errors/failure.ts'
 import { readText } from '../rows/short-texts.ts'
@@ -221,7 +220,7 @@ export class CopyDecoder {
     let start = this.#start
     if (this.#hasUnusualBytes) {
       const line = bytes.subarray(start, end)
-      if (!isUtf8(line) || line.includes(0)) textOfUtf8(line)
+      textOfUtf8(line)
       if (isFirst && line.subarray(0, 3).equals(BYTE_ORDER_MARK)) start += 3
     }
     const isMarker = end - start >= 2 && bytes[start] === BACKSLASH && bytes[start + 1] === DOT

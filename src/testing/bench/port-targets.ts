@@ -1,4 +1,4 @@
-/** The servers that benchmarks of the PostgreSQL port compare. All have their default settings, and sync every write. */
+/** The servers that benchmarks of the PostgreSQL port compare. All have default settings, and sync every write. */
 
 import assert from 'node:assert/strict'
 import { freePorts } from '../free-ports.ts'
