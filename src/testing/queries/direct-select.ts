@@ -1,5 +1,6 @@
 /** Direct SELECT: plans and runs a query without the SQL service or scheduler. The test runs its slices. */
 
+import { ROOT } from '../../api/execute.ts'
 import { assert } from '../../lib/assert.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { StatementCall } from '../../query/host.ts'
@@ -7,6 +8,7 @@ import { QueryMemoryPool } from '../../query/reads/query-memory.ts'
 import type { QueryExecution } from '../../query/reads/query-task.ts'
 import { SelectRun } from '../../query/reads/select-run.ts'
 import { storedSource } from '../../query/reads/table-sources.ts'
+import { SessionState } from '../../query/session/session-state.ts'
 import type { PlanContext } from '../../sql/binder/statement.ts'
 import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { RowSources } from '../../sql/executor/operators/row-source.ts'
@@ -49,7 +51,7 @@ export function startSelect(
   const statementContext = fixedStatementContext()
   const values = evaluateHoisted(plan.taken, { values: inputs.values, context: statementContext })
   const result = new RowList(plan.columns)
-  const call = { rows: () => result }
+  const call = { rows: () => result, session: new SessionState(ROOT) }
   const prepared = new CompiledPlan(plan, inputs)
   const frame = { values, context: statementContext }
   const run = new SelectRun(call as unknown as StatementCall, prepared, frame, new QueryMemoryPool())
