@@ -136,3 +136,36 @@ test('P23: an HTTP request is large in postgres, once, but not in classic', asyn
     assert.equal((await node.answer(load(), [], {}, { dialect: 'postgres', idempotency })).error, null)
   assert.equal(await run(a, 'SELECT count(*) FROM t'), '19')
 })
+
+test('P23: a large statement locks and reads the rows that its transaction has written to another table', async () => {
+  const [a] = await twoSessions('CREATE TABLE u (id int PRIMARY KEY)')
+  const insert = `INSERT INTO t SELECT id + n, ${WIDE} FROM u, generate_series(1, 18) n FOR UPDATE OF u`
+  assert.equal(await run(a, 'BEGIN', 'INSERT INTO u VALUES (1)', insert, 'SELECT count(*) FROM t'), '19')
+})
+
+test('P23: wide rows are updated and deleted in parts', async () => {
+  const [a] = await twoSessions('ALTER TABLE t ADD n int', load(), load(100))
+  assert.equal(await run(a, 'UPDATE t SET n = 1', 'SELECT sum(n) FROM t'), '37')
+  assert.equal(await run(a, 'DELETE FROM t', 'SELECT count(*) FROM t'), '0')
+})
+
+test('P12, P23: a large statement whose cascades lead back to its table is refused', async () => {
+  const [a] = await twoSessions(
+    load(),
+    'CREATE TABLE c (id int PRIMARY KEY, x int REFERENCES t ON DELETE SET NULL, y int REFERENCES t ON DELETE CASCADE)',
+    'ALTER TABLE t ADD c int REFERENCES c ON DELETE SET NULL, ADD n int, ADD k int GENERATED ALWAYS AS (n) STORED UNIQUE',
+    'ALTER TABLE t ADD parent int REFERENCES t (k) ON UPDATE CASCADE',
+  )
+  assert.equal(await run(a, 'DELETE FROM t'), '54000')
+  assert.equal(await run(a, 'UPDATE t SET n = id'), '54000')
+})
+
+test('P12, P23: a row may lose its parent if a later batch deletes it', async () => {
+  const [a] = await twoSessions(
+    load(),
+    'CREATE TABLE c (owner int REFERENCES t ON DELETE CASCADE, other int REFERENCES t)',
+    'INSERT INTO c VALUES (18, 1), (0, 2)',
+  )
+  assert.equal(await run(a, 'DELETE FROM t WHERE id > 0'), '23503')
+  assert.equal(await run(a, 'DELETE FROM t', 'SELECT count(*) FROM c'), '0')
+})

@@ -105,6 +105,10 @@ class BatchedInsert implements RowWriter {
 
   *endBatch(): Waits<void> {}
 
+  needsLocks(): boolean {
+    return true
+  }
+
   lock(): never {
     throw new SqlFailure('NOT_SUPPORTED', ['A locking clause in a statement that runs in batches', ''])
   }

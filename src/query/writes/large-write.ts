@@ -1,6 +1,6 @@
 /**
  * Large writes (P23): statements that change more rows than one local run can. Such a statement makes its table private
- * and writes in batches. Keys by which the table references itself are checked after the last batch.
+ * and writes in batches. Keys among the tables that it changes are checked after the last batch.
  */
 
 import type { StatementError } from '../../api/sql.ts'
@@ -39,20 +39,22 @@ export function cascadesOf(catalogue: Catalogue, write: BoundWrite): readonly Ta
   const { table, verb } = write
   const forms = verb === 'update' ? write.forms : (write.conflict?.update?.forms ?? [])
   const assigned = new Set(forms.flat().map(({ column }) => column))
+  if (assigned.size > 0) for (const { id, generated } of table.columns) if (generated) assigned.add(id)
   const isAffected = ({ key }: KeyLink): boolean =>
     verb === 'delete' || key.parentColumns.some((column) => assigned.has(column))
-  // Maps each table to whether its rows are deleted. The loop also visits what it adds.
-  const reached = new Map([[table, verb === 'delete']])
-  for (const [parent, isDeleted] of reached) {
+  // Two keys may reach one table, of which one deletes rows and the other updates them. The loop visits what it adds.
+  const reached = [{ parent: table, isDeleted: verb === 'delete' }]
+  for (const { parent, isDeleted } of reached) {
     for (const link of linksOf(catalogue, parent).incoming) {
       const action = isDeleted ? link.key.onDelete : link.key.onUpdate
       if (action === 'no action' || (parent === table && !isAffected(link))) continue
       if (link.table === table) return null
-      if (action !== 'restrict' && !reached.has(link.table))
-        reached.set(link.table, isDeleted && action === 'cascade')
+      const next = { parent: link.table, isDeleted: isDeleted && action === 'cascade' }
+      const isKnown = reached.some((each) => each.parent === next.parent && each.isDeleted === next.isDeleted)
+      if (action !== 'restrict' && !isKnown) reached.push(next)
     }
   }
-  return [...reached.keys()].slice(1)
+  return [...new Set(reached.slice(1).map(({ parent }) => parent))]
 }
 
 /**
@@ -71,16 +73,21 @@ export function beginLargeWrite(
     (other) =>
       transaction.tables.rowsOf(other.id) > 0 && mayBePrivate(run, other) && copyRefusal(run, other) === null,
   )
+  const oids = [table, ...others].map(({ oid }) => must(oid, 'OID of a table'))
+  const changed = new Set([table, ...cascades].map(({ oid }) => oid))
   const postpone: DdlStep = (done) => {
     const { constraints } = transaction.state
-    const keys = keysOf(must(transaction.schema.newest.tableByOid(table.oid ?? 0), 'private table'))
-    const own = keys.filter((key) => key.parent === table.oid && !isDeferredIn(constraints, key))
-    const postponed = new Set(own.map(({ oid }) => oid))
+    // A later batch may add the parent of a row, or remove a row that has lost its parent.
+    const keys = oids.flatMap((oid) =>
+      keysOf(must(transaction.schema.newest.tableByOid(oid), 'private table')).filter(
+        ({ parent, onDelete }) => parent === oid || (changed.has(parent) && onDelete === 'no action'),
+      ),
+    )
+    const postponed = new Set(keys.filter((key) => !isDeferredIn(constraints, key)).map(({ oid }) => oid))
     transaction.restore({ ...transaction.state, constraints: { ...constraints, postponed } })
     done(null)
   }
-  const copies = [table, ...others].map(({ oid }) => makePrivate(run, must(oid, 'OID of a table')))
-  return inSequence([...copies, stageAll(run), postpone])
+  return inSequence([...oids.map((oid) => makePrivate(run, oid)), stageAll(run), postpone])
 }
 
 /** Must follow the last batch. */

@@ -4,6 +4,7 @@
  */
 
 import type { StatementError, StatementResult } from '../../api/sql.ts'
+import { must } from '../../lib/assert.ts'
 import type { BoundWrite } from '../../sql/binder/bound-write.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -141,12 +142,13 @@ function execute(
 ): void {
   const { transaction } = call
   const { state } = transaction
+  const largeTable = isLarge ? must(prepared.plan.write, 'write').table.id : null
   let current: TransactionWriter | null = null
   const openWriter: OpenWriter = (query) => {
     current?.close(() => {})
     if (!transaction.canRestore(state)) throw new SqlFailure('SNAPSHOT_TOO_OLD')
     transaction.restore(state)
-    current = new TransactionWriter(deps, call, frame.context, query, isLarge)
+    current = new TransactionWriter(deps, call, frame.context, query, largeTable)
     return current
   }
   const end: Done = (outcome) => {

@@ -73,6 +73,8 @@ export class TransactionWriter implements RowWriter {
   /** Why a lock or a write has failed. It replaces the outcome of the query, which only learns that it must stop. */
   failure: Exclude<LocalOutcome<never>, { readonly kind: 'done' }> | null = null
   readonly isLarge: boolean
+  /** The id of the table that a large statement writes; otherwise null. */
+  readonly #largeTable: number | null
   /** P23: a large statement begins with all rows of its table staged, so a higher `_seq` marks one that it wrote. */
   readonly #lastSeq: number
   readonly #deps: WriteDeps
@@ -94,10 +96,11 @@ export class TransactionWriter implements RowWriter {
     call: TransactionCall,
     context: StatementContext,
     query: WaitingQuery,
-    isLarge: boolean,
+    largeTable: number | null,
   ) {
-    this.isLarge = isLarge
-    this.#lastSeq = isLarge ? deps.host.group.state.tables.lastSeq : Number.POSITIVE_INFINITY
+    this.isLarge = largeTable !== null
+    this.#largeTable = largeTable
+    this.#lastSeq = this.isLarge ? deps.host.group.state.tables.lastSeq : Number.POSITIVE_INFINITY
     this.#deps = deps
     this.#call = call
     this.#context = context
@@ -137,6 +140,10 @@ export class TransactionWriter implements RowWriter {
     else this.#afterRequest = done
   }
 
+  needsLocks({ table }: RowMark): boolean {
+    return table.id !== this.#largeTable
+  }
+
   *lock(mark: RowMark, keys: readonly ByteString[], most: number): Waits<readonly (Tuple | null)[]> {
     const { table, strength, wait } = mark
     const tried = wait === 'wait' ? keys : yield* this.#tryLocks(mark, keys, most)
@@ -150,7 +157,7 @@ export class TransactionWriter implements RowWriter {
       return own.flatMap((key) => {
         rows.observe(key)
         const bytes = rows.get(key)
-        return bytes === null || seqOf(bytes) > this.#lastSeq ? [] : [{ key, bytes }]
+        return bytes === null ? [] : [{ key, bytes }]
       })
     })
     this.#memory.take(-this.#lockedBytes, OPERATOR)

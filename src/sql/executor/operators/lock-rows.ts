@@ -50,7 +50,9 @@ export function compileLock(node: LockNode, needed: Needed, compile: CompileNode
   const counts = compileCounts(node)
   function* run(operator: OperatorRun): Steps {
     const { limit, offset } = yield* counts(operator)
-    yield* new RowLocking(operator, input, marks).run(Math.min(offset + limit, operator.wanted), positions)
+    const writer = must(operator.execution.writer, 'writer of a locking query')
+    const locked = marks.filter((mark) => writer.needsLocks(mark))
+    yield* new RowLocking(operator, input, locked).run(Math.min(offset + limit, operator.wanted), positions)
   }
   return { node, columns, run }
 }
