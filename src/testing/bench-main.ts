@@ -12,6 +12,7 @@
  *   npm run bench -- --embedded         the start of an embedded server (embedded-bench.ts)
  *   npm run bench -- --sql              SQL, compared with PostgreSQL (sql-bench.ts)
  *   npm run bench -- --pgbench          the PostgreSQL port, compared with PostgreSQL (pgbench-bench.ts)
+ *   npm run bench -- --tpcb             pgbench's TPC-B, compared with PostgreSQL and its standby (tpcb-bench.ts)
  *   npm run bench -- --copy             COPY of five million rows, compared with PostgreSQL (copy-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
  *   npm run bench -- --tpch             22 queries derived from TPC-H, compared with PostgreSQL (tpch/tpch-bench.ts)
@@ -23,6 +24,7 @@
  * --pgbench, --copy and the default take --rounds N. --growth takes --folder DIR, where the data is kept, and --minutes
  * N, after which the next run resumes. --collections takes --members N,N… and --types list,set,hash,zset. --tpch takes
  * --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next run.
+ * --tpcb takes --rounds N, --scale N and --protocol simple|extended|prepared.
  */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -42,6 +44,7 @@ import { liveBench } from './bench/live-bench.ts'
 import { pgbenchBench } from './bench/pgbench-bench.ts'
 import { restoreBench } from './bench/restore-bench.ts'
 import { scanBench, sqlBench } from './bench/sql-bench.ts'
+import { tpcbBench } from './bench/tpcb-bench.ts'
 import { tpchBench } from './bench/tpch/tpch-bench.ts'
 
 const MILLION = 1_000_000
@@ -66,6 +69,8 @@ const { values } = parseArgs({
     sql: { type: 'boolean', default: false },
     pgbench: { type: 'boolean', default: false },
     copy: { type: 'boolean', default: false },
+    tpcb: { type: 'boolean', default: false },
+    protocol: { type: 'string', default: 'simple' },
     scans: { type: 'boolean', default: false },
     tpch: { type: 'boolean', default: false },
     scale: { type: 'string' },
@@ -104,6 +109,10 @@ function bench(): Promise<readonly object[]> {
   if (values.embedded) return embeddedBench(quick ? 1 : rounds, print)
   const sqlOptions = { rounds, statements: 12_800 * share, rows: MILLION * share }
   if (sql) return sqlBench(sqlOptions, print)
+  if (values.tpcb) {
+    const scale = Number(values.scale ?? (quick ? 1 : 10))
+    return tpcbBench({ rounds, seconds: quick ? 1 : 3, scale, protocol: values.protocol }, print)
+  }
   if (values.pgbench) return pgbenchBench({ rounds, seconds: quick ? 1 : 3 }, print)
   if (values.copy) return copyBench({ rounds, rows: 5 * MILLION * share }, print)
   if (values.scans) return scanBench(sqlOptions, print)
