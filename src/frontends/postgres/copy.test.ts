@@ -86,6 +86,25 @@ test('P23: an error late in a large COPY names its line, and leaves nothing', as
   assert.equal(await exchange(client, COPY, good, COPY_DONE), `G C(COPY ${MANY}) Z`)
 })
 
+test('P23: a COPY of few rows that runs out of locks continues without them', async (t) => {
+  const columns = Array.from({ length: 20 }, (_, at) => `c${at} int UNIQUE`)
+  const client = await withTable(t, `CREATE TABLE t (${columns})`)
+  const data = lines(1_100, (n) => columns.map(() => n).join())
+  assert.equal(await exchange(client, COPY, data, COPY_DONE), 'G C(COPY 1100) Z')
+  assert.equal(await rowOf(client, 'SELECT count(c7) FROM t'), '1100')
+})
+
+test('all steps of a COPY or DO share one now()', async (t) => {
+  const client = await withTable(t, 'CREATE TABLE t (id int, at timestamptz DEFAULT now())')
+  const counts = 'SELECT count(*), count(DISTINCT at) FROM t'
+  await exchange(client, query('COPY t (id) FROM STDIN'), lines(MANY), COPY_DONE)
+  assert.equal(await rowOf(client, counts), '8000,1')
+  await client.query(
+    'DO $$ BEGIN INSERT INTO t VALUES (0); PERFORM pg_sleep(0.01); INSERT INTO t VALUES (0); END $$',
+  )
+  assert.equal(await rowOf(client, counts), '8002,2')
+})
+
 test('a small COPY names the line of an error, after a byte order mark too', async (t) => {
   const client = await withTable(t, 'CREATE TABLE t (id int PRIMARY KEY)')
   const contextOf = async (data: string) => (await errorOf(client, COPY, copyData(data), COPY_DONE)).W

@@ -25,6 +25,7 @@ import { messageResult } from '../schema/runner.ts'
 import { type DdlRun, ddlRunOf } from '../schema/table-walk.ts'
 import type { ConnectionStatement } from '../session/connection-state.ts'
 import { reportOfWrite } from '../session/reports.ts'
+import { holderOf } from '../transactions/holder.ts'
 import { inTransaction } from '../transactions/in-transaction.ts'
 import { runWritePlanLocally } from '../transactions/local-write.ts'
 import { mayBePrivate } from '../transactions/private-tables.ts'
@@ -98,7 +99,7 @@ export class CopyLoad {
     }
   }
 
-  /** Returns the error of a write that has turned out to be too large, and has changed nothing. */
+  /** Returns the error of a write that has turned out to be too large, and has left no change and no lock. */
   *#insertAtOnce(): Routine<SqlFailure | null> {
     const rows = this.#buffered.flatMap((batch) => batch.rows)
     if (rows.length === 0) return null
@@ -111,6 +112,8 @@ export class CopyLoad {
     let excess: SqlFailure | null = null
     const insert: LoadStep = (call, table, done) => {
       const plan = this.#planOf(call, table, rows)
+      const holder = holderOf(deps.host, call.session)
+      const { lastCommand } = holder
       inTransaction(
         deps,
         call,
@@ -120,7 +123,10 @@ export class CopyLoad {
               excess = outcome.error.failure
             end(outcome.kind === 'done' ? messageResult('') : outcome)
           }),
-        (outcome) => done(outcome.kind === 'result' || excess !== null ? null : outcome),
+        (outcome) => {
+          if (excess === null) done(outcome.kind === 'result' ? null : outcome)
+          else holder.release(lastCommand, () => done(null))
+        },
       )
     }
     yield* this.#perform(insert, lines)

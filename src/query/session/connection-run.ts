@@ -249,10 +249,7 @@ export class ConnectionRun implements StatementRun {
     }
     this.#isChange = false
     const isInBlock = block.status !== 'idle' || this.#statements.length > 1 || session.transaction !== null
-    if (isInBlock || this.#kind === 'open' || statement.kind === 'begin') {
-      session.statementMs ??= state.host.group.logTimeMs()
-      session.transactionMs ??= session.statementMs
-    }
+    if (isInBlock || this.#kind === 'open' || statement.kind === 'begin') this.#fixTime()
     if (statement.kind === 'begin') {
       if (block.status !== 'idle')
         state.notice(warning('25001', 'there is already a transaction in progress'))
@@ -262,6 +259,13 @@ export class ConnectionRun implements StatementRun {
     if (statement.kind === 'session') this.#checkPlace(statement, isInBlock)
     if (!isOutsideTransaction(statement) && !this.#route(parsed, isInBlock)) return
     if (statement.kind !== 'session' || !this.#perform(parsed, statement, isInBlock)) this.#run([parsed], 1)
+  }
+
+  /** All steps of a transaction share one NOW(). */
+  #fixTime(): void {
+    const { session, host } = this.#state
+    session.statementMs ??= host.group.logTimeMs()
+    session.transactionMs ??= session.statementMs
   }
 
   /** Opens the transaction if the statement needs it. Returns false if it has also started or refused it. */
@@ -294,6 +298,7 @@ export class ConnectionRun implements StatementRun {
         return false
       }
       block.openTransaction(actorOf(options.principal))
+      this.#fixTime()
     }
     if (session.transaction !== null) checkUndoable(parsed)
     return true
