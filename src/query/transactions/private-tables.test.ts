@@ -169,3 +169,13 @@ test('P12, P23: a row may lose its parent if a later batch deletes it', async ()
   assert.equal(await run(a, 'DELETE FROM t WHERE id > 0'), '23503')
   assert.equal(await run(a, 'DELETE FROM t', 'SELECT count(*) FROM c'), '0')
 })
+
+test('P23: a large statement starts again if another table takes the name while it waits', async () => {
+  const [a, b] = await twoSessions('CREATE TABLE other (id int PRIMARY KEY, v text)')
+  await run(b, 'BEGIN', 'INSERT INTO t VALUES (-1)')
+  const write = run(a, load())
+  while ((await run(b, 'SELECT count(*) FROM pg_locks WHERE NOT granted')) === '0');
+  assert.equal(await run(b, 'ALTER TABLE t RENAME TO old', 'ALTER TABLE other RENAME TO t', 'COMMIT'), '')
+  assert.equal(await write, '')
+  assert.equal(await run(b, 'SELECT (SELECT count(*) FROM t), count(*) FROM old'), '18,2')
+})

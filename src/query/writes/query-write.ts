@@ -101,12 +101,12 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
         run,
         write.table,
         cascades,
-      )((failure) => (failure === null ? runLarge(deps, call, done) : done(failure))),
+      )((failure) => (failure === null ? runLarge(deps, call, write, done) : done(failure))),
     )
   })
 }
 
-function runLarge(deps: WriteDeps, planned: TransactionCall, done: Done): void {
+function runLarge(deps: WriteDeps, planned: TransactionCall, first: BoundWrite, done: Done): void {
   const { tables } = planned.transaction
   const call = { ...planned, tables, catalogue: tables.catalogue }
   let query: PreparedQuery
@@ -115,6 +115,10 @@ function runLarge(deps: WriteDeps, planned: TransactionCall, done: Done): void {
   } catch (error) {
     return done({ kind: 'error', error: errorOf(deps.host, error) })
   }
+  // While it waited for the lock, another table may have taken the name, or a new key may have closed a cycle.
+  const write = must(query.prepared.plan.write, 'write')
+  if (write.table.oid !== first.table.oid || cascadesOf(call.catalogue, write) === null)
+    return done({ kind: 'again' })
   lockTables(deps, call, query, (outcome) => {
     if (outcome.kind !== 'result') return done(outcome)
     endLargeWrite(ddlRunOf(deps.host, call))((failure) => done(failure ?? outcome))
