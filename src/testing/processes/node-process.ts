@@ -87,14 +87,10 @@ export class NodeProcess {
   /** Starts the process and returns at once. */
   start(): void {
     const [executable = process.execPath, ...words] = [...(this.options.prefix ?? []), process.execPath]
-    const child = spawn(
-      executable,
-      [...words, '--enable-source-maps', this.entry, 'start', ...this.#flags()],
-      {
-        stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-        env: { ...withoutSettings(process.env), ...LONG_TIMEOUTS, ...this.options.env },
-      },
-    )
+    const child = spawn(executable, [...words, this.entry, 'start', ...this.#flags()], {
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+      env: { ...withoutSettings(process.env), ...LONG_TIMEOUTS, ...this.options.env },
+    })
     this.#child = child
     running.add(child)
     for (const stream of [child.stdout, child.stderr]) {
