@@ -16,8 +16,16 @@ const program = buildProgram()
 const settings = ['config', ...settingRows().map(([, setting]) => setting.flag)]
 const flagsOf = (command: Command): string[] => command.options.flatMap(({ long }) => long?.slice(2) ?? [])
 
-/** Flags of npm, redis-cli, etcdctl, Prometheus and scripts/cluster.sh that the docs mention. */
+/** Flags of PostgreSQL's tools, npm, redis-cli, etcdctl, Prometheus and our scripts that the docs mention. */
 const OTHER_FLAGS = [
+  'clean',
+  'enable-row-security',
+  'exclude-table-data',
+  'jobs',
+  'no-owner',
+  'statistics',
+  'scale',
+  'protocol',
   'ignore-scripts',
   'engine-strict',
   'rdb',
