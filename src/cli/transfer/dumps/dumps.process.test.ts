@@ -210,3 +210,18 @@ test('a dump of SQLite keeps every value, and new rows get fresh ids', async () 
     '\\x00ff|0.1\n|Infinity\n',
   )
 })
+
+test('a foreign key of SQLite that cannot be created is named', async () => {
+  const text = await output(
+    'sqlite3',
+    ':memory:',
+    'CREATE TABLE orphan (p INT REFERENCES gone (id))',
+    '.dump',
+  )
+  const summary = await files.import(files.write('orphan.sql', text), { skipUnsupported: true })
+  assert.deepEqual(errorsOf(summary), [])
+  assert.deepEqual(
+    summary.left_out?.map(({ line }) => line),
+    [3],
+  )
+})

@@ -107,8 +107,9 @@ export class SchemaRestorer {
   /** Whether the statement has failed only because there is nothing for it to do. */
   #isHarmless(text: string, { state, message }: SqlRefusal): boolean {
     const isAbsent = MISSING_STATES.test(state) || UNSUPPORTED_STATES.test(state)
-    // A dump made with --clean drops its objects first.
-    if (/^DROP |^ALTER TABLE .* DROP (?:CONSTRAINT|DEFAULT)\b/.test(text)) return isAbsent
+    // A dump made with --clean drops its objects first. A statement that also adds a constraint is no such drop.
+    if (/^DROP |^ALTER TABLE .* DROP (?:CONSTRAINT|DEFAULT)\b(?!.*, ADD CONSTRAINT )/.test(text))
+      return isAbsent
     if (text === 'CREATE SCHEMA public') return DUPLICATE_STATES.test(state)
     // The generated ids of `classic` use no sequence.
     if (SETVAL.test(text) && MISSING_STATES.test(state)) {
