@@ -28,14 +28,14 @@ export function indexOfName(known: readonly string[], name: string): number {
 }
 
 /**
- * The column names of a new table. If all names are identifiers, they are folded to lower case, as in SQL. Otherwise
- * all are kept as they are spelled, in the file or in --columns.
+ * The column names of a new table: the plain names, if they are distinct and all valid in `classic`. Otherwise all
+ * are kept as they are spelled, in the file or in --columns.
  */
 export function newColumnNames(given: readonly string[], only: readonly string[] = []): string[] {
   const names = given.map((name) => only[indexOfName(only, name)] ?? name)
   const plain = names.map(plainName)
-  const isPlain = names.every((name) => /^\w+$/.test(name)) && plain.every(isClassicName)
-  return isPlain && new Set(plain).size === plain.length ? plain : names.map((name) => truncateName(name))
+  const isPlain = plain.every(isClassicName) && new Set(plain).size === plain.length
+  return isPlain ? plain : names.map((name) => truncateName(name))
 }
 
 /** Only `postgres` can create an object with any other name. */

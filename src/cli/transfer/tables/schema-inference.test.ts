@@ -62,19 +62,27 @@ test('--column-type sets a type', async () => {
     await assert.rejects(inferred('1', { columnType: [wrong] }), /--column-type/)
 })
 
-test('names are kept, unless all are identifiers', async () => {
+test('names become identifiers, or are all kept if one cannot', async () => {
   const namesOf = async (header: string, options: ImportOptions = {}): Promise<string> => {
     const { columns, records } = await readAsRows({ content: `${header}\nx,y\n`, options })
     assert.deepEqual(records, [['x', 'y']])
     return columns.replaceAll(' TEXT', '')
   }
   assert.equal(await namesOf('_id,Name'), 'id, name')
+  assert.equal(await namesOf('First name,prénom'), 'first_name, prenom')
   assert.equal(await namesOf('Straße,First name'), 'Straße, First name')
   assert.equal(await namesOf('Price ($),Price (€)'), 'Price ($), Price (€)')
   assert.equal(await namesOf('a,A'), 'a, A')
   assert.equal(await namesOf(',name'), 'column1, name')
-  assert.equal(await namesOf(`a,${'é'.repeat(40)}`), `a, ${'é'.repeat(31)}`)
-  assert.equal(await namesOf('ID,First Name', { columns: ['id', 'first_name'] }), 'id, first_name')
+  assert.equal(await namesOf(`a,${'ß'.repeat(40)}`), `a, ${'ß'.repeat(31)}`)
+  assert.equal(await namesOf('Straße,ID', { columns: ['Straße', 'id'] }), 'Straße, id')
+})
+
+test('a value whose suffix or exponent would be lost stays text', async () => {
+  for (const value of ['2024-01-31+01:00', '2024-01-31 +01', '2024-01-31-01', '1e-400']) {
+    const { columns, records } = await readAsRows({ content: `a,b\nx,${value}\n` })
+    assert.deepEqual([columns, records], ['a TEXT, b TEXT', [['x', value]]])
+  }
 })
 
 test('a file that is probably split wrongly is reported', async () => {

@@ -26,8 +26,8 @@ const DOUBLE_DIGITS = 15
 /** Leading zeros mark a code, and a plus sign before many digits a telephone number. */
 const NUMBER =
   /^(?!\+\d{7,}$)[+-]?(?:0|[1-9]\d*|(?=\.))(?:\.\d+)?(?:e[+-]?\d+)?$|^[+-]?(?:nan|inf|infinity)$/i
-/** With dots, only the padded form is a date: 2024.1.5 is a version number. */
-const DAY = /^\d{4}(?:[-/]\d\d?[-/]\d\d?|\.\d\d\.\d\d)(?!\d)/
+/** With dots, only the padded form is a date: 2024.1.5 is a version number. A date has no offset. */
+const DAY = /^\d{4}(?:[-/]\d\d?[-/]\d\d?|\.\d\d\.\d\d)(?!\d|\s*[+-])/
 const ZONE = /(?:Z|UTC|GMT|:[\d.]+(?:\s*[ap]m)?\s*[+-][\d:]+)$/i
 const BOOLEAN_PAIRS = ['true false', 'yes no', 'on off', 't f', 'y n'].map((pair) => pair.split(' '))
 /**
@@ -43,7 +43,8 @@ const CANDIDATES: ReadonlyMap<PlainKind | 'decimal', (text: string, given: strin
     (text: string, given: string) => NUMBER.test(text) && text !== '-0' && !hasZeroFraction(text, given),
   ],
   ['double', (text) => NUMBER.test(text) && isExactDouble(text)],
-  ['decimal', (text) => NUMBER.test(text)],
+  // The scale is taken from the digits after the point, so a negative exponent would be rounded away.
+  ['decimal', (text) => NUMBER.test(text) && !/e-/i.test(text)],
   ['boolean', (text) => BOOLEAN_PAIRS.some((pair) => pair.includes(text.trim().toLowerCase()))],
   ['date', (text) => DAY.test(text) && !text.includes(':') && !ZONE.test(text)],
   ['timestamp', (text) => DAY.test(text) && !ZONE.test(text)],
