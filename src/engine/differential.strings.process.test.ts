@@ -119,7 +119,8 @@ describeWithRedis('the engine answers as redis-server does', '', SAME_VALUE_LIMI
 
   test('when asked for arity, flags, keys and categories of a command', async () => {
     for (const row of commandTable.values()) {
-      if ([...OWN_NAMES, ...LONGER_SINCE].includes(row.name) || row.since === '7.4.0') continue
+      const isNewerThanReference = ['7.4.0', '8.0.0'].includes(row.since)
+      if ([...OWN_NAMES, ...LONGER_SINCE].includes(row.name) || isNewerThanReference) continue
       const lines = (await redis.client.text('COMMAND', 'INFO', row.name)).split('\r\n')
       const flags = lines.indexOf(`:${row.arity}`) + 2
       const keys = flags + Number(lines[flags - 1]?.slice(1))
