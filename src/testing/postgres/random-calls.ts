@@ -26,7 +26,7 @@ const SIGNATURES = `
   FROM pg_proc WHERE prokind IN ('a', 'f') AND provolatile <> 'v' AND NOT proretset AND pronargs > 0
     AND oid NOT IN (SELECT aggfnoid FROM pg_aggregate WHERE aggkind <> 'n')
     AND (proname, pronargs) <> ('age', 1)
-    AND proname !~ '^(pg_|has_|to_reg|current_|format_type|(obj|col|shobj)_description)'
+    AND proname !~ '^(pg_|has_|to_reg|current_|acldefault|format_type|(obj|col|shobj)_description)'
   UNION ALL
   SELECT 'operator', oprname, concat_ws('|', nullif(oprleft, 0)::regtype, oprright::regtype) FROM pg_operator
   ORDER BY 1, 2, 3`
