@@ -15,6 +15,11 @@ const LIMITS: Readonly<Record<LockLimit, string>> = {
   search: 'so many sessions wait for each other that a deadlock cannot be ruled out',
 }
 
+/** Whether the session's own locks were too many. The other limits depend on what other sessions hold. */
+export function isHolderLimit({ code, values }: SqlFailure): boolean {
+  return code === 'TOO_MANY_LOCKS' && values[0] === LIMITS.holder
+}
+
 export function tooManyHolders(): SqlFailure {
   return new SqlFailure('TOO_MANY_LOCKS', [
     'the lock table has no room for another session (limits sqlLockHolders, sqlLockTableBytes, sqlUserLockBytes)',

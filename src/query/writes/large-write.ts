@@ -11,6 +11,7 @@ import type { SqlErrorName } from '../../sql/errors/failure.ts'
 import { WRITE_OPERATOR } from '../../sql/executor/operators/write-rows.ts'
 import { type Catalogue, keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { failed } from '../host.ts'
+import { isHolderLimit } from '../locks/lock-failures.ts'
 import { type DdlRun, type DdlStep, inSequence } from '../schema/table-walk.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
 import { checkPrivateKeys, copyRefusal, makePrivate, mayBePrivate } from '../transactions/private-tables.ts'
@@ -20,13 +21,13 @@ const SIZE_ERRORS: ReadonlySet<SqlErrorName> = new Set([
   'TOO_MANY_ROWS',
   'TOO_MANY_BYTES',
   'TOO_MUCH_FOUND',
-  'TOO_MANY_LOCKS',
   'CASCADE_TOO_LARGE',
 ])
 
 /** Whether a write has failed only because of the number or size of its rows. */
 export function isSizeError(error: StatementError): boolean {
   if (error.kind !== 'sql') return error.code === 'TOO_LARGE'
+  if (isHolderLimit(error.failure)) return true
   const { code, values } = error.failure
   return SIZE_ERRORS.has(code) || (code === 'QUERY_TOO_LARGE' && values[0] === WRITE_OPERATOR)
 }
