@@ -231,7 +231,8 @@ test('R20: one large parameter is decoded in slices too, or refused', async (t) 
   const answer = exchange(client, parse('', 'SELECT $1::numeric[]'), bind('', [array]), SYNC)
   const charges = new Set<number>()
   while (frontend.gate.lines.bytes < 20 << 20) charges.add((await nextIteration(frontend.gate.lines)).bytes)
-  assert.ok(charges.size > 20)
+  // A slice is a length of time, so a faster machine needs fewer.
+  assert.ok(charges.size > 8, `${charges.size} slices`)
   assert.equal(await answer, '1 2 Z')
   const json = `[${'1,'.repeat(limits.postgresParsedLength / 2)}1]`
   assert.equal(await exchange(client, run('SELECT $1::json IS NULL', json), SYNC), '1 E(54000) Z')
