@@ -9,7 +9,7 @@ import { build } from 'rolldown'
 
 const root = join(import.meta.dirname, '..')
 const source = join(root, 'src', 'console')
-const STYLES = ['base', 'frame', 'parts', 'pages', 'keys', 'sql']
+const STYLES = ['base', 'frame', 'parts', 'pages', 'keys', 'sql', 'tables']
 
 export async function bundleConsole(outdir) {
   if (!existsSync(source)) return

@@ -27,6 +27,8 @@ const BUILD_SETTINGS = [
 const CLIENT_LAYERS = /^src\/(client|embedded|lib|protocol)\//
 /** The console runs in browsers, so it is type-checked separately and bundled from its sources. */
 const CONSOLE = 'src/console/'
+/** These parts of it need no browser, and are also compiled for their tests. */
+const CONSOLE_LOGIC = /^src\/console\/(model|text)\//
 const NODE_WANTED = [20, 19]
 
 /** Prints a step as it begins, so that the user can see what a slow one is doing. */
@@ -139,7 +141,7 @@ export async function ensureBuilt() {
 }
 
 function isModule(file) {
-  return file.endsWith('.ts') && !file.startsWith(CONSOLE)
+  return file.endsWith('.ts') && (!file.startsWith(CONSOLE) || CONSOLE_LOGIC.test(file))
 }
 
 /** The path of the module that a source file is compiled to. */

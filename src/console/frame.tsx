@@ -13,6 +13,7 @@ import { Members } from './pages/members.tsx'
 import { Overview } from './pages/overview.tsx'
 import { Slow } from './pages/slow.tsx'
 import { Sql } from './pages/sql/sql.tsx'
+import { Tables } from './pages/tables/tables.tsx'
 import { useAction, useTask } from './ui/hooks.ts'
 import { Button, Empty, Logo, PageHead, Problem, Text } from './ui/parts.tsx'
 import { hrefOf, route } from './ui/route.ts'
@@ -25,6 +26,7 @@ const PAGES: readonly (Destination & { readonly Page: ComponentType })[] = [
   { name: 'overview', title: 'Overview', letter: 'o', Page: Overview },
   { name: 'members', title: 'Members', letter: 'm', Page: Members },
   { name: 'keys', title: 'Keys', letter: 'k', Page: Keys },
+  { name: 'tables', title: 'Tables', letter: 't', Page: Tables },
   { name: 'sql', title: 'SQL', letter: 'q', Page: Sql },
   { name: 'accounts', title: 'Accounts', letter: 'a', Page: Accounts },
   { name: 'backups', title: 'Backups', letter: 'b', Page: Backups },

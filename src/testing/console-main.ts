@@ -51,7 +51,8 @@ try {
         await page.setViewportSize({ width, height: 800 })
         await page.emulateMedia({ colorScheme })
         await visit.audit()
-        await page.screenshot({ path: join(folder, `${route.split('?')[0]}-${width}-${colorScheme}.png`) })
+        const name = route.replace(/\?.*?(?:&view=(\w+))?$/, '$1')
+        await page.screenshot({ path: join(folder, `${name}-${width}-${colorScheme}.png`) })
       }
     }
   }

@@ -1,26 +1,17 @@
 /** SQL for the console: returns the result of every statement, and every cell at full precision. */
-import { toHex } from '../../client/link/bytes.ts'
-import {
-  type Column,
-  type ColumnJson,
-  columnsOf,
-  exactInteger,
-  infinityIn,
-  parseRows,
-  rowOf,
-} from '../../client/sql/cells.ts'
+import { KvorumError } from '../../client/link/error.ts'
+import { type ColumnJson, columnsOf, parseRows } from '../../client/sql/cells.ts'
 import { contextOf, type StatementOptions } from '../../client/sql/options.ts'
 import { type Json, writeJson } from '../../lib/exact-json.ts'
+import type { CellValue, RunText } from '../model/catalog.ts'
+import type { ResultSet } from '../model/result-file.ts'
 import { onlyReads, statementsOf } from '../text/statements.ts'
 import { linkTo, trackChange } from './api.ts'
 
 /** Matches the nodes' default request timeout. */
 const TIMEOUT_MS = 60_000
-const DAY_MICROS = 86_400_000_000n
 
-export interface ConsoleSqlResult {
-  readonly columns: readonly Column[]
-  readonly rows: readonly (readonly unknown[])[]
+export interface ConsoleSqlResult extends ResultSet {
   readonly message: string
 }
 
@@ -38,16 +29,22 @@ interface AnswerJson {
 
 export type ConsoleDialect = NonNullable<StatementOptions['dialect']>
 
-/** The console's own statements are in `classic`, which every node has. */
+interface SqlSettings {
+  readonly signal?: AbortSignal | undefined
+  /** The default is `classic`, which every node has. */
+  readonly dialect?: ConsoleDialect
+  readonly database?: string | undefined
+  readonly params?: readonly CellValue[]
+}
+
 export async function runSql(
   sql: string,
-  signal?: AbortSignal,
-  dialect: ConsoleDialect = 'classic',
+  { signal, dialect, database, params }: SqlSettings = {},
 ): Promise<ConsoleSqlResponse> {
   const kind = onlyReads(sql) ? 'read' : 'once'
   const request = {
     path: '/v1/api/sql',
-    body: JSON.stringify({ sql, ...contextOf({ dialect }) }),
+    body: JSON.stringify({ sql, params, ...contextOf({ dialect, database }) }),
     kind,
     timeoutMs: TIMEOUT_MS,
     parse: parseRows,
@@ -65,43 +62,19 @@ export async function runSql(
   }
 }
 
-/** Returns null for NULL. Timestamps are shown in UTC. */
-export function cellText(column: Column, cell: unknown): string | null {
-  if (cell === null || cell === undefined) return null
-  switch (column.type) {
-    case 'Timestamp':
-    case 'DateTime':
-      return timestampText(exactInteger(cell as Json))
-    case 'Date':
-    case 'Time':
-      return calendarText(column.type, cell)
-    case 'Array':
-      return arrayText({ ...column, type: column.elementType ?? '' }, cell as unknown[])
-    case 'Bytes':
-      return `0x${toHex(Uint8Array.from(cell as number[]))}`
-    default:
-      return typeof cell === 'object' ? JSON.stringify(cell) : String(cell)
+export function textRunner(database: string, signal?: AbortSignal): RunText {
+  return async ({ sql, params }) => {
+    const { results } = await runSql(sql, { signal, dialect: 'postgres', database, params }).catch(
+      unpositioned,
+    )
+    return (results[0]?.rows ?? []) as CellValue[][]
   }
 }
 
-/** Elements are quoted where PostgreSQL quotes them. */
-function arrayText(element: Column, cells: readonly unknown[]): string {
-  const items = cells.map((cell) => {
-    const text = cellText(element, cell)
-    if (text === null) return 'NULL'
-    return /^(?:null)?$|[\s{},"\\]/i.test(text) ? `"${text.replace(/["\\]/g, '\\$&')}"` : text
-  })
-  return `{${items.join(',')}}`
-}
-
-function timestampText(micros: bigint): string {
-  const infinity = infinityIn(micros, 64)
-  if (infinity !== null) return infinity
-  const time = ((micros % DAY_MICROS) + DAY_MICROS) % DAY_MICROS
-  const date = calendarText('Date', Number((micros - time) / DAY_MICROS))
-  return `${date} ${calendarText('Time', Number(time))}Z`
-}
-
-function calendarText(type: string, cell: unknown): string {
-  return rowOf<{ text: string }>([{ name: 'text', type }], () => cell).text
+/** The user has not seen the statement, so its number and a position in it would mean nothing. */
+function unpositioned(error: unknown): never {
+  if (!(error instanceof KvorumError)) throw error
+  const { code, message, outcome, details } = error
+  const facts = { outcome, details: { ...details, line: undefined } }
+  throw new KvorumError(code, message.replace(/^Statement 1 failed: /, ''), facts)
 }

@@ -21,7 +21,7 @@ const auditCell = (name: string) => (done: AuditRow) => <Text of={done[name] || 
 
 const AUDIT_COLUMNS: readonly TableColumn<AuditRow>[] = [
   { title: 'Time', cell: (done) => dateTime(done.last_timestamp.getTime()) },
-  { title: 'User', cell: auditCell('actor_username') },
+  { title: 'Account', cell: auditCell('actor_username') },
   { title: 'Action', kind: 'code', cell: auditCell('action') },
   { title: 'Target', cell: auditCell('target') },
   { title: 'Details', kind: 'wide', cell: auditCell('details') },

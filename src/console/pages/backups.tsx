@@ -28,12 +28,17 @@ export function Backups() {
   const metrics = bestMetrics(useObservable(view))?.backups
   const list = async (): Promise<BackupListReply | null> =>
     JSON.parse(await command('KVORUM', 'BACKUP', 'LIST'))
+  const { own } = view.value
   const listing = useLoad('backups', list, EVERY_MS)
   return (
     <>
       <PageHead
         title="Backups"
-        text={`The leader takes scheduled backups. This list shows the destination as seen from ${view.value.own}.`}
+        text={
+          listing.value
+            ? `The leader takes scheduled backups. This is their destination as seen from ${own}.`
+            : ''
+        }
       >
         <NodeChoice />
       </PageHead>

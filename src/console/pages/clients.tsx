@@ -95,7 +95,9 @@ async function listClients(): Promise<Connected[]> {
   // Reversed so that the first of two fields with one name wins, whatever name a client has set.
   const fieldsOf = (line: string): string[][] =>
     [...line.matchAll(/([\w-]+)=(\S*)/g)].map((one) => one.slice(1)).reverse()
-  return lines.map((line) => Object.fromEntries(fieldsOf(line)))
+  const clients: Connected[] = lines.map((line) => Object.fromEntries(fieldsOf(line)))
+  // Redis' user `default` is the account that the other pages call root.
+  return clients.map((client) => (client.user === 'default' ? { ...client, user: 'root' } : client))
 }
 
 /** Also matches the address: behind a load balancer, the id may belong to another node's client. */

@@ -27,7 +27,7 @@ export function memberRows(view: PolledCluster): MemberRow[] {
 export const MEMBER_COLUMNS: readonly TableColumn<MemberRow>[] = [
   { title: 'Member', cell: (row) => <Name row={row} /> },
   { title: 'Role', cell: (row) => <Role row={row} /> },
-  { title: 'Lag', kind: 'number', cell: ({ lag }) => count(lag) },
+  { title: 'Entries behind', kind: 'number', cell: ({ lag }) => count(lag) },
   { title: 'Round trip', kind: 'number', cell: ({ rttMs }) => latency(rttMs) },
   {
     title: 'Commands/s',

@@ -90,8 +90,8 @@ function Member({ row }: { row: MemberRow }) {
 function factsOf(row: MemberRow): (readonly [string, ComponentChildren])[] {
   const metrics = row.seen?.figures
   return [
-    ['Redis', <Text of={row.redisAddress || NONE} />],
-    ['HTTP', <Text of={row.httpAddress || NONE} />],
+    ['Redis address', <Text of={row.redisAddress || NONE} />],
+    ['HTTP address', <Text of={row.httpAddress || NONE} />],
     ['Version', <Text of={metrics?.version ?? NONE} />],
     ['Uptime', metrics ? span(metrics.uptimeMs) : NONE],
     ['Applied index', count(metrics?.appliedIndex)],
@@ -99,8 +99,8 @@ function factsOf(row: MemberRow): (readonly [string, ComponentChildren])[] {
     ['Round trip', latency(row.rttMs)],
     ['Clients', count(metrics?.clients)],
     ['Memory', size(metrics?.memoryBytes)],
-    ['SSTables', size(metrics?.tableBytes)],
-    ['Log', size(metrics?.logBytes)],
+    ['Data files', size(metrics?.tableBytes)],
+    ['Raft log', size(metrics?.logBytes)],
     ['Disk', <Disk row={row} />],
   ]
 }

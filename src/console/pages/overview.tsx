@@ -81,8 +81,8 @@ function Dashboard({
         of={[
           ['Leader', best.leader || NONE, `term ${best.term}`],
           ['Requests', total(RATES), 'per second'],
-          ['Reads', latency(last['p50:read']), 'median'],
-          ['Writes', latency(last['p50:write']), 'median'],
+          ['Read latency', latency(last['p50:read']), 'median'],
+          ['Write latency', latency(last['p50:write']), 'median'],
           ['Keys', count(sum(best.keyspace.map(({ keys }) => keys)))],
           ['Clients', total(byMember('clients'))],
         ]}

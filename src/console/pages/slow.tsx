@@ -13,6 +13,7 @@ import { NodeChoice } from './node-choice.tsx'
 
 const EVERY_MS = 3_000
 const ENTRIES_MAX = 1_000
+const COMMAND_CHARACTERS = 4_000
 const THRESHOLD = 'slowlog-log-slower-than'
 
 type Entry = readonly [
@@ -30,7 +31,7 @@ const COLUMNS: readonly TableColumn<Entry>[] = [
   {
     title: 'Command',
     kind: 'wide',
-    cell: ([, , , words]) => <Text of={words.map((word) => editableText(word)).join(' ')} max={500} />,
+    cell: ([, , , words]) => <Text of={commandText(words)} hasLines max={COMMAND_CHARACTERS} />,
   },
   {
     title: 'Client',
@@ -38,6 +39,12 @@ const COLUMNS: readonly TableColumn<Entry>[] = [
     cell: ([, , , , peer, name]) => <Text of={`${peer} ${editableText(name)}`} />,
   },
 ]
+
+/** The log keeps SQL as the word `sql` and pieces of its text, which include their spaces. */
+function commandText(words: readonly Key[]): string {
+  const [name, ...pieces] = words.map((word) => editableText(word, true))
+  return name === 'sql' ? pieces.join('') : words.map((word) => editableText(word)).join(' ')
+}
 
 export function Slow() {
   const log = useLoad('log', () => command<Entry[]>('SLOWLOG', 'GET', ENTRIES_MAX), EVERY_MS)

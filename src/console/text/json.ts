@@ -2,6 +2,8 @@
 
 const MEDIA = /^application\/([^;]*\+)?json\s*(;|$)/i
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\[\s*\]|\{\s*\}|[[\]{},:]|[^\s[\]{},:"]+/g
+const HIGHLIGHTED =
+  /("[^"\\\n]*(?:\\.[^"\\\n]*)*"?)(?=(\s*:)|)|(-?\d[\d.eE+-]*)|(true|false|null)|[^"\dtfn-]+|./gs
 /** Deeper levels are not indented further. */
 const DEPTH_MAX = 20
 
@@ -39,4 +41,19 @@ export function indented(json: string): string {
     return token === '{' || token === '[' ? token + line() : line() + token
   }
   return (json.match(TOKEN) ?? []).map(laidOut).join('')
+}
+
+export type JsonTokenKind = 'name' | 'string' | 'number' | 'literal'
+
+/** Splits text for highlighting. It need not be valid JSON, and the parts add up to the whole text. */
+export function jsonTokens(text: string): (readonly [text: string, kind?: JsonTokenKind])[] {
+  return [...text.matchAll(HIGHLIGHTED)].map(([token, string, colon, number, literal]) => {
+    if (string !== undefined) return [token, colon === undefined ? 'string' : 'name']
+    return number !== undefined ? [token, 'number'] : literal !== undefined ? [token, 'literal'] : [token]
+  })
+}
+
+/** Whether the text is a JSON object or array. */
+export function isJsonDocument(text: string): boolean {
+  return /^\s*[[{]/.test(text) && isJson(text)
 }

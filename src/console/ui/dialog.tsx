@@ -10,10 +10,12 @@ const TYPED_CHARACTERS = 48
 
 interface DialogProps extends Parent {
   readonly title: string
+  /** At the side of the window, or as near to a point as fits. The default is the center. */
+  readonly placement?: 'side' | { readonly left: number; readonly top: number } | undefined
   readonly onClose: () => void
 }
 
-export function Dialog({ title, onClose, children }: DialogProps) {
+export function Dialog({ title, placement, onClose, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null)
   const id = useId()
   useLayoutEffect(() => {
@@ -25,6 +27,12 @@ export function Dialog({ title, onClose, children }: DialogProps) {
     // The close event of a removed dialog arrives late, when the next one may already be open.
     <dialog
       ref={element}
+      class={typeof placement === 'object' ? 'anchored' : placement && 'panel'}
+      style={
+        typeof placement === 'object'
+          ? { '--left': `${placement.left}px`, '--top': `${placement.top}px` }
+          : {}
+      }
       aria-labelledby={id}
       onClose={({ currentTarget }) => currentTarget.isConnected && onClose()}
     >

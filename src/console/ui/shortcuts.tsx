@@ -13,8 +13,10 @@ export interface Destination {
 }
 
 const OTHERS = [
-  ['/', 'Search keys'],
-  ['↑ ↓', 'Move through the key list'],
+  ['/', 'Search keys or tables'],
+  ['↑ ↓', 'Move through a list or grid'],
+  ['Enter', 'Edit a cell or open a row'],
+  ['Space', 'Select a row'],
   ['Ctrl Enter', 'Run SQL or save a value'],
   ['Ctrl Space', 'Autocomplete SQL'],
   ['Esc', 'Close a dialog'],

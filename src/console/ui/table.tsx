@@ -9,8 +9,8 @@ const ROWS_AT_ONCE = 200
 export interface TableColumn<Row> {
   readonly title: string
   readonly cell: (row: Row) => ComponentChildren
-  /** `wide` takes the remaining width; `actions` has no visible title. */
-  readonly kind?: 'number' | 'code' | 'wide' | 'actions'
+  /** `wide` takes the remaining width; `prose` wraps; `actions` has no visible title. */
+  readonly kind?: 'number' | 'code' | 'wide' | 'prose' | 'actions'
   readonly note?: string
 }
 

@@ -11,8 +11,11 @@ import { SlowLog } from './slow-log.ts'
 /** Redis' default of slowlog-log-slower-than, in microseconds. */
 const SLOW_MICROS = 10_000
 
-/** The slow log truncates longer words. */
-const WORDS = /.{1,120}/gsu
+/**
+ * SQL is logged in pieces, because the slow log truncates a long argument. A piece ends after white space if it can,
+ * and the pieces add up to the text.
+ */
+const WORDS = /.{1,120}$|.{60,119}\s|.{1,120}/gsu
 
 /** What is known of the client of a slow command. */
 export interface SlowClient {

@@ -28,7 +28,7 @@ const redis = (name: string, ...args: Argument[]) => connection.command(name, ..
 const button = (name: string): Locator => page.getByRole('button', { name, exact: true })
 const press = (name: string) => button(name).dispatchEvent('click')
 const field = (name: string): Locator => page.getByLabel(name, { exact: true })
-const sees = (text: string | RegExp) => page.getByText(text).first().waitFor()
+const sees = (text: string | RegExp) => page.getByText(text).filter({ visible: true }).first().waitFor()
 const numbered = (prefix: string, length: number) =>
   Array.from({ length }, (_, at) => `${prefix}${1_000 + at}`)
 
@@ -99,7 +99,7 @@ function testFinding(): void {
   test('finds keys by name, type and database, step by step', async () => {
     await redis('MSET', ...numbered('user:', 130).flatMap((key) => [key, 'v']))
     await redis('SADD', 'user:set', 'a')
-    await visit.go('keys?q=user:&watch=1')
+    await visit.go('keys?q=user:&watch=1&view=list')
     await sees('Nothing has changed yet')
     await sees('100 keys so far')
     await redis('DEL', 'user:1110', 'user:1111')
@@ -122,6 +122,20 @@ function testFinding(): void {
     await assertEnds('other').finally(() => redis('SELECT', 0))
     await redis('FLUSHALL')
   })
+
+  test('the tree shows what follows a large folder, and follows changes', async () => {
+    await redis('MSET', ...[...numbered('a:', 600), 'b:x:1', 'b:x:2'].flatMap((key) => [key, 'v']))
+    await visit.go('keys?watch=1')
+    await sees('Nothing has changed yet')
+    await button('a: 500+').waitFor()
+    await button('b: 2').click()
+    await button('x: 2').press('ArrowRight')
+    await redis('SET', 'b:x:3', 'v')
+    await page.locator('.found a[href$="b:x:3"]').click()
+    await page.locator('.detail h2', { hasText: 'b:x:3' }).waitFor()
+    await visit.go('keys')
+    await redis('FLUSHALL')
+  })
 }
 
 function testStrings(): void {
@@ -141,10 +155,13 @@ function testStrings(): void {
     const headers = { authorization: `Bearer ${PASSWORD}`, 'content-type': 'application/ld+json' }
     await fetch(url, { method: 'PUT', headers, body: '{"n":12345678901234567890}' })
     await open('doc')
+    assert.equal(await page.locator('.formatted .json-number').textContent(), '12345678901234567890')
+    await press('Edit')
     await append(',')
     await press('Save')
     await sees('is not valid JSON')
     await press('Discard')
+    await press('Edit')
     await press('Indent')
     await save()
     assert.equal(await redis('GET', 'doc'), '{\n  "n": 12345678901234567890\n}')
@@ -314,7 +331,7 @@ function testWatchAndRights(): void {
     await visit.screenshot('keys-refused')
     await field('Search keys').fill('app:')
     await sees('Nothing has changed yet')
-    await page.getByRole('link', { name: 'app:list' }).click()
+    await page.locator('.found a[href*="key=app:list"]').click()
     await submit('Remove 0', { Name: '0' }, /\blrem\b/i)
     assert.deepEqual(await redis('LRANGE', 'app:list', 0, -1), ['a'])
     await submit('New key', { Name: 'foreign' }, /permission|may not/i)

@@ -88,7 +88,7 @@ describe('the console', { skip: skipWithoutBrowser }, () => {
     const connection = await sample.cluster.node(0).connect(PASSWORD)
     await connection.command('CLIENT', 'SETNAME', '<i>worker')
     await visit.go('clients')
-    await page.getByRole('row', { name: '<i>worker' }).getByRole('button').click()
+    await page.getByRole('row', { name: '<i>worker root' }).getByRole('button').click()
     await confirm('<i>worker', 'Disconnect')
     await assert.rejects(connection.command('PING'))
   })

@@ -9,7 +9,9 @@ export const PAGES: Readonly<Record<string, RegExp>> = {
   overview: /resident/,
   members: /Applied index/,
   'keys?key=user:1': /London/,
-  sql: /items/,
+  'tables?schema=shop&table=items': /Teapot/,
+  'tables?schema=shop&table=items&view=structure': /items_pkey/,
+  sql: /information_schema/,
   accounts: /~cart:\*/,
   backups: /Stored backups/,
   slow: /HSET user:1/i,
@@ -31,6 +33,7 @@ export async function openSampleCluster(): Promise<SampleCluster> {
   })
   const client = await connect(cluster.nodes.map(originOf), { password: PASSWORD, timeoutMs: 100_000 })
   await client.query(`CREATE NAMESPACE shop; CREATE TABLE shop.items (id BIGINT PRIMARY KEY, name TEXT);
+    INSERT INTO shop.items VALUES (1, 'Teapot'), (2, NULL);
     CREATE USER 'ann' WITH PASSWORD '${PASSWORD}'`)
   const threshold = (micros: number) => ['CONFIG', 'SET', 'slowlog-log-slower-than', micros]
   for (const words of [

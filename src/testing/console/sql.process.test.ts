@@ -86,9 +86,9 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await give('SELECT * FROM shop.items ORDER BY id DESC')
     await sees('2 rows')
     assert.deepEqual(await cells(), [
-      ...['9223372036854775807', 'NULL', '12345678901234567890.10', '9999-12-31 23:59:59.999999Z'],
-      ...['1969-07-20', '23:59:59.000001', '0x00ff', '{"n":9007199254740993}'],
-      ...['1', '<img src=x>\\x1b[31m', 'NULL', '1969-12-31 23:59:59.5Z', 'NULL', 'NULL', 'NULL', 'NULL'],
+      ...['9223372036854775807', 'NULL', '12345678901234567890.10', '9999-12-31 23:59:59.999999'],
+      ...['1969-07-20', '23:59:59.000001', '\\x00ff', '{"n":9007199254740993}'],
+      ...['1', '<img src=x>\\x1b[31m', 'NULL', '1969-12-31 23:59:59.5', 'NULL', 'NULL', 'NULL', 'NULL'],
     ])
     assert.equal(await page.locator('td .null').count(), 5)
     await visit.audit()
@@ -113,7 +113,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
       await write(begun)
       await until(whole, async (saw) => {
         await editor().press('Control+Space')
-        await page.getByRole('option').first().waitFor()
+        await page.locator('.cm-tooltip-autocomplete').getByRole('option').first().waitFor()
         await pause(DEAF_MS)
         await page.keyboard.press('Tab')
         saw(await editor().textContent())
@@ -188,7 +188,7 @@ describe('the pages of SQL and accounts', { skip: skipWithoutBrowser }, () => {
     await press('Live')
     await sees('No rows yet')
     await give('SELECT sold FROM shop.items', 'Live')
-    await sees('9999-12-31 23:59:59.999999Z')
+    await sees('9999-12-31 23:59:59.999999')
   })
 
   test('a password in SQL reaches no URL, no storage and no draft', async () => {

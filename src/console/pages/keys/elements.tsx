@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import type { Word } from '../../../client/web.ts'
 import { clientOf } from '../../cluster/api.ts'
 import { bytesOf, editableText, previewText } from '../../text/bytes.ts'
+import { CellView } from '../../ui/cell.tsx'
 import { ConfirmDialog, Field, FormDialog } from '../../ui/dialog.tsx'
 import { useDraft } from '../../ui/drafts.ts'
 import { useLoad } from '../../ui/hooks.ts'
@@ -125,13 +126,17 @@ function columnsOf(
           {
             title: value,
             kind: 'wide',
-            cell: (one: ElementRow) => (
-              <Text of={previewText(one.value, SHOWN_CHARACTERS, true)} max={SHOWN_CHARACTERS} hasLines />
-            ),
+            cell: (one: ElementRow) => <Preview text={previewText(one.value, SHOWN_CHARACTERS, true)} />,
           } as const,
         ]),
     { title: 'Actions', kind: 'actions', cell: actions },
   ]
+}
+
+/** Only the start of a value is at hand, so JSON is recognized by how it begins. */
+function Preview({ text }: { text: string }) {
+  const type = /^\s*(\{\s*"|\[\s*["{[])/.test(text) ? 'json' : 'text'
+  return <CellView text={text} type={type} max={SHOWN_CHARACTERS} />
 }
 
 interface TaskProps extends Omit<ElementsProps, 'revision' | 'type'> {

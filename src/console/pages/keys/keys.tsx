@@ -1,5 +1,5 @@
 /** The Keys page: the search and its results on one side, the selected key and the watch on the other. */
-import { useMemo, useState } from 'preact/hooks'
+import { useMemo, useRef, useState } from 'preact/hooks'
 import { sleep } from '../../../client/link/scope.ts'
 import { view } from '../../cluster/monitor.ts'
 import { bestMetrics } from '../../cluster/view.ts'
@@ -9,11 +9,13 @@ import { useDraft } from '../../ui/drafts.ts'
 import { useTask } from '../../ui/hooks.ts'
 import { Button, Empty, PageHead } from '../../ui/parts.tsx'
 import { hrefWith, route, setParams } from '../../ui/route.ts'
+import { enterList } from '../../ui/stepping.ts'
 import { useObservable } from '../../ui/store.ts'
 import { Detail } from './detail.tsx'
 import { FoundKeys } from './found-keys.tsx'
 import { KeyList, type KeySearch } from './key-list.ts'
 import { BLANK_KEY, type KeyDraft, NewKey, TYPES } from './new-key.tsx'
+import { OpenTree, TreeView } from './tree-view.tsx'
 import { Watch, type WatchedChange } from './watch.tsx'
 
 const DATABASES = Array.from({ length: 16 }, (_, database) => database)
@@ -21,19 +23,17 @@ const DATABASES = Array.from({ length: 16 }, (_, database) => database)
 const TYPING_MS = 250
 
 export function Keys() {
-  const { db, q: text = '', type = '', key, watch } = useObservable(route).params
+  const { db, q: text = '', type = '', key, watch, view: layout } = useObservable(route).params
   const name = key && editableText(bytesOf(key))
   const database = DATABASES.find((one) => String(one) === db) ?? 0
   const search: KeySearch = { database, text, type }
   const [round, setRound] = useState(0)
   const [changes, setChanges] = useState(0)
   const [draft, setDraft] = useDraft<KeyDraft>('new key')
-  const searched = JSON.stringify([search, round])
-  const list = useMemo(() => new KeyList(search), [searched])
-  useTask(searched, async (signal) => {
-    await sleep(text === '' ? 0 : TYPING_MS, signal)
-    if (!signal.aborted) await list.begin(signal)
-  })
+  // A tree cannot tell which folders have a match without reading all of their keys.
+  const canFold = !text.includes('*') && type === ''
+  const isTree = canFold && layout !== 'list'
+  const list = useFoundKeys(search, isTree, round, name)
   const refresh = (): void => {
     setRound((last) => last + 1)
     setChanges((last) => last + 1)
@@ -59,8 +59,12 @@ export function Keys() {
       </PageHead>
       <div class={name === undefined ? 'keys' : 'keys chosen'}>
         <div class="card finder">
-          <SearchBar search={search} />
-          <FoundKeys list={list} search={search} chosen={name} onRetry={refresh} />
+          <SearchBar search={search} isTree={isTree} canFold={canFold} />
+          {list instanceof OpenTree ? (
+            <TreeView state={list} search={search} chosen={name} onRetry={refresh} />
+          ) : (
+            <FoundKeys list={list} search={search} chosen={name} onRetry={refresh} />
+          )}
         </div>
         <div class="stack">
           {name !== undefined && (
@@ -89,6 +93,21 @@ export function Keys() {
   )
 }
 
+function useFoundKeys(search: KeySearch, isTree: boolean, round: number, chosen: string | undefined) {
+  const searched = JSON.stringify([search, isTree, round])
+  const list = useMemo(() => (isTree ? new OpenTree(search, chosen) : new KeyList(search)), [searched])
+  const lastTree = useRef<OpenTree | undefined>(undefined)
+  useTask(searched, async (signal) => {
+    await sleep(search.text === '' ? 0 : TYPING_MS, signal)
+    if (signal.aborted) return
+    if (list instanceof KeyList) return list.begin(signal)
+    const before = lastTree.current
+    lastTree.current = list
+    return list.begin(signal, before)
+  })
+  return list
+}
+
 function Unchosen() {
   return (
     <div class="card unchosen">
@@ -100,16 +119,11 @@ function Unchosen() {
   )
 }
 
-function SearchBar({ search }: { search: KeySearch }) {
+function SearchBar({ search, isTree, canFold }: { search: KeySearch; isTree: boolean; canFold: boolean }) {
   const keyspace = bestMetrics(useObservable(view))?.keyspace ?? []
   const titleOf = (database: number): string => {
     const keys = keyspace.find((one) => one.database === database)?.keys
-    return `Database ${database}${keys ? ` · ${compact(keys)}` : ''}`
-  }
-  const down = (event: KeyboardEvent): void => {
-    if (event.key !== 'ArrowDown' && event.key !== 'Enter') return
-    event.preventDefault()
-    document.querySelector<HTMLElement>('.found a')?.focus()
+    return `Database ${database}${keys ? ` · ${compact(keys)} ${keys === 1 ? 'key' : 'keys'}` : ''}`
   }
   return (
     <search>
@@ -119,9 +133,16 @@ function SearchBar({ search }: { search: KeySearch }) {
         placeholder="Key prefix, or *substring"
         spellcheck={false}
         value={search.text}
-        onKeyDown={down}
+        onKeyDown={enterList}
         onInput={(event) => setParams({ q: event.currentTarget.value || undefined })}
       />
+      <Button
+        isOff={!canFold}
+        isPressed={isTree}
+        onClick={() => setParams({ view: isTree ? 'list' : undefined })}
+      >
+        Tree
+      </Button>
       <select
         aria-label="Database"
         value={search.database}

@@ -2,13 +2,15 @@
  * The editor for string values. It saves only if the key still has the revision at which the edit began, and keeps the
  * TTL and media type. Unchanged parts are written back byte for byte.
  */
-import { useMemo } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import { trackChange } from '../../cluster/api.ts'
 import { bytesOf, ESCAPES, editableText, truncateUtf8 } from '../../text/bytes.ts'
 import { size } from '../../text/format.ts'
-import { indented, isJson, isJsonMedia, requireJson } from '../../text/json.ts'
+import { indented, isJsonDocument, isJsonMedia, requireJson } from '../../text/json.ts'
+import { saveFile } from '../../ui/download.tsx'
 import { useDraft } from '../../ui/drafts.ts'
 import { useAction } from '../../ui/hooks.ts'
+import { JsonText, TextEditor } from '../../ui/json.tsx'
 import { Button, Problem } from '../../ui/parts.tsx'
 import { EDITED_BYTES, type KeyRef, type LoadedKey, putItem } from './item.ts'
 
@@ -47,15 +49,22 @@ export function Value({ keyRef, item, reload }: { keyRef: KeyRef; item: LoadedKe
   const edit = draft?.text === stored ? null : draft
   const { text, revision } = edit ?? { text: stored, revision: item.revision }
   const isStale = revision !== item.revision
+  const [isEditing, setEditing] = useState(false)
+  const formatted = useMemo(() => (isJsonDocument(stored) ? indented(stored) : null), [stored])
+  const isFormatted = formatted !== null && edit === null && !isEditing
   const type = (next: string): void => setEdit(next === stored ? null : { text: next, revision })
   const save = (over: number): void =>
     action.run(async () => {
       const bytes = bytesOf(text)
       if (isJsonMedia(item.type)) requireJson(bytes)
       if (await trackChange(() => putItem(keyRef, { bytes, type: item.type, revision: over, ttlMs: null })))
-        setEdit(null)
+        discard()
       reload()
     })
+  const discard = (): void => {
+    setEdit(null)
+    setEditing(false)
+  }
   const pressed = (event: KeyboardEvent): void => {
     if (event.key === 'Enter' && (event.ctrlKey || event.metaKey) && edit !== null) save(revision)
   }
@@ -70,14 +79,23 @@ export function Value({ keyRef, item, reload }: { keyRef: KeyRef; item: LoadedKe
           <Button onClick={() => save(item.revision)}>Overwrite</Button>
         </div>
       )}
-      <textarea
-        aria-label="Value"
-        spellcheck={false}
-        readOnly={isLarge || action.isBusy}
-        value={text}
-        onKeyDown={pressed}
-        onInput={(event) => type(event.currentTarget.value)}
-      />
+      {isFormatted ? (
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard
+        <section class="formatted" aria-label="Formatted value" tabIndex={0}>
+          <pre>
+            <JsonText of={formatted} />
+          </pre>
+        </section>
+      ) : (
+        <TextEditor
+          aria-label="Value"
+          isJson={formatted !== null || isJsonMedia(item.type)}
+          readOnly={isLarge || action.isBusy}
+          value={text}
+          onKeyDown={pressed}
+          onInput={(event) => type(event.currentTarget.value)}
+        />
+      )}
       <Problem error={action.error} />
       <footer class="actions">
         <small>
@@ -85,16 +103,20 @@ export function Value({ keyRef, item, reload }: { keyRef: KeyRef; item: LoadedKe
             ? `This value is too large to edit. Showing the first ${size(EDITED_BYTES)}.`
             : noteOn(text)}
         </small>
-        <Button onClick={() => download(item.bytes)}>Download</Button>
-        {!isLarge && /^\s*[[{]/.test(text) && isJson(text) && (
-          <Button onClick={() => type(indented(text))}>Indent</Button>
+        <Button onClick={() => saveFile('value', 'bin', [item.bytes.slice()])}>Download</Button>
+        {isFormatted ? (
+          <Button onClick={() => setEditing(true)}>Edit</Button>
+        ) : (
+          <>
+            {!isLarge && isJsonDocument(text) && <Button onClick={() => type(indented(text))}>Indent</Button>}
+            <Button isOff={edit === null && formatted === null} onClick={discard}>
+              Discard
+            </Button>
+            <Button kind="primary" isOff={edit === null || isStale} onClick={() => save(revision)}>
+              Save
+            </Button>
+          </>
         )}
-        <Button isOff={edit === null} onClick={() => setEdit(null)}>
-          Discard
-        </Button>
-        <Button kind="primary" isOff={edit === null || isStale} onClick={() => save(revision)}>
-          Save
-        </Button>
       </footer>
     </div>
   )
@@ -102,11 +124,4 @@ export function Value({ keyRef, item, reload }: { keyRef: KeyRef; item: LoadedKe
 
 function noteOn(text: string): string {
   return ESCAPES.test(text) ? '\\xNN stands for one byte.' : ''
-}
-
-/** Never uses the value's own media type or name: a browser would run anything that looks like a page. */
-function download(bytes: Uint8Array): void {
-  const href = URL.createObjectURL(new Blob([bytes.slice()], { type: 'application/octet-stream' }))
-  Object.assign(document.createElement('a'), { href, download: 'value.bin' }).click()
-  URL.revokeObjectURL(href)
 }

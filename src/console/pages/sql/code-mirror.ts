@@ -170,8 +170,17 @@ function languageOf(catalog: CompletionCatalog) {
       ]),
     )
   const schema = level(catalog, (tables) => level(tables, (columns) => columns.map(entry)))
-  const support = sql({ dialect: DIALECT, schema, defaultSchema: 'default', upperCaseKeywords: true })
+  const support = sql({
+    dialect: DIALECT,
+    schema,
+    defaultSchema: defaultSchemaOf(catalog),
+    upperCaseKeywords: true,
+  })
   return [support, DIALECT.language.data.of({ autocomplete: columnsOfNamedTables(catalog) })]
+}
+
+function defaultSchemaOf(catalog: CompletionCatalog): string {
+  return catalog.has('default') ? 'default' : 'public'
 }
 
 /** CodeMirror completes columns only after a table name, but people usually write them unqualified. */
@@ -181,7 +190,7 @@ function columnsOfNamedTables(catalog: CompletionCatalog): CompletionSource {
     if (word === null || word.text.includes('.') || (word.text === '' && !context.explicit)) return null
     const named = context.state.doc.toString().matchAll(/\b(?:from|join|into|update)\s+(?:(\w+)\.)?(\w+)/gi)
     const columns = [...named].flatMap(
-      ([, namespace = 'default', table = '']) => catalog.get(namespace)?.get(table) ?? [],
+      ([, namespace = defaultSchemaOf(catalog), table = '']) => catalog.get(namespace)?.get(table) ?? [],
     )
     const options = [...new Set(columns)].map((label) => ({ label, apply: quoted(label), boost: 1 }))
     return ifNotIn(['String', 'LineComment', 'BlockComment'], () => ({

@@ -5,12 +5,12 @@ import { hasCode } from '../../../client/link/error.ts'
 import { type ColumnJson, columnsOf } from '../../../client/sql/cells.ts'
 import { contextOf } from '../../../client/sql/options.ts'
 import { follow } from '../../cluster/api.ts'
-import type { ConsoleDialect } from '../../cluster/sql.ts'
 import { counted } from '../../text/format.ts'
 import { useTask } from '../../ui/hooks.ts'
 import { Card, Empty, Loading, Problem } from '../../ui/parts.tsx'
 import { Table } from '../../ui/table.tsx'
 import { gridOf } from './results.tsx'
+import type { SqlContext } from './tables.tsx'
 
 const KEPT_ROWS = 200
 const DRAW_MS = 200
@@ -50,7 +50,7 @@ class Copy {
   }
 }
 
-export function Live({ sql, dialect }: { sql: string; dialect: ConsoleDialect }) {
+export function Live({ sql, context }: { sql: string; context: SqlContext }) {
   const [copy] = useState(() => new Copy())
   const [, draw] = useState({})
   const [error, setError] = useState<unknown>(null)
@@ -59,7 +59,7 @@ export function Live({ sql, dialect }: { sql: string; dialect: ConsoleDialect })
     let isDue = false
     try {
       for await (const message of follow<Message>(
-        () => `/v1/live?${queryOf({ sql, ...contextOf({ dialect }), last_rows: KEPT_ROWS })}`,
+        () => `/v1/live?${queryOf({ sql, ...contextOf(context), last_rows: KEPT_ROWS })}`,
         signal,
       )) {
         copy.take(message)

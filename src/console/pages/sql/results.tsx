@@ -1,13 +1,17 @@
 /** Statement results: rows as a grid, a plan as a tree, and anything else as its message. */
 import { useState } from 'preact/hooks'
 import type { Column } from '../../../client/web.ts'
-import { type ConsoleSqlResponse, type ConsoleSqlResult, cellText } from '../../cluster/sql.ts'
+import type { ConsoleSqlResponse, ConsoleSqlResult } from '../../cluster/sql.ts'
+import { isNumberType, shortType } from '../../model/catalog.ts'
+import { cellText } from '../../model/cell-text.ts'
+import { typeNameOf } from '../../model/result-file.ts'
 import { displayText } from '../../text/bytes.ts'
 import { counted, latency } from '../../text/format.ts'
+import { CellView } from '../../ui/cell.tsx'
+import { Download } from '../../ui/download.tsx'
 import { Button, Card, Empty, Text } from '../../ui/parts.tsx'
 import { Table, type TableColumn } from '../../ui/table.tsx'
 
-const NUMBERS = /^(smallint|int|integer|bigint|float|double|double precision|real|decimal|numeric(\(.*\))?)$/
 /** Longer cells are truncated until the user expands them. */
 const CELL_CHARACTERS = 500
 const PLAN_LINE_CHARACTERS = 10_000
@@ -47,8 +51,18 @@ function Rows({
   const { hasPlan, tookMs } = answer
   const { columns, rows } = result
   const isPlan = hasPlan && columns.length === 1 && /^(?:plan|QUERY PLAN)$/.test(columns[0]?.name ?? '')
+  const aside = (
+    <div class="actions">
+      <small>{latency(tookMs)}</small>
+      {!isPlan && (
+        <Download name="result" load={() => result}>
+          The file has the whole result.
+        </Download>
+      )}
+    </div>
+  )
   return (
-    <Card title={isPlan ? 'Plan' : counted(rows.length, 'row')} aside={<small>{latency(tookMs)}</small>}>
+    <Card title={isPlan ? 'Plan' : counted(rows.length, 'row')} aside={aside}>
       {isPlan ? (
         <div class="plan">
           {rows.map(([line]) => (
@@ -78,20 +92,16 @@ function PlanLine({ line }: { line: string }) {
   )
 }
 
-function Cell({ text }: { text: string }) {
+function Cell({ text, type }: { text: string | null; type: string }) {
   const [max, setMax] = useState(CELL_CHARACTERS)
   return (
     <>
-      <Text of={text} hasLines max={max} />
-      {text.length > max && (
+      <CellView text={text} type={type} max={max} />
+      {text !== null && text.length > max && (
         <Button onClick={() => setMax(text.length)}>Show all {counted(text.length, 'character')}</Button>
       )}
     </>
   )
-}
-
-function typeName({ type, sqlType }: Column): string {
-  return sqlType ?? type.toLowerCase()
 }
 
 export function gridOf<Row>(
@@ -100,11 +110,8 @@ export function gridOf<Row>(
 ): TableColumn<Row>[] {
   return columns.map((column, at) => ({
     title: displayText(column.name),
-    note: displayText(typeName(column)),
-    kind: NUMBERS.test(typeName(column)) ? 'number' : 'code',
-    cell: (row) => {
-      const text = cellText(column, cellOf(row, column.name, at))
-      return text === null ? <small class="null">NULL</small> : <Cell text={text} />
-    },
+    note: displayText(shortType(typeNameOf(column))),
+    kind: isNumberType(typeNameOf(column)) ? 'number' : 'code',
+    cell: (row) => <Cell text={cellText(column, cellOf(row, column.name, at))} type={typeNameOf(column)} />,
   }))
 }

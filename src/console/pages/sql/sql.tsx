@@ -1,17 +1,19 @@
 /** The SQL page: an editor above results, a plan or a live query. Destructive statements need confirmation. */
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { hasCode, KvorumError } from '../../../client/link/error.ts'
 import { type ConsoleDialect, type ConsoleSqlResponse, runSql } from '../../cluster/sql.ts'
+import { MAIN_DATABASE } from '../../model/catalog.ts'
 import { destroyedBy, liveQueryOf, onlyReads, statementsOf, withoutPasswords } from '../../text/statements.ts'
 import { ConfirmDialog } from '../../ui/dialog.tsx'
 import { drafts, useDraft } from '../../ui/drafts.ts'
 import { useAction, useLoad } from '../../ui/hooks.ts'
 import { Button, Empty, Loading, PageHead, Problem, Shown } from '../../ui/parts.tsx'
+import { DatabaseChoice } from '../tables/tables.tsx'
 import type { CompletionCatalog, Editor } from './code-mirror.ts'
 import { locateError, type SelectedSql } from './error-position.ts'
 import { Live } from './live.tsx'
 import { Results } from './results.tsx'
-import { loadCatalog, Tables } from './tables.tsx'
+import { completionsOf, loadCatalog, type SqlContext, TableList } from './tables.tsx'
 
 const TEXT = 'sql'
 const DIALECTS: readonly ConsoleDialect[] = ['postgres', 'classic']
@@ -30,11 +32,24 @@ export function Sql() {
   const editor = useRef<Editor | null>(null)
   const [chosenDialect, setDialect] = useDraft<ConsoleDialect>('dialect')
   const dialect = chosenDialect ?? 'postgres'
-  const runner = useRunner(editor, dialect, catalog.reload)
+  const [database, setDatabase] = useDraft<string>('database')
+  const context = { dialect, database: dialect === 'postgres' ? (database ?? undefined) : undefined }
+  const completions = useMemo(
+    () => catalog.value && completionsOf(catalog.value, context),
+    [catalog.value, dialect, database],
+  )
+  const runner = useRunner(editor, context, catalog.reload)
   const { live, round, answer, isBusy, error, unconfirmed, give } = runner
   return (
     <>
       <PageHead title="SQL">
+        {dialect === 'postgres' && (
+          <DatabaseChoice
+            all={catalog.value?.databases}
+            chosen={database ?? MAIN_DATABASE}
+            onChoose={setDatabase}
+          />
+        )}
         <fieldset class="choice" aria-label="Dialect">
           {DIALECTS.map((name) => (
             <Button key={name} isPressed={name === dialect} onClick={() => setDialect(name)}>
@@ -46,7 +61,7 @@ export function Sql() {
       <div class="sql">
         <div class="stack">
           <div class="card writing">
-            <SqlEditor catalog={catalog.value} editor={editor} onRun={() => give('run')} />
+            <SqlEditor catalog={completions} editor={editor} onRun={() => give('run')} />
             <footer class="actions">
               <small>
                 <kbd>Ctrl</kbd> <kbd>Enter</kbd> runs the selection, or everything if nothing is selected
@@ -61,7 +76,7 @@ export function Sql() {
           </div>
           <Problem error={error} />
           {isBusy && <Loading />}
-          {live !== null && <Live key={`${round} ${dialect}`} sql={live} dialect={dialect} />}
+          {live !== null && <Live key={`${round} ${dialect} ${database}`} sql={live} context={context} />}
           {answer !== null && <Results answer={answer} />}
           {!isBusy && (live ?? answer ?? error) === null && (
             <Empty title="Results appear here">
@@ -69,7 +84,11 @@ export function Sql() {
             </Empty>
           )}
         </div>
-        <Tables catalog={catalog} onChoose={(statement) => editor.current?.append(statement)} />
+        <TableList
+          catalog={catalog}
+          context={context}
+          onChoose={(statement) => editor.current?.append(statement)}
+        />
       </div>
       {unconfirmed !== null && (
         <ConfirmDialog
@@ -87,7 +106,7 @@ export function Sql() {
   )
 }
 
-function useRunner(editor: EditorProps['editor'], dialect: ConsoleDialect, onChanged: () => void) {
+function useRunner(editor: EditorProps['editor'], context: SqlContext, onChanged: () => void) {
   const { isBusy, error, run } = useAction()
   const [answer, setAnswer] = useState<ConsoleSqlResponse | null>(null)
   const [live, setLive] = useDraft<string>('live query')
@@ -106,7 +125,7 @@ function useRunner(editor: EditorProps['editor'], dialect: ConsoleDialect, onCha
     begin(async () => {
       running.current = new AbortController()
       try {
-        setAnswer(await runSql(sql, running.current.signal, dialect))
+        setAnswer(await runSql(sql, { ...context, signal: running.current.signal }))
       } catch (thrown) {
         if (hasCode(thrown, 'ABORTED')) throw new KvorumError('ABORTED', 'Stopped', thrown as KvorumError)
         const [error, offset] = locateError(thrown, sql, chosen)

@@ -1,54 +1,94 @@
-/** The list of tables that the account may see, for the sidebar and for completion. */
-import { runSql } from '../../cluster/sql.ts'
+/** The tables that the account may see, for the sidebar and for completion, under their names in the dialect. */
+import { type ConsoleDialect, runSql, textRunner } from '../../cluster/sql.ts'
+import { locateNamespace, MAIN_DATABASE, readDatabases } from '../../model/catalog.ts'
 import { quoted } from '../../text/statements.ts'
 import type { Loaded } from '../../ui/hooks.ts'
+import { Icon } from '../../ui/icon.tsx'
 import { Button, Card, Shown, Text } from '../../ui/parts.tsx'
+import { tableHref } from '../tables/address.ts'
 import type { CompletionCatalog } from './code-mirror.ts'
 
 const COLUMNS = `SELECT table_schema, table_name, column_name FROM information_schema.columns
   ORDER BY table_schema, table_name, ordinal_position`
 const BUILT_IN = ['system', 'information_schema']
 
-export async function loadCatalog(signal: AbortSignal): Promise<CompletionCatalog> {
-  const catalog = new Map<string, Map<string, string[]>>()
-  const { results } = await runSql(COLUMNS, signal)
-  for (const [namespace, table, column] of (results[0]?.rows ?? []) as [string, string, string][]) {
-    const tables = catalog.get(namespace) ?? new Map<string, string[]>()
-    catalog.set(namespace, tables.set(table, [...(tables.get(table) ?? []), column]))
-  }
-  return catalog
+export interface SqlContext {
+  readonly dialect: ConsoleDialect
+  readonly database: string | undefined
 }
 
-export function Tables({
-  catalog,
-  onChoose,
-}: {
-  catalog: Loaded<CompletionCatalog>
-  onChoose: (statement: string) => void
-}) {
-  const isBuiltIn = (namespace: string): boolean => BUILT_IN.includes(namespace)
-  const tree = (found: CompletionCatalog) =>
-    [...found]
-      .sort(([a], [b]) => Number(isBuiltIn(a)) - Number(isBuiltIn(b)))
-      .map(([namespace, tables]) => (
-        <details key={namespace} open={!isBuiltIn(namespace)}>
-          <summary>
-            <Text of={namespace} />
-          </summary>
-          {[...tables.keys()].map((table) => (
-            <Button
-              key={table}
-              kind="quiet"
-              onClick={() => onChoose(`SELECT * FROM ${quoted(namespace)}.${quoted(table)};`)}
-            >
+interface ClusterTables {
+  readonly databases: readonly string[]
+  /** By their names in `classic`, which sees the namespaces of all databases. */
+  readonly namespaces: CompletionCatalog
+}
+
+export async function loadCatalog(signal: AbortSignal): Promise<ClusterTables> {
+  const namespaces = new Map<string, Map<string, string[]>>()
+  const [{ results }, databases] = await Promise.all([
+    runSql(COLUMNS, { signal }),
+    // A cluster that is being upgraded may not have `postgres` yet.
+    readDatabases(textRunner(MAIN_DATABASE, signal)).catch(() => []),
+  ])
+  for (const [namespace, table, column] of (results[0]?.rows ?? []) as [string, string, string][]) {
+    const tables = namespaces.get(namespace) ?? new Map<string, string[]>()
+    namespaces.set(namespace, tables.set(table, [...(tables.get(table) ?? []), column]))
+  }
+  return { databases, namespaces }
+}
+
+/** The built-in namespaces come last. */
+function namespacesIn(
+  { databases, namespaces }: ClusterTables,
+  { dialect, database = MAIN_DATABASE }: SqlContext,
+) {
+  return [...namespaces]
+    .map(([namespace, tables]) => {
+      const home = locateNamespace(namespace, databases, namespaces.has('public'))
+      const name = dialect === 'classic' ? namespace : home.schema
+      return { name, home, tables, isBuiltIn: BUILT_IN.includes(namespace) }
+    })
+    .filter(({ home, isBuiltIn }) => dialect === 'classic' || isBuiltIn || home.database === database)
+    .sort((a, b) => Number(a.isBuiltIn) - Number(b.isBuiltIn))
+}
+
+export function completionsOf(catalog: ClusterTables, context: SqlContext): CompletionCatalog {
+  return new Map(namespacesIn(catalog, context).map(({ name, tables }) => [name, tables]))
+}
+
+interface ListProps {
+  readonly catalog: Loaded<ClusterTables>
+  readonly context: SqlContext
+  readonly onChoose: (statement: string) => void
+}
+
+export function TableList({ catalog, context, onChoose }: ListProps) {
+  const tree = (found: ClusterTables) =>
+    namespacesIn(found, context).map(({ name, home, tables, isBuiltIn }) => (
+      <details key={name} open={!isBuiltIn}>
+        <summary>
+          <Icon name="next" />
+          <Text of={name} />
+        </summary>
+        {[...tables.keys()].map((table) => (
+          <div key={table}>
+            <a {...(isBuiltIn ? {} : { href: tableHref(home.database, { schema: home.schema, table }) })}>
               <Text of={table} />
+            </a>
+            <Button
+              kind="quiet"
+              label={`SELECT from ${table}`}
+              onClick={() => onChoose(`SELECT * FROM ${quoted(name)}.${quoted(table)} LIMIT 100;`)}
+            >
+              SELECT
             </Button>
-          ))}
-        </details>
-      ))
+          </div>
+        ))}
+      </details>
+    ))
   return (
     <Card title="Tables">
-      <div class="tables">
+      <div class="found tables">
         <Shown of={catalog}>{tree}</Shown>
       </div>
     </Card>

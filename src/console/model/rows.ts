@@ -1,0 +1,248 @@
+/**
+ * The statements that read and change the rows of a grid. Names are always quoted, and values are always parameters in
+ * PostgreSQL's text form, so none is rounded. A change names the version (`_seq`) of the row that the user saw, and so
+ * matches nothing if the row has changed since. The version also identifies a row that has no primary key.
+ */
+import {
+  type BoundSql,
+  type CellValue,
+  isJsonType,
+  isTextType,
+  type Relation,
+  type RelationColumn,
+  type RunText,
+  VERSION_COLUMN,
+} from './catalog.ts'
+import { OPERATORS, type RowFilter, type RowQuery } from './row-query.ts'
+
+/** The grid loads this many characters of a value, and the editor that many. */
+export const PREVIEW_CHARACTERS = 200
+export const EDITED_CHARACTERS = 256 * 1024
+
+export interface SeenRow {
+  /** In the order of the table's columns. */
+  readonly cells: readonly CellValue[]
+  /** The indexes of the cells that hold only the start of their value. */
+  readonly cut: readonly number[]
+  /** null if the relation has no versions. */
+  readonly version: string | null
+}
+
+export type CellChange = readonly [column: string, value: CellValue]
+
+/** Returns null if rows can be added and deleted. */
+export function whyReadOnly(relation: Relation): string | null {
+  if (relation.kind === 'view') return 'Views are read-only.'
+  if (!relation.mayWrite) return 'This account may only read this table.'
+  return hasVersions(relation)
+    ? null
+    : `The column ${VERSION_COLUMN} hides the row versions, so edit this table in SQL.`
+}
+
+export function isEditable(relation: Relation, column: RelationColumn): boolean {
+  return whyReadOnly(relation) === null && relation.kind !== 'stream table' && !column.isGenerated
+}
+
+function hasVersions({ kind, columns }: Relation): boolean {
+  return kind !== 'view' && !columns.some(({ name }) => name === VERSION_COLUMN)
+}
+
+export async function readPage(
+  run: RunText,
+  relation: Relation,
+  query: RowQuery,
+): Promise<{ readonly rows: readonly SeenRow[]; readonly hasMore: boolean }> {
+  const { size, page } = query
+  const rows = await readRows(run, relation, PREVIEW_CHARACTERS, (bind) => {
+    const window = `LIMIT ${bind(`${size + 1}`)} OFFSET ${bind(`${(page - 1) * size}`)}`
+    return `${where(relation, query.filters, bind)} ${orderBy(relation, query)} ${window}`
+  })
+  return { rows: rows.slice(0, size), hasMore: rows.length > size }
+}
+
+export async function countRows(
+  run: RunText,
+  relation: Relation,
+  filters: RowQuery['filters'],
+): Promise<number> {
+  const [row] = await run(
+    bound((bind) => `SELECT count(*)::text FROM ${target(relation)} ${where(relation, filters, bind)}`),
+  )
+  return Number(row?.[0])
+}
+
+/** All rows that match, with their own types. */
+export function selectAll(relation: Relation, query: RowQuery): BoundSql {
+  const columns = relation.columns.map(({ name }) => field(name)).join(', ')
+  const from = `SELECT ${columns} FROM ${target(relation)}`
+  return bound((bind) => `${from} ${where(relation, query.filters, bind)} ${orderBy(relation, query)}`)
+}
+
+export function canReadAgain(relation: Relation): boolean {
+  return relation.key.length > 0 || hasVersions(relation)
+}
+
+/** Reads a row as it is now. Returns null if it is gone, or if it has no primary key and has changed. */
+export async function readAgain(
+  run: RunText,
+  relation: Relation,
+  row: SeenRow,
+  characters = EDITED_CHARACTERS,
+): Promise<SeenRow | null> {
+  const names = relation.key.length > 0 ? relation.key : [VERSION_COLUMN]
+  const rest = (bind: Bind): string => `WHERE ${among(relation, names, [row], bind)}`
+  return (await readRows(run, relation, characters, rest))[0] ?? null
+}
+
+/** Columns that are left out get their defaults. */
+export async function insertRow(
+  run: RunText,
+  relation: Relation,
+  values: readonly CellChange[],
+): Promise<void> {
+  const names = values.map(([name]) => quote(name)).join(', ')
+  const rest = (bind: Bind): string =>
+    values.length === 0
+      ? 'DEFAULT VALUES'
+      : `(${names}) VALUES (${values.map(([, value]) => bind(value)).join(', ')})`
+  await run(bound((bind) => `INSERT INTO ${target(relation)} ${rest(bind)}`))
+}
+
+/** Returns false, and changes nothing, if the row has changed or is gone. */
+export async function updateRow(
+  run: RunText,
+  relation: Relation,
+  row: SeenRow,
+  changes: readonly CellChange[],
+): Promise<boolean> {
+  const statement = bound((bind) => {
+    const assignments = changes.map(([name, value]) => `${quote(name)} = ${bind(value)}`).join(', ')
+    return `UPDATE ${target(relation)} SET ${assignments} WHERE ${unchanged(relation, [row], bind)} RETURNING ''`
+  })
+  return (await run(statement)).length > 0
+}
+
+/**
+ * Returns the number of rows deleted, which is 0 if any of them has changed or is gone. Only a row that changes while
+ * the statement runs is left out on its own.
+ */
+export async function deleteRows(
+  run: RunText,
+  relation: Relation,
+  rows: readonly SeenRow[],
+): Promise<number> {
+  const statement = bound((bind) => {
+    const from = `FROM ${target(relation)} WHERE ${unchanged(relation, rows, bind)}`
+    return `DELETE ${from} AND (SELECT count(*) ${from}) = ${bind(`${rows.length}`)} RETURNING ''`
+  })
+  return (await run(statement)).length
+}
+
+export function cellOf({ columns }: Relation, row: SeenRow, name: string): CellValue {
+  const at = columns.findIndex((column) => column.name === name)
+  if (at < 0 && name === VERSION_COLUMN) return row.version
+  return row.cells[at] ?? null
+}
+
+/** Adds a parameter and returns its placeholder. */
+type Bind = (value: CellValue) => string
+
+function bound(write: (bind: Bind) => string): BoundSql {
+  const params: CellValue[] = []
+  return { sql: write((value) => `$${params.push(value)}`), params }
+}
+
+function quote(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`
+}
+
+/** Qualified, so that ORDER BY cannot mistake it for a column of the result. */
+function field(name: string): string {
+  return `t.${quote(name)}`
+}
+
+function target({ schema, table }: Relation): string {
+  return `${quote(schema)}.${quote(table)} AS t`
+}
+
+async function readRows(
+  run: RunText,
+  relation: Relation,
+  characters: number,
+  rest: (bind: Bind) => string,
+): Promise<SeenRow[]> {
+  const { columns, key, references, referrers } = relation
+  // Values that identify a row are never cut.
+  const whole = new Set([...key, ...[...references, ...referrers].flatMap((link) => link.columns)])
+  const limits = columns.map(({ name }) => (whole.has(name) ? Number.POSITIVE_INFINITY : characters))
+  const list = columns.map((column, at) => textOf(column, (limits[at] as number) + 1))
+  list.push(hasVersions(relation) ? `${field(VERSION_COLUMN)}::text` : 'NULL')
+  const rows = await run(bound((bind) => `SELECT ${list.join(', ')} FROM ${target(relation)} ${rest(bind)}`))
+  return rows.map((row) => ({
+    cells: row.slice(0, -1),
+    cut: limits.flatMap((limit, at) => ((row[at]?.length ?? 0) > limit ? [at] : [])),
+    version: row.at(-1) ?? null,
+  }))
+}
+
+/** A cast to text refuses a value of more than about a million characters, and concat() does not. */
+function textOf({ name, type }: RelationColumn, characters: number): string {
+  const value = field(name)
+  const isLimited = Number.isFinite(characters)
+  if (type === 'boolean') return `${value}::text`
+  const start = type === 'bytea' && isLimited ? `substring(${value} FROM 1 FOR ${characters})` : value
+  const text = isLimited ? `left(concat(${start}), ${characters})` : `concat(${value})`
+  return `CASE WHEN ${value} IS NOT NULL THEN ${text} END`
+}
+
+function columnNamed({ columns }: Relation, name: string): RelationColumn {
+  const column = columns.find((one) => one.name === name)
+  if (column === undefined) throw new Error(`There is no column ${quote(name)} to filter or sort by`)
+  return column
+}
+
+/** `json` has no order and no equality. */
+function comparable({ name, type }: RelationColumn): string {
+  return field(name) + (type === 'json' ? '::jsonb' : type === 'json[]' ? '::jsonb[]' : '')
+}
+
+function where(relation: Relation, filters: readonly RowFilter[], bind: Bind): string {
+  const conditions = filters.map(([name, operator, value]) => {
+    const column = columnNamed(relation, name)
+    const { type } = column
+    const text = isTextType(type)
+      ? field(name)
+      : isJsonType(type)
+        ? `${field(name)} #>> '{}'`
+        : `${field(name)}::text`
+    if (operator === 'contains') return `strpos(lower(${text}), lower(${bind(value)})) > 0`
+    if (operator === 'like') return `(${text}) LIKE ${bind(value)}`
+    return OPERATORS[operator]
+      ? `${comparable(column)} ${operator} ${bind(value)}`
+      : `${field(name)} ${operator}`
+  })
+  return conditions.length === 0 ? '' : `WHERE ${conditions.join(' AND ')}`
+}
+
+/** Ties are broken, so that no row is on two pages. Without a key or a sort, rows come in their stored order. */
+function orderBy(relation: Relation, { sort, isDescending }: RowQuery): string {
+  const { key } = relation
+  if (sort === null) return key.length === 0 ? '' : `ORDER BY ${key.map(field).join(', ')}`
+  const ties =
+    key.length === 0 && hasVersions(relation) ? [VERSION_COLUMN] : key.filter((name) => name !== sort)
+  const terms = [comparable(columnNamed(relation, sort)), ...ties.map(field)]
+  return `ORDER BY ${terms.map((term) => (isDescending ? `${term} DESC` : term)).join(', ')}`
+}
+
+function unchanged(relation: Relation, rows: readonly SeenRow[], bind: Bind): string {
+  return among(relation, [...relation.key, VERSION_COLUMN], rows, bind)
+}
+
+/** Matches the rows by the given columns. The lists of single columns let the planner use the primary key. */
+function among(relation: Relation, names: readonly string[], rows: readonly SeenRow[], bind: Bind): string {
+  const tuples = rows.map((row) => names.map((name) => bind(cellOf(relation, row, name))))
+  const lists = names.map((name, at) => `${field(name)} IN (${tuples.map((tuple) => tuple[at]).join(', ')})`)
+  if (rows.length === 1 || names.length === 1) return lists.join(' AND ')
+  const exact = `(${names.map(field).join(', ')}) IN (${tuples.map((tuple) => `(${tuple.join(', ')})`).join(', ')})`
+  return [...lists, exact].join(' AND ')
+}

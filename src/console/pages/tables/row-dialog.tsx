@@ -1,0 +1,214 @@
+/**
+ * The dialog that shows, edits or adds a row: over the cell for one value, and as a side panel for the whole row. It
+ * writes only the values that were changed, and only if the row is still the one that it shows.
+ */
+import { useState } from 'preact/hooks'
+import { textRunner } from '../../cluster/sql.ts'
+import type { CellValue, Relation, RelationColumn } from '../../model/catalog.ts'
+import {
+  type CellChange,
+  canReadAgain,
+  cellOf,
+  insertRow,
+  isEditable,
+  readAgain,
+  type SeenRow,
+  updateRow,
+} from '../../model/rows.ts'
+import { CellView } from '../../ui/cell.tsx'
+import { Dialog } from '../../ui/dialog.tsx'
+import { saveFile } from '../../ui/download.tsx'
+import { useAction, useLoad } from '../../ui/hooks.ts'
+import { Icon } from '../../ui/icon.tsx'
+import { Button, Problem, Shown, Text } from '../../ui/parts.tsx'
+import { linkedRowsHref } from './address.ts'
+import { inputOf, ValueField, valueOfInput } from './value-field.tsx'
+
+export interface RowEdit {
+  /** The definition that `row` was read with. */
+  readonly relation: Relation
+  /** null for a new row. */
+  readonly row: SeenRow | null
+  /** The index of the only column to show, or null for all. */
+  readonly column: number | null
+  /** What the user has entered, and whether it was entered with escapes. */
+  readonly inputs: readonly (readonly [column: number, input: CellValue, isEscaped: boolean])[]
+  readonly anchor?: { readonly left: number; readonly top: number }
+  /** The row has been read with the editor's limit on the length of a value. */
+  readonly isLoaded?: boolean
+}
+
+interface RowProps {
+  readonly database: string
+  readonly edit: RowEdit
+  readonly onEdit: (edit: RowEdit | null) => void
+  readonly onChanged: () => void
+}
+
+/** The primary key, or else the first values. */
+export function rowTitle(relation: Relation, row: SeenRow): string {
+  const names = relation.key.length > 0 ? relation.key : relation.columns.slice(0, 3).map(({ name }) => name)
+  return names.map((name) => `${name} = ${cellOf(relation, row, name)?.slice(0, 40) ?? 'NULL'}`).join(', ')
+}
+
+export function RowDialog(props: RowProps) {
+  const { database, edit, onEdit } = props
+  const { relation, row, column, anchor, isLoaded } = edit
+  const loaded = useLoad('row', async (signal) => {
+    const isCut = row?.cut.some((at) => column === null || at === column)
+    if (!row || !isCut || isLoaded || !canReadAgain(relation)) return true
+    const whole = await readAgain(textRunner(database, signal), relation, row)
+    if (whole === null)
+      throw new Error('The row was changed or deleted after it was loaded. Refresh the table.')
+    if (!signal.aborted) onEdit({ ...edit, row: whole, isLoaded: true })
+    return true
+  })
+  const close = (): void => onEdit(null)
+  return (
+    <Dialog
+      title={
+        row === null ? `Add a row to ${relation.table}` : `${relation.table}: ${rowTitle(relation, row)}`
+      }
+      placement={column === null ? 'side' : anchor}
+      onClose={close}
+    >
+      <Shown of={loaded}>{() => <RowForm {...props} />}</Shown>
+      {loaded.error !== null && (
+        <p class="actions">
+          <Button onClick={close}>Close</Button>
+        </p>
+      )}
+    </Dialog>
+  )
+}
+
+/** What became of a row whose edit was not saved. */
+type Conflict = { readonly before: SeenRow; readonly now: SeenRow | null }
+
+function RowForm({ database, edit, onEdit, onChanged }: RowProps) {
+  const { relation, row, column, inputs } = edit
+  const [conflict, setConflict] = useState<Conflict | null>(null)
+  const action = useAction()
+  const shown = [...relation.columns.entries()].filter(([at]) => column === null || at === column)
+  const mayEdit = (one: RelationColumn): boolean =>
+    row === null ? !one.isGenerated : isEditable(relation, one)
+  const isForm = row === null || shown.some(([, one]) => mayEdit(one))
+  const isReady = row === null || (inputs.length > 0 && conflict?.now !== null)
+  const save = async (): Promise<void> => {
+    const run = textRunner(database)
+    const changes = inputs.map(
+      ([at, input, isEscaped]): CellChange => [
+        relation.columns[at]?.name ?? '',
+        valueOfInput(input, isEscaped),
+      ],
+    )
+    if (row === null) await insertRow(run, relation, changes)
+    else if (!(await updateRow(run, relation, row, changes))) {
+      const now = await readAgain(run, relation, row)
+      if (now !== null) onEdit({ ...edit, row: now, isLoaded: true })
+      return setConflict({ before: row, now })
+    }
+    onEdit(null)
+  }
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    if (isReady) action.run(() => save().finally(onChanged))
+  }
+  const enter = (at: number, input: CellValue | undefined, isEscaped: boolean): void => {
+    const others = inputs.filter(([index]) => index !== at)
+    const isSame =
+      input === undefined || (row !== null && input === inputOf(row.cells[at] ?? null, isEscaped))
+    onEdit({ ...edit, inputs: isSame ? others : [...others, [at, input, isEscaped]] })
+  }
+  const download = (at: number): void =>
+    action.run(async () => {
+      const whole = row && (await readAgain(textRunner(database), relation, row, Number.POSITIVE_INFINITY))
+      if (!whole) throw new Error('The row was changed or deleted after it was loaded')
+      saveFile(relation.columns[at]?.name ?? '', 'txt', [whole.cells[at] ?? ''])
+    })
+  return (
+    <form method="post" class="row-form" onSubmit={submit}>
+      <fieldset>
+        {shown.map(([at, one]) => (
+          <ValueField
+            key={one.name}
+            column={one}
+            stored={row === null ? undefined : (row.cells[at] ?? null)}
+            entered={inputs.find(([index]) => index === at)}
+            isReadOnly={!mayEdit(one)}
+            isBusy={action.isBusy}
+            isAlone={column !== null}
+            isCut={row?.cut.includes(at) ?? false}
+            isFirst={at === (shown.find(([, each]) => mayEdit(each)) ?? shown[0])?.[0]}
+            onInput={(input, isEscaped) => enter(at, input, isEscaped)}
+            onDownload={canReadAgain(relation) ? () => download(at) : null}
+          />
+        ))}
+        {row !== null && <Links database={database} edit={edit} row={row} onLeave={() => onEdit(null)} />}
+      </fieldset>
+      {conflict && <ConflictNotice relation={relation} conflict={conflict} />}
+      <Problem error={action.error} />
+      <div class="actions">
+        <Button onClick={() => onEdit(null)}>{isForm ? 'Cancel' : 'Close'}</Button>
+        {isForm && (
+          <button type="submit" class="primary" disabled={!isReady} aria-busy={action.isBusy}>
+            {row === null ? 'Add' : conflict?.now ? 'Save anyway' : 'Save'}
+          </button>
+        )}
+      </div>
+    </form>
+  )
+}
+
+function Links({
+  database,
+  edit: { relation, column, inputs },
+  row,
+  onLeave,
+}: Pick<RowProps, 'database' | 'edit'> & { row: SeenRow; onLeave: () => void }) {
+  const name = column === null ? null : relation.columns[column]?.name
+  const links = [...relation.references, ...(name === null ? relation.referrers : [])]
+    .filter(({ columns }) => name === null || columns.includes(name ?? ''))
+    .map((link) => ({ link, href: linkedRowsHref(database, relation, row, link) }))
+  // Following a link would discard the input.
+  if (inputs.length > 0) return null
+  return links.map(
+    ({ link, href }) =>
+      href !== null && (
+        <a class="reference" href={href} onClick={onLeave}>
+          <Icon name="follow" />{' '}
+          <Text
+            of={
+              relation.references.includes(link)
+                ? `The row in ${link.table} that ${link.columns.join(', ')} references`
+                : `Rows in ${link.table} whose ${link.otherColumns.join(', ')} references this row`
+            }
+          />
+        </a>
+      ),
+  )
+}
+
+function ConflictNotice({ relation, conflict: { before, now } }: { relation: Relation; conflict: Conflict }) {
+  if (now === null) {
+    const fate = relation.key.length > 0 ? 'deleted, or its key was changed,' : 'changed or deleted'
+    return <Problem error={`Not saved: the row was ${fate} after it was loaded.`} />
+  }
+  const differs = (at: number): boolean =>
+    before.cut.includes(at)
+      ? !now.cells[at]?.startsWith(before.cells[at] ?? '')
+      : now.cells[at] !== before.cells[at]
+  const changed = [...relation.columns.entries()].filter(([at]) => differs(at))
+  return (
+    <div class="notice warn conflict" role="alert">
+      <div>
+        Not saved: the row was changed after it was loaded.{changed.length > 0 && ' It now has:'}
+        {changed.map(([at, { name, type }]) => (
+          <pre key={name}>
+            <Text of={name} /> = <CellView text={now.cells[at] ?? null} type={type} max={200} />
+          </pre>
+        ))}
+      </div>
+    </div>
+  )
+}

@@ -1,0 +1,96 @@
+/** The structure of a table or view: its columns, indexes and constraints, and the tables that reference it. */
+import type { ComponentChildren } from 'preact'
+import { type Relation, type RelationColumn, type RelationLink, shortType } from '../../model/catalog.ts'
+import { Icon } from '../../ui/icon.tsx'
+import { Badge, Text } from '../../ui/parts.tsx'
+import { Table, type TableColumn } from '../../ui/table.tsx'
+import { tableHref } from './address.ts'
+
+const QUERY_CHARACTERS = 200_000
+
+const DEFINITIONS: readonly TableColumn<Relation['indexes'][number]>[] = [
+  { title: 'Name', kind: 'code', cell: ({ name }) => <Text of={name} /> },
+  { title: 'Definition', kind: 'wide', cell: ({ definition }) => <Text of={definition} /> },
+]
+
+export function Structure({ database, relation }: { database: string; relation: Relation }) {
+  const { columns, indexes, constraints, references, referrers, key, comment, query } = relation
+  const linkTo = (link: RelationLink) => (
+    <a key={link.name} href={tableHref(database, link, { view: 'structure' })}>
+      <Text of={`${link.schema}.${link.table} (${link.otherColumns.join(', ')})`} />
+    </a>
+  )
+  const keysOf = ({ name }: RelationColumn) => (
+    <>
+      {key.includes(name) && <Badge tone="accent">primary key</Badge>}
+      {references
+        .filter((link) => link.columns.includes(name))
+        .map((link) => (
+          <span key={link.name} class="reference">
+            <Icon name="follow" /> {linkTo(link)}
+          </span>
+        ))}
+    </>
+  )
+  const ofColumns: TableColumn<RelationColumn>[] = [
+    { title: 'Name', kind: 'code', cell: ({ name }) => <Text of={name} /> },
+    { title: 'Type', kind: 'code', cell: ({ type }) => <Text of={shortType(type)} /> },
+    { title: 'Nullable', cell: ({ isNullable }) => (isNullable ? 'yes' : 'no') },
+    { title: 'Default', kind: 'wide', cell: ({ initial }) => initial !== null && <Text of={initial} /> },
+    { title: 'Keys', cell: keysOf },
+  ]
+  if (columns.some((column) => column.comment !== null))
+    ofColumns.push({
+      title: 'Comment',
+      kind: 'prose',
+      cell: (column) => column.comment && <Text of={column.comment} />,
+    })
+  const ofReferrers: TableColumn<RelationLink>[] = [
+    { title: 'Table', kind: 'code', cell: linkTo },
+    { title: 'Constraint', kind: 'wide', cell: ({ name }) => <Text of={name} /> },
+    { title: 'On delete', kind: 'code', cell: ({ onDelete }) => onDelete },
+  ]
+  return (
+    <div class="structure">
+      {comment !== null && (
+        <p>
+          <Text of={comment} hasLines />
+        </p>
+      )}
+      <Part title="Columns" columns={ofColumns} rows={columns} />
+      {query === null ? (
+        <>
+          <Part title="Indexes" columns={DEFINITIONS} rows={indexes} />
+          <Part title="Constraints" columns={DEFINITIONS} rows={constraints} />
+        </>
+      ) : (
+        <section>
+          <h3>Query</h3>
+          <pre>
+            <Text of={query} hasLines max={QUERY_CHARACTERS} />
+          </pre>
+        </section>
+      )}
+      {referrers.length > 0 && <Part title="Referenced by" columns={ofReferrers} rows={referrers} />}
+    </div>
+  )
+}
+
+function Part<Row>({
+  title,
+  columns,
+  rows,
+}: {
+  title: string
+  columns: readonly TableColumn<Row>[]
+  rows: readonly Row[]
+}): ComponentChildren {
+  return (
+    <section>
+      <h3>
+        {title} <small>{rows.length || 'none'}</small>
+      </h3>
+      {rows.length > 0 && <Table label={title} columns={columns} rows={rows} />}
+    </section>
+  )
+}

@@ -1,0 +1,103 @@
+/** Tests of the console's Tables page in Chromium. Its changes are verified through the client. */
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { after, before, describe, test } from 'node:test'
+import type { Browser, Page } from 'playwright-core'
+import { type Client, connect } from '../../client/web.ts'
+import { openCluster, type TestCluster } from '../processes/cluster.ts'
+import { ConsoleDriver, openBrowser, originOf, skipWithoutBrowser } from './console-driver.ts'
+
+const TABLES = `CREATE TABLE people (id serial PRIMARY KEY, name text NOT NULL, vip boolean DEFAULT true, note text);
+  CREATE TABLE orders (id int PRIMARY KEY, person int REFERENCES people ON DELETE CASCADE);
+  INSERT INTO people (name, note) VALUES ('<b>Ada', E'a\\r\\nb'), ('=Alan', repeat('x', 1000));
+  INSERT INTO orders SELECT i, 1 + i % 2 FROM generate_series(1, 60) i`
+
+let cluster: TestCluster
+let client: Client
+let browser: Browser
+let visit: ConsoleDriver
+let page: Page
+
+const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
+const sees = (text: string) => page.getByText(text).first().waitFor()
+const field = (name: string) => page.getByLabel(name, { exact: true })
+const cell = (text: string) => page.locator('.sheet td', { hasText: text })
+const closed = () => page.getByRole('dialog').waitFor({ state: 'detached' })
+const person = async (id: number) =>
+  (await client.query(`SELECT name, vip, note FROM people WHERE id = ${id}`))[0]
+
+describe('the page of tables', { skip: skipWithoutBrowser }, () => {
+  before(async () => {
+    ;[cluster, browser] = await Promise.all([openCluster({ size: 1 }), openBrowser()])
+    client = await connect(originOf(cluster.node(0)), { dialect: 'postgres', timeoutMs: 100_000 })
+    await client.query(TABLES)
+    visit = await ConsoleDriver.begin(browser, cluster)
+    page = visit.page
+  })
+  after(async () => {
+    await client?.close()
+    await browser?.close()
+    await cluster?.close()
+  })
+
+  test('the address keeps the page, the order and the filters, and a foreign key leads to its row', async () => {
+    await visit.go('tables?table=orders')
+    await sees('1–50 of 60 rows')
+    await press('Next page')
+    await sees('51–60 of 60 rows')
+    await press('id integer')
+    await sees('1–50 of 60 rows')
+    await press('id integer')
+    await press('Add filter')
+    await field('Operator').selectOption('<')
+    await field('Value').fill('3')
+    await page.keyboard.press('Enter')
+    await page.reload()
+    await sees('1–2 of 2 rows')
+    assert.deepEqual(await page.locator('.sheet td.number').allTextContents(), ['2', '1', '1', '2'])
+    await page.getByRole('link', { name: 'referenced row' }).first().click()
+    await cell('<b>Ada').waitFor()
+    await sees('1–1 of 1 row')
+  })
+
+  test("an edit keeps what was not typed, and stops at another's change", async () => {
+    await visit.go('tables?table=people')
+    await cell('xxx').dblclick()
+    await field('note').press('End')
+    await page.keyboard.press('Control+End')
+    await page.keyboard.type('y')
+    await page.keyboard.press('Enter')
+    await closed()
+    assert.equal((await person(2))?.note, `${'x'.repeat(1_000)}y`)
+    await press('Open row 1')
+    await field('note').fill(`${await field('note').inputValue()}c`)
+    await client.query("UPDATE people SET name = 'Grace' WHERE id = 1")
+    await press('Save')
+    await sees('name = Grace')
+    assert.equal((await person(1))?.note, 'a\r\nb')
+    await visit.audit()
+    await press('Save anyway')
+    await closed()
+    assert.deepEqual(await person(1), { name: 'Grace', vip: true, note: 'a\r\nbc' })
+  })
+
+  test('rows are added with defaults, downloaded and deleted', async () => {
+    await press('Add row')
+    await press('Add')
+    await sees('violates not-null')
+    await field('name').fill('Edsger')
+    await press('Set empty: note')
+    await press('Add')
+    await cell('Edsger').waitFor()
+    await press('Download')
+    const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('CSV for').click()])
+    assert.match(readFileSync(await download.path(), 'utf8'), /\n2,'=Alan,true,x+y\n\d,Edsger,true,""\n$/)
+    await field('Select row 2').check()
+    await press('Delete 1 row')
+    await sees('public.orders will be deleted too')
+    await press('Delete')
+    await sees('1–2 of 2 rows')
+    assert.equal(await person(2), undefined)
+    await visit.end()
+  })
+})
