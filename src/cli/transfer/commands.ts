@@ -105,6 +105,11 @@ function withTextFileOptions(command: Command): Command {
         DATE_ORDERS,
       ),
     )
+    .option(
+      '--first-year <year>',
+      'Earliest year of dates such as 31/01/24: with 1970, they lie in 1970 to 2069.',
+      wholeNumber(1000, 9900),
+    )
 }
 
 function withRedisSourceOptions(command: Command): Command {

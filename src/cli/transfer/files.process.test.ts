@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { connect } from '../../client/client.ts'
+import { askDuckDb, skipWithoutDuckDb } from '../../testing/duckdb.ts'
 import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
 import { errorsOf, Workbench } from './testing/workbench.ts'
 
@@ -44,6 +45,42 @@ test('P2: a table with any names is created, updated and exported', async () => 
   }
   const { warnings } = await bench.export('safe.csv', { table: 'n.keyless', escapeFormulas: true })
   assert.deepEqual([warnings, bench.read('safe.csv').match(/'=\w/g)], [[], ["'=x", "'=1"]])
+})
+
+test('P2: names that differ in case, contain delimiters or are those of system columns round-trip', async () => {
+  const content = 'id,ID,"a;b;c;d;e",_seq\n1,x,y,7\n'
+  const path = bench.write('odd.csv', content)
+  const columns = ['id', 'ID', 'a;b;c;d;e', '_seq']
+  await bench.import(path, { table: 'n.odd', create: true, columns })
+  for (const name of ['odd.parquet', 'odd.csv']) {
+    await bench.export(name, { table: 'n.odd', force: true })
+    await bench.sql('DELETE FROM n.odd')
+    assert.deepEqual(errorsOf(await bench.import(bench.path(name), { table: 'n.odd' })), [])
+  }
+  assert.equal(bench.read('odd.csv'), content)
+  for (const [at, some] of [['id', 'ID'], ['ID']].entries()) {
+    assert.deepEqual(
+      errorsOf(await bench.import(path, { table: `n.ids${at}`, create: true, columns: some })),
+      [],
+    )
+    assert.deepEqual(await bench.sql(`SELECT "${some.length > 1 ? 'ID' : 'id'}" FROM n.ids${at}`), [['x']])
+  }
+  assert.deepEqual(errorsOf(await bench.import(path, { keyColumn: 'ID' })), [])
+})
+
+test('infinite times round-trip, and change no other value', { skip: skipWithoutDuckDb() }, async () => {
+  const content = 'id,a,b,c\n1,-infinity,-infinity,-infinity\n2,2024-01-31 10:00+02,infinity,infinity\n'
+  const wanted = [
+    ['-infinity', '-infinity', '-infinity'],
+    ['2024-01-31 08:00:00', 'infinity', 'infinity'],
+  ]
+  const options = { create: true, columnType: ['a=TIMESTAMP', 'b=DATETIME', 'c=DATE'] }
+  await bench.import(bench.write('ends.csv', content), { table: 'n.ends', ...options })
+  await bench.export('ends.parquet', { table: 'n.ends' })
+  await bench.import(bench.path('ends.parquet'), { table: 'n.ends_again', create: true })
+  const select = 'SELECT CAST(a AS TEXT) AS a, CAST(b AS TEXT) AS b, CAST(c AS TEXT) AS c FROM'
+  assert.deepEqual(await bench.sql(`${select} n.ends_again ORDER BY id`), wanted)
+  assert.deepEqual(askDuckDb(`${select} '${bench.path('ends.parquet')}'`).map(Object.values), wanted)
 })
 
 test('an array on one line is resumed by element, with the same reading of its dates', async () => {

@@ -43,6 +43,8 @@ export interface ImportOptions extends SharedOptions {
   readonly skipUnsupported?: boolean
   readonly decimal?: 'point' | 'comma'
   readonly dateOrder?: (typeof DATE_ORDERS)[number]
+  /** Years with two digits are among the 100 years that start with this one. */
+  readonly firstYear?: number
   readonly follow?: boolean
   readonly scan?: boolean
   readonly sourceCacert?: string
@@ -108,7 +110,7 @@ const FLAG_SCOPES: readonly (readonly [readonly Flag[], RegExp, string])[] = [
   [['match', 'database', 'type', 'keyPrefix'], /keys/, 'keys'],
   [['keyColumn', 'valueColumn'], /(csv|jsonl) keys/, 'keys in CSV or JSON Lines'],
   [
-    ['create', 'primaryKey', 'columnType', 'columns', 'decimal', 'dateOrder'],
+    ['create', 'primaryKey', 'columnType', 'columns', 'decimal', 'dateOrder', 'firstYear'],
     /(csv|jsonl|parquet) rows/,
     'CSV, JSON Lines or Parquet files with --table',
   ],

@@ -172,7 +172,10 @@ function rowOf({ position, cells, lines }: CsvRecord, names: readonly string[]):
       : new BadInput(`${what}; quotes extend the record to line ${position + lines.length - 1}`, NO_QUOTES)
   if (cells.length < names.length && names.slice(cells.length).some((name) => name !== '')) {
     const what = `expected ${names.length} cells, but found ${cells.length}: ${quoteValue(cells.join(','))}`
-    throw misfit(what, 'keep the delimiters of empty cells, and quote cells that contain line breaks')
+    throw misfit(
+      what,
+      'keep the delimiters of empty cells, quote cells that contain line breaks, or check --delimiter',
+    )
   }
   const firstNamed = names.findIndex((name) => name !== '')
   for (let at = Math.max(0, firstNamed); at < cells.length; at++) {
@@ -187,35 +190,38 @@ function rowOf({ position, cells, lines }: CsvRecord, names: readonly string[]):
 
 export type CsvWriter = (cells: readonly (string | null)[]) => string
 
-/** Returns a formatter for the lines of one file, which escapes formulas or warns about them. */
+/** Returns a formatter for the lines of one file, from its header on. It escapes formulas or warns about them. */
 export function csvWriter(
   { delimiter = ',', escapeFormulas }: ExportOptions,
   tally: TransferStats,
 ): CsvWriter {
-  if (escapeFormulas === true)
-    return (cells) =>
-      csvLine(
-        cells.map((cell) => cell && escapeFormula(cell)),
-        delimiter,
-      )
-  return (cells) => {
-    for (const cell of cells) {
-      if (cell !== null && isFormula(cell)) tally.warn(FORMULA_WARNING, quoteValue(cell))
-    }
-    return csvLine(cells, delimiter)
+  const checked = (cell: string | null): string | null => {
+    if (cell === null || !isFormula(cell)) return cell
+    if (escapeFormulas === true) return escapeFormula(cell)
+    tally.warn(FORMULA_WARNING, quoteValue(cell))
+    return cell
   }
+  let lines = 0
+  // The delimiter is detected in the header, so any other one must be quoted there.
+  return (cells) => csvLine(cells.map(checked), delimiter, lines++ === 0 ? DELIMITERS : [])
 }
 
 const FORMULA_WARNING = 'A spreadsheet would run some cells as formulas (--escape-formulas keeps them text)'
 const UNUSUAL = /["\r\n]|^\s|\s$|^$|^\\N$/
 
 /** Formats a row with its line feed. NULL is an empty cell, and the empty string is quoted. */
-export function csvLine(cells: readonly (string | null)[], delimiter: string): string {
+export function csvLine(
+  cells: readonly (string | null)[],
+  delimiter: string,
+  alsoQuoted: readonly string[] = [],
+): string {
   // An empty row would be skipped on import.
   if (cells.every((cell) => cell === null)) return `${NULL_MARK}${delimiter.repeat(cells.length - 1)}\n`
   const texts = cells.map((cell) => {
     if (cell === null) return ''
-    return UNUSUAL.test(cell) || cell.includes(delimiter) ? `"${cell.replaceAll('"', '""')}"` : cell
+    const isQuoted =
+      UNUSUAL.test(cell) || cell.includes(delimiter) || alsoQuoted.some((one) => cell.includes(one))
+    return isQuoted ? `"${cell.replaceAll('"', '""')}"` : cell
   })
   return `${texts.join(delimiter)}\n`
 }

@@ -17,8 +17,8 @@ export interface FileRow {
   readonly cells: readonly FileCell[]
 }
 
-/** How a file writes numbers and dates. */
-export type CellLocale = Pick<ImportOptions, 'decimal' | 'dateOrder' | 'delimiter'>
+/** How a file writes numbers, dates and NULL. */
+export type CellLocale = Pick<ImportOptions, 'decimal' | 'dateOrder' | 'firstYear' | 'delimiter' | 'null'>
 
 export interface RowFile {
   /** The column names of all rows, or null if each row has its own. */

@@ -37,8 +37,11 @@ export class KeyColumns {
     const roles = new Map((isChosen ? ['ttl'] : [...STRING_COLUMNS, ...more]).map((role) => [role, role]))
     if (isChosen)
       roles.set(normalizeName(keyColumn ?? 'key'), 'key').set(normalizeName(valueColumn ?? 'value'), 'value')
+    // An exact match wins, so that --key-column id leaves a column ID alone.
+    const exact = names.filter((name) => name === keyColumn || name === valueColumn)
     for (const [at, name] of names.entries()) {
-      const role = roles.get(normalizeName(name))
+      const isOther = !exact.includes(name) && exact.map(normalizeName).includes(normalizeName(name))
+      const role = isOther ? undefined : roles.get(normalizeName(name))
       if (role !== undefined && this.#indexes.has(role))
         throw new BadInput(`column ${quoteValue(name)} appears more than once`)
       if (role !== undefined) this.#indexes.set(role, at)

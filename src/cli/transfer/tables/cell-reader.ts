@@ -6,9 +6,9 @@ import { castValue } from '../../../sql/types/cast.ts'
 import { readDecimal } from '../../../sql/types/decimal.ts'
 import { isPostgresOnly } from '../../../sql/types/postgres/cast-rules.ts'
 import { readPostgresText } from '../../../sql/types/postgres/text-form.ts'
-import { typeText } from '../../../sql/types/print.ts'
+import { printValue, typeText } from '../../../sql/types/print.ts'
 import type { SqlType, TypeKind } from '../../../sql/types/sql-type.ts'
-import type { Value } from '../../../sql/types/value.ts'
+import type { Decimal, Value } from '../../../sql/types/value.ts'
 import { listText } from '../../sql/cells.ts'
 import { isInfinite } from '../../sql/infinity.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
@@ -39,6 +39,12 @@ const MONTHS = 'january february march april may june july august september octo
 )
 /** 31 Jan 2024, 31-Jan-2024 or January 31, 2024. */
 const MONTH_NAMED = /^(?:(\d\d?)[- ]([a-z]{3,9})\.?|([a-z]{3,9})\.? (\d\d?),?)[- ](\d{4})(?!\d)/i
+/** 31/01/24, 31.01.24 or 31-Jan-24. With dots, only the padded form is a date: 1.2.24 is a version number. */
+export const SHORT_YEAR = /^(\d\d?([-/])\d\d?\2|\d\d\.\d\d\.|\d\d?[- ][a-z]{3,9}\.?[- ])(\d\d)(?=$|,?\s)/i
+/** The value of --first-year that hints suggest. PostgreSQL reads two digits in the same way. */
+export const USUAL_FIRST_YEAR = 1970
+export const FIRST_YEAR_HINT = `--first-year ${USUAL_FIRST_YEAR} (for ${USUAL_FIRST_YEAR} to ${USUAL_FIRST_YEAR + 99})`
+export const ZONE = /(?:Z|UTC|GMT|:[\d.]+(?:\s*[ap]m)?\s*[+-][\d:]+)$/i
 export const NULL_WORD = /^(?:null|nil|none|na|n\/a|nan|#n\/a|-)$/i
 
 /** Throws BadInput. */
@@ -58,7 +64,7 @@ export function readCell(
     )
   }
   // Tools that quote every cell have no other way to write NULL.
-  if (type.kind !== 'bytes' && given.trim() === '') return null
+  if (cell === locale.null || (type.kind !== 'bytes' && given.trim() === '')) return null
   try {
     // A JSON number does not depend on the locale.
     const isLocalized = typeof cell === 'string' || (isJsonCell(cell) && cell.json.startsWith('"'))
@@ -71,7 +77,7 @@ export function readCell(
     const why = error.code === 'INVALID_TEXT' ? '' : `: ${error.message}`
     throw new BadInput(
       `column ${name}: ${quoteValue(given)} is not a valid ${typeText(type)}${why}`,
-      remedyFor(given.trim(), type),
+      remedyFor(given.trim(), type, locale),
     )
   }
 }
@@ -81,6 +87,12 @@ export function valueOfText(text: SqlText, type: SqlType): Value {
   if (text === null) return null
   const isPostgres = isPostgresOnly(type) || isInfinite(text, type)
   return isPostgres ? readPostgresText(text, type, 'UTC') : castValue(text, TEXT_TYPE, type)
+}
+
+/** `classic` converts a TIMESTAMP with a time zone to UTC, but `postgres` would ignore the zone. */
+export function inUtc(text: SqlText, type: SqlType | undefined): SqlText {
+  const value = type?.kind === 'timestamp' ? valueOfText(text, type) : null
+  return value === null ? text : printValue(value, { kind: 'timestamp' })
 }
 
 function givenText(
@@ -103,11 +115,17 @@ function elementText(item: Json): SqlText {
 
 /** The part of a valid literal that SQL drops without an error, or null if the type keeps all of it. */
 export function lostDetail(text: string, type: SqlType): string | null {
-  if (type.kind === 'decimal') {
-    const { units = 0n, scale = 0 } = readDecimal(text) ?? {}
-    return scale > type.scale && units % 10n ** BigInt(scale - type.scale) !== 0n ? 'decimal places' : null
+  if (type.kind === 'decimal' || type.kind === 'numeric') {
+    const kept = type.kind === 'decimal' ? type.scale : type.modifiers?.[1]
+    if (kept === undefined) return null
+    const exact =
+      type.kind === 'decimal' ? readDecimal(text) : (valueOfText(text, { kind: 'numeric' }) as Decimal)
+    const { units = 0n, scale = 0 } = exact ?? {}
+    return scale > kept && units % 10n ** BigInt(scale - kept) !== 0n ? 'decimal places' : null
   }
   if (type.kind === 'date') return /[T\s](?=\d+:)[0:.]*[1-9]/i.test(text) ? 'the time of day' : null
+  if (type.kind === 'time' && !/^\s*\d\d?:/.test(text)) return 'the date'
+  if (type.kind === 'time' && ZONE.test(text.trimEnd())) return 'the time zone'
   if (type.kind !== 'time' && !DATE_KINDS.has(type.kind)) return null
   return /:\d+\.\d{6}0*[1-9]/.test(text) ? 'fractions of a microsecond' : null
 }
@@ -116,10 +134,10 @@ export function lostDetail(text: string, type: SqlType): string | null {
 function normalizeLiteral(
   given: string,
   { kind }: SqlType,
-  { decimal, dateOrder, delimiter }: CellLocale,
+  { decimal, dateOrder, firstYear, delimiter }: CellLocale,
 ): string {
   if (kind === 'uuid') return given.trim()
-  if (DATE_KINDS.has(kind)) return yearFirst(given.trim(), dateOrder)
+  if (DATE_KINDS.has(kind)) return yearFirst(withCentury(given.trim(), firstYear), dateOrder)
   if (!NUMBER_KINDS.has(kind)) return given
   let text = given.trim().replace(/^\u2212/, '-')
   if (decimal === 'comma') {
@@ -141,6 +159,13 @@ function normalizeLiteral(
   }
   // Data frames write integers like 1.0 once a column has missing values.
   return INTEGER_KINDS.has(kind) ? text.replace(/(?<=\d)\.0+$/, '') : text
+}
+
+function withCentury(text: string, firstYear: number | undefined): string {
+  if (firstYear === undefined) return text
+  return text.replace(SHORT_YEAR, (_, head: string, _separator, year: string) => {
+    return `${head}${firstYear + ((Number(year) + 100 - (firstYear % 100)) % 100)}`
+  })
 }
 
 function yearFirst(text: string, order: CellLocale['dateOrder']): string {
@@ -167,9 +192,14 @@ const EXAMPLES: Readonly<Partial<Record<TypeKind, string>>> = {
   uuid: '32 hexadecimal digits',
 }
 
-function remedyFor(text: string, { kind }: SqlType): string {
+function remedyFor(text: string, { kind }: SqlType, { firstYear }: CellLocale): string {
   if (NULL_WORD.test(text)) return `use --null '${text}' if this text means NULL in a CSV file`
-  if (DATE_KINDS.has(kind) && YEAR_LAST.test(text)) return 'use --date-order dmy or --date-order mdy'
+  if (DATE_KINDS.has(kind)) {
+    const full = withCentury(text, USUAL_FIRST_YEAR)
+    const flags = YEAR_LAST.test(full) ? ['--date-order dmy or --date-order mdy'] : []
+    if (full !== text && firstYear === undefined) flags.unshift(FIRST_YEAR_HINT)
+    if (flags.length > 0) return `use ${flags.join(', and ')}`
+  }
   if (NUMBER_KINDS.has(kind) && /\d[,'’\s]\d|\.\d{3}\./.test(text))
     return 'use --decimal comma for 1.234,5 or --decimal point for 1,234.5'
   const number = INTEGER_KINDS.has(kind)

@@ -12,10 +12,22 @@ export function plainName(name: string): string {
   return normalizeName(name).replace(/^_+/, '').replace(/^\d/, 'c_$&') || name
 }
 
-/** Whether a column of the file is imported, given the names of --columns. */
-export function isImported(name: string, only: readonly string[] | undefined): boolean {
-  const isWanted = only === undefined || only.some((one) => plainName(one) === plainName(name))
-  return isWanted && !SYSTEM_COLUMNS.has(normalizeName(name))
+export function isSystemColumn(name: string): boolean {
+  return SYSTEM_COLUMNS.has(normalizeName(name))
+}
+
+/**
+ * Whether a column is imported, given all `names` of the file and those of --columns. An exact match wins, and a
+ * system column requires one.
+ */
+export function isImported(
+  name: string,
+  names: readonly string[],
+  only: readonly string[] | undefined,
+): boolean {
+  if (only?.includes(name) === true) return true
+  const isSimilar = (one: string): boolean => plainName(one) === plainName(name) && !names.includes(one)
+  return !isSystemColumn(name) && (only?.some(isSimilar) ?? true)
 }
 
 /** The index of `name` among `known`, or -1. P2: an exact match wins. Otherwise, only one name may be similar. */
@@ -34,11 +46,11 @@ export function indexOfName(known: readonly string[], name: string): number {
 export function newColumnNames(given: readonly string[], only: readonly string[] = []): string[] {
   const names = given.map((name) => only[indexOfName(only, name)] ?? name)
   const plain = names.map(plainName)
-  const isPlain = plain.every(isClassicName) && new Set(plain).size === plain.length
-  return isPlain ? plain : names.map((name) => truncateName(name))
+  return areClassicNames(plain) ? plain : names.map((name) => truncateName(name))
 }
 
-/** Only `postgres` can create an object with any other name. */
-export function isClassicName(name: string): boolean {
-  return /^[a-z]\w*$/i.test(name) && name.length <= limits.sqlNameLength
+/** Only `postgres` can create objects with other names, or with names that differ only in case. */
+export function areClassicNames(names: readonly string[]): boolean {
+  const isValid = (name: string): boolean => /^[a-z]\w*$/i.test(name) && name.length <= limits.sqlNameLength
+  return names.every(isValid) && new Set(names.map((name) => name.toLowerCase())).size === names.length
 }

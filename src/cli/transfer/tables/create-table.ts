@@ -6,7 +6,7 @@ import { typeText } from '../../../sql/types/print.ts'
 import { CliError, exitCodes } from '../../exit.ts'
 import { targetIn } from '../../sql/infinity.ts'
 import type { TransferTask } from '../task.ts'
-import { isClassicName } from './column-names.ts'
+import { areClassicNames } from './column-names.ts'
 import { resultOf, runSql, textsOf } from './sql-requests.ts'
 import { namesText, type TransferTable } from './table.ts'
 
@@ -16,7 +16,7 @@ export async function createTable(
   table: TransferTable,
 ): Promise<void> {
   const { namespace, columns, primaryKey } = table
-  const isClassic = [table, ...columns].every(({ name }) => isClassicName(name))
+  const isClassic = areClassicNames([table.name]) && areClassicNames(columns.map(({ name }) => name))
   const target = targetIn(isClassic ? 'classic' : 'postgres', table)
   const parts = columns.map(({ name, type, maxLength }) => {
     const text = maxLength > 0 ? `VARCHAR(${maxLength})` : (isClassic ? typeText : postgresTypeText)(type)

@@ -14,7 +14,8 @@ import { textOf } from '../files/text.ts'
 import type { ImportSink, Loader, SendResult } from '../loader.ts'
 import type { ConflictRule, ImportOptions, TransferKind } from '../options.ts'
 import { type TransferTask, unlessStopped } from '../task.ts'
-import { indexOfName } from './column-names.ts'
+import { inUtc } from './cell-reader.ts'
+import { indexOfName, isImported } from './column-names.ts'
 import { createTable } from './create-table.ts'
 import { RowMapper, type TableRow } from './row-reader.ts'
 import { inferSchema, localeOf } from './schema-inference.ts'
@@ -100,7 +101,8 @@ async function openRows(
 /** Validates the header, so that a problem is reported once instead of for every row. */
 function checkNames({ names, namesAt }: RowFile, reader: RowMapper, { columns = [] }: ImportOptions): void {
   if (names === null || names.length === 0) return
-  const missing = columns.find((wanted) => indexOfName(names.map(spelledName), wanted) < 0)
+  const imported = names.map(spelledName).filter((name) => isImported(name, names, columns))
+  const missing = columns.find((wanted) => indexOfName(imported, wanted) < 0)
   if (missing !== undefined) throw new BadInput(`the file has no column ${quoteValue(missing)}`, '', namesAt)
   try {
     reader.layoutOf(names)
@@ -192,7 +194,11 @@ class InsertSink implements ImportSink<TableRow> {
     const indexes = [...new Set([...new Set(rows.map(({ given }) => given))].flat())]
     const names = indexes.map((index) => table.columns[index]?.name ?? '')
     const tuples = rows.map(({ values }) => {
-      const texts = indexes.map((index) => (values[index] === undefined ? 'DEFAULT' : textOf(values[index])))
+      const texts = indexes.map((index) => {
+        const value = values[index]
+        if (value === undefined) return 'DEFAULT'
+        return textOf(target.dialect === 'postgres' ? inUtc(value, table.columns[index]?.type) : value)
+      })
       return `(${texts.join(',')})`
     })
     const head = `INSERT INTO ${target.table} (${namesText(names)}) OVERRIDING SYSTEM VALUE`

@@ -8,6 +8,7 @@ import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import type { CompressionCodec } from 'hyparquet'
 import { parquetWriteBuffer } from 'hyparquet-writer'
 import { SeededRandom } from '../../../lib/random.ts'
+import { fileColumnOf, schemaOf } from '../../../query/parquet/writer/columns.ts'
 import { typeText } from '../../../sql/types/print.ts'
 import { askDuckDb, skipWithoutDuckDb } from '../../../testing/duckdb.ts'
 import { BadInput } from '../bad-input.ts'
@@ -231,6 +232,12 @@ describe('a file with checksums', () => {
     for (const length of [4, 11, 200, ARROW_FILE.length - 1])
       assert.match(`${(await read(ARROW_FILE.subarray(0, length))).errors}`, /^cannot read the footer/)
   })
+})
+
+test('the smallest timestamp is -infinity, as in PostgreSQL', async () => {
+  const schema = schemaOf([fileColumnOf({ id: 1, name: 't', type: { kind: 'datetime' } })])
+  const file = parquetWriteBuffer({ schema, columnData: [{ name: 't', data: [-(2n ** 63n)] }] })
+  assert.deepEqual((await read(Buffer.from(file))).rows, [['-infinity']])
 })
 
 test("the codec LZ4 is read with and without Hadoop's framing", async () => {

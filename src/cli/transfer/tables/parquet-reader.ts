@@ -20,7 +20,7 @@ import {
   type SeekableFile,
 } from '../parquet/footer.ts'
 import type { TransferStats } from '../task.ts'
-import { isImported } from './column-names.ts'
+import { isImported, isSystemColumn } from './column-names.ts'
 import { cellReader, type ParquetCellReader, type ParquetRowState } from './parquet-cells.ts'
 import { TABLE_METADATA_KEY } from './parquet-types.ts'
 
@@ -38,9 +38,10 @@ export async function openParquet(
   const file = await seekable(input)
   try {
     const footer = footerOf(file)
-    const columns = footer.columns.filter(({ name }) => {
-      return isImported(name, only) || !isImported(name, undefined)
-    })
+    const stored = footer.columns.map(({ name }) => name)
+    const columns = footer.columns.filter(
+      ({ name }) => isImported(name, stored, only) || isSystemColumn(name),
+    )
     const onTruncated = ({ path }: ParquetField): void =>
       tally.warn('Truncated nanoseconds to microseconds', `column ${path.join('.')}`)
     const row: ParquetRowState = { cursors: new Map(), length: 0, problem: null, onTruncated }

@@ -7,7 +7,13 @@ import { integerOf } from '../../../sql/types/integer.ts'
 import { intervalText } from '../../../sql/types/interval.ts'
 import { printValue } from '../../../sql/types/print.ts'
 import type { PlainKind, SqlType } from '../../../sql/types/sql-type.ts'
-import { DATE_INFINITY, DAY, dateText, TIMESTAMP_INFINITY } from '../../../sql/types/times.ts'
+import {
+  DATE_INFINITY,
+  DAY,
+  dateText,
+  TIMESTAMP_INFINITY,
+  TIMESTAMP_MINUS_INFINITY,
+} from '../../../sql/types/times.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
 import type { ParquetField } from '../parquet/footer.ts'
 
@@ -125,6 +131,8 @@ function temporalDecoder(field: ParquetField, onTruncated: () => void): ParquetL
       : signed(bytes)
     if (kind !== 'time' && (stored === TIMESTAMP_INFINITY || stored === -TIMESTAMP_INFINITY))
       return stored > 0n ? 'infinity' : '-infinity'
+    // This is how -infinity is stored, and some files of Kvorum have it unchanged.
+    if (kind !== 'time' && unit === 'MICROS' && stored === TIMESTAMP_MINUS_INFINITY) return '-infinity'
     const nanos = stored * factor
     // Dropping digits rounds down, also before 1970.
     const dropped = ((nanos % 1000n) + 1000n) % 1000n

@@ -1,8 +1,7 @@
 /** The Parquet writer: one row group per page, with the same types as the files of FLUSH TABLE. */
 import type { DecodedArray } from 'hyparquet'
 import { ByteWriter, ParquetWriter } from 'hyparquet-writer'
-import { columnsOf, type FileColumn, schemaOf } from '../../../query/parquet/writer/columns.ts'
-import type { TableDefinition } from '../../../sql/schema/definition.ts'
+import { fileColumnOf, schemaOf } from '../../../query/parquet/writer/columns.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { ExportContent } from '../files/output.ts'
 import { valueOfText } from './cell-reader.ts'
@@ -12,7 +11,9 @@ import type { ExportRows } from './table-rows.ts'
 export async function* rowsAsParquet({ columns, primaryKey, pages }: ExportRows): ExportContent {
   // A FLOAT is stored with the precision of a DOUBLE.
   const types = columns.map(({ type }): SqlType => (type.kind === 'float' ? { kind: 'double' } : type))
-  const fileColumns = fileColumnsOf(columns.map(({ name }, at) => ({ name, type: types[at] as SqlType })))
+  const fileColumns = columns.map(({ name }, at) =>
+    fileColumnOf({ id: at + 1, name, type: types[at] as SqlType }),
+  )
   const facts = {
     types: Object.fromEntries(columns.map(({ name, type }) => [name, type])),
     ...(primaryKey.length > 0 && { primaryKey }),
@@ -41,13 +42,4 @@ export async function* rowsAsParquet({ columns, primaryKey, pages }: ExportRows)
   }
   parquet.finish()
   yield written()
-}
-
-/** A partial table definition is enough here. The system columns that the export adds are removed. */
-function fileColumnsOf(columns: readonly { name: string; type: SqlType }[]): readonly FileColumn[] {
-  const table = {
-    columns: columns.map((column, at) => ({ ...column, id: at + 1, droppedIn: 0 })),
-    primaryKey: [],
-  }
-  return columnsOf(table as unknown as TableDefinition).filter(({ id }) => id <= columns.length)
 }

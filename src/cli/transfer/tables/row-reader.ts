@@ -13,7 +13,7 @@ import {
 } from '../files/rows.ts'
 import type { TransferStats } from '../task.ts'
 import { lostDetail, readCell } from './cell-reader.ts'
-import { DELETED, indexOfName, isImported, plainName } from './column-names.ts'
+import { DELETED, indexOfName, isImported, isSystemColumn, plainName } from './column-names.ts'
 import type { SqlText } from './sql-requests.ts'
 import { isGenerated, type TransferColumn, type TransferTable } from './table.ts'
 
@@ -83,7 +83,8 @@ export class RowMapper {
         'add it to the file, because it is NOT NULL and has no default',
       )
     if (given.length === 0) throw new BadInput("the record has none of the table's columns")
-    const deletedAt = columns.some(({ name }) => name === DELETED) ? -1 : names.indexOf(DELETED)
+    const isData = columns.some(({ name }) => name === DELETED) || this.#only?.includes(DELETED) === true
+    const deletedAt = isData ? -1 : names.indexOf(DELETED)
     const locales = names.map((name, at) => this.#localeOf(spelledName(name, at)))
     this.#layout = { names, columnIndexes, locales, given, deletedAt }
     return this.#layout
@@ -114,6 +115,11 @@ export class RowMapper {
           `Column ${column.name} is ${typeText(column.type)}, which dropped ${lost}`,
           quoteValue(value ?? ''),
         )
+      if (value !== null && cell === locales[at]?.null)
+        this.#tally.warn(
+          `Kept ${quoteValue(value)} as text where it is quoted, despite --null`,
+          `column ${column.name}`,
+        )
       if (value === null && isRequired(column)) {
         throw new BadInput(
           `column ${column.name} is NOT NULL but has no value`,
@@ -131,7 +137,9 @@ export class RowMapper {
     const given = names[at] as string
     const name = known.includes(given) ? given : spelledName(given, at)
     if (known.includes(name) && (this.#only?.includes(name) ?? true)) return known.indexOf(name)
-    if (!isImported(name, this.#only)) return -1
+    if (this.#only === undefined && isSystemColumn(name))
+      this.#tally.warn(`Ignored the system column ${name} (if it holds data, name it in --columns)`)
+    if (!isImported(name, names, this.#only)) return -1
     const index = indexOfName(known, name)
     if (index >= 0 || given === '') return index
     const near = nearestWord(plainName(name), known)

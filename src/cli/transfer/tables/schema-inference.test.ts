@@ -1,9 +1,15 @@
 /** Tests of the names and types that --create chooses, and of its hints. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { ImportOptions } from '../options.ts'
 import { readAsRows } from '../testing/read-file.ts'
-import { plainColumn } from './table.ts'
+import { plainColumn, type TransferTable } from './table.ts'
+
+function tableOf(types: Readonly<Record<string, SqlType>>): TransferTable {
+  const columns = Object.entries(types).map(([name, type]) => plainColumn(name, type))
+  return { namespace: 't', name: 't', columns, primaryKey: [] }
+}
 
 /** The type of a column with these values, followed by the messages. */
 async function inferred(values: string, options: ImportOptions = {}, delimiter = ';'): Promise<string> {
@@ -22,7 +28,7 @@ test('a type is inferred from any spelling that has one reading', async () => {
     TIMESTAMP: ['2024-01-31|2024-01-31 1:45 PM', '31/01/2024 13:45'],
     DATETIME: ['2024-01-31T13:45:00Z|2024-01-31 13:45+01:00'],
     TIME: ['13:45|1:30|1:45 pm'],
-    TEXT: ['tea|cup', 'Nancy|12|Ada'],
+    TEXT: ['tea|cup', 'Nancy|12|Ada', '1.2.24|1.3.10', '40-50-60'],
   }
   for (const [type, columns] of Object.entries(cases))
     for (const values of columns) assert.equal(await inferred(values), type, values)
@@ -41,7 +47,14 @@ test('a column that would lose something, or has two readings, is TEXT with a hi
       '1:30',
       '1|2|Total',
     ],
-    '--column-type v=TIMESTAMP': ['2024-01-31 10:00Z|2024-01-31 10:00', '2024-01-31 10:00:00.1234567'],
+    '--column-type v=TIMESTAMP': ['2024-01-31 10:00:00.1234567'],
+    '--column-type v=DATETIME': ['2024-01-31 10:00Z|2024-01-31 10:00'],
+    'would lose fractions of a microsecond as DATETIME': ['2024-01-31T10:00:00.123456789Z'],
+    'would lose the time zone as TIME': ['12:00+02'],
+    '--first-year 1970 .*and --date-order dmy$': ['31/01/24|05/11/23', '31.01.24 13:45|NA'],
+    '--first-year 1970 .*and --date-order dmy or --date-order mdy': ['1/2/24'],
+    '--first-year 1970 .for 1970 to 2069.$': ['31-Jan-24'],
+    'write them as': ['2024-01-31 10:00 CET', 'Wed, 31 Jan 2024 10:00:00 GMT', '2024-01-31 10:00:00,123'],
     '--decimal point or --decimal comma': ['1.234|5', '1,234|5'],
     '--decimal comma': ['192.168.100.200'],
     '--date-order dmy or --date-order mdy': ['01/02/2024|03/04/2024'],
@@ -52,6 +65,41 @@ test('a column that would lose something, or has two readings, is TEXT with a hi
   assert.match(await inferred('1,2|3,4', {}, ','), /^TEXT .*"1,2" \(line 2\) is ambiguous.*--decimal comma/)
   const { messages } = await readAsRows({ content: 'a\tb\n1,5\t1.200\n' })
   assert.match(messages.join(), /^Column "b" is TEXT.*--decimal/)
+})
+
+test('--first-year gives years with two digits their century', async () => {
+  const content = 'a,b\n31/01/49,1-Feb-00 13:45\n01/02/50,1 Feb 1900\n'
+  assert.deepEqual((await readAsRows({ content, options: { firstYear: 1950 } })).records, [
+    ['2049-01-31', '2000-02-01 13:45:00'],
+    ['1950-02-01', '1900-02-01 00:00:00'],
+  ])
+  const { messages } = await readAsRows({ content }, tableOf({ a: { kind: 'date' }, b: { kind: 'text' } }))
+  assert.match(`${messages[0]}`, /^2: .*--first-year 1970 .*--date-order dmy/)
+})
+
+test("numbers that may be a spreadsheet's dates get a hint", async () => {
+  const { columns, messages } = await readAsRows({ content: 'Due date,salary\n45322,45322\n' })
+  assert.equal(columns, 'due_date BIGINT, salary BIGINT')
+  assert.match(messages.join('\n'), /^Column "due_date" is BIGINT.*format them as dates.*$/)
+})
+
+test('--null applies to quoted cells, except in text', async () => {
+  const content = '"n","country"\n"1","DE"\n"NA","NA"\n'
+  const { columns, records, messages } = await readAsRows({ content, options: { null: 'NA' } })
+  assert.deepEqual([columns, records[1]], ['n BIGINT, country TEXT', [null, 'NA']])
+  assert.match(messages.join(), /^Kept "NA" as text.*column country$/)
+})
+
+test('a system column is ignored with a warning, unless --columns names it', async () => {
+  const content = 'seq,_seq,_deleted\n1,7,true\n2,8,false\n'
+  const { columns, records, messages } = await readAsRows({ content })
+  assert.deepEqual([columns, records.at(-1)], ['seq BIGINT', ['2']])
+  assert.match(messages.join(), /column _seq .*--columns.*column _deleted .*Skipped rows marked _deleted/)
+  const named = await readAsRows({ content, options: { columns: ['_seq', '_deleted'] } })
+  assert.deepEqual(
+    [named.columns, named.records[0], named.messages],
+    ['seq BIGINT, deleted BOOLEAN', ['7', 'true'], []],
+  )
 })
 
 test('--column-type sets a type', async () => {
@@ -88,7 +136,9 @@ test('a value whose suffix or exponent would be lost stays text', async () => {
 test('a file that is probably split wrongly is reported', async () => {
   const messageOf = async (content: string): Promise<string> =>
     (await readAsRows({ content })).messages.join()
-  assert.match(await messageOf('Report\na;b\n1;2\n'), /^1: the header has one column.*--header-line/)
+  assert.match(await messageOf('Report\na;b\n1;2\n'), /^The header has one column.*--header-line.*line 1$/)
+  const { messages } = await readAsRows({ content: 'a;b\n1;2\n3;4\n', options: { delimiter: '\t' } })
+  assert.match(messages.join(), /^1: the header has one column.*--delimiter/)
   assert.match(await messageOf('1,Ada\n2,Bob\n'), /header looks like data.*--no-header/)
   assert.match(await messageOf('a,b\nx,y\na,b\n'), /repeat the header.*line 3/)
   assert.match(await messageOf('a\tb\n1\t"x\n2\ty\n3\tz"\n'), /^2: quotes join lines 2 to 4.*--no-quotes/)
@@ -97,16 +147,23 @@ test('a file that is probably split wrongly is reported', async () => {
 })
 
 test('what an existing table drops is reported', async () => {
-  const columns = [
-    plainColumn('d', { kind: 'date' }),
-    plainColumn('n', { kind: 'decimal', precision: 5, scale: 1 }),
-  ]
-  const table = { namespace: 't', name: 't', columns, primaryKey: [] }
-  const content = ',d,n\n0,2024-01-31 00:00:00,1.50\n1,2024-01-31 13:45,1.55\n'
+  const table = tableOf({
+    d: { kind: 'date' },
+    n: { kind: 'decimal', precision: 5, scale: 1 },
+    m: { kind: 'numeric', modifiers: [50, 1] },
+    t: { kind: 'time' },
+  })
+  const content = `,d,n,m,t
+0,2024-01-31 00:00:00,1.50,1.50,1:45 pm
+1,2024-01-31 13:45,1.55,1.55,13:45+02
+2,,,,2024-01-31 13:45`
   assert.deepEqual((await readAsRows({ content }, table)).messages, [
     'Ignored the values of a column that has no name in the file',
     'Column d is DATE, which dropped the time of day: "2024-01-31 13:45"',
     'Column n is DECIMAL(5, 1), which dropped decimal places: "1.55"',
+    'Column m is NUMERIC, which dropped decimal places: "1.55"',
+    'Column t is TIME, which dropped the time zone: "13:45+02"',
+    'Column t is TIME, which dropped the date: "2024-01-31 13:45"',
   ])
 })
 

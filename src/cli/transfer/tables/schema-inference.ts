@@ -16,7 +16,7 @@ import {
   spelledName,
 } from '../files/rows.ts'
 import type { ImportOptions } from '../options.ts'
-import type { TransferTask } from '../task.ts'
+import type { TransferStats, TransferTask } from '../task.ts'
 import { indexOfName, isImported, newColumnNames, plainName } from './column-names.ts'
 import type { ColumnLocales } from './row-reader.ts'
 import { plainColumn, type TransferColumn, type TransferTable, type TransferTableName } from './table.ts'
@@ -53,8 +53,15 @@ interface SampledColumn {
   isJson: boolean
 }
 
-export function localeOf({ delimiter }: RowFile, { decimal, dateOrder }: ImportOptions): CellLocale {
-  return { ...(delimiter && { delimiter }), ...(decimal && { decimal }), ...(dateOrder && { dateOrder }) }
+export function localeOf({ delimiter }: RowFile, options: ImportOptions): CellLocale {
+  const { decimal, dateOrder, firstYear, null: nullText } = options
+  return {
+    ...(delimiter && { delimiter }),
+    ...(decimal && { decimal }),
+    ...(dateOrder && { dateOrder }),
+    ...(firstYear && { firstYear }),
+    ...(nullText && { null: nullText }),
+  }
 }
 
 /** For a table that exists, only the locales are inferred, so that a resumed import reads as the first one did. */
@@ -100,7 +107,7 @@ function columnsIn(
       // The objects of a JSON file may spell a name differently. Within one object, such names are different columns.
       const similar = found.get(name) ?? byPlainName.get(plainName(name))
       const isSame = similar !== undefined && (similar.name === name || !spelled.includes(similar.name))
-      if (!isSame && !isImported(name, options.columns)) return null
+      if (!isSame && !isImported(name, spelled, options.columns)) return null
       const column = isSame ? similar : { name, at, cells: [], isUnnamed: true, isJson: false }
       found.set(column.name, column)
       if (!isSame) byPlainName.set(plainName(name), column)
@@ -117,7 +124,7 @@ function columnsIn(
     if (row instanceof BadInput) continue
     if (row.names !== names) [names, columns] = [row.names, columnsOf(row.names)]
     for (const [at, cell] of row.cells.entries()) {
-      if (!isBlank(cell)) columns[at]?.cells.push({ position: row.position, cell })
+      if (!isBlank(cell, options)) columns[at]?.cells.push({ position: row.position, cell })
     }
   }
   return [...found.values()].filter(({ isUnnamed, cells }) => !isUnnamed || cells.length > 0)
@@ -149,7 +156,7 @@ function columnsFor(
   const given = sampled.map(({ name }) => name)
   const names = newColumnNames(given, options.columns)
   const chosen = chosenTypes(given, options.columnType ?? [])
-  if (chosen.size === 0) checkIsSplit(sampled, file)
+  if (chosen.size === 0) checkIsSplit(sampled, file, tally)
   return sampled.map(({ name, at, cells, isJson }, index) => {
     const columnName = names[index] as string
     if (columnName.length < name.length && name.startsWith(columnName))
@@ -191,20 +198,27 @@ function chosenTypes(
   )
 }
 
-/** A title above the header, or the wrong delimiter, makes a CSV file look like one column of text. */
-function checkIsSplit(sampled: readonly SampledColumn[], { names, namesAt, delimiter }: RowFile): void {
-  const [{ cells }] = sampled as [SampledColumn]
+/**
+ * A title above the header, or the wrong delimiter, makes a CSV file look like one column of text. It may be one,
+ * unless its header contains the other delimiter too.
+ */
+function checkIsSplit(
+  sampled: readonly SampledColumn[],
+  { names, namesAt, delimiter }: RowFile,
+  tally: TransferStats,
+): void {
+  const [{ name, cells }] = sampled as [SampledColumn]
   if (names?.length !== 1 || delimiter === undefined || cells.length < 2) return
   const other = DELIMITERS.find((one) => {
     const count = cells.filter(({ cell }) => `${cell}`.includes(one)).length
     return one !== delimiter && 2 * count > cells.length
   })
   if (other === undefined) return
-  throw new BadInput(
-    `the header has one column, but most lines contain ${quoteValue(other)}`,
-    'use --header-line N if this line is a title, --delimiter to split the lines, or --column-type COLUMN=TEXT to keep them whole',
-    namesAt,
-  )
+  const what = `header has one column, but most lines contain ${quoteValue(other)}`
+  const remedy =
+    'use --header-line N if this line is a title, --delimiter to split the lines, or --column-type COLUMN=TEXT to keep them whole'
+  if (name.includes(other)) throw new BadInput(`the ${what}`, remedy, namesAt)
+  tally.warn(`The ${what} (${remedy})`, `line ${namesAt}`)
 }
 
 /** The rows after the sample must fit the inferred types as exactly as the sample does. */

@@ -8,7 +8,16 @@ import type { PlainKind, SqlType } from '../../../sql/types/sql-type.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
 import { type CellLocale, type FileCell, isJsonCell } from '../files/rows.ts'
 import type { PositionUnit } from '../summary.ts'
-import { lostDetail, NULL_WORD, readCell, TEXT_TYPE } from './cell-reader.ts'
+import {
+  FIRST_YEAR_HINT,
+  lostDetail,
+  NULL_WORD,
+  readCell,
+  SHORT_YEAR,
+  TEXT_TYPE,
+  USUAL_FIRST_YEAR,
+  ZONE,
+} from './cell-reader.ts'
 
 export interface SampledCell {
   readonly position: number
@@ -28,7 +37,6 @@ const NUMBER =
   /^(?!\+\d{7,}$)[+-]?(?:0|[1-9]\d*|(?=\.))(?:\.\d+)?(?:e[+-]?\d+)?$|^[+-]?(?:nan|inf|infinity)$/i
 /** With dots, only the padded form is a date: 2024.1.5 is a version number. A date has no offset. */
 const DAY = /^\d{4}(?:[-/]\d\d?[-/]\d\d?|\.\d\d\.\d\d)(?!\d|\s*[+-])/
-const ZONE = /(?:Z|UTC|GMT|:[\d.]+(?:\s*[ap]m)?\s*[+-][\d:]+)$/i
 const BOOLEAN_PAIRS = ['true false', 'yes no', 'on off', 't f', 'y n'].map((pair) => pair.split(' '))
 /**
  * Spellings that are as likely to be codes or durations, such as +49, 2E10, Nan or 1:30. They fit their type, but at
@@ -54,6 +62,12 @@ const CANDIDATES: ReadonlyMap<PlainKind | 'decimal', (text: string, given: strin
 ])
 /** A number with a currency or percent sign. */
 const AMOUNT = /^-?\p{Sc} ?-?\d[\d.,]*$|^-?\d[\d.,]*\s?[\p{Sc}%]$/u
+/** A timestamp that may have a weekday, a decimal comma or the name of a time zone. */
+const LOOSE_TIMESTAMP = /^(?:\w{3},? )?(?:\d{4}-\d\d-\d\d|\d\d? \w{3} \d{4})[ T]\d\d?:[\d:.,]+(?: [\w/+-]+)?$/
+/** A spreadsheet saves a date without a format as the number of days since 1900. These are the years 1954 to 2064. */
+const SERIAL_DATE = /^[2-5]\d{4}(?:[.,]\d+)?$/
+const DATE_NAME = /(?:^|[\W_])(?:date|day|birthday|at|timestamp)(?:$|[\W_])/i
+const TIMESTAMP_TYPE: SqlType = { kind: 'timestamp' }
 const WIDEST_DECIMAL: SqlType = { kind: 'decimal', precision: MAX_PRECISION, scale: MAX_PRECISION / 2 }
 /** The types that a hint can suggest. */
 const FAMILIES: readonly SqlType[] = (
@@ -67,7 +81,7 @@ const MAYBE_TYPED = /^\W?\d|^\w+\.? \d\d?,? \d{4}|^(?:true|false|yes|no|on|off|[
 /** Whether a cell fits an inferred type exactly. SQL would cast 007 to BIGINT, and drop a DATE's time. */
 export function fitsInferred(cell: FileCell, type: SqlType, locale: CellLocale): boolean {
   const isLossless = CANDIDATES.get(type.kind as PlainKind)
-  if (isLossless === undefined || isBlank(cell)) return true
+  if (isLossless === undefined || isBlank(cell, locale)) return true
   // JSON has its own numbers and booleans, so a string is neither.
   if (isJsonString(cell) && !/date|time|uuid/.test(type.kind)) return false
   const text = literalOf(cell, type, locale)
@@ -98,6 +112,13 @@ export function inferType(
   for (const kind of cells.length === 0 ? [] : CANDIDATES.keys()) {
     const type = kind === 'decimal' ? decimalFor(cells, locale) : { kind }
     if (!cells.every(({ cell }) => fitsInferred(cell, type, locale)) || !isConclusive(cells, type)) continue
+    if (DATE_NAME.test(name) && cells.every(({ cell }) => SERIAL_DATE.test(textOf(cell)))) {
+      const remedy = "if they are a spreadsheet's dates, format them as dates and save the file again"
+      return {
+        type,
+        hint: `is ${typeText(type)}, with values such as ${textOf(cells[0]?.cell ?? '')}; ${remedy}`,
+      }
+    }
     const pair = kind === 'double' || kind === 'decimal' ? equalSpellings(cells) : null
     const hint = `is ${typeText(type)}, so ${pair} are equal; to keep them apart, use ${setType(TEXT_TYPE)}`
     return { type, hint: pair === null ? '' : hint }
@@ -106,9 +127,11 @@ export function inferType(
   return { type: TEXT_TYPE, hint: reason === null ? '' : `is TEXT, because ${reason}` }
 }
 
-export function isBlank(cell: FileCell): boolean {
+/** Whether a cell is NULL in any column but a text column. */
+export function isBlank(cell: FileCell, locale: CellLocale): boolean {
   return (
     cell === null ||
+    cell === locale.null ||
     Buffer.isBuffer(cell) ||
     (isJsonCell(cell) ? /^" *"$/.test(cell.json) : cell.trim() === '')
   )
@@ -194,19 +217,19 @@ interface LocaleReading {
 const READINGS: readonly LocaleReading[] = [
   { choice: { decimal: 'point' }, type: { kind: 'double' }, flag: '--decimal point' },
   { choice: { decimal: 'comma' }, type: { kind: 'double' }, flag: '--decimal comma' },
-  { choice: { dateOrder: 'dmy' }, type: { kind: 'timestamp' }, flag: '--date-order dmy' },
-  { choice: { dateOrder: 'mdy' }, type: { kind: 'timestamp' }, flag: '--date-order mdy' },
+  { choice: { dateOrder: 'dmy' }, type: TIMESTAMP_TYPE, flag: '--date-order dmy' },
+  { choice: { dateOrder: 'mdy' }, type: TIMESTAMP_TYPE, flag: '--date-order mdy' },
 ]
 
 /** A cheap test that passes every value which one of those flags may be needed for. */
-const LOCALIZED = /^\W?\d*(?:[,'’\s]\d|\.\d{3}(?!\d))|^\d\d?[-/.]\d\d?[-/.]\d{4}/
+const LOCALIZED = /^\W?\d*(?:[,'’\s]\d|\.\d{3}(?!\d))|^\d\d?[-/.]\d\d?[-/.]\d\d/
 
 /** The flags that would make all values readable. There are none if they are readable as they are. */
 function readingsOf(cells: readonly SampledCell[], locale: CellLocale): LocaleReading[] {
   const isReadable = (type: SqlType, how: CellLocale): boolean =>
     cells.every(({ cell }) => literalOf(cell, type, how) !== null)
   if (!cells.some(({ cell }) => LOCALIZED.test(textOf(cell)))) return []
-  if (isReadable({ kind: 'double' }, locale) || isReadable({ kind: 'timestamp' }, locale)) return []
+  if (isReadable({ kind: 'double' }, locale) || isReadable(TIMESTAMP_TYPE, locale)) return []
   return READINGS.filter(({ choice, type }) => isReadable(type, { ...choice, ...locale }))
 }
 
@@ -244,6 +267,16 @@ function whyText(
   if (head[0] !== undefined && head.every(({ cell }) => AMOUNT.test(textOf(cell))))
     return `${shown(head[0])} has a unit; to import numbers, remove it in the file`
   const values = head.filter(({ cell }) => !NULL_WORD.test(textOf(cell)))
+  const [first] = values
+  if (first === undefined) return null
+  const short =
+    locale.firstYear === undefined ? all.find(({ cell }) => SHORT_YEAR.test(textOf(cell))) : undefined
+  const flags = short && flagsForShortYears(all, locale)
+  if (flags) return `${shown(short)} has a year with two digits; to convert it, use ${flags}`
+  const isLoose = ({ cell }: SampledCell): boolean =>
+    LOOSE_TIMESTAMP.test(textOf(cell)) && literalOf(cell, TIMESTAMP_TYPE, locale) === null
+  if (values.every(isLoose))
+    return `${shown(first)} is not a valid TIMESTAMP; to import timestamps, write them as 2024-01-31 13:45:00.5+01`
   if (2 * values.filter(({ cell }) => MAYBE_TYPED.test(textOf(cell))).length < values.length) return null
   const fitting = (type: SqlType, how: CellLocale): number =>
     values.filter(({ cell }) => {
@@ -254,18 +287,34 @@ function whyText(
     ...FAMILIES.map((type) => ({ type, how: locale })),
     ...READINGS.map(({ type, choice }) => ({ type, how: { ...choice, ...locale } })),
   ].map((guess) => ({ ...guess, count: fitting(guess.type, guess.how) }))
-  const { type, how, count } = guesses.reduce((best, guess) => (guess.count > best.count ? guess : best))
-  if (count === 0 || 2 * count < values.length) return null
+  const best = guesses.reduce((most, guess) => (guess.count > most.count ? guess : most))
+  const { how, count } = best
+  if (2 * count < values.length) return null
+  const isZoned = best.type.kind === 'timestamp' && all.some(({ cell }) => ZONE.test(textOf(cell)))
+  const type: SqlType = isZoned ? { kind: 'datetime' } : best.type
   const odd = all.find(({ cell }) => literalOf(cell, type, how) === null)
   if (odd === undefined) {
     const example = all.find(({ cell }) => !fitsInferred(cell, type, how)) ?? (all[0] as SampledCell)
-    return `${shown(example)} may not be meant as ${typeText(type)}; to convert it, use ${setType(type)}`
+    const lost = lostDetail(literalOf(example.cell, type, how) as string, type)
+    const why = lost === null ? 'may not be meant' : `would lose ${lost}`
+    return `${shown(example)} ${why} as ${typeText(type)}; to convert it, use ${setType(type)}`
   }
   const isNull = typeof odd.cell === 'string' && NULL_WORD.test(textOf(odd.cell))
   const remedy = isNull
     ? `if it means NULL, use --null ${shellWord(textOf(odd.cell))}`
     : `to treat it as an error, use ${setType(type)}`
   return `${shown(odd)} is not a valid ${typeText(type)} like other values; ${remedy}`
+}
+
+/** The flags that a column of dates with two-digit years needs, or null for any other column. */
+function flagsForShortYears(cells: readonly SampledCell[], locale: CellLocale): string | null {
+  const how = { ...locale, firstYear: USUAL_FIRST_YEAR }
+  const dates = cells.filter(({ cell }) => !NULL_WORD.test(textOf(cell)))
+  const areDates = (choice: CellLocale): boolean =>
+    dates.every(({ cell }) => literalOf(cell, TIMESTAMP_TYPE, { ...choice, ...how }) !== null)
+  if (areDates({})) return FIRST_YEAR_HINT
+  const orders = READINGS.filter(({ choice }) => areDates(choice)).map(({ flag }) => flag)
+  return orders.length === 0 ? null : `${FIRST_YEAR_HINT}, and ${orders.join(' or ')}`
 }
 
 /** Quotes a word for a shell, so that a suggested flag can be pasted whatever the file calls its columns. */

@@ -14,6 +14,12 @@ import {
 import { MAX_PRECISION } from '../../../sql/types/decimal.ts'
 import { postgresText } from '../../../sql/types/postgres/text-form.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
+import {
+  DATE_INFINITY,
+  DATE_MINUS_INFINITY,
+  TIMESTAMP_INFINITY,
+  TIMESTAMP_MINUS_INFINITY,
+} from '../../../sql/types/times.ts'
 import type { Decimal, Integer, Value } from '../../../sql/types/value.ts'
 
 /** A value as Parquet stores it, before encoding. */
@@ -49,7 +55,7 @@ export function columnsOf(table: TableDefinition): readonly FileColumn[] {
   const own = withFreeNames(liveColumns(table))
   const columns = table.primaryKey.length === 0 ? [KEY_ROW, ...own] : own
   return [
-    ...columns.map((column) => columnOf(column, keyAt(table, column.id))),
+    ...columns.map((column) => fileColumnOf(column, keyAt(table, column.id))),
     system(SEQ_COLUMN, '_seq', { kind: 'bigint' }),
     system(DELETED_COLUMN, '_deleted', { kind: 'boolean' }),
   ]
@@ -75,7 +81,10 @@ function keyAt({ primaryKey }: TableDefinition, id: number): number {
   return id === ROW_COLUMN ? 0 : primaryKey.indexOf(id)
 }
 
-function columnOf({ id, name, type }: ColumnDefinition, keyIndex: number): FileColumn {
+export function fileColumnOf(
+  { id, name, type }: Pick<ColumnDefinition, 'id' | 'name' | 'type'>,
+  keyIndex = -1,
+): FileColumn {
   const { elements, physical } = physicalTypeOf(type)
   const repetition_type = keyIndex >= 0 ? 'REQUIRED' : 'OPTIONAL'
   const [first, ...others] = elements
@@ -107,6 +116,11 @@ interface PhysicalType {
 
 const same = (value: NonNullable<Value>): PhysicalValue => value as PhysicalValue
 const wide = (value: NonNullable<Value>): PhysicalValue => BigInt(value as Integer)
+/** Parquet has no infinite times. DuckDB reads the largest integer and its negation as such. */
+const micros: PhysicalType['physical'] = (value) =>
+  value === TIMESTAMP_MINUS_INFINITY ? -TIMESTAMP_INFINITY : wide(value)
+const days: PhysicalType['physical'] = (value) =>
+  value === DATE_MINUS_INFINITY ? -DATE_INFINITY : same(value)
 const TEXT: PhysicalType = { elements: [{ type: 'BYTE_ARRAY', converted_type: 'UTF8' }], physical: same }
 
 function physicalTypeOf(type: SqlType): PhysicalType {
@@ -145,10 +159,10 @@ function physicalTypeOf(type: SqlType): PhysicalType {
     case 'datetime': {
       const isAdjustedToUTC = type.kind === 'datetime'
       const logical_type = { type: 'TIMESTAMP', isAdjustedToUTC, unit: 'MICROS' } as const
-      return { elements: [{ type: 'INT64', logical_type }], physical: wide }
+      return { elements: [{ type: 'INT64', logical_type }], physical: micros }
     }
     case 'date':
-      return { elements: [{ type: 'INT32', converted_type: 'DATE' }], physical: same }
+      return { elements: [{ type: 'INT32', converted_type: 'DATE' }], physical: days }
     case 'time': {
       const logical_type = { type: 'TIME', isAdjustedToUTC: false, unit: 'MICROS' } as const
       return { elements: [{ type: 'INT64', logical_type }], physical: wide }
