@@ -177,6 +177,8 @@ const CONSTRAINT_WORDS = new Set(['constraint', 'primary', 'unique', 'check', 'f
 
 /** Whether a table constraint follows, rather than a column definition. */
 export function isConstraintNext(reader: TokenReader): boolean {
+  // EXCLUDE is not reserved in PostgreSQL, so it can also name a column.
+  if (reader.dialect === 'postgres' && reader.is('exclude')) return ['using', '('].includes(reader.peek(1))
   return CONSTRAINT_WORDS.has(reader.word)
 }
 

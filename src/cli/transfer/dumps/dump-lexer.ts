@@ -20,7 +20,7 @@ export interface DumpToken {
 
 export interface LexedStatement {
   readonly line: number
-  /** These two exclude the semicolon. */
+  /** These two exclude the semicolon. A command of psql starts with a backslash, and has no tokens. */
   readonly text: string
   readonly tokens: readonly DumpToken[]
 }
@@ -42,6 +42,7 @@ interface Span {
 
 export class DumpLexer {
   readonly #pattern: RegExp
+  readonly #hasCommands: boolean
   #text = ''
   #spans: Span[] = []
   /** The quote or comment that the last line left open. */
@@ -53,6 +54,7 @@ export class DumpLexer {
   #hasBody = false
 
   constructor(system: DumpSystem) {
+    this.#hasCommands = system === 'PostgreSQL'
     this.#pattern = new RegExp(
       `[ \\t\\r\\f]*(?:(--|$)|(/\\*|${QUOTES[system]})|(${WORD})|(${NUMBER})|(\\|\\||->>?|[<>!=]=|<[<>]|>>|[^]))`,
       'y',
@@ -70,6 +72,7 @@ export class DumpLexer {
       throw new BadInput(TOO_LONG, 'check for an unclosed quote', this.pendingLine ?? line)
     const found: LexedStatement[] = []
     let base = this.#text.length
+    let textEnd = text.length
     for (let at = this.#close(text, 0, base); at < text.length; ) {
       this.#pattern.lastIndex = at
       const [, rest, quote, word, number, symbol] = this.#pattern.exec(text) as RegExpExecArray
@@ -79,6 +82,10 @@ export class DumpLexer {
       if (quote !== undefined) {
         this.#begin(quote, start, line)
         at = this.#close(text, at, base)
+      } else if (symbol === '\\' && this.#hasCommands) {
+        found.push({ line, text: text.slice(at - 1), tokens: [] })
+        textEnd = at - 1
+        break
       } else if (symbol === ';' && this.#parentheses <= 0 && this.#blocks <= 0) {
         this.#text += text.slice(Math.max(0, -base), at)
         found.push(...this.end())
@@ -88,7 +95,7 @@ export class DumpLexer {
         this.#spans.push({ kind: word ? 'word' : number ? 'number' : 'symbol', start, end: base + at, line })
       }
     }
-    this.#text = this.pendingLine === null ? '' : `${this.#text}${text.slice(Math.max(0, -base))}\n`
+    this.#text = this.pendingLine === null ? '' : `${this.#text}${text.slice(Math.max(0, -base), textEnd)}\n`
     return found
   }
 
@@ -187,4 +194,27 @@ export function endOf(tokens: readonly DumpToken[]): number {
 
 export function spanText(text: string, tokens: readonly DumpToken[]): string {
   return text.slice(tokens[0]?.start ?? 0, endOf(tokens))
+}
+
+export interface ListItem {
+  readonly line: number
+  readonly text: string
+}
+
+/** A parenthesized list that starts on the line `first`. Each item is on its line of the dump, unless that has passed. */
+export function listText(items: readonly ListItem[], first: number): string {
+  let line = first
+  const texts = items.map((item) => {
+    const text = '\n'.repeat(Math.max(0, item.line - line)) + item.text
+    line += text.split('\n').length - 1
+    return text
+  })
+  return `(${texts.join(', ')})`
+}
+
+export function firstList(tokens: readonly DumpToken[]): TokenList {
+  return listAt(
+    tokens,
+    tokens.findIndex(({ word }) => word === '('),
+  )
 }

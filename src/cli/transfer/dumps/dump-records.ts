@@ -15,6 +15,8 @@ export interface DumpStatement {
   readonly lacks?: string
   /** What the user gets in its place. */
   readonly instead?: string
+  /** It is one of the drops with which a dump made with --clean begins, so its object need not exist. */
+  readonly isCleanup?: boolean
   /** It runs instead if existing rows violate the foreign key that the statement adds. */
   readonly unvalidated?: string
 }
@@ -33,6 +35,17 @@ export interface DumpRow {
   readonly target: RowTarget
   /** Undefined stands for DEFAULT. */
   readonly values: readonly (SqlText | undefined)[]
+}
+
+/** One INSERT for rows of the same target. */
+export function insertText(rows: readonly DumpRow[], written: (value: SqlText) => string): string {
+  const { table, columns, skipsConflicts } = (rows[0] as DumpRow).target
+  const tuples = rows.map(
+    ({ values }) => `(${values.map((value) => (value === undefined ? 'DEFAULT' : written(value)))})`,
+  )
+  const source = tuples[0] === '()' ? 'DEFAULT VALUES' : `OVERRIDING SYSTEM VALUE VALUES ${tuples}`
+  const list = columns.length > 0 ? `(${columns})` : ''
+  return `INSERT INTO ${table} ${list} ${source}${skipsConflicts ? ' ON CONFLICT DO NOTHING' : ''}`
 }
 
 export type DumpRecord = DumpStatement | DumpRow

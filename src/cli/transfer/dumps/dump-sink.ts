@@ -8,8 +8,16 @@ import type { ImportSink, RecordRejection, SendResult } from '../loader.ts'
 import { runSql, type SqlText, type TransferSqlResult, textsOf, typeIn } from '../tables/sql-requests.ts'
 import { type FileContext, requestContext, withLine } from '../tables/statement-file.ts'
 import { type TransferTask, unlessStopped } from '../task.ts'
-import type { DumpRecord, DumpRow, DumpStatement, RowTarget } from './dump-records.ts'
-import { DUPLICATE_STATES, type DumpSession, type Omission, SchemaRestorer } from './schema-restorer.ts'
+import {
+  type DumpRecord,
+  type DumpRow,
+  type DumpStatement,
+  insertText,
+  type RowTarget,
+} from './dump-records.ts'
+import { isLong } from './long-rows.ts'
+import type { Rehearsal } from './rehearsal.ts'
+import { DUPLICATE_STATES, type Omission, type OmittedObjects, SchemaRestorer } from './schema-restorer.ts'
 
 /** Statements are bounded, because a node does nothing else while it applies one. */
 const STATEMENT_VALUES = 20_000
@@ -25,20 +33,25 @@ interface CheckedColumn {
 export class DumpSink implements ImportSink<DumpRecord> {
   readonly recordsMax = 1_000
   readonly #task: TransferTask
-  readonly #rehearsal: DumpSession | null
+  readonly #rehearsal: Rehearsal | null
   readonly #restorer: SchemaRestorer
   readonly #omit: (omission: Omission) => boolean
   /** The target of the last row. Its columns are null if its rows are skipped. */
   #current: { readonly target: RowTarget; readonly columns: readonly CheckedColumn[] | null } | null = null
 
-  /** With a rehearsal, rows are only checked against the types of their columns. */
-  constructor(task: TransferTask, rehearsal: DumpSession | null, omit: (omission: Omission) => boolean) {
+  /** With a rehearsal, rows are only checked against the types of their columns and the limit on keys. */
+  constructor(
+    task: TransferTask,
+    rehearsal: Rehearsal | null,
+    omit: (omission: Omission) => boolean,
+    omitted: OmittedObjects,
+  ) {
     this.#task = task
     this.#rehearsal = rehearsal
     this.#omit = omit
     const run = (text: string, context: FileContext): Promise<TransferSqlResult> =>
       runToEnd(task, text, context)
-    this.#restorer = new SchemaRestorer(rehearsal ?? { run, query: run }, task.tally, omit)
+    this.#restorer = new SchemaRestorer(rehearsal ?? { run, query: run }, task.tally, omit, omitted)
   }
 
   fitting(records: readonly DumpRecord[]): number {
@@ -103,9 +116,10 @@ export class DumpSink implements ImportSink<DumpRecord> {
     return null
   }
 
-  #check(rows: readonly DumpRow[], columns: readonly CheckedColumn[]): SendResult {
+  async #check(rows: readonly DumpRow[], columns: readonly CheckedColumn[]): Promise<SendResult> {
     const { tally } = this.#task
-    for (const [done, { values }] of rows.entries()) {
+    for (const [done, row] of rows.entries()) {
+      const { values } = row
       for (const [at, { name, type }] of columns.entries()) {
         const value = values[at]
         try {
@@ -119,6 +133,9 @@ export class DumpSink implements ImportSink<DumpRecord> {
           }
         }
       }
+      const refusal = isLong(row) ? await this.#rehearsal?.tryLongRow(row) : null
+      if (refusal != null)
+        return { done, refusal: { message: refusal.message, remedy: refusal.hint }, of: 'next' }
       tally.dump.rows++
     }
     return { done: rows.length, refusal: null }
@@ -126,15 +143,9 @@ export class DumpSink implements ImportSink<DumpRecord> {
 
   async #insert(rows: readonly DumpRow[]): Promise<SendResult> {
     const { link, tally } = this.#task
-    const { table, columns, skipsConflicts, context } = (rows[0] as DumpRow).target
+    const { skipsConflicts, context } = (rows[0] as DumpRow).target
     const params: SqlText[] = []
-    const tuples = rows.map(
-      ({ values }) =>
-        `(${values.map((value) => (value === undefined ? 'DEFAULT' : `$${params.push(value)}`))})`,
-    )
-    const source = tuples[0] === '()' ? 'DEFAULT VALUES' : `OVERRIDING SYSTEM VALUE VALUES ${tuples}`
-    const list = columns.length > 0 ? `(${columns})` : ''
-    const sql = `INSERT INTO ${table} ${list} ${source}${skipsConflicts ? ' ON CONFLICT DO NOTHING' : ''}`
+    const sql = insertText(rows, (value) => `$${params.push(value)}`)
     const { results, refusal } = await runSql(link, { sql, params, ...requestContext(context) }, 'once')
     if (refusal !== null)
       return { done: 0, refusal: { message: refusal.message, remedy: refusal.hint }, of: 'any' }

@@ -43,6 +43,17 @@ CREATE TABLE early PARTITION OF payment FOR VALUES FROM (0) TO (10); CREATE TABL
 ALTER TABLE payment ATTACH PARTITION late DEFAULT; CREATE TABLE short () INHERITS (film);
 INSERT INTO film VALUES (1, 2006, 'a b', 'Alien'); INSERT INTO short (id) VALUES (2);
 INSERT INTO payment VALUES (2, 1), (20, 1); REVOKE USAGE ON SCHEMA public FROM PUBLIC;`
+const LEDGER = `
+CREATE EXTENSION citext; CREATE TYPE pair AS (a int, b text); CREATE TABLE pairs OF pair (PRIMARY KEY (a));
+CREATE TABLE entry (id serial PRIMARY KEY DEFERRABLE INITIALLY DEFERRED, n int DEFAULT 5 CHECK (n > 0),
+  mail citext NOT NULL DEFAULT '', " deferrable" int UNIQUE NULLS NOT DISTINCT, exclude citext[]);
+CREATE TABLE refund (n int NOT NULL, why text, PRIMARY KEY (id) INCLUDE (why)) INHERITS (entry);
+CREATE TABLE log (at int, url text, CHECK (at > 0)) PARTITION BY LIST (at); CREATE INDEX ON log (at);
+CREATE TABLE today PARTITION OF log (CONSTRAINT small CHECK (at < 9)) DEFAULT; CREATE INDEX own ON today (at DESC);
+CREATE INDEX urls ON log USING hash (url); CREATE INDEX hosts ON log (left(url, 20));
+CREATE MATERIALIZED VIEW total AS SELECT 1 AS n; CREATE INDEX ON total (n);
+INSERT INTO entry (exclude) VALUES ('{A}'); INSERT INTO refund (why) VALUES ('torn'); INSERT INTO pairs VALUES (1, 'b');
+INSERT INTO log VALUES (1, repeat('a', 3000)), (2, repeat('a', 100000));`
 const MUSIC = String.raw`
 CREATE TABLE [Album] ([AlbumId] INTEGER, Title NVARCHAR(3), by INTEGER, price NUMERIC(4,1) DEFAULT 0.99,
   CONSTRAINT [PK] PRIMARY KEY ([AlbumId]), FOREIGN KEY (by) REFERENCES artist ON DELETE SET NULL);
@@ -92,8 +103,10 @@ before(async () => {
   assert.ok(started !== null, 'PostgreSQL 15 must be installed')
   source = started
   files = new Workbench(folder, cluster.node(0).options.redisPort)
-  await psql(inPostgres('postgres'), '-c', 'CREATE DATABASE shop', '-c', 'CREATE DATABASE films')
-  await Promise.all([psql(inPostgres('shop'), '-c', SHOP), psql(inPostgres('films'), '-c', FILMS)])
+  for (const [name, schema] of Object.entries({ shop: SHOP, films: FILMS, ledger: LEDGER })) {
+    await psql(inPostgres('postgres'), '-c', `CREATE DATABASE ${name}`)
+    await psql(inPostgres(name), '-c', schema)
+  }
 })
 after(() => {
   source?.stop()
@@ -140,8 +153,12 @@ test('P26: what is unsupported is listed with its line before anything changes',
         'words tsvector,',
         'CONSTRAINT film_title_check CHECK',
       ],
-      ...['CREATE VIEW public.sequels', 'CREATE TABLE public.short', 'INSERT INTO public.short'],
-      ...['CREATE INDEX film_words_idx', 'CREATE TRIGGER film', 'REVOKE USAGE ON'],
+      ...[
+        'CREATE VIEW public.sequels',
+        'INHERITS (public.film);',
+        ...Array(4).fill('CREATE TABLE public.short'),
+      ],
+      ...['ALTER TABLE ONLY', 'CREATE INDEX film_words_idx', 'CREATE TRIGGER film', 'REVOKE USAGE ON'],
     ],
   )
   assert.deepEqual([refused.errors, refused.exit_status, await tables()], [dry.errors, 1, '0\n'])
@@ -151,9 +168,45 @@ test('P26: what is unsupported is listed with its line before anything changes',
     summary.left_out?.map(({ line }) => line),
     dry.errors.map(({ line }) => line),
   )
-  const rows = 'SELECT *, made + 1 FROM ONLY film; SELECT * FROM payment ORDER BY id'
+  const rows = 'SELECT *, made + 1 FROM ONLY film; TABLE short; SELECT * FROM payment ORDER BY id'
   assert.equal(await psql(inKvorum('postgres'), '-c', rows), await psql(inPostgres('films'), '-c', rows))
   assert.match(`${errorsOf(await files.import(path, { skipUnsupported: true }))}`, /"film" already exists/)
+})
+
+test('P26: --skip-unsupported keeps all rows and keys, and names each omission, also when it is resumed', async () => {
+  const text = await dump('ledger', '--create')
+  const lines = text.split('\n')
+  const dry = await files.import(files.write('ledger.sql', text), { dryRun: true })
+  assert.deepEqual(
+    dry.errors
+      .filter(({ message }) => /on a partition|sqlKeyBytes/.test(message))
+      .map(({ line = 0 }) => lines[line - 1]?.trim().split(' ', 3).join(' ')),
+    ['CONSTRAINT small CHECK', 'CREATE INDEX own', 'CREATE INDEX urls'],
+  )
+  // The first run stops at a duplicate key, before the statements that need what it has left out.
+  const path = files.write('ledger.sql', text.replace('1\tb\n', '1\tb\n1\tb\n'))
+  const first = await files.import(path, { skipUnsupported: true })
+  const resumeAt = (first.stopped?.resume_at ?? Number.NaN) + 1
+  const second = await files.import(path, { skipUnsupported: true, resumeAt })
+  assert.deepEqual(errorsOf(second), [])
+  assert.equal([first.left_out, second.left_out].flat().length, dry.errors.length)
+  const state = `SELECT *, exclude[1] FROM ONLY entry; TABLE refund; TABLE pairs; SELECT at, md5(url) FROM log ORDER BY 1;
+    INSERT INTO refund DEFAULT VALUES RETURNING *;
+    SELECT conname, contype FROM pg_constraint WHERE conname ~ '^(entry|refund|pairs)_' ORDER BY 1`
+  assert.equal(await psql(inKvorum('ledger'), '-c', state), await psql(inPostgres('ledger'), '-c', state))
+})
+
+test('the commands of psql are found anywhere in a line', async () => {
+  const errors = async (text: string): Promise<string> => {
+    const path = files.write(
+      'psql.sql',
+      `-- PostgreSQL database dump\n${text}\n-- PostgreSQL database dump complete\n`,
+    )
+    return `${errorsOf(await files.import(path, { dryRun: true }))}`
+  }
+  assert.equal(await errors("  \\echo here\nSELECT '\\i' \\echo here\n, 2;"), '')
+  assert.equal(await errors('SELECT 1; \\i other.sql'), "2: psql's command \\i is not supported")
+  assert.match(await errors('\\echo a \\\\ SELECT 1;'), /^2: .* is followed by more/)
 })
 
 test('a compressed dump that is larger than one read is restored, and can be resumed', async () => {
@@ -224,4 +277,30 @@ test('a foreign key of SQLite that cannot be created is named', async () => {
     summary.left_out?.map(({ line }) => line),
     [3],
   )
+})
+
+test('the constraints and columns of SQLite keep their meaning under any name', async () => {
+  const schema = String.raw`CREATE TABLE region (id INTEGER PRIMARY KEY); INSERT INTO region VALUES (1);
+    CREATE TABLE box (id INTEGER PRIMARY KEY, xmin INT CONSTRAINT same CHECK (xmin > 0), xmin_ INT, path TEXT,
+      a INT CONSTRAINT same REFERENCES region, b INT CONSTRAINT same REFERENCES region,
+      c INT CONSTRAINT box_pkey REFERENCES region, CHECK (path LIKE 'c:\' || '%'));
+    INSERT INTO box VALUES (1, 2, 3, 'C:\a%', 1, 1, 1); CREATE UNIQUE INDEX paths ON box (path COLLATE NOCASE);
+    CREATE VIEW matches AS SELECT xmin, path LIKE 'c:\a_', path LIKE box.path AS own, path LIKE '%!%' ESCAPE '!' AS e FROM box`
+  const text = await output('sqlite3', ':memory:', schema, '.dump')
+  const summary = await files.import(files.write('box.sql', text), { skipUnsupported: true })
+  assert.deepEqual([errorsOf(summary), summary.left_out?.length], [[], 1])
+  assert.match(`${summary.warnings}`, /renamed: box\.xmin__/)
+  const state = `TABLE matches; SELECT indexname FROM pg_indexes WHERE tablename = 'box' ORDER BY 1;
+    SELECT string_agg(contype::text, '' ORDER BY contype) FROM pg_constraint WHERE conrelid = 'box'::regclass`
+  assert.equal(await psql(inKvorum('postgres'), '-c', state), '2|t|t|t\nbox_pkey\npaths\nccfffp\n')
+})
+
+test('a primary key that is too long is found before anything changes', async () => {
+  const schema =
+    "CREATE TABLE page (url TEXT PRIMARY KEY); INSERT INTO page VALUES ('a'), (hex(zeroblob(2049)))"
+  const summary = await files.import(
+    files.write('page.sql', await output('sqlite3', ':memory:', schema, '.dump')),
+  )
+  assert.match(`${errorsOf(summary)}`, /^5: a key .* exceeds 4096 bytes/)
+  assert.equal(await psql(inKvorum('postgres'), '-c', "SELECT to_regclass('page')"), '\n')
 })

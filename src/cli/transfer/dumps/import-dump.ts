@@ -17,7 +17,7 @@ import { type DumpReader, type DumpRecord, recordsOf } from './dump-records.ts'
 import { DumpSink } from './dump-sink.ts'
 import { DUMP_HEADER, EMPTY_SEARCH_PATH, isCopyFromStdin, postgresDump } from './postgres-dump.ts'
 import { Rehearsal } from './rehearsal.ts'
-import type { Omission } from './schema-restorer.ts'
+import { definesObject, type Omission, OmittedObjects, SchemaRestorer } from './schema-restorer.ts'
 import { sqliteDump } from './sqlite-dump.ts'
 
 const SPOOL_READ_BYTES = 512 * 1024
@@ -119,7 +119,12 @@ async function restore(
     if (skipUnsupported) tally.dump.left_out.push({ line, message: `${message}; ${consequence}` })
     return skipUnsupported
   }
+  const omittedBefore = async (): Promise<OmittedObjects> =>
+    skipUnsupported && resumeAt !== undefined
+      ? recallOmitted(task, read(format.reader()), resumeAt)
+      : new OmittedObjects()
   const rehearse = async (own: TransferTask, ownLoader: Loader): Promise<void> => {
+    const omitted = await omittedBefore()
     const rehearsal = new Rehearsal(own)
     const omit = (omission: Omission): boolean => {
       const { line, message, consequence } = omission
@@ -129,7 +134,7 @@ async function restore(
       return true
     }
     await ownLoader
-      .load(read(format.reader()), new DumpSink(own, rehearsal, omit), stop)
+      .load(read(format.reader()), new DumpSink(own, rehearsal, omit, omitted), stop)
       .finally(() => rehearsal.close())
   }
   if (isDryRun) return rehearse(task, loader)
@@ -153,5 +158,28 @@ async function restore(
       )
     }
   }
-  await loader.load(read(format.reader()), new DumpSink(task, null, leaveOut), stop)
+  const sink = new DumpSink(task, null, leaveOut, await omittedBefore())
+  await loader.load(read(format.reader()), sink, stop)
+}
+
+/** Finds what an earlier run has left out, by rehearsing its definitions. Those that it has made fail as duplicates. */
+async function recallOmitted(
+  task: TransferTask,
+  records: RecordBatches<DumpRecord>,
+  resumeAt: number,
+): Promise<OmittedObjects> {
+  const omitted = new OmittedObjects()
+  const rehearsal = new Rehearsal(task)
+  const restorer = new SchemaRestorer(rehearsal, new TransferStats(), () => true, omitted)
+  try {
+    for await (const batch of records) {
+      for (const record of batch) {
+        if (record.position < resumeAt && 'context' in record && definesObject(record))
+          await unlessStopped(restorer.run(record), task.stop)
+      }
+    }
+  } finally {
+    await rehearsal.close()
+  }
+  return omitted
 }

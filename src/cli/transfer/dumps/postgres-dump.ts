@@ -15,6 +15,9 @@ import { DUMPED_NAME, PostgresSurvey } from './postgres-survey.ts'
 export const DUMP_HEADER = /^-- PostgreSQL database (?:cluster )?dump\r?$/m
 const DUMP_TRAILER = /^-- PostgreSQL database (?:cluster )?dump complete$/
 export const EMPTY_SEARCH_PATH = /^SELECT pg_catalog\.set_config\('search_path', '',/
+const CLEANUP = new RegExp(
+  `^DROP |^ALTER TABLE (?:IF EXISTS )?(?:ONLY )?${DUMPED_NAME} (?:DROP CONSTRAINT |ALTER COLUMN ${DUMPED_NAME} DROP DEFAULT$)`,
+)
 const TRUNCATED = 'the file is truncated: create the dump again'
 /** Statements about the session, owners, transactions and the planner. An import has none of these. */
 const WITHOUT_EFFECT = [
@@ -66,10 +69,8 @@ class PostgresDumpReader implements DumpReader {
         records.push(copiedRow(text, position, copy.target, copy.format as CopyFormat))
       return
     }
-    if (this.#lexer.pendingLine === null) {
-      if (text.startsWith('\\')) return this.#command(text, position)
+    if (this.#lexer.pendingLine === null)
       this.#openDumps += Number(DUMP_HEADER.test(text)) - Number(DUMP_TRAILER.test(text))
-    }
     for (const statement of this.#lexer.add(text, position)) this.#statement(statement, records)
   }
 
@@ -86,6 +87,12 @@ class PostgresDumpReader implements DumpReader {
 
   #command(text: string, position: number): void {
     const [, name, argument = ''] = /^\\(\S*)\s*(.*)$/s.exec(text) ?? []
+    if (argument.replace(/"[^"]*"|'(?:[^'\\]|\\.)*'/g, '').includes('\\'))
+      throw new BadInput(
+        `psql's command \\${name} is followed by more on its line`,
+        'give the command a line of its own',
+        position,
+      )
     if (name === 'connect' || name === 'c')
       this.#context = { ...this.#context, namespace: 'default', database: connectedDatabase(argument) }
     else if (!/^(?:(?:un)?restrict|encoding|echo)$/.test(name ?? '') && !/^\\set ON_ERROR_STOP\b/.test(text))
@@ -96,7 +103,8 @@ class PostgresDumpReader implements DumpReader {
     const { line, text, tokens } = statement
     const context = this.#context
     const record = { position: line, line, text, context }
-    if (isCopyFromStdin(statement)) this.#beginCopy(statement, records)
+    if (text.startsWith('\\')) this.#command(text, line)
+    else if (isCopyFromStdin(statement)) this.#beginCopy(statement, records)
     else if (this.#isSurvey) this.#survey.note(statement, context)
     else if (tokens[0]?.word === 'insert')
       for (const row of this.#insertedRows(statement) ?? [record]) records.push(row)
@@ -110,7 +118,8 @@ class PostgresDumpReader implements DumpReader {
     else if (/^SELECT pg_catalog\.lo_create\(/.test(text))
       records.push({ ...record, lacks: 'a large object' })
     else if (!WITHOUT_EFFECT.some((pattern) => pattern.test(text)))
-      records.push(...this.#survey.adapted(statement, context))
+      for (const adapted of this.#survey.adapted(statement, context))
+        records.push({ ...adapted, isCleanup: CLEANUP.test(text) })
   }
 
   #beginCopy({ line, text }: LexedStatement, records: DumpRecords): void {

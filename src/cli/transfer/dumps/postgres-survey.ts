@@ -1,42 +1,58 @@
 /**
  * PostgresSurvey: what the later statements of a dump say about its tables. A primary key moves into its CREATE TABLE,
- * because adding it after the rows would write each of them again. The rows of partitions go into their parent.
+ * because adding it after the rows would write each of them again. The rows of partitions go into their parent, and
+ * a table that inherits gets the columns of its parents.
  */
 import type { FileContext } from '../tables/statement-file.ts'
-import { type LexedStatement, listAt } from './dump-lexer.ts'
+import {
+  endOf,
+  firstList,
+  type LexedStatement,
+  type ListItem,
+  listAt,
+  listText,
+  spanText,
+} from './dump-lexer.ts'
 import type { DumpStatement, RowTarget } from './dump-records.ts'
+import { constraintsBeyond, elementsOf, inherited, isColumn, type TableElement } from './table-elements.ts'
 
 /** A name as pg_dump writes it, with its schema. */
 export const DUMPED_NAME = '(?:"[^"]*"|[^\\s"(\',])+'
-const CREATE_TABLE = new RegExp(`^CREATE (?:UNLOGGED )?TABLE (${DUMPED_NAME}) \\(`)
+const CREATE_TABLE = new RegExp(`^CREATE (?:UNLOGGED )?TABLE (${DUMPED_NAME})(?= \\(| OF )`)
+const TYPED_TABLE = new RegExp(`^CREATE (?:UNLOGGED )?TABLE ${DUMPED_NAME} OF (${DUMPED_NAME})`)
+const CREATE_TYPE = new RegExp(`^CREATE TYPE (${DUMPED_NAME}) AS \\(`)
 const ALTER_TABLE = `^ALTER TABLE (?:ONLY )?(${DUMPED_NAME})\\s+`
 const PRIMARY_KEY = new RegExp(`${ALTER_TABLE}ADD (CONSTRAINT ${DUMPED_NAME} PRIMARY KEY \\([^()\\n]+\\))$`)
 const ATTACH = new RegExp(`${ALTER_TABLE}ATTACH PARTITION (${DUMPED_NAME})`)
+const ATTACH_INDEX = new RegExp(`^ALTER INDEX ${DUMPED_NAME} ATTACH PARTITION (${DUMPED_NAME})`)
+const INDEX_OR_CONSTRAINT = new RegExp(
+  `^(?:CREATE (?:UNIQUE )?INDEX|ALTER TABLE (?:ONLY )?${DUMPED_NAME}\\s+ADD CONSTRAINT) (${DUMPED_NAME})`,
+)
 const TABLE_OF = new RegExp(
   `^(?:(?:CREATE (?:UNLOGGED )?|ALTER |COMMENT ON )TABLE|CREATE (?:UNIQUE )?INDEX ${DUMPED_NAME} ON) (?:ONLY )?(${DUMPED_NAME})`,
 )
 
 interface SurveyedTable {
   readonly name: string
-  readonly columns: readonly string[]
+  /** These include the inherited ones. */
+  readonly elements: readonly TableElement[]
   primaryKey?: string
+  /** The table that it is a partition of. */
   parent?: SurveyedTable
 }
 
 export class PostgresSurvey {
+  /** Tables and composite types. */
   readonly #tables = new Map<string, SurveyedTable>()
+  /** The indexes of partitions that are parts of an index of their parent. */
+  readonly #attached = new Set<string>()
 
-  note({ text, tokens }: LexedStatement, context: FileContext): void {
-    const name = CREATE_TABLE.exec(text)?.[1]
+  note(statement: LexedStatement, context: FileContext): void {
+    const { text } = statement
+    const name = (CREATE_TABLE.exec(text) ?? CREATE_TYPE.exec(text))?.[1]
     if (name !== undefined) {
-      const { items } = listAt(
-        tokens,
-        tokens.findIndex(({ word }) => word === '('),
-      )
-      const columns = items.flatMap(([first]) =>
-        first === undefined || first.word === 'constraint' ? [] : [first.text],
-      )
-      this.#tables.set(objectKey(name, context), { name, columns })
+      const elements = this.#sourcesOf(statement, context)?.elements ?? []
+      this.#tables.set(objectKey(name, context), { name, elements })
     }
     const [, keyed, primaryKey] = PRIMARY_KEY.exec(text) ?? []
     const table = this.#find(keyed, context)
@@ -44,30 +60,76 @@ export class PostgresSurvey {
     const [parent, partition] = (ATTACH.exec(text) ?? []).slice(1).map((one) => this.#find(one, context))
     if (parent !== undefined && partition !== undefined && rootOf(parent) !== partition)
       partition.parent = parent
+    const index = ATTACH_INDEX.exec(text)?.[1]
+    if (index !== undefined) this.#attached.add(objectKey(index, context))
   }
 
   /** Returns the statements to run for one of the dump. */
-  adapted({ line, text, tokens }: LexedStatement, context: FileContext): DumpStatement[] {
+  adapted(statement: LexedStatement, context: FileContext): DumpStatement[] {
+    const { line, text, tokens } = statement
     const record = { position: line, line, text, context }
-    if (/^ALTER INDEX .* ATTACH PARTITION /.test(text)) return []
+    const lacking = (at: number, lacks: string, instead: string): DumpStatement => ({
+      ...record,
+      ...{ line: at, text: '', lacks, instead },
+    })
+    if (ATTACH_INDEX.test(text)) return []
     const table = this.#find(TABLE_OF.exec(text)?.[1], context)
     if (table === undefined) return [record]
-    if (table.parent !== undefined || PRIMARY_KEY.test(text)) return []
-    if (this.#find(ATTACH.exec(text)?.[2], context) !== undefined) return []
+    const { name, primaryKey } = table
+    if (table.parent !== undefined)
+      return this.#ownParts(table, statement, context).map((part) =>
+        lacking(part.line, 'an index or constraint on a partition', `${part.text} of ${name} is left out`),
+      )
+    if (PRIMARY_KEY.test(text) || this.#find(ATTACH.exec(text)?.[2], context) !== undefined) return []
     if (!CREATE_TABLE.test(text)) return [record]
-    const { end } = listAt(
-      tokens,
-      tokens.findIndex(({ word }) => word === '('),
-    )
-    const closing = tokens[end - 1]?.start ?? text.length
-    const head = text.slice(0, closing) + (table.primaryKey === undefined ? '' : `, ${table.primaryKey}`)
+    const sources = this.#sourcesOf(statement, context)
+    if (sources === null) return [record]
+    const { end } = firstList(tokens)
     const clause = tokens[end]
-    if (clause?.word !== 'partition') return [{ ...record, text: head + text.slice(closing) }]
-    const instead = `${table.name} gets the rows of all partitions, but not their own indexes and constraints`
+    const key = primaryKey === undefined ? [] : [{ line: 0, text: primaryKey }]
+    const list = listText([...sources.elements, ...key], line)
+    const plain = { ...record, text: `${CREATE_TABLE.exec(text)?.[0]} ${list}` }
+    if (clause?.word === 'partition')
+      return [lacking(clause.line, 'PARTITION BY', `${name} gets the rows of all partitions`), plain]
+    if (sources.names.length === 0)
+      return [{ ...plain, text: plain.text + text.slice(endOf(tokens.slice(0, end))) }]
+    const instead = `${name} becomes an ordinary table with all its columns and rows`
     return [
-      { ...record, line: clause.line, text: '', lacks: 'PARTITION BY', instead },
-      { ...record, text: `${head})` },
+      clause?.word === 'inherits'
+        ? lacking(
+            clause.line,
+            'INHERITS',
+            `${instead}, which ${sources.names.join(' and ')} will not include`,
+          )
+        : lacking(line, 'a typed table', instead),
+      plain,
     ]
+  }
+
+  /** The parents or the type of a table, and its elements with theirs. Returns null if the dump lacks one of them. */
+  #sourcesOf(
+    statement: LexedStatement,
+    context: FileContext,
+  ): { readonly names: readonly string[]; readonly elements: readonly TableElement[] } | null {
+    const { text, tokens } = statement
+    const { end } = firstList(tokens)
+    const parents = tokens[end]?.word === 'inherits' ? listAt(tokens, end + 1).items : []
+    const names = TYPED_TABLE.exec(text)?.slice(1) ?? parents.map((parent) => spanText(text, parent))
+    const sources = names.flatMap((name) => this.#find(name, context) ?? [])
+    if (sources.length < names.length) return null
+    const passed = sources.flatMap(({ elements }) => elements)
+    return { names, elements: inherited(passed, elementsOf(statement)) }
+  }
+
+  /** Names the indexes and constraints in a statement on a partition that its parent does not have. */
+  #ownParts(partition: SurveyedTable, { line, text }: LexedStatement, context: FileContext): ListItem[] {
+    if (CREATE_TABLE.test(text))
+      return constraintsBeyond(partition.elements, partition.parent?.elements ?? [])
+    const name = INDEX_OR_CONSTRAINT.exec(text)?.[1]
+    const schema = /^(?:"[^"]*"|[^".])+\./.exec(partition.name)?.[0] ?? ''
+    return name === undefined || this.#attached.has(objectKey(schema + name, context))
+      ? []
+      : [{ line, text: name }]
   }
 
   /** A partition can have its columns in another order than its parent. */
@@ -77,7 +139,8 @@ export class PostgresSurvey {
     return {
       ...target,
       table: rootOf(table).name,
-      columns: target.columns.length > 0 ? target.columns : table.columns,
+      columns:
+        target.columns.length > 0 ? target.columns : table.elements.filter(isColumn).map(({ name }) => name),
     }
   }
 

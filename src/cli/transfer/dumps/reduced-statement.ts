@@ -1,6 +1,7 @@
 /** Statement reduction: removes an unsupported part from a statement, so that a table and its rows can be restored. */
 import type { SqlRefusal } from '../tables/sql-requests.ts'
-import { type DumpToken, endOf, listAt, spanText, tokensOf } from './dump-lexer.ts'
+import { type DumpToken, endOf, firstList, spanText, tokensOf } from './dump-lexer.ts'
+import { columnClauses, isConstraint } from './table-elements.ts'
 
 export interface ReducedStatement {
   readonly text: string
@@ -8,43 +9,49 @@ export interface ReducedStatement {
   readonly consequence: string
 }
 
-const CONSTRAINTS = new Set(['constraint', 'check', 'primary', 'unique', 'foreign', 'exclude'])
-const CLAUSES = new Set([...CONSTRAINTS, 'collate', 'default', 'generated', 'not', 'references'])
+type Tokens = readonly DumpToken[]
+
+/** A key, index or column is kept in a weaker form: the refusal, the words that cause it, and what replaces them. */
+const WEAKER_FORMS: readonly (readonly [refusal: RegExp, words: RegExp, by: string, consequence: string])[] =
+  [
+    [/^DEFERRABLE /, /\bdeferrable(?:\s+initially\s+\w+)?/, '', 'is checked after each statement'],
+    [/^INCLUDE /, /\binclude\s*\([^)]*\)/, '', 'is created without INCLUDE'],
+    [/^NULLS NOT DISTINCT /, /\bnulls\s+not\s+distinct\b/, '', 'allows duplicates that contain NULL'],
+    [/ in a primary key /, /\bprimary\s+key\b/, 'UNIQUE', 'becomes a unique constraint'],
+    [/^COLLATE /, /\bcollate\s+[\w."]+/, '', 'compares text by its bytes'],
+    [/^a virtual generated column /, /(?<=\))(?=[^)]*$)/, ' STORED', 'is stored'],
+  ]
 
 /** The type that a CREATE DOMAIN is based on. */
 export function baseTypeOf(text: string): string {
   const tokens = tokensOf(text, 'PostgreSQL')
-  const [type = []] = clausesOf(tokens.slice(tokens.findIndex(({ word }) => word === 'as') + 1))
+  const [type = []] = columnClauses(tokens.slice(tokens.findIndex(({ word }) => word === 'as') + 1))
   return spanText(text, type)
 }
 
-/** Returns null if the statement must be left out as a whole. Line numbers stay as they are. */
+/**
+ * Returns null if the statement must be left out as a whole. Line numbers stay as they are. `subject` names what the
+ * statement creates.
+ */
 export function reduced(
   text: string,
+  subject: string,
   refusal: SqlRefusal,
   domains: ReadonlyMap<string, string>,
 ): ReducedStatement | null {
   const tokens = tokensOf(text, 'PostgreSQL')
   if (/^CREATE DATABASE /.test(text) && tokens.length > 3)
     return { text: spanText(text, tokens.slice(0, 3)), consequence: 'the database gets the default options' }
-  const [, table] = /^CREATE (?:UNLOGGED )?TABLE (.+?) \(/.exec(text) ?? []
-  if (table === undefined || refusal.line === 0) return null
+  if (/^(?:CREATE (?:UNIQUE )?INDEX|ALTER TABLE) /.test(text)) return weakened(text, tokens, subject, refusal)
+  if (!/^CREATE (?:UNLOGGED )?TABLE /.test(text) || refusal.line === 0) return null
   const lines = text.split('\n')
   const column = [...(lines[refusal.line - 1] ?? '')].slice(0, (refusal.column ?? 1) - 1).join('')
   const offset = [...lines.slice(0, refusal.line - 1), column].join('\n').length
-  const contains = (part: readonly DumpToken[]): boolean =>
-    (part[0]?.start ?? 0) <= offset && offset < endOf(part)
-  const element = listAt(
-    tokens,
-    tokens.findIndex(({ word }) => word === '('),
-  ).items.find(contains)
+  const contains = (part: Tokens): boolean => (part[0]?.start ?? 0) <= offset && offset < endOf(part)
+  const element = firstList(tokens).items.find(contains)
   if (element === undefined) return null
-  const replace = (part: readonly DumpToken[], by: string, consequence: string): ReducedStatement => ({
-    text:
-      text.slice(0, part[0]?.start) +
-      by +
-      spanText(text, part).replace(/[^\n]/g, '') +
-      text.slice(endOf(part)),
+  const replace = (part: Tokens, by: string, consequence: string): ReducedStatement => ({
+    text: replaced(text, part[0]?.start ?? 0, endOf(part), by),
     consequence,
   })
   const remove = (what: string): ReducedStatement => {
@@ -52,35 +59,54 @@ export function reduced(
     const [before, after] = [tokens[first - 1] as DumpToken, tokens[first + element.length]]
     const part =
       before.word === ',' ? [before, ...element] : after?.word === ',' ? [...element, after] : element
-    return replace(part, '', `${what} of ${table} is left out`)
+    return replace(part, '', `${what} of ${subject} is left out`)
   }
   const [name, second] = element as [DumpToken, DumpToken?]
-  if (CONSTRAINTS.has(name.word))
-    return remove(name.word === 'constraint' ? `the constraint ${second?.text}` : 'a constraint')
-  const clauses = clausesOf(element.slice(1))
+  if (isConstraint(element)) {
+    const what = name.word === 'constraint' ? `the constraint ${second?.text}` : 'a constraint'
+    return weakened(text, element, `${what} of ${subject}`, refusal) ?? remove(what)
+  }
+  const clauses = columnClauses(element.slice(1))
   const clause = clauses.find(contains)
-  const subject = `${table}.${name.text}`
+  const qualified = `${subject}.${name.text}`
   if (clause === undefined) return null
   if (clause === clauses[0]) {
     const [, type = '', brackets = ''] = /^(.*?)((?:\[\])*)$/s.exec(spanText(text, clause)) ?? []
-    const other = domains.has(type) ? `${domains.get(type)}${brackets}` : 'text'
-    return type === 'text' ? null : replace(clause, other, `the column ${subject} gets the type ${other}`)
+    if (type === 'text') return null
+    // The elements of an array of boxes are not separated by commas.
+    const other = type === 'box' ? 'text' : `${domains.get(type) ?? 'text'}${brackets}`
+    // A default is written as a cast to the type of its column.
+    const rest = text
+      .slice(endOf(clause), endOf(element))
+      .replace(`'::${type.replace(/\(.*\)$/, '')}${brackets}`, "'")
+    const start = replaced(text.slice(0, endOf(clause)), clause[0]?.start ?? 0, endOf(clause), other)
+    return {
+      text: start + rest + text.slice(endOf(element)),
+      consequence: `the column ${qualified} gets the type ${other}`,
+    }
   }
   const { word } = clause[0] as DumpToken
-  if (word === 'generated') return remove(`the generated column ${name.text}`)
-  return replace(clause, '', `the ${word.toUpperCase()} clause of ${subject} is left out`)
+  if (word !== 'generated')
+    return replace(clause, '', `the ${word.toUpperCase()} clause of ${qualified} is left out`)
+  return (
+    weakened(text, clause, `the column ${qualified}`, refusal) ?? remove(`the generated column ${name.text}`)
+  )
 }
 
-/** Cuts a column definition after its name into the type and the clauses that follow it. */
-function clausesOf(tokens: readonly DumpToken[]): DumpToken[][] {
-  const clauses: DumpToken[][] = [[]]
-  let depth = 0
-  for (const [at, token] of tokens.entries()) {
-    const { word } = token
-    const isContinued = at === 0 || ['by', '.', 'is'].includes(tokens[at - 1]?.word ?? '')
-    if (depth === 0 && CLAUSES.has(word) && !isContinued) clauses.push([])
-    depth += Number(word === '(' || word === 'case') - Number(word === ')' || word === 'end')
-    clauses.at(-1)?.push(token)
+function weakened(text: string, part: Tokens, subject: string, refusal: SqlRefusal): ReducedStatement | null {
+  const [, words, by = '', consequence] = WEAKER_FORMS.find(([cause]) => cause.test(refusal.message)) ?? []
+  // The words are at their offsets, and strings and quoted names cannot match.
+  let masked = ''
+  for (const token of part)
+    masked = masked.padEnd(token.start) + (token.word || '"'.repeat(token.text.length))
+  const found = words?.exec(masked)
+  if (found == null) return null
+  return {
+    text: replaced(text, found.index, found.index + found[0].length, by),
+    consequence: `${subject} ${consequence}`,
   }
-  return clauses
+}
+
+function replaced(text: string, start: number, end: number, by: string): string {
+  return text.slice(0, start) + by + text.slice(start, end).replace(/[^\n]/g, '') + text.slice(end)
 }

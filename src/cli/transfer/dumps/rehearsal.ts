@@ -2,25 +2,31 @@
  * The rehearsal of a restore: the cluster runs the schema changes of a dump in a transaction that is never committed.
  * Statements that a rollback would not undo, or that would read the rows of an existing table, are only parsed.
  */
+import { limits } from '../../../protocol/limits.ts'
 import { TRANSACTION_LEASE_MS } from '../../../protocol/transaction-lease.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { quoteLiteral } from '../../../sql/functions/quotes.ts'
 import { parse } from '../../../sql/parser/parse.ts'
 import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
 import type { StatementSyntax } from '../../../sql/parser/syntax.ts'
 import { runSql, type SqlRefusal, type TransferSqlResult } from '../tables/sql-requests.ts'
 import { type FileContext, requestContext } from '../tables/statement-file.ts'
 import type { TransferTask } from '../task.ts'
-import { DUPLICATE_STATES, type DumpSession } from './schema-restorer.ts'
+import { type DumpRow, insertText } from './dump-records.ts'
+import { LongRows } from './long-rows.ts'
+import { DUPLICATE_STATES, type DumpSession, isKeyTooLong } from './schema-restorer.ts'
 
 const ACCEPTED: TransferSqlResult = { results: [], refusal: null, bytes: 0 }
 const ONLY_PARSED = /^(?:select|insert|update|delete|truncate|\w+ (?:database|user))$/
+const ADDS_KEY = /\b(?:UNIQUE|PRIMARY KEY)\b/
 /** The transaction has reached a limit of its own, or has waited for another one. */
 const EXHAUSTED = /^(?:53|54000|55P03|57|40|72)/
 
 export class Rehearsal implements DumpSession {
   readonly #task: TransferTask
   readonly #timer = setInterval(() => this.#send('SELECT 1').catch(() => {}), TRANSACTION_LEASE_MS / 3)
-  readonly #tables = new Set<string>()
+  /** The tables that it has created. */
+  readonly #tables = new Map<string, LongRows>()
   /** A transaction cannot create a database, so the default one stands in for these. */
   readonly #newDatabases = new Set<string>()
   #context: FileContext | null = null
@@ -39,15 +45,40 @@ export class Rehearsal implements DumpSession {
     if (kind === 'drop database') this.#newDatabases.add(statement.name.text)
     if (kind === 'create database') return this.#createDatabase(statement.name.text)
     if (kind === 'comment' || kind === 'owner') if (statement.target.kind === 'database') return ACCEPTED
-    const table = 'table' in statement ? `${statement.table?.namespace}.${statement.table?.name}` : ''
-    const isExisting = (kind === 'alter table' || kind === 'create index') && !this.#tables.has(table)
-    if (ONLY_PARSED.test(kind) || isExisting) return ACCEPTED
+    if (ONLY_PARSED.test(kind)) return ACCEPTED
+    if (kind === 'alter table' || kind === 'create index') {
+      const sample = this.#tables.get(tableOf(statement))
+      if (sample === undefined) return ACCEPTED
+      for (const row of kind === 'create index' || ADDS_KEY.test(text) ? sample.rows : []) {
+        const refusal = await this.#tryKeys(row, text)
+        if (refusal !== null) return { ...ACCEPTED, refusal }
+      }
+    }
     // The constraints that a dump drops first are still there.
     const isRestricted =
       kind.startsWith('drop') && 'isCascade' in statement && !/(?:cascade|restrict)$/i.test(text)
     const result = await this.query(isRestricted ? `${text} CASCADE` : text, context)
-    if (kind === 'create table' && result.refusal === null) this.#tables.add(table)
+    if (kind === 'create table' && result.refusal === null)
+      this.#tables.set(tableOf(statement), new LongRows())
     return result
+  }
+
+  /** Returns the refusal if a key of the row is too long. Keys that the dump adds later are tried then. */
+  async tryLongRow(row: DumpRow): Promise<SqlRefusal | null> {
+    const statement = statementOf(`INSERT INTO ${row.target.table} DEFAULT VALUES`)
+    const sample = 'state' in statement ? undefined : this.#tables.get(tableOf(statement))
+    return sample?.offer(row, (one) => this.#tryKeys(one, 'SELECT')) ?? null
+  }
+
+  /** Runs the statement, inserts the row, and undoes both. */
+  async #tryKeys(row: DumpRow, text: string): Promise<SqlRefusal | null> {
+    const insert = insertText([row], (value) => (value === null ? 'NULL' : quoteLiteral(value)))
+    const { refusal } = await this.#send(`SAVEPOINT dump;\n${text}\n;${insert}`, row.target.context)
+    await this.#send('ROLLBACK TO dump; RELEASE dump')
+    if (refusal === null || !isKeyTooLong(refusal)) return null
+    // The size in the refusal can be that of a value which was cut.
+    const message = `a key of the row in line ${row.position} exceeds ${limits.sqlKeyBytes} bytes (limit sqlKeyBytes)`
+    return { ...refusal, message, line: 0 }
   }
 
   async query(text: string, context: FileContext): Promise<TransferSqlResult> {
@@ -119,6 +150,10 @@ export class Rehearsal implements DumpSession {
     this.#queue = result.catch(() => {})
     return result
   }
+}
+
+function tableOf(statement: StatementSyntax): string {
+  return 'table' in statement ? `${statement.table?.namespace}.${statement.table?.name}` : ''
 }
 
 function statementOf(text: string): StatementSyntax | SqlRefusal {

@@ -39,17 +39,34 @@ const CONSTRAINT = new RegExp(`^ALTER TABLE .*\\sADD CONSTRAINT (${NAME})`, 's')
 const SHARES_NAMES = /\b(?:TRIGGER|POLICY|RULE|INDEX)\b/
 const SETVAL = /^SELECT pg_catalog\.setval\(/
 
+/** The objects that were left out, which later statements may need. */
+export class OmittedObjects {
+  /** By objectKey(). */
+  readonly lines = new Map<string, number>()
+  /** The base types of the domains. */
+  readonly domains = new Map<string, string>()
+  hasAny = false
+}
+
+/** Whether the statement can add to OmittedObjects. */
+export function definesObject({ text }: DumpStatement): boolean {
+  return /^CREATE (?!DATABASE )/.test(text) || IDENTITY_SEQUENCE.test(text)
+}
+
 export class SchemaRestorer {
   readonly #session: DumpSession
   readonly #tally: TransferStats
   readonly #omit: (omission: Omission) => boolean
-  /** The lines of the objects that were left out, by objectKey(). */
-  readonly #omitted = new Map<string, number>()
-  readonly #domains = new Map<string, string>()
-  #hasOmitted = false
+  readonly #omitted: OmittedObjects
 
   /** `omit` returns whether the import continues without it. */
-  constructor(session: DumpSession, tally: TransferStats, omit: (omission: Omission) => boolean) {
+  constructor(
+    session: DumpSession,
+    tally: TransferStats,
+    omit: (omission: Omission) => boolean,
+    omitted: OmittedObjects,
+  ) {
+    this.#omitted = omitted
     this.#session = session
     this.#tally = tally
     this.#omit = omit
@@ -57,7 +74,7 @@ export class SchemaRestorer {
 
   /** The line of the object if it was left out. */
   omittedAt(name: string, context: FileContext): number | undefined {
-    return this.#omitted.get(objectKey(name, context))
+    return this.#omitted.lines.get(objectKey(name, context))
   }
 
   async run(statement: DumpStatement): Promise<SqlRefusal | 'done' | 'left out'> {
@@ -67,7 +84,7 @@ export class SchemaRestorer {
       return this.#leaveOut(statement, { message: `${lacks} is not supported`, hint: '', state: '', line: 0 })
     if (!statement.text.startsWith('CREATE') && this.omittedAt(subject, context) !== undefined) {
       const sequence = IDENTITY_SEQUENCE.exec(statement.text)?.[1]
-      if (sequence !== undefined) this.#omitted.set(objectKey(sequence, context), line)
+      if (sequence !== undefined) this.#omitted.lines.set(objectKey(sequence, context), line)
       return 'left out'
     }
     const table = INDEXED.exec(statement.text)?.[1] ?? ''
@@ -83,7 +100,7 @@ export class SchemaRestorer {
       if (refusal === null && /^CREATE DATABASE .*(?:LOCALE|COLLATE) = '(?!C'|C\.|POSIX')/.test(text))
         this.#tally.warn(`Line ${line}: the locale is not supported, so text is sorted by its bytes`)
       if (refusal === null) return 'done'
-      if (this.#isHarmless(text, refusal)) return 'left out'
+      if (this.#isHarmless(statement, refusal)) return 'left out'
       if (refusal.state === '23503' && statement.unvalidated !== undefined) {
         this.#tally.warn(
           `Line ${line}: the foreign key is NOT VALID, and applies only to new rows: ${refusal.message}`,
@@ -92,8 +109,8 @@ export class SchemaRestorer {
       }
       const isDependent =
         MISSING_STATES.test(refusal.state) && (REFERRING.test(text) || this.#causeOf(statement) !== '')
-      if (!UNSUPPORTED_STATES.test(refusal.state) && !isDependent) return refusal
-      const smaller = reduced(text, refusal, this.#domains)
+      if (!UNSUPPORTED_STATES.test(refusal.state) && !isDependent && !isKeyTooLong(refusal)) return refusal
+      const smaller = reduced(text, describe(text), refusal, this.#omitted.domains)
       if (smaller === null) return this.#leaveOut(statement, refusal)
       const { message } = refusal
       if (
@@ -105,39 +122,31 @@ export class SchemaRestorer {
   }
 
   /** Whether the statement has failed only because there is nothing for it to do. */
-  #isHarmless(text: string, { state, message }: SqlRefusal): boolean {
+  #isHarmless({ text, isCleanup }: DumpStatement, { state, message }: SqlRefusal): boolean {
     const isAbsent = MISSING_STATES.test(state) || UNSUPPORTED_STATES.test(state)
-    // A dump made with --clean drops its objects first. A statement that also adds a constraint is no such drop.
-    if (/^DROP |^ALTER TABLE .* DROP (?:CONSTRAINT|DEFAULT)\b(?!.*, ADD CONSTRAINT )/.test(text))
-      return isAbsent
+    if (isCleanup === true) return isAbsent
     if (text === 'CREATE SCHEMA public') return DUPLICATE_STATES.test(state)
     // The generated ids of `classic` use no sequence.
     if (SETVAL.test(text) && MISSING_STATES.test(state)) {
       this.#tally.warn('Skipped the values of sequences that do not exist', message)
       return true
     }
-    return ATTRIBUTE.test(text) && isAbsent && this.#hasOmitted
+    return ATTRIBUTE.test(text) && isAbsent && this.#omitted.hasAny
   }
 
   #leaveOut(statement: DumpStatement, refusal: SqlRefusal): SqlRefusal | 'left out' {
     const { line, text, context, instead } = statement
     const [head = '', name = ''] = SUBJECT.exec(text) ?? []
     const isCreation = head.startsWith('CREATE') && name !== ''
-    const constraint = CONSTRAINT.exec(text)?.[1]
-    const what = isCreation
-      ? name
-      : constraint === undefined
-        ? 'the statement'
-        : `the constraint ${constraint} of ${name}`
     const message = refusal.message + (refusal.state === '0A000' ? '' : this.#causeOf(statement))
-    if (!this.#omit({ line, message, consequence: instead ?? `${what} is left out` }))
+    if (!this.#omit({ line, message, consequence: instead ?? `${describe(text)} is left out` }))
       return unsupported(refusal)
-    this.#hasOmitted = true
+    this.#omitted.hasAny = true
     if (isCreation && !SHARES_NAMES.test(head)) {
       const isRoutine = /^CREATE (?:FUNCTION|PROCEDURE|AGGREGATE) /.test(head)
-      this.#omitted.set(objectKey(isRoutine ? `${name}(` : name, context), line)
+      this.#omitted.lines.set(objectKey(isRoutine ? `${name}(` : name, context), line)
     }
-    if (head.startsWith('CREATE DOMAIN')) this.#domains.set(name, baseTypeOf(text))
+    if (head.startsWith('CREATE DOMAIN')) this.#omitted.domains.set(name, baseTypeOf(text))
     return 'left out'
   }
 
@@ -154,8 +163,23 @@ export class SchemaRestorer {
   }
 }
 
+function describe(text: string): string {
+  const [head = '', name = ''] = SUBJECT.exec(text) ?? []
+  if (head.startsWith('CREATE') && name !== '') return name
+  const constraint = CONSTRAINT.exec(text)?.[1]
+  return constraint === undefined ? 'the statement' : `the constraint ${constraint} of ${name}`
+}
+
+export function isKeyTooLong(refusal: SqlRefusal | null): boolean {
+  return refusal?.message.endsWith('(limit sqlKeyBytes)') === true
+}
+
 function reworded(refusal: SqlRefusal | null): SqlRefusal | null {
-  return refusal && { ...refusal, message: refusal.message.replace(/^syntax error/, 'unsupported syntax') }
+  if (refusal === null) return null
+  const message = refusal.message
+    .replace(/^syntax error/, 'unsupported syntax')
+    .replace(/^nothing was changed, because /, '')
+  return { ...refusal, message }
 }
 
 function unsupported(refusal: SqlRefusal): SqlRefusal {

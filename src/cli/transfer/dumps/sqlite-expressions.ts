@@ -16,6 +16,9 @@ const WORDS: ReadonlyMap<string, string> = new Map([
   ['ifnull', 'coalesce'],
 ])
 
+/** The pattern of a LIKE continues across these. */
+const PATTERN_OPERATORS = new Set(['||', '.', '(', '->', '->>', 'collate'])
+
 /** These are keywords even in a table that has a column of the same name. */
 const RESERVED = new Set(
   'all and as asc case desc end from group in is left limit not null on or order right select then to when where'.split(
@@ -29,8 +32,12 @@ export function keyOf(token: DumpToken | undefined): string {
 }
 
 /** As in PostgreSQL, only a name in double quotes keeps its case. */
+export function declaredText(token: DumpToken): string {
+  return token.text[0] === '"' ? unquoted(token) : keyOf(token)
+}
+
 export function declaredName(token: DumpToken): string {
-  return quoteName(token.text[0] === '"' ? unquoted(token) : keyOf(token))
+  return quoteName(declaredText(token))
 }
 
 /** Line breaks are kept, so that an error has the line of the dump. */
@@ -48,6 +55,7 @@ export function translated(tokens: readonly DumpToken[], scope: SqliteScope): st
       if (parts[other] === '0' || parts[other] === '1') parts[other] = `${parts[other] === '1'}`
     }
   }
+  for (const [at, { word }] of tokens.entries()) if (word === 'like') disableEscape(tokens, at, parts)
   return parts
     .map((part, at) => {
       const [before, token] = [tokens[at - 1], tokens[at] as DumpToken]
@@ -65,6 +73,19 @@ function truncateCast(tokens: readonly DumpToken[], at: number, parts: string[])
   if (tokens[end - 3]?.word !== 'as' || !tokens[end - 2]?.word.includes('int')) return
   parts[at + 1] = '(trunc(CAST('
   parts[end - 2] = 'numeric)) AS bigint'
+}
+
+/** SQLite's LIKE has no escape character unless it names one, where PostgreSQL's has the backslash. */
+function disableEscape(tokens: readonly DumpToken[], like: number, parts: string[]): void {
+  let end = like + 1
+  for (let depth = 0; end < tokens.length; ) {
+    const { word } = tokens[end++] as DumpToken
+    depth += Number(word === '(' || word === 'case') - Number(word === ')' || word === 'end')
+    if (depth <= 0 && !PATTERN_OPERATORS.has(word) && !PATTERN_OPERATORS.has(tokens[end]?.word ?? '')) break
+  }
+  const pattern = tokens[like + 1]
+  const isPlain = end === like + 2 && pattern?.kind === 'string' && !pattern.text.includes('\\')
+  if (!isPlain && tokens[end]?.word !== 'escape') parts[end - 1] += " ESCAPE ''"
 }
 
 function tokenText(token: DumpToken, isCall: boolean, { names }: SqliteScope): string {

@@ -1,7 +1,8 @@
 /** SqliteTable: a CREATE TABLE of SQLite, what its rows have shown about its columns, and its translation. */
 import { quoteLiteral, quoteName } from '../../../sql/functions/quotes.ts'
-import { type DumpToken, type LexedStatement, listAt } from './dump-lexer.ts'
-import { declaredName, keyOf, type SqliteScope, translated } from './sqlite-expressions.ts'
+import { NAME_BYTES, POSTGRES_SYSTEM_COLUMNS, truncateName } from '../../../sql/schema/names.ts'
+import { type DumpToken, firstList, type LexedStatement, listAt, listText } from './dump-lexer.ts'
+import { declaredName, declaredText, keyOf, type SqliteScope, translated } from './sqlite-expressions.ts'
 import { inputText, SqliteColumnValues, type SqliteValue, sqliteValueOf, unquoted } from './sqlite-values.ts'
 
 type Tokens = readonly DumpToken[]
@@ -39,6 +40,8 @@ const CLAUSES = new Set([
   'generated',
   'as',
 ])
+/** The names that a table gives to its unnamed keys and checks end like this. */
+const DEFAULT_NAME = /_(?:pkey|key|check)\d*$/
 const UTC_NOW = "timezone('utc', now())"
 /** SQLite's expressions for the current time, and the format of their text. */
 const CLOCKS: readonly (readonly [RegExp, string])[] = [
@@ -70,6 +73,7 @@ export class SqliteTable {
     this.name = declaredName(tokens[open - 1] as DumpToken)
     const columns: SqliteColumn[] = []
     const types = new Map<SqliteColumn, string>()
+    const keys = new Set(items.map(([first]) => keyOf(first)))
     for (const [first, ...rest] of items as (readonly [DumpToken, ...DumpToken[]])[]) {
       const isConstraint = CONSTRAINTS.has(first.word)
       const [type = [], ...clauses] = clausesOf(isConstraint ? [first, ...rest] : rest)
@@ -80,7 +84,7 @@ export class SqliteTable {
       )
       const column = isConstraint
         ? null
-        : { key: keyOf(first), name: declaredName(first), line: first.line, values, clauses }
+        : { key: keyOf(first), name: columnName(first, keys), line: first.line, values, clauses }
       if (column !== null) types.set(column, declared)
       if (column !== null) columns.push(column)
       for (const [at, clause] of clauses.entries()) {
@@ -127,6 +131,10 @@ export class SqliteTable {
         ? []
         : [['Generated columns without a type get the type text', name]]
     })
+    for (const { key, name } of this.columns) {
+      if (POSTGRES_SYSTEM_COLUMNS.has(key) && name.endsWith('_'))
+        changes.push(['Columns that have the name of a system column are renamed', `${this.name}.${name}`])
+    }
     const hasNull = this.#primaryKey.some(({ values }) => values.hasNull)
     return hasNull
       ? [...changes, ['Primary keys that contain NULL become unique constraints', this.name]]
@@ -149,17 +157,19 @@ export class SqliteTable {
     }))
     const foreignKeys: TranslatedTable['foreignKeys'][number][] = []
     const unsupported: TranslatedTable['unsupported'][number][] = []
+    const names = new Set<string>()
     for (const constraint of this.#constraints) {
       const { tokens, name } = constraint
       const { word, line } = tokens[0] as DumpToken
-      const named = name === undefined ? '' : `CONSTRAINT ${declaredName(name)} `
       const columns = this.#columnsOf(constraint)
       const list = `(${columns.map((column) => column.name).join(', ')})`
       const rule = tokens[tokens.findIndex((token) => token.word === 'conflict') + 1]?.word
       if (rule === 'replace' || rule === 'ignore')
         unsupported.push({ line, what: `ON CONFLICT ${rule.toUpperCase()} in a constraint` })
-      if (word === 'check') elements.push({ line, text: named + translated(tokens, scope) })
-      else if (word === 'primary' || word === 'unique') {
+      if (word === 'check') {
+        const named = name === undefined ? '' : `CONSTRAINT ${unusedName(declaredText(name), names)} `
+        elements.push({ line, text: named + translated(tokens, scope) })
+      } else if (word === 'primary' || word === 'unique') {
         const isKey = word === 'primary' && !columns.some(({ values }) => values.hasNull)
         if (constraint.column === null && tokens.some((token) => token.word === 'collate'))
           unsupported.push({ line, what: 'COLLATE in a constraint' })
@@ -177,32 +187,18 @@ export class SqliteTable {
           )
         const actions = tokens.slice(end).map(({ text }) => text)
         const own =
-          name === undefined
-            ? quoteName(
-                `${this.key.slice(0, 24)}_${columns[0]?.key.slice(0, 24)}_fkey${foreignKeys.length || ''}`,
-              )
-            : declaredName(name)
+          name === undefined || DEFAULT_NAME.test(declaredText(name))
+            ? `${this.key.slice(0, 24)}_${columns[0]?.key.slice(0, 24)}_fkey`
+            : declaredText(name)
         foreignKeys.push({
           line,
-          name: own,
+          name: unusedName(own, names),
           text: `FOREIGN KEY ${list} REFERENCES ${[...target, ...actions].join(' ')}`,
         })
       }
     }
-    return { text: this.#statementText(elements), foreignKeys, unsupported }
-  }
-
-  /** Each element is on the line that it has in the dump. */
-  #statementText(elements: readonly { readonly line: number; readonly text: string }[]): string {
-    let line = this.#line
-    const texts = elements
-      .toSorted((a, b) => a.line - b.line)
-      .map((element) => {
-        const text = '\n'.repeat(Math.max(0, element.line - line)) + element.text
-        line += text.split('\n').length - 1
-        return text
-      })
-    return `CREATE TABLE ${this.name} (${texts.join(', ')})`
+    elements.sort((a, b) => a.line - b.line)
+    return { text: `CREATE TABLE ${this.name} ${listText(elements, this.#line)}`, foreignKeys, unsupported }
   }
 
   #columnsOf(constraint: SqliteConstraint): SqliteColumn[] {
@@ -210,11 +206,7 @@ export class SqliteTable {
     const isReference = constraint.tokens[0]?.word === 'references'
     const { tokens = [] } =
       (isReference ? this.#constraints[this.#constraints.indexOf(constraint) - 1] : constraint) ?? {}
-    const { items } = listAt(
-      tokens,
-      tokens.findIndex(({ word }) => word === '('),
-    )
-    return items.flatMap(([name]) => this.columns.filter(({ key }) => key === keyOf(name)))
+    return firstList(tokens).items.flatMap(([name]) => this.columns.filter(({ key }) => key === keyOf(name)))
   }
 
   #columnText(column: SqliteColumn, scope: SqliteScope): string {
@@ -235,6 +227,21 @@ export class SqliteTable {
     if (expression !== undefined) parts.push(` GENERATED ALWAYS AS ${translated(expression, scope)} STORED`)
     return `${name} ${values.type}${parts.join('')}`
   }
+}
+
+/** A name such as xmin is reserved in the `postgres` dialect. `keys` are those of all columns of the table. */
+function columnName(token: DumpToken, keys: ReadonlySet<string>): string {
+  let name = declaredText(token)
+  if (POSTGRES_SYSTEM_COLUMNS.has(name)) while (keys.has(name)) name += '_'
+  return quoteName(name)
+}
+
+/** SQLite lets the constraints of a table share a name. The later ones get a number. */
+function unusedName(wanted: string, used: Set<string>): string {
+  let name = truncateName(wanted)
+  for (let n = 1; used.has(name); n++) name = truncateName(wanted, NAME_BYTES - `${n}`.length) + n
+  used.add(name)
+  return quoteName(name)
 }
 
 /** Cuts tokens into the type, which may be empty, and the clauses that follow it. */
