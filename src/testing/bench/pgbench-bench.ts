@@ -4,14 +4,10 @@
  */
 
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { promisify } from 'node:util'
 import { WireClient } from '../postgres/wire-client.ts'
-import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { interleave } from './interleave.ts'
 import { type Print, printTable, withCommas } from './markdown-table.ts'
+import { runPgbench } from './pgbench.ts'
 import { HOST, type PortTarget, withPortTargets } from './port-targets.ts'
 
 export interface PgbenchOptions {
@@ -50,7 +46,7 @@ export function pgbenchBench(options: PgbenchOptions, print: Print): Promise<obj
   return withPortTargets(async (targets, postgres) => {
     for (const target of targets) await load(target)
     postgres.sql('VACUUM ANALYZE; CHECKPOINT')
-    return withTemporaryFolder('pgbench', (folder) => compare(targets, folder, options, print))
+    return compare(targets, options, print)
   })
 }
 
@@ -69,18 +65,26 @@ async function load({ port, user }: PortTarget): Promise<void> {
 
 async function compare(
   targets: readonly PortTarget[],
-  folder: string,
   { rounds, seconds }: PgbenchOptions,
   print: Print,
 ): Promise<object[]> {
   const results: object[] = []
   const rows: string[][] = []
   for (const [statement, script] of Object.entries(SCRIPTS)) {
-    const file = join(folder, statement)
-    if (script !== null) writeFileSync(file, `${VARIABLES}${script}\n`)
     for (const connections of [1, 64]) {
-      const args = ['-c', `${connections}`, '-T', `${seconds}`, ...(script === null ? ['-S'] : ['-f', file])]
-      const measured = await interleave(rounds, targets, (target) => measure(target, args))
+      const args = [
+        '-M',
+        'prepared',
+        '-c',
+        `${connections}`,
+        '-T',
+        `${seconds}`,
+        ...(script === null ? ['-S'] : []),
+      ]
+      const measured = await interleave(rounds, targets, async (target) => {
+        const { perSecond, serverCpuUs } = await runPgbench(target, args, script && VARIABLES + script)
+        return { perSecond, serverCpuUs }
+      })
       const base = measured[0]?.[1].perSecond ?? 1
       for (const [{ name }, stats] of measured) {
         print(`${name}, ${statement}, ${connections}: ${stats.perSecond}/s, ${stats.serverCpuUs} µs CPU`)
@@ -94,23 +98,4 @@ async function compare(
   }
   printTable(['Statement', 'Connections', ...targets.map(({ name }) => name)], rows, print)
   return results
-}
-
-async function measure(
-  target: PortTarget,
-  args: readonly string[],
-): Promise<{ perSecond: number; serverCpuUs: number }> {
-  const before = target.cpuUs()
-  const to = ['-h', HOST, '-p', `${target.port}`, '-U', target.user]
-  const { stdout } = await promisify(execFile)('pgbench', [
-    ...to,
-    '-n',
-    '-M',
-    'prepared',
-    ...args,
-    'postgres',
-  ])
-  const count = Number(/actually processed: (\d+)/.exec(stdout)?.[1])
-  const perSecond = Math.round(Number(/tps = ([\d.]+)/.exec(stdout)?.[1]))
-  return { perSecond, serverCpuUs: Math.round((target.cpuUs() - before) / count) }
 }

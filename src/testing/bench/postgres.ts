@@ -5,16 +5,7 @@
  */
 
 import { spawn, spawnSync } from 'node:child_process'
-import {
-  chownSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { chownSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -41,8 +32,6 @@ export interface PostgresServer {
   /** Runs statements. On an error it throws psql's message. */
   sql(text: string): string
   connect(): PostgresSession
-  /** Runs a pgbench script and returns its rate and the mean latency of a statement in ms. */
-  load(script: string, connections: number, statements: number): { perSecond: number; meanMs: number }
   /** CPU time of all its processes so far, including those that have exited, in microseconds. */
   cpuUs(): number
   stop(): void
@@ -73,8 +62,7 @@ export async function startPostgres(
     return done.stdout
   }
   const data = join(folder, 'data')
-  const to = connectionArgs(port)
-  const psql = [...to, '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1', 'postgres']
+  const psql = [...connectionArgs(port), '-q', '-A', '-t', '-v', 'ON_ERROR_STOP=1', 'postgres']
   if (primary !== null)
     run('pg_basebackup', [...connectionArgs(primary.port), '-D', data, '-R', '--checkpoint=fast'])
   else if (!existsSync(data))
@@ -87,17 +75,6 @@ export async function startPostgres(
     version,
     sql: (text) => run('psql', psql, text),
     connect: () => openSession(join(VERSIONS, version, 'bin', 'psql'), psql),
-    load: (script, connections, statements) => {
-      const each = Math.ceil(statements / connections)
-      const file = join(folder, 'load.sql')
-      writeFileSync(file, script, { mode: 0o644 })
-      const shape = ['-n', '-M', 'prepared', '-c', `${connections}`, '-t', `${each}`, '-f', file]
-      const output = run('pgbench', [...to, ...shape, 'postgres'])
-      return {
-        perSecond: Math.round(parseNumber(output, /tps = ([\d.]+)/)),
-        meanMs: parseNumber(output, /latency average = ([\d.]+) ms/),
-      }
-    },
     cpuUs: () => cpuOf(Number(readFileSync(join(data, 'postmaster.pid'), 'utf8').split('\n')[0])),
     stop: () => {
       run('pg_ctl', ['-D', data, '-w', '-m', 'immediate', 'stop'])
@@ -128,8 +105,8 @@ export async function withSynchronousStandby<T>(
   }
 }
 
-function connectionArgs(port: number): string[] {
-  return ['-h', '127.0.0.1', '-p', `${port}`, '-U', 'postgres']
+export function connectionArgs(port: number, user = 'postgres'): string[] {
+  return ['-h', '127.0.0.1', '-p', `${port}`, '-U', user]
 }
 
 function openSession(psql: string, args: readonly string[]): PostgresSession {
@@ -153,10 +130,6 @@ function openSession(psql: string, args: readonly string[]): PostgresSession {
 
 function idOf(flag: '-u' | '-g'): number {
   return Number(spawnSync('id', [flag, 'postgres'], { encoding: 'utf8' }).stdout)
-}
-
-function parseNumber(text: string, pattern: RegExp): number {
-  return Number(pattern.exec(text)?.[1])
 }
 
 /** CPU time of the postmaster and of its children, both exited and running. */

@@ -6,6 +6,7 @@ import { cpuUs, machineInfo } from '../processes/statistics.ts'
 import { encodeJsonPost, httpLoad } from './http-load.ts'
 import { interleave } from './interleave.ts'
 import type { Print } from './markdown-table.ts'
+import { runPgbench } from './pgbench.ts'
 import { type PostgresServer, startPostgres } from './postgres.ts'
 
 interface SqlStats {
@@ -149,13 +150,14 @@ function postgresql(server: PostgresServer): SqlServer {
   return {
     name: `postgresql ${server.version}`,
     sql: server.sql,
-    load: ({ text, keys, connections, count }) => {
+    load: async ({ text, keys, connections, count }) => {
       const script =
         typeof keys === 'number'
           ? `\\set id random(0, ${keys - 1})\n${text.replace('$1', ':id')};`
           : `${text.replace('$1', "nextval('ids')")};`
-      const { perSecond, meanMs } = server.load(script, connections, count)
-      return Promise.resolve({ perSecond, ms: meanMs })
+      const args = ['-M', 'prepared', '-c', `${connections}`, '-t', `${Math.ceil(count / connections)}`]
+      const { perSecond, meanMs } = await runPgbench({ ...server, user: 'postgres' }, args, script)
+      return { perSecond, ms: meanMs }
     },
     cpuUs: server.cpuUs,
   }

@@ -4,11 +4,10 @@
  */
 
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
-import { promisify } from 'node:util'
 import { WireClient } from '../postgres/wire-client.ts'
 import { interleave } from './interleave.ts'
 import { type Print, printTable, withCommas } from './markdown-table.ts'
+import { initializePgbench, runPgbench } from './pgbench.ts'
 import { HOST, type PortTarget, withPortTargets } from './port-targets.ts'
 import { withSynchronousStandby } from './postgres.ts'
 
@@ -44,7 +43,7 @@ export function tpcbBench(options: TpcbOptions, print: Print): Promise<object[]>
       print(`TPC-B at scale ${options.scale}, query mode ${options.protocol}`)
       for (const target of targets) {
         const beganMs = performance.now()
-        await pgbench(target, ['-i', '-q', '-s', `${options.scale}`])
+        await initializePgbench(target, options.scale)
         print(`${target.name}: pgbench -i took ${((performance.now() - beganMs) / 1000).toFixed(1)} s`)
       }
       for (const target of targets)
@@ -88,34 +87,17 @@ async function compare(
   return results
 }
 
-/** Without -n, pgbench would empty the history, which checkBalances() needs. */
 async function measure(
   target: TpcbTarget,
   clients: number,
   seconds: number,
   protocol: string,
 ): Promise<{ perSecond: number; serverCpuUs: number }> {
-  const before = target.cpuUs()
-  const output = await pgbench(target, ['-n', '-M', protocol, '-c', `${clients}`, '-T', `${seconds}`])
-  const committed = numberAfter('actually processed:', output)
+  const args = ['-M', protocol, '-c', `${clients}`, '-T', `${seconds}`]
+  const { committed, failed, perSecond, serverCpuUs } = await runPgbench(target, args)
   target.committed += committed
-  target.failed += numberAfter('number of failed transactions:', output)
-  return {
-    perSecond: Math.round(numberAfter('tps =', output)),
-    serverCpuUs: Math.round((target.cpuUs() - before) / committed),
-  }
-}
-
-/** pgbench counts serialization failures and deadlocks as failed transactions. After any other error this throws. */
-async function pgbench({ port, user }: PortTarget, args: readonly string[]): Promise<string> {
-  const to = ['-h', HOST, '-p', `${port}`, '-U', user]
-  return (await promisify(execFile)('pgbench', [...to, ...args, 'postgres'])).stdout
-}
-
-function numberAfter(label: string, output: string): number {
-  const found = new RegExp(`${label} ([\\d.]+)`).exec(output)
-  assert.ok(found !== null, `pgbench did not print "${label}": ${output}`)
-  return Number(found[1])
+  target.failed += failed
+  return { perSecond, serverCpuUs }
 }
 
 /** Each committed transaction has added one amount to an account, a teller and a branch, and left it in the history. */
