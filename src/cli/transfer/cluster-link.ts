@@ -37,6 +37,7 @@ export interface TransferResponse extends TextResponse {
 const TOO_LARGE: TransferResponse = {
   status: 413,
   text: JSON.stringify({
+    effect: 'none',
     error: { message: `the request is larger than the limit of ${limits.jsonBodyBytes} bytes` },
   }),
   isLost: false,

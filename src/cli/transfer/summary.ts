@@ -65,10 +65,11 @@ export function importText(summary: ImportSummary): string {
   return [`${[head, ...others].join('; ')}.`, ...stopText(summary)].join('\n')
 }
 
-function stopText({ stopped, dry_run, written, skipped, rows = 0, errors }: ImportSummary): string[] {
+function stopText(summary: ImportSummary): string[] {
+  const { stopped, dry_run, written, changes, skipped, rows = 0, errors } = summary
   if (stopped === null || dry_run) return []
   const { place: unit, resume_at, unknown_to } = stopped
-  if (unit === null) return written > 0 || unknown_to !== null ? ['The import is incomplete.'] : []
+  if (unit === null) return written + changes > 0 || unknown_to !== null ? ['The import is incomplete.'] : []
   const hasGaps = errors.some((error) => (error[unit] ?? Number.NaN) < (resume_at ?? 0))
   const exception = hasGaps ? ', except for the records with errors' : ''
   const before = `Everything before ${unit} ${resume_at} was imported${exception}`

@@ -108,6 +108,11 @@ export function isLast(record: TransferKey): boolean {
   return record.type === 'string' || record.isLast
 }
 
+/** Clamps an expiry time to a positive safe integer, since 0 means no expiry. */
+export function limitKeyTime(ms: number): number {
+  return Math.min(Math.max(ms, 1), Number.MAX_SAFE_INTEGER)
+}
+
 export function bytesOf(word: TextOrBytes): Buffer {
   return typeof word === 'string' ? Buffer.from(word) : word
 }

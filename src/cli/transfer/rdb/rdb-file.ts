@@ -2,7 +2,7 @@
 import { NEWEST_REDIS_RDB, VALKEY_RDB } from '../../../engine/values/any/rdb/dump-format.ts'
 import { BadInput, quoteValue, type RecordBatches, withInputPosition } from '../bad-input.ts'
 import type { ImportInput } from '../files/input.ts'
-import { approximateSize, type TransferKey } from '../keys/key-record.ts'
+import { approximateSize, limitKeyTime, type TransferKey } from '../keys/key-record.ts'
 import { interruptedError, TransferStats, type TransferTask } from '../task.ts'
 import { ByteSource } from './byte-source.ts'
 import { CHECKSUM_BYTES } from './checksum.ts'
@@ -132,9 +132,9 @@ class FileReader {
           this.#tally.warn('Key metadata of modules is not imported', `key ${quoteValue(head.key)}`)
         return { code, value: new RdbValue(this.#primitives, code, head) }
       }
-      if (code === Opcode.expiryMs) expiresAt = expiryOf(Number((await source.take(8)).readBigInt64LE()))
+      if (code === Opcode.expiryMs) expiresAt = limitKeyTime(Number((await source.take(8)).readBigInt64LE()))
       else if (code === Opcode.expirySeconds)
-        expiresAt = expiryOf((await source.take(4)).readInt32LE() * 1000)
+        expiresAt = limitKeyTime((await source.take(4)).readInt32LE() * 1000)
       else if (code !== Opcode.keyMetadata) await this.#other(code)
       else if (isValkey) await this.#skipSlotImport()
       else {
@@ -197,9 +197,4 @@ class FileReader {
       )
     }
   }
-}
-
-/** Clamps an expiry time to a positive safe integer, since 0 means no expiry. */
-function expiryOf(ms: number): number {
-  return Math.min(Math.max(ms, 1), Number.MAX_SAFE_INTEGER)
 }

@@ -194,7 +194,7 @@ export class RdbValue {
     if (!isOld) await id()
     const highestDeletedId = isOld ? '0-0' : await id()
     const added = isOld ? count : await primitives.length()
-    if (!Number.isSafeInteger(added)) throw damaged('a stream has an invalid entry count')
+    if (!Number.isSafeInteger(added)) this.#refusal ||= 'its count of added entries is 2^53 or more'
     const groups = await primitives.length()
     if (groups > 0) tally.warn(WITHOUT_GROUPS, `key ${quoteValue(this.#head.key)}`)
     for (let left = groups; left > 0; left--) await this.#skipGroup(isOld)

@@ -10,6 +10,8 @@ const REQUEST_CHANGES = 1_000
 const REQUEST_BYTES = 512 * 1024
 /** Commands that a script cannot call. Redis before 7 may replicate scripts instead of their effects. */
 const NOT_IN_SCRIPTS = new Set<unknown>(['EVAL', 'EVALSHA', 'SCRIPT'])
+/** The script is this sink's own, so the error would mislead. */
+const UNKNOWN_IN_SCRIPT = /^ERR Unknown Redis command called from script.*/s
 const WITHOUT_KEY = new Set(['FLUSHALL', 'FLUSHDB', 'SWAPDB', 'BITOP'])
 
 /** A command of the source with one command of its translation. */
@@ -73,7 +75,8 @@ export class ChangeSink implements ImportSink<TranslatedCommand> {
     this.#replica.applied = changes[done - 1]?.position ?? this.#replica.applied
     if (changes.some(({ name }) => name === 'REPLCONF')) this.#replica.acknowledge()
     if (sent.refusal === null || refused === undefined) return { done, refusal: null }
-    const message = `${refused.name} ${quoteValue(refused.words[1] ?? '')}: ${sent.refusal.message}`
+    const why = sent.refusal.message.replace(UNKNOWN_IN_SCRIPT, 'Kvorum does not have this command')
+    const message = `${refused.name} ${quoteValue(refused.words[1] ?? '')}: ${why}`
     return { done, refusal: { message, remedy: SKIP_REMEDY }, of: sent.of }
   }
 

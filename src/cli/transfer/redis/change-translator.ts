@@ -39,6 +39,8 @@ const COMPARISONS = new Set(['IFEQ', 'IFNE', 'IFDEQ', 'IFDNE'])
 const BIT_OPERATORS = new Set(['AND', 'OR', 'XOR', 'NOT'])
 const NEEDS_GROUPS = 'which entries it deletes depends on consumer groups, which are not copied'
 const DISTANCES_DIFFER = 'The distances of STOREDIST were computed again, so their last digits may differ'
+const TRIM_DIFFERS =
+  'Redis replicates MINID ~ with DELREF with too low a threshold, so the copy may keep entries that were trimmed'
 const MAKE_STREAM =
   "if redis.call('EXISTS', KEYS[1]) == 0 then redis.call('RESTORE', KEYS[1], 0, ARGV[1]) end"
 const EMPTY_STREAM = encodeDump({
@@ -176,7 +178,7 @@ export class ChangeTranslator {
   /** XADD or XTRIM. The source has replaced an approximate threshold by the exact one, so LIMIT no longer applies. */
   #streamWrite(name: string, [key = NOTHING, ...words]: readonly Buffer[]): CommandArgs[] {
     let trim: readonly Buffer[] = []
-    let isAckedOnly = false
+    let references = 'KEEPREF'
     let at = 0
     for (; at < words.length; at++) {
       const word = optionWord(words[at] as Buffer)
@@ -185,7 +187,7 @@ export class ChangeTranslator {
         at += trim.length - 1
       } else if (word === 'KEEPREF' || word === 'DELREF' || word === 'ACKED') {
         this.#warnMissing(`${name} ${word}`)
-        isAckedOnly = word === 'ACKED'
+        references = word
       } else if (word === 'IDMP' || word === 'IDMPAUTO') {
         this.#tally.warn(WITHOUT_PRODUCERS)
         at += word === 'IDMP' ? 2 : 1
@@ -194,7 +196,11 @@ export class ChangeTranslator {
     }
     // Redis also replicates an idempotent XADD that was a duplicate and added nothing. Its ID is still unassigned.
     if (optionWord(words[at] ?? NOTHING) === '*') return []
-    if (isAckedOnly && trim.length > 0) throw notReproducible(name, key, `with ACKED, ${NEEDS_GROUPS}`)
+    if (references === 'ACKED' && trim.length > 0)
+      throw notReproducible(name, key, `with ACKED, ${NEEDS_GROUPS}`)
+    // The source writes "=" in place of "~", so only a threshold without either is known to have been exact.
+    if (references === 'DELREF' && trim.length === 3 && optionWord(trim[0] as Buffer) === 'MINID')
+      this.#tally.warn(TRIM_DIFFERS, `key ${quoteValue(key)}`)
     return [[name, key, ...trim, ...words.slice(at)]]
   }
 

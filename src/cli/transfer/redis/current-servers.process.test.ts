@@ -6,6 +6,7 @@ import { after, before, beforeEach, describe, test } from 'node:test'
 import type { Connection } from '../../../client/connection.ts'
 import { type Reply, replyText } from '../../../client/reply.ts'
 import { crc64 } from '../../../lib/crc64.ts'
+import { limits } from '../../../protocol/limits.ts'
 import { CommandGenerator } from '../../../testing/engine/command-generator.ts'
 import { CrossTypeGenerator } from '../../../testing/engine/cross-type-generator.ts'
 import { GeoGenerator } from '../../../testing/engine/geo-generator.ts'
@@ -233,18 +234,56 @@ describe('Redis 8.8', { skip: skipWithout(REDIS) }, () => {
     })
   })
 
+  test('has changes that are too large or replicated wrongly, and each is named', async () => {
+    await withSource(REDIS, async (redis, url) => {
+      const following = await follow(url, bench.target, { maxErrors: 2 })
+      const half = Buffer.alloc(limits.jsonBodyBytes / 2, 'x')
+      await redis.command('MSET', 'huge', half, 'other', half)
+      await run(redis, 'PFADD seen a; XADD log 1 a 1; XADD log 2 a 1; XTRIM log MINID ~ 2 DELREF')
+      const summary = await following.stop()
+      assert.match(
+        errorsOf(summary).join('\n'),
+        /MSET "huge": .* larger than the limit.*\n.*"seen": Kvorum does not have/,
+      )
+      assert.match(summary.warnings.join(), /may keep entries that were trimmed: key "log"/)
+      assert.equal(replyText(await node.command('EXISTS', 'log')), '1')
+    })
+  })
+
+  test('is not followed for a user who could not finish, and is scanned completely without INFO', async () => {
+    const check = async (redis: Connection, url: string): Promise<void> => {
+      await run(redis, `SET forever 1 PXAT ${2n ** 63n - 1n}; SELECT 20; SET far 1; SELECT 0`)
+      const asUser = async (rules: string): Promise<string> => {
+        await run(redis, `ACL SETUSER ann reset on >pw ~* +@all ${rules}`)
+        return url.replace('//', '//ann:pw@')
+      }
+      for (const name of ['info', 'replconf']) {
+        const summary = await bench.import(await asUser(`-${name}`), { follow: true })
+        assert.match(errorsOf(summary).join(), new RegExp(`Cannot use --follow.*NOPERM.*'${name}'`))
+      }
+      const summary = await bench.import(await asUser('-@dangerous'), { maxErrors: 1 })
+      assert.match(errorsOf(summary).join(), /^[^,]*key "far" is in database 20/)
+      assert.deepEqual([summary.written, summary.warnings.length], [1, 1])
+    }
+    await withSource(REDIS, check, ['--databases', '24'])
+  })
+
   test('has types that Kvorum lacks, which imports and RESTORE name', async () => {
     await withSource(REDIS, async (redis, url) => {
       await run(
         redis,
         `ARSET array 0 short 1 3.5 a-longer-string; ARINSERT array x; ARSET array 99999999999 y
-        VADD vectors VALUES 1 1 a; XADD events IDMP producer first * a 1; SELECT 3; SET last 1; SELECT 0`,
+        VADD vectors VALUES 1 1 a; XADD events IDMP producer first * a 1
+        XADD worn 1 a 1; XSETID worn 1 ENTRIESADDED ${2n ** 60n}; SELECT 3; SET last 1; SELECT 0`,
       )
       for (const options of [{}, { scan: true }]) {
         await node.command('FLUSHALL')
-        const summary = await bench.import(url, { ...options, maxErrors: 2 })
+        const summary = await bench.import(url, { ...options, maxErrors: 3 })
         const errors = summary.errors.map(({ message }) => message).sort()
-        assert.match(errors.join('\n'), /^key "array": .*type array.*\nkey "vectors": .*type vectorset.*$/)
+        assert.match(
+          errors.join('\n'),
+          /^key "array": .*type array.*\nkey "vectors": .*type vectorset.*\nkey "worn": .*$/,
+        )
         assert.deepEqual(Object.keys(await keysIn(node)), ['0:events', '3:last'])
       }
       for (const [key, reason] of Object.entries({

@@ -11,9 +11,9 @@ import { amount } from '../summary.ts'
 import { type TransferTask, unlessStopped } from '../task.ts'
 import { ChangeSink, translatedChanges } from './change-sink.ts'
 import { ChangeTranslator } from './change-translator.ts'
-import { RedisReplica } from './redis-replica.ts'
+import { RedisReplica, replicationOffset } from './redis-replica.ts'
 import { RedisSource, sourceUrl } from './redis-source.ts'
-import { databasesIn, scannedKeys } from './scanned-keys.ts'
+import { databasesOf, scannedKeys } from './scanned-keys.ts'
 import { SuspendedTtls } from './suspended-ttls.ts'
 
 /** The replication stream covers all keys, under their original names. */
@@ -50,7 +50,7 @@ export async function importRedis(
     if (refusal === null) return
     if (options.follow === true) {
       const otherUser = refusal.startsWith('NOPERM')
-        ? 'connect as a user that may run PSYNC and REPLCONF, or '
+        ? 'connect as a user that may run PSYNC, REPLCONF and INFO, or '
         : ''
       const remedy = `${otherUser}stop all writes to the source and import without --follow`
       throw new CliError(
@@ -114,7 +114,7 @@ async function scan(migration: Migration, source: RedisSource): Promise<void> {
   const libraries = await source.ask(['FUNCTION', 'LIST'])
   if (libraries.kind === 'array' && libraries.items.length > 0)
     task.tally.warn('Redis functions are not imported')
-  const databases = database === undefined ? databasesIn(keyspace) : [database]
+  const databases = database === undefined ? await databasesOf(source, keyspace) : [database]
   const keys = scannedKeys(source, task.tally, { databases, match, nowMs })
   await loadKeys(task, loader, withProgress(task, keys, total), keyOptions)
 }
@@ -123,6 +123,9 @@ async function scan(migration: Migration, source: RedisSource): Promise<void> {
 async function replicate(migration: Migration, source: RedisSource): Promise<string | null> {
   const { task, loader, keyOptions } = migration
   const { total } = await survey(migration, source)
+  // Without its offset, there would be no way to tell when the last change has arrived.
+  const offset = keyOptions.follow === true ? await replicationOffset(source) : 0
+  if (typeof offset === 'string') return offset
   task.listener.progress('Waiting for a snapshot of', total, 0, (count) => amount(count, 'key'))
   const replica = await unlessStopped(RedisReplica.begin(source), task.stop).catch((error: Error) => {
     // Proxies close the connection on an unknown command.
@@ -176,10 +179,9 @@ async function follow(
   const { listener, tally, stop, abort } = task
   const finish = async (): Promise<void> => {
     const source = await RedisSource.open(url, keyOptions, false, abort).catch(() => null)
-    const info = (await source?.info('replication').catch(() => '')) ?? ''
+    const offset = source && (await replicationOffset(source).catch(() => null))
     source?.close()
-    const offset = /^master_repl_offset:(\d+)/m.exec(info)?.[1]
-    replica.endAt(offset === undefined ? null : Number(offset))
+    replica.endAt(typeof offset === 'number' ? offset : null)
   }
   listener.note(
     `Copied ${amount(tally.written, 'key')}; now following changes. Stop all writes to the source, then press Ctrl-C.`,

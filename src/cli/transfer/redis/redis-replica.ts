@@ -1,7 +1,7 @@
 /** A Redis replication client (PSYNC): receives a snapshot and then every later change. */
 import { CliError, exitCodes } from '../../exit.ts'
-import { itemsOf } from '../../restore-missing/collection-copiers.ts'
-import type { RecordBatches } from '../bad-input.ts'
+import { bulkBytes, itemsOf } from '../../restore-missing/collection-copiers.ts'
+import { quoteValue, type RecordBatches } from '../bad-input.ts'
 import type { TransferKey } from '../keys/key-record.ts'
 import { END_MARK_BYTES, keysInRdb, versionProblem } from '../rdb/rdb-file.ts'
 import type { TransferStats } from '../task.ts'
@@ -27,6 +27,14 @@ export interface ReplicatedCommand {
   readonly isOpen: boolean
 }
 
+/** The offset of the source's latest change, or the reason why it is not available. */
+export async function replicationOffset(source: RedisSource): Promise<number | string> {
+  const reply = await source.ask(['INFO', 'replication'])
+  if (reply.kind === 'error') return reply.text
+  const offset = /^master_repl_offset:(\d+)/m.exec(bulkBytes(reply).toString())?.[1]
+  return offset === undefined ? 'INFO reports no replication offset' : Number(offset)
+}
+
 export class RedisReplica {
   readonly #source: RedisSource
   readonly #timer: NodeJS.Timeout
@@ -43,7 +51,9 @@ export class RedisReplica {
   /** Waits for the start of the snapshot. Returns the reason if there is none that can be read. */
   static async begin(source: RedisSource): Promise<RedisReplica | string> {
     // Without this capability Redis must save a file. Versions too old for it do so anyway.
-    await source.ask(['REPLCONF', 'capa', 'eof'])
+    const capability = await source.ask(['REPLCONF', 'capa', 'eof'])
+    // A source that refuses REPLCONF itself would disconnect at the first acknowledgement.
+    if (capability.kind === 'error' && !capability.text.includes('Unrecognized')) return capability.text
     await source.ask(['REPLCONF', 'version', VALKEY_VERSION])
     const reply = await source.ask(['PSYNC', '?', '-1'])
     const text = reply.kind === 'status' || reply.kind === 'error' ? reply.text : 'unexpected reply to PSYNC'
@@ -102,8 +112,10 @@ export class RedisReplica {
       if (name === 'MULTI' || name === 'EXEC') isOpen = name === 'MULTI'
       batch.push({ position: this.#offset, database: this.#database, name, args, isOpen })
       const size = this.#offset - from
-      if (size > TRANSACTION_BYTES_MAX)
-        throw new CliError(exitCodes.failed, 'A transaction from the source exceeds the limit of 256 MiB')
+      if (size > TRANSACTION_BYTES_MAX) {
+        const what = `${name} ${quoteValue(args[0] ?? '')}: the command or its transaction exceeds the limit of 256 MiB`
+        throw new CliError(exitCodes.failed, what)
+      }
       if (isOpen || (bytes.buffered > 0 && batch.length < BATCH_CHANGES && size < BATCH_BYTES)) continue
       yield batch
       batch = []

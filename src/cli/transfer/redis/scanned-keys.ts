@@ -3,7 +3,6 @@
  * ordinary read commands are used, because DUMP may be refused or have an unknown format.
  */
 import type { Reply } from '../../../client/reply.ts'
-import { DATABASE_COUNT } from '../../../protocol/commands.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { CliError, exitCodes } from '../../exit.ts'
 import { bulkBytes, itemsOf } from '../../restore-missing/collection-copiers.ts'
@@ -11,6 +10,7 @@ import { BadInput, quoteValue, type RecordBatches } from '../bad-input.ts'
 import { pagedCollection } from '../keys/collection-pages.ts'
 import {
   type KeyHead,
+  limitKeyTime,
   PART_ENTRIES,
   type TransferCollectionType,
   type TransferKey,
@@ -19,6 +19,8 @@ import type { TransferStats } from '../task.ts'
 import type { RedisSource } from './redis-source.ts'
 
 const SCAN_COUNT = '500'
+/** Bounds the search for databases, because some servers accept any number in SELECT. */
+const PROBED_DATABASES = 1_024
 const BATCH_BYTES = 1024 * 1024
 /** Small collections with this many entries in total share their round trips. */
 const PIPELINED_ENTRIES = 5 * PART_ENTRIES
@@ -46,10 +48,16 @@ export interface RedisScanOptions {
   readonly nowMs: () => number
 }
 
-/** The databases listed by INFO keyspace, or all of them if the server does not report it. */
-export function databasesIn(keyspace: string): number[] {
-  if (keyspace === '') return [...Array(DATABASE_COUNT).keys()]
-  return Array.from(keyspace.matchAll(/^db(\d+):/gm), ([, number]) => Number(number))
+/** The databases listed by INFO keyspace. If the server does not report it, they are found with SELECT. */
+export async function databasesOf(source: RedisSource, keyspace: string): Promise<number[]> {
+  if (keyspace !== '') return Array.from(keyspace.matchAll(/^db(\d+):/gm), ([, number]) => Number(number))
+  const numbers = [...Array(PROBED_DATABASES).keys()]
+  const replies = await source.askAll(numbers.map((number) => ['SELECT', `${number}`]))
+  const errors = replies.map((reply) => (reply.kind === 'error' ? reply.text : ''))
+  const end = errors.findIndex((text, at) => at > 0 && text !== '')
+  if (end < 0) return numbers
+  // Any other error may hide a database, so the scan must meet it and report it.
+  return numbers.slice(0, /out of range|invalid DB index/.test(errors[end] as string) ? end : end + 1)
 }
 
 export async function* scannedKeys(
@@ -96,7 +104,7 @@ async function describeKeys(
   return keys.flatMap((key, at) => {
     const leftMs = numberIn(checked(numbers[2 * at] as Reply))
     if (leftMs < -1 || types[at] === 'none') return []
-    const head = { position: 0, database, key, expiresAt: leftMs === -1 ? 0 : askedMs + leftMs }
+    const head = { position: 0, database, key, expiresAt: leftMs === -1 ? 0 : limitKeyTime(askedMs + leftMs) }
     return [{ head, type: types[at] ?? '', size: numberIn(numbers[2 * at + 1]) }]
   })
 }
