@@ -68,11 +68,11 @@ const RELATION = `SELECT c.oid::text, c.relkind::text, obj_description(c.oid, 'p
   FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
   WHERE n.nspname = $1 AND c.relname = $2 AND c.relkind IN ('r', 'v')`
 const COLUMNS = `SELECT a.attname::text, format_type(a.atttypid, a.atttypmod), a.attnotnull::text,
-    (SELECT pg_get_expr(d.adbin, d.adrelid) FROM pg_catalog.pg_attrdef d WHERE d.adrelid = $1 AND d.adnum = a.attnum),
-    a.attidentity::text, a.attgenerated::text, col_description(a.attrelid, a.attnum),
+    pg_get_expr(d.adbin, d.adrelid), a.attidentity::text, a.attgenerated::text, col_description(a.attrelid, a.attnum),
     (SELECT json_agg(e.enumlabel ORDER BY e.enumsortorder)::text FROM pg_catalog.pg_enum e
       WHERE e.enumtypid = a.atttypid)
-  FROM pg_catalog.pg_attribute a WHERE a.attrelid = $1 AND a.attnum > 0 ORDER BY a.attnum`
+  FROM pg_catalog.pg_attribute a LEFT JOIN pg_catalog.pg_attrdef d ON d.adrelid = $1 AND d.adnum = a.attnum
+  WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`
 const INDEXES = `SELECT indexname::text, indexdef FROM pg_catalog.pg_indexes
   WHERE schemaname = $1 AND tablename = $2 ORDER BY 1`
 const CONSTRAINTS = `SELECT conname::text, pg_get_constraintdef(oid, true), contype::text,

@@ -6,7 +6,6 @@
 import {
   type BoundSql,
   type CellValue,
-  isJsonType,
   isTextType,
   type Relation,
   type RelationColumn,
@@ -15,9 +14,12 @@ import {
 } from './catalog.ts'
 import { OPERATORS, type RowFilter, type RowQuery } from './row-query.ts'
 
-/** The grid loads this many characters of a value, and the editor that many. */
+/** How much of a value the grid shows. */
 export const PREVIEW_CHARACTERS = 200
-export const EDITED_CHARACTERS = 256 * 1024
+/** How much is shown of a value that is not loaded in full. */
+export const EXCERPT_CHARACTERS = 10_000
+/** The longest value that can be edited. */
+const EDITED_CHARACTERS = 256 * 1024
 
 export interface SeenRow {
   /** In the order of the table's columns. */
@@ -53,7 +55,8 @@ export async function readPage(
   query: RowQuery,
 ): Promise<{ readonly rows: readonly SeenRow[]; readonly hasMore: boolean }> {
   const { size, page } = query
-  const rows = await readRows(run, relation, PREVIEW_CHARACTERS, (bind) => {
+  const characters = canReadAgain(relation) ? PREVIEW_CHARACTERS : EXCERPT_CHARACTERS
+  const rows = await readRows(run, relation, characters, (bind) => {
     const window = `LIMIT ${bind(`${size + 1}`)} OFFSET ${bind(`${(page - 1) * size}`)}`
     return `${where(relation, query.filters, bind)} ${orderBy(relation, query)} ${window}`
   })
@@ -78,6 +81,7 @@ export function selectAll(relation: Relation, query: RowQuery): BoundSql {
   return bound((bind) => `${from} ${where(relation, query.filters, bind)} ${orderBy(relation, query)}`)
 }
 
+/** Nothing identifies a row of a view, so the rest of its values cannot be loaded later. */
 export function canReadAgain(relation: Relation): boolean {
   return relation.key.length > 0 || hasVersions(relation)
 }
@@ -209,12 +213,7 @@ function comparable({ name, type }: RelationColumn): string {
 function where(relation: Relation, filters: readonly RowFilter[], bind: Bind): string {
   const conditions = filters.map(([name, operator, value]) => {
     const column = columnNamed(relation, name)
-    const { type } = column
-    const text = isTextType(type)
-      ? field(name)
-      : isJsonType(type)
-        ? `${field(name)} #>> '{}'`
-        : `${field(name)}::text`
+    const text = isTextType(column.type) ? field(name) : textOf(column, Number.POSITIVE_INFINITY)
     if (operator === 'contains') return `strpos(lower(${text}), lower(${bind(value)})) > 0`
     if (operator === 'like') return `(${text}) LIKE ${bind(value)}`
     return OPERATORS[operator]

@@ -11,12 +11,6 @@ import { SlowLog } from './slow-log.ts'
 /** Redis' default of slowlog-log-slower-than, in microseconds. */
 const SLOW_MICROS = 10_000
 
-/**
- * SQL is logged in pieces, because the slow log truncates a long argument. A piece ends after white space if it can,
- * and the pieces add up to the text.
- */
-const WORDS = /.{1,120}$|.{60,119}\s|.{1,120}/gsu
-
 /** What is known of the client of a slow command. */
 export interface SlowClient {
   readonly peer: string
@@ -81,12 +75,8 @@ export class SlowCommands {
   noteSql(text: string, { peer, user }: Pick<SlowClient, 'peer' | 'user'>, workMs: number): void {
     if (workMs < this.workFromMs) return
     const atSeconds = Math.floor(this.#clock.wallMs() / 1000)
-    const words = redactSql(text).match(WORDS) ?? []
     const facts = { atSeconds, micros: Math.round(workMs * 1000), peer, clientName: '', user }
-    this.log.addSql(
-      words.map((word) => Buffer.from(word)),
-      facts,
-    )
+    this.log.addSql(redactSql(text), facts)
   }
 
   /** Records that the frontends' timer ran `ms` late. */

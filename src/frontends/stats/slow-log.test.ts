@@ -49,3 +49,13 @@ test('what is kept does not change with the bytes that the client sent, and is b
   assert.match(words(log, 0) ?? '', /^mset( w){30} \.\.\. \(10 more arguments\)$/)
   assert.match(words(log, 1) ?? '', /^set key v{128}\.\.\. \(1048448 more bytes\)$/)
 })
+
+test('SQL is kept in pieces that end between words, or else between characters', () => {
+  const log = new SlowLog()
+  const piecesOf = (sql: string): string[] => {
+    log.addSql(sql, facts)
+    return must(log.entries[0], 'entry').words.slice(1).map(String)
+  }
+  assert.deepEqual(piecesOf(`${'größe, '.repeat(20)}a`), ['größe, '.repeat(14), `${'größe, '.repeat(6)}a`])
+  assert.deepEqual(piecesOf('名'.repeat(50)), ['名'.repeat(42), '名'.repeat(8)])
+})

@@ -53,9 +53,9 @@ export class SlowLog {
     this.#add(spec, redactCommand(spec.name, args), facts)
   }
 
-  /** `words` is redacted SQL, split into words. */
-  addSql(words: readonly Buffer[], facts: SlowFacts): void {
-    this.#add(null, [SQL, ...words], facts)
+  /** `sql` must be redacted. */
+  addSql(sql: string, facts: SlowFacts): void {
+    this.#add(null, [SQL, ...piecesOf(Buffer.from(sql))], facts)
   }
 
   #add(spec: CommandSpec | null, words: readonly Buffer[], facts: SlowFacts): void {
@@ -67,6 +67,18 @@ export class SlowLog {
   clear(): void {
     this.#entries.length = 0
   }
+}
+
+/** Splits SQL into pieces that are kept whole and add up to it. A piece ends after a space, or else after a character. */
+function* piecesOf(sql: Buffer): Generator<Buffer> {
+  let rest = sql
+  while (rest.length > WORD_BYTES) {
+    let end = rest.lastIndexOf(' ', WORD_BYTES - 1) + 1 || WORD_BYTES
+    while (((rest[end] as number) & 0xc0) === 0x80) end--
+    yield rest.subarray(0, end)
+    rest = rest.subarray(end)
+  }
+  yield rest
 }
 
 /** Copies: views would keep whole requests in memory. */

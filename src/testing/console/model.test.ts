@@ -128,6 +128,16 @@ describe('the rows of a table', () => {
     assert.equal((await readAgain(run, relation, row, Number.POSITIVE_INFINITY))?.cells[2]?.length, 1_400_008)
   })
 
+  test('a dropped column is left out, and filters match the text that the grid shows', async () => {
+    const { relation, cells } = await open(`CREATE TABLE t (gone int, ip inet, j jsonb, b boolean);
+      ALTER TABLE t DROP COLUMN gone; INSERT INTO t VALUES ('10.0.0.1', '"a"', true), (NULL, NULL, NULL)`)
+    const shown = ['10.0.0.1', '"a"', 'true']
+    for (const [at, { name }] of relation.columns.entries()) {
+      for (const pattern of [`${shown[at]}`, '%'])
+        assert.deepEqual(await cells({ where: whereParam([[name, 'like', pattern]]) }), [shown])
+    }
+  })
+
   test('the catalog gives keys, kinds and privileges', async () => {
     const { node, run, runAs, relation } = await open(`CREATE TYPE e AS ENUM ('z', 'a');
       CREATE TABLE p (x int, y int, PRIMARY KEY (y, x)) WITH (ACCESS_LEVEL = 'public');

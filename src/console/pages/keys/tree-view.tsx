@@ -60,9 +60,12 @@ export class OpenTree {
     return children
   }
 
+  /** A folder that holds only another folder opens that too. */
   toggle(folder: string): void {
-    if (this.open.delete(folder)) this.#changed()
-    else this.showMore(folder)
+    if (this.open.delete(folder)) return this.#changed()
+    this.showMore(folder)
+    const [only, other] = this.childrenOf(folder)
+    if (only && !other && 'keys' in only && !this.open.has(only.path)) this.toggle(only.path)
   }
 
   showMore(folder: string): void {
@@ -148,7 +151,9 @@ function branch(state: OpenTree, folder: string, chosen: string | undefined): Co
           <code>
             <Text of={label} max={200} />
           </code>{' '}
-          <small>{count(node.keys) + (node.isPartial ? '+' : '')}</small>
+          <small title={node.isPartial ? 'Keys loaded so far' : 'Keys'}>
+            {count(node.keys) + (node.isPartial ? '+' : '')}
+          </small>
         </button>
         {isOpen && <ul>{branch(state, node.path, chosen)}</ul>}
       </li>

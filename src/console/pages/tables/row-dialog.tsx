@@ -92,7 +92,12 @@ function RowForm({ database, edit, onEdit, onChanged }: RowProps) {
   const shown = [...relation.columns.entries()].filter(([at]) => column === null || at === column)
   const mayEdit = (one: RelationColumn): boolean =>
     row === null ? !one.isGenerated : isEditable(relation, one)
-  const isForm = row === null || shown.some(([, one]) => mayEdit(one))
+  const editable = shown.filter(([, one]) => mayEdit(one))
+  const isForm = row === null || editable.length > 0
+  // The focus skips a key that has a value or gets one, which a stray keystroke would replace.
+  const isSettled = ({ name, initial }: RelationColumn): boolean =>
+    relation.key.includes(name) && (row !== null || initial !== null)
+  const [first] = editable.find(([, one]) => !isSettled(one)) ?? editable[0] ?? shown[0] ?? []
   const isReady = row === null || (inputs.length > 0 && conflict?.now !== null)
   const save = async (): Promise<void> => {
     const run = textRunner(database)
@@ -139,7 +144,7 @@ function RowForm({ database, edit, onEdit, onChanged }: RowProps) {
             isBusy={action.isBusy}
             isAlone={column !== null}
             isCut={row?.cut.includes(at) ?? false}
-            isFirst={at === (shown.find(([, each]) => mayEdit(each)) ?? shown[0])?.[0]}
+            isFirst={at === first}
             onInput={(input, isEscaped) => enter(at, input, isEscaped)}
             onDownload={canReadAgain(relation) ? () => download(at) : null}
           />

@@ -49,8 +49,13 @@ export function RowsView(props: RowsProps) {
 /** Keeps the last page on screen while the next one loads. */
 function useRows({ database, relation, round }: RowsProps, query: RowQuery) {
   const [changes, setChanges] = useState(0)
+  const hint = withHint(
+    query.sort === null
+      ? 'Show fewer rows per page.'
+      : 'Sorting holds all rows up to this page. Reverse the order, add a filter, or create an index on the column.',
+  )
   const page = useLoad(JSON.stringify([query, relation, round, changes]), async (signal) => ({
-    ...(await readPage(textRunner(database, signal), relation, query)),
+    ...(await readPage(textRunner(database, signal), relation, query).catch(hint)),
     query,
     relation,
   }))
@@ -124,7 +129,9 @@ function Rows(props: RowsProps & { query: RowQuery }) {
       <div class="sheet" ref={scroller} aria-busy={isBusy} tabIndex={shown?.rows.length ? undefined : 0}>
         <Problem error={error} isRead>
           <Button onClick={reload}>Try again</Button>
-          {query.sort !== null && <Button onClick={() => show({ sort: undefined })}>Remove the sort</Button>}
+          {query.sort !== null && (
+            <Button onClick={() => show({ sort: undefined, desc: undefined })}>Remove the sort</Button>
+          )}
         </Problem>
         {shown === undefined && isBusy && <Loading />}
         {shown && (
@@ -164,12 +171,16 @@ async function loadAll(
   signal: AbortSignal,
 ): Promise<ResultSet> {
   const { sql, params } = selectAll(relation, query)
-  try {
-    const { results } = await runSql(sql, { signal, dialect: 'postgres', database, params })
-    return results[0] as ResultSet
-  } catch (error) {
+  const { results } = await runSql(sql, { signal, dialect: 'postgres', database, params }).catch(
+    withHint('Add a filter, or use kvorum export, which writes a table of any size.'),
+  )
+  return results[0] as ResultSet
+}
+
+/** Adds a remedy to the error of a query that exceeded a limit. */
+function withHint(hint: string): (error: unknown) => never {
+  return (error) => {
     if (!(error instanceof KvorumError) || !/^5[34]/.test(String(error.details.sqlstate))) throw error
-    const hint = 'Add a filter, or use kvorum export, which writes a table of any size.'
     throw new KvorumError(error.code, error.message, { details: { hint } })
   }
 }

@@ -7,12 +7,11 @@ import {
   type RelationColumn,
   shortType,
 } from '../../model/catalog.ts'
+import { EXCERPT_CHARACTERS } from '../../model/rows.ts'
 import { bytesOf, displayText, editableText } from '../../text/bytes.ts'
 import { indented, isJsonDocument } from '../../text/json.ts'
 import { TextEditor } from '../../ui/json.tsx'
 import { Button, Text } from '../../ui/parts.tsx'
-
-const CUT_CHARACTERS = 2_000
 
 interface ValueProps {
   readonly column: RelationColumn
@@ -47,7 +46,7 @@ export function valueOfInput(input: CellValue, isEscaped: boolean): CellValue {
 
 export function ValueField(props: ValueProps) {
   const { column, stored, entered, isReadOnly, isCut, isFirst, onDownload } = props
-  const { name, type, isNullable, initial, choices } = column
+  const { name, type, choices } = column
   const id = useId()
   const element = useRef<HTMLDivElement>(null)
   useLayoutEffect(() => {
@@ -61,17 +60,18 @@ export function ValueField(props: ValueProps) {
   const original =
     stored === undefined
       ? stored
-      : inputOf(isCut ? `${stored?.slice(0, CUT_CHARACTERS)}…` : stored, isEscaped)
+      : inputOf(isCut ? `${stored?.slice(0, EXCERPT_CHARACTERS)}…` : stored, isEscaped)
   const input = entered === undefined ? original : entered[1]
   const enter = (next: CellValue | undefined): void => props.onInput(next, isEscaped)
   const isLocked = isReadOnly || (isCut && entered === undefined)
   const notes = [
     column.comment,
-    isCut && entered === undefined && 'This is only the start of the value, which is too long to edit here.',
+    isCut &&
+      entered === undefined &&
+      `This is only the start of the value. Download ${onDownload ? 'it' : 'the rows'} to see the rest.`,
     isEscaped && '\\xNN stands for one byte.',
   ].filter(Boolean)
-  const absent = initial ?? (isNullable ? 'NULL' : 'required')
-  const placeholder = input === undefined ? absent : input === null ? 'NULL' : 'empty'
+  const placeholder = input === undefined ? whenOmitted(column) : input === null ? 'NULL' : 'empty'
   return (
     <div class={entered === undefined ? 'field value-field' : 'field value-field changed'} ref={element}>
       <div>
@@ -120,6 +120,11 @@ export function ValueField(props: ValueProps) {
       )}
     </div>
   )
+}
+
+function whenOmitted({ initial, isNullable }: RelationColumn): string {
+  if (initial === null) return isNullable ? 'NULL' : 'required'
+  return initial.startsWith('generated ') ? initial : `default: ${initial}`
 }
 
 /** What a field means once its text has been deleted. Its placeholder says so. */
