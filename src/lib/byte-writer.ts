@@ -1,5 +1,5 @@
 /** ByteWriter: builds little-endian messages of unknown length from fixed-width integers and length-prefixed bytes. */
-import { type ByteString, copyInto, writeU32, writeU64 } from './bytes.ts'
+import { type ByteString, copyInto, copyRange, writeU32, writeU64 } from './bytes.ts'
 
 const FIRST_SIZE = 256
 /** Up to this length, a loop copies a string faster than the native call. */
@@ -38,6 +38,13 @@ export class ByteWriter {
   bytes(value: Buffer): void {
     this.u32(value.length)
     this.raw(value)
+  }
+
+  /** Like bytes(), for the first `length` bytes of `value`. */
+  firstBytes(value: Buffer, length: number): void {
+    this.u32(length)
+    const at = this.#grow(length)
+    copyRange(this.#bytes, at, value, 0, length)
   }
 
   /** Writes UTF-8 text prefixed with a u32 length. */

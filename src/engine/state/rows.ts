@@ -10,7 +10,14 @@ import { CostLimitExceeded, CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import { databaseRange } from '../keyspace/keys.ts'
 import { Overlay } from './overlay.ts'
-import type { EngineStore, FetchPlan, Row, RowRange } from './store.ts'
+import {
+  type EngineStore,
+  type FetchPlan,
+  putDecoded,
+  type RecordBytes,
+  type Row,
+  type RowRange,
+} from './store.ts'
 import { KEY_OVERHEAD, StoredRows } from './stored-rows.ts'
 import type { Unpool } from './unpool.ts'
 import type { ValuePrefix } from './value-prefix.ts'
@@ -32,6 +39,9 @@ const ENTRY_SLACK = 2 * limits.valueBytes
 /** The limit on an entry's writes below COST_METER_LEVEL. It counts values only, also those that were replaced. */
 export const LEGACY_ENTRY_BYTES = 256 * 1024 * 1024
 
+/** Passes records to `put`, which copies each one. It must not fail. */
+export type BulkWrite = (put: (record: RecordBytes) => void) => void
+
 /** One object serves all commands of an engine, one after the other. */
 export class Rows {
   readonly #store: EngineStore
@@ -48,6 +58,7 @@ export class Rows {
   #legacyEntryBytes = 0
   #legacyStagedBytes = 0
   #isWritable = false
+  #bulk: BulkWrite | null = null
 
   constructor(store: EngineStore, work: Work, meter = new CostMeter()) {
     this.#store = store
@@ -90,7 +101,7 @@ export class Rows {
 
   /** Rows and databases changed so far. */
   get changes(): number {
-    return this.#overlay.size + this.#dropped.length
+    return this.#overlay.size + this.#dropped.length + (this.#bulk === null ? 0 : 1)
   }
 
   get(key: ByteString): Buffer | null {
@@ -193,6 +204,23 @@ export class Rows {
     this.#stage(key, value)
   }
 
+  /**
+   * Runs `write` at the commit, after the other changes. Its records bypass the overlay, so the command cannot read
+   * them. It must call chargeNew() for each of them.
+   */
+  putAtCommit(write: BulkWrite): void {
+    assert(this.#isWritable && this.#bulk === null, 'Only a write can have a bulk write, and only one')
+    this.#bulk = write
+  }
+
+  /** Counts a row that the command has not changed before. */
+  chargeNew(keyLength: number, bytes: number): void {
+    const added = bytes + KEY_OVERHEAD + keyLength
+    this.#stagedBytes += added
+    this.#meter.charge(COST.changedRow + COST.change + COST.keyByte * keyLength + COST.valueByte * bytes)
+    this.#meter.hold(WRITE_WEIGHT * added + CHANGE_OVERHEAD)
+  }
+
   /** R20: counts bytes that this command writes to the store besides its rows. */
   wrote(bytes: number): void {
     this.#stagedBytes += bytes
@@ -211,6 +239,8 @@ export class Rows {
   commit(): void {
     this.#stored.end()
     this.#overlay.moveTo(this.#store)
+    this.#bulk?.(this.#putBytes)
+    this.#bulk = null
     this.#entryBytes += this.#stagedBytes
     this.#legacyEntryBytes += this.#legacyStagedBytes
     this.#stagedBytes = 0
@@ -227,6 +257,7 @@ export class Rows {
   rollBack(): void {
     this.#stored.end()
     this.#overlay.clear()
+    this.#bulk = null
     this.#dropped.length = 0
     this.#stagedBytes = 0
     this.#legacyStagedBytes = 0
@@ -250,13 +281,20 @@ export class Rows {
   #stage(key: ByteString, value: Buffer | null): boolean {
     const bytes = value?.length ?? 0
     const replaced = this.#overlay.set(key, value)
-    const isNew = replaced === undefined
-    const added = bytes + (isNew ? KEY_OVERHEAD + key.length : -(replaced?.length ?? 0))
+    if (replaced === undefined) {
+      this.chargeNew(key.length, bytes)
+      return false
+    }
+    const added = bytes - (replaced?.length ?? 0)
     this.#stagedBytes += added
-    this.#meter.charge(
-      (isNew ? COST.changedRow : 0) + COST.change + COST.keyByte * key.length + COST.valueByte * bytes,
-    )
-    this.#meter.hold(WRITE_WEIGHT * added + (isNew ? CHANGE_OVERHEAD : 0))
-    return !isNew
+    this.#meter.charge(COST.change + COST.keyByte * key.length + COST.valueByte * bytes)
+    this.#meter.hold(WRITE_WEIGHT * added)
+    return true
+  }
+
+  readonly #putBytes = (record: RecordBytes): void => {
+    const store = this.#store
+    if (store.putBytes === undefined) putDecoded(store, record)
+    else store.putBytes(record)
   }
 }

@@ -28,6 +28,15 @@ export interface FetchPlan {
   readonly reader?: object
 }
 
+/** A record whose key is the first `keyLength` bytes of `key`, and whose value is [start, end) of `value`. */
+export interface RecordBytes {
+  readonly key: Buffer
+  readonly keyLength: number
+  readonly value: Buffer
+  readonly start: number
+  readonly end: number
+}
+
 /** Implemented by storage/store. `get` may throw the store's MISS, which the engine propagates. */
 export interface EngineStore {
   get(key: ByteString): Buffer | null
@@ -37,6 +46,8 @@ export interface EngineStore {
   range(from: ByteString, to: ByteString, limit: number, valueBytes: number): readonly Row[]
   /** Copies the value. Null deletes the row. */
   put(key: ByteString, value: Buffer | null): void
+  /** Like put(), for bulk loads: it needs no string and no buffer for each record. */
+  putBytes?(record: RecordBytes): void
   dropRange(from: ByteString, to: ByteString): void
   /** A store that has everything in memory needs none. */
   readonly blockingReads?: BlockingReads
@@ -45,4 +56,12 @@ export interface EngineStore {
 /** G5: while `leftMs` is positive, the store waits for the disk instead of missing, and subtracts the time. */
 export interface BlockingReads {
   leftMs: number
+}
+
+/** Does what putBytes() does, through put(). */
+export function putDecoded(
+  store: Pick<EngineStore, 'put'>,
+  { key, keyLength, value, start, end }: RecordBytes,
+): void {
+  store.put(key.toString('latin1', 0, keyLength), value.subarray(start, end))
 }

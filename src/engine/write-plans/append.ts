@@ -10,7 +10,7 @@ import type { SqlFailure } from '../../sql/errors/failure.ts'
 import { mapRows } from '../../sql/errors/rows.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
-import { encodeRow } from '../../sql/rows/row-codec.ts'
+import { assembleRow } from '../../sql/rows/row-codec.ts'
 import { kinds, SHARED_START, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { primaryKeyName } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
@@ -85,9 +85,9 @@ export function encodeAppended(
   if (options.checksReferences) checkReferences(context, shape, rows)
   mapRows(rows, (row, at) => {
     const key = keys[at] as ByteString
-    const bytes = encodeRow(table, chargedColumns(row, context, budget), 0, 0)
-    budget.takeBytes(key.length + bytes.length)
-    writer.add(kinds.row, key, bytes)
+    const { bytes, end } = assembleRow(table, chargedColumns(row, context, budget), 0, 0)
+    budget.takeBytes(key.length + end)
+    writer.add(kinds.row, key, bytes, 0, end)
   })
   return { commands: writer.finish(), highest }
 }

@@ -4,24 +4,35 @@
  * nothing. They only give each row its `_seq` and its change log entry.
  */
 
-import { ByteReader } from '../../lib/byte-reader.ts'
+import { assert } from '../../lib/assert.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import type { ByteString } from '../../lib/bytes.ts'
+import { type ByteString, copyRange, readU32, readU64, writeByteString } from '../../lib/bytes.ts'
 import type { MapEntry } from '../../lib/persistent-map.ts'
+import { limits } from '../../protocol/limits.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { encodeChange } from '../../sql/rows/changes.ts'
-import { withSeq } from '../../sql/rows/row-codec.ts'
-import { kinds, SHARED_START, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { markAsChange } from '../../sql/rows/changes.ts'
+import { setSeq } from '../../sql/rows/row-codec.ts'
+import {
+  CHANGE_KEY_SIZE,
+  INDEX_SIZE,
+  kinds,
+  SHARED_START,
+  TableKeyspace,
+  writeChangeKey,
+} from '../../sql/rows/storage-keys.ts'
 import { failedReply } from '../../sql/write-plan/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { privateTableLock } from '../locks/lock-request.ts'
 import { CommandAborted } from '../state/abort.ts'
+import type { RecordBytes } from '../state/store.ts'
 import { COST } from './budget.ts'
 import type { WrittenRecord } from './write-set.ts'
 
 /** A command ends with the record that reaches one of these sizes, so that it delays other commands only briefly. */
 const [COMMAND_RECORDS, COMMAND_BYTES] = [2_500, 512 * 1024]
+/** An index entry has the number of its index, its columns and a primary key. */
+const KEY_BYTES_MAX = INDEX_SIZE + 2 * limits.sqlKeyBytes
 const FLAGS = { hasValue: 1, replacesRow: 2 } as const
 
 /**
@@ -39,14 +50,20 @@ export class StageWriter {
     this.#head.writeUInt32LE(table)
   }
 
-  /** Null deletes the record. */
-  add(kind: number, suffix: ByteString, bytes: Buffer | null, replacedSeq = 0): void {
+  /** The value is `bytes` up to `end`. Null deletes the record. */
+  add(
+    kind: number,
+    suffix: ByteString,
+    bytes: Buffer | null,
+    replacedSeq = 0,
+    end = bytes?.length ?? 0,
+  ): void {
     const writer = this.#writer
     writer.u8(kind)
     writer.u8((bytes === null ? 0 : FLAGS.hasValue) | (replacedSeq === 0 ? 0 : FLAGS.replacesRow))
     writer.byteString(suffix)
     if (replacedSeq !== 0) writer.u64(replacedSeq)
-    if (bytes !== null) writer.bytes(bytes)
+    if (bytes !== null) writer.firstBytes(bytes, end)
     if (++this.#count === COMMAND_RECORDS || writer.size >= COMMAND_BYTES) this.#endCommand()
   }
 
@@ -91,18 +108,92 @@ export function stageRecords(context: CommandContext, args: readonly Buffer[]): 
     throw new CommandAborted(failedReply(new SqlFailure('COMMIT_OUTDATED', [`${id}`]), 0))
   context.meter.charge(COST.inputByte * records.length)
   const keyspace = TableKeyspace.ofRecord(id, '')
-  const reader = new ByteReader(records)
-  for (let left = Number(`${count}`); left > 0; left--) {
-    const kind = reader.u8()
-    const flags = reader.u8()
-    const key: ByteString = reader.byteString()
-    if (flags & FLAGS.replacesRow) rows.putIndex(keyspace.change(reader.u64()), null)
-    const value = flags & FLAGS.hasValue ? reader.bytes() : null
-    if (kind === kinds.row && value !== null) {
-      const seq = tables.takeSeq(stampMs)
-      rows.put(keyspace.row(key), withSeq(value, seq))
-      rows.putIndex(keyspace.change(seq), encodeChange(false, key))
-    } else rows.putIndex(keyspace.prefix + String.fromCharCode(kind) + key, value)
+  let firstSeq = 0
+  let left = Number(`${count}`)
+  for (const record = new RecordCursor(records); record.next(); left--) {
+    const keyLength = SHARED_START + record.keyEnd - record.keyStart
+    if (record.replacedSeq !== 0) rows.putIndex(keyspace.change(record.replacedSeq), null)
+    if (record.start >= 0) rows.chargeNew(keyLength, record.end - record.start)
+    else {
+      const suffix = records.toString('latin1', record.keyStart, record.keyEnd)
+      rows.putIndex(keyspace.prefix + String.fromCharCode(record.kind) + suffix, null)
+    }
+    if (!record.isRow) continue
+    // Within a command, each `_seq` is one more than the last.
+    const seq = tables.takeSeq(stampMs)
+    firstSeq ||= seq
+    rows.chargeNew(CHANGE_KEY_SIZE, 1 + record.keyEnd - record.keyStart)
   }
+  assert(left === 0, 'A stage command has the wrong number of records')
+  rows.putAtCommit((put) => storeRecords(keyspace, records, firstSeq, put))
   return OK_REPLY
+}
+
+/** A cursor over the records of a command, which allocates nothing for each. */
+class RecordCursor {
+  kind = 0
+  keyStart = 0
+  keyEnd = 0
+  /** 0 if there is none. */
+  replacedSeq = 0
+  /** The value. `start` is -1 if the record is deleted. */
+  start = 0
+  end = 0
+  readonly #bytes: Buffer
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes
+  }
+
+  get isRow(): boolean {
+    return this.kind === kinds.row && this.start >= 0
+  }
+
+  next(): boolean {
+    const bytes = this.#bytes
+    const at = this.end
+    if (at === bytes.length) return false
+    const flags = bytes[at + 1] as number
+    this.kind = bytes[at] as number
+    this.keyStart = at + 6
+    this.keyEnd = this.keyStart + readU32(bytes, at + 2)
+    this.replacedSeq = flags & FLAGS.replacesRow ? readU64(bytes, this.keyEnd) : 0
+    const valueAt = this.keyEnd + (flags & FLAGS.replacesRow ? 8 : 0)
+    this.start = flags & FLAGS.hasValue ? valueAt + 4 : -1
+    this.end = this.start < 0 ? valueAt : this.start + readU32(bytes, valueAt)
+    assert(this.end <= bytes.length && this.keyEnd - this.keyStart <= KEY_BYTES_MAX, 'Invalid staged record')
+    return true
+  }
+}
+
+/**
+ * Stores the records that have a value, and then the change log entries of the rows. In that order, the keys of a
+ * sorted load ascend, which spares the memtable a sort.
+ */
+function storeRecords(
+  { prefix }: TableKeyspace,
+  records: Buffer,
+  firstSeq: number,
+  put: (record: RecordBytes) => void,
+): void {
+  // The command's arguments must not change.
+  const value = Buffer.from(records)
+  const key = Buffer.allocUnsafe(SHARED_START + KEY_BYTES_MAX)
+  writeByteString(key, 0, prefix)
+  let seq = firstSeq
+  for (const record = new RecordCursor(value); record.next(); ) {
+    const { keyStart, keyEnd, start, end } = record
+    if (start < 0) continue
+    if (record.isRow) setSeq(value, start, seq++)
+    key[SHARED_START - 1] = record.kind
+    copyRange(key, SHARED_START, value, keyStart, keyEnd)
+    put({ key, keyLength: SHARED_START + keyEnd - keyStart, value, start, end })
+  }
+  seq = firstSeq
+  for (const record = new RecordCursor(records); record.next(); ) {
+    if (!record.isRow) continue
+    writeChangeKey(key, seq++)
+    const start = markAsChange(value, record.keyStart)
+    put({ key, keyLength: CHANGE_KEY_SIZE, value, start, end: record.keyEnd })
+  }
 }

@@ -26,6 +26,12 @@ export function encodeChange(isDeletion: boolean, key: ByteString): Buffer {
   return fromByteString(String.fromCharCode(isDeletion ? DELETION : 0) + key)
 }
 
+/** Turns the primary key at offset `keyStart` into the change that inserted it, and returns where that starts. */
+export function markAsChange(bytes: Buffer, keyStart: number): number {
+  bytes[keyStart - 1] = 0
+  return keyStart - 1
+}
+
 export function readChange(bytes: Buffer): ChangeRecord {
   return { isDeletion: bytes[0] === DELETION, key: toByteString(bytes.subarray(1)) }
 }

@@ -10,7 +10,15 @@
 import { assert } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
-import { type ByteString, copyToKeep, readU16, readU32, writeU16, writeU32 } from '../../lib/bytes.ts'
+import {
+  type ByteString,
+  copyRange,
+  copyToKeep,
+  readU16,
+  readU32,
+  writeU16,
+  writeU32,
+} from '../../lib/bytes.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import {
   DELETED_COLUMN,
@@ -46,6 +54,19 @@ export function encodeRow(
   seq: number,
   born: number,
 ): Buffer {
+  const { bytes, end } = assembleRow(table, values, seq, born)
+  const row = Buffer.allocUnsafe(end)
+  copyRange(row, 0, bytes, 0, end)
+  return row
+}
+
+/** Like encodeRow(), but the row is the start of a buffer that the next call overwrites. */
+export function assembleRow(
+  table: TableDefinition,
+  values: (column: number) => Value,
+  seq: number,
+  born: number,
+): { readonly bytes: Buffer; readonly end: number } {
   const { stored, textsAt } = layoutOf(table, table.version)
   let row: Buffer = textsAt > SCRATCH_SIZE ? Buffer.allocUnsafe(textsAt) : scratch
   row[0] = FORMAT
@@ -69,9 +90,7 @@ export function encodeRow(
     }
     if (slot.form >= FORM.text) writeU32(row, slot.at, end)
   }
-  const bytes = Buffer.allocUnsafe(end)
-  row.copy(bytes, 0, 0, end)
-  return bytes
+  return { bytes: row, end }
 }
 
 function tagged(value: Value): Buffer {
@@ -167,15 +186,13 @@ export function readU56(bytes: Buffer, at: number): number {
 const SEQ_AT = 4
 const BORN_AT = 11
 
-/** `start` is the offset of the row in the buffer. */
-/** A copy of an encoded row, as if it had been inserted with this `_seq`. */
-export function withSeq(row: Buffer, seq: number): Buffer {
-  const copy = Buffer.from(row)
-  writeU56(copy, SEQ_AT, seq)
-  writeU56(copy, BORN_AT, seq)
-  return copy
+/** Makes the encoded row at offset `start` one that was inserted with this `_seq`. */
+export function setSeq(bytes: Buffer, start: number, seq: number): void {
+  writeU56(bytes, start + SEQ_AT, seq)
+  writeU56(bytes, start + BORN_AT, seq)
 }
 
+/** `start` is the offset of the row in the buffer. */
 export function seqOf(row: Buffer, start = 0): number {
   return readU56(row, start + SEQ_AT)
 }

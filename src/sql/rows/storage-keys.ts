@@ -202,6 +202,16 @@ function seqBytes(seq: number): ByteString {
   return bigEndian64(seq).slice(1)
 }
 
+/** The size of the key of a change in a shared table. */
+export const CHANGE_KEY_SIZE = SHARED_START + 7
+
+/** Like TableKeyspace.change(), for a buffer that starts with the prefix of a shared table. */
+export function writeChangeKey(key: Buffer, seq: number): void {
+  const high = Math.floor(seq / 2 ** 32)
+  key.writeUInt32BE(kinds.change * 2 ** 24 + high, SHARED_START - 1)
+  key.writeUInt32BE(seq - high * 2 ** 32, SHARED_START + 3)
+}
+
 export function seqOfChange(storageKey: ByteString): number {
   const start = suffixStart(storageKey)
   return (readBigEndian32(storageKey, start - 1) % 2 ** 24) * 2 ** 32 + readBigEndian32(storageKey, start + 3)

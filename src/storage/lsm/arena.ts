@@ -11,9 +11,10 @@
  *
  * A record's address is chunk * 2^22 + offset / 8. It is below 2^31, so addresses fit into an Int32Array.
  */
+import type { RecordBytes } from '../../engine/state/store.ts'
 import { assert, must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
-import { align8, readU32, writeU32, writeU64 } from '../../lib/bytes.ts'
+import { align8, copyRange, readU32, writeU32, writeU64 } from '../../lib/bytes.ts'
 import type { RowSpan } from '../../lib/row-span.ts'
 import type { RowView } from './row-view.ts'
 
@@ -50,6 +51,16 @@ export class Arena {
   readonly #used: number[] = []
   #bytes = 0
 
+  /** A view of a sealed arena, in the thread that flushes it. */
+  static of(chunks: readonly ArenaChunk[]): Arena {
+    const arena = new Arena()
+    for (const { memory, used } of chunks) {
+      arena.#chunks.push(Buffer.from(memory))
+      arena.#used.push(used)
+    }
+    return arena
+  }
+
   /** Bytes of all records. */
   get bytes(): number {
     return this.#bytes
@@ -57,19 +68,46 @@ export class Arena {
 
   /** Copies the record into the arena and returns its address. A null `value` is a tombstone. */
   append(version: number, key: ByteString, value: Buffer | null): number {
-    const valueSize = value === null ? 0 : value.length
-    const size = align8(HEADER_SIZE + key.length + valueSize)
+    const address = this.#allocate(version, key.length, value === null ? -1 : value.length)
+    const chunk = this.chunkOf(address)
+    writeKey(chunk, keyStart(address), key)
+    if (value !== null) chunk.set(value, keyStart(address) + key.length)
+    return address
+  }
+
+  appendBytes(version: number, { key, keyLength, value, start, end }: RecordBytes): number {
+    const address = this.#allocate(version, keyLength, end - start)
+    const chunk = this.chunkOf(address)
+    copyRange(chunk, keyStart(address), key, 0, keyLength)
+    copyRange(chunk, keyStart(address) + keyLength, value, start, end)
+    return address
+  }
+
+  /** Writes the header of a new record. A negative `valueLength` marks a tombstone. */
+  #allocate(version: number, keyLength: number, valueLength: number): number {
+    const size = align8(HEADER_SIZE + keyLength + Math.max(valueLength, 0))
     const index = this.#chunkFor(size)
-    const chunk = must(this.#chunks[index], 'arena chunk')
-    const offset = must(this.#used[index], 'arena fill')
+    const chunk = this.#chunks[index] as Buffer
+    const offset = this.#used[index] as number
     writeU64(chunk, offset, version)
-    writeU32(chunk, offset + 8, key.length)
-    writeU32(chunk, offset + 12, value === null ? DELETED : valueSize)
-    writeKey(chunk, offset + HEADER_SIZE, key)
-    if (value !== null) chunk.set(value, offset + HEADER_SIZE + key.length)
+    writeU32(chunk, offset + 8, keyLength)
+    writeU32(chunk, offset + 12, valueLength < 0 ? DELETED : valueLength)
     this.#used[index] = offset + size
     this.#bytes += size
-    return index * 2 ** ADDRESS_BITS + offset / 8
+    return addressOf(index, offset)
+  }
+
+  /** The addresses of all records in write order, `count` at a time. */
+  *slices(count: number): Generator<number[]> {
+    let slice: number[] = []
+    for (const [index, chunk] of this.#chunks.entries()) {
+      for (let offset = 0; offset < (this.#used[index] as number); offset += recordSize(chunk, offset)) {
+        if (slice.push(addressOf(index, offset)) < count) continue
+        yield slice
+        slice = []
+      }
+    }
+    if (slice.length > 0) yield slice
   }
 
   version(address: number): number {
@@ -132,9 +170,19 @@ export class Arena {
 
   /** Compares the keys of two records; the result is negative, 0 or positive. */
   order(a: number, b: number): number {
-    const shared = this.shared(a, b, 0, SHORT_KEY)
-    if (shared < SHORT_KEY) return this.abbreviation(a, shared) - this.abbreviation(b, shared)
-    return this.chunkOf(a).compare(this.chunkOf(b), keyStart(b), this.keyEnd(b), keyStart(a), this.keyEnd(a))
+    const chunkA = this.chunkOf(a)
+    const chunkB = this.chunkOf(b)
+    const startA = keyStart(a)
+    const startB = keyStart(b)
+    const lengthA = readU32(chunkA, startA - KEY_LENGTH_DISTANCE) | 0
+    const lengthB = readU32(chunkB, startB - KEY_LENGTH_DISTANCE) | 0
+    const end = Math.min(lengthA, lengthB, SHORT_KEY)
+    for (let at = 0; at < end; at++) {
+      const difference = (chunkA[startA + at] as number) - (chunkB[startB + at] as number)
+      if (difference !== 0) return difference
+    }
+    if (end < SHORT_KEY) return lengthA - lengthB
+    return chunkA.compare(chunkB, startB, startB + lengthB, startA, startA + lengthA)
   }
 
   /** Abbreviated key: the ABBREVIATION_BYTES bytes from offset `from`, as a number with the same sort order. */
@@ -191,27 +239,31 @@ export class Arena {
   }
 }
 
+function addressOf(chunk: number, offset: number): number {
+  return (chunk << ADDRESS_BITS) | (offset >>> 3)
+}
+
 /** The offset in its chunk at which the key of the record at `address` begins. */
 export function keyStart(address: number): number {
   return (address & ADDRESS_MASK) * 8 + HEADER_SIZE
 }
 
 /** The size of the record at `offset` in a chunk, including padding. */
-export function recordSize(chunk: Buffer, offset: number): number {
+function recordSize(chunk: Buffer, offset: number): number {
   const valueSize = readU32(chunk, offset + 12)
   return align8(HEADER_SIZE + readU32(chunk, offset + 8) + (valueSize === DELETED ? 0 : valueSize))
 }
 
-export function recordVersion(chunk: Buffer, offset: number): number {
+function recordVersion(chunk: Buffer, offset: number): number {
   return (readU32(chunk, offset + 4) & 0xff_ffff) * 2 ** 32 + readU32(chunk, offset)
 }
 
-export function recordKey(chunk: Buffer, offset: number): ByteString {
+function recordKey(chunk: Buffer, offset: number): ByteString {
   const start = offset + HEADER_SIZE
   return chunk.toString('latin1', start, start + readU32(chunk, offset + 8))
 }
 
-export function recordValue(chunk: Buffer, offset: number): Buffer | null {
+function recordValue(chunk: Buffer, offset: number): Buffer | null {
   const size = readU32(chunk, offset + 12)
   if (size === DELETED) return null
   const start = offset + HEADER_SIZE + readU32(chunk, offset + 8)

@@ -12,6 +12,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { readU32 } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import { type RowSpan, SPAN_ROWS } from '../../lib/row-span.ts'
+import { hashKeyBytes } from './hash.ts'
 import { compareBytes, type SortedKeys, searchKeys } from './key-search.ts'
 import type { RowView } from './row-view.ts'
 import { VarintWriter } from './varint.ts'
@@ -92,6 +93,25 @@ export class SSTableBlock implements SortedKeys {
 
   version(position: number): number {
     return this.#varint(this.#afterKey(position))
+  }
+
+  keyHash(position: number): number {
+    const length = this.#varint(this.#offset(position))
+    return hashKeyBytes(this.bytes, this.#at, this.#at + length)
+  }
+
+  /** Counts the tombstones. */
+  deletions(): number {
+    let count = 0
+    for (let position = 0; position < this.count; position++) {
+      this.#varint(this.#afterKey(position))
+      if (this.bytes[this.#at] === 0) count++
+    }
+    return count
+  }
+
+  get crc(): number {
+    return readU32(this.bytes, this.bytes.length - 4)
   }
 
   /** A view of the value, or null for a tombstone. */

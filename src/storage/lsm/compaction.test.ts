@@ -104,6 +104,42 @@ for (const { what, key, space, writes } of workloads) {
   })
 }
 
+test('blocks that a compaction copies whole keep no deleted, dropped or overwritten record', () => {
+  const fixture = openedStore({ memtableBytes: 2 ** 20, tableBytes: 32 * 1024 })
+  const { store } = fixture
+  const random = new SeededRandom(5)
+  const expected = new Map<string, string>()
+  let keys = 0
+  for (let index = 1; index <= 24; index++) {
+    const changes: Record<string, string | null> = {}
+    for (let i = 0; i < 400; i++) changes[name(keys++)] = `${index}`.repeat(30)
+    for (let i = 0; i < 6; i++) changes[name(random.below(keys))] = i % 2 === 0 ? null : `new ${index}`
+    const first = random.below(keys)
+    store.dropRange(name(first), name(first + 3))
+    for (const [key, value] of Object.entries(changes))
+      value === null ? expected.delete(key) : expected.set(key, value)
+    for (let i = first; i < first + 3; i++) expected.delete(name(i))
+    fixture.entry(index, changes)
+    fixture.flush(index)
+    fixture.settle()
+  }
+  assert.ok(store.status().bytesCompacted > store.status().bytesFlushed)
+  fixture.close()
+  fixture.open()
+  assert.deepEqual(fixture.dump(), Object.fromEntries(expected))
+  for (let i = 0; i < keys; i++) assert.equal(fixture.read(name(i)), expected.get(name(i)) ?? null)
+})
+
+test('a block of tombstones is not copied into the oldest run', () => {
+  const fixture = openedStore({ memtableBytes: 2 ** 20 })
+  fixture.entry(1, { a: 'stays' })
+  fixture.flush(1)
+  for (let i = 0; i < 2_000; i++) fixture.store.put(name(i), null)
+  fixture.commit(2)
+  fixture.settle()
+  assert.equal(fixture.store.status().tableEntries, 1)
+})
+
 test('deletions disappear when everything is merged: an emptied store takes no space', () => {
   const fixture = new StoreFixture()
   const store = fixture.open()

@@ -7,14 +7,17 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { JobDisk } from '../disk.ts'
 import type { JobCatalog, JobGenerator, JobSpec } from '../jobs.ts'
-import { type ArenaChunk, recordKey, recordSize, recordValue, recordVersion } from './arena.ts'
+import { Arena, type ArenaChunk } from './arena.ts'
+import type { SSTableBlock } from './block.ts'
 import { type CompactionInput, CompactionInputReader } from './compaction-input.ts'
 import { CorruptError } from './errors.ts'
+import { sortKeys } from './key-sort.ts'
 import { MergeIterator, type MergeSource } from './merge-iterator.ts'
 import { type RangeTombstone, RangeTombstoneSet } from './range-tombstones.ts'
 import { RunSource } from './run-source.ts'
 import type { SSTableInfo } from './sstable-format.ts'
 import { type SSTableOutputPlan, SSTableOutputs } from './sstable-writer.ts'
+import { successor } from './tombstone-gaps.ts'
 
 /** The most records, and output bytes, between two yields. */
 const SLICE_RECORDS = 4096
@@ -163,14 +166,21 @@ class MergeWriter {
     this.#bottom = bottom
   }
 
-  /** Handles the next key; true when the job should yield. */
+  /** Handles the next key or block; true when the job should yield. */
   one(): boolean {
     const { top } = this.#merge
     if (top === null) return false
-    const version = top.version()
-    if (!this.#drops.covers(top.key, version)) {
-      const value = top.value()
-      if (value !== null || !this.#bottom) this.#outputs.add(top.key, version, value)
+    if (top instanceof RunSource && top.position === 0 && this.#isUnchanged(top.block, top.key)) {
+      const { block } = top
+      this.#outputs.addBlock(block)
+      this.#records += block.count - 1
+      top.moveTo(block.count - 1)
+    } else {
+      const version = top.version()
+      if (!this.#drops.covers(top.key, version)) {
+        const value = top.value()
+        if (value !== null || !this.#bottom) this.#outputs.add(top.key, version, value)
+      }
     }
     this.#merge.next()
     if (++this.#records < SLICE_RECORDS && this.#outputs.bytes - this.#bytes < SLICE_BYTES) return false
@@ -178,69 +188,58 @@ class MergeWriter {
     this.#bytes = this.#outputs.bytes
     return true
   }
+
+  /** Whether the block is full and the output would have exactly its records, as is usual after a load in key order. */
+  #isUnchanged(block: SSTableBlock, first: ByteString): boolean {
+    if (block.bytes.length < this.#outputs.blockBytes) return false
+    const end = successor(block.key(block.count - 1))
+    if (!this.#merge.isAloneBelow(end) || this.#drops.touches(first, end)) return false
+    return !this.#bottom || block.deletions() === 0
+  }
 }
 
-interface ArenaRecord {
-  readonly key: ByteString
-  readonly chunk: Buffer
-  readonly offset: number
-}
-
-/** One slice of an arena's records, sorted, with only the newest record of each key. */
+/** One sorted slice of an arena's records. */
 class ArenaSource implements MergeSource {
-  readonly age: number
-  readonly #records: readonly ArenaRecord[]
+  /** No two slices have a key in common. */
+  readonly age = 0
+  readonly #arena: Arena
+  readonly #addresses: Int32Array
   #at = 0
   key: ByteString
 
-  constructor(age: number, records: readonly ArenaRecord[]) {
-    this.age = age
-    this.#records = records
-    this.key = this.#record().key
+  constructor(arena: Arena, addresses: Int32Array) {
+    this.#arena = arena
+    this.#addresses = addresses
+    this.key = arena.key(this.#address)
   }
 
   version(): number {
-    return recordVersion(this.#record().chunk, this.#record().offset)
+    return this.#arena.version(this.#address)
   }
 
   value(): Buffer | null {
-    return recordValue(this.#record().chunk, this.#record().offset)
+    return this.#arena.value(this.#address)
   }
 
   next(): boolean {
-    if (++this.#at >= this.#records.length) return false
-    this.key = this.#record().key
+    if (++this.#at >= this.#addresses.length) return false
+    this.key = this.#arena.key(this.#address)
     return true
   }
 
-  #record(): ArenaRecord {
-    return this.#records[this.#at] as ArenaRecord
+  get #address(): number {
+    return this.#addresses[this.#at] as number
   }
 }
 
-/** Splits the arena into slices of SLICE_RECORDS in write order, and sorts each. */
+/** Splits the arena into slices of SLICE_RECORDS in write order, and sorts the newest records in each. */
 function* sortChunks(chunks: readonly ArenaChunk[]): Generator<void, ArenaSource[], void> {
+  const arena = Arena.of(chunks)
   const sources: ArenaSource[] = []
-  let slice: ArenaRecord[] = []
-  const end = (): void => {
-    if (slice.length > 0) sources.push(new ArenaSource(-sources.length, newestSorted(slice)))
-    slice = []
+  for (const slice of arena.slices(SLICE_RECORDS)) {
+    const newest = slice.filter((address) => !arena.isOverwritten(address))
+    if (newest.length > 0) sources.push(new ArenaSource(arena, sortKeys(arena, newest)))
+    if (slice.length === SLICE_RECORDS) yield
   }
-  for (const { memory, used } of chunks) {
-    const chunk = Buffer.from(memory)
-    for (let offset = 0; offset < used; offset += recordSize(chunk, offset)) {
-      slice.push({ key: recordKey(chunk, offset), chunk, offset })
-      if (slice.length < SLICE_RECORDS) continue
-      end()
-      yield
-    }
-  }
-  end()
   return sources
-}
-
-/** The sort is stable, so the last of several equal keys is the newest. */
-function newestSorted(records: ArenaRecord[]): ArenaRecord[] {
-  records.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0))
-  return records.filter((record, i) => record.key !== records[i + 1]?.key)
 }

@@ -11,6 +11,13 @@ export function hashKey(key: ByteString): number {
   return mix32(hash)
 }
 
+/** hashKey() of the bytes [start, end). */
+export function hashKeyBytes(bytes: Buffer, start: number, end: number): number {
+  let hash = 0x811c9dc5 | 0
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), 0x01000193)
+  return mix32(hash)
+}
+
 /** Spreads every bit of `value` over the result; a bijection of 32-bit integers. */
 export function mix32(value: number): number {
   let hash = value ^ (value >>> 16)

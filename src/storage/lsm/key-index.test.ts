@@ -25,7 +25,7 @@ class Checked {
   set(key: string, hash: number): void {
     const address = this.arena.append(1, key, null)
     const before = this.#model.get(key)?.address ?? -1
-    assert.equal(this.#index.set(key, hash, address), before, key)
+    assert.equal(this.#index.set(hash, address), before, key)
     this.#model.set(key, { hash, address })
   }
 

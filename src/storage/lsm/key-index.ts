@@ -19,6 +19,9 @@ const STEPS_MAX = 128
 /** Comparing another key with the same hash counts as this many probes: keys may be long and end alike. */
 const COMPARISON_STEPS = 32
 
+/** A key, or the address of a record that has it. */
+type SoughtKey = ByteString | number
+
 export class KeyIndex {
   readonly #arena: Arena
   readonly #shards: Int32Array[] = new Array(SHARDS).fill(NONE)
@@ -42,17 +45,17 @@ export class KeyIndex {
     return found === -1 ? -1 : ~(slots[found + 1] as number)
   }
 
-  /** Sets the address of `key`, and returns the previous one or -1. */
-  set(key: ByteString, hash: number, address: number): number {
-    const overflow = this.#overflowAddress(key)
+  /** Makes the record at `address` the newest of its key, and returns the previous one or -1. */
+  set(hash: number, address: number): number {
+    const overflow = this.#overflowAddress(address)
     const shard = hash & (SHARDS - 1)
     let slots = this.#shards[shard] as Int32Array
     const count = this.#counts[shard] as number
     // At most two thirds of the slots are taken.
     if (3 * (count + 1) > slots.length) slots = this.#grow(shard)
-    const found = overflow === -1 ? this.#seek(slots, key, hash) : -1
+    const found = overflow === -1 ? this.#seek(slots, address, hash) : -1
     if (found === -1) {
-      this.#overflow.set(key, address)
+      this.#overflow.set(this.#arena.key(address), address)
       return overflow
     }
     const before = ~(slots[found + 1] as number)
@@ -64,19 +67,22 @@ export class KeyIndex {
     return before
   }
 
-  #overflowAddress(key: ByteString): number {
-    return this.#overflow.size === 0 ? -1 : (this.#overflow.get(key) ?? -1)
+  #overflowAddress(key: SoughtKey): number {
+    return this.#overflow.size === 0
+      ? -1
+      : (this.#overflow.get(typeof key === 'string' ? key : this.#arena.key(key)) ?? -1)
   }
 
   /** The slot of `key`, or the free slot for it; -1 if neither is found within STEPS_MAX probes. */
-  #seek(slots: Int32Array, key: ByteString, hash: number): number {
+  #seek(slots: Int32Array, key: SoughtKey, hash: number): number {
     const mask = slots.length - 1
     let at = firstSlot(hash, mask)
     for (let steps = 0; steps < STEPS_MAX; steps++) {
       const address = slots[at + 1] as number
       if (address === 0) return at
       if (slots[at] === hash) {
-        if (this.#arena.isKey(~address, key)) return at
+        const arena = this.#arena
+        if (typeof key === 'string' ? arena.isKey(~address, key) : arena.order(~address, key) === 0) return at
         steps += COMPARISON_STEPS
       }
       at = (at + 2) & mask

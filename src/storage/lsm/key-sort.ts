@@ -1,7 +1,7 @@
 /**
  * Key sort for arena records, by abbreviated keys. Keys written together share a prefix and differ soon after it. The
  * bytes after that prefix become one number per key, and numbers sort several times faster than keys. Ties are broken
- * by the following bytes.
+ * by the following bytes. Keys that are in order already, as those of a bulk load, are only compared.
  */
 import { assert } from '../../lib/assert.ts'
 import { ABBREVIATION_BYTES, type Arena } from './arena.ts'
@@ -23,6 +23,7 @@ export function sortKeys(arena: Arena, addresses: readonly number[]): Int32Array
 
 /** Keys are equal in their first `known` bytes. */
 function sortFrom(arena: Arena, addresses: Int32Array, known: number, round: number): void {
+  if (isAscending(arena, addresses)) return
   if (round === ROUNDS_MAX) {
     addresses.sort((a, b) => arena.order(a, b))
     return
@@ -48,4 +49,10 @@ function sortFrom(arena: Arena, addresses: Int32Array, known: number, round: num
   }
   if (addresses.length - start > 1)
     sortFrom(arena, addresses.subarray(start), shared + ABBREVIATION_BYTES, round + 1)
+}
+
+function isAscending(arena: Arena, addresses: Int32Array): boolean {
+  for (let i = 1; i < addresses.length; i++)
+    if (arena.order(addresses[i - 1] as number, addresses[i] as number) > 0) return false
+  return true
 }

@@ -6,7 +6,7 @@
  * it.
  */
 
-import type { BlockingReads, FetchPlan } from '../../engine/state/store.ts'
+import type { BlockingReads, FetchPlan, RecordBytes } from '../../engine/state/store.ts'
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -180,6 +180,16 @@ class LsmTree implements Store {
     const address = active.put(key, hash, this.#index + 1, value)
     if (value === null) this.#garbage.onDelete(key, hash)
     else gaps.onPut(key)
+    if (!this.#scans.areIdle) this.#scans.onPut(key, active.value(address))
+  }
+
+  putBytes(record: RecordBytes): void {
+    this.#inEntry = true
+    const { active, gaps } = this.#state
+    const address = active.putBytes(record, this.#index + 1)
+    if (gaps.isEmpty && this.#scans.areIdle) return
+    const key = record.key.toString('latin1', 0, record.keyLength)
+    gaps.onPut(key)
     if (!this.#scans.areIdle) this.#scans.onPut(key, active.value(address))
   }
 

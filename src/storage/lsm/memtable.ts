@@ -3,11 +3,13 @@
  * record in the arena, and sorted key lists serve range reads. An overwritten record stays in the arena until the
  * memtable is freed; the flush omits it.
  */
+import type { RecordBytes } from '../../engine/state/store.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { RowSpan } from '../../lib/row-span.ts'
-import { Arena, type ArenaChunk } from './arena.ts'
-import { hashKey } from './hash.ts'
+import { Arena, type ArenaChunk, keyStart } from './arena.ts'
+import { hashKey, hashKeyBytes } from './hash.ts'
 import { KeyIndex } from './key-index.ts'
+import { compareBytes } from './key-search.ts'
 import { type KeyRun, OrderedKeys } from './ordered-keys.ts'
 import type { RowView } from './row-view.ts'
 
@@ -50,17 +52,31 @@ export class Memtable {
   /** `hash` is hashKey(key). Returns the address of the new record. */
   put(key: ByteString, hash: number, version: number, value: Buffer | null): number {
     const address = this.#arena.append(version, key, value)
-    const before = this.#index.set(key, hash, address)
-    if (before === -1) {
-      this.#keys++
-      if (value === null) this.deletions++
-      const ordered = key < LOW_END ? this.#low : this.#high
-      ordered.add(address)
-    } else {
-      this.#arena.markOverwritten(before)
-      if (this.#older !== null) this.#keepOlder(key, before)
-    }
+    if (this.#enter(hash, address) && value === null) this.deletions++
     return address
+  }
+
+  putBytes(record: RecordBytes, version: number): number {
+    const address = this.#arena.appendBytes(version, record)
+    this.#enter(hashKeyBytes(record.key, 0, record.keyLength), address)
+    return address
+  }
+
+  /** Indexes a new record, and returns whether its key is new too. */
+  #enter(hash: number, address: number): boolean {
+    const arena = this.#arena
+    const before = this.#index.set(hash, address)
+    if (before !== -1) {
+      arena.markOverwritten(before)
+      if (this.#older !== null) this.#keepOlder(before)
+      return false
+    }
+    this.#keys++
+    const isLow =
+      compareBytes(arena.chunkOf(address), keyStart(address), arena.keyEnd(address), LOW_END, 0) < 0
+    const ordered = isLow ? this.#low : this.#high
+    ordered.add(address)
+    return true
   }
 
   /** The address of the newest record of `key`, or undefined. */
@@ -121,8 +137,9 @@ export class Memtable {
   }
 
   /** Remembers an overwritten record if a pin may see it. */
-  #keepOlder(key: ByteString, address: number): void {
+  #keepOlder(address: number): void {
     if (this.#arena.version(address) > this.#pinnedIndex) return
+    const key = this.#arena.key(address)
     const addresses = this.#older?.get(key)
     if (addresses === undefined) this.#older?.set(key, [address])
     else addresses.push(address)

@@ -37,6 +37,11 @@ export class MergeIterator {
     return this.#heap.length
   }
 
+  /** Whether only the top source has keys below `end`. */
+  isAloneBelow(end: ByteString): boolean {
+    return (this.#heap[1]?.key ?? end) >= end && (this.#heap[2]?.key ?? end) >= end
+  }
+
   /** Moves past every record of the current key. */
   next(): void {
     const heap = this.#heap

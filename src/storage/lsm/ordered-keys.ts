@@ -17,6 +17,8 @@ const RUNS_TARGET = 4
 const FEW_SHARE = 16
 /** Keys moved by merging per call of runs(). */
 const MERGE_SLICE = 8192
+/** Runs often cover separate ranges, so a merge tries to move this many keys with one comparison. */
+const STRIDE = 32
 
 /** Keys in order. */
 export class KeyRun implements SortedKeys {
@@ -132,7 +134,7 @@ export class OrderedKeys {
     this.#merge = null
   }
 
-  /** Moves up to `count` keys; true when the merge is complete. */
+  /** Moves about `count` keys; true when the merge is complete. */
   #advance(merge: Merge, count: number): boolean {
     const { merged } = merge
     const left = merge.left.addresses
@@ -141,15 +143,30 @@ export class OrderedKeys {
     let r = merge.rightAt
     const end = Math.min(merged.length, l + r + count)
     while (l + r < end) {
-      const fromLeft =
-        r === right.length ||
-        (l < left.length && this.#arena.order(left[l] as number, right[r] as number) < 0)
       const at = l + r
-      merged[at] = (fromLeft ? left[l++] : right[r++]) as number
+      if (this.#isStrideFirst(left, l, right, r)) {
+        for (let i = 0; i < STRIDE; i++) merged[at + i] = left[l++] as number
+      } else if (this.#isStrideFirst(right, r, left, l)) {
+        for (let i = 0; i < STRIDE; i++) merged[at + i] = right[r++] as number
+      } else {
+        for (let to = at; to < Math.min(at + STRIDE, merged.length); to++) {
+          const fromLeft =
+            r === right.length ||
+            (l < left.length && this.#arena.order(left[l] as number, right[r] as number) < 0)
+          merged[to] = (fromLeft ? left[l++] : right[r++]) as number
+        }
+      }
     }
     merge.leftAt = l
     merge.rightAt = r
-    return end === merged.length
+    return l + r === merged.length
+  }
+
+  /** Whether the STRIDE keys of `run` from `at` on precede the rest of `other`. */
+  #isStrideFirst(run: Int32Array, at: number, other: Int32Array, otherAt: number): boolean {
+    if (at + STRIDE > run.length) return false
+    if (otherAt === other.length) return true
+    return this.#arena.order(run[at + STRIDE - 1] as number, other[otherAt] as number) < 0
   }
 }
 

@@ -7,7 +7,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { JobDisk, JobFile } from '../disk.ts'
 import { bytesPerSync } from '../sync-interval.ts'
-import { BLOCK_BYTES, BlockBuilder, LARGE_BYTES } from './block.ts'
+import { BLOCK_BYTES, BlockBuilder, LARGE_BYTES, type SSTableBlock } from './block.ts'
 import { buildBloomFilter } from './bloom-filter.ts'
 import { sstableName } from './file-names.ts'
 import { hashKey } from './hash.ts'
@@ -60,6 +60,17 @@ export class SSTableOutputs {
     if (writer.size >= this.#plan.tableBytes) this.#finishTable()
   }
 
+  get blockBytes(): number {
+    return this.#plan.blockBytes ?? BLOCK_BYTES
+  }
+
+  /** Adds all records of a block by copying its bytes. */
+  addBlock(block: SSTableBlock): void {
+    const writer = this.#writer ?? this.#open()
+    writer.addBlock(block)
+    if (writer.size >= this.#plan.tableBytes) this.#finishTable()
+  }
+
   /** Finishes the last SSTable and syncs the directory. */
   finish(): SSTableInfo[] {
     this.#finishTable()
@@ -74,11 +85,11 @@ export class SSTableOutputs {
   }
 
   #open(): SSTableWriter {
-    const { folder, prefix, firstNumber, numbers, blockBytes = BLOCK_BYTES, cleanVersion } = this.#plan
+    const { folder, prefix, firstNumber, numbers, cleanVersion } = this.#plan
     assert(this.tables.length < numbers, () => `Job needs more than the ${numbers} files reserved for it`)
     const name = sstableName(prefix, firstNumber + this.tables.length)
     const file = this.#disk.open(`${folder}/${name}`, 'create')
-    this.#writer = new SSTableWriter(file, name, blockBytes, cleanVersion)
+    this.#writer = new SSTableWriter(file, name, this.blockBytes, cleanVersion)
     return this.#writer
   }
 
@@ -125,20 +136,36 @@ class SSTableWriter {
   }
 
   add(key: ByteString, version: number, value: Buffer | null): void {
-    assert(this.#smallest === null || key > this.#largest, 'SSTable keys must be in ascending order')
     // Reading a small record must not require reading a large one with it.
     if (this.#block.count > 0 && value !== null && value.length > LARGE_BYTES) this.#endBlock()
-    if (this.#block.count === 0) {
-      this.#separators.push(this.#smallest === null ? '' : separatorBetween(this.#largest, key))
-    }
+    this.#extendRange(key, key)
     this.#block.add(key, version, value)
-    this.#hashes.push(hashKey(key))
-    this.#smallest ??= key
-    this.#largest = key
+    this.#count(hashKey(key), version)
     if (value === null) this.#deletions++
+    if (this.#block.size >= this.#blockBytes) this.#endBlock()
+  }
+
+  addBlock(block: SSTableBlock): void {
+    this.#endBlock()
+    this.#extendRange(block.key(0), block.key(block.count - 1))
+    for (let at = 0; at < block.count; at++) this.#count(block.keyHash(at), block.version(at))
+    this.#deletions += block.deletions()
+    this.#writeBlock(block)
+  }
+
+  /** The keys from `first` to `last` come next. */
+  #extendRange(first: ByteString, last: ByteString): void {
+    assert(this.#smallest === null || first > this.#largest, 'SSTable keys must be in ascending order')
+    if (this.#block.count === 0)
+      this.#separators.push(this.#smallest === null ? '' : separatorBetween(this.#largest, first))
+    this.#smallest ??= first
+    this.#largest = last
+  }
+
+  #count(hash: number, version: number): void {
+    this.#hashes.push(hash)
     if (version < this.#minVersion) this.#minVersion = version
     if (version > this.#maxVersion) this.#maxVersion = version
-    if (this.#block.size >= this.#blockBytes) this.#endBlock()
   }
 
   finish(): SSTableInfo {
@@ -184,8 +211,10 @@ class SSTableWriter {
   }
 
   #endBlock(): void {
-    if (this.#block.count === 0) return
-    const { bytes, crc } = this.#block.finish()
+    if (this.#block.count > 0) this.#writeBlock(this.#block.finish())
+  }
+
+  #writeBlock({ bytes, crc }: { readonly bytes: Buffer; readonly crc: number }): void {
     this.#buffer(bytes)
     const end = this.#written + this.#buffered.size
     assert(end <= FILE_BYTES_MAX, () => `SSTable ${this.#name} is too large: ${end} bytes`)

@@ -23,6 +23,10 @@ export class TombstoneGaps {
   /** Sorted, and never adjacent. */
   #gaps: Gap[] = []
 
+  get isEmpty(): boolean {
+    return this.#gaps.length === 0
+  }
+
   /** The lowest key at or after `key` that is not known to be deleted. */
   behind(key: ByteString): ByteString {
     const gap = this.#gaps[this.#firstEndingAfter(key)]

@@ -3,7 +3,7 @@
  * shard. Its write-ahead log is the Raft log. Keys are ByteStrings (one code unit per byte, compared as bytes).
  */
 
-import type { BlockingReads, FetchPlan, Row, RowRange } from '../../engine/state/store.ts'
+import type { BlockingReads, FetchPlan, RecordBytes, Row, RowRange } from '../../engine/state/store.ts'
 import type { ValuePrefix } from '../../engine/state/value-prefix.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Clock } from '../../lib/clock.ts'
@@ -175,6 +175,7 @@ export interface Store extends StateView {
 
   /** A null value writes a tombstone. The write belongs to the current entry and is visible immediately. */
   put(key: ByteString, value: Buffer | null): void
+  putBytes(record: RecordBytes): void
   /** Writes a range tombstone for [from, to). Compaction removes the keys; the caller must never read them again. */
   dropRange(from: ByteString, to: ByteString): void
   /** Completes the current entry, so the state is consistent as of `index`. Seals happen only at such a boundary. */

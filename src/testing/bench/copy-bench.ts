@@ -1,13 +1,16 @@
 /**
  * Benchmark of COPY (`npm run bench -- --copy`): psql loads a file of rows like pgbench's accounts into a table with a
- * primary key, and writes them out again. PostgreSQL, one Kvorum node and the leader of three take turns.
+ * primary key, and writes them out again. PostgreSQL, one Kvorum node and the leader of three are interleaved. A second
+ * connection polls pg_stat_progress_copy, which must show rising row counts.
  */
 
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { WireClient } from '../postgres/wire-client.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { interleave } from './interleave.ts'
 import { type Print, printTable, withCommas } from './markdown-table.ts'
@@ -22,10 +25,15 @@ interface CopyStats {
   readonly perSecond: number
   /** The CPU time of all servers for each row. */
   readonly serverCpuNs: number
+  /** How many different row counts pg_stat_progress_copy showed. */
+  readonly progressReports: number
 }
 
 const TABLE = 'CREATE TABLE accounts (aid integer PRIMARY KEY, bid integer, abalance integer, name text)'
 const ROWS_PER_WRITE = 100_000
+const POLL_MS = 200
+/** A server is idle once it uses at most this share of one core for this long. */
+const [IDLE_CPU_SHARE, IDLE_MS] = [0.15, 500]
 
 export function copyBench({ rounds, rows }: CopyBenchOptions, print: Print): Promise<object[]> {
   return withTemporaryFolder('copy', (folder) =>
@@ -48,10 +56,14 @@ export function copyBench({ rounds, rows }: CopyBenchOptions, print: Print): Pro
           const peakMiB = peakBytes && Math.round(peakBytes() / 2 ** 20)
           results.push({ target: name, operation, rows, ...stats, ratio, peakMiB })
           const figures = [withCommas(stats.perSecond), ratio.toFixed(2), withCommas(stats.serverCpuNs)]
-          table.push([operation, name, ...figures, `${peakMiB ?? ''}`])
+          table.push([operation, name, ...figures, `${stats.progressReports}`, `${peakMiB ?? ''}`])
         }
       }
-      printTable(['Statement', 'Server', 'Rows/s', 'Ratio', 'CPU ns/row', 'Peak MiB of a node'], table, print)
+      printTable(
+        ['Statement', 'Server', 'Rows/s', 'Ratio', 'CPU ns/row', 'Progress reports', 'Peak MiB of a node'],
+        table,
+        print,
+      )
       return results
     }),
   )
@@ -74,10 +86,39 @@ async function psql({ port, user }: PortTarget, ...commands: readonly string[]):
 }
 
 async function measure(target: PortTarget, command: string, rows: number): Promise<CopyStats> {
+  await untilIdle(target)
+  const stop = new AbortController()
+  const progress = watchProgress(target, stop.signal)
   const [beganUs, beganMs] = [target.cpuUs(), performance.now()]
-  assert.equal(await psql(target, command), `COPY ${rows}\n`)
-  return {
-    perSecond: Math.round((1_000 * rows) / (performance.now() - beganMs)),
-    serverCpuNs: Math.round((1_000 * (target.cpuUs() - beganUs)) / rows),
+  const tag = await psql(target, command).finally(() => stop.abort())
+  const perSecond = Math.round((1_000 * rows) / (performance.now() - beganMs))
+  assert.equal(tag, `COPY ${rows}\n`)
+  const progressReports = await progress
+  await untilIdle(target)
+  return { perSecond, serverCpuNs: Math.round((1_000 * (target.cpuUs() - beganUs)) / rows), progressReports }
+}
+
+/** Compactions and vacuuming go on after a load. They count as its CPU time, and must not slow the next server. */
+async function untilIdle(target: PortTarget): Promise<void> {
+  for (let share = 1; share > IDLE_CPU_SHARE; ) {
+    const beforeUs = target.cpuUs()
+    await sleep(IDLE_MS)
+    share = (target.cpuUs() - beforeUs) / (1_000 * IDLE_MS)
   }
+}
+
+/** Returns the number of different row counts that it saw. */
+async function watchProgress({ port, user }: PortTarget, until: AbortSignal): Promise<number> {
+  const client = await WireClient.open({ host: HOST, port }, { user, database: 'postgres' })
+  let [reports, last] = [0, 0]
+  for (; !until.aborted; await sleep(POLL_MS)) {
+    const answer = await client.query('SELECT tuples_processed FROM pg_stat_progress_copy')
+    assert.ok('rows' in answer, JSON.stringify(answer))
+    const rows = Number(answer.rows[0]?.[0] ?? last)
+    assert.ok(rows >= last, `the progress fell from ${last} to ${rows} rows`)
+    if (rows > last) reports++
+    last = rows
+  }
+  client.close()
+  return reports
 }

@@ -12,6 +12,7 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kindAt, kinds } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
+import { observePuts } from '../storage/observe-puts.ts'
 
 const NAME = 'live'
 /** The number of compared columns: those that the table always has. */
@@ -40,12 +41,10 @@ export class LiveOracle {
   follow({ storage, engine }: Node): void {
     const { store } = storage
     const { tables } = engine
-    const put = store.put.bind(store)
     const endEntry = store.endEntry.bind(store)
     const executeWrite = engine.executeWrite.bind(engine)
     const stored = new StoredRow()
-    store.put = (storageKey, value) => {
-      put(storageKey, value)
+    observePuts(store, (storageKey, value) => {
       const table = tables.catalogue.table('default', NAME)
       if (table === null || value === null || readBigEndian32(storageKey, 0) !== table.id) return
       const kind = kindAt(storageKey)
@@ -58,7 +57,7 @@ export class LiveOracle {
         const columns = table.columns.slice(0, SHOWN).map(({ id }) => row.at(id))
         written.set(row.seq, { key, row: [...columns, row.seq] })
       }
-    }
+    })
     // Reads run between the commands of an entry, so they can see a truncation before the entry ends.
     engine.executeWrite = (...write) => {
       const reply = executeWrite(...write)

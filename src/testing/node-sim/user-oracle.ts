@@ -16,6 +16,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import type { Node } from '../../node/node.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kindAt, kinds, ownerAt } from '../../sql/rows/storage-keys.ts'
+import { observePuts } from '../storage/observe-puts.ts'
 import { check } from './violation.ts'
 
 /** The first table has separate rows for each user; the second is shared by all. */
@@ -79,13 +80,9 @@ export class UserOracle {
 
   /** Records the writes of a process. Call it before the process applies anything. */
   follow({ storage: { store }, engine }: Node): void {
-    const put = store.put.bind(store)
     const executeWrite = engine.executeWrite.bind(engine)
     let puts: [ByteString, Buffer | null][] = []
-    store.put = (storageKey, value) => {
-      puts.push([storageKey, value])
-      put(storageKey, value)
-    }
+    observePuts(store, (storageKey, value) => puts.push([storageKey, value]))
     engine.executeWrite = (...write) => {
       puts = []
       const reply = executeWrite(...write)

@@ -7,6 +7,7 @@ import { fromByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
 import type { Node } from '../../node/node.ts'
 import type { Store } from '../../storage/lsm/types.ts'
+import { observePuts } from '../storage/observe-puts.ts'
 import { ExpectedState, type StoreChange } from './expected-state.ts'
 import { check } from './violation.ts'
 
@@ -61,7 +62,6 @@ export class WriteOracle {
   /** Records the writes of a process. Call it before the process applies anything. */
   follow({ storage, engine }: Node, name: string): void {
     const store: Store = storage.store
-    const put = store.put.bind(store)
     const dropRange = store.dropRange.bind(store)
     const endEntry = store.endEntry.bind(store)
     const install = store.install.bind(store)
@@ -71,11 +71,10 @@ export class WriteOracle {
       crc = 0
       changes = []
     }
-    store.put = (key, value) => {
+    observePuts(store, (key, value) => {
       crc = crc32(value ?? fromByteString('deleted'), crc32(fromByteString(key), crc))
       if (this.#isKept) changes.push({ key, value: value === null ? null : Buffer.from(value) })
-      put(key, value)
-    }
+    })
     store.dropRange = (from, to) => {
       if (this.#isKept) changes.push({ dropped: { from, to } })
       dropRange(from, to)

@@ -322,8 +322,13 @@ export class StoreModel {
   #applyToStore(changes: readonly Change[], index: number): void {
     const { store } = this.fixture
     for (const change of changes) {
-      if (change.kind === 'put') store.put(change.key, change.value)
-      else store.dropRange(change.from, change.to)
+      if (change.kind !== 'put') store.dropRange(change.from, change.to)
+      else if (change.value === null || index % 2 === 0) store.put(change.key, change.value)
+      else {
+        const { key, value } = change
+        const keyLength = key.length
+        store.putBytes({ key: Buffer.from(key, 'latin1'), keyLength, value, start: 0, end: value.length })
+      }
     }
     store.endEntry(index, 1 + Math.floor(index / 100))
   }

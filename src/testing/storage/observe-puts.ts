@@ -1,0 +1,18 @@
+/** An observer of the records that are written to a store, for the oracles of simulations. */
+
+import { putDecoded } from '../../engine/state/store.ts'
+import type { Store } from '../../storage/lsm/types.ts'
+
+/** `observe` is called after each record. It may keep the value. */
+export function observePuts(store: Store, observe: Store['put']): void {
+  const put = store.put.bind(store)
+  const putBytes = store.putBytes.bind(store)
+  store.put = (key, value) => {
+    put(key, value)
+    observe(key, value)
+  }
+  store.putBytes = (record) => {
+    putBytes(record)
+    putDecoded({ put: (key, value) => observe(key, value && Buffer.from(value)) }, record)
+  }
+}
