@@ -75,7 +75,7 @@ export class ChangeSink implements ImportSink<TranslatedCommand> {
     this.#replica.applied = changes[done - 1]?.position ?? this.#replica.applied
     if (changes.some(({ name }) => name === 'REPLCONF')) this.#replica.acknowledge()
     if (sent.refusal === null || refused === undefined) return { done, refusal: null }
-    const why = sent.refusal.message.replace(UNKNOWN_IN_SCRIPT, 'Kvorum does not have this command')
+    const why = sent.refusal.message.replace(UNKNOWN_IN_SCRIPT, 'the cluster does not support this command')
     const message = `${refused.name} ${quoteValue(refused.words[1] ?? '')}: ${why}`
     return { done, refusal: { message, remedy: SKIP_REMEDY }, of: sent.of }
   }

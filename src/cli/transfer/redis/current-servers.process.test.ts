@@ -243,7 +243,7 @@ describe('Redis 8.8', { skip: skipWithout(REDIS) }, () => {
       const summary = await following.stop()
       assert.match(
         errorsOf(summary).join('\n'),
-        /MSET "huge": .* larger than the limit.*\n.*"seen": Kvorum does not have/,
+        /MSET "huge": .* larger than the limit.*\n.*"seen": the cluster does not/,
       )
       assert.match(summary.warnings.join(), /may keep entries that were trimmed: key "log"/)
       assert.equal(replyText(await node.command('EXISTS', 'log')), '1')
