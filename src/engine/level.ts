@@ -75,3 +75,5 @@ export const SLOTS_LEVEL = 11
 export const LOCKS_LEVEL = 11
 /** Adds HSETEX, HGETEX and HGETDEL. RESTORE reads the dumps of Redis 8.8 and Valkey 9. */
 export const REDIS_8_LEVEL = 14
+/** Dropping, truncating or replacing a table takes a `_seq`. */
+export const DROP_SEQ_LEVEL = 14

@@ -9,7 +9,7 @@ import { namesClash } from '../../sql/schema/name-match.ts'
 import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, SchemaRefusal, TableReplacement } from '../../sql/schema/schema-change.ts'
 import type { CommandContext } from '../context.ts'
-import { ALTER_SEQ_LEVEL, ATOMIC_SCHEMA_LEVEL } from '../level.ts'
+import { ATOMIC_SCHEMA_LEVEL } from '../level.ts'
 import type { ObjectLockMode } from '../locks/lock-request.ts'
 import { locksOfSchemaChange } from '../locks/schema-locks.ts'
 import type { TableJob } from './parquet/definitions.ts'
@@ -80,8 +80,7 @@ export function replaceDefinitions(
   if (change.tables.some(({ after }) => after !== null && parquet.storage(after.options.storage) === null)) {
     return 'again'
   }
-  const takesSeq = context.engineLevel >= ALTER_SEQ_LEVEL
-  const left = tables.change(change, context.nowMs, takeId, takesSeq)
+  const left = tables.change(change, context.nowMs, takeId, context.engineLevel)
   if (typeof left === 'string') return left
   for (const id of left) {
     if (tables.changesOf(id) > 0) context.rows.drop(id)

@@ -121,7 +121,7 @@ describe('changes of the schema', () => {
     const { catalogue, rowsOf } = client.engine.tables
     const next = catalogue.table('app', 't') as TableDefinition
     assert.ok(next.id > old.id)
-    assert.equal(next.floorSeq, 1)
+    assert.equal(next.floorSeq, 2, 'Q14: emptying takes a _seq of its own')
     assert.equal(catalogue.tableById(old.id), null)
     assert.equal(rowsOf.call(client.engine.tables, next.id), 0)
   })

@@ -16,6 +16,7 @@ import {
 } from '../../sql/schema/definition-codec.ts'
 import { decodeObject, encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SchemaChange, SchemaRefusal } from '../../sql/schema/schema-change.ts'
+import { ALTER_SEQ_LEVEL, DROP_SEQ_LEVEL, FIRST_LEVEL } from '../level.ts'
 import { ExportState } from './parquet/export-state.ts'
 import { SequenceCounters } from './sequence-counters.ts'
 
@@ -215,14 +216,18 @@ export class Tables {
     change: SchemaChange,
     nowMs: number,
     takeId: (after: TableDefinition) => number,
-    takesSeq = false,
+    level = FIRST_LEVEL,
   ): readonly number[] | SchemaRefusal {
     const rowsOf = (id: number): number => this.rowsOf(id)
     const expiredSeqOf = (table: TableDefinition): number => this.expiredSeq(table, nowMs)
-    const alterSeq = takesSeq ? this.#lastSeq + 1 : null
-    const circumstances = { nowMs, lastSeq: this.#lastSeq, alterSeq, rowsOf, expiredSeqOf, takeId }
+    // Q14: a client that had all rows of the old table must be behind the floor of any table that takes its place.
+    const endsTable = change.tables.some(({ after, isEmptied }) => after === null || isEmptied)
+    const lastSeq = this.#lastSeq + Number(endsTable && level >= DROP_SEQ_LEVEL)
+    const alterSeq = level >= ALTER_SEQ_LEVEL ? lastSeq + 1 : null
+    const circumstances = { nowMs, lastSeq, alterSeq, rowsOf, expiredSeqOf, takeId }
     const changed = this.#schema.changed(change, circumstances)
     if (typeof changed === 'string') return changed
+    this.#lastSeq = lastSeq
     for (const { id } of change.tables)
       this.#lastSeq = Math.max(this.#lastSeq, changed.schema.tableById(id)?.floorSeq ?? 0)
     const hasStream = change.tables.some(({ after }) => after?.kind === 'stream')

@@ -28,7 +28,7 @@ export function isStale({ table, usedColumns }: LiveTemplate, earlier: TableDefi
 export function canResume(form: LiveTemplate, tables: TablesView, seq: number): boolean {
   const { id, createdMs } = form.table
   const versions = tables.catalogue.versionsOf(id).filter((version) => version.id === id)
-  // TRUNCATE takes no `_seq` of its own, so a client at that one may still have the rows from before.
+  // Below DROP_SEQ_LEVEL, TRUNCATE takes no `_seq`, so a client at the floor may still have the rows from before.
   if (seq === versions[0]?.floorSeq && seq > tables.seqAt(createdMs + 1)) return false
   const earlier = versions.findLast(({ floorSeq }) => floorSeq <= seq)
   return earlier !== undefined && !isStale(form, earlier)
