@@ -6,6 +6,7 @@
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -130,7 +131,8 @@ export class TableWalk {
     stepFor: (items: readonly Item[]) => DdlStep,
   ): DdlStep {
     const { columns, indexes } = this.#table
-    const most = Math.min(BATCH_ROWS, Math.ceil(BATCH_VALUES / (columns.length + 10 * indexes.length)))
+    const fitting = Math.ceil(BATCH_VALUES / (columns.length + 10 * indexes.length))
+    const most = Math.min(BATCH_ROWS, limits.sqlChangedRows, fitting)
     const next: DdlStep = (done) => {
       const items: Item[] = []
       let size = 0

@@ -1,6 +1,7 @@
 /** Invariant checker for the rows of a SQL table. The invariants hold between any two commands. */
 
 import assert from 'node:assert/strict'
+import type { TablesView } from '../../engine/tables/tables.ts'
 import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import { readChange, readTombstone } from '../../sql/rows/changes.ts'
@@ -9,9 +10,11 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import {
   keySuffix,
   kinds,
+  SHARED_START,
   seqOfChange,
   TableKeyspace,
   type TableRecordKind,
+  tableAt,
 } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Row } from '../../storage/lsm/types.ts'
@@ -62,4 +65,28 @@ export function checkTable(store: Pick<MapStore, 'range'>, table: TableDefinitio
     [...indexed].sort(([a], [b]) => (a < b ? -1 : 1)),
   )
   return liveRows.length
+}
+
+/**
+ * Checks all records of a store whose tables are shared and unlocked: each table is consistent and has its row count,
+ * and no staged record is left (P23). Returns the records of the tables.
+ */
+export function checkAllTables(records: readonly Row[], tables: TablesView): readonly Row[] {
+  const shared = records.filter(({ key }) => key.startsWith(TableKeyspace.ofRecord(tableAt(key), '').prefix))
+  const range = (from: string, to: string | null): Row[] =>
+    shared.filter(({ key }) => key >= from && (to === null || key < to))
+  for (const { key } of shared) {
+    const [id, kind] = [tableAt(key), key.charCodeAt(SHARED_START - 1)]
+    assert.ok(
+      tables.catalogue.tableById(id) !== null,
+      `A record of kind ${kind} belongs to no table: id ${id}`,
+    )
+  }
+  for (const table of tables.catalogue.tables)
+    assert.equal(
+      checkTable({ range }, table),
+      tables.rowsOf(table.id),
+      `Table ${table.name} has a wrong row count`,
+    )
+  return shared
 }

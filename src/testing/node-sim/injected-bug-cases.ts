@@ -238,6 +238,14 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     { ...TRANSACTIONS, transactionMix: 'advisory', transactors: 16 },
     { twoHolders: /an undetected deadlock/, planAlwaysRetried: /Livelock/ },
   ),
+  ...inNodes(
+    { ...TRANSACTIONS, transactionMix: 'loads', nodes: 1, faultyMs: 300 },
+    {
+      stagedRecordsKept: /belongs to no table/,
+      lastStagingSkipped: /Lost update|Part of a load|lists have|wrong row count/,
+      copyWithoutLocks: /Lost update|Unexpected error|an orphan/,
+    },
+  ),
   ...inNodes(EXPIRING, { implicitHolder: /had lost a lock/, planWithoutHolder: /had lost a lock/ }),
   ...inNodes({ ...EXPIRING, faultyMs: 9_000, outageMs: 7_000 }, { deadline5s: /has holder \d+/ }),
   ...inNodes(

@@ -1,11 +1,13 @@
-/** Injected bugs of locks and transactions (see injected-bugs.ts): plausible but wrong versions of P13 to P18. */
+/** Injected bugs of locks and transactions (see injected-bugs.ts): plausible but wrong versions of P13 to P23. */
 
 import type { CommandContext } from '../../engine/context.ts'
 import { lockCommands } from '../../engine/locks/commands.ts'
 import { ConflictCheck } from '../../engine/locks/conflict-check.ts'
 import { DeadlockSearch } from '../../engine/locks/deadlock-search.ts'
 import { decodeHeld, decodeLockOrder } from '../../engine/locks/lock-codec.ts'
+import { LOCK_KINDS } from '../../engine/locks/lock-request.ts'
 import { LockTable } from '../../engine/locks/lock-table.ts'
+import { Rows } from '../../engine/state/rows.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { Holder } from '../../query/locks/holder.ts'
 import { HolderRegistry } from '../../query/locks/holder-registry.ts'
@@ -139,6 +141,37 @@ export const lockBugs = {
   },
   /** P17: a serializable commit does not carry what it has read. */
   readsNotValidated: () => patch(ReadLog.prototype, 'toValidate', () => () => []),
+  /** P23: the records of a private table are not dropped with its lock. */
+  stagedRecordsKept: () =>
+    patch(lockCommands.releaseLocks, 'execute', (execute) => (context, args) => {
+      const undo = patch(Rows.prototype, 'drop', () => () => {})
+      try {
+        return execute(context, args)
+      } finally {
+        undo()
+      }
+    }),
+  /** P23: the commit does not stage what is still in the write set. */
+  lastStagingSkipped: () => {
+    const committing = new WeakSet<object>()
+    return undoAll(
+      intercept(Transaction.prototype, 'commit', ({ original }, call, ...rest) => {
+        committing.add(call.control)
+        original(call, ...rest)
+      }),
+      intercept(Holder.prototype, 'writeKeepingLocks', ({ original }, call, command, done) => {
+        const isSkipped = committing.has(call.control) && command.spec === writePlanCommands.stage
+        const empty = [command.args[0] as Buffer, Buffer.from('0'), Buffer.alloc(0)]
+        original(call, isSkipped ? { ...command, args: empty } : command, done)
+      }),
+    )
+  },
+  /** P23: a table is copied while others may still write it and the tables that are linked to it. */
+  copyWithoutLocks: () =>
+    intercept(Holder.prototype, 'holds', ({ original }, request, scope) => {
+      const isTableLock = request.name.startsWith(LOCK_KINDS.object) && request.mode === 'exclusive'
+      return isTableLock || original(request, scope)
+    }),
 } satisfies Record<string, () => () => void>
 
 function revive({ lockTable, sender }: CommandContext, number: number): void {

@@ -31,6 +31,8 @@ import { QuorumChecker } from './quorum-checker.ts'
 import { HistoryRecorder } from './recorder.ts'
 import { ScriptClient, ScriptRegistry } from './script-client.ts'
 import { Topology } from './topology.ts'
+import { TRANSACTION_MIXES } from './transactions/mixes.ts'
+import { lowerRowLimit } from './transactions/row-limit.ts'
 import { TransactionWorkload } from './transactions/workload.ts'
 import { UserAdminClient } from './user-admin-client.ts'
 import { UserClient } from './user-client.ts'
@@ -289,12 +291,16 @@ export type { NodeSimulation }
 export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSimReport {
   const simulation = new NodeSimulation(seed, options)
   const { world, recorder, invariants, faults, membership } = simulation
+  const hasLoads = TRANSACTION_MIXES[simulation.params.transactionMix].loads > 0
+  const restoreLimit = hasLoads ? lowerRowLimit() : null
   let violation: string | null = null
   try {
     simulation.run()
   } catch (error) {
     if (!(error instanceof Violation) && !(error instanceof AssertionError) && !isBug(error)) throw error
     violation = (error as Error).stack ?? String(error)
+  } finally {
+    restoreLimit?.()
   }
   return {
     seed,

@@ -100,7 +100,8 @@ function compileInput(
     let bytes = 0
     const keys = new Set<ByteString>()
     const row = new BatchRow(operator)
-    const isFull = (): boolean => isLarge && (rows.length === BATCH_ROWS || bytes >= BATCH_BYTES)
+    const batchRows = Math.min(BATCH_ROWS, limits.sqlChangedRows)
+    const isFull = (): boolean => isLarge && (rows.length === batchRows || bytes >= BATCH_BYTES)
     const add = (): void => {
       const key = keyAt === null ? '' : (row.at(keyAt) as ByteString)
       // A row that a join gives several times is written once.

@@ -33,7 +33,8 @@ export class LockObserver {
     const load = engine.load.bind(engine)
     engine.executeWrite = (command, ...rest) => {
       const { locks, tables } = engine
-      const { lastSeq } = tables
+      const { lastSeq, catalogue } = tables
+      const privateTables = privateTablesOf(locks)
       const { holders } = locks.stats
       const unfounded = [...this.beliefs]
         .filter(([token]) => command.args.some((arg) => arg.includes(token)))
@@ -48,12 +49,17 @@ export class LockObserver {
       }
       if (command.code === lockCommands.endHolders.code && locks.stats.holders < holders)
         this.#oracle.count('leases expired')
+      if (privateTables > privateTablesOf(locks))
+        this.#oracle.count(tables.catalogue === catalogue ? 'loads dropped' : 'loads committed')
+      if (command.code === lockCommands.endHolders.code && privateTables > privateTablesOf(locks))
+        this.#oracle.count('loads expired')
       if (LOCK_CODES.has(command.code)) checkLocks(locks, name)
       return reply
     }
     engine.load = (state) => {
       load(state)
       if (engine.locks.stats.holders > 0) this.#oracle.count('snapshots with locks')
+      if (privateTablesOf(engine.locks) > 0) this.#oracle.count('snapshots with loads')
       checkLocks(engine.locks, name)
     }
   }
@@ -66,6 +72,11 @@ function holds(locks: LocksView, { processId, kind }: LockBelief): boolean {
       ({ client, grants }) =>
         client.processId === processId && grants.some(({ name }) => name.startsWith(LOCK_KINDS[kind])),
     )
+}
+
+function privateTablesOf(locks: LocksView): number {
+  const grants = locks.holders().flatMap((holder) => holder.grants)
+  return grants.filter(({ name }) => name.startsWith(LOCK_KINDS.privateTable)).length
 }
 
 function checkLocks(locks: LocksView, where: string): void {

@@ -79,6 +79,18 @@ export class TransactionOracle {
       check(committed.includes(token), () => `Lost update or stale read: list ${list} lacks ${token}`)
   }
 
+  /** `lists` are all those from `first` on, as one statement has read them. Each transaction is in all or none. */
+  checkAtomic(lists: ReadonlyMap<number, string>, first: number): void {
+    for (const attempt of this.#attempts) {
+      const appends = attempt.appends.filter(({ list }) => list >= first)
+      const seen = appends.filter(({ list, token }) => lists.get(list)?.includes(token))
+      check(
+        seen.length === 0 || seen.length === appends.length,
+        () => `Part of a load: ${seen.length} of ${appends.length} lists have ${seen[0]?.token}`,
+      )
+    }
+  }
+
   /** P19: all listeners get notifications in the same order, without gaps. */
   checkNotification(payload: string, previous: string | undefined): void {
     this.count('notifications')

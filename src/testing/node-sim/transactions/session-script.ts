@@ -9,12 +9,17 @@ import type { ClientConnection } from './client-connection.ts'
 import type { LockBelief, LockObserver } from './lock-observer.ts'
 import { TRANSACTION_MIXES } from './mixes.ts'
 import type { TransactionAttempt, TransactionOracle } from './oracle.ts'
+import { LOW_ROW_LIMIT } from './row-limit.ts'
 import {
   CREATE_TABLES,
+  FILL_TABLES,
   FIND_VIOLATIONS,
+  FIRST_LOADED,
+  familyLoad,
   familyWrite,
   GUARDED_LISTS,
   LISTS,
+  LOADED,
   QUEUE_CYCLES,
   schemaChange,
   skewingWrite,
@@ -29,6 +34,7 @@ export interface SessionScriptDeps {
 }
 
 const [DEADLOCK, NOT_SERIALIZABLE, LOCK_BUSY] = ['40P01', '40001', '55P03']
+const [TABLE_BUSY, SAVEPOINT_STAGED] = ['55006', '0A000']
 const MOST_TRANSACTIONS = 12
 
 type Work = () => ClientScript
@@ -83,7 +89,10 @@ export class SessionScript {
 
   *#createTables(): ClientScript {
     try {
-      yield { text: CREATE_TABLES, mayFail: ['42P07'] }
+      yield {
+        text: this.#mix.loads > 0 ? `${CREATE_TABLES}; ${FILL_TABLES}` : CREATE_TABLES,
+        mayFail: ['42P07'],
+      }
     } catch (error) {
       if ((error as Error).message !== '42P07') throw error
     }
@@ -92,18 +101,19 @@ export class SessionScript {
 
   #anyTransaction(): ClientScript {
     const choices = this.#choices
-    const { lists, families, advisory, skew, queues, schema } = this.#mix
+    const { lists, families, advisory, skew, queues, schema, loads } = this.#mix
     const isolation = choices.pick<Isolation>(['repeatable read', 'serializable'])
     const mixed = (): ClientScript => this.#steps()
     return choices.weighted(
       [2 * (lists + families + schema), () => this.#block('read committed', mixed)],
       [lists + families + schema, () => this.#block(isolation, mixed)],
       [2 * lists, () => this.#appendAtOnce()],
-      [2 * families, () => this.#atOnce([familyWrite(choices)])],
+      [2 * families, () => this.#atOnce([familyWrite(choices, loads > 0)])],
       [2 * schema, () => this.#atOnce([schemaChange(choices)])],
       [4 * advisory, () => this.#underSessionLock()],
       [4 * skew, () => this.#skew()],
       [this.#guarded === null ? 4 * queues : 0, () => this.#queueCycle()],
+      [loads, () => this.#atOnce([this.#load()])],
       [3, () => this.#checkInvariants()],
     )
   }
@@ -135,17 +145,20 @@ export class SessionScript {
 
   #anyStep(): Work {
     const choices = this.#choices
-    const { lists, families, advisory, schema } = this.#mix
+    const { lists, families, advisory, schema, loads } = this.#mix
     const list = choices.below(LISTS)
     return choices.weighted<Work>(
       [2 * lists, () => () => this.#write(this.#append(list))],
       [2 * lists, () => () => this.#readAndWrite(list)],
       [lists, () => () => this.#read(`id = ${list}`)],
       [lists / 2, () => () => this.#openCursor()],
-      [6 * families, () => () => this.#write(familyWrite(choices))],
+      [6 * families, () => () => this.#write(familyWrite(choices, loads > 0))],
       [2 * advisory, () => () => this.#underTransactionLock()],
       [2 * schema, () => () => this.#write(schemaChange(choices))],
       [Math.min(schema, 1), () => () => this.#createTable()],
+      [2 * loads, () => () => this.#write(this.#load())],
+      [2 * loads, () => () => this.#loadFamilies()],
+      [loads, () => () => this.#readLoaded()],
       [4, () => () => this.#notify()],
     )
   }
@@ -160,7 +173,7 @@ export class SessionScript {
     } catch (error) {
       if (!(error instanceof StatementFailed)) throw error
     }
-    yield { text: 'ROLLBACK TO s' }
+    yield { text: 'ROLLBACK TO s', mayFail: this.#mix.loads > 0 ? [SAVEPOINT_STAGED] : [] }
     Object.assign(this.#attempt, before)
     this.#oracle.count('savepoint rollbacks')
     if (this.#choices.chance(60)) yield* work()
@@ -172,7 +185,13 @@ export class SessionScript {
 
   /** Read committed never fails with 40001 (P15). */
   #conflicts(): string[] {
-    return this.#isolation === 'read committed' ? [DEADLOCK] : [DEADLOCK, NOT_SERIALIZABLE]
+    const conflicts = this.#isolation === 'read committed' ? [DEADLOCK] : [DEADLOCK, NOT_SERIALIZABLE]
+    return [...conflicts, ...this.#copyConflicts()]
+  }
+
+  /** P23: a table with a pending change cannot become private. */
+  #copyConflicts(): string[] {
+    return this.#mix.loads > 0 && this.#mix.schema > 0 ? [TABLE_BUSY] : []
   }
 
   /** Returns the lists that it has read and checked. */
@@ -224,6 +243,18 @@ export class SessionScript {
       yield* this.#write(this.#replace(list, text, 'advisory'))
   }
 
+  *#loadFamilies(): ClientScript {
+    yield* this.#write(familyLoad(this.#choices))
+    yield* this.#write(familyWrite(this.#choices, true))
+  }
+
+  /** P23: a load that was not answered yet is visible in all of its lists or in none. */
+  *#readLoaded(): ClientScript {
+    const lists = new Map(yield* this.#select(`id >= ${FIRST_LOADED}`))
+    check(lists.size >= LOADED, () => `Part of a load: only ${lists.size} lists exist`)
+    this.#oracle.checkAtomic(lists, FIRST_LOADED)
+  }
+
   *#createTable(): ClientScript {
     const table = `made_${this.#oracle.nextNumber()}`
     this.#attempt.tables = [...this.#attempt.tables, table]
@@ -261,7 +292,7 @@ export class SessionScript {
     // A request could wait for a client that waits for this connection's session lock, and nobody would see the cycle.
     const isHttp = this.#guarded === null && !joined.includes('DO $$') && this.#choices.chance(40)
     const text = isHttp && statements.length > 1 ? `BEGIN; ${joined}; COMMIT` : joined
-    const mayFail = statements.flatMap((statement) => statement.mayFail ?? [])
+    const mayFail = [...statements.flatMap((statement) => statement.mayFail ?? []), ...this.#copyConflicts()]
     // P11, P16: a request is retried after a deadlock.
     if (!isHttp) mayFail.push(DEADLOCK)
     yield { text, mayFail, isHttp, commits: this.#attempt }
@@ -318,6 +349,25 @@ export class SessionScript {
       `UPDATE lists ${change} FROM (VALUES (${list})) wanted (id) WHERE lists.id = wanted.id`,
       `INSERT INTO lists (id, team, n, tokens) VALUES (${list}, 0, 0, '') ON CONFLICT (id) DO UPDATE ${change}`,
     ])
+    return { text }
+  }
+
+  /** Some are large by themselves, and the others in sum. An upsert may create lists. */
+  #load(): ClientStatement {
+    const choices = this.#choices
+    const isUpsert = choices.chance(50)
+    const length = LOW_ROW_LIMIT / 2 + choices.below(LOW_ROW_LIMIT + 4)
+    const first = FIRST_LOADED + choices.below(isUpsert ? LOADED : LOADED - length)
+    const last = first + length - 1
+    const token = this.#newToken(
+      Array.from({ length }, (_none, at) => first + at),
+      null,
+    )
+    const change = `SET n = lists.n + 1, tokens = lists.tokens || '${token}'`
+    const text = isUpsert
+      ? `INSERT INTO lists (id, team, n, tokens) SELECT generate_series(${first}, ${last}), -1, 0, '${token}'
+          ON CONFLICT (id) DO UPDATE ${change}`
+      : `UPDATE lists ${change} WHERE id BETWEEN ${first} AND ${last}`
     return { text }
   }
 

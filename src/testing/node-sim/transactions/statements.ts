@@ -2,12 +2,16 @@
 
 import type { SeededChoices } from '../../random-choice.ts'
 import type { ClientStatement } from './client.ts'
+import { LOW_ROW_LIMIT } from './row-limit.ts'
 
 /** Lists below this id are protected by row locks. */
 export const LISTS = 6
 /** The lists after those are protected only by the advisory lock with their id. */
 export const GUARDED_LISTS = 2
 const SHIFTS = 3
+const VIOLATIONS = ['23503', '23505', '23514']
+/** The first id of the rows that only loads write, and how many of them `lists` has from the start. */
+export const [FIRST_LOADED, LOADED] = [100, 2 * LOW_ROW_LIMIT]
 
 const series = (count: number, row: (id: number) => string): string =>
   Array.from({ length: count }, (_none, id) => `(${row(id)})`).join()
@@ -26,6 +30,9 @@ export const CREATE_TABLES = `
   INSERT INTO parents VALUES ${series(3, (id) => `${id}, ${id}`)};
   INSERT INTO shifts VALUES ${series(SHIFTS, (id) => `${id}, true`)}`
 
+/** Follows CREATE_TABLES in the mixes with loads. */
+export const FILL_TABLES = `INSERT INTO lists VALUES ${series(LOADED, (at) => `${FIRST_LOADED + at}, -1, 0, ''`)}`
+
 /** Returns a row for each violation. Only serializable transactions keep the last two invariants. */
 export const FIND_VIOLATIONS = `
   SELECT 'an orphan' FROM children c WHERE NOT EXISTS (SELECT FROM parents p WHERE p.id = c.parent)
@@ -39,7 +46,7 @@ export function teamOf(list: number): number {
 }
 
 /** A write to parents and children. Their few ids and codes make it conflict often. */
-export function familyWrite(choices: SeededChoices): Required<Pick<ClientStatement, 'text' | 'mayFail'>> {
+export function familyWrite(choices: SeededChoices, hasLoads: boolean): ClientStatement {
   const [parent, other, child, code] = [4, 4, 4, 5].map((bound) => choices.below(bound))
   const text = choices.pick([
     `INSERT INTO parents (id, code) VALUES (${parent}, ${code})`,
@@ -58,7 +65,23 @@ export function familyWrite(choices: SeededChoices): Required<Pick<ClientStateme
     `DELETE FROM children WHERE id = ${child}`,
     `DELETE FROM children USING parents WHERE parents.id = parent AND parents.code = ${code}`,
   ])
-  return { text, mayFail: ['23503', '23505', '23514'] }
+  // The cascade of a single row must fit into one command.
+  const mayBeTooLarge = hasLoads && /^(DELETE FROM parents|UPDATE parents SET (id|code))/.test(text)
+  return { text, mayFail: mayBeTooLarge ? [...VIOLATIONS, '54000'] : VIOLATIONS }
+}
+
+/** P23: makes parents or children private, so that the later writes of the transaction take no row locks there. */
+export function familyLoad(choices: SeededChoices): ClientStatement {
+  const ids = `generate_series(${FIRST_LOADED}, ${FIRST_LOADED + LOW_ROW_LIMIT + choices.below(4)}) n`
+  const text = choices.pick([
+    `INSERT INTO parents (id, code) SELECT n, n FROM ${ids} ON CONFLICT DO NOTHING`,
+    `INSERT INTO parents (id, code) SELECT n, n FROM ${ids} ON CONFLICT (id) DO UPDATE SET n = parents.n + 1`,
+    `INSERT INTO children SELECT n, n % 3, NULL FROM ${ids} ON CONFLICT DO NOTHING`,
+    `INSERT INTO children SELECT n, n, n FROM ${ids} ON CONFLICT (id) DO UPDATE SET parent = excluded.parent`,
+    `DELETE FROM parents WHERE id >= ${FIRST_LOADED}`,
+    `DELETE FROM children WHERE id >= ${FIRST_LOADED}`,
+  ])
+  return { text, mayFail: VIOLATIONS }
 }
 
 /** Fails with 55006 if the table has a pending change. */

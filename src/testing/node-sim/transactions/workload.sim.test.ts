@@ -42,6 +42,11 @@ test('P18: a write that arrives after the lease of its locks has expired is refu
   runUntilSeen({ ...params, transactionMix: 'advisory' }, ['leases expired', 'writes without their locks'])
 })
 
+test('P23: large transactions keep their guarantees among small ones and schema changes', () => {
+  const params = { faultyMs: 800, thinkMs: 200, transactorThinkMs: 5 }
+  runUntilSeen({ ...params, transactionMix: 'migrations' }, ['loads committed', 'loads dropped'])
+})
+
 test('a seed with transactions gives the same events every time', () => {
   const params = { ...CLUSTER, faultyMs: 1_000 }
   assert.equal(runNodeSeed(1, { params }).hash, runNodeSeed(1, { params }).hash)

@@ -1,5 +1,5 @@
 /**
- * Transaction workload (P11 to P22): clients that run interactive transactions on all nodes, and the checks after the
+ * Transaction workload (P11 to P23): clients that run interactive transactions on all nodes, and the checks after the
  * faults have ended. The checks during the run are in client.ts, session-script.ts and lock-observer.ts.
  */
 
@@ -7,7 +7,7 @@ import type { Row } from '../../../engine/state/store.ts'
 import type { Random } from '../../../lib/random.ts'
 import type { QueryService } from '../../../query/query-service.ts'
 import type { Value } from '../../../sql/types/value.ts'
-import { checkTable } from '../../engine/table-invariants.ts'
+import { checkAllTables } from '../../engine/table-invariants.ts'
 import { SeededChoices } from '../../random-choice.ts'
 import { command } from '../commands.ts'
 import type { Machine } from '../machine.ts'
@@ -67,16 +67,12 @@ export class TransactionWorkload {
     if (this.oracle.isReady) for (const machine of members) this.#checkRows(machine)
   }
 
-  /** The indexes and change rows of every table match its rows. */
+  /** The indexes, change rows and row count of every table match its rows, and no other records are left. */
   checkRecords([member]: readonly Machine[], records: readonly Row[]): void {
-    const range = (from: string, to: string | null): Row[] =>
-      records.filter(({ key }) => key >= from && (to === null || key < to))
-    for (const table of member?.node?.engine.tables.catalogue.tables ?? []) {
-      try {
-        checkTable({ range }, table)
-      } catch (error) {
-        throw new Violation(`The records of table ${table.name} disagree: ${(error as Error).message}`)
-      }
+    try {
+      if (member?.node != null) checkAllTables(records, member.node.engine.tables)
+    } catch (error) {
+      throw new Violation(`The records of the tables disagree: ${(error as Error).message}`)
     }
   }
 
