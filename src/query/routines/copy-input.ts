@@ -59,7 +59,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     this.#run = run
     this.#target = target
     this.#decoder = new CopyDecoder(format, columns, run.state.session.timeZone)
-    this.#batchRows = Math.min(BATCH_ROWS, Math.ceil(BATCH_VALUES / columns.length))
+    this.#batchRows = Math.min(BATCH_ROWS, limits.sqlChangedRows, Math.ceil(BATCH_VALUES / columns.length))
     this.#channel = must(run.state.output?.copy, 'channel for COPY')
     this.#channel.receive(format, oid, columns.length, this)
   }

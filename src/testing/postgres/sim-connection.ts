@@ -1,7 +1,7 @@
 /** SimSqlConnection: a SQL connection to a node of a simulated cluster. */
 
 import { ROOT } from '../../api/execute.ts'
-import type { SqlConnection } from '../../api/sql-connection.ts'
+import type { CopyChannel, CopyReceiver, SqlConnection } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import type { Machine } from '../node-sim/machine.ts'
 import type { SmallCluster } from '../node-sim/small-cluster.ts'
@@ -31,14 +31,16 @@ export class SimSqlConnection {
     )
   }
 
-  send(text: string): void {
-    const output = new RecordedOutput(this.connection)
+  /** `input` is the data for a COPY FROM in the text. */
+  send(text: string, input = ''): void {
+    const { process } = this.#machine.sim
+    const output = Object.assign(new RecordedOutput(this.connection), { copy: copyChannelOf(process, input) })
     output.end = (error) => {
       this.answer ??=
         error === null ? output.rows.join(';') || output.tags.join() : `${error.severity} ${error.code}`
     }
     this.answer = null
-    this.#machine.sim.process.schedule(0, 'query', () => this.connection.query(text, output))
+    process.schedule(0, 'query', () => this.connection.query(text, output))
   }
 
   wait(): string {
@@ -46,8 +48,33 @@ export class SimSqlConnection {
     return must(this.answer, 'answer')
   }
 
-  run(text: string): string {
-    this.send(text)
+  run(text: string, input = ''): string {
+    this.send(text, input)
     return this.wait()
+  }
+}
+
+/** Sends the input line by line, as fast as the receiver takes it. */
+function copyChannelOf(process: Machine['sim']['process'], input: string): CopyChannel {
+  const lines = input.split(/(?<=\n)/).reverse()
+  let receiver: CopyReceiver | null = null
+  const resume = (): void =>
+    void process.schedule(0, 'COPY data', () => {
+      while (receiver?.isFull === false) {
+        const line = lines.pop()
+        if (line !== undefined) receiver.data(Buffer.from(line))
+        else {
+          receiver.end(null)
+          receiver = null
+        }
+      }
+    })
+  return {
+    receive(_format, _tableOid, _width, given) {
+      receiver = given
+      resume()
+    },
+    resume,
+    send() {},
   }
 }
