@@ -184,8 +184,9 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     birthNotKept: /A copy from/,
     floorNotAsked: /A copy from/,
     oldestLost: /A copy from|Row \d+ was/,
-    schemaNotTold: /A copy from|copies are whole/,
   }),
+  // It shows only after a TRUNCATE near the end, when clients no longer reconnect.
+  ...inNodes({ ...LIVE, nodes: 1, faultyMs: 600 }, { schemaNotTold: /A copy from|copies are whole/ }),
   // A subscription must catch up while a broadcast is queued, which takes many subscriptions and frequent writes.
   ...inNodes(
     {

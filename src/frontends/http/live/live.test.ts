@@ -82,7 +82,7 @@ test('lines of JSON are the messages alone', async () => {
   const client = await follow(`${ALL}&format=ndjson&last_rows=0`)
   await client.until(() => client.received.endsWith('}\n'))
   await fixture.sql("INSERT INTO app.t VALUES (2, 'c')")
-  await client.until(() => client.received.endsWith('"_seq":"3"}]}\n'))
+  await client.until(() => /"name":"c","_seq":"\d+"\}\]\}\n$/.test(client.received))
   const [, body = ''] = client.received.split('\r\n\r\n')
   const types = body
     .trimEnd()

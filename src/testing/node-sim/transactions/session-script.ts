@@ -34,7 +34,7 @@ export interface SessionScriptDeps {
 }
 
 const [DEADLOCK, NOT_SERIALIZABLE, LOCK_BUSY] = ['40P01', '40001', '55P03']
-const [TABLE_BUSY, SAVEPOINT_STAGED] = ['55006', '0A000']
+const SAVEPOINT_STAGED = '0A000'
 const MOST_TRANSACTIONS = 12
 
 type Work = () => ClientScript
@@ -191,7 +191,7 @@ export class SessionScript {
 
   /** P23: a table with a pending change cannot become private. */
   #copyConflicts(): string[] {
-    return this.#mix.loads > 0 && this.#mix.schema > 0 ? [TABLE_BUSY] : []
+    return this.#mix.loads > 0 && this.#mix.schema > 0 ? [LOCK_BUSY] : []
   }
 
   /** Returns the lists that it has read and checked. */
