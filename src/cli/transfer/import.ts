@@ -1,10 +1,13 @@
 /** The import driver: selects the reader and the sink, and builds the summary however the import ends. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { CliError, exitCodeOf, exitCodes, usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { BadInput } from './bad-input.ts'
 import { ClusterLink, UnknownOutcome } from './cluster-link.ts'
 import { importSql } from './dumps/import-dump.ts'
 import { ImportInput } from './files/input.ts'
+import { ARCHIVE_REMEDY } from './files/text.ts'
 import { importKeyFile } from './keys/import-keys.ts'
 import { databaseIn } from './keys/key-record.ts'
 import { Loader } from './loader.ts'
@@ -56,8 +59,11 @@ export async function runImport(
 }
 
 function fileFormat(path: string, options: ImportOptions): ReturnType<typeof formatOf> {
+  if (existsSync(join(path, 'toc.dat')))
+    throw usageError(`${path} is an archive of pg_dump in the directory format`, ARCHIVE_REMEDY)
   // For an archive of pg_dump or a database of SQLite, the reader of SQL says what to do.
-  const isDump = options.format === undefined && /^(?:dump|backup|pgsql|db|sqlite3?)$/.test(extensionOf(path))
+  const isDump =
+    options.format === undefined && /^(?:dump|dmp|backup|tar|pgsql|db|sqlite3?)$/.test(extensionOf(path))
   const format = formatOf(path, isDump ? { format: 'sql' } : options)
   if (format === 'sql' && options.table !== undefined)
     throw usageError('--table cannot be used with a SQL file, because its statements name the tables')

@@ -82,3 +82,13 @@ CREATE TABLE missing (LIKE nothing);
 --> error 42P01
 CREATE TABLE indexed (LIKE cache INCLUDING INDEXES);
 --> refused
+CREATE TABLE filters (id integer, exclude boolean);
+ALTER TABLE filters DROP exclude, ADD exclude integer;
+CREATE INDEX "by_id" ON "filters" USING "btree" ("id");
+CREATE INDEX "by_exclude" ON "filters" USING "hash" ("exclude");
+CREATE TABLE visits (day "date" DEFAULT ('now'::"text")::"date");
+INSERT INTO visits DEFAULT VALUES;
+--> INSERT 0 1
+SELECT "count"(*) OVER "w" FROM visits WHERE day = CURRENT_DATE WINDOW "w" AS ();
+--> count bigint
+--> 1

@@ -1,7 +1,7 @@
 /** Grammar of function calls, including those with keywords between their arguments. */
 
 import { typeWords } from './keywords.ts'
-import { TEXT, WORD } from './lexer.ts'
+import { QUOTED_NAME, TEXT, WORD } from './lexer.ts'
 import type { ExpressionSyntax, FrameBound, OrderSyntax, WindowFrame, WindowSyntax } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
@@ -167,7 +167,7 @@ function parseOver(reader: TokenReader): WindowSyntax | null {
     reader.advance()
     return parseWindow(reader)
   }
-  if (reader.kindAt() !== WORD && reader.peek() === '') return null
+  if (reader.kindAt() !== WORD && reader.kindAt() !== QUOTED_NAME && reader.peek() === '') return null
   reader.advance()
   const { text: name, at } = reader.name('a window name')
   return { name, partition: [], order: [], frame: null, isReference: true, at }

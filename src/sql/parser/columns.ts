@@ -116,7 +116,8 @@ function parseColumnPart(
 export function parseWrittenDefault(reader: TokenReader): WrittenExpression {
   const written = parseWritten(reader, () => reader.grammar.expression(reader, 0, true))
   // A database that was created before PostgreSQL 10 keeps CURRENT_DATE in this form.
-  if (reader.dialect === 'classic' || written.text !== "('now'::text)::date") return written
+  if (reader.dialect === 'classic' || written.text.replaceAll('"', '') !== "('now'::text)::date")
+    return written
   return { expression: plainCall('current_date', [], written.expression.at), text: 'CURRENT_DATE' }
 }
 

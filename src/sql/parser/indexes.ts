@@ -51,8 +51,11 @@ export function parseCreateIndex(reader: TokenReader, at: number): StatementSynt
 
 function parseMethod(reader: TokenReader): 'btree' | 'hash' {
   if (reader.take('btree')) return 'btree'
-  if (reader.dialect === 'postgres' && reader.take('hash')) return 'hash'
-  return reader.unsupported(`index method ${reader.word.toUpperCase()}`)
+  const { at } = reader
+  const isPostgres = reader.dialect === 'postgres'
+  const method = isPostgres ? reader.name('an index method').text : reader.word
+  if (isPostgres && (method === 'btree' || method === 'hash')) return method
+  return reader.unsupported(`index method ${method.toUpperCase()}`, '', at)
 }
 
 export function parseIndexKeys(reader: TokenReader): readonly IndexKeySyntax[] {

@@ -201,7 +201,7 @@ export interface ListItem {
   readonly text: string
 }
 
-/** A parenthesized list that starts on the line `first`. Each item is on its line of the dump, unless that has passed. */
+/** A parenthesized list that starts on the line `first`. Items keep their lines where their order allows it. */
 export function listText(items: readonly ListItem[], first: number): string {
   let line = first
   const texts = items.map((item) => {

@@ -125,9 +125,19 @@ test('P23: a dump restores by psql, by pg_restore and by kvorum import', async (
     await output(`${BIN}/pg_restore`, mode, '--clean', '--if-exists', '-d', inKvorum('shop'), archive)
     await check(mode)
   }
-  assert.match((await files.import(archive)).errors[0]?.remedy ?? '', /pg_restore/)
+  await dump('shop', '-Ft', '-f', files.path('shop.tar'))
+  for (const path of [archive, files.path('shop.tar')])
+    assert.match(`${errorsOf(await files.import(path))}`, /an archive of pg_dump/)
+  await dump('shop', '-Fd', '-f', files.path('shop'))
+  await assert.rejects(files.import(files.path('shop')), /an archive of pg_dump/)
   const windows = `\uFEFF${await dump('shop', '--create', '--clean')}`.replaceAll('\n', '\r\n')
-  const inserts = await dump('shop', '--create', '--clean', '--rows-per-insert=400')
+  const inserts = await dump(
+    'shop',
+    '--create',
+    '--clean',
+    '--rows-per-insert=400',
+    '--quote-all-identifiers',
+  )
   for (const path of [files.write('copy.sql.gz', gzipSync(windows)), files.write('inserts.sql', inserts)]) {
     await psql(inKvorum('shop'), '-c', 'TRUNCATE shop.orders')
     const summary = await files.import(path)
@@ -190,7 +200,8 @@ test('P26: --skip-unsupported keeps all rows and keys, and names each omission, 
   const second = await files.import(path, { skipUnsupported: true, resumeAt })
   assert.deepEqual(errorsOf(second), [])
   assert.equal([first.left_out, second.left_out].flat().length, dry.errors.length)
-  const state = `SELECT *, exclude[1] FROM ONLY entry; TABLE refund; TABLE pairs; SELECT at, md5(url) FROM log ORDER BY 1;
+  const state = `SELECT *, exclude[1] FROM ONLY entry; TABLE refund; TABLE pairs;
+    SELECT at, md5(url) FROM log ORDER BY 1;
     INSERT INTO refund DEFAULT VALUES RETURNING *;
     SELECT conname, contype FROM pg_constraint WHERE conname ~ '^(entry|refund|pairs)_' ORDER BY 1`
   assert.equal(await psql(inKvorum('ledger'), '-c', state), await psql(inPostgres('ledger'), '-c', state))
@@ -285,7 +296,8 @@ test('the constraints and columns of SQLite keep their meaning under any name', 
       a INT CONSTRAINT same REFERENCES region, b INT CONSTRAINT same REFERENCES region,
       c INT CONSTRAINT box_pkey REFERENCES region, CHECK (path LIKE 'c:\' || '%'));
     INSERT INTO box VALUES (1, 2, 3, 'C:\a%', 1, 1, 1); CREATE UNIQUE INDEX paths ON box (path COLLATE NOCASE);
-    CREATE VIEW matches AS SELECT xmin, path LIKE 'c:\a_', path LIKE box.path AS own, path LIKE '%!%' ESCAPE '!' AS e FROM box`
+    CREATE VIEW matches AS SELECT xmin, path LIKE 'c:\a_', path LIKE box.path AS own,
+      path LIKE '%!%' ESCAPE '!' AS e FROM box`
   const text = await output('sqlite3', ':memory:', schema, '.dump')
   const summary = await files.import(files.write('box.sql', text), { skipUnsupported: true })
   assert.deepEqual([errorsOf(summary), summary.left_out?.length], [[], 1])

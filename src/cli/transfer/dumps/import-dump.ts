@@ -80,7 +80,7 @@ export async function importSql(
 /** A part of a dump has no header, and is recognized by statements that only psql can run. */
 function systemOf(start: string): DumpSystem | null {
   if (SQLITE_HEADER.test(start)) return 'SQLite'
-  if (start.startsWith('PGDMP')) return null
+  if (/^(?:PGDMP|toc\.dat)/.test(start)) return null
   const lexer = new DumpLexer('PostgreSQL')
   for (const line of start.split('\n')) {
     if (lexer.pendingLine === null && line.startsWith('\\')) {

@@ -11,11 +11,12 @@ export const RECORD_LENGTH_MAX = 48 * 1024 * 1024
 export const TOO_LONG = `the record is longer than ${RECORD_LENGTH_MAX / 2 ** 20} MiB`
 
 const LINE_FEED = 0x0a
-const BINARY: readonly (readonly [RegExp, string])[] = [
-  [/^REDIS\d/, '--format rdb'],
-  [/^PAR1\p{Cc}/u, '--format parquet'],
-  [/^PGDMP\p{Cc}/u, 'use pg_restore, or pg_restore -f - FILE | kvorum import - --format sql'],
-  [/^SQLite format 3\p{Cc}/u, 'sqlite3 FILE .dump | kvorum import - --format sql'],
+export const ARCHIVE_REMEDY = 'use pg_restore, or pg_restore -f - FILE | kvorum import - --format sql'
+const BINARY: readonly (readonly [start: RegExp, kind: string, remedy: string])[] = [
+  [/^REDIS\d/, 'an RDB file', '--format rdb'],
+  [/^PAR1\p{Cc}/u, 'a Parquet file', '--format parquet'],
+  [/^(?:PGDMP|toc\.dat)\p{Cc}/u, 'an archive of pg_dump', ARCHIVE_REMEDY],
+  [/^SQLite format 3\p{Cc}/u, 'a SQLite database', 'sqlite3 FILE .dump | kvorum import - --format sql'],
 ]
 
 /** Throws BadInput, without a position, after the last readable line. */
@@ -24,8 +25,8 @@ export async function* textOf(
   encoding: string | undefined,
 ): AsyncGenerator<string> {
   const { value: head = Buffer.alloc(0) } = await chunks.next()
-  const [, remedy] = BINARY.find(([pattern]) => pattern.test(head.toString('latin1', 0, 16))) ?? []
-  if (remedy !== undefined) throw new BadInput('the file is not a text file', remedy)
+  const [, kind, remedy] = BINARY.find(([pattern]) => pattern.test(head.toString('latin1', 0, 16))) ?? []
+  if (remedy !== undefined) throw new BadInput(`the file is ${kind}, not text`, remedy)
   const decoder = decoderOf(markOf(head)?.encoding ?? encoding ?? unmarkedEncoding(head))
   const all = prepend<Buffer>(head, chunks)
   let isFirst = true
