@@ -28,7 +28,7 @@ test('a type is inferred from any spelling that has one reading', async () => {
     TIMESTAMP: ['2024-01-31|2024-01-31 1:45 PM', '31/01/2024 13:45'],
     DATETIME: ['2024-01-31T13:45:00Z|2024-01-31 13:45+01:00'],
     TIME: ['13:45|1:30|1:45 pm'],
-    TEXT: ['tea|cup', 'Nancy|12|Ada', '1.2.24|1.3.10', '40-50-60'],
+    TEXT: ['tea|cup', 'Nancy|12|Ada', 'F|M', '1.2.24|1.3.10', '40-50-60'],
   }
   for (const [type, columns] of Object.entries(cases))
     for (const values of columns) assert.equal(await inferred(values), type, values)
@@ -40,6 +40,7 @@ test('a column that would lose something, or has two readings, is TEXT with a hi
       '007|12',
       '+4917012345|12',
       '2E10',
+      '555|12E3',
       '0x1F',
       'F|F',
       'NO',
@@ -56,6 +57,7 @@ test('a column that would lose something, or has two readings, is TEXT with a hi
     '--first-year 1970 .for 1970 to 2069.$': ['31-Jan-24'],
     'write them as': ['2024-01-31 10:00 CET', 'Wed, 31 Jan 2024 10:00:00 GMT', '2024-01-31 10:00:00,123'],
     '--decimal point or --decimal comma': ['1.234|5', '1,234|5'],
+    '--decimal point': ['170 123 456|171 234 567', '100,200,300|101,102'],
     '--decimal comma': ['192.168.100.200'],
     '--date-order dmy or --date-order mdy': ['01/02/2024|03/04/2024'],
     '--null NA': ['1|NA|NA|NA'],
@@ -174,4 +176,13 @@ test('the elements of a JSON array are counted, and a truncated array is an erro
   assert.match(messages.join(), /^2: "5" is not a JSON object/)
   assert.match((await read('[{"a":1},{"a":2}')).messages.join(), /^2: the JSON array is not closed/)
   assert.match((await read('[{"a":1}] x')).messages.join(), /^2: unexpected "x" after the JSON array/)
+})
+
+test('a JSON file that holds its table in one object is reported', async () => {
+  const messageOf = async (content: string): Promise<string> =>
+    (await readAsRows({ content, options: { format: 'jsonl' } })).messages.join()
+  for (const content of ['{"count":2,"data":[{"a":1},{"a":2}]}', '{"a":{"0":1,"1":2},"b":{"0":3,"1":4}}'])
+    assert.match(await messageOf(content), /^The file is one JSON object/)
+  for (const content of ['{"id":1,"a":{}}', '[{"a":{}}]', '{"a":{}}\n{"a":{}}'])
+    assert.equal(await messageOf(content), '')
 })

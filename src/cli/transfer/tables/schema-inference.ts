@@ -27,6 +27,8 @@ const SAMPLE_ROWS = 100_000
 const SAMPLE_LENGTH = 16 * 1024 * 1024
 /** PostgreSQL's limit. More names than this in a JSON file are data, not columns. */
 const COLUMNS_MAX = 1_600
+const DOCUMENT_WARNING =
+  "The file is one JSON object, so it is one row (for records in a member, import jq -c '.NAME[]' FILE; in pandas, write orient='records')"
 
 export interface InferenceSource {
   readonly task: Pick<TransferTask, 'tally' | 'listener'>
@@ -76,12 +78,15 @@ export async function inferSchema(
   const detected = detectLocales(sampled, common, task)
   const locales: ColumnLocales = (name) => detected.get(name) ?? common
   if ('columns' in target) {
-    if (options.columnType !== undefined) task.tally.warn('Ignored --column-type, because the table exists')
+    if (options.columnType !== undefined)
+      task.tally.warn('Ignored --column-type, because the table exists (drop it to choose other types)')
     return { table: target, rows, locales }
   }
   // The file is probably being parsed wrongly, so the inferred table would be wrong too.
   if (sample[0] instanceof BadInput) throw sample[0]
   if (sampled.length === 0) throw new BadInput('the file has no columns to create a table from')
+  if (file.names === null && !source.input.isArray && sample.length === 1 && isDocument(sample[0] as FileRow))
+    task.tally.warn(DOCUMENT_WARNING)
   const columns = columnsFor(source, sampled, locales)
   const table = withKey(
     { ...target, columns: columns.map(({ column }) => column) },
@@ -219,6 +224,12 @@ function checkIsSplit(
     'use --header-line N if this line is a title, --delimiter to split the lines, or --column-type COLUMN=TEXT to keep them whole'
   if (name.includes(other)) throw new BadInput(`the ${what}`, remedy, namesAt)
   tally.warn(`The ${what} (${remedy})`, `line ${namesAt}`)
+}
+
+/** Whether a JSON object may hold a whole table: as an array of records, or as an object for each column. */
+function isDocument({ cells }: FileRow): boolean {
+  const texts = cells.map((cell) => (isJsonCell(cell) ? cell.json : ''))
+  return texts.some((text) => /^\[\s*\{/.test(text)) || texts.every((text) => text.startsWith('{'))
 }
 
 /** The rows after the sample must fit the inferred types as exactly as the sample does. */

@@ -39,10 +39,14 @@ const NUMBER =
 const DAY = /^\d{4}(?:[-/]\d\d?[-/]\d\d?|\.\d\d\.\d\d)(?!\d|\s*[+-])/
 const BOOLEAN_PAIRS = ['true false', 'yes no', 'on off', 't f', 'y n'].map((pair) => pair.split(' '))
 /**
- * Spellings that are as likely to be codes or durations, such as +49, 2E10, Nan or 1:30. They fit their type, but at
+ * Spellings that are as likely to be codes or durations, such as +49, Nan or 1:30. They fit their type, but at
  * least one other value must show it.
  */
-const INCONCLUSIVE = /^(?:\+\d+|\d+e\d+|[+-]?(?:nan|inf|infinity)|\d:\d\d)$/i
+const INCONCLUSIVE = /^(?:\+\d+|[+-]?(?:nan|inf|infinity)|\d:\d\d)$/i
+/** Codes such as 12E3 occur among codes of digits alone, so only a fraction or a signed exponent shows a number. */
+const BARE_EXPONENT = /^\d+e\d+$/i
+/** 170 123 456 may be a telephone number, and 101,102,103 a list. */
+const EQUAL_GROUPS = /^\d{3}(?:[,\s]\d{3})*$/
 
 /** The types that are inferred, narrowest first, each with a test that a value loses nothing by it. */
 const CANDIDATES: ReadonlyMap<PlainKind | 'decimal', (text: string, given: string) => boolean> = new Map([
@@ -187,11 +191,11 @@ function decimalFor(cells: readonly SampledCell[], locale: CellLocale): SqlType 
 
 /** A column with only F, or only NO, may hold genders or countries. */
 function isConclusive(cells: readonly SampledCell[], { kind }: SqlType): boolean {
-  if (kind !== 'boolean')
-    return cells.some(
-      ({ cell }) => (isJsonCell(cell) && !isJsonString(cell)) || !INCONCLUSIVE.test(textOf(cell)),
-    )
-  const words = new Set(cells.map(({ cell }) => textOf(cell).toLowerCase()))
+  if (cells.some(({ cell }) => isJsonCell(cell) && !isJsonString(cell))) return true
+  const texts = cells.map(({ cell }) => textOf(cell))
+  if (texts.some((text) => BARE_EXPONENT.test(text))) return texts.some((text) => /[.,]|e[+-]/i.test(text))
+  if (kind !== 'boolean') return texts.some((text) => !INCONCLUSIVE.test(text))
+  const words = new Set(texts.map((text) => text.toLowerCase()))
   return BOOLEAN_PAIRS.some(
     (pair) => [...words].every((word) => pair.includes(word)) && (words.size === 2 || pair[0] === 'true'),
   )
@@ -244,7 +248,7 @@ function isDoubtful(
   { choice }: LocaleReading,
   { delimiter }: CellLocale,
 ): boolean {
-  if (choice.decimal !== 'comma') return false
+  if (choice.decimal !== 'comma') return cells.every(({ cell }) => EQUAL_GROUPS.test(textOf(cell)))
   return delimiter === ',' || !cells.some(({ cell }) => textOf(cell).includes(','))
 }
 
@@ -294,11 +298,16 @@ function whyText(
   const type: SqlType = isZoned ? { kind: 'datetime' } : best.type
   const odd = all.find(({ cell }) => literalOf(cell, type, how) === null)
   if (odd === undefined) {
-    const example = all.find(({ cell }) => !fitsInferred(cell, type, how)) ?? (all[0] as SampledCell)
+    const example =
+      all.find(({ cell }) => !fitsInferred(cell, type, how) || BARE_EXPONENT.test(textOf(cell))) ??
+      (all[0] as SampledCell)
     const lost = lostDetail(literalOf(example.cell, type, how) as string, type)
     const why = lost === null ? 'may not be meant' : `would lose ${lost}`
     return `${shown(example)} ${why} as ${typeText(type)}; to convert it, use ${setType(type)}`
   }
+  // F next to M is no boolean, nor is N next to S.
+  const valid = values.filter(({ cell }) => literalOf(cell, type, how) !== null)
+  if (type.kind === 'boolean' && !isConclusive(valid, type)) return null
   const isNull = typeof odd.cell === 'string' && NULL_WORD.test(textOf(odd.cell))
   const remedy = isNull
     ? `if it means NULL, use --null ${shellWord(textOf(odd.cell))}`
