@@ -1,9 +1,14 @@
 /** The compression codecs of Parquet pages. Each stops as soon as its output exceeds the size in the page header. */
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
+import { Decompress } from 'fzstd'
 import { BadInput } from '../bad-input.ts'
 import { ByteCursor, corrupt } from './byte-cursor.ts'
-import { LzOutput, wrongSize } from './lz-output.ts'
-import { zstd } from './zstd.ts'
+
+/** The limit of the zstd program. The decoder allocates whatever window a frame requests. */
+const ZSTD_WINDOW_MAX = 2 ** 27
+const ZSTD_MAGIC = 0xfd2fb528
+/** A loop copies fewer bytes than this faster than a call does. */
+const SHORT_COPY = 32
 
 type Codec = (bytes: Buffer, size: number) => Buffer
 
@@ -44,10 +49,48 @@ export function decompressPage(codec: string, bytes: Buffer, size: number): Buff
   }
 }
 
+function wrongSize(): Error {
+  return new Error('its size differs from the size in its header')
+}
+
+/** The output of an LZ77 decoder. */
+class Output {
+  readonly #bytes: Buffer
+  length = 0
+
+  constructor(size: number) {
+    this.#bytes = Buffer.allocUnsafe(size)
+  }
+
+  get written(): Buffer {
+    return this.#bytes.subarray(0, this.length)
+  }
+
+  append(source: Uint8Array, from: number, count: number): void {
+    const to = this.#advance(count)
+    if (count >= SHORT_COPY) this.#bytes.set(source.subarray(from, from + count), to)
+    else for (let at = 0; at < count; at++) this.#bytes[to + at] = source[from + at] as number
+  }
+
+  /** Repeats earlier output. The source may overlap the destination. */
+  repeat(distance: number, count: number): void {
+    if (distance === 0 || distance > this.length) throw new Error('a match starts outside the page')
+    const from = this.length - distance
+    if (count < SHORT_COPY || count <= distance) this.append(this.#bytes, from, count)
+    else this.#bytes.fill(this.#bytes.subarray(from, this.length), this.#advance(count), this.length)
+  }
+
+  #advance(count: number): number {
+    if (count > this.#bytes.length - this.length) throw wrongSize()
+    this.length += count
+    return this.length - count
+  }
+}
+
 function snappy(bytes: Buffer, size: number): Buffer {
   const input = new ByteCursor(bytes)
   if (input.varint() !== size) throw wrongSize()
-  const output = new LzOutput(size)
+  const output = new Output(size)
   while (input.left > 0) {
     const tag = input.byte()
     const kind = tag & 3
@@ -62,7 +105,7 @@ function snappy(bytes: Buffer, size: number): Buffer {
 }
 
 function lz4Raw(bytes: Buffer, size: number): Buffer {
-  const output = new LzOutput(size)
+  const output = new Output(size)
   lz4Block(bytes, output)
   return output.written
 }
@@ -70,7 +113,7 @@ function lz4Raw(bytes: Buffer, size: number): Buffer {
 /** A frame is its decompressed size and one or more blocks, each preceded by its compressed size. */
 function lz4Hadoop(bytes: Buffer, size: number): Buffer {
   const input = new ByteCursor(bytes)
-  const output = new LzOutput(size)
+  const output = new Output(size)
   while (input.left > 0) {
     const end = output.length + input.take(4).readUInt32BE()
     while (output.length < end) lz4Block(input.take(input.take(4).readUInt32BE()), output)
@@ -79,7 +122,7 @@ function lz4Hadoop(bytes: Buffer, size: number): Buffer {
   return output.written
 }
 
-function lz4Block(bytes: Buffer, output: LzOutput): void {
+function lz4Block(bytes: Buffer, output: Output): void {
   const input = new ByteCursor(bytes)
   const extended = (nibble: number): number => {
     let count = nibble
@@ -93,4 +136,22 @@ function lz4Block(bytes: Buffer, output: LzOutput): void {
     if (input.left === 0) return
     output.repeat(input.uint(2), 4 + extended(token & 15))
   }
+}
+
+/** Only the library's streaming interface reveals how many bytes a frame holds. */
+function zstd(bytes: Buffer, size: number): Buffer {
+  if (zstdWindow(new ByteCursor(bytes)) > Math.max(size, ZSTD_WINDOW_MAX))
+    throw new Error('its window is too large')
+  const output = new Output(size)
+  new Decompress((block) => output.append(block, 0, block.length)).push(bytes, true)
+  return output.written
+}
+
+function zstdWindow(header: ByteCursor): number {
+  if (header.uint(4) !== ZSTD_MAGIC) throw new Error('it does not start with a frame')
+  const flags = header.byte()
+  if ((flags & 3) !== 0) throw new Error('it requires a dictionary')
+  // The window of a single segment is the size of its content.
+  const isSingleSegment = (flags & 32) !== 0
+  return isSingleSegment ? header.uint(Math.min(4, 1 << (flags >> 6))) : 2 ** (10 + (header.byte() >> 3))
 }

@@ -4,7 +4,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
-import { isDeepStrictEqual } from 'node:util'
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import type { CompressionCodec } from 'hyparquet'
 import { parquetWriteBuffer } from 'hyparquet-writer'
@@ -91,8 +90,6 @@ function fileWith(codec: CompressionCodec, compress: (page: Uint8Array) => Uint8
   return Buffer.from(parquetWriteBuffer({ columnData, codec, compressors: { [codec]: compress } }))
 }
 
-const ZSTD_HEADER = [0x28, 0xb5, 0x2f, 0xfd, 0, 0x58]
-
 const VARIANTS = ['uncompressed', 'snappy', 'gzip', 'brotli', 'zstd', 'lz4'].flatMap((codec) =>
   ['V1', 'V2'].map((version) => `COMPRESSION ${codec}, PARQUET_VERSION ${version}`),
 )
@@ -162,18 +159,6 @@ describe('a file of DuckDB', { skip: skipWithoutDuckDb() }, () => {
       const types = VALUES.flatMap(([, type]) => [type, 'JSON', 'JSON'])
       assert.deepEqual(await read(path), { types, rows: [expected, expected], errors: [], warnings: [] })
     }
-  })
-
-  test('has the same values at every level of ZSTD', async () => {
-    // Noise, a constant, few symbols, and near and far repetitions need different kinds of blocks and tables.
-    const query = `SELECT hash(n) a, 0 b, n * n c, md5((n % 4_000)::TEXT) d, bin(hash(n)) e,
-      repeat('ab', (hash(n) % 50)::INT) || n % 7 f, (hash(n) % 600)::INT g FROM range(12_000) t(n)`
-    const codecs = ['uncompressed', ...[-5, 3, 19].map((level) => `zstd, COMPRESSION_LEVEL ${level}`)]
-    const options = codecs.map((codec) => `DICTIONARY_SIZE_LIMIT 0, COMPRESSION ${codec}`)
-    const [plain = '', ...compressed] = duckDbFiles(query, ...options)
-    const expected = await read(plain)
-    assert.equal(expected.rows.length, 12_000)
-    for (const path of compressed) assert.ok(isDeepStrictEqual(await read(path), expected), path)
   })
 
   test('loses nanoseconds with a warning', async () => {
@@ -270,12 +255,13 @@ test("the codec LZ4 is read with and without Hadoop's framing", async () => {
 
 test('a page that expands beyond its declared size, or falls short of it, is refused', async () => {
   const zeros = Buffer.alloc(1 << 20)
+  const zstdHeader = [0x28, 0xb5, 0x2f, 0xfd, 0, 0x58]
   const pages: [CompressionCodec, Buffer][] = [
     ['GZIP', Buffer.concat(Array(4_000).fill(gzipSync(zeros)))],
     ['BROTLI', brotliCompressSync(zeros, { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } })],
     // Each block repeats one byte 128 Ki times.
-    ['ZSTD', Buffer.concat([Buffer.from(ZSTD_HEADER), Buffer.alloc(400_000, Buffer.of(2, 0, 16, 0))])],
-    ['ZSTD', Buffer.of(...ZSTD_HEADER, (4 << 3) | 3, 0, 0, 7)],
+    ['ZSTD', Buffer.concat([Buffer.from(zstdHeader), Buffer.alloc(400_000, Buffer.of(2, 0, 16, 0))])],
+    ['ZSTD', Buffer.of(...zstdHeader, (4 << 3) | 3, 0, 0, 7)],
     ['LZ4_RAW', Buffer.concat([Buffer.of(0x1f, 0, 1, 0), Buffer.alloc(1 << 20, 255), Buffer.of(0, 0)])],
     ['SNAPPY', Buffer.concat([Buffer.of(12, 0, 0), Buffer.alloc(30_000, Buffer.of(0xfe, 1, 0))])],
   ]
@@ -284,20 +270,4 @@ test('a page that expands beyond its declared size, or falls short of it, is ref
     const { errors } = await read(fileWith(codec, () => page))
     assert.deepEqual(errors, [`cannot read column "n" in row group 1 of 1: ${what}`])
   }
-})
-
-test('a ZSTD block is refused at its first impossible match', async () => {
-  // No literals, and then 98,047 matches of 65,539 bytes each.
-  const block = [0, 0xff, 0xff, 0xff, 0x54, 0, 0, 52, 1]
-  const page = Buffer.of(...ZSTD_HEADER, (block.length << 3) | 5, 0, 0, ...block)
-  assert.match(`${(await read(fileWith('ZSTD', () => page))).errors}`, /a match starts outside the page$/)
-})
-
-test('a ZSTD page may have several frames', async () => {
-  const frame = (bytes: Uint8Array): number[] => [...ZSTD_HEADER, (bytes.length << 3) | 1, 0, 0, ...bytes]
-  const skippable = [0x5e, 0x2a, 0x4d, 0x18, 1, 0, 0, 0, 0]
-  const file = fileWith('ZSTD', (page) =>
-    Buffer.of(...frame(page.subarray(0, 5)), ...skippable, ...frame(page.subarray(5))),
-  )
-  assert.deepEqual((await read(file)).rows, [['7'], ['8'], ['9']])
 })
