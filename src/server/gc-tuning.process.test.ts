@@ -21,6 +21,28 @@ test('the heap may grow to three times its size before the next full collection'
   assert.ok(Math.abs(growth - 3) < 0.05, `it may grow to ${growth} times its size`)
 })
 
+test('objects are allocated in the young generation, however many of their kind have survived', () => {
+  const isYoungAfter = (setUp: string): string => {
+    const script = `
+      const { allocateYoung } = await import(${JSON.stringify(new URL('./gc-tuning.js', import.meta.url).href)})
+      ${setUp}
+      const kept = []
+      const add = (i) => kept.push({ i })
+      for (let i = 0; i < 2_000_000; i++) add(i)
+      console.log(%InYoungGeneration(kept.at(-1)))`
+    const flags = [
+      '--allow-natives-syntax',
+      '--max-semi-space-size=2',
+      '--no-concurrent-recompilation',
+      '--input-type=module',
+      '--eval',
+      script,
+    ]
+    return execFileSync(process.execPath, flags, { encoding: 'utf8' }).trim()
+  }
+  assert.deepEqual([isYoungAfter(''), isYoungAfter('allocateYoung()')], ['false', 'true'])
+})
+
 const MiB = 1024 * 1024
 const MEMORY = 1024 * MiB
 

@@ -34,6 +34,14 @@ export function letHeapGrow(): void {
   setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`)
 }
 
+/**
+ * V8 allocates directly in the old generation where it has seen most objects survive, as those of statements do while
+ * they wait for a lock. There they keep all that they refer to alive until the next full GC, long after their end.
+ */
+export function allocateYoung(): void {
+  setFlagsFromString('--no-allocation-site-pretenuring')
+}
+
 /** Forces a GC whenever the process nears its limit of `memory` bytes. */
 export function collectWithin(memory: number): void {
   if (memory < SMALL_MEMORY_BYTES) setFlagsFromString(`--heap-growing-percent=${SMALL_GROWTH_PERCENT}`)

@@ -24,7 +24,7 @@ import type { NodeConfig } from './config.ts'
 import { ownPeerAddress } from './config-compat.ts'
 import { ConfigFile } from './config-rewrite.ts'
 import { dnsNameIn } from './config-values.ts'
-import { collectWithin, letHeapGrow } from './gc-tuning.ts'
+import { allocateYoung, collectWithin, letHeapGrow } from './gc-tuning.ts'
 import { fileJobCatalogModule, jobCatalogModule } from './job-catalog.ts'
 import { LiveConfig, type LiveParts } from './live-config.ts'
 import { type NodeLog, type NodeLogLevel, openLog } from './logging.ts'
@@ -107,6 +107,7 @@ class NodeProcess {
 
   start(): RunningNode {
     process.title = `kvorum ${this.#config.nodeId}`.trim()
+    allocateYoung()
     // With --memory, accept more frequent garbage collections to use less memory.
     if (this.#config.memory === 0) letHeapGrow()
     else collectWithin(this.#config.memory)
