@@ -15,6 +15,7 @@ function fixture() {
   const ticks: number[] = []
   const fetches: (() => void)[] = []
   const ranges: (() => void)[] = []
+  const jobs: (() => void)[] = []
   const boundaries: ((inTime: boolean) => void)[] = []
   const lookUps: ((error: Error | null) => void)[] = []
   const state = {
@@ -25,6 +26,7 @@ function fixture() {
     isOrder: false,
     bytes: 0,
     canPin: true,
+    hasTime: true,
   }
   const engine = {
     get stampMs() {
@@ -72,7 +74,7 @@ function fixture() {
     slicedReplyBytes: 100,
     engine,
     store,
-    queue: { hasTime: () => true, push: () => {} },
+    queue: { hasTime: () => state.hasTime, push: (job) => jobs.push(job) },
     rttMs: () => NaN,
     atBoundary: (_deadlineMs, done) => boundaries.push(done),
     wantTick: (nowMs) => ticks.push(nowMs),
@@ -88,7 +90,7 @@ function fixture() {
     nowMs,
     rules: null,
   })
-  return { runner, answers, ticks, fetches, ranges, boundaries, lookUps, state, read, session }
+  return { runner, answers, ticks, fetches, ranges, jobs, boundaries, lookUps, state, read, session }
 }
 
 test('R12: a read of a key that is due waits for a tick, which is asked for again until it comes', () => {
@@ -179,6 +181,17 @@ test('R17: a read that waits for the store is answered when its node ends, and o
   state.missing = false
   fetches[0]?.()
   assert.deepEqual(answers, ['SHUTTING_DOWN'])
+})
+
+test('R17: so are the reads that still wait for a time slice', () => {
+  const { runner, answers, jobs, state, read } = fixture()
+  state.hasTime = false
+  for (let count = 0; count < 3; count++) runner.serve(read(0))
+  jobs.shift()?.()
+  runner.close()
+  assert.deepEqual(answers, [null, 'SHUTTING_DOWN', 'SHUTTING_DOWN'])
+  for (const job of jobs) job()
+  assert.equal(answers.length, 3)
 })
 
 test('R3: the applier is told once a read ahead of a write is answered, whoever answered it', () => {

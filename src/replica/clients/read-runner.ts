@@ -41,8 +41,13 @@ export interface ReadRunnerOptions {
 export class ReadRunner {
   readonly #options: ReadRunnerOptions
   #waitingForTick: PendingRead[] = []
-  /** The reads that wait for the store or for a time slice. */
+  /** The reads that wait for the store. */
   readonly #fetching = new Set<PendingRead>()
+  /**
+   * The reads that wait for a time slice, oldest first. The discarded tables of a busy Set would keep them, and all that
+   * their commands refer to, in memory until the next full GC.
+   */
+  readonly #queued: PendingRead[] = []
   /** The reads that run on a pinned read snapshot; true once a later write of their connection has been applied. */
   readonly #pinned = new Map<PendingRead, boolean>()
   /** The total size so far of the replies of reads that run in time slices. */
@@ -119,7 +124,8 @@ export class ReadRunner {
 
   /** Refuses the reads that wait for a tick or for the store, which may close before it has read everything. */
   close(): void {
-    for (const read of [...this.#waitingForTick, ...this.#fetching]) refuseRead(read, 'SHUTTING_DOWN')
+    for (const read of [...this.#waitingForTick, ...this.#fetching, ...this.#queued])
+      refuseRead(read, 'SHUTTING_DOWN')
     this.#waitingForTick = []
     this.#fetching.clear()
   }
@@ -130,9 +136,9 @@ export class ReadRunner {
 
   /** A later write of its connection may have the read served meanwhile, by serveNow(). */
   #enqueue(read: PendingRead, run: () => void, pin: Pin | null = null): void {
-    this.#fetching.add(read)
+    this.#queued.push(read)
     this.#options.queue.push(() => {
-      this.#fetching.delete(read)
+      this.#queued.shift()
       if (read.session.closed) refuseRead(read, 'SHUTTING_DOWN')
       if (read.done !== null) run()
       pin?.release()
