@@ -3,7 +3,7 @@ import { KvorumError } from '../../client/link/error.ts'
 import { type ColumnJson, columnsOf, parseRows } from '../../client/sql/cells.ts'
 import { contextOf, type StatementOptions } from '../../client/sql/options.ts'
 import { type Json, writeJson } from '../../lib/exact-json.ts'
-import type { CellValue, RunText } from '../model/catalog.ts'
+import type { BoundSql, CellValue, RunText } from '../model/catalog.ts'
 import type { ResultSet } from '../model/result-file.ts'
 import { onlyReads, statementsOf } from '../text/statements.ts'
 import { linkTo, trackChange } from './api.ts'
@@ -62,13 +62,18 @@ export async function runSql(
   }
 }
 
+/** Runs one `postgres` statement that the console has written. */
+export async function runBound(
+  database: string,
+  { sql, params }: BoundSql,
+  signal?: AbortSignal,
+): Promise<ResultSet> {
+  const { results } = await runSql(sql, { signal, dialect: 'postgres', database, params }).catch(unpositioned)
+  return results[0] as ResultSet
+}
+
 export function textRunner(database: string, signal?: AbortSignal): RunText {
-  return async ({ sql, params }) => {
-    const { results } = await runSql(sql, { signal, dialect: 'postgres', database, params }).catch(
-      unpositioned,
-    )
-    return (results[0]?.rows ?? []) as CellValue[][]
-  }
+  return async (statement) => (await runBound(database, statement, signal)).rows as CellValue[][]
 }
 
 /** The user has not seen the statement, so its number and a position in it would mean nothing. */

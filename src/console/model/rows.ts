@@ -98,18 +98,21 @@ export async function readAgain(
   return (await readRows(run, relation, characters, rest))[0] ?? null
 }
 
-/** Columns that are left out get their defaults. */
+/** Columns that are left out get their defaults. Returns filters for the primary key of the new row. */
 export async function insertRow(
   run: RunText,
   relation: Relation,
   values: readonly CellChange[],
-): Promise<void> {
+): Promise<RowFilter[]> {
   const names = values.map(([name]) => quote(name)).join(', ')
   const rest = (bind: Bind): string =>
     values.length === 0
       ? 'DEFAULT VALUES'
       : `(${names}) VALUES (${values.map(([, value]) => bind(value)).join(', ')})`
-  await run(bound((bind) => `INSERT INTO ${target(relation)} ${rest(bind)}`))
+  const key = relation.key.map((name) => textOf(columnNamed(relation, name), Number.POSITIVE_INFINITY))
+  const returning = key.length === 0 ? '' : `RETURNING ${key.join(', ')}`
+  const [row = []] = await run(bound((bind) => `INSERT INTO ${target(relation)} ${rest(bind)} ${returning}`))
+  return relation.key.map((name, at) => [name, '=', `${row[at]}`])
 }
 
 /** Returns false, and changes nothing, if the row has changed or is gone. */

@@ -69,7 +69,7 @@ export class SlowLog {
   }
 }
 
-/** Splits SQL into pieces that are kept whole and add up to it. A piece ends after a space, or else after a character. */
+/** Splits SQL into pieces that are not truncated. A piece ends after a space, or else after a character. */
 function* piecesOf(sql: Buffer): Generator<Buffer> {
   let rest = sql
   while (rest.length > WORD_BYTES) {

@@ -5,6 +5,7 @@
 import { useState } from 'preact/hooks'
 import { textRunner } from '../../cluster/sql.ts'
 import type { CellValue, Relation, RelationColumn } from '../../model/catalog.ts'
+import type { RowFilter } from '../../model/row-query.ts'
 import {
   type CellChange,
   canReadAgain,
@@ -23,6 +24,9 @@ import { Icon } from '../../ui/icon.tsx'
 import { Button, Problem, Shown, Text } from '../../ui/parts.tsx'
 import { linkedRowsHref } from './address.ts'
 import { inputOf, ValueField, valueOfInput } from './value-field.tsx'
+
+const TITLE_CHARACTERS = 40
+const ROW_GONE = 'The row was changed or deleted after it was loaded. Refresh the table.'
 
 export interface RowEdit {
   /** The definition that `row` was read with. */
@@ -43,49 +47,64 @@ interface RowProps {
   readonly edit: RowEdit
   readonly onEdit: (edit: RowEdit | null) => void
   readonly onChanged: () => void
+  /** `key` matches the new row, and is empty without a primary key. */
+  readonly onAdded: (key: readonly RowFilter[]) => void
 }
 
 /** The primary key, or else the first values. */
 export function rowTitle(relation: Relation, row: SeenRow): string {
   const names = relation.key.length > 0 ? relation.key : relation.columns.slice(0, 3).map(({ name }) => name)
-  return names.map((name) => `${name} = ${cellOf(relation, row, name)?.slice(0, 40) ?? 'NULL'}`).join(', ')
+  const part = (name: string): string => {
+    const value = cellOf(relation, row, name) ?? 'NULL'
+    return `${name} = ${value.length > TITLE_CHARACTERS ? `${value.slice(0, TITLE_CHARACTERS)}…` : value}`
+  }
+  return names.map(part).join(', ')
 }
 
+/** The form appears at once unless a value must be loaded, so that it receives the first keystroke. */
 export function RowDialog(props: RowProps) {
-  const { database, edit, onEdit } = props
+  const { edit, onEdit } = props
   const { relation, row, column, anchor, isLoaded } = edit
-  const loaded = useLoad('row', async (signal) => {
-    const isCut = row?.cut.some((at) => column === null || at === column)
-    if (!row || !isCut || isLoaded || !canReadAgain(relation)) return true
-    const whole = await readAgain(textRunner(database, signal), relation, row)
-    if (whole === null)
-      throw new Error('The row was changed or deleted after it was loaded. Refresh the table.')
-    if (!signal.aborted) onEdit({ ...edit, row: whole, isLoaded: true })
-    return true
-  })
-  const close = (): void => onEdit(null)
+  const isCut = row?.cut.some((at) => column === null || at === column)
   return (
     <Dialog
       title={
         row === null ? `Add a row to ${relation.table}` : `${relation.table}: ${rowTitle(relation, row)}`
       }
       placement={column === null ? 'side' : anchor}
-      onClose={close}
+      onClose={() => onEdit(null)}
     >
-      <Shown of={loaded}>{() => <RowForm {...props} />}</Shown>
-      {loaded.error !== null && (
-        <p class="actions">
-          <Button onClick={close}>Close</Button>
-        </p>
+      {row && isCut && !isLoaded && canReadAgain(relation) ? (
+        <RowLoader {...props} row={row} />
+      ) : (
+        <RowForm {...props} />
       )}
     </Dialog>
+  )
+}
+
+function RowLoader({ database, edit, row, onEdit }: RowProps & { row: SeenRow }) {
+  const loaded = useLoad('row', async (signal) => {
+    const whole = await readAgain(textRunner(database, signal), edit.relation, row)
+    if (whole === null) throw new Error(ROW_GONE)
+    if (!signal.aborted) onEdit({ ...edit, row: whole, isLoaded: true })
+  })
+  return (
+    <>
+      <Shown of={loaded}>{() => null}</Shown>
+      {loaded.error !== null && (
+        <p class="actions">
+          <Button onClick={() => onEdit(null)}>Close</Button>
+        </p>
+      )}
+    </>
   )
 }
 
 /** What became of a row whose edit was not saved. */
 type Conflict = { readonly before: SeenRow; readonly now: SeenRow | null }
 
-function RowForm({ database, edit, onEdit, onChanged }: RowProps) {
+function RowForm({ database, edit, onEdit, onChanged, onAdded }: RowProps) {
   const { relation, row, column, inputs } = edit
   const [conflict, setConflict] = useState<Conflict | null>(null)
   const action = useAction()
@@ -107,7 +126,7 @@ function RowForm({ database, edit, onEdit, onChanged }: RowProps) {
         valueOfInput(input, isEscaped),
       ],
     )
-    if (row === null) await insertRow(run, relation, changes)
+    if (row === null) onAdded(await insertRow(run, relation, changes))
     else if (!(await updateRow(run, relation, row, changes))) {
       const now = await readAgain(run, relation, row)
       if (now !== null) onEdit({ ...edit, row: now, isLoaded: true })
@@ -128,7 +147,7 @@ function RowForm({ database, edit, onEdit, onChanged }: RowProps) {
   const download = (at: number): void =>
     action.run(async () => {
       const whole = row && (await readAgain(textRunner(database), relation, row, Number.POSITIVE_INFINITY))
-      if (!whole) throw new Error('The row was changed or deleted after it was loaded')
+      if (!whole) throw new Error(ROW_GONE)
       saveFile(relation.columns[at]?.name ?? '', 'txt', [whole.cells[at] ?? ''])
     })
   return (

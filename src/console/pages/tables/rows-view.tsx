@@ -1,7 +1,7 @@
 /** The rows of a table or view: a toolbar, the filters, the grid and its pages. The URL holds what is shown. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { KvorumError } from '../../../client/link/error.ts'
-import { runSql, textRunner } from '../../cluster/sql.ts'
+import { runBound, textRunner } from '../../cluster/sql.ts'
 import { isTextType, type Relation } from '../../model/catalog.ts'
 import type { ResultSet } from '../../model/result-file.ts'
 import { PAGE_SIZES, type RowFilter, type RowQuery, rowQueryOf, whereParam } from '../../model/row-query.ts'
@@ -80,11 +80,13 @@ function Rows(props: RowsProps & { query: RowQuery }) {
   const [edit, setEdit] = useDraft<RowEdit>(`row ${tableHref(database, relation)}`)
   const [selected, setSelected] = useState<readonly SeenRow[]>([])
   const [doomed, setDoomed] = useState<readonly SeenRow[] | null>(null)
+  const [added, setAdded] = useState<readonly RowFilter[] | null>(null)
   const [filters, setFilters] = useState(query.filters)
   const scroller = useRef<HTMLDivElement>(null)
   const where = whereParam(query.filters)
   useEffect(() => setFilters(query.filters), [where])
   useEffect(() => setSelected([]), [shown])
+  useEffect(() => setAdded(null), [JSON.stringify(query), doomed])
   useEffect(() => scroller.current?.scrollTo({ top: 0 }), [JSON.stringify(shown?.query)])
   const isWritable = whyReadOnly(relation) === null
   const blank = useMemo((): RowFilter => {
@@ -103,9 +105,9 @@ function Rows(props: RowsProps & { query: RowQuery }) {
     <>
       <div class="toolbar">
         <Button onClick={() => setFilters([...filters, blank])}>Add filter</Button>
-        <small>{note}</small>
-        <Download name={relation.table} load={(signal) => loadAll(database, relation, query, signal)}>
-          The file has {total === undefined ? 'all rows' : counted(total, 'row')}
+        <small role="status">{added === null ? note : <Added filters={added} />}</small>
+        <Download name={relation.table} load={(signal) => loadAll(props, query, signal)}>
+          The file will have {total === undefined ? 'all rows' : counted(total, 'row')}
           {where !== undefined && ' (those that match the filters)'}, in the order shown.
         </Download>
         {selected.length > 0 && (
@@ -149,7 +151,9 @@ function Rows(props: RowsProps & { query: RowQuery }) {
         {shown?.rows.length === 0 && <NoRows query={shown.query} />}
       </div>
       <Pager query={query} shown={shown} total={total} />
-      {edit && <RowDialog database={database} edit={edit} onEdit={setEdit} onChanged={reload} />}
+      {edit && (
+        <RowDialog database={database} edit={edit} onEdit={setEdit} onChanged={reload} onAdded={setAdded} />
+      )}
       {doomed && shown && (
         <DeleteDialog
           database={database}
@@ -164,17 +168,14 @@ function Rows(props: RowsProps & { query: RowQuery }) {
 }
 
 /** One query, so that the file is one snapshot. */
-async function loadAll(
-  database: string,
-  relation: Relation,
+function loadAll(
+  { database, relation }: RowsProps,
   query: RowQuery,
   signal: AbortSignal,
 ): Promise<ResultSet> {
-  const { sql, params } = selectAll(relation, query)
-  const { results } = await runSql(sql, { signal, dialect: 'postgres', database, params }).catch(
+  return runBound(database, selectAll(relation, query), signal).catch(
     withHint('Add a filter, or use kvorum export, which writes a table of any size.'),
   )
-  return results[0] as ResultSet
 }
 
 /** Adds a remedy to the error of a query that exceeded a limit. */
@@ -183,6 +184,12 @@ function withHint(hint: string): (error: unknown) => never {
     if (!(error instanceof KvorumError) || !/^5[34]/.test(String(error.details.sqlstate))) throw error
     throw new KvorumError(error.code, error.message, { details: { hint } })
   }
+}
+
+/** A new row is usually on another page. */
+function Added({ filters }: { filters: readonly RowFilter[] }) {
+  const where = whereParam(filters)
+  return <>The row was added. {where && <a href={hrefWith({ where, page: undefined })}>Show it</a>}</>
 }
 
 function NoRows({ query: { page, filters } }: { query: RowQuery }) {

@@ -51,6 +51,8 @@ export function ValueField(props: ValueProps) {
   const element = useRef<HTMLDivElement>(null)
   useLayoutEffect(() => {
     const control = isFirst ? element.current?.querySelector<HTMLElement>('textarea, select') : null
+    // A dialog that is not open yet ignores focus(), and looks for this attribute when it opens.
+    control?.setAttribute('autofocus', '')
     control?.focus()
     if (!(control instanceof HTMLTextAreaElement) || isCut || control.value.includes('\n')) return
     control.setSelectionRange(props.isAlone ? 0 : control.value.length, control.value.length)
