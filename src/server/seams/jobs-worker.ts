@@ -2,11 +2,11 @@
  * The jobs thread: imports the given catalog, then runs jobs one at a time to completion, with blocking disk I/O. It
  * checks the job's cancel flag at every yield.
  */
+import { measureMemory } from 'node:vm'
 import { parentPort, workerData } from 'node:worker_threads'
 import { must } from '../../lib/assert.ts'
 import { codedError, errorCode, isBug } from '../../lib/coded-error.ts'
 import type { JobCatalog } from '../../storage/jobs.ts'
-import { exposeGc } from '../gc-tuning.ts'
 import type { JobRequest, JobResponse } from './jobs-protocol.ts'
 import { RealJobDisk } from './real-job-disk.ts'
 
@@ -46,11 +46,17 @@ function answerOf(request: JobRequest): JobResponse {
 
 /**
  * An idle thread runs no GC, and V8 does not count shared memory. Without a forced GC, the memtable of a flush and the
- * buffers of a compaction would stay in memory until some later job.
+ * buffers of a compaction would stay in memory until some later job. An eager measurement starts an ordinary GC. A call
+ * of gc() would also discard the optimized code of all jobs, because no instance of their classes is left.
  */
-const collect = exposeGc()
+function collect(): void {
+  void measureMemory({ execution: 'eager' })
+}
+
+// Node warns that measureMemory() is experimental.
+process.removeAllListeners('warning')
 
 port.on('message', (request: JobRequest) => {
   port.postMessage(answerOf(request))
-  setImmediate(() => collect())
+  setImmediate(collect)
 })

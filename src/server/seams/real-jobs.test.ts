@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import type { JobSpec } from '../../storage/jobs.ts'
 import { realWaiter, settle } from '../../testing/conformance/harness.ts'
 import type { SumSpec } from '../../testing/conformance/test-jobs.ts'
+import { exposeGc } from '../gc-tuning.ts'
 import { jobCatalog, jobCatalogModule } from '../job-catalog.ts'
 import { RealJobs } from './real-jobs.ts'
 import { siblingModule } from './sibling-module.ts'
@@ -57,6 +58,26 @@ test('a failed assertion in a job ends the process', async () => {
   for (const listener of listeners) process.on('uncaughtException', listener)
   assert.match(String(error), /a bug in a job/)
   jobs.close()
+})
+
+test('an idle jobs thread frees the shared memory of its last job', async () => {
+  const size = 64 * 1024 * 1024
+  const jobs = new RealJobs(catalog)
+  const collect = exposeGc()
+  await settle(realWaiter, (done) => jobs.run(sum(), done))
+  const before = process.memoryUsage.rss()
+  await settle(realWaiter, (done) => {
+    const bytes = new SharedArrayBuffer(size)
+    Buffer.from(bytes).fill(1)
+    jobs.run({ ...job('none'), bytes } as JobSpec, () => done(null, null))
+  })
+  const beganMs = performance.now()
+  await realWaiter.wait(() => {
+    collect()
+    return process.memoryUsage.rss() < before + size / 2
+  })
+  jobs.close()
+  assert.ok(performance.now() - beganMs < 6_000, 'V8 itself collects only after 8 idle seconds')
 })
 
 test("the thread finds the program's own catalog", async () => {
