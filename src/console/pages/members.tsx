@@ -99,7 +99,7 @@ function factsOf(row: MemberRow): (readonly [string, ComponentChildren])[] {
     ['Round trip', latency(row.rttMs)],
     ['Clients', count(metrics?.clients)],
     ['Memory', size(metrics?.memoryBytes)],
-    ['Data files', size(metrics?.tableBytes)],
+    ['Data files', metrics?.tableBytes === 0 ? 'none yet, all in the log' : size(metrics?.tableBytes)],
     ['Raft log', size(metrics?.logBytes)],
     ['Disk', <Disk row={row} />],
   ]
