@@ -21,6 +21,7 @@ import { farApart } from './scenarios/far-apart.ts'
 import { fullDisk } from './scenarios/full-disk.ts'
 import { hangingDisk } from './scenarios/hanging-disk.ts'
 import { histories } from './scenarios/histories.ts'
+import { ALL_LOAD_KILLS, largeLoad } from './scenarios/large-load.ts'
 import { leaderLoss, sqlLeaderLoss } from './scenarios/leader-loss.ts'
 import { lateWrites, overload } from './scenarios/links.ts'
 import { majority } from './scenarios/majority.ts'
@@ -55,6 +56,7 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   'power-loss': (size) => powerLoss(size),
   'catch-up-log': ({ clients }) => catchUp({ by: 'log', writes: WRITES_MISSED, clients }),
   'catch-up-snapshot': ({ clients }) => catchUp({ by: 'snapshot', writes: WRITES_MISSED, clients }),
+  'large-load': () => largeLoad(100_000, ALL_LOAD_KILLS),
   majority: ({ rounds }) => majority({ rounds: Math.ceil(rounds / 4), writes: 1_000 }),
   'sql-majority': ({ rounds }) => sqlMajority(Math.ceil(rounds / 4)),
   partition: (size) => withNamespaces(() => partition({ cuts: BOTH_WAYS, ...size })),

@@ -110,7 +110,43 @@ test('a small COPY names the line of an error, after a byte order mark too', asy
   const contextOf = async (data: string) => (await errorOf(client, COPY, copyData(data), COPY_DONE)).W
   assert.equal(await contextOf('\ufeff1\r\nx\r\n'), 'COPY t, line 2, column id: "x"')
   assert.equal(await contextOf('1\n2\n1\n'), 'COPY t, line 3')
-  assert.equal(await exchange(client, query("COPY t FROM '/file'")), 'E(0A000) Z')
+})
+
+test('COPY refuses files and programs on the server', async (t) => {
+  const client = await withTable(t, 'CREATE TABLE t (id int)')
+  for (const rest of ["FROM 'file'", "TO 'file'", "FROM PROGRAM 'true'", "TO PROGRAM 'true'"]) {
+    const { C, M } = await errorOf(client, query(`COPY t ${rest}`))
+    assert.match(`${C} ${M}`, /^0A000 .*file or program/, rest)
+  }
+})
+
+test('P23: a large COPY enforces checks, and draws only the identity values that it is not given', async (t) => {
+  const client = await withTable(
+    t,
+    'CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY, v int CHECK (v > 0))',
+  )
+  const given = lines(MANY, (n) => `${-n},${n}`)
+  const { C, W } = await errorOf(client, COPY, given, copyData('0,0\n'), COPY_DONE)
+  assert.deepEqual([C, W], ['23514', 'COPY t, line 8001'])
+  await exchange(client, COPY, given, copyData('0,\n'), COPY_DONE)
+  await exchange(client, query('COPY t (v) FROM STDIN'), lines(MANY), COPY_DONE)
+  assert.equal(
+    await rowOf(client, 'SELECT count(*), count(*) FILTER (WHERE id = v), sum(id) FROM t'),
+    '16001,8000,0',
+  )
+})
+
+test('P18, P23: a COPY whose client stalls fails once it blocks other writers', async (t) => {
+  const fixture = await postgresFixtureFor(t)
+  const [client, other] = [await fixture.root(), await fixture.root()]
+  await client.query('CREATE TABLE t (id int); SET idle_in_transaction_session_timeout = 50')
+  client.socket.write(Buffer.concat([COPY, lines(1)]))
+  await other.query('SELECT pg_sleep(0.1)')
+  assert.equal(await exchange(client, COPY_DONE), 'G C(COPY 1) Z')
+  const { C, M } = await errorOf(client, COPY, lines(MANY))
+  assert.match(`${C} ${M}`, /^57014 .*no input for 50 ms/)
+  await other.query('INSERT INTO t VALUES (2)')
+  assert.equal(await rowOf(client, 'SELECT count(*) FROM t'), '2')
 })
 
 test('P23: a savepoint undoes a large COPY, and a key can be added to its rows', async (t) => {

@@ -5,6 +5,7 @@
 
 import type { CopyChannel, CopyReceiver } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
+import { LazyTimer } from '../../lib/lazy-timer.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type CopyColumn, CopyDecoder } from '../../sql/copy/copy-decoder.ts'
 import type { CopyFormat } from '../../sql/copy/copy-format.ts'
@@ -46,6 +47,9 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   readonly #channel: CopyChannel
   readonly #decoder: CopyDecoder
   readonly #batchRows: number
+  readonly #idleTimer: LazyTimer
+  /** How long the client may send nothing; 0 if there is no limit now. */
+  #idleMs = 0
   #batch = emptyBatch()
   #bufferBytes = 0
   #isScheduled = false
@@ -60,6 +64,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     this.#target = target
     this.#decoder = new CopyDecoder(format, columns, run.state.session.timeZone)
     this.#batchRows = Math.min(BATCH_ROWS, limits.sqlChangedRows, Math.ceil(BATCH_VALUES / columns.length))
+    this.#idleTimer = new LazyTimer(run.state.host.clock)
     this.#channel = must(run.state.output?.copy, 'channel for COPY')
     this.#channel.receive(format, oid, columns.length, this)
   }
@@ -75,12 +80,17 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     this.#pausedSinceMs = run.state.host.clock.monotonicMs()
     // A client that stops sending must not keep memory that other queries need.
     paused.add(this)
+    // Nor may it keep locks, which a large COPY has on its whole table (P18).
+    const { session } = run.state
+    const hasLocks = session.transaction !== null && (session.holder?.lockCount ?? 0) > 0
+    this.#limitIdleTime(hasLocks && !this.isFull ? session.idleTimeoutMs(true) : 0)
     try {
       while (!this.isFull) yield* run.pause('wait')
     } catch (thrown) {
       throw this.#errorOf(thrown)
     } finally {
       paused.delete(this)
+      this.#limitIdleTime(0)
     }
     if (this.#failure !== null) throw this.#failure
     const batch = this.#batch
@@ -105,6 +115,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   }
 
   data(bytes: Buffer): void {
+    this.#limitIdleTime(this.#idleMs)
     this.#decoder.push(bytes)
     if (this.#decoder.unreadBytes >= DECODED_FROM) this.#decode()
     else this.#schedule()
@@ -127,6 +138,17 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     this.#fail(new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`]))
     run.memory.release()
     run.state.host.clock.defer(() => run.wake())
+  }
+
+  #limitIdleTime(ms: number): void {
+    this.#idleMs = ms
+    if (ms === 0) this.#idleTimer.close()
+    else this.#idleTimer.start(ms, this.#onIdle)
+  }
+
+  readonly #onIdle = (): void => {
+    const reason = `no input for ${this.#idleMs} ms while holding locks (idle_in_transaction_session_timeout)`
+    this.end(new SqlFailure('COPY_FAILED', [reason]))
   }
 
   #schedule(): void {

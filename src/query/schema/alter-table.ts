@@ -31,7 +31,8 @@ import {
   tableOf,
 } from './runner.ts'
 import { alterSequence } from './sequences.ts'
-import { replaceTable, waitForTable } from './validation.ts'
+import { waitForTable } from './table-wait.ts'
+import { replaceTable } from './validation.ts'
 
 export function alterTable(
   host: QueryHost,

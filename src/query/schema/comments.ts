@@ -9,7 +9,7 @@ import { findRelation } from '../../sql/schema/find-table.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import { changeSchema, messageResult, nextVersion, replaced, type SchemaRunner } from './runner.ts'
-import { waitForTable } from './validation.ts'
+import { waitForTable } from './table-wait.ts'
 
 export const comment: SchemaRunner<'comment'> = (host, call, { target, text, at }, done) => {
   const { sqlCommentBytes } = limits

@@ -10,7 +10,7 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace } from '../../sql/schema/resolver.ts'
 import { changeObjects, confirmUnchanged, enumNamed } from './objects.ts'
 import { nextVersion, replaced, type SchemaRunner } from './runner.ts'
-import { waitForTable } from './validation.ts'
+import { waitForTable } from './table-wait.ts'
 
 export const createType: SchemaRunner<'create type'> = (host, call, { name, labels }, done) => {
   const namespace = creationNamespace(call, name).name

@@ -4,7 +4,7 @@ import type { StatementError } from '../../api/sql.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
-import { poll } from './validation.ts'
+import { poll } from './table-wait.ts'
 
 /** Returns false if waiting cannot help. Otherwise `then` is told whether the key became ready in time. */
 export function waitsForKey(

@@ -30,8 +30,8 @@ import {
   type SchemaRunner,
   type StatementCallback,
 } from './runner.ts'
+import { waitForTable } from './table-wait.ts'
 import { dropTables } from './tables.ts'
-import { waitForTable } from './validation.ts'
 
 type Properties = Omit<NamespaceDefinition, 'name' | 'revision' | 'createdMs'>
 

@@ -30,7 +30,8 @@ import {
   type StatementCallback,
   tableOf,
 } from './runner.ts'
-import { referencedTables, waitForTable } from './validation.ts'
+import { waitForTable } from './table-wait.ts'
+import { referencedTables } from './validation.ts'
 
 export const createTable: SchemaRunner<'create table'> = (host, call, statement, done) => {
   const { table, at } = statement

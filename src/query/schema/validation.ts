@@ -6,7 +6,6 @@
 import { ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { isUnfinished, jobNumber, type TableJob } from '../../engine/tables/parquet/definitions.ts'
 import { schemaOf } from '../../engine/write-plans/violations.ts'
-import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { withNotNull, withoutIndex } from '../../sql/schema/alter-table.ts'
@@ -23,7 +22,6 @@ import {
 } from '../../sql/schema/pending-change.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { type FailedOutcome, failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
-import type { QueryCaller } from '../reads/query-task.ts'
 import {
   changeSchema,
   nextVersion,
@@ -32,8 +30,7 @@ import {
   stillValidating,
   unknownOutcome,
 } from './runner.ts'
-
-const BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
+import { poll, type WaitingCaller, waitForTable } from './table-wait.ts'
 
 interface TableChange extends Pick<TableDdlContext, 'hasRows' | 'effects' | 'inputs'> {
   readonly table: TableDefinition
@@ -111,8 +108,6 @@ export function referencedTables(
   return null
 }
 
-type WaitingCaller = Pick<QueryCaller, 'options' | 'control'>
-
 /** A job knows only failed indexes and checks. That covers NOT NULL (alter-table.ts), and errors in expressions. */
 function asPostgresFailure(outcome: FailedOutcome, table: TableDefinition): FailedOutcome {
   const { error } = outcome
@@ -159,26 +154,6 @@ function failureOf({ message, namespace }: TableJob): SqlFailure {
       : new SqlFailure('HIDDEN_ORPHAN', [problem])
   }
   return new SqlFailure(state === '23505' ? 'ROW_BREAKS_INDEX' : 'ROW_BREAKS_CHECK', [problem])
-}
-
-/** Waits for another statement's change of `table` to end, then has the statement planned again. */
-export function waitForTable(
-  host: QueryHost,
-  call: StatementCall,
-  table: TableDefinition,
-  done: StatementCallback,
-): void {
-  const isFree = (): boolean => {
-    const current = host.group.state.tables.catalogue.tableById(table.id)
-    return current === null || !isBeingChanged(current)
-  }
-  poll(host, call, isFree, () =>
-    done(
-      isFree()
-        ? { kind: 'again' }
-        : failed(new SqlFailure('TABLE_BUSY', [`${table.namespace}.${table.name}`])),
-    ),
-  )
 }
 
 /**
@@ -254,19 +229,4 @@ function findSame(current: TableDefinition | null, target: Constraint): FoundCon
 function without(table: TableDefinition, constraint: Constraint): TableDefinition {
   if ('columns' in constraint) return withoutIndex(table, constraint)
   return { ...table, checks: table.checks.filter((check) => check !== constraint) }
-}
-
-/** Calls `then` once `isOver` holds, or the statement is canceled or past its deadline. */
-export function poll(
-  { clock }: QueryHost,
-  { options, control }: WaitingCaller,
-  isOver: () => boolean,
-  then: () => void,
-): void {
-  const check = (retries: number): void => {
-    const isGivenUp = control?.failure != null || clock.monotonicMs() >= options.deadlineMs
-    if (isOver() || isGivenUp) then()
-    else clock.setTimer(backoffMs(BACKOFF, retries), () => check(retries + 1))
-  }
-  check(0)
 }

@@ -93,6 +93,17 @@ test('Q14: a copy of a dropped table cannot resume in a new table of the same na
   assert.equal(mirror.error?.code, 'RESUME_TOO_OLD')
 })
 
+test('P23: a load waits for an index that is being built, and then fills it', () => {
+  const { cluster, run } = setUp()
+  const builder = new SimSqlConnection(cluster, cluster.leader)
+  const { tables } = must(cluster.leader.node, 'node').engine
+  builder.send('CREATE INDEX CONCURRENTLY ON t (v)')
+  cluster.until('the job', () => tables.catalogue.table('default', 't')?.pending !== undefined)
+  run(LOAD)
+  assert.equal(builder.wait(), 'CREATE INDEX')
+  assert.equal(run("SELECT count(*) FROM t WHERE v = 'new'"), `${ROWS}`)
+})
+
 test('P23: _seq is unique, rises with the load, and finds its rows', () => {
   const { run } = setUp('')
   const before = run('SELECT max(_seq) FROM t')

@@ -23,6 +23,7 @@ import { mayWrite } from '../authorization.ts'
 import { errorOf } from '../effect.ts'
 import { failed, type StatementCall } from '../host.ts'
 import { keyValidation } from '../schema/existing-rows.ts'
+import { waitForTable } from '../schema/table-wait.ts'
 import { type DdlRun, type DdlStep, inSequence, locally, TableWalk } from '../schema/table-walk.ts'
 import { holderOf } from './holder.ts'
 import { isStagingDue, stageAll, stageIfDue } from './staging.ts'
@@ -101,6 +102,11 @@ export function makePrivate(run: DdlRun, oid: number): DdlStep {
     const table = catalogue.tableByOid(oid)
     if (table === null) return done(failed(new SqlFailure('SCHEMA_CONFLICT')))
     if (transaction.state.writeSet.isPrivate(table.id)) return done(null)
+    // The job of a pending change ignores locks, so this wait cannot be part of a deadlock.
+    if (isBeingChanged(table))
+      return waitForTable(host, call, table, (outcome) =>
+        outcome.kind === 'error' ? done(outcome) : step(done),
+      )
     const missing = linkedTables(catalogue, table)
       .map((each) => objectLock(must(each.oid, 'OID of a table'), 'exclusive'))
       .filter((lock) => !holder.holds(lock))
@@ -108,8 +114,6 @@ export function makePrivate(run: DdlRun, oid: number): DdlStep {
       return holder.lock(call, missing, 'wait', (error) =>
         error ? done({ kind: 'error', error }) : step(done),
       )
-    if (isBeingChanged(table))
-      return done(failed(new SqlFailure('TABLE_BUSY', [`${table.namespace}.${table.name}`])))
     reads.schemaIds.takeTableId(call.options, (id) => {
       if (typeof id !== 'number') return done({ kind: 'error', error: id })
       holder.lock(call, [privateTableLock(id)], 'wait', (error) => {

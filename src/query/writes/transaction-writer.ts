@@ -72,7 +72,6 @@ export function runOnTables<T>(
 export class TransactionWriter implements RowWriter {
   /** Why a lock or a write has failed. It replaces the outcome of the query, which only learns that it must stop. */
   failure: Exclude<LocalOutcome<never>, { readonly kind: 'done' }> | null = null
-  readonly isLarge: boolean
   /** The id of the table that a large statement writes; otherwise null. */
   readonly #largeTable: number | null
   /** P23: a large statement begins with all rows of its table staged, so a higher `_seq` marks one that it wrote. */
@@ -98,7 +97,6 @@ export class TransactionWriter implements RowWriter {
     query: WaitingQuery,
     largeTable: number | null,
   ) {
-    this.isLarge = largeTable !== null
     this.#largeTable = largeTable
     this.#lastSeq = this.isLarge ? deps.host.group.state.tables.lastSeq : Number.POSITIVE_INFINITY
     this.#deps = deps
@@ -106,6 +104,10 @@ export class TransactionWriter implements RowWriter {
     this.#context = context
     this.#query = query
     this.#memory = deps.reads.memory.open()
+  }
+
+  get isLarge(): boolean {
+    return this.#largeTable !== null
   }
 
   countOf(write: BoundWrite): number {

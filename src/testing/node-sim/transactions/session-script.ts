@@ -185,13 +185,7 @@ export class SessionScript {
 
   /** Read committed never fails with 40001 (P15). */
   #conflicts(): string[] {
-    const conflicts = this.#isolation === 'read committed' ? [DEADLOCK] : [DEADLOCK, NOT_SERIALIZABLE]
-    return [...conflicts, ...this.#copyConflicts()]
-  }
-
-  /** P23: a table with a pending change cannot become private. */
-  #copyConflicts(): string[] {
-    return this.#mix.loads > 0 && this.#mix.schema > 0 ? [LOCK_BUSY] : []
+    return this.#isolation === 'read committed' ? [DEADLOCK] : [DEADLOCK, NOT_SERIALIZABLE]
   }
 
   /** Returns the lists that it has read and checked. */
@@ -292,7 +286,7 @@ export class SessionScript {
     // A request could wait for a client that waits for this connection's session lock, and nobody would see the cycle.
     const isHttp = this.#guarded === null && !joined.includes('DO $$') && this.#choices.chance(40)
     const text = isHttp && statements.length > 1 ? `BEGIN; ${joined}; COMMIT` : joined
-    const mayFail = [...statements.flatMap((statement) => statement.mayFail ?? []), ...this.#copyConflicts()]
+    const mayFail = statements.flatMap((statement) => statement.mayFail ?? [])
     // P11, P16: a request is retried after a deadlock.
     if (!isHttp) mayFail.push(DEADLOCK)
     yield { text, mayFail, isHttp, commits: this.#attempt }
