@@ -44,8 +44,8 @@ export class ReadRunner {
   /** The reads that wait for the store. */
   readonly #fetching = new Set<PendingRead>()
   /**
-   * The reads that wait for a time slice, oldest first. The discarded tables of a busy Set would keep them, and all that
-   * their commands refer to, in memory until the next full GC.
+   * The reads that wait for a time slice, oldest first. The discarded tables of a busy Set would keep them, and all
+   * that their commands refer to, in memory until the next full GC.
    */
   readonly #queued: PendingRead[] = []
   /** The reads that run on a pinned read snapshot; true once a later write of their connection has been applied. */
