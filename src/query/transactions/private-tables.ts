@@ -104,9 +104,13 @@ export function makePrivate(run: DdlRun, oid: number): DdlStep {
     if (transaction.state.writeSet.isPrivate(table.id)) return done(null)
     // The job of a pending change ignores locks, so this wait cannot be part of a deadlock.
     if (isBeingChanged(table))
-      return waitForTable(host, call, table, (outcome) =>
-        outcome.kind === 'error' ? done(outcome) : step(done),
-      )
+      return waitForTable(host, call, table, (outcome) => {
+        if (outcome.kind === 'error') done(outcome)
+        // A draft that no longer fits keeps its last schema, in which the change never ends.
+        else if (transaction.schema.newest.tableByOid(oid) === table)
+          done(failed(new SqlFailure('SCHEMA_CONFLICT')))
+        else step(done)
+      })
     const missing = linkedTables(catalogue, table)
       .map((each) => objectLock(must(each.oid, 'OID of a table'), 'exclusive'))
       .filter((lock) => !holder.holds(lock))
