@@ -1,7 +1,7 @@
 /** The readers of a table that a large transaction has replaced (P23). Its rows are older than the table itself. */
 
 import assert from 'node:assert/strict'
-import { after, test } from 'node:test'
+import { after, before, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { BULK_LOAD_LEVEL } from '../../sql/environment.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -12,7 +12,12 @@ import { runSql } from '../../testing/node-sim/sql-client.ts'
 import { LOW_ROW_LIMIT, lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
 
-after(lowerRowLimit())
+// Other test files share this process, and are loaded before any test runs.
+let restoreLimit = (): void => {}
+before(() => {
+  restoreLimit = lowerRowLimit()
+})
+after(() => restoreLimit())
 
 const ROWS = 2 * LOW_ROW_LIMIT
 /** It ends with a full batch, so the commit has nothing left to stage. */

@@ -1,7 +1,7 @@
 /** Large loads are interrupted, backed up and recovered at each of their log entries (P23). */
 
 import assert from 'node:assert/strict'
-import { after, test } from 'node:test'
+import { after, before, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { DEFAULT_GROUP } from '../../node/default-group.ts'
 import type { Entry } from '../../protocol/entry.ts'
@@ -16,7 +16,12 @@ import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
 
-after(lowerRowLimit())
+// Other test files share this process, and are loaded before any test runs.
+let restoreLimit = (): void => {}
+before(() => {
+  restoreLimit = lowerRowLimit()
+})
+after(() => restoreLimit())
 
 interface Load {
   /** Creates the tables `t` and `u`. */
