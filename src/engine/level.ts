@@ -25,12 +25,13 @@
  *      (codes 61-69)
  *  14  large transactions (BULK_LOAD_LEVEL in sql/environment.ts); HSETEX, HGETEX and HGETDEL; RESTORE accepts dumps
  *      of Redis 8.8 and Valkey 9
+ *  15  consumer groups, functions and HyperLogLog; scripts have the alias `server` for `redis`
  */
 
 /** The version of a new cluster, and of a node that reports none. */
 export const FIRST_LEVEL = 1
 /** The highest version that this binary can execute. */
-export const ENGINE_LEVEL = 14
+export const ENGINE_LEVEL = 15
 /** Adds scripts. */
 export const SCRIPTS_LEVEL = 2
 /** Adds the tracking of key creations. */
@@ -77,3 +78,9 @@ export const LOCKS_LEVEL = 11
 export const REDIS_8_LEVEL = 14
 /** Dropping, truncating or replacing a table takes a `_seq`. */
 export const DROP_SEQ_LEVEL = 14
+/** Adds the consumer groups of streams. */
+export const CONSUMER_GROUPS_LEVEL = 15
+/** Adds function libraries, and the alias `server` in scripts. */
+export const FUNCTIONS_LEVEL = 15
+/** Adds HyperLogLog. */
+export const HYPERLOGLOG_LEVEL = 15
