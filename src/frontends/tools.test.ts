@@ -428,7 +428,7 @@ describe('the others', () => {
 
   test('other types, functions and replication are refused with a reason, and break a MULTI', async () => {
     const client = await fixture.client()
-    assert.match(await client.replies('PFADD a b'), /^-ERR PFADD is not supported yet: use COMMAND LIST/)
+    assert.match(await client.replies('PFSELFTEST'), /^-ERR PFSELFTEST is not supported: it tests Redis/)
     assert.match(
       await client.replies('FCALL x 0'),
       /^-ERR FCALL is not supported yet: send the script with EVAL/,
@@ -436,8 +436,8 @@ describe('the others', () => {
     assert.match(await client.replies('BGSAVE'), /majority/)
     assert.match(await client.replies('MODULE LOAD x'), /no modules/)
     assert.match(
-      await client.replies('MULTI', 'PFADD a b', 'EXEC'),
-      /PFADD is not supported[^\n]*\n-EXECABORT/,
+      await client.replies('MULTI', 'PFSELFTEST', 'EXEC'),
+      /PFSELFTEST is not supported[^\n]*\n-EXECABORT/,
     )
   })
 

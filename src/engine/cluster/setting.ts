@@ -2,13 +2,14 @@
 import { errorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
-import { COLLECTIONS_LEVEL, ORDERS_LEVEL } from '../level.ts'
+import { COLLECTIONS_LEVEL, HYPERLOGLOG_LEVEL, ORDERS_LEVEL } from '../level.ts'
 import {
   canonicalSetting,
   isFirstSetting,
   isSettingName,
   isStreamSetting,
   type SettingName,
+  SPARSE_LIMIT,
 } from './settings.ts'
 
 /** Accepts any valid form of the value, but only settings that every version knows, or replicas would diverge. */
@@ -38,6 +39,7 @@ function setAll(context: CommandContext, args: readonly Buffer[]): Buffer {
     const canonical = isSettingName(name) ? canonicalSetting(name, value) : null
     if (!isSettingName(name) || canonical === null) return invalid(name)
     if (isStreamSetting(name) && context.engineLevel < ORDERS_LEVEL) return invalid(name)
+    if (name === SPARSE_LIMIT && context.engineLevel < HYPERLOGLOG_LEVEL) return invalid(name)
     values.push([name, canonical])
   }
   for (const [name, value] of values) context.settings.set(name, value)

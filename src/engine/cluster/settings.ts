@@ -28,8 +28,11 @@ const STREAM_LIMITS = {
   'stream-node-max-entries': 100,
 } as const
 
+/** The size above which a sparse HyperLogLog becomes dense. */
+export const SPARSE_LIMIT = 'hll-sparse-max-bytes'
+
 /** Every numeric setting, with its default. */
-export const DEFAULT_LIMITS = { ...ENCODING_LIMITS, ...STREAM_LIMITS }
+export const DEFAULT_LIMITS = { ...ENCODING_LIMITS, ...STREAM_LIMITS, [SPARSE_LIMIT]: 3_000 }
 
 export type LimitSetting = keyof typeof DEFAULT_LIMITS
 

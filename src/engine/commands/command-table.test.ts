@@ -294,6 +294,12 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|buildindex': 68,
   },
   14: { 'internal|stage': 70, hsetex: 425, hgetex: 426, hgetdel: 427 },
+  15: {
+    pfadd: 350,
+    pfcount: 351,
+    pfmerge: 352,
+    pfdebug: 353,
+  },
 }
 
 const rowOf = (name: string) => must(commandTable.get(name), name)

@@ -46,6 +46,7 @@ import { anyCommands } from '../values/any/commands.ts'
 import { bitmapCommands } from '../values/bitmap/commands.ts'
 import { geoCommands } from '../values/geo/commands.ts'
 import { hashCommands } from '../values/hash/commands.ts'
+import { hyperLogLogCommands } from '../values/hyperloglog/commands.ts'
 import { listCommands } from '../values/list/commands.ts'
 import { setCommands } from '../values/set/commands.ts'
 import { sortCommands } from '../values/sort/sort.ts'
@@ -86,6 +87,7 @@ export const commandTable: ReadonlyMap<string, CommandRow> = new Map(
     ...anyCommands,
     ...stringCommands,
     ...bitmapCommands,
+    ...hyperLogLogCommands,
     ...hashCommands,
     ...setCommands,
     ...sortedSetCommands,

@@ -296,7 +296,7 @@ describe('R7: from engine level 4 on', () => {
     const unknown = (client: EngineClient, words: string) =>
       client.run('EVAL', `return redis.pcall(${words}).err`, 0).split('\r\n')[1]
     const text = 'ERR Unknown Redis command called from script'
-    assert.equal(unknown(new EngineClient(), "'PFAdd', 'k', 'v'"), `${text}: 'PFAdd'`)
+    assert.equal(unknown(new EngineClient(), "'ARSet', 'k', 'v'"), `${text}: 'ARSet'`)
     assert.equal(unknown(new EngineClient(), "'object', 'nothing', 'k'"), `${text}: 'object nothing'`)
     assert.equal(unknown(new EngineClient(), "('x'):rep(1000)"), `${text}: '${'x'.repeat(64)}'`)
     assert.match(

@@ -36,7 +36,10 @@ const get = localCommand('config|get', {
     )
     if (Buffer.isBuffer(found)) return found
     return mapReply(
-      found.flatMap((parameter) => [textReply(parameter.name), textReply(parameter.get(frontend))]),
+      found.flatMap((parameter) => [
+        textReply(parameter.name),
+        textReply(current(parameter, frontend).get(frontend)),
+      ]),
     )
   },
 })
@@ -52,7 +55,7 @@ const set = localCommand('config|set', {
   since: '2.0.0',
   summary:
     'Changes configuration parameters. Node parameters last until a restart, and cluster-wide parameters are permanent.',
-  note: 'Affects only this node, except for `notify-keyspace-events`. Setting a fixed parameter returns an error with the reason, unless it already has that value.',
+  note: 'Affects only this node, except for the cluster-wide [parameters](#config-parameters). Setting a fixed parameter returns an error with the reason, unless it already has that value.',
   run: (client, args, frontend) => {
     const changes = parseChanges(args, frontend)
     if (Buffer.isBuffer(changes)) return changes
@@ -110,10 +113,11 @@ function parseChanges(args: readonly Buffer[], frontend: FrontendContext): Chang
   for (let i = 0; i < args.length; i += 2) {
     const name = (args[i] as Buffer).toString('latin1')
     const value = (args[i + 1] as Buffer).toString('latin1')
-    const parameter = findParameter(name)
-    if (parameter === null) {
+    const known = findParameter(name)
+    if (known === null) {
       return errorReply(`ERR Unknown option or number of arguments for CONFIG SET - '${name}'`)
     }
+    const parameter = current(known, frontend)
     const isDouble = changes.some((change) => change.parameter === parameter)
     const why = isDouble ? 'duplicate parameter' : refusal(parameter, value, frontend)
     if (why !== null)
@@ -121,6 +125,12 @@ function parseChanges(args: readonly Buffer[], frontend: FrontendContext): Chang
     changes.push({ parameter, value })
   }
   return changes
+}
+
+/** The parameter as it is at the cluster's version. */
+function current(parameter: ConfigParameter, { executor }: FrontendContext): ConfigParameter {
+  const { before } = parameter
+  return before !== undefined && executor.position().engineLevel < before.level ? before.parameter : parameter
 }
 
 function refusal({ change }: ConfigParameter, value: string, frontend: FrontendContext): string | null {

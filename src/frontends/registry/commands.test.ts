@@ -427,7 +427,7 @@ describe('COMMAND', () => {
     const reply = await client.takeUntil('$3\r\nend\r\n')
     for (const name of names) assert.ok(reply.includes(`$${name.length}\r\n${name}\r\n`), name)
     assert.ok(!reply.includes('internal|'))
-    assert.ok(!reply.includes('pfadd'), 'a client that finds a refused command would count on it')
+    assert.ok(!reply.includes('pfselftest'), 'a client that finds a refused command would count on it')
   })
 
   test('INFO and GETKEYS', async () => {

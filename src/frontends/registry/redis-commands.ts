@@ -15,7 +15,6 @@ export interface RefusedCommands {
   readonly literal?: string
 }
 
-const NO_SUCH_TYPE = 'is not supported yet: use COMMAND LIST to see the supported commands'
 const NO_FUNCTIONS = 'is not supported yet: send the script with EVAL, or load it with SCRIPT LOAD'
 const RAFT = "is not supported: Kvorum replicates with Raft; see 'kvorum node --help'"
 const DURABLE = 'is not needed: every acknowledged write is already on disk on a majority of the nodes'
@@ -31,8 +30,8 @@ export const refusedCommands: readonly RefusedCommands[] = [
   },
   {
     topic: 'HyperLogLog',
-    names: 'pfadd pfcount pfdebug pfmerge pfselftest',
-    reason: NO_SUCH_TYPE,
+    names: 'pfselftest',
+    reason: "is not supported: it tests Redis' own code. Use PFDEBUG to inspect a value",
   },
   {
     topic: 'Functions',

@@ -36,4 +36,6 @@ export interface ConfigParameter {
   readonly name: string
   readonly get: (frontend: FrontendContext) => string
   readonly change: ConfigChange
+  /** The parameter as it is while the cluster version is below `level`, so that it still works during an upgrade. */
+  readonly before?: { readonly level: number; readonly parameter: ConfigParameter }
 }

@@ -1,9 +1,11 @@
 /**
  * CONFIG parameters that only tune Redis' encodings and memory release, and that test suites and clients set routinely.
- * Those that affect OBJECT ENCODING or XTRIM are cluster-wide, so that every node answers alike. The others are stored
- * and shown but have no effect; no reply depends on them in Redis either.
+ * Those that affect OBJECT ENCODING, XTRIM or PFADD are cluster-wide, so that every node answers alike. The others are
+ * stored and shown but have no effect; no reply depends on them in Redis either.
  */
-import { DEFAULT_LIMITS, type LimitSetting } from '../../engine/cluster/settings.ts'
+import { DEFAULT_LIMITS, type LimitSetting, SPARSE_LIMIT } from '../../engine/cluster/settings.ts'
+import { HYPERLOGLOG_LEVEL } from '../../engine/level.ts'
+import { must } from '../../lib/assert.ts'
 import { parseInteger } from '../../protocol/integers.ts'
 import { parseBytes } from '../connection/output-limits.ts'
 import type { FrontendContext } from '../context.ts'
@@ -71,12 +73,19 @@ function keep(kind: Kind, first: string, ...names: readonly [string, ...string[]
   }))
 }
 
+/** Cluster versions without HyperLogLog accept it too, and only store it. */
+function sparseLimit(): ConfigParameter[] {
+  const [parameter] = keep(memory, String(DEFAULT_LIMITS[SPARSE_LIMIT]), SPARSE_LIMIT)
+  const before = { level: HYPERLOGLOG_LEVEL, parameter: must(parameter, SPARSE_LIMIT) }
+  return share(memory, SPARSE_LIMIT).map((shared) => ({ ...shared, before }))
+}
+
 /** With their older names, as Redis has them. */
 export const encodingParameters: readonly ConfigParameter[] = [
   keep(yesNo, 'yes', 'activerehashing'),
   share(count, 'hash-max-listpack-entries', 'hash-max-ziplist-entries'),
   share(memory, 'hash-max-listpack-value', 'hash-max-ziplist-value'),
-  keep(memory, '3000', 'hll-sparse-max-bytes'),
+  sparseLimit(),
   keep(yesNo, 'no', 'lazyfree-lazy-eviction'),
   keep(yesNo, 'no', 'lazyfree-lazy-expire'),
   keep(yesNo, 'no', 'lazyfree-lazy-server-del'),

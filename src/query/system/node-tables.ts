@@ -3,7 +3,12 @@
 import type { NodeStatus, PeerStatus } from '../../api/execute.ts'
 import { machineFields } from '../../api/machine-metrics.ts'
 import { peerSummary } from '../../api/peer-status.ts'
-import { DEFAULT_LIMITS, isStreamSetting, type LimitSetting } from '../../engine/cluster/settings.ts'
+import {
+  DEFAULT_LIMITS,
+  isStreamSetting,
+  type LimitSetting,
+  SPARSE_LIMIT,
+} from '../../engine/cluster/settings.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
@@ -115,15 +120,15 @@ function* settings({ group }: QueryHost): Generator<SystemRow> {
   yield { name: NOTICES, value: group.state.setting(NOTICES) ?? '', description: notices, category: 'keys' }
   for (const [name, defaultValue] of Object.entries(DEFAULT_LIMITS)) {
     const value = group.state.setting(name as LimitSetting) ?? String(defaultValue)
-    yield {
-      name,
-      value,
-      description: isStreamSetting(name)
-        ? 'number of entries that XTRIM with ~ removes at a time'
-        : 'threshold at which OBJECT ENCODING reports a different encoding',
-      category: 'keys',
-    }
+    yield { name, value, description: describeLimit(name), category: 'keys' }
   }
+}
+
+function describeLimit(name: string): string {
+  if (name === SPARSE_LIMIT) return 'size above which a sparse HyperLogLog becomes dense'
+  return isStreamSetting(name)
+    ? 'number of entries that XTRIM with ~ removes at a time'
+    : 'threshold at which OBJECT ENCODING reports a different encoding'
 }
 
 /** The names in Arrow, KalamDB and Kvorum, and a description. */

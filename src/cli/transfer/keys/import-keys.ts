@@ -1,6 +1,6 @@
 /** The key import pipeline for all sources: filters keys, adds the prefix and checks limits. */
 import { globMatches } from '../../../protocol/glob.ts'
-import { mapRecords, quoteValue, type RecordBatches } from '../bad-input.ts'
+import { mapRecords, type RecordBatches } from '../bad-input.ts'
 import { openCsv } from '../files/csv.ts'
 import type { ImportInput } from '../files/input.ts'
 import { openJsonLines } from '../files/json-lines.ts'
@@ -14,8 +14,6 @@ import { keysInJson } from './json-keys.ts'
 import { KeyCommands } from './key-commands.ts'
 import { bytesOf, checkLimits, isLast, type TransferKey } from './key-record.ts'
 import { KeySink } from './key-sink.ts'
-
-const HYPER_LOG_LOG = Buffer.from('HYLL')
 
 export async function importKeyFile(
   task: TransferTask,
@@ -71,12 +69,6 @@ export async function loadKeys(
       if (isLast(record)) tally.expired++
       return null
     }
-    if (record.type === 'string' && isHyperLogLog(record.value)) {
-      tally.warn(
-        'HyperLogLogs are imported as plain strings, because Kvorum has no HyperLogLog commands',
-        `key ${quoteValue(key)}`,
-      )
-    }
     const named =
       keyPrefix === undefined ? record : { ...record, key: Buffer.concat([keyPrefix, key].map(bytesOf)) }
     checkLimits(named)
@@ -88,10 +80,4 @@ export async function loadKeys(
   } finally {
     if (loader.unknownTo === null) await sink.close()
   }
-}
-
-function isHyperLogLog(value: string | Buffer): boolean {
-  return (
-    typeof value !== 'string' && value[0] === HYPER_LOG_LOG[0] && HYPER_LOG_LOG.equals(value.subarray(0, 4))
-  )
 }

@@ -216,7 +216,7 @@ describe('Redis 8.8', { skip: skipWithout(REDIS) }, () => {
       const following = await follow(url, bench.target, { maxErrors: 99 })
       const commands = `XDELEX jobs ACKED IDS 1 2-1; XACKDEL jobs workers IDS 1 1-1; XADD jobs ACKED MAXLEN 1 * a 1
         BITOP DIFF bits x y; ZUNIONSTORE counts 1 z AGGREGATE COUNT
-        ARSET array 0 a; VADD vectors VALUES 1 1 a; PFADD seen a`
+        ARSET array 0 a; VADD vectors VALUES 1 1 a`
       await run(redis, commands)
       assert.deepEqual(
         errorsOf(await following.stop()).map((text) => /\w+ "\w+"/.exec(text)?.[0]),
@@ -228,7 +228,6 @@ describe('Redis 8.8', { skip: skipWithout(REDIS) }, () => {
           'ZUNIONSTORE "counts"',
           'ARSET "array"',
           'VADD "vectors"',
-          'PFADD "seen"',
         ],
       )
     })
@@ -239,7 +238,7 @@ describe('Redis 8.8', { skip: skipWithout(REDIS) }, () => {
       const following = await follow(url, bench.target, { maxErrors: 2 })
       const half = Buffer.alloc(limits.jsonBodyBytes / 2, 'x')
       await redis.command('MSET', 'huge', half, 'other', half)
-      await run(redis, 'PFADD seen a; XADD log 1 a 1; XADD log 2 a 1; XTRIM log MINID ~ 2 DELREF')
+      await run(redis, 'ARSET seen 0 a; XADD log 1 a 1; XADD log 2 a 1; XTRIM log MINID ~ 2 DELREF')
       const summary = await following.stop()
       assert.match(
         errorsOf(summary).join('\n'),

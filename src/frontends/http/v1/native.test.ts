@@ -618,7 +618,7 @@ describe('cross-origin pages', () => {
 })
 
 test('a command that Kvorum does not have says so in its own words', async () => {
-  const { code, detail } = problem(await http('POST', '/v1/command', { body: ['PFADD', 'a', 'b'] }))
+  const { code, detail } = problem(await http('POST', '/v1/command', { body: ['PFSELFTEST'] }))
   assert.equal(code, 'COMMAND_FAILED')
   assert.doesNotMatch(detail, /requires a persistent connection/)
 })
