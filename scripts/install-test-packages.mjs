@@ -9,7 +9,8 @@
  * affected tests are skipped with a reason.
  *
  * `install-test-packages.mjs kubernetes` instead installs the Kubernetes servers (650 MB) for npm run test:deploy.
- * `programs` installs Celery, RQ, Sidekiq, psycopg, JDBC with Java, and the ORMs (2 GB) for npm run test:programs.
+ * `programs` installs Celery, RQ, Sidekiq, Symfony Messenger, redis_exporter, psycopg, JDBC with Java, and the ORMs
+ * (2 GB) for npm run test:programs.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
@@ -64,6 +65,11 @@ const PYTHON_ORMS = {
 }
 const PROGRAMS_FROM_DEBIAN = [
   { package: 'ruby-sidekiq', file: '/usr/bin/sidekiq' },
+  { package: 'php-cli', file: '/usr/bin/php' },
+  { package: 'php-redis', file: '/usr/share/doc/php-redis' },
+  { package: 'php-symfony-event-dispatcher', file: '/usr/share/php/Symfony/Component/EventDispatcher' },
+  { package: 'php-symfony-redis-messenger', file: '/usr/share/php/Symfony/Component/Messenger/Bridge/Redis' },
+  { package: 'prometheus-redis-exporter', file: '/usr/bin/prometheus-redis-exporter' },
   { package: 'libpostgresql-jdbc-java=42.5.5-*', file: '/usr/share/java/postgresql.jar' },
   { package: 'default-jdk-headless', file: '/usr/bin/javac' },
   POSTGRES,

@@ -2,7 +2,8 @@
  * Application test runner (`npm run test:programs [-- NAME…] [-- --redis]`): runs popular Redis queue and lock
  * libraries, each in its documented use cases, on a three-node cluster. With --redis it runs them on redis-server,
  * where they must also pass. It installs what is missing. `-- failover [--jobs N] [--kills N]` runs BullMQ while
- * leaders are killed, and `-- large [--jobs N]` runs the queue libraries' operations on a whole queue. The exit status
+ * leaders are killed, and `-- groups [--jobs N] [--kills N]` does the same with a consumer group of a stream.
+ * `-- large [--jobs N]` runs the queue libraries' operations on a whole queue. The exit status
  * is 1 on a failure and 2 if something is not installed. `-- postgres [NAME…]` runs PostgreSQL's drivers and the
  * ORMs on Kvorum and on PostgreSQL, which is also done if nothing is named.
  */
@@ -23,10 +24,12 @@ import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from './programs/po
 import { ORMS, runOrm } from './programs/postgres/orms.ts'
 import { type TestEndpoint, withKvorum, withPostgres } from './programs/postgres/servers.ts'
 import { findRedisServer, startRedisServer } from './redis-server.ts'
+import { runGroupFailover } from './scenarios/consumer-group.ts'
 
 const INSTALLER = fileURLToPath(new URL('../../scripts/install-test-packages.mjs', import.meta.url))
 const LARGE = 'large'
 const FAILOVER = 'failover'
+const GROUPS = 'groups'
 const POSTGRES = 'postgres'
 
 const { values, positionals } = parseArgs({
@@ -85,7 +88,7 @@ async function runDrivers(drivers: readonly Application[]): Promise<void> {
 }
 
 async function main(): Promise<number> {
-  const names = positionals.filter((name) => name !== LARGE && name !== FAILOVER)
+  const names = positionals.filter((name) => ![LARGE, FAILOVER, GROUPS].includes(name))
   const named = [...names.map(findApplication), ...(positionals.includes(LARGE) ? LARGE_APPLICATIONS : [])]
   const applications = positionals.length === 0 ? APPLICATIONS : named
   const needed = positionals.includes(FAILOVER) ? [...applications, findApplication('bullmq')] : applications
@@ -97,6 +100,7 @@ async function main(): Promise<number> {
     if (!(await onServer((port) => runApplication({ command, args }, port, see)))) failed.push(name)
   }
   if (positionals.includes(FAILOVER)) await failover(Number(values.jobs ?? 100_000), Number(values.kills))
+  if (positionals.includes(GROUPS)) await groupFailover(Number(values.jobs ?? 100_000), Number(values.kills))
   console.log(failed.length === 0 ? 'All passed' : `FAILED: ${failed.join(', ')}`)
   return failed.length === 0 ? 0 : 1
 }
@@ -136,5 +140,18 @@ async function failover(jobs: number, kills: number): Promise<void> {
     `${jobs} jobs, all of them done, in ${seconds.toFixed(0)} s with ${kills} leaders killed; ` +
       `${again} ran more than once; a node was away for ${(longestStartMs / 1_000).toFixed(1)} s at most, ` +
       `and meanwhile no job ran for ${(longestGapMs / 1_000).toFixed(1)} s at most`,
+  )
+}
+
+async function groupFailover(entries: number, kills: number): Promise<void> {
+  const { seconds, reread, claimed, longestGapMs } = await runGroupFailover({
+    entries,
+    kills,
+    say: console.log,
+  })
+  console.log(
+    `${entries} entries, all acknowledged and none delivered twice by >, in ${seconds.toFixed(0)} s with ${kills} ` +
+      `leaders killed; ${reread} were read again with the ID 0 and ${claimed} were claimed; ` +
+      `the longest pause was ${(longestGapMs / 1_000).toFixed(1)} s`,
   )
 }

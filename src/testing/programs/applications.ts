@@ -29,6 +29,13 @@ export const APPLICATIONS: readonly Application[] = [
   { name: 'celery', needs: PYTHON, command: PYTHON, args: [`${PROGRAMS}celery_uses.py`] },
   { name: 'rq', needs: PYTHON, command: PYTHON, args: [`${PROGRAMS}rq_uses.py`] },
   { name: 'sidekiq', needs: '/usr/bin/sidekiq', command: 'ruby', args: [`${PROGRAMS}sidekiq_uses.rb`] },
+  {
+    name: 'messenger',
+    needs: '/usr/share/php/Symfony/Component/Messenger/Bridge/Redis',
+    command: 'php',
+    args: [`${PROGRAMS}messenger_uses.php`],
+  },
+  { ...nodeApplication('redis-exporter'), needs: '/usr/bin/prometheus-redis-exporter' },
 ]
 
 /** The operations of the queue libraries on a whole queue. The environment variable JOBS gives its size. */
