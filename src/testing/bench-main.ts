@@ -7,6 +7,7 @@
  *   npm run bench -- --caches           data ten times the cache size, against data that fits (caches-bench.ts)
  *   npm run bench -- --collections      lists, sets, hashes, sorted sets, against redis-server (collections-bench.ts)
  *   npm run bench -- --waiting          1 000 workers blocked on an empty queue (blocking-bench.ts)
+ *   npm run bench -- --bullmq           BullMQ jobs, compared with redis-server (bullmq-bench.ts)
  *   npm run bench -- --http             the HTTP API, compared with etcd (http-bench.ts)
  *   npm run bench -- --client           the package's client, including failover (client-bench.ts)
  *   npm run bench -- --embedded         the start of an embedded server (embedded-bench.ts)
@@ -21,16 +22,17 @@
  *   npm run bench -- --restore          a restore of ten million keys (restore-bench.ts)
  *
  * All take --quick (a short, rough run) and --json FILE. --turns may be repeated. It, --caches, --http, --sql, --scans,
- * --pgbench, --copy and the default take --rounds N. --growth takes --folder DIR, where the data is kept, and --minutes
- * N, after which the next run resumes. --collections takes --members N,N… and --types list,set,hash,zset. --tpch takes
- * --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next run.
- * --tpcb takes --rounds N, --scale N and --protocol simple|extended|prepared.
+ * --pgbench, --copy, --bullmq and the default take --rounds N. --growth takes --folder DIR, where the data is kept, and
+ * --minutes N, after which the next run resumes. --collections takes --members N,N… and --types list,set,hash,zset.
+ * --tpch takes --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next
+ * run. --tpcb takes --rounds N, --scale N and --protocol simple|extended|prepared.
  */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { backupBench } from './bench/backup-bench.ts'
 import { blockingBench } from './bench/blocking-bench.ts'
+import { bullmqBench } from './bench/bullmq-bench.ts'
 import { cachesBench } from './bench/caches-bench.ts'
 import { clientBench } from './bench/client-bench.ts'
 import { collectionsBench } from './bench/collections-bench.ts'
@@ -63,6 +65,7 @@ const { values } = parseArgs({
     members: { type: 'string', default: '1000,1000000' },
     types: { type: 'string', default: '' },
     waiting: { type: 'boolean', default: false },
+    bullmq: { type: 'boolean', default: false },
     http: { type: 'boolean', default: false },
     client: { type: 'boolean', default: false },
     embedded: { type: 'boolean', default: false },
@@ -104,6 +107,7 @@ function bench(): Promise<readonly object[]> {
     return collectionsBench({ sizes: values.members.split(',').map(Number), types, ms: 1_000 * share }, print)
   }
   if (waiting) return blockingBench(1_000, 15_000 * share, print)
+  if (values.bullmq) return bullmqBench(rounds, 10_000 * share, print)
   if (http) return httpBench(rounds, 15_000 * share, print)
   if (values.client) return clientBench(1_000 * share, print)
   if (values.embedded) return embeddedBench(quick ? 1 : rounds, print)

@@ -1,0 +1,108 @@
+/**
+ * BullMQ benchmark (`npm run bench -- --bullmq`): one process adds jobs to a queue and runs them at the same time. One
+ * Kvorum node is compared with redis-server, and the leader of three with a redis-server that has two replicas,
+ * interleaved. Every server syncs every write, but Redis does not wait for its replicas.
+ */
+import assert from 'node:assert/strict'
+import { createRequire } from 'node:module'
+import { withCluster } from '../processes/cluster.ts'
+import { cpuUs } from '../processes/statistics.ts'
+import { PACKAGES } from '../programs/applications.ts'
+import { interleave } from './interleave.ts'
+import { type Print, printTable, withCommas } from './markdown-table.ts'
+import { openRedisReplicas, withDurableRedis } from './redis-replicas.ts'
+
+const CONCURRENCY = 50
+const BATCH = 200
+/** The producer waits while this many of its jobs have not run, so that it does not starve the worker. */
+const BACKLOG = 1_000
+/** The first run is this much longer, so that V8 has optimized the servers and the client. */
+const WARM_UP_FACTOR = 3
+
+interface QueueTarget {
+  readonly name: string
+  readonly port: number
+  readonly pids: readonly number[]
+}
+
+export interface QueueRates {
+  readonly perSecond: number
+  /** CPU time per job: of all server processes, and of the client. */
+  readonly serverCpuUs: number
+  readonly clientCpuUs: number
+}
+
+export async function bullmqBench(rounds: number, jobs: number, print: Print): Promise<object[]> {
+  const compare = async (peer: QueueTarget, size: number): Promise<[QueueTarget, QueueRates][]> =>
+    withCluster({ size }, async (cluster) => {
+      const { options } = await cluster.leader()
+      const pids = cluster.nodes.map(({ pid }) => pid)
+      const targets = [peer, { name: size === 1 ? 'One node' : 'Three nodes', port: options.redisPort, pids }]
+      for (const target of targets) await runJobs(target, WARM_UP_FACTOR * jobs)
+      return interleave(rounds, targets, (target) => runJobs(target, jobs))
+    })
+  const alone = await withDurableRedis((server) => compare({ name: 'Redis', ...server }, 1))
+  const { servers, close } = await openRedisReplicas()
+  const primary = { port: servers[0]?.port ?? 0, pids: servers.map(({ pid }) => pid) }
+  const replicated = await compare({ name: 'Redis with two replicas', ...primary }, 3).finally(close)
+  const results = [alone, replicated].flatMap((pair) =>
+    pair.map(([{ name }, rates]) => {
+      return { name, ...rates, ratio: rates.perSecond / (pair[0]?.[1].perSecond ?? 1) }
+    }),
+  )
+  printTable(
+    ['Server', 'Jobs/s', 'Ratio', 'Server CPU (µs/job)', 'Client CPU (µs/job)'],
+    results.map(({ name, perSecond, ratio, serverCpuUs, clientCpuUs }) => [
+      name,
+      withCommas(perSecond),
+      ratio.toFixed(2),
+      withCommas(serverCpuUs),
+      withCommas(clientCpuUs),
+    ]),
+    print,
+  )
+  return results
+}
+
+let queues = 0
+
+/** Runs `jobs` jobs through a new queue with BullMQ's default options, and checks that each one has completed. */
+export async function runJobs({ port, pids }: Omit<QueueTarget, 'name'>, jobs: number): Promise<QueueRates> {
+  const { Queue, Worker } = createRequire(PACKAGES)('bullmq')
+  const name = `bench-${process.pid}-${queues++}`
+  const connection = { host: '127.0.0.1', port }
+  const queue = new Queue(name, { connection })
+  const worker = new Worker(name, async () => {}, { connection, concurrency: CONCURRENCY })
+  try {
+    await Promise.all([queue.waitUntilReady(), worker.waitUntilReady()])
+    let completed = 0
+    const completion = (count: number): Promise<void> =>
+      new Promise((resolve, reject) => {
+        const look = (): void => {
+          if (completed < count) return
+          worker.off('completed', look).off('error', reject)
+          resolve()
+        }
+        worker.on('completed', look).on('error', reject)
+        look()
+      })
+    worker.on('completed', () => completed++)
+    const [beganMs, serverUs, clientUs] = [performance.now(), cpuUs(pids), cpuUs([process.pid])]
+    for (let from = 0; from < jobs; from += BATCH) {
+      await completion(from - BACKLOG)
+      const length = Math.min(BATCH, jobs - from)
+      await queue.addBulk(Array.from({ length }, (_, i) => ({ name: 'job', data: { number: from + i } })))
+    }
+    await completion(jobs)
+    const rates = {
+      perSecond: (1_000 * jobs) / (performance.now() - beganMs),
+      serverCpuUs: (cpuUs(pids) - serverUs) / jobs,
+      clientCpuUs: (cpuUs([process.pid]) - clientUs) / jobs,
+    }
+    assert.equal(await queue.getCompletedCount(), jobs)
+    return rates
+  } finally {
+    await worker.close()
+    await queue.close()
+  }
+}
