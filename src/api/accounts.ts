@@ -26,9 +26,16 @@ export type LoginResult =
 export interface AccountDraft {
   /** Its times, failures and revision are ignored, except that a nonzero drop time drops the account. */
   readonly account: Account
-  readonly addedPasswords?: readonly Buffer[]
-  /** It is an error if the account lacks one of these. */
-  readonly removedPasswords?: readonly Buffer[]
+  /** Applied in order. */
+  readonly passwords?: readonly PasswordChange[]
+}
+
+export interface PasswordChange {
+  /** It is an error to remove a password that the account lacks. */
+  readonly kind: 'add' | 'remove'
+  readonly secret: Buffer
+  /** The secret is the SHA-256 hash of the password. */
+  readonly isHash?: boolean
 }
 
 /** Builds a draft from the current account (null if the name was never used), or returns an error message. */

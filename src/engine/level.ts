@@ -25,7 +25,8 @@
  *      (codes 61-69)
  *  14  large transactions (BULK_LOAD_LEVEL in sql/environment.ts); HSETEX, HGETEX and HGETDEL; RESTORE accepts dumps
  *      of Redis 8.8 and Valkey 9
- *  15  consumer groups, functions and HyperLogLog; scripts have the alias `server` for `redis`
+ *  15  consumer groups, functions and HyperLogLog; scripts have the alias `server` for `redis`; ZSCAN takes NOSCORES;
+ *      a password can be set by its hash
  */
 
 /** The version of a new cluster, and of a node that reports none. */
@@ -84,3 +85,7 @@ export const CONSUMER_GROUPS_LEVEL = 15
 export const FUNCTIONS_LEVEL = 15
 /** Adds HyperLogLog. */
 export const HYPERLOGLOG_LEVEL = 15
+/** ZSCAN takes NOSCORES. */
+export const NOSCORES_LEVEL = 15
+/** An account can have a password that was set by its SHA-256 hash. */
+export const PASSWORD_HASHES_LEVEL = 15

@@ -51,7 +51,7 @@ describe('accounts', () => {
   function set(name: string, acl: string, at = fixture): Promise<void> {
     return change(
       name,
-      (before) => ({ account: { ...before, acl }, addedPasswords: [Buffer.from('pw')] }),
+      (before) => ({ account: { ...before, acl }, passwords: [{ kind: 'add', secret: Buffer.from('pw') }] }),
       at,
     )
   }
@@ -221,9 +221,12 @@ describe('accounts', () => {
   test('a connection ends with the password that it gave, or its account', async () => {
     await set('pat', '~* &* +@all')
     const first = await clientOf('pat')
-    await change('pat', (account) => ({ account, addedPasswords: [Buffer.from('new')] }))
+    await change('pat', (account) => ({ account, passwords: [{ kind: 'add', secret: Buffer.from('new') }] }))
     await first.exchange(['PING'], '+PONG\r\n')
-    await change('pat', (account) => ({ account, removedPasswords: [Buffer.from('pw')] }))
+    await change('pat', (account) => ({
+      account,
+      passwords: [{ kind: 'remove', secret: Buffer.from('pw') }],
+    }))
     await first.rest()
     await set('pat', '~* &* +@all')
     const [second, other] = [await clientOf('pat'), await clientOf('pat')]
@@ -402,7 +405,7 @@ describe('accounts', () => {
     assert.equal(await read(again.access_token), 403)
     await change('joe', (account) => ({
       account: { ...account, verifiers: [] },
-      addedPasswords: [Buffer.from('pw')],
+      passwords: [{ kind: 'add', secret: Buffer.from('pw') }],
     }))
     assert.equal(await read(again.access_token), 401)
     await change('joe', (account) => ({ account: { ...account, droppedMs: 1 } }))
@@ -412,7 +415,7 @@ describe('accounts', () => {
   test('the audit log has the logins of admins', async () => {
     await change('dora', (account) => ({
       account: { ...account, role: 'dba' },
-      addedPasswords: [Buffer.from('pw')],
+      passwords: [{ kind: 'add', secret: Buffer.from('pw') }],
     }))
     const { executor, frontends } = fixture
     const recorded: string[] = []

@@ -3,10 +3,11 @@
  * gets a new incarnation, so the new account does not own the rows of its predecessor.
  *
  *   row key     0 u32 | 0x07 | name in UTF-8
- *   row value   u8 format (1), u8 flags, u8 role, u32 incarnation, u64 revision, created, updated, dropped;
+ *   row value   u8 format, u8 flags, u8 role, u32 incarnation, u64 revision, created, updated, dropped;
  *               texts email and rules; verifiers, each u32 id, u32 iterations, 16 bytes salt, 32 bytes stored key,
  *               32 bytes server key; u8 failures, u64 locked until, u64 last login
  *
+ * Format 2 is used only if a password was set by its hash. It adds u8 `isOfHash` to each verifier of format 1.
  * Times are log time in milliseconds; 0 = never.
  */
 import { assert, must } from '../../lib/assert.ts'
@@ -15,7 +16,7 @@ import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, fromByteString, readU32, readU64, toByteString } from '../../lib/bytes.ts'
 
-const FORMAT = 1
+const Format = { first: 1, withHashes: 2 } as const
 const PREFIX = `${bigEndian32(0)}\x07`
 const ROLE_AT = 2
 const INCARNATION_AT = 3
@@ -46,6 +47,11 @@ export interface ScramVerifier {
   readonly salt: Buffer
   readonly storedKey: Buffer
   readonly serverKey: Buffer
+  /**
+   * It was derived from the SHA-256 hash of the password, which is all that `ACL SETUSER #hash` gives. It must never
+   * check a SCRAM proof, or the hash itself would work as a password.
+   */
+  readonly isOfHash?: true
 }
 
 export interface Account {
@@ -120,7 +126,8 @@ export function accountOf(owner: string): Pick<Account, 'name' | 'incarnation'> 
 
 export function encodeAccount(account: Account): Buffer {
   const writer = new ByteWriter()
-  writer.u8(FORMAT)
+  const hasHashes = account.verifiers.some(({ isOfHash }) => isOfHash)
+  writer.u8(hasHashes ? Format.withHashes : Format.first)
   const { isOn, needsNoPassword, isErased } = account
   writer.u8((isOn ? Flag.on : 0) | (needsNoPassword ? Flag.nopass : 0) | (isErased ? Flag.erased : 0))
   writer.u8(ROLES.indexOf(account.role))
@@ -131,10 +138,11 @@ export function encodeAccount(account: Account): Buffer {
   writer.u64(account.droppedMs)
   writer.text(account.email)
   writer.text(account.acl)
-  writer.list(account.verifiers, ({ id, iterations, salt, storedKey, serverKey }) => {
+  writer.list(account.verifiers, ({ id, iterations, salt, storedKey, serverKey, isOfHash }) => {
     writer.u32(id)
     writer.u32(iterations)
     for (const bytes of [salt, storedKey, serverKey]) writer.raw(bytes)
+    if (hasHashes) writer.u8(isOfHash ? 1 : 0)
   })
   writer.u8(account.failures)
   writer.u64(account.lockedUntilMs)
@@ -146,7 +154,7 @@ export function encodeAccount(account: Account): Buffer {
 export function decodeAccount(name: string, row: Buffer): Account {
   const reader = new ByteReader(row)
   const format = reader.u8()
-  assert(format === FORMAT, () => `Account has format ${format}`)
+  assert(format === Format.first || format === Format.withHashes, () => `Account has format ${format}`)
   const flags = reader.u8()
   const role = ROLES[reader.u8()]
   assert(role !== undefined, 'Account has no known role')
@@ -169,6 +177,7 @@ export function decodeAccount(name: string, row: Buffer): Account {
       salt: Buffer.from(reader.raw(SALT_SIZE)),
       storedKey: Buffer.from(reader.raw(KEY_SIZE)),
       serverKey: Buffer.from(reader.raw(KEY_SIZE)),
+      ...(format === Format.withHashes && reader.u8() === 1 ? { isOfHash: true as const } : {}),
     })),
     failures: reader.u8(),
     lockedUntilMs: reader.u64(),

@@ -6,6 +6,7 @@ import { canonicalSetting, type SettingName } from '../../engine/cluster/setting
 import { limits } from '../../protocol/limits.ts'
 import { parseOutputLimits } from '../connection/output-limits.ts'
 import type { FrontendContext } from '../context.ts'
+import { ACL_LOG_LENGTH_MAX } from '../stats/acl-log.ts'
 import type { ConfigParameter } from './config-parameter.ts'
 import { encodingParameters } from './encoding-parameters.ts'
 
@@ -91,6 +92,15 @@ function replicated(name: SettingName, fallback: (frontend: FrontendContext) => 
 
 const parameters: readonly ConfigParameter[] = [
   ...encodingParameters,
+  number(
+    'acllog-max-len',
+    { from: 0, to: ACL_LOG_LENGTH_MAX },
+    (frontend) => frontend.gate.aclLog.lengthMax,
+    (frontend, value) => {
+      frontend.gate.aclLog.lengthMax = value
+    },
+    null,
+  ),
   fixed('activedefrag', 'no', 'the runtime defragments memory automatically'),
   fixed('aof-use-rdb-preamble', 'no', ALWAYS_DURABLE),
   fixed('appendfsync', 'always', ALWAYS_DURABLE),

@@ -4,8 +4,11 @@ import type { Clock } from '../../lib/clock.ts'
 
 /** As Redis. */
 const SAME_MS = 60_000
-const LENGTH_MAX = 128
+const DEFAULT_LENGTH = 128
 const NAME_LENGTH = 128
+
+/** The highest acllog-max-len. Every denial searches the log, and unauthenticated clients can fill it. */
+export const ACL_LOG_LENGTH_MAX = 10_000
 
 export interface AclLogEvent {
   /** auth: a wrong password. */
@@ -27,6 +30,10 @@ export interface AclLogEntry extends AclLogEvent {
 }
 
 export class AclLog {
+  /** As in Redis, a lower limit takes effect with the next denial. */
+  lengthMax = DEFAULT_LENGTH
+  /** All denials since the start, for INFO. As in Redis, no command resets them. */
+  readonly denials: Record<AclLogEvent['reason'], number> = { auth: 0, command: 0, key: 0, channel: 0 }
   readonly #clock: Clock
   readonly #entries: AclLogEntry[] = []
   #nextId = 0
@@ -40,6 +47,7 @@ export class AclLog {
   }
 
   add(facts: AclLogEvent): void {
+    this.denials[facts.reason]++
     const nowMs = this.#clock.wallMs()
     const object = facts.object.slice(0, NAME_LENGTH)
     const user = facts.user.slice(0, NAME_LENGTH)
@@ -64,7 +72,7 @@ export class AclLog {
     entry.count++
     entry.updatedMs = nowMs
     this.#entries.unshift(entry)
-    if (this.#entries.length > LENGTH_MAX) this.#entries.length = LENGTH_MAX
+    if (this.#entries.length > this.lengthMax) this.#entries.length = this.lengthMax
   }
 
   clear(): void {

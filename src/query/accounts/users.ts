@@ -1,6 +1,6 @@
 /** CREATE, ALTER and DROP USER. They are authorized here, against the account as it is when it is changed. */
 
-import type { AccountDraft } from '../../api/accounts.ts'
+import type { AccountDraft, PasswordChange } from '../../api/accounts.ts'
 import { type Account, type AccountRole, isAtLeast, newAccount } from '../../engine/accounts/account.ts'
 import { ALL_PRIVILEGES } from '../../engine/accounts/acl/rules.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -135,13 +135,13 @@ function checkRank({ role }: Account, actor: AccountRole, at: number): void {
 
 function applyChanges(before: Account, changes: readonly UserChange[], actor: AccountRole): AccountDraft {
   let account = before
-  let addedPasswords: readonly Buffer[] = []
+  let passwords: readonly PasswordChange[] = []
   for (const { kind, value, at } of changes) {
     if (kind === 'password') {
       if (value === '')
         throw new SqlFailure('INVALID_USER', [before.name, 'the password must not be empty'], at)
       account = { ...account, verifiers: [], needsNoPassword: false }
-      addedPasswords = [Buffer.from(value)]
+      passwords = [{ kind: 'add', secret: Buffer.from(value) }]
     } else if (kind === 'email') {
       if (Buffer.byteLength(value) > EMAIL_BYTES) {
         throw new SqlFailure(
@@ -153,7 +153,7 @@ function applyChanges(before: Account, changes: readonly UserChange[], actor: Ac
       account = { ...account, email: value }
     } else if (kind === 'role') account = withRole(account, value, actor, at)
   }
-  return { account, addedPasswords }
+  return { account, passwords }
 }
 
 function withRole(account: Account, name: string, actor: AccountRole, at: number): Account {

@@ -1,9 +1,10 @@
 /** Tests of the account service as frontends use it, on a real engine. */
 import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import type { AccountDraft, EditAccount, LiveAccount, LoginResult } from '../../api/accounts.ts'
 import { type ExecuteOptions, ROOT } from '../../api/execute.ts'
-import { type Account, newAccount } from '../../engine/accounts/account.ts'
+import { type Account, encodeAccount, newAccount, type ScramVerifier } from '../../engine/accounts/account.ts'
 import { AUDIT_RANGE, decodeRecord } from '../../engine/accounts/audit.ts'
 import { FAILURES_MAX, LOCKED_MS, tokenKeyChange } from '../../engine/accounts/commands.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
@@ -26,7 +27,7 @@ class Node {
 
   make(name: string, password: string, changes: Partial<Account> = {}): Promise<unknown> {
     const account = { ...newAccount(name, null), ...changes }
-    return this.change(name, () => ({ account, addedPasswords: [Buffer.from(password)] }))
+    return this.change(name, () => ({ account, passwords: [{ kind: 'add', secret: Buffer.from(password) }] }))
   }
 
   edit(name: string, changes: Partial<Account>, rest: Omit<AccountDraft, 'account'> = {}): Promise<unknown> {
@@ -77,18 +78,80 @@ test('passwords are added and removed beside each other; who came by another one
   assert.ok(first.kind === 'right')
   let notified = 0
   first.account.hold(() => notified++)
-  assert.equal(await node.edit('ann', {}, { addedPasswords: [Buffer.from('second')] }), null)
+  assert.equal(
+    await node.edit('ann', {}, { passwords: [{ kind: 'add', secret: Buffer.from('second') }] }),
+    null,
+  )
   await turn()
   assert.equal(notified, 1)
   assert.equal(first.account.now?.verifiers.length, 2)
   const second = await node.logIn('ann', 'second')
   assert.ok(second.kind === 'right' && second.verifier !== first.verifier)
-  assert.equal(await node.edit('ann', {}, { removedPasswords: [Buffer.from('first')] }), null)
+  assert.equal(
+    await node.edit('ann', {}, { passwords: [{ kind: 'remove', secret: Buffer.from('first') }] }),
+    null,
+  )
   assert.equal(first.account.now, null)
   assert.equal(second.account.now?.verifiers.length, 1)
-  assert.deepEqual(await node.edit('ann', {}, { removedPasswords: [Buffer.from('first')] }), {
-    text: 'the password to remove is not set for this user',
-  })
+  assert.deepEqual(
+    await node.edit('ann', {}, { passwords: [{ kind: 'remove', secret: Buffer.from('first') }] }),
+    {
+      text: 'the password to remove is not set for this user',
+    },
+  )
+})
+
+const HASH = createHash('sha256').update('secret').digest()
+const BY_HASH = { kind: 'add', secret: HASH, isHash: true } as const
+const BY_PASSWORD = { kind: 'add', secret: Buffer.from('secret') } as const
+
+test('a hash admits its password, is not stored, and is no password itself', async () => {
+  const node = new Node()
+  await node.make('ann', 'other')
+  assert.equal(await node.edit('ann', {}, { passwords: [BY_HASH, BY_HASH] }), null)
+  const login = await node.logIn('ann', 'secret')
+  assert.ok(login.kind === 'right')
+  const account = must(login.account.now, 'account')
+  assert.equal(account.verifiers.length, 2)
+  assert.ok(!encodeAccount(account).includes(HASH))
+  // A client that knows only the hash could answer the SCRAM challenge of its verifier.
+  for (const guess of [
+    HASH,
+    Buffer.from(HASH.toString('hex')),
+    ({ id }: ScramVerifier) => id === login.verifier,
+  ]) {
+    const { kind } = await new Promise<LoginResult>((done) =>
+      node.accounts.logIn('ann', guess, node.options, done),
+    )
+    assert.equal(kind, 'wrong')
+  }
+  login.account.hold(() => {})
+  assert.equal(await node.edit('ann', {}, { passwords: [{ ...BY_HASH, kind: 'remove' }] }), null)
+  assert.equal(login.account.now, null)
+  assert.equal((await node.logIn('ann', 'other')).kind, 'right')
+})
+
+test('setting the password itself replaces its hash, and allows SCRAM without ending any login', async () => {
+  const node = new Node()
+  await node.change('ann', () => ({ account: newAccount('ann', null), passwords: [BY_HASH] }))
+  const login = await node.logIn('ann', 'secret')
+  assert.ok(login.kind === 'right')
+  login.account.hold(() => {})
+  await node.edit('ann', {}, { passwords: [BY_PASSWORD] })
+  assert.deepEqual(
+    login.account.now?.verifiers.map(({ isOfHash }) => isOfHash),
+    [undefined],
+  )
+  const failure = await node.edit('ann', {}, { passwords: [{ ...BY_HASH, kind: 'remove' }] })
+  assert.match(JSON.stringify(failure), /removed with <password or resetpass/)
+})
+
+test('a removed password is gone, in whichever ways and however recently it was added', async () => {
+  const node = new Node()
+  await node.make('ann', 'secret')
+  const passwords = [BY_PASSWORD, BY_HASH, { ...BY_PASSWORD, kind: 'remove' }] as const
+  assert.equal(await node.edit('ann', {}, { passwords }), null)
+  assert.equal((await node.logIn('ann', 'secret')).kind, 'wrong')
 })
 
 test('whoever holds an account hears of its end, and its name may be given again to somebody else', async () => {
@@ -102,7 +165,11 @@ test('whoever holds an account hears of its end, and its name may be given again
   await turn()
   assert.equal(notified, 1)
   assert.equal(await node.find('ann'), null)
-  await node.edit('ann', { droppedMs: 0, incarnation: 1 }, { addedPasswords: [Buffer.from('other')] })
+  await node.edit(
+    'ann',
+    { droppedMs: 0, incarnation: 1 },
+    { passwords: [{ kind: 'add', secret: Buffer.from('other') }] },
+  )
   const other = must(await node.find('ann'), 'the other ann')
   assert.notEqual(other, account)
   assert.equal(account.now, null)
@@ -150,7 +217,10 @@ test('of changes at the same moment each is made from what the others left', asy
   const changes = emails.map((letter) =>
     node.change('ann', (before) => {
       const account = must(before, 'ann')
-      return { account: { ...account, email: account.email + letter }, addedPasswords: [Buffer.from(letter)] }
+      return {
+        account: { ...account, email: account.email + letter },
+        passwords: [{ kind: 'add', secret: Buffer.from(letter) }],
+      }
     }),
   )
   assert.deepEqual(await Promise.all(changes), [null, null, null, null])

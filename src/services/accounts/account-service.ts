@@ -13,6 +13,7 @@ import {
   type LiveAccount,
   type LoginResult,
   nameProblem,
+  type PasswordChange,
   throughVerifier,
 } from '../../api/accounts.ts'
 import { type EffectsListener, type ExecuteOptions, ROOT } from '../../api/execute.ts'
@@ -29,12 +30,14 @@ import {
   accountKey,
   decodeAccount,
   nameAt,
+  type ScramVerifier,
 } from '../../engine/accounts/account.ts'
 import { type AuditNote, encodeNote } from '../../engine/accounts/audit.ts'
 import { accountChange, tokenKeyChange } from '../../engine/accounts/commands.ts'
 import { decodeTokenKeys, KEY_SIGNS_MS, TOKEN_KEYS, type TokenKey } from '../../engine/accounts/token-keys.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Effects } from '../../engine/effects/effects.ts'
+import { PASSWORD_HASHES_LEVEL } from '../../engine/level.ts'
 import { decodeRows, keysToRead } from '../../engine/tables/read-rows.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
@@ -48,6 +51,14 @@ import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { AccountCache } from './account-cache.ts'
 import { Passwords, type PasswordsOptions } from './passwords.ts'
 
+/** Gets the changed verifiers, an error text, or null if the hashing queue is full. */
+type VerifiersDone = (verifiers: readonly ScramVerifier[] | string | null) => void
+
+const NO_SUCH_PASSWORD = 'the password to remove is not set for this user'
+const NO_SUCH_HASH =
+  'no password of this user was set with this hash; one that was set with >password is removed with <password or resetpass'
+const TOO_MANY_PASSWORDS = `a user can have at most ${limits.accountPasswords} passwords`
+const HASHES_TOO_NEW = `password hashes require cluster version ${PASSWORD_HASHES_LEVEL}; finish the upgrade, or use >password`
 const { changeAccount, changeTokenKeys, countLogin, readRows, writeRecord } = internalCommands
 /** A login is recorded if the last recorded one is this old, or if it follows failed attempts. */
 const LOGIN_MS = 60 * 60_000
@@ -307,35 +318,57 @@ export class AccountService implements Accounts, EffectsListener {
     this.#write(countLogin, [Buffer.from(name), Buffer.from(right)], asRoot(options), () => {})
   }
 
+  /** Applies the draft's password changes from index `at` on. */
   #withPasswords(
-    { account, addedPasswords = [], removedPasswords = [] }: AccountDraft,
+    { account, passwords = [] }: AccountDraft,
     done: (account: Account | null, failure: Parameters<AccountChangeDone>[0]) => void,
+    at = 0,
   ): void {
-    const busy = (): void => done(null, { code: 'OVERLOADED' })
-    const [removed] = removedPasswords
-    if (removed !== undefined) {
-      return this.#passwords.find(account.verifiers, removed, (id) => {
-        if (id === null) return busy()
-        if (id === 0) return done(null, { text: 'the password to remove is not set for this user' })
-        const verifiers = account.verifiers.filter((verifier) => verifier.id !== id)
-        const rest = { account: { ...account, verifiers }, addedPasswords }
-        this.#withPasswords({ ...rest, removedPasswords: removedPasswords.slice(1) }, done)
-      })
+    const change = passwords[at]
+    if (change === undefined) return done(account, null)
+    const next: VerifiersDone = (verifiers) => {
+      if (verifiers === null) done(null, { code: 'OVERLOADED' })
+      else if (typeof verifiers === 'string') done(null, { text: verifiers })
+      else this.#withPasswords({ account: { ...account, verifiers }, passwords }, done, at + 1)
     }
-    const [added] = addedPasswords
-    if (added === undefined) return done(account, null)
-    if (account.verifiers.length >= limits.accountPasswords) {
-      return done(null, { text: `a user can have at most ${limits.accountPasswords} passwords` })
-    }
+    if (change.kind === 'add') this.#addPassword(account.verifiers, change, next)
+    else this.#removePassword(account.verifiers, change, next)
+  }
+
+  #addPassword(
+    verifiers: readonly ScramVerifier[],
+    { secret, isHash }: PasswordChange,
+    done: VerifiersDone,
+  ): void {
+    const { engineLevel } = this.#options.group.state
+    if (isHash && engineLevel < PASSWORD_HASHES_LEVEL) return done(HASHES_TOO_NEW)
     // Older nodes check a password only as it was typed.
-    const make = this.#options.group.state.engineLevel >= POSTGRES_LEVEL ? 'makePrepared' : 'make'
-    this.#passwords[make](added, account.verifiers, (made) => {
-      if (made === null) return busy()
-      const isDuplicate = account.verifiers.some(({ storedKey }) => storedKey.equals(made.storedKey))
-      const others = account.verifiers.filter(({ id }) => id !== made.id)
-      const verifiers = isDuplicate ? account.verifiers : [...others, made]
-      const rest = { account: { ...account, verifiers }, addedPasswords: addedPasswords.slice(1) }
-      this.#withPasswords(rest, done)
+    const make = engineLevel >= POSTGRES_LEVEL ? 'makePrepared' : 'make'
+    this.#passwords[isHash ? 'makeOfHash' : make](secret, verifiers, (made) => {
+      if (made === null) return done(null)
+      const isDuplicate = verifiers.some(
+        ({ storedKey, isOfHash }) => isOfHash === made.isOfHash && storedKey.equals(made.storedKey),
+      )
+      const after = isDuplicate ? verifiers : [...verifiers.filter(({ id }) => id !== made.id), made]
+      done(after.length > limits.accountPasswords ? TOO_MANY_PASSWORDS : after)
+    })
+  }
+
+  #removePassword(
+    verifiers: readonly ScramVerifier[],
+    { secret, isHash }: PasswordChange,
+    done: VerifiersDone,
+  ): void {
+    const without = (from: readonly ScramVerifier[], removed: number) =>
+      from.filter(({ id }) => id !== removed)
+    this.#passwords[isHash ? 'findHash' : 'find'](verifiers, secret, (id) => {
+      if (id === null) return done(null)
+      if (id === 0) return done(isHash ? NO_SUCH_HASH : NO_SUCH_PASSWORD)
+      const left = without(verifiers, id)
+      if (isHash) return done(left)
+      // The same password may also have been set by its hash.
+      const ofHashes = left.filter(({ isOfHash }) => isOfHash)
+      this.#passwords.find(ofHashes, secret, (twin) => done(twin === null ? null : without(left, twin)))
     })
   }
 

@@ -1,9 +1,10 @@
 /**
  * Password hashing: creates and checks SCRAM-SHA-256 verifiers (RFC 5802, 7677) through a seam that keeps the event
  * loop free. Correct passwords are cached, so a client that sends its password with every request pays for hashing
- * once.
+ * once. A password that is set by its SHA-256 hash gets a verifier of that hash, with the same salt and iterations, so
+ * it is as hard to guess from the stored data as any other.
  */
-import { createHmac, timingSafeEqual } from 'node:crypto'
+import { createHash, createHmac, timingSafeEqual } from 'node:crypto'
 import {
   type PasswordProof,
   SCRAM_ITERATIONS,
@@ -62,8 +63,10 @@ export class Passwords {
    */
   check(name: string, account: Account | null, password: Buffer | PasswordProof, done: Checked): void {
     const verifiers = account?.verifiers ?? []
-    if (typeof password === 'function')
-      return done((verifiers.length === 0 ? [DUMMY_VERIFIER] : verifiers).find(password)?.id ?? 0)
+    if (typeof password === 'function') {
+      const usable = ofPasswords(verifiers)
+      return done((usable.length === 0 ? [DUMMY_VERIFIER] : usable).find(password)?.id ?? 0)
+    }
     const cacheKey = this.#cacheKeyOf(name, account?.revision ?? 0, password)
     const known = this.#verified.get(cacheKey)
     if (known !== undefined && known.untilMs > this.#options.clock.monotonicMs()) return done(known.verifier)
@@ -82,8 +85,25 @@ export class Passwords {
     })
   }
 
-  /** Like check(), but without the cache. Verifiers from before cluster version 12 were made without SASLprep. */
+  /** Like check(), but without the cache. */
   find(verifiers: readonly ScramVerifier[], password: Buffer, done: Checked): void {
+    this.#findPassword(ofPasswords(verifiers), password, (found) => {
+      if (found === 0) this.findHash(verifiers, hashOf(password), done)
+      else done(found)
+    })
+  }
+
+  /** Finds a password that was set by this hash. The hash of any other password is not known. */
+  findHash(verifiers: readonly ScramVerifier[], hash: Buffer, done: Checked): void {
+    this.#findExact(
+      verifiers.filter(({ isOfHash }) => isOfHash),
+      hash,
+      done,
+    )
+  }
+
+  /** Verifiers from before cluster version 12 were made without SASLprep. */
+  #findPassword(verifiers: readonly ScramVerifier[], password: Buffer, done: Checked): void {
     const prepared = saslPrepared(password)
     this.#findExact(verifiers, prepared, (found) => {
       if (found !== 0 || prepared.equals(password)) done(found)
@@ -126,17 +146,30 @@ export class Passwords {
     })
   }
 
-  /** Like make(), with SASLprep. If the password has a verifier without it, the result has its id and replaces it. */
+  /**
+   * Like make(), with SASLprep. If the password has a verifier without SASLprep, or one of its hash, the result has the
+   * id of that verifier and replaces it.
+   */
   makePrepared(
     password: Buffer,
     existing: readonly ScramVerifier[],
     done: (verifier: ScramVerifier | null) => void,
   ): void {
     const prepared = saslPrepared(password)
+    const candidates = prepared.equals(password) ? existing.filter(({ isOfHash }) => isOfHash) : existing
     this.make(prepared, existing, (made) => {
-      if (made === null || prepared.equals(password)) return done(made)
-      this.#findExact(existing, password, (id) => done(id === null ? null : { ...made, id: id || made.id }))
+      if (made === null) return done(null)
+      this.find(candidates, password, (id) => done(id === null ? null : { ...made, id: id || made.id }))
     })
+  }
+
+  /** Like make(), for a password of which only the SHA-256 hash is known. */
+  makeOfHash(
+    hash: Buffer,
+    existing: readonly ScramVerifier[],
+    done: (verifier: ScramVerifier | null) => void,
+  ): void {
+    this.make(hash, existing, (made) => done(made === null ? null : { ...made, isOfHash: true }))
   }
 
   /** Includes the revision, because the passwords may change with it. */
@@ -151,4 +184,12 @@ export class Passwords {
     const [oldest] = this.#verified.size > limits.knownPasswords ? this.#verified.keys() : []
     if (oldest !== undefined) this.#verified.delete(oldest)
   }
+}
+
+function ofPasswords(verifiers: readonly ScramVerifier[]): ScramVerifier[] {
+  return verifiers.filter(({ isOfHash }) => !isOfHash)
+}
+
+function hashOf(password: Buffer): Buffer {
+  return createHash('sha256').update(password).digest()
 }

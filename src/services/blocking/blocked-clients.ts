@@ -92,6 +92,10 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     return this.#waiters.size
   }
 
+  get keyCount(): number {
+    return this.#queues.count
+  }
+
   begin(request: BlockedCommand, done: BlockedDone): void {
     const { clock, isAhead, confirm } = this.#host
     const nowMs = clock.monotonicMs()

@@ -35,6 +35,10 @@ export class KeyQueues {
   changes = 0
   #count = 0
 
+  get count(): number {
+    return this.#count
+  }
+
   /** The approximate memory of all queues. */
   get bytes(): number {
     return this.#count * QUEUE_BYTES

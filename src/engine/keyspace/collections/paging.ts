@@ -25,6 +25,7 @@ export interface Paging {
   pattern: Buffer | null
   /** SCAN only: a type name in lower case; null = every type. */
   type: string | null
+  /** False after NOVALUES or NOSCORES. */
   withValues: boolean
 }
 
@@ -36,13 +37,16 @@ export function parseCursor(word: Buffer): number | null {
   return cursor > CURSOR_MAX ? null : Number(BigInt.asUintN(32, cursor))
 }
 
-/** Parses [MATCH pattern] [COUNT count], plus [TYPE type] for keys or [NOVALUES] for hashes; else an error reply. */
-export function parsePaging(words: readonly Buffer[], of: 'keys' | 'hash' | 'set'): Paging | Buffer {
-  const paging: Paging = { count: COUNT_DEFAULT, pattern: null, type: null, withValues: of === 'hash' }
+/**
+ * Parses [MATCH pattern] [COUNT count], plus [TYPE type] for keys, [NOVALUES] for hashes or [NOSCORES] for sorted sets.
+ * Returns an error reply for anything else.
+ */
+export function parsePaging(words: readonly Buffer[], of: 'keys' | 'hash' | 'set' | 'zset'): Paging | Buffer {
+  const paging: Paging = { count: COUNT_DEFAULT, pattern: null, type: null, withValues: true }
   for (let i = 0; i < words.length; i++) {
     const word = optionWord(words[i] as Buffer)
-    if (word === 'NOVALUES') {
-      if (of !== 'hash') return ONLY_HSCAN
+    if (word === 'NOVALUES' && of !== 'hash') return ONLY_HSCAN
+    if (word === 'NOVALUES' || (word === 'NOSCORES' && of === 'zset')) {
       paging.withValues = false
       continue
     }

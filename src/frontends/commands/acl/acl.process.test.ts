@@ -1,5 +1,6 @@
 /** Tests of ACL against redis-server: creating, changing, listing and dropping users, and the differences. */
 import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
 import { after, before, describe, test } from 'node:test'
 import type { EditAccount } from '../../../api/accounts.ts'
 import { ROOT } from '../../../api/execute.ts'
@@ -11,6 +12,7 @@ import { findRedisServer, skipWithout, startRedisServer } from '../../../testing
 
 const path = findRedisServer('7.4')
 const ROUNDS = 1_500
+const HASH = createHash('sha256').update('three').digest('hex')
 const WORDS = [
   ...[
     'on',
@@ -23,6 +25,8 @@ const WORDS = [
     'sanitize-payload',
     '>one',
     '>two',
+    `#${HASH}`,
+    '#short',
   ],
   ...[
     '~a*',
@@ -70,7 +74,7 @@ describe('ACL', () => {
     const name = (): string => pick(['ann', 'bob', 'b.c', 'nobody'])
     const commands: readonly (() => readonly string[])[] = [
       () => ['SETUSER', name(), ...Array.from({ length: random.below(6) }, () => pick(WORDS))],
-      () => ['SETUSER', name(), pick(['<one', '<two'])],
+      () => ['SETUSER', name(), pick(['<one', '<two', '<three', `!${HASH}`])],
       () => ['GETUSER', name()],
       () => ['DELUSER', name(), ...(random.below(2) === 0 ? [name()] : [])],
       () => ['LIST'],
@@ -138,18 +142,14 @@ describe('ACL', () => {
       assert.equal(await kit.text('ACL', ...words), `-ERR ${below}\r\n`)
     assert.equal(await kit.text('ACL', 'DELUSER', 'nobody', 'no name', 'root'), ':0\r\n')
     assert.match(await client.text('ACL', 'SETUSER', 'default', 'off'), /^-ERR the name 'default'/)
-    assert.match(
-      await client.text('ACL', 'SETUSER', 'kit', `#${'a'.repeat(64)}`),
-      /use >password to set the password itself/,
-    )
     kit.close()
   })
 })
 
 /** Normalizes a reply: removes what Kvorum hides or always checks, and sorts the users. */
 function comparable(words: readonly string[], reply: string): string {
-  // Unlike Redis, Kvorum never echoes a password that is being removed.
-  if (words.some((word) => word.startsWith('<')) && reply.startsWith('-ERR')) return 'an error'
+  // Unlike Redis, Kvorum never echoes a password or a hash.
+  if (words.some((word) => /^[<#!]/.test(word)) && reply.startsWith('-ERR')) return 'an error'
   const lines = reply
     .replace(/\$64\r\n[0-9a-f]{64}/g, '$8\r\n(hidden)')
     .replace(/#[0-9a-f]{64}/g, '#(hidden)')

@@ -2,7 +2,7 @@
  * ACL SETUSER: applies the modifiers to an account in order, as Redis does. AclRules handles the rules for commands,
  * keys and channels; the others concern the account itself and its passwords.
  */
-import type { AccountDraft } from '../../../api/accounts.ts'
+import type { AccountDraft, PasswordChange } from '../../../api/accounts.ts'
 import type { Account } from '../../../engine/accounts/account.ts'
 import type { FindKind } from '../../../engine/accounts/acl/command-rules.ts'
 import { AclRules } from '../../../engine/accounts/acl/rules.ts'
@@ -11,11 +11,17 @@ import { type ByteString, fromByteString } from '../../../lib/bytes.ts'
 interface State {
   account: Account
   rules: AclRules
-  added: Buffer[]
-  removed: Buffer[]
+  passwords: PasswordChange[]
 }
 
-const NO_HASHES = 'password hashes are not supported; use >password to set the password itself'
+const HASH = /^[0-9a-f]{64}$/
+const INVALID_HASH =
+  'The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters'
+
+/** Whether the modifier holds a password or its hash, which must never be echoed or logged. */
+export function isSecret(word: ByteString): boolean {
+  return /^[><#!]/.test(word)
+}
 
 /** Returns the changed account, or the error text. */
 export function changedUser(
@@ -23,15 +29,13 @@ export function changedUser(
   words: readonly ByteString[],
   find: FindKind,
 ): AccountDraft | string {
-  const state: State = { account, rules: AclRules.of(account.acl), added: [], removed: [] }
+  const state: State = { account, rules: AclRules.of(account.acl), passwords: [] }
   for (const word of words) {
     const error = applyRule(state, word, find)
-    // Never echo a password.
-    const shown = /^[<>]/.test(word) ? `${word.charAt(0)}…` : word
+    const shown = isSecret(word) ? `${word.charAt(0)}…` : word
     if (error !== null) return `Error in ACL SETUSER modifier '${shown}': ${error}`
   }
-  const { rules, added: addedPasswords, removed: removedPasswords } = state
-  return { account: { ...state.account, acl: rules.text }, addedPasswords, removedPasswords }
+  return { account: { ...state.account, acl: state.rules.text }, passwords: state.passwords }
 }
 
 /** Joins the words of a selector such as '(~a' '+get)'. Returns the error text for an unclosed parenthesis. */
@@ -73,8 +77,7 @@ function applyRule(state: State, word: ByteString, find: FindKind): string | nul
     case 'skip-sanitize-payload':
       return null
   }
-  if (word.startsWith('>') || word.startsWith('<')) return changePassword(state, word)
-  if (/^[#!]/.test(word)) return NO_HASHES
+  if (isSecret(word)) return changePassword(state, word)
   const rules = state.rules.changed(word, find)
   if (typeof rules === 'string') return rules
   state.rules = rules
@@ -83,19 +86,16 @@ function applyRule(state: State, word: ByteString, find: FindKind): string | nul
 
 function forgetPasswords(state: State, needsNoPassword: boolean): void {
   state.account = { ...state.account, needsNoPassword, verifiers: [] }
-  state.added = []
-  state.removed = []
+  state.passwords = []
 }
 
-function changePassword(state: State, word: ByteString): null {
-  const password = fromByteString(word.slice(1))
-  if (word.startsWith('>')) {
-    state.account = { ...state.account, needsNoPassword: false }
-    state.added.push(password)
-  } else {
-    const isAdded = state.added.some((added) => added.equals(password))
-    state.added = state.added.filter((added) => !added.equals(password))
-    if (!isAdded) state.removed.push(password)
-  }
+/** >password and #hash add a password; <password and !hash remove one. */
+function changePassword(state: State, word: ByteString): string | null {
+  const kind = /^[>#]/.test(word) ? 'add' : 'remove'
+  const isHash = /^[#!]/.test(word)
+  const text = word.slice(1)
+  if (isHash && !HASH.test(text)) return INVALID_HASH
+  if (kind === 'add') state.account = { ...state.account, needsNoPassword: false }
+  state.passwords.push({ kind, isHash, secret: isHash ? Buffer.from(text, 'hex') : fromByteString(text) })
   return null
 }

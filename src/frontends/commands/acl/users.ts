@@ -28,7 +28,7 @@ import {
 import { hostOf } from '../../../transport/address.ts'
 import type { FrontendContext } from '../../context.ts'
 import { blockUntilReply, type LocalCommand, localCommand, type RedisClient } from '../../local-command.ts'
-import { changedUser, joinSelectors } from './change-user.ts'
+import { changedUser, isSecret, joinSelectors } from './change-user.ts'
 import { adminRow } from './options.ts'
 
 /** Placeholder for a password. Password hashes are never shown. */
@@ -40,7 +40,7 @@ const setUser = localCommand('acl|setuser', {
   ...adminRow,
   syntax: 'username:string [rule:string]...',
   summary: 'Creates a user, or changes the permissions and passwords of a user.',
-  note: 'Password hashes are not accepted. The `default` user can be changed only in the node configuration.',
+  note: '`!hash` removes only a password that was set with `#hash`; see [Users](../operations/users.md#passwords-and-tokens). The `default` user can be changed only in the node configuration.',
   run: (client, [nameBytes, ...rules], frontend) => {
     const words = joinSelectors(rules.map(toByteString))
     if (typeof words === 'string') return errorReply(`ERR ${words}`)
@@ -158,7 +158,7 @@ interface Change {
 const DETAILS_LENGTH = 1_000
 
 function withoutPassword(word: string): string {
-  return /^[<>]/.test(word) ? '[REDACTED]' : word
+  return isSecret(word) ? '[REDACTED]' : word
 }
 
 function change(client: RedisClient, frontend: FrontendContext, what: Change, edit: EditAccount): void {
