@@ -94,6 +94,8 @@ export interface PeerStatus {
   /** Where clients can connect to it, 'host:port', or '' when not known. */
   readonly redisAddress: string
   readonly httpAddress: string
+  /** Absent if its Sentinel port is off or not known. */
+  readonly sentinelAddress?: string
 }
 
 export interface NodeStatus {
@@ -290,6 +292,8 @@ export interface Executor {
   setting(name: SettingName): string | null
   status(): NodeStatus
   position(): NodePosition
+  /** Calls `listener` when the known leader changes. It must only take note. The returned function ends it. */
+  watchLeader(listener: () => void): () => void
   /** Opens a listing: pins a read snapshot of the state that a read with these options would see. */
   openListing(options: ListingOptions, done: ListingDone): void
   readonly backups: BackupApi

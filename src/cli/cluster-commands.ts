@@ -118,6 +118,7 @@ function startOptionsOf(command: Command): StartOptions {
 }
 
 function withLaunchOptions(command: Command): Command {
+  const portOrOff = (text: string): number | 'off' => (text === 'off' ? text : wholeNumber(1, PORT_MAX)(text))
   const port = (flag: string, what: string, fallback: number) =>
     new Option(
       `${flag} <PORT>`,
@@ -139,7 +140,12 @@ function withLaunchOptions(command: Command): Command {
     .option(
       '--postgres-port <PORT>',
       'PostgreSQL port of node1, or off (default: 5432, or another if it is in use). The other nodes use the next ports.',
-      (text) => (text === 'off' ? text : wholeNumber(1, PORT_MAX)(text)),
+      portOrOff,
+    )
+    .option(
+      '--sentinel-port <PORT>',
+      'Sentinel port of node1, usually 26379, or off (default: off). The other nodes use the next ports.',
+      portOrOff,
     )
 }
 

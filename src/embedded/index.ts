@@ -24,6 +24,8 @@ export interface EmbeddedUrls {
 export interface EmbeddedMember {
   readonly name: string
   readonly urls: EmbeddedUrls
+  /** The address of its Sentinel port, as Redis clients take it. Null unless `sentinelPort` is set. */
+  readonly sentinel: { readonly host: string; readonly port: number } | null
   /** The absolute path of its data directory. */
   readonly data: string
   /** Its process id, or null while it is down. */
@@ -121,6 +123,7 @@ function memberOf(cluster: EmbeddedCluster, report: ListeningReport, index: numb
   return {
     name: report.name,
     urls: { redis: report.redisUrl, http: report.httpUrl, postgres: report.postgresUrl },
+    sentinel: report.sentinel,
     data: report.data,
     get pid() {
       return cluster.pidOf(index)

@@ -15,9 +15,17 @@ const PORTS = ['redisPort', 'httpPort', 'peerPort'] as const
 /** One block per node. */
 export const EMBEDDED_PORTS: PortRange = { lowest: 12_000, blocks: 2_000, size: PORTS.length + 1 }
 /** A range of its own, because other versions of the package share the range above and must agree on its blocks. */
-const POSTGRES_PORTS: PortRange = { lowest: 10_000, blocks: 1_000, size: 2 }
+const SINGLE_PORTS: PortRange = { lowest: 10_000, blocks: 1_000, size: 2 }
 /** Settings that describe one node, or that `nodes` replaces. */
-const SINGLE_NODE_SETTINGS = ['nodeId', 'cluster', 'expect', 'addr', 'advertiseRedis', 'advertiseHttp']
+const SINGLE_NODE_SETTINGS = [
+  'nodeId',
+  'cluster',
+  'expect',
+  'addr',
+  'advertiseRedis',
+  'advertiseHttp',
+  'advertiseSentinel',
+]
 
 type Texts = Record<string, string>
 
@@ -51,8 +59,7 @@ export async function planLayout(options: OpenOptions): Promise<EmbeddedLayout> 
       return block.first
     }
     const ports: Texts[] = []
-    for (let i = 0; i < nodes; i++)
-      ports.push(portsOf(settings, await reserve(EMBEDDED_PORTS, i), await reserve(POSTGRES_PORTS, i), i))
+    for (let i = 0; i < nodes; i++) ports.push(await portsOf(settings, (range) => reserve(range, i), i))
     if (kept === null) temporary = mkdtempSync(join(resolve(tmpdir()), 'kvorum-'))
     const directories = kept ?? directoriesIn(temporary as string, nodes)
     // All are created before any node starts, so that their number is the size of the cluster.
@@ -111,14 +118,22 @@ function firstBlockFor(directory: string | undefined): number {
   return createHash('sha256').update(directory).digest().readUInt32BE()
 }
 
-function portsOf(settings: Texts, first: number, postgres: number, index: number): Texts {
+async function portsOf(
+  settings: Texts,
+  reserve: (range: PortRange) => Promise<number>,
+  index: number,
+): Promise<Texts> {
+  const first = await reserve(EMBEDDED_PORTS)
   const portOf = (given: string | undefined, reserved: number): string => {
     if (given === undefined || given === '0') return String(reserved)
     return /^\d+$/.test(given) ? String(Number(given) + index) : given
   }
   return {
     ...Object.fromEntries(PORTS.map((name, offset) => [name, portOf(settings[name], first + offset)])),
-    postgresPort: portOf(settings.postgresPort, postgres),
+    postgresPort: portOf(settings.postgresPort, await reserve(SINGLE_PORTS)),
+    ...('sentinelPort' in settings && {
+      sentinelPort: portOf(settings.sentinelPort, await reserve(SINGLE_PORTS)),
+    }),
   }
 }
 

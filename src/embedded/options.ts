@@ -25,6 +25,8 @@ export interface StartSettings {
   httpPort: number
   /** By default, a free port. With `nodes`, the first of consecutive ports. */
   postgresPort: number | 'off'
+  /** Off by default. 0 is a free port. With `nodes`, the first of consecutive ports. */
+  sentinelPort: number | 'off'
   /** By default, a free port, or 9090 with `cluster`. With `nodes`, the first of consecutive ports. */
   peerPort: number
   /** The members of the cluster that this node belongs to, as `name=host:port` with peer ports, or `dns:NAME`. */
@@ -40,6 +42,9 @@ export interface StartSettings {
   expect: number
   advertiseRedis: string
   advertiseHttp: string
+  advertiseSentinel: string
+  sentinelMasterName: string
+  sentinelAuth: boolean
   allowedHosts: List
   inline: 'resp' | 'json' | 'plain'
   corsOrigins: List

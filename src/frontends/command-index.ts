@@ -23,7 +23,7 @@ export interface LocalCommandOf<D> {
   readonly run: (client: RedisClient, args: readonly Buffer[], frontend: D) => Buffer | null
   /** Inside MULTI, the command is queued for EXEC, runs at once, or is rejected. */
   readonly inTransaction: 'queue' | 'now' | 'refuse'
-  /** May be called before the client has authenticated. */
+  /** May be called before the client has authenticated, and whatever its ACL rules are. */
   readonly isOpen: boolean
   readonly subcommands: readonly LocalCommandOf<D>[]
   /** The error reply of an unsupported command, which is hidden from command lists; otherwise null. */

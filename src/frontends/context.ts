@@ -77,6 +77,7 @@ export class FrontendContext {
   redisPort = 0
   httpPort = 0
   postgresPort: number | null = null
+  sentinelPort: number | null = null
   /** The open client connections of all ports. */
   sockets: ReadonlySet<unknown> = new Set()
   /** The node reports that it is not ready, but still serves. */
@@ -85,6 +86,8 @@ export class FrontendContext {
   isClosing = false
   /** R17: called when the frontends close, to end streaming responses. */
   readonly closeHooks: (() => void)[] = []
+  /** Called when the last connection is gone, or the listeners could not be opened. */
+  readonly stopHooks: (() => void)[] = []
 
   constructor(options: FrontendOptions, local: readonly LocalCommandOf<FrontendContext>[]) {
     this.executor = options.executor
@@ -181,6 +184,7 @@ export class FrontendContext {
 
   stop(): void {
     this.runtime.stop()
+    for (const hook of this.stopHooks) hook()
     if (this.#authSession !== null) this.executor.closeSession(this.#authSession)
     this.#sampler?.cancel()
     this.#sampler = null

@@ -1,15 +1,17 @@
 /**
  * Startup and graceful shutdown (R17) of a node's listeners: the Redis port (RESP, inline text, HTTP health checks),
- * the HTTP port (all of that and every route) and the PostgreSQL port.
+ * the HTTP port (all of that and every route), the PostgreSQL port and the Sentinel port.
  */
 import type { Socket } from 'node:net'
 import { setPauseTolerantTimer } from '../lib/pause-tolerant-timer.ts'
 import { FrontendContext } from './context.ts'
 import { HttpFrontend } from './http/server.ts'
-import { Listener } from './listener.ts'
+import { type HttpScope, Listener, type PortService } from './listener.ts'
 import { PostgresListener } from './postgres/listener.ts'
 import { localCommands } from './registry/local-commands.ts'
-import { NO_TLS } from './security/tls-port.ts'
+import { NO_TLS, type TlsPort } from './security/tls-port.ts'
+import { sentinelPortCommands } from './sentinel/port-commands.ts'
+import { TopologyWatcher } from './sentinel/topology-watcher.ts'
 import type { FrontendOptions } from './settings/config.ts'
 import { findParameter } from './settings/config-parameters.ts'
 
@@ -20,8 +22,9 @@ export interface Frontends {
   /** The ports as bound. */
   readonly redisPort: number
   readonly httpPort: number
-  /** Null if it is off. */
+  /** Null if they are off. */
   readonly postgresPort: number | null
+  readonly sentinelPort: number | null
   /** The shared state, for metrics. */
   readonly frontend: FrontendContext
   /** Makes /readyz report the shutdown while the node still serves. */
@@ -45,8 +48,12 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
   await frontend.clientLimit.refresh(sockets)
   const http = new HttpFrontend(frontend)
   const tls = options.tls ?? NO_TLS
-  const web = new Listener(frontend, 'all', sockets, http.take, tls.http)
-  const redis = config.onePort ? web : new Listener(frontend, 'health', sockets, http.take, tls.redis)
+  const serving = (scope: HttpScope): PortService => ({
+    commands: frontend.commands,
+    takeHttp: (socket, isTrusted) => http.take(socket, scope, isTrusted),
+  })
+  const web = new Listener(frontend, serving('all'), sockets, tls.http)
+  const redis = config.onePort ? web : new Listener(frontend, serving('health'), sockets, tls.redis)
   const postgres = new PostgresListener(frontend, sockets, tls.postgres)
   const listeners = [...new Set([redis, web, postgres])]
   try {
@@ -55,6 +62,11 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
     if (config.onePort) frontend.redisPort = frontend.httpPort
     if (config.postgresPort !== null)
       frontend.postgresPort = await postgres.listen(config.host, config.postgresPort)
+    if (config.sentinelPort !== null) {
+      const sentinel = sentinelListener(frontend, sockets, config.onePort ? tls.http : tls.redis)
+      listeners.push(sentinel)
+      frontend.sentinelPort = await sentinel.listen(config.host, config.sentinelPort)
+    }
     await http.open()
   } catch (error) {
     for (const listener of listeners) listener.stopAccepting()
@@ -68,6 +80,7 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
     redisPort: frontend.redisPort,
     httpPort: frontend.httpPort,
     ...(frontend.postgresPort === null ? {} : { postgresPort: frontend.postgresPort }),
+    ...(frontend.sentinelPort === null ? {} : { sentinelPort: frontend.sentinelPort }),
   })
   const close = (done: () => void): void =>
     closeFrontends({ frontend, listeners, postgres, http, sockets }, done)
@@ -75,10 +88,22 @@ export async function openFrontends(options: FrontendOptions): Promise<Frontends
     redisPort: frontend.redisPort,
     httpPort: frontend.httpPort,
     postgresPort: frontend.postgresPort,
+    sentinelPort: frontend.sentinelPort,
     frontend,
     drain: () => frontend.drain(),
     close,
   }
+}
+
+function sentinelListener(frontend: FrontendContext, sockets: Set<Socket>, tls: TlsPort | null): Listener {
+  const watcher = new TopologyWatcher(frontend)
+  frontend.stopHooks.push(() => watcher.stop())
+  return new Listener(
+    frontend,
+    { commands: sentinelPortCommands(frontend, watcher), takeHttp: null },
+    sockets,
+    tls,
+  )
 }
 
 interface Parts {

@@ -10,6 +10,7 @@ import { REFUSED_MS, refuseConnection } from './connection/lingering-close.ts'
 import { createTcpServer, isTrusted, listenOn, REMOTE_DENIED } from './connection/tcp-server.ts'
 import type { FrontendContext } from './context.ts'
 import { takePeer } from './peer-upgrade.ts'
+import type { Commands } from './registry/commands.ts'
 import { RespConnection } from './resp/connection.ts'
 import { TlsNegotiator } from './security/tls-negotiator.ts'
 import type { TlsPort } from './security/tls-port.ts'
@@ -17,7 +18,13 @@ import { sniff } from './sniffer.ts'
 
 /** `all`: every route. `health`: health and metrics only. */
 export type HttpScope = 'all' | 'health'
-export type TakeHttp = (socket: Socket, scope: HttpScope, isTrusted: boolean) => void
+
+/** What a port serves. */
+export interface PortService {
+  readonly commands: Commands
+  /** Null for a port that speaks only RESP: no HTTP, no text protocol and no peers. */
+  readonly takeHttp: ((socket: Socket, isTrusted: boolean) => void) | null
+}
 
 /** How many rejected connections may linger at once. */
 const REFUSED_MAX = 16
@@ -27,8 +34,7 @@ const NOTHING = Buffer.alloc(0)
 
 export class Listener {
   readonly #frontend: FrontendContext
-  readonly #scope: HttpScope
-  readonly #takeHttp: TakeHttp
+  readonly #service: PortService
   readonly #server: Server
   readonly #sockets: Set<Socket>
   readonly #resp = new Set<RespConnection>()
@@ -42,17 +48,15 @@ export class Listener {
   /** `sockets` holds the connections of all ports. `tls` is null for a plaintext port. */
   constructor(
     frontend: FrontendContext,
-    scope: HttpScope,
+    service: PortService,
     sockets: Set<Socket>,
-    takeHttp: TakeHttp,
     tls: TlsPort | null = null,
   ) {
     this.#tls = new TlsNegotiator(frontend, tls)
     this.#frontend = frontend
     this.#text = new TextClients(frontend)
-    this.#scope = scope
+    this.#service = service
     this.#sockets = sockets
-    this.#takeHttp = takeHttp
     this.#server = createTcpServer((socket) => this.#accept(socket))
   }
 
@@ -143,8 +147,9 @@ export class Listener {
     }
     const data = (chunk: Buffer): void => {
       seen = seen.length === 0 ? chunk : Buffer.concat([seen, chunk])
-      const protocol = sniff(seen)
-      if (protocol === null) return
+      const sniffed = sniff(seen)
+      if (sniffed === null) return
+      const protocol = this.#service.takeHttp === null && sniffed !== 'tls' ? 'resp' : sniffed
       decided()
       const first = seen
       // The closures on the socket would otherwise retain these bytes until it closes.
@@ -166,13 +171,13 @@ export class Listener {
   }
 
   #http(socket: Socket): void {
-    this.#takeHttp(socket, this.#scope, isTrusted(this.#frontend, socket))
+    this.#service.takeHttp?.(socket, isTrusted(this.#frontend, socket))
     socket.resume()
   }
 
   /** Whether the input is not RESP and a text protocol is configured for it (--inline). */
   #isText(seen: Buffer): boolean {
-    return seen[0] !== STAR && textProtocol(this.#frontend) !== null
+    return seen[0] !== STAR && this.#service.takeHttp !== null && textProtocol(this.#frontend) !== null
   }
 
   #textClient(socket: Socket, first: Buffer, hasEnded: boolean): void {
@@ -186,8 +191,11 @@ export class Listener {
     if (!isTrusted(this.#frontend, socket)) {
       return this.#refuseRemote(socket, `-DENIED ${REMOTE_DENIED}\r\n`)
     }
-    const connection: RespConnection = new RespConnection(this.#frontend, socket, () =>
-      this.#resp.delete(connection),
+    const connection: RespConnection = new RespConnection(
+      this.#frontend,
+      this.#service.commands,
+      socket,
+      () => this.#resp.delete(connection),
     )
     this.#resp.add(connection)
     if (this.#frontend.isClosing) connection.finish()

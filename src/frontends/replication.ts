@@ -2,6 +2,7 @@
  * The cluster in Redis' replication terms: the leader is the master, and every other node a slave. INFO and ROLE must
  * be accurate on every node, because proxies and Sentinel clients route by them.
  */
+import { createHash } from 'node:crypto'
 import type { NodeStatus, PeerStatus } from '../api/execute.ts'
 import { connectableAddress, isWildcardHost, plainHost, splitHostPort } from '../lib/host-port.ts'
 import { atHost, isConnectable } from '../transport/address.ts'
@@ -52,4 +53,9 @@ export function asSeenFrom(localAddress: string | undefined, status: NodeStatus)
 /** The same for a peer address, which may begin with http://. */
 function peerAddressAt(address: string, host: string): string {
   return isConnectable(address) || isWildcardHost(host) ? address : atHost(address, host)
+}
+
+/** Derives an id of 40 hex digits, as tools expect, from `text`. */
+export function runId(text: string): string {
+  return createHash('sha1').update(text).digest('hex')
 }

@@ -89,6 +89,8 @@ export class Node implements Executor {
   #bootstrapped: BootstrapResult | null = null
   /** Where clients reach the frontends. */
   #addresses: { readonly redisAddress: string; readonly httpAddress: string }
+  #sentinelAddress: string | undefined
+  readonly #leaderListeners = new Set<() => void>()
   #nextSession = 1
   #stopped = false
 
@@ -170,6 +172,9 @@ export class Node implements Executor {
       engineLevelMax: settings.engineLevel ?? ENGINE_LEVEL,
       onFatal,
       onDead,
+      onLeaderChange: () => {
+        for (const listener of this.#leaderListeners) listener()
+      },
     }
     return new RaftGroup(options, () => this.status().reasons[0])
   }
@@ -211,8 +216,9 @@ export class Node implements Executor {
   }
 
   /** Sets the client addresses once the frontends are listening. */
-  setAddresses(redisAddress: string, httpAddress: string): void {
+  setAddresses(redisAddress: string, httpAddress: string, sentinelAddress?: string): void {
     this.#addresses = { redisAddress, httpAddress }
+    this.#sentinelAddress = sentinelAddress
     this.#announce()
   }
 
@@ -250,6 +256,11 @@ export class Node implements Executor {
 
   position(): NodePosition {
     return this.group.position()
+  }
+
+  watchLeader(listener: () => void): () => void {
+    this.#leaderListeners.add(listener)
+    return () => this.#leaderListeners.delete(listener)
   }
 
   openListing(options: ListingOptions, done: ListingDone): void {
@@ -472,6 +483,7 @@ export class Node implements Executor {
   #announce(): void {
     const { self, bootId } = this.#resources
     const settings = { ...this.#options.settings, ...this.#addresses }
-    this.#transport.setHello(helloOf(self, bootId, this.#clusterId, settings))
+    const hello = helloOf(self, bootId, this.#clusterId, settings)
+    this.#transport.setHello({ ...hello, sentinelAddress: this.#sentinelAddress })
   }
 }

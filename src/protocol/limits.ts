@@ -113,6 +113,10 @@ export const limits = {
   subscriptions: 65_536,
   /** Memory for all subscriptions on one node. Each counts as its name plus 64 bytes. */
   subscriptionBytes: 64 * MiB,
+  /** Subscriptions of one connection to the Sentinel port. */
+  sentinelSubscriptions: 32,
+  /** The length of a channel name or pattern on the Sentinel port. */
+  sentinelChannelBytes: 64,
   /** Keys that one node tracks for CLIENT TRACKING. The oldest are evicted. */
   trackedKeys: 1_000_000,
   /** Memory for CLIENT TRACKING on one node. The oldest keys are evicted. */

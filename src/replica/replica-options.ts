@@ -44,6 +44,8 @@ export interface GroupOptions {
   readonly onFatal: (error: Error) => void
   /** R4: the log's disk hangs for good; every socket must close and the process must die. */
   readonly onDead: () => void
+  /** The leader that this node knows has changed, or it knows none any more. */
+  readonly onLeaderChange?: () => void
 }
 
 /** What is known once the cluster is bootstrapped. */

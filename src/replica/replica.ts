@@ -249,7 +249,10 @@ export class Replica {
     this.#leader = core.leader
     this.#term = core.term
     if (!sameLeadership) this.leaderSide.restart(leads ? core.lastIndex : 0, this.applier.index)
-    if (leaderChanged) this.clients.setLeader(core.leader)
+    if (leaderChanged) {
+      this.clients.setLeader(core.leader)
+      this.#options.onLeaderChange?.()
+    }
     this.#options.onChange()
     this.schedule()
   }

@@ -213,13 +213,14 @@ function rolesOf(peer: PeerId, configuration: Configuration, matches: ReadonlyMa
 function clientAddresses(
   member: Member,
   peer: ConnectedPeer | undefined,
-): Pick<PeerStatus, 'redisAddress' | 'httpAddress'> {
+): Pick<PeerStatus, 'redisAddress' | 'httpAddress' | 'sentinelAddress'> {
   const hosts = [hostOf(member.peerAddress), peer?.cameFrom ?? '']
   if (peer === undefined || hosts.every(isWildcardHost)) return { redisAddress: '', httpAddress: '' }
-  const { redisAddress, httpAddress } = peer.info
+  const { redisAddress, httpAddress, sentinelAddress } = peer.info
   return {
     redisAddress: connectableAddress(redisAddress, ...hosts),
     httpAddress: connectableAddress(httpAddress, ...hosts),
+    ...(sentinelAddress ? { sentinelAddress: connectableAddress(sentinelAddress, ...hosts) } : {}),
   }
 }
 

@@ -53,6 +53,24 @@ export const settings = {
     null,
     'Port for PostgreSQL clients, usually 5432.',
   ),
+  sentinelPort: visible(
+    'sentinel-port',
+    values.optionalPort,
+    null,
+    'Port on which Redis clients in Sentinel mode find the leader, usually 26379.',
+  ),
+  sentinelMasterName: visible(
+    'sentinel-master-name',
+    values.nodeName,
+    'mymaster',
+    'Name of the master on the Sentinel port. Use the same name on every node.',
+  ),
+  sentinelAuth: visible(
+    'sentinel-auth',
+    values.flag,
+    false,
+    'Require authentication on the Sentinel port. Otherwise, anyone who can connect may see the addresses of the nodes.',
+  ),
   peerPort: visible('peer-port', values.port, 9090, 'Port for traffic between nodes.'),
   addr: visible(
     'addr',
@@ -97,6 +115,12 @@ export const settings = {
     values.address,
     '',
     'HTTP address to advertise to clients, if it differs from the listen address.',
+  ),
+  advertiseSentinel: visible(
+    'advertise-sentinel',
+    values.address,
+    '',
+    'Sentinel address to advertise to clients. Defaults to the host of the Redis address and the Sentinel port.',
   ),
   allowedHosts: visible(
     'allowed-hosts',

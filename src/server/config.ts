@@ -178,15 +178,7 @@ function withoutWrapping(text: string): string {
 }
 
 function checkTogether(config: NodeConfig, problems: string[]): void {
-  const clientPorts = config.onePort ? [config.httpPort] : [config.redisPort, config.httpPort]
-  if (config.postgresPort !== null) clientPorts.push(config.postgresPort)
-  const ports = [...clientPorts, ...(config.hasPeerPort ? [config.peerPort] : [])].filter(
-    (port) => port !== 0,
-  )
-  if (new Set(ports).size < ports.length) {
-    const names = config.postgresPort === null ? 'Redis, HTTP, peers' : 'Redis, HTTP, PostgreSQL, peers'
-    problems.push(`The ports ${ports.join(', ')} (${names}) must be different`)
-  }
+  checkPorts(config, problems)
   const isNamed = config.cluster.some((member) => member.name !== '')
   if (isNamed && !config.cluster.some((member) => member.name === config.nodeId)) {
     const names = config.cluster.map((member) => member.name).join(', ')
@@ -209,6 +201,21 @@ function checkTogether(config: NodeConfig, problems: string[]): void {
   checkBackups(config, problems)
   checkTls(config, problems)
   checkExposure(config, problems)
+}
+
+function checkPorts(config: NodeConfig, problems: string[]): void {
+  const used = Object.entries({
+    Redis: config.onePort ? null : config.redisPort,
+    HTTP: config.httpPort,
+    PostgreSQL: config.postgresPort,
+    Sentinel: config.sentinelPort,
+    peers: config.hasPeerPort ? config.peerPort : null,
+  }).filter(([, port]) => port !== null && port !== 0)
+  const ports = used.map(([, port]) => port)
+  if (new Set(ports).size < ports.length)
+    problems.push(
+      `The ports ${ports.join(', ')} (${used.map(([name]) => name).join(', ')}) must be different`,
+    )
 }
 
 function checkTls(config: NodeConfig, problems: string[]): void {

@@ -129,7 +129,7 @@ function listeningReport(config: NodeConfig, opened: Node, frontends: Frontends)
   const login = password === '' ? '' : `:${encodeURIComponent(password)}@`
   const redisScheme = `redis${secure(config.onePort ? tlsHttp : config.tlsRedis)}`
   const path = (file: string): string => (file === '' ? '' : resolve(file))
-  const { postgresPort } = frontends
+  const { postgresPort, sentinelPort } = frontends
   const sslMode = secure(config.tlsPostgres) === '' ? '' : '?sslmode=require'
   const root = login === '' ? 'root@' : `root${login}`
   return {
@@ -142,6 +142,7 @@ function listeningReport(config: NodeConfig, opened: Node, frontends: Frontends)
       postgresPort === null
         ? ''
         : `postgres://${root}${formatHostPort(host, postgresPort)}/postgres${sslMode}`,
+    sentinel: sentinelPort === null ? null : { host, port: sentinelPort },
     password,
     hasCluster: config.cluster.length > 0,
     tls: { cert: path(tlsCert), key: path(tlsKey), ca: path(tlsCa), passphrase: config.tlsKeyPassphrase },

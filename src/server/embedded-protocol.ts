@@ -27,6 +27,8 @@ export interface ListeningReport {
   readonly httpUrl: string
   /** '' if the port is off. */
   readonly postgresUrl: string
+  /** Null if the port is off. */
+  readonly sentinel: { readonly host: string; readonly port: number } | null
   readonly password: string
   /** The node was given a list of members, or a DNS name. */
   readonly hasCluster: boolean

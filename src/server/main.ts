@@ -13,7 +13,7 @@ import { type Frontends, openFrontends } from '../frontends/frontends.ts'
 import type { Credentials } from '../frontends/security/credentials.ts'
 import { defaultFrontendConfig } from '../frontends/settings/config.ts'
 import { errorCode } from '../lib/coded-error.ts'
-import { bracketed } from '../lib/host-port.ts'
+import { bracketed, formatHostPort, parseHostPort } from '../lib/host-port.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Node } from '../node/node.ts'
 import type { NodeSettings } from '../node/node-options.ts'
@@ -201,12 +201,14 @@ class NodeProcess {
       node.setAddresses(
         advertiseRedis || `${bracketed(host)}:${frontends.redisPort}`,
         advertiseHttp || `${bracketed(host)}:${frontends.httpPort}`,
+        sentinelAddress(this.#config, frontends),
       )
       logger.info('Node is up', {
         event: 'node_started',
         redis: frontends.redisPort,
         http: frontends.httpPort,
         ...(frontends.postgresPort === null ? {} : { postgres: frontends.postgresPort }),
+        ...(frontends.sentinelPort === null ? {} : { sentinel: frontends.sentinelPort }),
         peer: node.peerPort,
         pid: process.pid,
       })
@@ -279,6 +281,13 @@ class NodeProcess {
     if (this.#node?.isExitBlocked === true) killSelf()
     process.exit(status)
   }
+}
+
+/** Clients that reach the Redis port under an advertised host need that host for the Sentinel port too. */
+function sentinelAddress(config: NodeConfig, { sentinelPort }: Frontends): string | undefined {
+  if (sentinelPort === null) return undefined
+  const host = parseHostPort(config.advertiseRedis)?.host ?? config.host
+  return config.advertiseSentinel || formatHostPort(host, sentinelPort)
 }
 
 /** The initial CONFIG parameters, by their Redis names. */

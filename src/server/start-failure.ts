@@ -10,7 +10,7 @@ type PortConfig = Pick<
   NodeConfig,
   'host' | 'redisPort' | 'httpPort' | 'peerPort' | 'onePort' | 'hasPeerPort'
 > &
-  Partial<Pick<NodeConfig, 'postgresPort'>>
+  Partial<Pick<NodeConfig, 'postgresPort' | 'sentinelPort'>>
 export type FailingConfig = PortConfig & Pick<NodeConfig, 'data'>
 
 /** The fields that Node.js adds to the error of a failed system call. */
@@ -61,6 +61,7 @@ export function directoryFailure(folder: string, code: string, detail: string): 
 function flagOfPort(port: number | undefined, config: PortConfig): string {
   if (config.hasPeerPort && port === config.peerPort) return '--peer-port'
   if (port !== undefined && port === config.postgresPort) return '--postgres-port'
+  if (port !== undefined && port === config.sentinelPort) return '--sentinel-port'
   if (config.onePort) return '--addr'
   return port === config.httpPort ? '--http-port' : '--redis-port'
 }

@@ -54,6 +54,7 @@ const Tag = {
   revision: 12,
   engineLevel: 13,
   peerAddress: 14,
+  sentinelAddress: 15,
 } as const
 /** Binaries that predate cluster versions omit the field. */
 const DEFAULT_LEVEL = 1
@@ -89,6 +90,7 @@ export function encodeHello(hello: Hello): Buffer {
     field(Tag.hasSecret, Buffer.from([hello.hasSecret ? 1 : 0])),
     field(Tag.revision, u32(hello.revision)),
     field(Tag.engineLevel, u32(hello.engineLevel)),
+    ...(hello.sentinelAddress ? [field(Tag.sentinelAddress, Buffer.from(hello.sentinelAddress))] : []),
   ])
 }
 
@@ -126,6 +128,7 @@ export function decodeHello(bytes: Buffer): Hello | string {
     redisAddress: text(Tag.redisAddress),
     httpAddress: text(Tag.httpAddress),
     peerAddress: text(Tag.peerAddress),
+    ...(fields.has(Tag.sentinelAddress) && { sentinelAddress: text(Tag.sentinelAddress) }),
     wallMs: wallMs?.length === 8 && readU32(wallMs, 4) < 2 ** 21 ? readU64(wallMs, 0) : 0,
     engineLevel: number(Tag.engineLevel) || DEFAULT_LEVEL,
     features: number(Tag.features),
@@ -157,6 +160,7 @@ function malformed(hello: Hello): string | null {
   if (!OPTIONAL_ID.test(hello.clusterId)) return 'malformed hello: cluster id'
   if (!ADDRESS.test(hello.redisAddress)) return 'malformed hello: redis address'
   if (!ADDRESS.test(hello.httpAddress)) return 'malformed hello: http address'
+  if (!ADDRESS.test(hello.sentinelAddress ?? '')) return 'malformed hello: sentinel address'
   if (!PEER_ADDRESS.test(hello.peerAddress ?? '')) return 'malformed hello: peer address'
   if (hello.nonce.length !== NONCE_SIZE) return 'malformed hello: nonce'
   return null

@@ -118,6 +118,7 @@ export class Peer {
       old.clusterId !== info.clusterId ||
       old.redisAddress !== info.redisAddress ||
       old.httpAddress !== info.httpAddress ||
+      old.sentinelAddress !== info.sentinelAddress ||
       old.peerAddress !== info.peerAddress
     )
   }

@@ -392,7 +392,15 @@ function noListener(clock: Clock): NetworkListener {
 
 function infoOf(hello: Hello): PeerInfo {
   const { name, incarnation, bootId, clusterId, engineLevel, wallMs } = hello
-  const { redisAddress, httpAddress, peerAddress = '' } = hello
+  const { redisAddress, httpAddress, sentinelAddress, peerAddress = '' } = hello
   const identity = { peerId: peerIdOf(name, incarnation), name, incarnation, bootId, clusterId }
-  return { ...identity, redisAddress, httpAddress, peerAddress, engineLevel, wallMs }
+  return {
+    ...identity,
+    redisAddress,
+    httpAddress,
+    ...(sentinelAddress && { sentinelAddress }),
+    peerAddress,
+    engineLevel,
+    wallMs,
+  }
 }

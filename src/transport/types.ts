@@ -50,6 +50,8 @@ export interface HelloInfo {
   readonly clusterId: string
   readonly redisAddress: string
   readonly httpAddress: string
+  /** Absent if the Sentinel port is off. */
+  readonly sentinelAddress?: string | undefined
   /** The advertised peer address, whose host may be a wildcard; '' or absent if none is advertised. */
   readonly peerAddress?: string
   /** R7: the highest cluster version that its binary supports. */

@@ -67,12 +67,20 @@ export async function launchCluster(
   if (!isJsonOutput()) {
     note(`Web console: ${console}`)
     notePostgresUrls(layout)
+    noteSentinels(layout)
   }
   printResult(
     { leader: elected, console, folder: layout.folder, nodes },
     down.length > 0 ? 'Cluster started successfully!' : 'Cluster is already running.',
   )
   return layout
+}
+
+export function noteSentinels({ nodes }: ClusterLayout): void {
+  const addresses = nodes.flatMap(({ sentinelPort }) =>
+    sentinelPort === undefined ? [] : `${HOST}:${sentinelPort}`,
+  )
+  if (addresses.length > 0) note(`Sentinels: ${addresses.join(', ')}`)
 }
 
 function compatArguments({ compat }: ClusterLayout): string[] {
@@ -120,7 +128,9 @@ function requireUnchanged(saved: ClusterLayout, wanted: ClusterLayout): void {
   const differ = (of: (layout: ClusterLayout) => unknown): boolean =>
     JSON.stringify(of(saved)) !== JSON.stringify(of(wanted))
   const changes = [
-    differ(({ nodes }) => nodes.map((node) => [node.redisPort, node.httpPort, node.postgresPort]))
+    differ(({ nodes }) =>
+      nodes.map((node) => [node.redisPort, node.httpPort, node.postgresPort, node.sentinelPort]),
+    )
       ? 'ports'
       : '',
     differ(({ nodes }) => nodes.map((node) => node.caFile)) ? '--tls' : '',
@@ -138,6 +148,7 @@ const PORT_FLAGS = [
   { flag: '--http-port', key: 'httpPort', other: 18_081 },
   { flag: '--peer-port', key: 'peerPort', other: 19_091 },
   { flag: '--postgres-port', key: 'postgresPort', other: 15_432 },
+  { flag: '--sentinel-port', key: 'sentinelPort', other: 27_379 },
 ] as const
 
 /** Throws if a port is in use, naming the process that holds it and suggesting a fix. */

@@ -34,6 +34,8 @@ export interface LocalNode {
   readonly peerPort: number
   /** Absent if it is off, as in a cluster that an older version created. */
   readonly postgresPort?: number
+  /** Absent if it is off. */
+  readonly sentinelPort?: number
   /** The CA of the cluster's certificates. Absent without TLS. */
   readonly caFile?: string
 }
@@ -59,6 +61,7 @@ export interface LayoutOptions {
   readonly httpPort?: number
   readonly peerPort?: number
   readonly postgresPort?: number | 'off'
+  readonly sentinelPort?: number | 'off'
   /** Use TLS with generated certificates. */
   readonly tls?: boolean
   readonly compat?: Compat
@@ -147,6 +150,7 @@ export function newLayout(folder: string, options: LayoutOptions): ClusterLayout
     redisPort: base.redis + index,
     httpPort: base.http + index,
     peerPort: base.peer + index,
+    ...sentinelPortOf(options.sentinelPort, index),
     ...(options.tls === true ? { caFile: caFileOf(folder) } : {}),
   }))
   const layout = { folder: resolve(folder), nodes, compat: options.compat ?? null }
@@ -179,8 +183,11 @@ export function adaptLayout(saved: ClusterLayout, options: LayoutOptions): Clust
       'create a new cluster with another --data DIR',
     )
   }
-  const nodes = saved.nodes.map((node, index) => ({
+  const nodes = saved.nodes.map(({ sentinelPort, ...node }, index) => ({
     ...node,
+    ...(options.sentinelPort === undefined
+      ? sentinelPortOf(sentinelPort, 0)
+      : sentinelPortOf(options.sentinelPort, index)),
     ...(options.tls === true ? { caFile: caFileOf(saved.folder) } : {}),
     redisPort: options.redisPort === undefined ? node.redisPort : options.redisPort + index,
     httpPort: options.httpPort === undefined ? node.httpPort : options.httpPort + index,
@@ -191,12 +198,19 @@ export function adaptLayout(saved: ClusterLayout, options: LayoutOptions): Clust
   return layout
 }
 
+function sentinelPortOf(
+  first: LayoutOptions['sentinelPort'],
+  index: number,
+): Pick<LocalNode, 'sentinelPort'> {
+  return typeof first === 'number' ? { sentinelPort: first + index } : {}
+}
+
 function caFileOf(folder: string): string {
   return join(tlsDirectory(folder), 'ca.crt')
 }
 
 export function portsOf(
-  { redisPort, httpPort, peerPort, postgresPort }: LocalNode,
+  { redisPort, httpPort, peerPort, postgresPort, sentinelPort }: LocalNode,
   withPostgres = true,
 ): number[] {
   return [
@@ -204,6 +218,7 @@ export function portsOf(
     httpPort,
     peerPort,
     ...(withPostgres && postgresPort !== undefined ? [postgresPort] : []),
+    ...(sentinelPort === undefined ? [] : [sentinelPort]),
   ]
 }
 

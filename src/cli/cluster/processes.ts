@@ -18,8 +18,10 @@ import { dataDirectory, HOST, logFile, pidFile } from './layout.ts'
 const PER_NODE_VARIABLES = [
   'KVORUM_ADVERTISE_REDIS',
   'KVORUM_ADVERTISE_HTTP',
+  'KVORUM_ADVERTISE_SENTINEL',
   'KVORUM_NODE_PROGRAM',
   'KVORUM_POSTGRES_PORT',
+  'KVORUM_SENTINEL_PORT',
 ]
 /** A log larger than this is rotated when its node starts. */
 const LOG_BYTES_MAX = 64 * 1024 * 1024
@@ -47,6 +49,7 @@ export function startNode(layout: ClusterLayout, node: LocalNode, more: readonly
       `--http-port=${node.httpPort}`,
       `--peer-port=${node.peerPort}`,
       ...(node.postgresPort === undefined ? [] : [`--postgres-port=${node.postgresPort}`]),
+      ...(node.sentinelPort === undefined ? [] : [`--sentinel-port=${node.sentinelPort}`]),
       `--data=${dataDirectory(layout, node)}`,
       `--cluster=${members}`,
       ...certificateFlags(layout, node),

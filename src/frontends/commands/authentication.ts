@@ -16,11 +16,13 @@ import {
   textReply,
 } from '../../protocol/reply.ts'
 import type { FrontendContext } from '../context.ts'
-import { type DeferredReply, localCommand, type RedisClient } from '../local-command.ts'
+import { type DeferredReply, type LocalCommand, localCommand, type RedisClient } from '../local-command.ts'
 import { logIn } from '../security/login.ts'
 import { UNAUTHENTICATED } from '../security/unauthenticated.ts'
 import { REDIS_VERSION } from '../version.ts'
 import { isClientName, NAME_ERROR } from './client-names.ts'
+
+type ServerMode = 'standalone' | 'sentinel'
 
 const NO_PASSWORD = errorReply(
   'ERR AUTH <password> called without any password configured for the default user. ' +
@@ -51,14 +53,21 @@ export const hello = localCommand('hello', {
   isOpen: true,
   since: '6.0.0',
   summary: 'Selects the protocol version. Can also authenticate and name the connection.',
-  run: (client, args, frontend) => {
+  run: helloAs('standalone'),
+})
+
+/** HELLO on the Sentinel port, where a client may select RESP3 without a password. */
+export const sentinelHello: LocalCommand = { ...hello, run: helloAs('sentinel') }
+
+function helloAs(mode: ServerMode): LocalCommand['run'] {
+  return (client, args, frontend) => {
     const options = parseHello(args)
     if (Buffer.isBuffer(options)) return options
     const { user, password } = options
-    const greet = (): Buffer => greeting(client, frontend, options)
+    const greet = (): Buffer => greeting(client, frontend, options, mode)
     return user === null ? greet() : login(client, frontend, user, password, greet)
-  },
-})
+  }
+}
 
 /** Authenticates, then returns the reply of `then` or the error. Returns null if the reply comes later. */
 function login(
@@ -82,14 +91,20 @@ function login(
   return null
 }
 
-function greeting(client: RedisClient, frontend: FrontendContext, { name, protocol }: HelloOptions): Buffer {
-  if (client.principal === UNAUTHENTICATED) return HELLO_NOAUTH
+function greeting(
+  client: RedisClient,
+  frontend: FrontendContext,
+  { name, protocol }: HelloOptions,
+  mode: ServerMode,
+): Buffer {
+  const needsLogin = mode === 'standalone' || frontend.config.sentinelAuth
+  if (needsLogin && client.principal === UNAUTHENTICATED) return HELLO_NOAUTH
   if (name !== null) {
     if (!isClientName(name)) return NAME_ERROR
     client.name = name.toString('latin1')
   }
   if (protocol !== null) client.protocol = protocol
-  return helloReply(client, frontend.executor.status())
+  return helloReply(client, frontend.executor.status(), mode)
 }
 
 interface HelloOptions {
@@ -123,7 +138,8 @@ function parseHello(args: readonly Buffer[]): HelloOptions | Buffer {
   return options
 }
 
-function helloReply(client: RedisClient, status: NodeStatus): Buffer {
+function helloReply(client: RedisClient, status: NodeStatus, mode: ServerMode): Buffer {
+  const role = [textReply('role'), textReply(status.role === 'leader' ? 'master' : 'replica')]
   return mapReply([
     textReply('server'),
     textReply('redis'),
@@ -134,9 +150,8 @@ function helloReply(client: RedisClient, status: NodeStatus): Buffer {
     textReply('id'),
     integerReply(client.id),
     textReply('mode'),
-    textReply('standalone'),
-    textReply('role'),
-    textReply(status.role === 'leader' ? 'master' : 'replica'),
+    textReply(mode),
+    ...(mode === 'sentinel' ? [] : role),
     textReply('modules'),
     EMPTY_ARRAY_REPLY,
   ])

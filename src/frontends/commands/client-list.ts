@@ -57,7 +57,7 @@ export function describeClient(
   const nowMs = frontend.clock.monotonicMs()
   const seconds = (sinceMs: number): number => Math.max(0, Math.floor((nowMs - sinceMs) / 1000))
   const queryBytes = query.length === 0 ? 0 : arrayReply(query.map(bulkReply)).length
-  const subscriptions = client && frontend.pushes.pubsub.subscriptions.of(client)
+  const subscriptions = client && frontend.pushes.subscriptionsOf(client)
   const multi = client && multiOf(client)
   const queued = multi?.transaction?.commands.flatMap(({ args }) => args) ?? []
   const queuedBytes = bytesOf(queued)

@@ -14,13 +14,16 @@ export function helpOf(container: string, since: string, ...further: string[]): 
     summary: 'Lists the subcommands.',
     run: (_client, _args, frontend) => {
       const entry = frontend.commands.byName.get(container)
-      const subcommands = entry === undefined ? [] : supportedSubcommands(entry)
-      const title = `${container.toUpperCase()} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`
-      const lines = subcommands.flatMap(({ spec }) => {
-        const sub = spec.name.slice(spec.name.indexOf('|') + 1).toUpperCase()
-        return [`${sub} ${displaySyntax(spec.syntax)}`.trimEnd(), `    ${spec.summary}`]
-      })
-      return arrayReply([title, ...lines].map(simpleReply))
+      return helpReply(container, entry === undefined ? [] : supportedSubcommands(entry))
     },
   })
+}
+
+export function helpReply(container: string, subcommands: readonly Pick<LocalCommand, 'spec'>[]): Buffer {
+  const title = `${container.toUpperCase()} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`
+  const lines = subcommands.flatMap(({ spec }) => {
+    const sub = spec.name.slice(spec.name.indexOf('|') + 1).toUpperCase()
+    return [`${sub} ${displaySyntax(spec.syntax)}`.trimEnd(), `    ${spec.summary}`]
+  })
+  return arrayReply([title, ...lines].map(simpleReply))
 }

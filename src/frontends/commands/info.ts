@@ -2,7 +2,6 @@
  * INFO: the Redis sections and fields that clients, proxies and exporters read, all with true values for this node,
  * plus a raft section.
  */
-import { createHash } from 'node:crypto'
 import { availableParallelism, freemem, platform, release, totalmem } from 'node:os'
 import type { NodeStatus } from '../../api/execute.ts'
 import { cachedScriptCount } from '../../engine/scripts/compiled.ts'
@@ -11,7 +10,7 @@ import { hostOf } from '../../transport/address.ts'
 import type { FrontendContext } from '../context.ts'
 import { lastSaveSeconds } from '../last-save.ts'
 import { localCommand } from '../local-command.ts'
-import { followersOf, portOf, redisRole } from '../replication.ts'
+import { followersOf, portOf, redisRole, runId } from '../replication.ts'
 import { multiOf } from '../resp/multi.ts'
 import { blockedClients } from '../stats/blocked-clients.ts'
 import { REDIS_VERSION } from '../version.ts'
@@ -19,8 +18,8 @@ import { memoryParts } from './memory-parts.ts'
 
 const PERCENTILES = [50, 99, 99.9]
 
-type Fields = readonly (readonly [name: string, value: string | number])[]
-type Section = (frontend: FrontendContext, status: NodeStatus) => Fields
+export type InfoFields = readonly (readonly [name: string, value: string | number])[]
+type Section = (frontend: FrontendContext, status: NodeStatus) => InfoFields
 
 export const info = localCommand('info', {
   syntax: '[section:string]...',
@@ -31,7 +30,9 @@ export const info = localCommand('info', {
   note: 'Omits fields that do not apply to Kvorum. Adds a `raft` section.',
   run: (_client, args, frontend) => {
     const status = frontend.executor.status()
-    const texts = chosenSections(args).map((name) => sectionText(name, frontend, status))
+    const texts = chosenSections(args, [...sections.keys()]).map((name) =>
+      sectionText(name, sections.get(name)?.(frontend, status) ?? []),
+    )
     return verbatimReply('txt', texts.join('\r\n'))
   },
 })
@@ -59,22 +60,19 @@ const TITLES: Readonly<Record<string, string>> = { cpu: 'CPU' }
 const LONG_SECTIONS = new Set(['commandstats', 'latencystats'])
 
 /** Unknown sections are left out, as in Redis. */
-function chosenSections(args: readonly Buffer[]): string[] {
+export function chosenSections(args: readonly Buffer[], known: readonly string[]): string[] {
   const words = new Set(args.map((arg) => arg.toString('latin1').toLowerCase()))
   const isAll = words.has('all') || words.has('everything')
   const isDefault = words.size === 0 || words.has('default')
-  return [...sections.keys()].filter(
-    (name) => isAll || words.has(name) || (isDefault && !LONG_SECTIONS.has(name)),
-  )
+  return known.filter((name) => isAll || words.has(name) || (isDefault && !LONG_SECTIONS.has(name)))
 }
 
-function sectionText(name: string, frontend: FrontendContext, status: NodeStatus): string {
+export function sectionText(name: string, fields: InfoFields): string {
   const title = TITLES[name] ?? name.charAt(0).toUpperCase() + name.slice(1)
-  const fields = sections.get(name)?.(frontend, status) ?? []
   return `# ${title}\r\n${fields.map(([field, value]) => `${field}:${value}\r\n`).join('')}`
 }
 
-function server(frontend: FrontendContext, status: NodeStatus): Fields {
+function server(frontend: FrontendContext, status: NodeStatus): InfoFields {
   const upSeconds = Math.floor((frontend.clock.monotonicMs() - frontend.startedAtMs) / 1000)
   const micros = Math.floor(frontend.clock.wallMs() * 1000)
   return [
@@ -90,6 +88,7 @@ function server(frontend: FrontendContext, status: NodeStatus): Fields {
     ['tcp_port', frontend.redisPort],
     ['http_port', frontend.httpPort],
     ['postgres_port', frontend.postgresPort ?? 0],
+    ['sentinel_port', frontend.sentinelPort ?? 0],
     ['server_time_usec', micros],
     ['uptime_in_seconds', upSeconds],
     ['uptime_in_days', Math.floor(upSeconds / 86_400)],
@@ -100,7 +99,7 @@ function server(frontend: FrontendContext, status: NodeStatus): Fields {
   ]
 }
 
-function clients(frontend: FrontendContext): Fields {
+function clients(frontend: FrontendContext): InfoFields {
   let outputMax = 0
   let watching = 0
   for (const client of frontend.clients.all.values()) outputMax = Math.max(outputMax, client.replyBytes)
@@ -120,7 +119,7 @@ function clients(frontend: FrontendContext): Fields {
   ]
 }
 
-function memory(frontend: FrontendContext, status: NodeStatus): Fields {
+function memory(frontend: FrontendContext, status: NodeStatus): InfoFields {
   const { rss, heapUsed, external } = process.memoryUsage()
   const used = heapUsed + external
   const peakBytes = process.resourceUsage().maxRSS * 1024
@@ -146,7 +145,7 @@ function memory(frontend: FrontendContext, status: NodeStatus): Fields {
   ]
 }
 
-function persistence(frontend: FrontendContext, status: NodeStatus): Fields {
+function persistence(frontend: FrontendContext, status: NodeStatus): InfoFields {
   const { isRunning, isFailing, durationMs } = frontend.executor.measurements().backups
   return [
     ['loading', status.role === 'forming' ? 1 : 0],
@@ -164,7 +163,7 @@ function persistence(frontend: FrontendContext, status: NodeStatus): Fields {
   ]
 }
 
-function stats(frontend: FrontendContext, status: NodeStatus): Fields {
+function stats(frontend: FrontendContext, status: NodeStatus): InfoFields {
   const counted = frontend.stats
   const counter = (name: string): number => status.counters[name] ?? 0
   return [
@@ -191,7 +190,7 @@ function stats(frontend: FrontendContext, status: NodeStatus): Fields {
   ]
 }
 
-function replication(_frontend: FrontendContext, status: NodeStatus): Fields {
+function replication(_frontend: FrontendContext, status: NodeStatus): InfoFields {
   const role = redisRole(status)
   const fields: (readonly [string, string | number])[] = [['role', role]]
   if (role === 'slave') fields.push(...followerFields(status))
@@ -215,7 +214,7 @@ function replication(_frontend: FrontendContext, status: NodeStatus): Fields {
   return fields
 }
 
-function followerFields(status: NodeStatus): Fields {
+function followerFields(status: NodeStatus): InfoFields {
   const leader = status.peers.find((peer) => peer.member.name === status.leader)
   const heardMs =
     leader === undefined || leader.lastHeardMs === Number.POSITIVE_INFINITY ? -1 : leader.lastHeardMs
@@ -235,7 +234,7 @@ function followerFields(status: NodeStatus): Fields {
 }
 
 /** `calls` counts executions. `usec` runs from the event-loop iteration that read a command to that of its reply. */
-function commandStats(frontend: FrontendContext): Fields {
+function commandStats(frontend: FrontendContext): InfoFields {
   return frontend.commands.called.map(({ spec, stats }) => {
     const micros = Math.round(stats.seconds * 1e6)
     const perCall = stats.calls === 0 ? '0.00' : (micros / stats.calls).toFixed(2)
@@ -248,7 +247,7 @@ function commandStats(frontend: FrontendContext): Fields {
 }
 
 /** Percentiles are rounded up to powers of two. */
-function latencyStats(frontend: FrontendContext): Fields {
+function latencyStats(frontend: FrontendContext): InfoFields {
   return frontend.commands.called.flatMap(({ spec, stats }) => {
     const { micros } = stats
     if (micros === null) return []
@@ -267,13 +266,13 @@ function percentileOf(micros: Float64Array, percentile: number): number {
   return 2 ** Math.max(0, bucket)
 }
 
-function errorStats(frontend: FrontendContext): Fields {
+function errorStats(frontend: FrontendContext): InfoFields {
   return [...frontend.stats.errors.counts].map(
     ([code, count]) => [`errorstat_${code}`, `count=${count}`] as const,
   )
 }
 
-function cpu(): Fields {
+function cpu(): InfoFields {
   const { user, system } = process.cpuUsage()
   return [
     ['used_cpu_sys', (system / 1e6).toFixed(6)],
@@ -282,7 +281,7 @@ function cpu(): Fields {
   ]
 }
 
-function keyspace(_frontend: FrontendContext, status: NodeStatus): Fields {
+function keyspace(_frontend: FrontendContext, status: NodeStatus): InfoFields {
   return status.keyspace
     .filter(({ keys }) => keys > 0)
     .map(
@@ -291,7 +290,7 @@ function keyspace(_frontend: FrontendContext, status: NodeStatus): Fields {
     )
 }
 
-function raft(_frontend: FrontendContext, status: NodeStatus): Fields {
+function raft(_frontend: FrontendContext, status: NodeStatus): InfoFields {
   const { confState } = status
   return [
     ['raft_node', status.name],
@@ -312,11 +311,6 @@ function raft(_frontend: FrontendContext, status: NodeStatus): Fields {
     ['raft_damaged_places', status.counters.damaged_places ?? 0],
     ['kvorum_revision', status.revision],
   ]
-}
-
-/** Derives an id of 40 hex digits, as tools expect, from `text`. */
-export function runId(text: string): string {
-  return createHash('sha1').update(text).digest('hex')
 }
 
 function human(bytes: number): string {

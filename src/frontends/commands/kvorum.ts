@@ -121,7 +121,7 @@ function waitIn(words: readonly string[]): Pick<JoinRequest, 'waitMs'> | null {
  * Replies when the leader is done, so later commands on this connection see the change. With WAIT, a timeout returns
  * the catch-up progress of the joining node, and the client asks again.
  */
-function administer(client: RedisClient, frontend: FrontendContext, request: AdminRequest): null {
+export function administer(client: RedisClient, frontend: FrontendContext, request: AdminRequest): null {
   const answer = blockUntilReply(client)
   const wantsProgress = isJoin(request) && request.waitMs !== undefined
   const text = JSON.stringify(request)
@@ -145,7 +145,7 @@ function learningReply({ done, total, unit }: Learning): Buffer {
 }
 
 /** The node's status, with addresses that this client can connect to. */
-function statusFor(client: RedisClient, frontend: FrontendContext): NodeStatus {
+export function statusFor(client: RedisClient, frontend: FrontendContext): NodeStatus {
   return asSeenFrom(hostOf(client.local), frontend.executor.status())
 }
 

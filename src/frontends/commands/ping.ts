@@ -13,7 +13,7 @@ export const ping = localCommand('ping', {
   run: (client, args, frontend) => {
     if (args.length > 1) return wrongArity({ name: 'ping' })
     const message = args[0]
-    if (client.protocol === 2 && frontend.pushes.pubsub.subscriptions.of(client) !== null) {
+    if (client.protocol === 2 && frontend.pushes.subscriptionsOf(client) !== null) {
       // In subscriber mode, a reply must have the form of a message.
       return arrayReply([textReply('pong'), bulkReply(message ?? NO_MESSAGE)])
     }

@@ -21,7 +21,7 @@ import type { FrontendContext } from '../context.ts'
 import type { Monitors } from '../push/monitors.ts'
 import { refusalFor } from '../push/pubsub/mode.ts'
 import { mayKeepListening } from '../push/reauthorize.ts'
-import type { CommandEntry } from '../registry/commands.ts'
+import type { CommandEntry, Commands } from '../registry/commands.ts'
 import { type Identity, watchIdentity } from '../security/identity.ts'
 import { UNAUTHENTICATED } from '../security/unauthenticated.ts'
 import { RespCalls } from './calls.ts'
@@ -69,6 +69,8 @@ export class RespConnection implements RedisClient {
   readonly #calls: RespCalls
   readonly #multi = multiOf(this)
   readonly #monitors: Monitors
+  /** False on the Sentinel port, which MONITOR and CLIENT PAUSE do not affect. */
+  readonly #servesData: boolean
   /** Commands must take the slow path: the user is not root, or MULTI, tracking, a mode or a pause is active. */
   #isGuarded: boolean
   #stage: Stage = 'open'
@@ -78,8 +80,9 @@ export class RespConnection implements RedisClient {
   readonly #close: LingeringClose
   readonly #output: OutputWatch
 
-  constructor(frontend: FrontendContext, socket: Socket, onClosed: () => void) {
+  constructor(frontend: FrontendContext, commands: Commands, socket: Socket, onClosed: () => void) {
     this.#frontend = frontend
+    this.#servesData = commands === frontend.commands
     this.#monitors = frontend.pushes.monitors
     this.#socket = socket
     this.#onClosed = onClosed
@@ -91,7 +94,7 @@ export class RespConnection implements RedisClient {
     this.lastActiveMs = this.connectedAtMs
     this.principal = frontend.defaultIdentity.principal
     this.#isGuarded = this.principal.account !== null || frontend.gate.pause.isActive
-    this.#parser = new RespParser(frontend.commands.names)
+    this.#parser = new RespParser(commands.names)
     this.#parser.isTrusted = this.principal !== UNAUTHENTICATED
     this.#replies = new ReplyQueue(socket, frontend, () => this.#flushed())
     this.#calls = new RespCalls(this, frontend, this.#replies)
@@ -151,7 +154,7 @@ export class RespConnection implements RedisClient {
 
   review(): void {
     const { pushes, gate } = this.#frontend
-    const isSubscribed = pushes.pubsub.subscriptions.of(this) !== null
+    const isSubscribed = pushes.subscriptionsOf(this) !== null
     const isPlain =
       this.principal.account === null && this.#multi.transaction === null && this.#calls.replyMode === 'on'
     this.isListening = isSubscribed || this.#monitors.has(this)
@@ -253,7 +256,7 @@ export class RespConnection implements RedisClient {
       parser.failAsHttp()
       this.#refuseStream()
     } else if (entry === null) {
-      this.#refuse(this.principal === UNAUTHENTICATED ? NOAUTH : unknownCommand(parser.name, parser.args))
+      this.#refuseUnknown(unknownCommand(parser.name, parser.args))
     } else if (entry.subcommands !== null && parser.args.length > 0) {
       this.#subcommand(entry, parser.args)
     } else {
@@ -266,8 +269,12 @@ export class RespConnection implements RedisClient {
     const name = args[0] as Buffer
     const sub = container.subcommands?.get(name.toString('latin1').toLowerCase())
     if (sub !== undefined) this.#dispatch(sub, args.slice(1), args.length + 1)
-    else
-      this.#refuse(this.principal === UNAUTHENTICATED ? NOAUTH : unknownSubcommand(container.spec.name, name))
+    else this.#refuseUnknown(unknownSubcommand(container.spec.name, name))
+  }
+
+  /** Clients probe a Sentinel for optional commands without a password, and NOAUTH would make them give up. */
+  #refuseUnknown(reply: Buffer): void {
+    this.#refuse(this.principal === UNAUTHENTICATED && this.#servesData ? NOAUTH : reply)
   }
 
   /** `count` is the number of words, as arity counts them. */
@@ -298,9 +305,9 @@ export class RespConnection implements RedisClient {
 
   /** The slow path; true when the command was dealt with. */
   #guarded(entry: CommandEntry, args: readonly Buffer[], isLengthOk: boolean): boolean {
-    const { pubsub, tracking } = this.#frontend.pushes
+    const { pushes } = this.#frontend
     const prevented =
-      refusalFor(this, pubsub.subscriptions.of(this) !== null, entry) ??
+      refusalFor(this, pushes.subscriptionsOf(this) !== null, entry) ??
       (isLengthOk ? this.#denied(entry, args) : null)
     if (prevented !== null) {
       this.#refuse(prevented)
@@ -308,7 +315,7 @@ export class RespConnection implements RedisClient {
     }
     const { transaction } = this.#multi
     const isQueued = transaction !== null && entry.local?.inTransaction !== 'now'
-    tracking.of(this)?.begin(entry.spec, isQueued)
+    pushes.tracking.of(this)?.begin(entry.spec, isQueued)
     if (!isQueued) return this.#paused(entry, args)
     const refusal = isLengthOk ? transaction.offer(entry, args, this.#parser.bytes) : wrongArity(entry.spec)
     if (refusal !== null) this.#refuse(refusal)
@@ -319,20 +326,21 @@ export class RespConnection implements RedisClient {
     return true
   }
 
-  #denied({ spec }: CommandEntry, args: readonly Buffer[]): Buffer | null {
+  #denied({ spec, local }: CommandEntry, args: readonly Buffer[]): Buffer | null {
+    if (local?.isOpen === true) return null
     const context = this.#multi.transaction === null ? 'toplevel' : 'multi'
     return this.#frontend.gate.authorize(this, spec, args, context)
   }
 
   /** Shows the command to monitors, unless its arity is wrong. */
   #show({ spec }: CommandEntry, args: readonly Buffer[], isLengthOk: boolean): void {
-    if (this.#monitors.size > 0 && isLengthOk) this.#monitors.show(this, spec, args)
+    if (this.#monitors.size > 0 && isLengthOk && this.#servesData) this.#monitors.show(this, spec, args)
   }
 
   /** CLIENT PAUSE: blocks the connection, and dispatches the command again when the pause ends. */
   #paused(entry: CommandEntry, args: readonly Buffer[]): boolean {
     const { pause } = this.#frontend.gate
-    if (!pause.holds(entry)) return false
+    if (!this.#servesData || !pause.holds(entry)) return false
     const mode = this.#calls.replyMode
     this.block()
     pause.await(() => {

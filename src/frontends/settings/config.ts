@@ -21,6 +21,12 @@ export interface FrontendConfig {
   readonly httpPort: number
   /** Null = not opened. It is a separate port even with `onePort`. */
   readonly postgresPort: number | null
+  /** Like `postgresPort`. */
+  readonly sentinelPort: number | null
+  /** The name under which Sentinel clients ask for the master. */
+  readonly sentinelMasterName: string
+  /** Clients of the Sentinel port must authenticate even to find the master. */
+  readonly sentinelAuth: boolean
   /** 'host:port' under which clients reach this node; '' = host and port as bound. */
   readonly advertiseRedis: string
   readonly advertiseHttp: string
@@ -54,6 +60,8 @@ export interface FrontendConfig {
   readonly consoleDirectory: string
   /** The timeout of a RESP client's command, in milliseconds (R15). */
   readonly commandTimeoutMs: number
+  /** How long a Sentinel query waits for an election, in milliseconds. */
+  readonly electionTimeoutMs: number
   /** The timeout of a SQL request, which may read a whole table. */
   readonly sqlTimeoutMs: number
   /** The timeout for receiving HTTP request headers, in milliseconds. The whole request gets six times that. */
@@ -101,6 +109,9 @@ export const defaultFrontendConfig: FrontendConfig = {
   redisPort: 6379,
   httpPort: 8080,
   postgresPort: null,
+  sentinelPort: null,
+  sentinelMasterName: 'mymaster',
+  sentinelAuth: false,
   advertiseRedis: '',
   advertiseHttp: '',
   allowedHosts: [],
@@ -118,6 +129,7 @@ export const defaultFrontendConfig: FrontendConfig = {
   buildDate: null,
   consoleDirectory: '',
   commandTimeoutMs: 2 * limits.holdMs,
+  electionTimeoutMs: 400,
   sqlTimeoutMs: 60_000,
   httpHeadersMs: 10_000,
   httpReplyBytes: limits.httpReplyBytes,

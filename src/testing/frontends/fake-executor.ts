@@ -98,6 +98,7 @@ export class FakeExecutor implements Executor {
   /** What takeExecutedMs() returns next. */
   executedMs = 0
   #held: (() => void)[] = []
+  readonly #leaderListeners = new Set<() => void>()
   #lastSession = 0
   #sequence = 0
   #nowMs = 1_700_000_000_000
@@ -253,6 +254,17 @@ export class FakeExecutor implements Executor {
       checks: (this.overrides.reasons ?? []).map((failure) => ({ name: 'fake', failure })),
       ...this.overrides,
     }
+  }
+
+  watchLeader(listener: () => void): () => void {
+    this.#leaderListeners.add(listener)
+    return () => this.#leaderListeners.delete(listener)
+  }
+
+  /** Overrides status(), and reports a change of the leader. */
+  changeLeader(overrides: Partial<NodeStatus>): void {
+    this.overrides = overrides
+    for (const listener of this.#leaderListeners) listener()
   }
 
   randomKeyRange(database: number, fraction: number): RandomKeyRange {

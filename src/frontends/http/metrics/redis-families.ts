@@ -3,9 +3,8 @@
  * cluster appears as one replicated server: the leader is the master, and its followers are the replicas.
  */
 import { platform, release, totalmem } from 'node:os'
-import { runId } from '../../commands/info.ts'
 import { lastSaveSeconds } from '../../last-save.ts'
-import { followersOf, redisRole } from '../../replication.ts'
+import { followersOf, redisRole, runId } from '../../replication.ts'
 import { blockedClients } from '../../stats/blocked-clients.ts'
 import { REDIS_VERSION } from '../../version.ts'
 import {
