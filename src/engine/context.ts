@@ -10,6 +10,7 @@ import type { NotificationClass } from '../protocol/notification-classes.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
 import { ReplicatedSettings } from './cluster/settings.ts'
 import { EffectsStage, type RecordChange } from './effects/effects.ts'
+import { Libraries } from './functions/libraries.ts'
 import { releaseRows } from './keyspace/collections/collection-gc.ts'
 import type { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { HEAD_START_SIZE, idOf } from './keyspace/collections/head.ts'
@@ -68,6 +69,7 @@ export class CommandContext {
   readonly replicated = this
   readonly wallTime = new WallTime()
   readonly tables = new Tables()
+  readonly libraries = new Libraries()
   readonly returned = new ReturnedRows()
   /** Everything that is stored, as this command sees it. */
   readonly rows: Rows
@@ -103,6 +105,8 @@ export class CommandContext {
   isTaking = false
   /** The ACL rules of the calling account, checked for nested commands; null for root. */
   rules: AclRules | null = null
+  /** The name of the account of a write; '' for root. */
+  account = ''
   /** R6: commands that grow data are refused. Replicated state. */
   growthRefused = false
   /** The command has run one that can add data, so it needs room in its entry (R20). */
@@ -332,6 +336,7 @@ export class CommandContext {
     this.isTaking = false
     this.mayGrow = false
     this.rules = options.rules
+    this.account = ''
     this.scripts.begin(options.isOwn)
     this.#changed = false
     this.needsTick = false
@@ -347,6 +352,7 @@ export class CommandContext {
     this.databases.commit()
     this.idempotency.commit()
     this.tables.commit()
+    this.libraries.commit()
     this.lockTable.commit()
     if (!this.needsTick) this.keyspaceStats.commit()
     return this.#changed
@@ -361,6 +367,7 @@ export class CommandContext {
     this.databases.rollBack()
     this.idempotency.rollBack()
     this.tables.rollBack()
+    this.libraries.rollBack()
     this.lockTable.rollBack()
     this.effects.clear()
   }

@@ -19,6 +19,7 @@ import { commandRow, commandTable, internalCommands } from './commands/command-t
 import { declaredKeys } from './commands/declared-keys.ts'
 import { type BeginOptions, CommandContext } from './context.ts'
 import type { Effects } from './effects/effects.ts'
+import type { LibraryUsage } from './functions/libraries.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { LongRangeRead } from './keyspace/collections/long-range-read.ts'
 import { LongRead } from './keyspace/collections/long-read.ts'
@@ -101,6 +102,10 @@ export class KvEngine implements Engine {
 
   get tables(): Tables {
     return this.#context.tables
+  }
+
+  get libraryTotals(): LibraryUsage {
+    return this.#context.libraries.totals
   }
 
   get locks(): LocksView {

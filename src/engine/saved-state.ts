@@ -4,7 +4,7 @@
  *
  *   u32 state version, u32 cluster version, u64 stamp, wall time (from 5), u64 revision, u8 growth refused,
  *   databases, deletions, creations (from 4), idempotency keys and settings (from 2), collections (from 6),
- *   tables (from 7), locks (from 10), sessions
+ *   tables (from 7), locks (from 10), totals of function libraries (from 11), sessions
  *
  * A newer version is refused as too new. Missing or extra bytes mean corruption.
  */
@@ -14,17 +14,24 @@ import { ByteReader } from '../lib/byte-reader.ts'
 import { ByteWriter } from '../lib/byte-writer.ts'
 import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../sql/environment.ts'
 import type { CommandContext } from './context.ts'
-import { ACCOUNTS_LEVEL, COLLECTIONS_LEVEL, CREATIONS_LEVEL, SQL_LEVEL, WALL_TIME_LEVEL } from './level.ts'
+import {
+  ACCOUNTS_LEVEL,
+  COLLECTIONS_LEVEL,
+  CREATIONS_LEVEL,
+  FUNCTIONS_LEVEL,
+  SQL_LEVEL,
+  WALL_TIME_LEVEL,
+} from './level.ts'
 import type { Sessions } from './sessions/sessions.ts'
 import type { TablesFormat } from './tables/tables.ts'
 import { tooNew } from './too-new.ts'
 
 /**
  * Version 1 had no idempotency keys or settings, 2 tracked flushes only for all databases together, 3 had no creations,
- * 4 no wall time, 5 no collections, 6 no tables, 7 no origin of `_seq` after a restore, 8 no schema objects, and
- * 9 no lock table.
+ * 4 no wall time, 5 no collections, 6 no tables, 7 no origin of `_seq` after a restore, 8 no schema objects,
+ * 9 no lock table, and 10 no function libraries.
  */
-const STATE_VERSION = 10
+const STATE_VERSION = 11
 const WITHOUT_CREATIONS = 3
 const WITHOUT_WALL_TIME = 4
 const WITHOUT_COLLECTIONS = 5
@@ -32,6 +39,7 @@ const WITHOUT_TABLES = 6
 const WITHOUT_SEQ_ORIGIN = 7
 const WITHOUT_OBJECTS = 8
 const WITHOUT_LOCKS = 9
+const WITHOUT_LIBRARIES = 10
 
 /** How far the log has been applied, as clients see it. */
 export interface AppliedClock {
@@ -60,6 +68,7 @@ export function saveState(
   if (version > WITHOUT_COLLECTIONS) context.collections.save(writer)
   if (version > WITHOUT_TABLES) context.tables.save(writer, tablesFormat(version))
   if (version > WITHOUT_LOCKS) context.lockTable.store.save(writer)
+  if (version > WITHOUT_LIBRARIES) context.libraries.save(writer)
   sessions.save(writer)
   // Copy it to its exact length, because the store keeps it and the writer's buffer is larger.
   return Buffer.from(writer.finish())
@@ -91,6 +100,7 @@ export function loadState(
   context.collections.load(version > WITHOUT_COLLECTIONS ? reader : null)
   context.tables.load(version > WITHOUT_TABLES ? reader : null, tablesFormat(version))
   context.lockTable.store.load(version > WITHOUT_LOCKS ? reader : null)
+  context.libraries.load(version > WITHOUT_LIBRARIES ? reader : null)
   sessions.load(reader)
   reader.end()
   return { stampMs, revision }
@@ -102,7 +112,8 @@ function tablesFormat(version: number): TablesFormat {
 
 /** The newest format that every binary of a cluster at `level` can read. */
 function stateVersionOf(level: number): number {
-  if (level >= TRANSACTIONS_LEVEL) return STATE_VERSION
+  if (level >= FUNCTIONS_LEVEL) return STATE_VERSION
+  if (level >= TRANSACTIONS_LEVEL) return WITHOUT_LIBRARIES
   if (level >= POSTGRES_LEVEL) return WITHOUT_LOCKS
   if (level >= ACCOUNTS_LEVEL) return WITHOUT_OBJECTS
   if (level >= SQL_LEVEL) return WITHOUT_SEQ_ORIGIN

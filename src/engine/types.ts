@@ -8,6 +8,7 @@ import type { Command, DecodedCommand } from '../protocol/commands.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
 import type { SettingName } from './cluster/settings.ts'
 import type { Effects } from './effects/effects.ts'
+import type { LibraryUsage } from './functions/libraries.ts'
 import type { LongRangeRead } from './keyspace/collections/long-range-read.ts'
 import type { LongRead } from './keyspace/collections/long-read.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
@@ -102,6 +103,8 @@ export interface Engine {
 
   /** The schema and counters of SQL tables. */
   readonly tables: Tables
+  /** The number and size of the function libraries. */
+  readonly libraryTotals: LibraryUsage
   /** The SQL locks of transactions and sessions (P13). */
   readonly locks: LocksView
   /** The rows that write plans returned for clients of this node. */

@@ -429,10 +429,6 @@ describe('the others', () => {
   test('other types, functions and replication are refused with a reason, and break a MULTI', async () => {
     const client = await fixture.client()
     assert.match(await client.replies('PFSELFTEST'), /^-ERR PFSELFTEST is not supported: it tests Redis/)
-    assert.match(
-      await client.replies('FCALL x 0'),
-      /^-ERR FCALL is not supported yet: send the script with EVAL/,
-    )
     assert.match(await client.replies('BGSAVE'), /majority/)
     assert.match(await client.replies('MODULE LOAD x'), /no modules/)
     assert.match(

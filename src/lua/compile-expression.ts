@@ -328,20 +328,24 @@ export function functionMaker(
   const weight = CALL_WEIGHT + body.body.depth
   const captured = parameters.filter(({ isCaptured }) => isCaptured).map(({ slot }) => slot)
   return (upvalues) =>
-    new LuaFunction('?', (machine: LuaMachine, args: LuaValues) => {
-      machine.budget.charge(CALL_COST + count * PARAMETER_COST)
-      machine.enter(weight)
-      const slots: LuaFrame['slots'] = args.slice(0, count)
-      while (slots.length < count) slots.push(undefined)
-      for (const slot of captured) slots[slot] = new UpvalueCell(slots[slot] as LuaValue)
-      const varargs = isVariadic ? args.slice(count) : []
-      const frame: LuaFrame = { machine, slots, upvalues, varargs, result: [] }
-      machine.lines[++machine.level] = body.line
-      const signal = run(frame)
-      machine.level--
-      machine.leave(weight)
-      return signal === RETURN ? frame.result : []
-    })
+    new LuaFunction(
+      '?',
+      (machine: LuaMachine, args: LuaValues) => {
+        machine.budget.charge(CALL_COST + count * PARAMETER_COST)
+        machine.enter(weight)
+        const slots: LuaFrame['slots'] = args.slice(0, count)
+        while (slots.length < count) slots.push(undefined)
+        for (const slot of captured) slots[slot] = new UpvalueCell(slots[slot] as LuaValue)
+        const varargs = isVariadic ? args.slice(count) : []
+        const frame: LuaFrame = { machine, slots, upvalues, varargs, result: [] }
+        machine.lines[++machine.level] = body.line
+        const signal = run(frame)
+        machine.level--
+        machine.leave(weight)
+        return signal === RETURN ? frame.result : []
+      },
+      upvalues,
+    )
 }
 
 /** The description of an expression in error messages. */

@@ -206,9 +206,11 @@ function prepareTarget(target: LuaExpression, line: number): Prepare {
       }
     }
     case 'upvalue': {
-      const { index } = target
+      const { index, name } = target
       return (frame) => (value) => {
-        ;(frame.upvalues[index] as UpvalueCell).value = value
+        const cell = frame.upvalues[index] as UpvalueCell
+        if (cell.isShared) frame.machine.journal?.beforeAssignment(cell, value, name, line)
+        cell.value = value
       }
     }
     case 'global': {

@@ -7,6 +7,8 @@ export class UpvalueCell {
   value: LuaValue
   /** A closure has captured it, and its memory is charged. */
   isHeld = false
+  /** It outlives the run, so an assignment must go through the machine's journal. */
+  isShared = false
 
   constructor(value: LuaValue) {
     this.value = value

@@ -155,7 +155,7 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
     }
     if (table.metatable?.get('__metatable') !== undefined)
       machine.raise('cannot change a protected metatable')
-    if (table.isReadonly) machine.raiseInLibrary(READONLY)
+    if (table.isReadonly && !machine.journal?.admitsMetatable(table)) machine.raiseInLibrary(READONLY)
     table.metatable = metatable ?? null
     return table
   },

@@ -6,6 +6,7 @@ import type { CostMeter } from '../protocol/cost-meter.ts'
 import { FIELD_BYTES, LuaBudget, OBJECT_BYTES, SLOT_BYTES, type StepLimits } from './budget.ts'
 import { numberText } from './numbers.ts'
 import { ScriptRandom } from './random.ts'
+import type { StateJournal } from './shared-state.ts'
 import { LIST_BYTES, LuaTable, NO_NEW_FIELD, TABLE_BYTES } from './table.ts'
 import { LightUserdata, LuaError, LuaFunction, type LuaValue, type LuaValues } from './values.ts'
 
@@ -57,6 +58,8 @@ export class LuaMachine {
   /** The name of the script in error messages. */
   readonly chunk: string
   readonly random = new ScriptRandom()
+  /** Set if the run uses variables and tables that an earlier run left behind. */
+  journal: StateJournal | null = null
   #depth = 0
   /** The call stack: `lines` holds the current line of each active call, or 0 for a library function. */
   level = 0
@@ -298,7 +301,7 @@ export class LuaMachine {
   }
 
   rawSet(table: LuaTable, key: LuaValue, value: LuaValue): void {
-    if (table.isReadonly) this.raise(READONLY)
+    if (table.isReadonly && !this.journal?.admitsField(table, key, value)) this.raise(READONLY)
     if (key === undefined) this.raise('table index is nil')
     if (Number.isNaN(key)) this.raise('table index is NaN')
     if (typeof key === 'string') this.compared(key.length)

@@ -4,6 +4,7 @@
  * compacted, so scripts may clear fields during a traversal.
  */
 import { HASHED_LENGTH_MAX } from '../lib/string-map.ts'
+import { FIELD_BYTES, type LuaBudget } from './budget.ts'
 import type { LuaValue } from './values.ts'
 
 /** Cleared keys are swept once there are more than this, and more than half of all. */
@@ -45,7 +46,7 @@ export class LuaTable {
   /** The number of empty slots that the last next() skipped, for cost accounting. */
   passed = 0
   metatable: LuaTable | null = null
-  /** Scripts cannot change it. */
+  /** Scripts cannot change it, except through a journal (shared-state.ts). */
   isReadonly = false
 
   /** A border: n such that t[n] is not nil and t[n + 1] is. */
@@ -116,6 +117,33 @@ export class LuaTable {
       this.passed++
     }
     return this.#nextField(0)
+  }
+
+  /** An exact copy, including the layout, on which the costs of later operations depend. */
+  copy(budget: LuaBudget): LuaTable {
+    const fields = this.#keys.length
+    budget.charge((fields * this.#longKeyBytes) / COMPARED_BYTES_PER_UNIT)
+    budget.hold(TABLE_BYTES + INDEX_BYTES + this.list.length * FIELD_BYTES + fields * INDEXED_FIELD_BYTES)
+    const copy = new LuaTable()
+    copy.restore(this)
+    if (this.#index === null) return copy
+    copy.#index = new Map(this.#index)
+    copy.#keys = this.#keys.slice()
+    copy.#values = this.#values.slice()
+    return copy
+  }
+
+  /** Takes over the contents of a copy, which must not be used afterwards. */
+  restore(copy: LuaTable): void {
+    this.list.length = 0
+    for (const value of copy.list) this.list.push(value)
+    this.#index = copy.#index
+    this.#keys = copy.#keys
+    this.#values = copy.#values
+    this.#hasNumberFields = copy.#hasNumberFields
+    this.#longKeyBytes = copy.#longKeyBytes
+    this.#cleared = copy.#cleared
+    this.metatable = copy.metatable
   }
 
   #isInList(key: number): boolean {

@@ -2,6 +2,7 @@
  * Lua values. nil is undefined; a string is a JavaScript string whose code units are its bytes (latin1); a number is a
  * double, as in Lua 5.1. Nothing here depends on a clock, on randomness or on hash seeds.
  */
+import type { UpvalueCell } from './frame.ts'
 import type { LuaMachine } from './machine.ts'
 import type { LuaTable } from './table.ts'
 
@@ -12,15 +13,20 @@ export type LuaValues = LuaValue[]
 
 export type NativeFunction = (machine: LuaMachine, args: LuaValues) => LuaValues
 
+const NO_UPVALUES: readonly UpvalueCell[] = []
+
 /** A Lua closure or a library function. */
 export class LuaFunction {
   /** For error texts. */
   readonly name: string
   readonly call: NativeFunction
+  /** The variables that a closure has captured, for shared-state.ts. */
+  readonly upvalues: readonly UpvalueCell[]
 
-  constructor(name: string, call: NativeFunction) {
+  constructor(name: string, call: NativeFunction, upvalues = NO_UPVALUES) {
     this.name = name
     this.call = call
+    this.upvalues = upvalues
   }
 }
 

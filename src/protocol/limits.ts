@@ -143,6 +143,20 @@ export const limits = {
   scriptCacheBytes: 64 * MiB,
   /** Size of a script's reply. */
   scriptReplyBytes: 64 * MiB,
+  /** Function libraries in a cluster. */
+  libraries: 1_000,
+  /** Functions in all libraries. */
+  functions: 8_192,
+  /** Length of the name of a function or a library. */
+  functionNameBytes: 256,
+  /** Size of a library's source code. */
+  libraryBytes: 256 * KiB,
+  /** Size of the source code of all libraries. One FUNCTION RESTORE can compile this much. */
+  libraryTotalBytes: 640 * KiB,
+  /** Estimated memory of all libraries when they are loaded. */
+  libraryMemoryBytes: 96 * MiB,
+  /** CPU cost of the top-level code of all libraries. One unit is about a nanosecond. */
+  libraryLoadCost: 500_000_000,
   /** Cells in the table that LCS computes: (first length + 1) × (second length + 1). */
   lcsCells: 4 * 1024 * 1024,
   /** Size of the SQL text in one request. */

@@ -28,6 +28,7 @@ export function runWithAuthStamp(
     const stored = context.rows.get(accountKey(account))
     if (stored === null || revisionIn(stored) !== revision) return ACCOUNT_CHANGED
     context.rules = AclRules.of(aclIn(stored))
+    context.account = account
   }
   const before = context.revision
   const reply = execute(context, row, args)

@@ -7,7 +7,7 @@
  *    100-199  keys               500-599  lists          900-949  geo
  *    200-299  strings            600-699  sets           950-979  databases
  *    300-349  bitmaps            700-799  sorted sets    980-999  pub/sub
- *    350-399  hyperloglog                               1000-1099 scripts
+ *    350-399  hyperloglog                               1000-1099 scripts and functions
  *                                                       1100-     Kvorum's own (batches, SQL…)
  *
  * Codes 7 and 8 belonged to commands that were never logged. Among the internal codes, 30-39 are for SQL, and 40-49 for
@@ -33,6 +33,7 @@ import { blockingCommands } from '../blocking/commands.ts'
 import { clusterCommands } from '../cluster/commands.ts'
 import { effectCommands } from '../effects/commands.ts'
 import { killLive } from '../effects/kill-live.ts'
+import { functionCommands } from '../functions/commands.ts'
 import { kvCommands } from '../kv/commands.ts'
 import { leaseCommands } from '../leases/commands.ts'
 import { joinLock } from '../leases/lock.ts'
@@ -97,6 +98,7 @@ export const commandTable: ReadonlyMap<string, CommandRow> = new Map(
     ...streamCommands,
     ...effectCommands,
     ...scriptCommands,
+    ...functionCommands,
   ].map((row) => [row.name, row]),
 )
 

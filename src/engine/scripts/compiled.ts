@@ -61,10 +61,11 @@ export function legacyCompiledScript(source: Buffer): CompiledScript {
 
 /**
  * Whether the command is a script that may use the result of PUBLISH, has PUBLISH among its arguments, or is not cached
- * here. This compiles nothing, because no cost meter bounds its caller.
+ * here. This compiles nothing, because no cost meter bounds its caller. Any function may, because its library can be
+ * replaced before the call is applied.
  */
 export function mayUseReceivers({ spec: { name }, args }: Command): boolean {
-  if (name !== 'eval' && name !== 'evalsha') return false
+  if (name !== 'eval' && name !== 'evalsha') return name === 'fcall'
   const [script, ...others] = args as [Buffer, ...Buffer[]]
   if (script.length > limits.scriptBytes) return false
   const text = script.toString('latin1')
@@ -113,7 +114,8 @@ function compile(source: Buffer, text: string, strict: boolean): CompiledScript 
   }
 }
 
-const FLAGS = ['no-writes', 'allow-oom', 'allow-stale', 'no-cluster', 'allow-cross-slot-keys']
+/** The flags of scripts and functions, in the order in which Redis lists them. */
+export const SCRIPT_FLAGS = ['no-writes', 'allow-oom', 'allow-stale', 'no-cluster', 'allow-cross-slot-keys']
 
 /** Parses a shebang line ('#!lua flags=…'). Returns its flags and the text after it, or an error text. */
 function parseShebang(text: string): { isReadOnly: boolean; body: string } | string {
@@ -129,7 +131,7 @@ function parseShebang(text: string): { isReadOnly: boolean; body: string } | str
   for (const option of options) {
     if (!option.startsWith('flags=')) return `Unknown lua shebang option: ${option}`
     for (const flag of option.slice('flags='.length).split(',')) {
-      if (flag !== '' && !FLAGS.includes(flag)) return `Unexpected flag in script shebang: ${flag}`
+      if (flag !== '' && !SCRIPT_FLAGS.includes(flag)) return `Unexpected flag in script shebang: ${flag}`
       if (flag === 'no-writes') isReadOnly = true
     }
   }

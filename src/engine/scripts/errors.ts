@@ -14,6 +14,11 @@ export function errorTable(machine: LuaMachine, text: string): LuaTable {
   return machine.recordOf('err', text)
 }
 
+/** Raises an error in the form that redis.call() raises. */
+export function fail(machine: LuaMachine, text: string): never {
+  throw machine.errorOf(errorTable(machine, `ERR ${text}`))
+}
+
 /** The table for redis.error_reply(). As in Redis, a single word gets the generic code ERR. */
 export function errorTableOf(machine: LuaMachine, text: string): LuaTable {
   machine.budget.charge(text.length * LINE_BYTE_COST)
@@ -36,13 +41,13 @@ export function onOneLine(machine: LuaMachine, text: string): string {
 }
 
 /** The reply to a script that ended with an error it did not catch. */
-export function uncaught(machine: LuaMachine, { value, line }: LuaError, sha: string): Buffer {
+export function uncaught(machine: LuaMachine, { value, line }: LuaError, name: string): Buffer {
   const text = onOneLine(machine, uncaughtText(value))
   machine.budget.borrow(2 * text.length)
-  return Buffer.from(`-${text} script: ${sha}, on @user_script:${line}.\r\n`, 'latin1')
+  return Buffer.from(`-${text} script: ${name}, on @${machine.chunk}:${line}.\r\n`, 'latin1')
 }
 
-function uncaughtText(value: LuaValue): string {
+export function uncaughtText(value: LuaValue): string {
   if (typeof value === 'string') return `ERR ${value}`
   if (value instanceof LuaTable) {
     const text = value.get('err')

@@ -2,6 +2,8 @@
 import { must } from '../../lib/assert.ts'
 import { grouped } from '../../lib/grouped.ts'
 import { COMPILE_BYTE_COST, TOKEN_BYTES } from '../../lua/compile-statement.ts'
+import { StateJournal } from '../../lua/shared-state.ts'
+import type { LuaTable } from '../../lua/table.ts'
 import { LuaError, LuaExhausted, type LuaFunction } from '../../lua/values.ts'
 import { NOT_AN_INTEGER } from '../../protocol/arguments.ts'
 import { CostLimitExceeded } from '../../protocol/cost-meter.ts'
@@ -21,7 +23,7 @@ import { SCRIPTS_LEVEL } from '../level.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { type CompiledScript, clearScriptCache, compiledScript, legacyCompiledScript } from './compiled.ts'
 import { uncaught } from './errors.ts'
-import { openGlobals } from './globals.ts'
+import { listOf, openGlobals } from './globals.ts'
 import { ScriptRun } from './script-run.ts'
 import { flushScripts, storedScript, storeScript } from './stored.ts'
 import { ReplyTooLarge, ValueWriter } from './to-reply.ts'
@@ -29,7 +31,7 @@ import { ReplyTooLarge, ValueWriter } from './to-reply.ts'
 /** The cost of building the globals of a run, in units of the cost meter. */
 const RUN_COST = 30_000
 
-const RUNS = ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys']
+export const RUN_FLAGS = ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys']
 const row = {
   group: 'scripting',
   runsCommands: true,
@@ -42,7 +44,7 @@ const TOO_MANY_KEYS = errorReply("ERR Number of keys can't be greater than numbe
 /** R6: checked explicitly, because the Redis command has no denyoom flag. */
 const DISK_FULL = errorCodeReply('DISK_FULL')
 const NO_SCRIPT = errorReply('NOSCRIPT No matching script. Please use EVAL.')
-const NOT_BUSY = errorReply('NOTBUSY No scripts in execution right now.')
+export const NOT_BUSY = errorReply('NOTBUSY No scripts in execution right now.')
 const FLUSH_OPTION = errorReply('ERR SCRIPT FLUSH only support SYNC|ASYNC option')
 const DEBUG_OPTION = errorReply('ERR Use SCRIPT DEBUG YES/SYNC/NO')
 const NO_DEBUGGER = errorReply('ERR SCRIPT DEBUG is not supported: a script runs on every node at once')
@@ -75,7 +77,7 @@ export const evalScript = command(1000, 'eval', {
   since: '2.6.0',
   summary: 'Runs a Lua script.',
   note: 'A script that exceeds the cost limit is rolled back. Keys that a script reads are not tracked for client-side caching.',
-  flags: RUNS,
+  flags: RUN_FLAGS,
   execute: (context, args) => {
     const source = must(args[0], 'a script')
     return run(context, args, false, () => {
@@ -94,7 +96,7 @@ export const evalReadOnly = command(1002, 'eval_ro', {
   since: '7.0.0',
   summary: 'Runs a read-only Lua script.',
   note: 'Does not cache the script for `EVALSHA_RO`. Use `SCRIPT LOAD` for that.',
-  flags: ['readonly', ...RUNS],
+  flags: ['readonly', ...RUN_FLAGS],
   execute: (context, args) => run(context, args, true, () => compiled(context, must(args[0], 'a script'))),
 })
 
@@ -104,7 +106,7 @@ export const evalsha = command(1001, 'evalsha', {
   does: 'write',
   since: '2.6.0',
   summary: 'Runs a cached Lua script by its SHA1 digest.',
-  flags: RUNS,
+  flags: RUN_FLAGS,
   execute: (context, args) => run(context, args, false, () => stored(context, args)),
 })
 
@@ -114,7 +116,7 @@ export const evalshaReadOnly = command(1003, 'evalsha_ro', {
   does: 'read',
   since: '7.0.0',
   summary: 'Runs a cached read-only Lua script by its SHA1 digest.',
-  flags: ['readonly', ...RUNS],
+  flags: ['readonly', ...RUN_FLAGS],
   execute: (context, args) => run(context, args, true, () => stored(context, args)),
 })
 
@@ -240,8 +242,8 @@ function run(
 ): Buffer {
   const count = parseInteger(must(args[1], 'a number of keys'))
   if (count === null) return NOT_AN_INTEGER
-  if (count > args.length - 2) return TOO_MANY_KEYS
-  if (count < 0) return NEGATIVE_KEYS
+  const refusal = refuseKeyCount(count, args)
+  if (refusal !== null) return refusal
   const [source] = args as [Buffer]
   if (source.length > limits.scriptBytes) return tooLarge(source)
   const script = find()
@@ -250,7 +252,7 @@ function run(
   if (main === null) return errorReply(`ERR ${failure}`)
   const end = 2 + Number(count)
   return runScript(context, {
-    sha,
+    name: sha,
     main,
     keys: args.slice(2, end),
     args: args.slice(end),
@@ -258,23 +260,33 @@ function run(
   })
 }
 
+/** `args` are those of EVAL or FCALL, and `count` is the second of them. */
+export function refuseKeyCount(count: number | bigint, args: readonly Buffer[]): Buffer | null {
+  if (count > args.length - 2) return TOO_MANY_KEYS
+  return count < 0 ? NEGATIVE_KEYS : null
+}
+
 function tooLarge(source: Buffer): Buffer {
   return errorCodeReply('TOO_LARGE', `script is ${source.length} bytes, limit is ${limits.scriptBytes}`)
 }
 
 interface ScriptCall {
-  readonly sha: string
+  /** For error texts: the digest of a script, or the name of a function. */
+  readonly name: string
   readonly main: LuaFunction
   readonly keys: readonly Buffer[]
   readonly args: readonly Buffer[]
   /** Commands that write are refused. */
   readonly isReadOnly: boolean
+  /** For a function: the chunk name of its library, and the tables that the library keeps. */
+  readonly library?: { readonly chunk: string; readonly tables: ReadonlySet<LuaTable> }
 }
 
 /** Runs a script and returns its reply. An uncaught error also becomes a reply. */
-function runScript(context: CommandContext, call: ScriptCall): Buffer {
+export function runScript(context: CommandContext, call: ScriptCall): Buffer {
   context.meter.charge(RUN_COST)
-  const run = new ScriptRun(context, call.isReadOnly)
+  const run = new ScriptRun(context, call.isReadOnly, call.library?.chunk)
+  if (call.library !== undefined) run.machine.journal = new StateJournal(run.machine, call.library.tables)
   try {
     return replyOf(run, call)
   } catch (error) {
@@ -283,27 +295,29 @@ function runScript(context: CommandContext, call: ScriptCall): Buffer {
     if (error instanceof LuaExhausted || error instanceof CostLimitExceeded)
       context.scripts.abortIfCountsMissing()
     if (!(error instanceof LuaExhausted || error instanceof ReplyTooLarge)) throw error
-    throw new CommandAborted(limitReply(run, error.message, call.sha))
+    throw new CommandAborted(limitReply(run, error.message, call.name))
   } finally {
+    run.machine.journal?.undo()
     run.legacy?.end()
     run.machine.budget.releaseAll()
   }
 }
 
-function replyOf(run: ScriptRun, { sha, main, keys, args }: ScriptCall): Buffer {
+function replyOf(run: ScriptRun, { name, main, keys, args, library }: ScriptCall): Buffer {
   const { context, machine } = run
-  openGlobals(run, keys, args)
+  const lists = [listOf(machine, keys), listOf(machine, args)]
+  openGlobals(run, library === undefined ? lists : null)
   try {
-    const [value] = main.call(machine, [])
+    const [value] = main.call(machine, library === undefined ? [] : lists)
     if (context.rows.miss !== null) throw context.rows.miss
     return new ValueWriter(machine, context.engineLevel, run.protocol).reply(value)
   } catch (error) {
     if (!(error instanceof LuaError) || context.rows.miss !== null) throw error
     machine.unwind()
-    return uncaught(machine, error, sha)
+    return uncaught(machine, error, name)
   }
 }
 
-function limitReply({ legacy }: ScriptRun, problem: string, sha: string): Buffer {
-  return legacy?.reply(problem, sha) ?? errorReply(`ERR ${problem}; nothing was changed. script: ${sha}`)
+function limitReply({ legacy }: ScriptRun, problem: string, name: string): Buffer {
+  return legacy?.reply(problem, name) ?? errorReply(`ERR ${problem}; nothing was changed. script: ${name}`)
 }

@@ -11,6 +11,7 @@ import { tableLibrary } from '../../lua/lib-table.ts'
 import type { LuaMachine } from '../../lua/machine.ts'
 import { LuaTable } from '../../lua/table.ts'
 import type { LuaValue } from '../../lua/values.ts'
+import { FUNCTIONS_LEVEL } from '../level.ts'
 import { redisLibrary } from './redis-library.ts'
 import type { ScriptRun } from './script-run.ts'
 
@@ -23,11 +24,13 @@ const missing = native('__index', (args, machine) => {
   return machine.raise(`Script attempted to access nonexistent global variable '${machine.text(args.at(2))}'`)
 })
 
-const guard = new LuaTable()
-guard.set('__index', missing)
-guard.isReadonly = true
+/** The metatable that makes reading an undefined name an error. */
+export const undefinedNameGuard = new LuaTable()
+undefinedNameGuard.set('__index', missing)
+undefinedNameGuard.isReadonly = true
 
-export function openGlobals(run: ScriptRun, keys: readonly Buffer[], args: readonly Buffer[]): void {
+/** `lists` are KEYS and ARGV. A function has neither, because it gets them as arguments. */
+export function openGlobals(run: ScriptRun, lists: readonly LuaTable[] | null): void {
   const { machine } = run
   const { globals } = machine
   machine.stringMetatable = stringMetatable
@@ -40,13 +43,14 @@ export function openGlobals(run: ScriptRun, keys: readonly Buffer[], args: reado
   globals.set('cmsgpack', cmsgpackLibrary)
   globals.set('struct', structLibrary)
   globals.set('redis', redisLibrary(run))
-  globals.set('KEYS', listOf(machine, keys))
-  globals.set('ARGV', listOf(machine, args))
-  globals.metatable = guard
+  if (run.context.engineLevel >= FUNCTIONS_LEVEL) globals.set('server', globals.get('redis'))
+  globals.set('KEYS', lists?.[0])
+  globals.set('ARGV', lists?.[1])
+  globals.metatable = undefinedNameGuard
   globals.isReadonly = true
 }
 
-function listOf(machine: LuaMachine, items: readonly Buffer[]): LuaTable {
+export function listOf(machine: LuaMachine, items: readonly Buffer[]): LuaTable {
   return machine.listOf(
     items.map((item): LuaValue => {
       machine.budget.allocate(item.length)

@@ -51,7 +51,7 @@ context.engineLevel = ENGINE_LEVEL
 function newRun(): ScriptRun {
   context.meter.begin(true)
   const run = new ScriptRun(context, false)
-  openGlobals(run, [], [])
+  openGlobals(run, null)
   return run
 }
 

@@ -5,8 +5,9 @@ import type { LuaMachine } from '../../lua/machine.ts'
 import { LuaTable } from '../../lua/table.ts'
 import type { LuaValue, LuaValues } from '../../lua/values.ts'
 import { REDIS_VERSION } from '../../protocol/redis-version.ts'
+import { FUNCTIONS_LEVEL } from '../level.ts'
 import { callCommand, mayCall } from './call.ts'
-import { errorTable, errorTableOf } from './errors.ts'
+import { errorTable, errorTableOf, fail } from './errors.ts'
 import type { ScriptRun } from './script-run.ts'
 
 type RunFunction = (run: ScriptRun, args: LuaArguments, machine: LuaMachine) => LuaValue | LuaValues
@@ -19,12 +20,7 @@ const DIGEST_BYTES = 400
 const LOG_LEVELS = ['LOG_DEBUG', 'LOG_VERBOSE', 'LOG_NOTICE', 'LOG_WARNING']
 const WRONG_ARGUMENTS = 'wrong number or type of arguments'
 
-/** Raises an error in the form that redis.call() raises. */
-function fail(machine: LuaMachine, text: string): never {
-  throw machine.errorOf(errorTable(machine, `ERR ${text}`))
-}
-
-function log(_run: ScriptRun, args: LuaArguments, machine: LuaMachine): LuaValues {
+export function log(args: LuaArguments, machine: LuaMachine): LuaValues {
   if (args.count < 2) fail(machine, 'redis.log() requires two arguments or more.')
   const level = args.at(1)
   if (typeof level !== 'number') return fail(machine, 'First argument must be a number (log level).')
@@ -83,7 +79,7 @@ const FUNCTIONS: Readonly<Record<string, RunFunction>> = {
     machine.budget.borrow(text.length)
     return sha1Hex(Buffer.from(text, 'latin1'))
   },
-  log,
+  log: (_run, args, machine) => log(args, machine),
   setresp: setProtocol,
   acl_check_cmd: checkAccess,
   breakpoint: () => false,
@@ -92,14 +88,25 @@ const FUNCTIONS: Readonly<Record<string, RunFunction>> = {
   set_repl: () => [],
 }
 
+const LOG_CONSTANTS = Object.fromEntries(LOG_LEVELS.map((name, level) => [name, level]))
+const VERSION_CONSTANTS = {
+  REDIS_VERSION,
+  REDIS_VERSION_NUM: REDIS_VERSION.split('.').reduce((sum, part) => sum * 256 + Number(part), 0),
+}
+/** Valkey's way to tell servers apart. VALKEY_VERSION stays nil, as in Redis. */
+const SERVER_NAME = 'kvorum'
+
+/** The constants that the top-level code of a function library sees. */
+export const LOAD_TIME_CONSTANTS = { ...LOG_CONSTANTS, ...VERSION_CONSTANTS, SERVER_NAME }
+
 const CONSTANTS: Readonly<Record<string, LuaValue>> = {
+  ...LOG_CONSTANTS,
   REPL_NONE: 0,
   REPL_AOF: 1,
   REPL_SLAVE: 2,
   REPL_REPLICA: 2,
   REPL_ALL: 3,
-  REDIS_VERSION,
-  REDIS_VERSION_NUM: REDIS_VERSION.split('.').reduce((sum, part) => sum * 256 + Number(part), 0),
+  ...VERSION_CONSTANTS,
 }
 
 /** Built for each run, because its functions close over the run. */
@@ -111,8 +118,8 @@ export function redisLibrary(run: ScriptRun): LuaTable {
       native(name, (args, machine) => body(run, args, machine)),
     )
   }
-  for (const [level, name] of LOG_LEVELS.entries()) table.set(name, level)
   for (const [name, value] of Object.entries(CONSTANTS)) table.set(name, value)
+  if (run.context.engineLevel >= FUNCTIONS_LEVEL) table.set('SERVER_NAME', SERVER_NAME)
   table.isReadonly = true
   return table
 }

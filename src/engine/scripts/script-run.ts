@@ -35,12 +35,12 @@ export class ScriptRun {
   /** Null from COST_METER_LEVEL on. */
   readonly legacy: LegacyScriptLimits | null
 
-  constructor(context: CommandContext, isReadOnly: boolean) {
+  constructor(context: CommandContext, isReadOnly: boolean, chunk = CHUNK) {
     this.context = context
     this.isReadOnly = isReadOnly
     this.database = context.database
     this.legacy = context.isMetered ? null : new LegacyScriptLimits(context)
-    this.machine = new LuaMachine(CHUNK, context.meter, this.legacy)
+    this.machine = new LuaMachine(chunk, context.meter, this.legacy)
     if (context.engineLevel >= SCRIPT_SEEDS_LEVEL)
       this.machine.random.firstSeed = context.scripts.seeds.next()
   }

@@ -109,6 +109,15 @@ export class Rows {
     return staged === undefined ? this.#stored.get(key) : staged
   }
 
+  /**
+   * For a row that a node reads only to fill a cache. No command may read that row with get(), whose charge depends on
+   * earlier reads.
+   */
+  getUncharged(key: ByteString): Buffer | null {
+    const staged = this.#overlay.get(key)
+    return staged === undefined ? this.#stored.getUncharged(key) : staged
+  }
+
   /** For a command that needs at most the first PREFIX_BYTES of the value: only those count as its memory. */
   getPrefix(key: ByteString): Buffer | ValuePrefix | null {
     const staged = this.#staged(key)

@@ -72,14 +72,14 @@ export class StoredRows {
 
   get(key: ByteString): Buffer | null {
     const isFirst = this.#whole.add(key)
-    let value: Buffer | null
-    try {
-      value = this.#store.get(key)
-    } catch (error) {
-      value = this.#waitFor(key, error, 'whole') as Buffer | null
-    }
+    const value = this.#wholeValue(key)
     this.#charge(key, value, isFirst, Number.POSITIVE_INFINITY)
     return value
+  }
+
+  getUncharged(key: ByteString): Buffer | null {
+    this.#whole.add(key)
+    return this.#wholeValue(key)
   }
 
   getPrefix(key: ByteString): Buffer | ValuePrefix | null {
@@ -121,6 +121,14 @@ export class StoredRows {
     return {
       keys: this.#prefixes.keys().concat(this.#whole.keys()),
       plan: { prefixes, needed: prefixes + this.#wholeAtMiss, wantsPrefixes },
+    }
+  }
+
+  #wholeValue(key: ByteString): Buffer | null {
+    try {
+      return this.#store.get(key)
+    } catch (error) {
+      return this.#waitFor(key, error, 'whole') as Buffer | null
     }
   }
 

@@ -111,9 +111,14 @@ function running(name: string): LocalCommand {
 }
 
 /** For RESP connections only. Other frontends execute scripts unchanged. */
-export const scriptCommands: readonly LocalCommand[] = ['eval', 'evalsha', 'eval_ro', 'evalsha_ro'].map(
-  running,
-)
+export const scriptCommands: readonly LocalCommand[] = [
+  'eval',
+  'evalsha',
+  'eval_ro',
+  'evalsha_ro',
+  'fcall',
+  'fcall_ro',
+].map(running)
 
 const scripts = new Set(scriptCommands.map(({ spec }) => spec))
 

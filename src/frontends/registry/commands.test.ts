@@ -525,10 +525,7 @@ describe('other local commands', () => {
         '-NOTBUSY No scripts in execution right now.\r\n',
     )
     client.send('FUNCTION LOAD x\r\n')
-    assert.match(
-      await client.takeUntil('\r\n'),
-      /^-ERR FUNCTION LOAD is not supported yet: send the script with EVAL/,
-    )
+    assert.match(await client.takeUntil('\r\n'), /^-ERR Missing library metadata/)
     client.send('HELLO 3\r\n')
     await client.takeUntil('*0\r\n')
     await client.exchange(['FUNCTION STATS'], stats('%2', '%1', '_'))

@@ -15,7 +15,6 @@ export interface RefusedCommands {
   readonly literal?: string
 }
 
-const NO_FUNCTIONS = 'is not supported yet: send the script with EVAL, or load it with SCRIPT LOAD'
 const RAFT = "is not supported: Kvorum replicates with Raft; see 'kvorum node --help'"
 const DURABLE = 'is not needed: every acknowledged write is already on disk on a majority of the nodes'
 const ONE_GROUP = 'Kvorum does not shard data, and every node accepts every command'
@@ -32,11 +31,6 @@ export const refusedCommands: readonly RefusedCommands[] = [
     topic: 'HyperLogLog',
     names: 'pfselftest',
     reason: "is not supported: it tests Redis' own code. Use PFDEBUG to inspect a value",
-  },
-  {
-    topic: 'Functions',
-    names: 'fcall fcall_ro function|dump function|load function|restore',
-    reason: NO_FUNCTIONS,
   },
   {
     topic: 'Replication',

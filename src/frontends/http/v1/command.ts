@@ -55,9 +55,9 @@ interface ResolvedCommand {
 }
 
 /** Commands that may have an effect before they fail, and so must not be run twice. */
-const ONCE = /^(?:(?:eval|evalsha)(?:_ro)?|kvorum)$/i
+const ONCE = /^(?:(?:eval|evalsha|fcall)(?:_ro)?|kvorum)$/i
 
-const SCRIPT = /^eval(?:sha)?$/
+const SCRIPT = /^(?:eval|evalsha|fcall)$/
 const NO_KEY = { key: Buffer.alloc(0), fingerprint: Buffer.alloc(0) }
 
 interface Outcome {

@@ -40,7 +40,7 @@ export const NEWEST_REDIS_RDB = 14
 /** The RDB version of Valkey 9. Its types are those of Redis only up to 21. */
 export const VALKEY_RDB = 80
 
-const FOOTER_SIZE = 10
+export const FOOTER_SIZE = 10
 /** Redis stores field expiry times in 48 bits. */
 const FIELD_TIME_MAX = 2 ** 48 - 2
 const RdbType = {
@@ -106,6 +106,11 @@ export function encodeDump(fullValue: FullValue, stringVersion: number = DumpVer
     if (isExpiring) version = DumpVersion.expiringFields
     writeFields(writer, fullValue.fields, isExpiring)
   }
+  return finishDump(writer, version)
+}
+
+/** Appends the footer. */
+export function finishDump(writer: ByteWriter, version: number): Buffer {
   writer.u8(version)
   writer.u8(0)
   const body = writer.finish()
