@@ -11,7 +11,7 @@ import type { AclRules } from './accounts/acl/rules.ts'
 import { ReplicatedSettings } from './cluster/settings.ts'
 import { EffectsStage, type RecordChange } from './effects/effects.ts'
 import { Libraries } from './functions/libraries.ts'
-import { releaseRows } from './keyspace/collections/collection-gc.ts'
+import { releaseGroups, releaseRows } from './keyspace/collections/collection-gc.ts'
 import type { CollectionIds } from './keyspace/collections/collection-ids.ts'
 import { HEAD_START_SIZE, idOf } from './keyspace/collections/head.ts'
 import { Databases } from './keyspace/databases.ts'
@@ -435,6 +435,8 @@ export class CommandContext {
   #releaseRows(key: Buffer, before: KeyHeader, bytes: Buffer | null): void {
     const id = idOf(before.valueStart(HEAD_START_SIZE))
     const after = bytes === null ? null : new KeyRecord(bytes)
+    if (before.type === RecordType.stream)
+      releaseGroups(this.rows, this.databases.idOf(this.database), before, after)
     if (id === 0 || (after !== null && after.type !== RecordType.string && idOf(after.value) === id)) return
     releaseRows(
       this.rows,

@@ -11,7 +11,7 @@ import { parseInteger } from './integers.ts'
 /** The keys among `args`, which exclude the command's name. */
 export function commandKeys(spec: CommandSpec, args: readonly Buffer[]): Buffer[] {
   const { name, keys, keyCount, keyOptions, keyWord } = spec
-  if (keyWord !== undefined) return keysAfter(keyWord, args)
+  if (keyWord !== undefined) return keysAfter(keyWord, args, name === READ_GROUP)
   const positional = argumentsAt(keys, name, args)
   if (keyOptions !== undefined) return [...positional, ...optionalKeys(spec, keyOptions, args)]
   return keyCount < 0 ? positional : [...positional, ...countedKeys(args, keyCount)]
@@ -46,10 +46,18 @@ export function argumentsAt(
   return found
 }
 
-/** The first half of the arguments after the word. */
-function keysAfter(word: string, args: readonly Buffer[]): Buffer[] {
-  const at = args.findIndex((arg) => optionWord(arg) === word)
-  return at < 0 ? [] : args.slice(at + 1, at + 1 + Math.floor((args.length - at - 1) / 2))
+/** Its option GROUP takes two names, either of which may equal the word before the keys. */
+const READ_GROUP = 'xreadgroup'
+const GROUP_WORDS = 3
+
+/** The first half of the arguments after the word. This must parse as the command does, for the ACL check. */
+function keysAfter(word: string, args: readonly Buffer[], hasGroup: boolean): Buffer[] {
+  for (let at = 0; at < args.length; ) {
+    const found = optionWord(args[at] as Buffer)
+    if (found === word) return args.slice(at + 1, at + 1 + Math.floor((args.length - at - 1) / 2))
+    at += hasGroup && found === 'GROUP' ? GROUP_WORDS : 1
+  }
+  return []
 }
 
 /** The keys that follow the key count at `index`. */
@@ -96,7 +104,8 @@ export function keySpecs(spec: CommandSpec): KeySpec[] {
   if (keyCount >= 0) specs.push({ flags: others ?? use, begin: nameWords(name) + keyCount, find: COUNTED })
   if (spec.syntax.includes(KEY_PATTERN)) specs.push({ flags: use, begin: null, find: UNKNOWN })
   if (keyOptions !== undefined) specs.push(...optionSpecs(spec, others ?? use))
-  if (keyWord !== undefined) specs.push({ flags: use, begin: keyWord, find: HALF })
+  if (keyWord !== undefined)
+    specs.push({ flags: use, begin: keyWord, from: name === READ_GROUP ? 1 + GROUP_WORDS : 1, find: HALF })
   return specs
 }
 

@@ -186,7 +186,7 @@ export class ModelNode {
       execute: ({ blocking }, done) =>
         this.#give(blocking.keys.map(String), (reply, error) => done({ reply, error })),
       readKeyStates: (_database, keys, done) => {
-        const respond = (): void => done(keys.map((key) => this.#stateOf(key)))
+        const respond = (): void => done(keys.map(({ key }) => this.#stateOf(key)))
         // Data that is in memory is returned synchronously.
         if (log.random.below(2) === 0) respond()
         else log.later(1, respond)

@@ -16,6 +16,11 @@ export interface BlockingRequest {
   readonly takenFrom: TakenFrom
   /** Infinity means no timeout. */
   readonly timeoutMs: number
+  /**
+   * XREADGROUP waits for entries that this consumer group has not delivered, and takes up to `count` from each key. It
+   * also runs once before it waits, because that creates its consumer and records when the consumer was seen.
+   */
+  readonly group?: { readonly name: Buffer; readonly count: number }
 }
 
 /** Returns null if the command does not block, or an error reply for invalid arguments. */

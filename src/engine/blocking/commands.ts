@@ -1,6 +1,6 @@
 /** Internal commands that nodes use to serve blocked clients. */
-import { look } from './key-states.ts'
+import { look, lookAtGroups } from './key-states.ts'
 import { putBack } from './put-back.ts'
 import { streamStarts } from './stream-starts.ts'
 
-export const blockingCommands = { look, putBack, streamStarts }
+export const blockingCommands = { look, lookAtGroups, putBack, streamStarts }

@@ -14,7 +14,9 @@ import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { HEAD_START_SIZE, membersOf } from '../keyspace/collections/head.ts'
 import { type KeyHeader, RecordType } from '../keyspace/records.ts'
-import { ORDERS_LEVEL } from '../level.ts'
+import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../level.ts'
+import { countUndelivered } from '../values/stream/groups/read-group.ts'
+import { openGroup } from '../values/stream/groups/stream-groups.ts'
 
 const SIZE = 17
 
@@ -32,6 +34,30 @@ export const look = internalCommand(50, 'internal|look', {
   summary: 'Returns the state of keys.',
   execute: (context: CommandContext, keys) =>
     arrayReply(keys.map((key) => bulkReply(encodeState(context.header(key))))),
+})
+
+/**
+ * The same for consumer groups, whose members are the entries that they have not delivered. A missing group has enough
+ * of them for every client, so that each runs its command and gets the error.
+ */
+export const lookAtGroups = internalCommand(26, 'internal|lookatgroups', {
+  syntax: '( key:key group:string )...',
+  does: 'read',
+  level: CONSUMER_GROUPS_LEVEL,
+  summary: 'Returns the state of consumer groups.',
+  execute: (context: CommandContext, args) => {
+    const states: Buffer[] = []
+    const starts = Array.from({ length: args.length / 2 }, (_, i) => 2 * i)
+    context.rows.needEach(starts, (at) => {
+      const opened = openGroup(context, args[at] as Buffer, args[at + 1] as Buffer)
+      const out = Buffer.alloc(SIZE)
+      out[0] = RecordType.stream
+      const isMissing = opened === null || Buffer.isBuffer(opened)
+      writeU64(out, 1, isMissing ? Number.MAX_SAFE_INTEGER : countUndelivered(opened))
+      states.push(bulkReply(out))
+    })
+    return arrayReply(states)
+  },
 })
 
 function encodeState(record: KeyHeader | null): Buffer {

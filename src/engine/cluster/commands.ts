@@ -1,5 +1,6 @@
 /** Internal commands that the cluster proposes itself. */
 import { expireFields } from '../values/hash/expire-due.ts'
+import { purgeConsumer } from '../values/stream/groups/purge.ts'
 import { expire, growth, noop, removeCollectionRows } from './housekeeping.ts'
 import { setting, settings } from './setting.ts'
 
@@ -8,6 +9,7 @@ export const clusterCommands = {
   expire,
   expireFields,
   growth,
+  purgeConsumer,
   removeCollectionRows,
   setting,
   settings,

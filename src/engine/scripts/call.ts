@@ -12,7 +12,7 @@ import { checkCommand, hasArity } from '../../protocol/check-command.ts'
 import { type CommandSpec, shapeOf } from '../../protocol/commands.ts'
 import { arrayReply, bulkReply, OK_REPLY, PONG_REPLY, textReply } from '../../protocol/reply.ts'
 import { denialText } from '../accounts/acl/denial.ts'
-import { ORDERS_LEVEL, SCRIPT_SEEDS_LEVEL } from '../level.ts'
+import { SCRIPT_SEEDS_LEVEL } from '../level.ts'
 import { refuseGroups } from '../values/stream/groups.ts'
 import { errorTable } from './errors.ts'
 import { valueOfReply } from './from-reply.ts'
@@ -171,10 +171,9 @@ function reportCall(run: ScriptRun, words: readonly Buffer[], reply: Buffer): Bu
   return reply
 }
 
-/** The error for an unsupported stream command, from the cluster version with streams on, or for an unknown one. */
+/** The error for a command that does not exist, or not yet at this cluster version. */
 function absent(run: ScriptRun, words: readonly Buffer[]): string {
-  const isKnown = run.context.engineLevel >= ORDERS_LEVEL
-  return (isKnown ? refuseGroups(nameOf(words[0]), nameOf(words[1])) : null) ?? unknown(run, words)
+  return refuseGroups(run.context.engineLevel, nameOf(words[0]), nameOf(words[1])) ?? unknown(run, words)
 }
 
 /** Scripts can read this text, so it must match that of older binaries in the cluster. */

@@ -32,7 +32,6 @@ import { subscriptionCommands } from '../commands/subscribe.ts'
 import { discard, exec, multi, unwatch, watch } from '../commands/transaction.ts'
 import { unsupportedCommands } from '../commands/unsupported.ts'
 import { wait, waitaof } from '../commands/wait.ts'
-import { xinfo } from '../commands/xinfo.ts'
 import type { LocalCommand } from '../local-command.ts'
 
 export const localCommands: readonly LocalCommand[] = [
@@ -78,7 +77,6 @@ export const localCommands: readonly LocalCommand[] = [
   wait,
   waitaof,
   watch,
-  xinfo,
   ...blockingCommands,
   ...unsupportedCommands,
   ...scriptCommands,

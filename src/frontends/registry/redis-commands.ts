@@ -2,7 +2,6 @@
  * The unsupported Redis commands with their reasons, for error replies and docs/reference/redis.md. Each error names an
  * alternative. The commands are hidden from command lists, because clients rely on any command they find there.
  */
-import { GROUP_COMMANDS, NO_GROUPS } from '../../engine/values/stream/groups.ts'
 
 /** Commands that are unsupported for the same reason. */
 export interface RefusedCommands {
@@ -22,11 +21,6 @@ const NO_MODULES = 'is not supported: Kvorum has no modules'
 const IN_THE_LOG = 'is not needed: users are replicated and saved to disk automatically'
 
 export const refusedCommands: readonly RefusedCommands[] = [
-  {
-    topic: 'Stream consumer groups',
-    names: GROUP_COMMANDS,
-    reason: NO_GROUPS,
-  },
   {
     topic: 'HyperLogLog',
     names: 'pfselftest',

@@ -189,7 +189,7 @@ class ScriptedNode {
     clock: this.time,
     execute: (_request, done) => (this.hasMajority ? void this.given.push(done) : done(NO_QUORUM)),
     readKeyStates: (_database, keys, done) => {
-      const counts = keys.map((key) => this.#members[key] ?? 0)
+      const counts = keys.map(({ key }) => this.#members[key] ?? 0)
       done(counts.map((members) => ({ type: members === 0 ? null : TYPE, members, expiresAt: 0 })))
     },
     confirm: (_session, done) => (this.hasMajority ? this.time.defer(() => done(true)) : done(false)),

@@ -17,7 +17,7 @@ import type { Clock } from '../../lib/clock.ts'
 import { type ErrorCode, errors } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, errorReply, isErrorReply, NULL_ARRAY_REPLY } from '../../protocol/reply.ts'
-import { type KeyQueue, KeyQueues } from './key-queues.ts'
+import { type AwaitedKey, type KeyQueue, KeyQueues } from './key-queues.ts'
 import { TimeoutBarrier } from './timeout-barrier.ts'
 import { BlockingTimeouts } from './timeouts.ts'
 import { BlockedClient, type UnblockReason } from './waiter.ts'
@@ -49,7 +49,7 @@ export interface BlockingHost {
   /** Reads the keys' local states, in order. `done` gets null if they are unavailable now, or an error reply. */
   readonly readKeyStates: (
     database: number,
-    keys: readonly ByteString[],
+    keys: readonly AwaitedKey[],
     done: (states: readonly KeyState[] | Buffer | null) => void,
   ) => void
   /** Runs a ReadIndex round, after the pending commands of `session` if that is given. */
@@ -108,7 +108,7 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     this.#waiters.set(session, waiter)
     if (blocking.timeoutMs < Number.POSITIVE_INFINITY)
       waiter.timer = this.#timeouts.set(blocking.timeoutMs, () => this.#end(waiter, 'late'))
-    if (!isAhead(session)) return this.#join(waiter)
+    if (blocking.group !== undefined || !isAhead(session)) return this.#join(waiter)
     // Its own pending writes may give the key another type. It must then get the error instead of blocking.
     waiter.isBusy = true
     confirm(session, () => {
@@ -155,7 +155,8 @@ export class BlockedClients implements BlockingApi, EffectsListener {
 
   #join(waiter: BlockedClient): void {
     this.#queues.join(waiter)
-    if (!waiter.request.blocking.isTaking) this.#makeDue(waiter)
+    const { isTaking, group } = waiter.request.blocking
+    if (!isTaking || group !== undefined) this.#makeDue(waiter)
     if (this.#queues.hasUnknown) this.#readKeyStates()
     this.#checkNewWaiter(waiter)
     this.#settle(waiter)
@@ -184,12 +185,14 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     const [first] = lines
     if (first === undefined) return
     this.#isReading = true
-    const keys = lines.map(({ key }) => key)
-    this.#host.readKeyStates(first.database, keys, (states) => {
+    const { changes } = this.#queues
+    this.#host.readKeyStates(first.database, lines, (states) => {
       this.#isReading = false
       if (states === null || Buffer.isBuffer(states)) return this.#onReadFailed(lines, states)
       lines.forEach((queue, i) => {
         this.#queues.learn(queue, must(states[i], 'state of a key'))
+        if (queue.group !== null && queue.changedAt > changes && queue.waiters.size > 0)
+          this.#queues.forgetOne(queue)
         for (const waiter of [...queue.waiters]) {
           this.#checkNewWaiter(waiter)
           this.#settle(waiter)
@@ -254,7 +257,7 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     waiter.submittedAt = this.#queues.changes
     waiter.submittedMs = this.#host.clock.monotonicMs()
     waiter.cause = cause
-    if (cause !== null) cause.inFlight++
+    if (cause !== null) cause.inFlight += waiter.share
     this.#host.execute(waiter.request, (result) => this.#answered(waiter, result))
   }
 
@@ -262,7 +265,8 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     const { cause, queues, request } = waiter
     waiter.isBusy = false
     waiter.cause = null
-    if (cause !== null) this.#release(cause)
+    if (cause !== null) this.#release(cause, waiter.share)
+    if (request.blocking.group !== undefined) this.#rereadGroups(queues)
     if (isTransient(reply, error)) return this.#refused(waiter, cause)
     if (isUnknown(reply, error)) return this.#finish(waiter, null)
     if (isErrorReply(reply)) return this.#finish(waiter, reply)
@@ -279,10 +283,16 @@ export class BlockedClients implements BlockingApi, EffectsListener {
   }
 
   /** A command for this key was answered, so more elements may be available to other waiters. */
-  #release(queue: KeyQueue): void {
-    queue.inFlight--
+  #release(queue: KeyQueue, share: number): void {
+    queue.inFlight -= share
     if (queue.members <= queue.inFlight) return
     this.#queues.touch(queue)
+    this.#serveSoon()
+  }
+
+  /** A command has read from these groups, or found that another node's client had. */
+  #rereadGroups(queues: readonly KeyQueue[]): void {
+    for (const queue of queues) this.#queues.forgetOne(queue)
     this.#serveSoon()
   }
 

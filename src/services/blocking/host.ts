@@ -35,7 +35,9 @@ export function blockingHost(group: Group, clock: Clock): BlockingHost {
     execute: ({ command, session, principal }, done) =>
       group.execute(command, { ...options(session), principal, awaitsOutcome: true }, done),
     readKeyStates: (database, keys, done) => {
-      const command = { spec: internalCommands.look, database, args: keys.map(fromByteString) }
+      const spec = keys[0]?.group === null ? internalCommands.look : internalCommands.lookAtGroups
+      const words = keys.flatMap(({ key, group }) => (group === null ? [key] : [key, group]))
+      const command = { spec, database, args: words.map(fromByteString) }
       group.execute(command, group.ownReadOptions('stale'), ({ reply, error }) =>
         done(error === null ? decodeKeyStates(reply) : error === 'UPGRADING' ? reply : null),
       )

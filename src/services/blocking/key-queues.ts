@@ -1,6 +1,9 @@
 /**
  * KeyQueues: for each key that clients are blocked on, their queue (C14) and the key's local state. It follows the
  * effects of commands (C17), so it is as fresh as the state. It never replies to clients itself.
+ *
+ * Each consumer group of a stream has a queue of its own. Effects do not show how far a group has read, so a change
+ * makes its state unknown, and it is read again.
  */
 
 import type { KeyState } from '../../engine/blocking/key-states.ts'
@@ -10,25 +13,30 @@ import { KeyRecord, RecordType } from '../../engine/keyspace/records.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { BlockedClient } from './waiter.ts'
 
-export interface KeyQueue extends KeyState {
-  readonly database: number
+/** What clients wait for: a key, or one consumer group of it. */
+export interface AwaitedKey {
   readonly key: ByteString
+  readonly group: ByteString | null
+}
+
+export interface KeyQueue extends KeyState, AwaitedKey {
+  readonly database: number
   /** In arrival order. A waiter with a command in flight keeps its position. */
   readonly waiters: Set<BlockedClient>
   isKnown: boolean
-  /** The number of commands in flight that were submitted because of this key. */
+  /** How many members the commands in flight that were submitted because of this key may take. */
   inFlight: number
   /** The value of KeyQueues.changes when the key last changed. */
   changedAt: number
 }
 
 /** The approximate memory of one queue. */
-const QUEUE_BYTES = 512
+const QUEUE_BYTES = 640
 const NOTHING: Readonly<KeyState> = { type: null, members: 0, expiresAt: 0 }
 
 export class KeyQueues {
-  /** By database. */
-  readonly #queues = new Map<number, Map<ByteString, KeyQueue>>()
+  /** By database, key and group. */
+  readonly #queues = new Map<number, Map<ByteString, Map<AwaitedKey['group'], KeyQueue>>>()
   #touched = new Set<KeyQueue>()
   readonly #unknown = new Set<KeyQueue>()
   /** Counts the changes of all keys, to detect whether a key has changed since an earlier reading. */
@@ -47,7 +55,8 @@ export class KeyQueues {
   /** Appends the waiter to the queue of each of its keys. */
   join(waiter: BlockedClient): void {
     const { command, blocking } = waiter.request
-    waiter.queues = blocking.keys.map((key) => this.#queueOf(command.database, toByteString(key)))
+    const group = blocking.group === undefined ? null : toByteString(blocking.group.name)
+    waiter.queues = blocking.keys.map((key) => this.#queueOf(command.database, toByteString(key), group))
     for (const { waiters } of waiter.queues) waiters.add(waiter)
   }
 
@@ -57,12 +66,15 @@ export class KeyQueues {
       if (queue.waiters.size > 0) continue
       this.#touched.delete(queue)
       this.#unknown.delete(queue)
-      if (this.#queues.get(queue.database)?.delete(queue.key) === true) this.#count--
+      const keys = this.#queues.get(queue.database)
+      const ofKey = keys?.get(queue.key)
+      if (ofKey?.delete(queue.group) === true) this.#count--
+      if (ofKey?.size === 0) keys?.delete(queue.key)
     }
   }
 
   find(database: number, key: ByteString): KeyQueue | null {
-    return this.#queues.get(database)?.get(key) ?? null
+    return this.#queues.get(database)?.get(key)?.get(null) ?? null
   }
 
   /** The queues that have changed or were touched since the last call. */
@@ -89,12 +101,13 @@ export class KeyQueues {
     return this.#unknown.size > 0
   }
 
-  /** Returns up to `count` queues of one database whose key state is unknown. */
+  /** Returns up to `count` queues of one database whose state is unknown. All or none are for groups. */
   unknown(count: number): KeyQueue[] {
     const found: KeyQueue[] = []
     for (const queue of this.#unknown) {
       if (found.length === count) break
-      if (queue.database === (found[0] ?? queue).database) found.push(queue)
+      const { database, group } = found[0] ?? queue
+      if (queue.database === database && (queue.group === null) === (group === null)) found.push(queue)
     }
     return found
   }
@@ -112,16 +125,18 @@ export class KeyQueues {
 
   /** Called when the state was replaced, which invalidates all known key states. */
   forget(): void {
-    for (const queue of this.#all()) this.#forgetOne(queue)
+    for (const queue of this.#all()) this.forgetOne(queue)
   }
 
-  #forgetOne(queue: KeyQueue): void {
+  forgetOne(queue: KeyQueue): void {
+    if (queue.group !== null) queue.members = 0
     queue.isKnown = false
     queue.changedAt = ++this.changes
     this.#unknown.add(queue)
   }
 
   #change(queue: KeyQueue, state: Readonly<KeyState>): void {
+    if (queue.group !== null) return this.forgetOne(queue)
     queue.changedAt = ++this.changes
     this.learn(queue, state)
   }
@@ -136,32 +151,45 @@ export class KeyQueues {
   #followRecord({ database, key, record }: RecordChange): void {
     const queues = this.#queues.get(database)
     if (queues === undefined || queues.size === 0) return
-    const queue = queues.get(toByteString(key))
-    if (queue !== undefined) this.#change(queue, record === null ? NOTHING : stateOf(record))
+    const ofKey = queues.get(toByteString(key))
+    if (ofKey === undefined) return
+    const state = record === null ? NOTHING : stateOf(record)
+    for (const queue of ofKey.values()) this.#change(queue, state)
   }
 
   #followDatabases({ kind, database, other }: DatabaseChange): void {
     for (const queue of this.#all()) {
       if (queue.database !== database && queue.database !== other) continue
       if (kind === 'flush') this.#change(queue, NOTHING)
-      else this.#forgetOne(queue)
+      else this.forgetOne(queue)
     }
   }
 
   *#all(): Generator<KeyQueue> {
-    for (const queues of this.#queues.values()) yield* queues.values()
+    for (const queues of this.#queues.values()) for (const ofKey of queues.values()) yield* ofKey.values()
   }
 
-  #queueOf(database: number, key: ByteString): KeyQueue {
+  #queueOf(database: number, key: ByteString, group: AwaitedKey['group']): KeyQueue {
     let queues = this.#queues.get(database)
     if (queues === undefined) {
       queues = new Map()
       this.#queues.set(database, queues)
     }
-    let queue = queues.get(key)
+    const ofKey = queues.get(key) ?? new Map<AwaitedKey['group'], KeyQueue>()
+    queues.set(key, ofKey)
+    let queue = ofKey.get(group)
     if (queue === undefined) {
-      queue = { ...NOTHING, database, key, waiters: new Set(), isKnown: false, inFlight: 0, changedAt: 0 }
-      queues.set(key, queue)
+      queue = {
+        ...NOTHING,
+        database,
+        key,
+        group,
+        waiters: new Set(),
+        isKnown: false,
+        inFlight: 0,
+        changedAt: 0,
+      }
+      ofKey.set(group, queue)
       this.#count++
       this.#unknown.add(queue)
     }

@@ -50,6 +50,11 @@ export class BlockedClient {
     this.bytes = argumentBytes(request.command) + ARGUMENT_BYTES * request.command.args.length
   }
 
+  /** The most members of a key that one of its commands takes, as far as queues count them. */
+  get share(): number {
+    return this.request.blocking.group?.count ?? 1
+  }
+
   /** Whether the local state of all its keys is known. */
   get areKeysKnown(): boolean {
     return this.queues.every(({ isKnown }) => isKnown)

@@ -7,7 +7,9 @@
 import type { LeaderJob } from '../../api/group.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { encodeRemoval, removalStep } from '../../engine/keyspace/collections/collection-gc.ts'
+import { isPurgeMark } from '../../engine/keyspace/collections/removal-mark.ts'
 import { REMOVALS } from '../../engine/keyspace/collections/row-keys.ts'
+import { fromByteString } from '../../lib/bytes.ts'
 
 /** Each row takes a few microseconds on every replica. */
 const BATCH_ROWS = 1_000
@@ -23,6 +25,11 @@ export const collectionGc: LeaderJob = {
       if (removals.length === 0) return
       let rowsLeft = BATCH_ROWS
       for (const removal of removals) {
+        if (isPurgeMark(removal.value)) {
+          // The pending entries of a deleted consumer are a whole batch.
+          pass.propose({ code: internalCommands.purgeConsumer.code, args: [fromByteString(removal.key)] })
+          break
+        }
         const step = removalStep(removal)
         const rows = yield* pass.read(step, rowsLeft, step.valueBytes)
         const args = encodeRemoval(removal, step, rows, rows.length < rowsLeft)

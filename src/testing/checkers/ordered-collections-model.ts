@@ -3,6 +3,7 @@
  * rename and move between them. All commands are deterministic, so there is only one possible state.
  */
 import type { CollectionsOutput, CollectionsReply } from './collections-model.ts'
+import { numberOf, onGroups } from './consumer-groups-model.ts'
 import { ILLEGAL, type SequentialModel } from './linearizability-models.ts'
 
 /** Commands that take effect atomically, as argument lists with lowercase command names. */
@@ -15,9 +16,24 @@ export interface OrderedCollectionsInput {
 type Items = readonly (readonly string[])[]
 type Contents = ReadonlyMap<string, Items>
 
-const READS = new Set(['lrange', 'llen', 'lindex', 'zrange', 'zrank', 'zcount', 'zcard', 'xrange', 'xlen'])
+const READS = new Set([
+  'lrange',
+  'llen',
+  'lindex',
+  'zrange',
+  'zrank',
+  'zcount',
+  'zcard',
+  'xrange',
+  'xlen',
+  'xpending',
+])
 const NONE: Items = []
 const FAILED = 'ERR'
+const FAILURE = /^(ERR|NOGROUP|BUSYGROUP)/
+const GROUP_COMMANDS = /^x(group|readgroup|ack|pending|claim|autoclaim)/
+/** Marks the items of a stream that are rows of its groups. */
+const GROUP = 'group'
 
 export const orderedCollectionsModel: SequentialModel<Contents, OrderedCollectionsInput, CollectionsOutput> =
   {
@@ -42,12 +58,12 @@ function textOf(reply: CollectionsReply): string {
   const plain = (one: CollectionsReply): CollectionsReply[] =>
     Array.isArray(one) ? one.flatMap(plain) : [one]
   return plain(reply)
-    .map((one) => (typeof one === 'string' && one.startsWith(FAILED) ? FAILED : String(one)))
+    .map((one) => (typeof one === 'string' && FAILURE.test(one) ? FAILED : String(one)))
     .join(' ')
 }
 
 function run(contents: Contents, words: readonly string[]): [Contents, CollectionsReply] {
-  const [name = '', key = '', ...args] = words
+  const [name = '', key = '', ...args] = withKeyFirst(words)
   const items = contents.get(key) ?? NONE
   const change = (next: Items, reply: CollectionsReply): [Contents, CollectionsReply] => [
     with_(contents, key, next),
@@ -61,7 +77,30 @@ function run(contents: Contents, words: readonly string[]): [Contents, Collectio
   }
   if (name === 'lmove') return move(contents, key, args)
   if (name.startsWith('l') || name.startsWith('r')) return change(...onList(items, name, args))
-  return change(...(name.startsWith('z') ? onSortedSet(items, name, args) : onStream(items, name, args)))
+  return change(...(name.startsWith('z') ? onSortedSet(items, name, args) : withGroups(items, name, args)))
+}
+
+/** XREADGROUP GROUP group … key id names its key late. */
+function withKeyFirst(words: readonly string[]): readonly string[] {
+  return words[0] === 'xreadgroup' ? ['xreadgroup', words.at(-2) ?? '', ...words.slice(2)] : words
+}
+
+function withGroups(items: Items, name: string, args: readonly string[]): [Items, CollectionsReply] {
+  const stream = items.filter(([first]) => first !== GROUP)
+  const marked = items.slice(stream.length)
+  if (!GROUP_COMMANDS.test(name)) {
+    const [next, reply] = onStream(stream, name, args)
+    return [[...next, ...marked], reply]
+  }
+  if (items.length === 0 && name !== 'xgroup|create') return [items, name === 'xack' ? 0 : FAILED]
+  const [last = ['0-0'], ...entries] = stream
+  const [rows, reply] = onGroups(
+    entries,
+    marked.map((row) => row.slice(1)),
+    name,
+    args,
+  )
+  return [[last, ...entries, ...rows.map((row) => [GROUP, ...row])], reply]
 }
 
 function with_(contents: Contents, key: string, items: Items): Contents {
@@ -174,8 +213,4 @@ function onStream(items: Items, name: string, args: readonly string[]): [Items, 
     default:
       return [items, name === 'xlen' ? entries.length : entries.flat()]
   }
-}
-
-function numberOf(id: string): number {
-  return Number(id.split('-')[0])
 }

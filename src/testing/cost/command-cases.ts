@@ -23,6 +23,7 @@ const TYPES = ['string', 'hash', 'set', 'sorted-set', 'geo', 'list', 'stream'] a
 type KeyType = (typeof TYPES)[number]
 const LONG = 20_000
 const BATCH = 2_000
+const GROUP = 'group'
 
 /** With `scale` 1, a call takes a few milliseconds. */
 export function shapesOf(scale: number): DataShape[] {
@@ -64,6 +65,22 @@ export function fill(client: EngineClient, { count, member, text }: DataShape): 
       add('RPUSH', 'list', (i) => [member(i)])
       for (const i of indexes) client.run('XADD', `stream:${copy}`, `${i + 1}-0`, 'f', member(i))
     }
+    // Each consumer of the first stream has one pending entry, and one consumer of the second has all.
+    client.run('XGROUP', 'CREATE', `stream:${copy}`, GROUP, 0)
+    for (let i = 0; i < (copy === 0 ? count : 1); i++) {
+      client.run(
+        'XREADGROUP',
+        'GROUP',
+        GROUP,
+        member(i),
+        'COUNT',
+        copy === 0 ? 1 : count,
+        'STREAMS',
+        `stream:${copy}`,
+        '>',
+      )
+    }
+    client.run('XGROUP', 'SETID', `stream:${copy}`, GROUP, 0)
   }
 }
 
@@ -88,6 +105,9 @@ export function generateCall(
     if (kind === 'key') return [/dest|dst|new/.test(name) ? 'target' : `${type}:${(copy + index) % 2}`]
     if (kind === 'pattern') return ['*', `*${'a'.repeat(200)}b`, `*[${'b'.repeat(200)}]`, 'string:*', '#']
     if (name === 'serialized-value') return [dumpOf(client, `${type}:0`)]
+    if (name === 'group') return [GROUP]
+    if (name === 'min-idle-time') return [0, 1e9]
+    if (row.name === 'xreadgroup' && name === 'id') return ['>', 0]
     if (name === 'encoding') return ['i64']
     if (name === 'script') return [`return ${'1+'.repeat(150)}1`]
     if (/longitude|latitude/.test(name)) return [(index % 1_000) / 1e4]

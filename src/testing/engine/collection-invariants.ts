@@ -2,6 +2,7 @@
  * Invariant checker for the stored rows of collections: a deleted collection leaves no rows (C1), counts match the
  * entries (C8), and fields with a TTL are in the expiry index (C9).
  */
+import { removedPrefix } from '../../engine/keyspace/collections/collection-gc.ts'
 import {
   HASH_ENTRY,
   nameIn,
@@ -18,6 +19,7 @@ import {
   SORTED_SET_ORDER,
   STREAM_ORDER,
 } from '../../engine/keyspace/collections/ordered-entries.ts'
+import { isPurgeMark } from '../../engine/keyspace/collections/removal-mark.ts'
 import {
   collectionPrefix,
   fieldExpiryKey,
@@ -25,7 +27,6 @@ import {
   parseRowKey,
   REMOVALS,
   RowKind,
-  removalOf,
 } from '../../engine/keyspace/collections/row-keys.ts'
 import { RECORD_PREFIX_SIZE } from '../../engine/keyspace/keys.ts'
 import { KeyRecord, RecordType } from '../../engine/keyspace/records.ts'
@@ -34,6 +35,7 @@ import { readBigEndian32 } from '../../lib/big-endian.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import { checkCountedBTree } from './btree-invariants.ts'
+import { checkGroups } from './group-invariants.ts'
 
 const RECORD = 1
 const COLLECTION = 2
@@ -51,23 +53,25 @@ export function checkCollections(rows: readonly Row[]): {
   readonly waiting: number
 } {
   const ofPrefix = new Map<ByteString, Row[]>()
-  const removals: ByteString[] = []
+  const removals: Row[] = []
   const records: Row[] = []
   const expiries = new Set<ByteString>()
   for (const row of rows) {
     const { key } = row
-    if (isWithin(key, REMOVALS)) removals.push(key)
+    if (isWithin(key, REMOVALS)) removals.push(row)
     else if (isWithin(key, FIELD_EXPIRIES)) expiries.add(key)
     else if (readBigEndian32(key, 0) === 0) continue
     else if (key.charCodeAt(RECORD_PREFIX_SIZE - 1) === RECORD) records.push(row)
     else if (key.charCodeAt(RECORD_PREFIX_SIZE - 1) === COLLECTION) {
       const prefix = key.slice(0, PREFIX_SIZE)
-      ofPrefix.set(prefix, [...(ofPrefix.get(prefix) ?? []), row])
+      const own = ofPrefix.get(prefix) ?? []
+      ofPrefix.set(prefix, own)
+      own.push(row)
     }
   }
   const faults: string[] = []
-  const removed = new Set(removals.map((key) => prefixOf(removalOf(key))))
-  for (const prefix of removed) ofPrefix.delete(prefix)
+  const removed = new Map(removals.map(({ key, value }) => [removedPrefix(key), isPurgeMark(value)]))
+  for (const prefix of removed.keys()) ofPrefix.delete(prefix)
   for (const { key, value } of records) {
     const record = new KeyRecord(value)
     if (record.type === RecordType.string) continue
@@ -78,6 +82,12 @@ export function checkCollections(rows: readonly Row[]): {
     ofPrefix.delete(prefix)
     const checker = new CollectionChecker(key, record.type, head, own)
     faults.push(...checker.run())
+    if (head.groupsId !== 0) {
+      const groups = collectionPrefix(readBigEndian32(key, 0), head.groupsId)
+      const found = checkGroups(groups, ofPrefix.get(groups) ?? [], removed)
+      faults.push(...found.map((fault) => `${checker.name}: ${fault}`))
+      ofPrefix.delete(groups)
+    }
     for (const expiry of checker.expiries) {
       if (!expiries.delete(expiry)) faults.push(`${checker.name}: a field that expires is not in the index`)
     }
@@ -91,10 +101,6 @@ export function checkCollections(rows: readonly Row[]): {
   if (expiries.size > 0 && removals.length === 0)
     faults.push(`${expiries.size} fields expire that there are not`)
   return { faults, waiting: removals.length }
-}
-
-function prefixOf({ physicalDatabase, id }: { physicalDatabase: number; id: number }): ByteString {
-  return collectionPrefix(physicalDatabase, id)
 }
 
 function isWithin(key: ByteString, { from, to }: StorageKeyRange): boolean {

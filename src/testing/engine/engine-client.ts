@@ -10,6 +10,7 @@ import { KvEngine } from '../../engine/engine.ts'
 import { encodeRemoval, removalStep } from '../../engine/keyspace/collections/collection-gc.ts'
 import { CollectionIds } from '../../engine/keyspace/collections/collection-ids.ts'
 import { encodeDueFields } from '../../engine/keyspace/collections/field-expiry.ts'
+import { isPurgeMark } from '../../engine/keyspace/collections/removal-mark.ts'
 import { fieldExpiryUntil, REMOVALS } from '../../engine/keyspace/collections/row-keys.ts'
 import { expiryRangeUntil } from '../../engine/keyspace/expiry-index.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
@@ -156,6 +157,10 @@ export class EngineClient {
     for (let commands = 0; ; commands++) {
       const [removal] = this.store.range(REMOVALS.from, REMOVALS.to, 1)
       if (removal === undefined) return commands
+      if (isPurgeMark(removal.value)) {
+        this.internal('purgeConsumer', removal.key)
+        continue
+      }
       const step = removalStep(removal)
       const found = this.store.range(step.from, step.to, slice)
       const args = encodeRemoval(removal, step, found, found.length < slice)

@@ -4,7 +4,7 @@
  * Half of the clients use hashes and sets, the others ordered collections.
  */
 
-import { COLLECTIONS_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
+import { COLLECTIONS_LEVEL, CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
 import type { Random } from '../../lib/random.ts'
 import { ALL, type CollectionsReply, NO_SUCH_KEY } from '../checkers/collections-model.ts'
@@ -12,7 +12,7 @@ import { pick } from '../random-choice.ts'
 import { BatchSender } from './batch-sender.ts'
 import { command, type ParsedReply, paddedValue, withoutPadding } from './commands.ts'
 import type { SimClientConnection, SimRequest } from './connection.ts'
-import { type OrderedKind, randomOrderedCommand, readAllCommand } from './ordered-commands.ts'
+import { GROUP_NAMES, type OrderedKind, randomOrderedCommand, readAllCommand } from './ordered-commands.ts'
 import type { ClientWorld } from './workload.ts'
 
 /** The first client id that this workload uses in the history. */
@@ -36,6 +36,7 @@ const COUNTS = {
   lists: 'llen',
   'sorted sets': 'zcard',
   streams: 'xlen',
+  'consumer groups': 'xlen',
 } as const
 
 /** Two keys of one type that are checked together. */
@@ -76,7 +77,12 @@ export class CollectionGroups {
     const group = this.all.get(name)
     if (group === undefined) return null
     const commands = group.keys.flatMap((key) => [wordsOfAll(group.kind, key), [COUNTS[group.kind], key]])
-    return requestOf(group, commands, 'transaction')
+    const pending = group.keys.flatMap((key) => GROUP_NAMES.map((one) => ['xpending', key, one]))
+    return requestOf(
+      group,
+      group.kind === 'consumer groups' ? [...commands, ...pending] : commands,
+      'transaction',
+    )
   }
 
   /** Deletes a key of each group. */
@@ -96,7 +102,14 @@ const RUN_ALL = `
   return replies`
 
 /** Errors that these commands may legitimately return. */
-const FAILURES = [NO_SUCH_KEY, 'ERR index out of range', 'ERR The ID specified in XADD']
+const FAILURES = [
+  NO_SUCH_KEY,
+  'ERR index out of range',
+  'ERR The ID specified in XADD',
+  'ERR The XGROUP',
+  'NOGROUP',
+  'BUSYGROUP',
+]
 
 type Words = readonly string[]
 
@@ -118,7 +131,9 @@ export class CollectionClient {
   }
 
   #sendOne(connection: SimClientConnection): void {
-    const group = this.#groups.latest(this.#pick(...this.#kinds))
+    const hasGroups = this.#kinds === ORDERED && connection.node.engine.engineLevel >= CONSUMER_GROUPS_LEVEL
+    const isForGroups = hasGroups && this.#random.below(3) === 0
+    const group = this.#groups.latest(isForGroups ? 'consumer groups' : this.#pick(...this.#kinds))
     const next = (): Words => this.#words(group)
     if (this.#random.float() < 0.7) return connection.send(requestOf(group, [next()], 'alone'))
     const commands = Array.from({ length: 1 + this.#random.below(4) }, next)
@@ -260,7 +275,8 @@ function commandOf(commands: readonly Words[], form: 'alone' | 'transaction' | '
   const [first = []] = commands
   if (form === 'alone') return ofWords(first)
   if (form === 'transaction') return transactionCommand([], commands.map(ofWords))
-  return command('eval', RUN_ALL, 0, ...commands.flatMap((words) => [words.length, ...words]))
+  const spelled = commands.map(([name = '', ...args]) => [...name.split('|'), ...args])
+  return command('eval', RUN_ALL, 0, ...spelled.flatMap((words) => [words.length, ...words]))
 }
 
 function ofWords([name = '', ...args]: Words) {

@@ -39,6 +39,7 @@ export const SMALL_COLLECTIONS = {
   fullBytes: 30,
   smallNodeBytes: 14,
   rebuildFrom: 20,
+  purgedEntries: 3,
   elementBytes: 12,
   streamEntryBytes: 24,
   smallBytes: 60,

@@ -6,7 +6,7 @@
 import type { Random } from '../../lib/random.ts'
 import { pick } from '../random-choice.ts'
 
-export type OrderedKind = 'lists' | 'sorted sets' | 'streams'
+export type OrderedKind = 'lists' | 'sorted sets' | 'streams' | 'consumer groups'
 
 export interface OrderedCommandOptions {
   readonly kind: OrderedKind
@@ -22,19 +22,23 @@ export interface OrderedCommandOptions {
 }
 
 const RANKS = 40
+/** The groups of each stream. */
+export const GROUP_NAMES = ['g', 'h'] as const
 
 export function randomOrderedCommand(words: OrderedCommandOptions): readonly string[] {
   const { kind, keys, random } = words
   const key = pick(random, keys)
   if (random.below(30) === 0) return random.below(3) === 0 ? ['del', key] : ['rename', key, otherOf(words)]
   if (kind === 'lists') return listWords(key, words)
+  if (kind === 'consumer groups')
+    return random.below(5) < 2 ? streamWords(key, words) : groupWords(key, words)
   return kind === 'streams' ? streamWords(key, words) : sortedSetWords(key, words)
 }
 
 /** The command that reads everything in a key. */
 export function readAllCommand(kind: OrderedKind, key: string): readonly string[] {
   if (kind === 'lists') return ['lrange', key, '0', '-1']
-  return kind === 'streams' ? ['xrange', key, '-', '+'] : ['zrange', key, '0', '-1', 'withscores']
+  return kind === 'sorted sets' ? ['zrange', key, '0', '-1', 'withscores'] : ['xrange', key, '-', '+']
 }
 
 function otherOf({ keys, random }: OrderedCommandOptions): string {
@@ -121,5 +125,44 @@ function streamWords(key: string, { random, value, nextNumber }: OrderedCommandO
     }
     default:
       return ['xadd', key, `${nextNumber()}-1`, 'field', value()]
+  }
+}
+
+function groupWords(key: string, { random, nextNumber }: OrderedCommandOptions): readonly string[] {
+  const group = random.below(4) === 0 ? GROUP_NAMES[1] : GROUP_NAMES[0]
+  const consumer = pick(random, ['ann', 'bob', 'cy'])
+  const id = (): string => `${1 + random.below(nextNumber())}-1`
+  const ids = (): string[] => [...new Set(Array.from({ length: 8 }, id))]
+  const count = ['COUNT', String(1 + random.below(8))]
+  switch (random.below(16)) {
+    case 0:
+    case 1:
+    case 2:
+      return ['xgroup|create', key, group, '0', 'MKSTREAM']
+    case 3:
+      return random.below(2) === 0 ? ['xgroup|destroy', key, group] : ['xgroup|setid', key, group, id()]
+    case 4:
+      return ['xgroup|delconsumer', key, group, consumer]
+    case 5:
+    case 6:
+      return ['xack', key, group, ...ids()]
+    case 7:
+      return ['xclaim', key, group, consumer, '0', ...ids()]
+    case 8:
+      return ['xautoclaim', key, group, consumer, '0', pick(random, ['0', id()]), ...count]
+    case 9:
+    case 10:
+      return ['xpending', key, group]
+    default:
+      return [
+        'xreadgroup',
+        'GROUP',
+        group,
+        consumer,
+        ...count,
+        'STREAMS',
+        key,
+        random.below(4) === 0 ? '0' : '>',
+      ]
   }
 }

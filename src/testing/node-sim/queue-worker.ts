@@ -1,12 +1,14 @@
 /**
  * Queue workload: workers push jobs at any node and block for jobs at others, with or without a timeout, and may be
  * unblocked or disconnect while blocked. Each job goes to one worker or stays in a list (C14, C16). As in Redis, a
- * popped job may be lost with the process that popped it, but a job moved between lists never is.
+ * popped job may be lost with the process that popped it, but a job moved between lists never is. Other jobs go to a
+ * stream, from which a consumer group must give each to one worker at most.
  */
 
 import { ROOT, type Session } from '../../api/execute.ts'
 import { findCommandRow } from '../../engine/commands/command-table.ts'
-import { ORDERS_LEVEL } from '../../engine/level.ts'
+import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
+import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import type { Node } from '../../node/node.ts'
@@ -21,10 +23,13 @@ import { type ClientWorld, repeat } from './workload.ts'
 
 const QUEUES = ['jobs 0', 'jobs 1'] as const
 const DONE = 'jobs done'
+const STREAM = 'jobs stream'
 const PUSH_MS = 25
 const TIMEOUT_MS = 5_000
 /** Some jobs are long enough to get their own rows. */
 const LONG_JOB = 300
+
+type TakingWay = 'pop' | 'move' | 'group'
 
 /** What is known of all jobs of a cluster. */
 export class QueueOracle {
@@ -56,7 +61,7 @@ export class QueueOracle {
   }
 
   deletions(): SimRequest[] {
-    return this.counts.jobs === 0 ? [] : [{ command: command('del', ...this.keys), parts: [] }]
+    return this.counts.jobs === 0 ? [] : [{ command: command('del', ...this.keys, STREAM), parts: [] }]
   }
 
   /** `left` holds the final contents of the lists. */
@@ -110,6 +115,10 @@ export class QueueWorker {
     return pickIfAny(this.#random, up)
   }
 
+  #usesGroup({ engine }: Node): boolean {
+    return engine.engineLevel >= CONSUMER_GROUPS_LEVEL && this.#random.below(4) === 0
+  }
+
   #push(): void {
     const machine = this.#machine()
     const node = machine?.node
@@ -117,16 +126,22 @@ export class QueueWorker {
     const word = this.#random.below(2) === 0 ? 'lpush' : 'rpush'
     const key = pick(this.#random, QUEUES)
     const job = this.#oracle.push(this.#random.below(8) === 0)
+    const isForGroup = this.#usesGroup(node)
+    const create = command('xgroup|create', STREAM, 'g', 0, 'MKSTREAM')
+    const given = isForGroup
+      ? transactionCommand([], [create, command('xadd', STREAM, 'MAXLEN', 100, '*', 'job', job)])
+      : command(word, key, job)
     let isOver = false
     const done = (outcome: CommandOutcome): void => {
-      if (!isOver) this.#oracle.pushed(job, outcome)
+      // A job in the stream may be trimmed or stay pending, so it need not reach a worker.
+      if (!isOver) this.#oracle.pushed(job, isForGroup ? 'unknown' : outcome)
       isOver = true
     }
     const { process } = machine.sim
     process.onExit(() => done('unknown'))
     process.schedule(0, 'push', () => {
       const options = optionsOf(machine, node, TIMEOUT_MS)
-      node.execute(command(word, key, job), options, ({ reply, error }) => done(outcomeOf(reply, error)))
+      node.execute(given, options, ({ reply, error }) => done(outcomeOf(reply, error)))
     })
   }
 
@@ -141,12 +156,28 @@ export class QueueWorker {
 
   #wait(machine: Machine, node: Node): void {
     const { process } = machine.sim
-    const isMoving = this.#random.below(3) === 0
+    const way = this.#usesGroup(node) ? 'group' : this.#random.below(3) === 0 ? 'move' : 'pop'
     const seconds = [0, 0.02, 0.2, 1][this.#random.below(4)] as number
     const [first, second] = this.#random.below(2) === 0 ? QUEUES : [...QUEUES].reverse()
-    const given = isMoving
-      ? command('blmove', first as string, DONE, 'LEFT', 'RIGHT', seconds)
-      : command(this.#random.below(2) === 0 ? 'blpop' : 'brpop', first as string, second as string, seconds)
+    const given = {
+      group: () =>
+        command(
+          'xreadgroup',
+          'GROUP',
+          'g',
+          this.#name,
+          'COUNT',
+          1,
+          'BLOCK',
+          1_000 * seconds,
+          'STREAMS',
+          STREAM,
+          '>',
+        ),
+      move: () => command('blmove', first as string, DONE, 'LEFT', 'RIGHT', seconds),
+      pop: () =>
+        command(this.#random.below(2) === 0 ? 'blpop' : 'brpop', first as string, second as string, seconds),
+    }[way]()
     const request = must(findCommandRow(given.spec.code)?.waitsFor, 'what it waits for')(given.args)
     if (request === null || Buffer.isBuffer(request))
       return check(false, () => `${given.spec.name} does not wait`)
@@ -161,7 +192,7 @@ export class QueueWorker {
     process.onExit(() => {
       if (isOver) return
       check(!machine.closedCleanly, () => `${machine.name} closed while ${this.#name} waited`)
-      if (!isMoving) this.#oracle.orphans++
+      if (way === 'pop') this.#oracle.orphans++
       over()
     })
     this.#leave = () => void process.schedule(0, 'worker leaves', () => node.closeSession(session))
@@ -171,7 +202,7 @@ export class QueueWorker {
         (reply) => {
           // A process that is exiting sends no replies.
           if (isOver || !process.alive) return
-          this.#onReply(reply, session, machine, isMoving)
+          this.#onReply(reply, session, machine, way)
           over()
         },
       )
@@ -189,17 +220,18 @@ export class QueueWorker {
       process.schedule(afterMs, 'unblock', () => node.waiting.unblock(session, chance < 0.25))
   }
 
-  #onReply(reply: Buffer | null, session: Session, { leaving, removing }: Machine, isMoving: boolean): void {
+  #onReply(reply: Buffer | null, session: Session, { leaving, removing }: Machine, way: TakingWay): void {
     this.#oracle.counts.waitsOver++
     if (reply === null) {
       // A node that shuts down or is removed may never learn the outcome of its last command.
-      if ((leaving || removing) && !isMoving) this.#oracle.orphans++
+      if ((leaving || removing) && way === 'pop') this.#oracle.orphans++
       return
     }
     if (isErrorReply(reply)) return
     const parsed: ParsedReply = parseReply(reply)
     if (parsed === null) return
-    if (isMoving) this.#oracle.counts.jobsMoved++
+    if (way === 'move') this.#oracle.counts.jobsMoved++
+    else if (way === 'group') this.#oracle.take(String(([parsed] as unknown[]).flat(5).at(-1)), this.#name)
     else {
       check(!session.closed, () => `${this.#name} is gone, and was given ${parsed}`)
       this.#oracle.take(String((parsed as readonly ParsedReply[])[1]), this.#name)

@@ -64,6 +64,22 @@ const BLOCKING_PAIRS: readonly (readonly (readonly TestArgument[])[])[] = [
     ['XREAD', 'BLOCK', 1_000 * LONG, 'STREAMS', 'key', '0'],
     ['XADD', 'key', '5-1', 'field', 'value'],
   ],
+  ...[
+    [['XADD', 'key', '5-1', 'field', 'value']],
+    [
+      ['MULTI'],
+      ['XADD', 'key', '5-1', 'a', 1],
+      ['XADD', 'key', '6-1', 'b', 2],
+      ['XADD', 'key', '7-1', 'c', 3],
+      ['EXEC'],
+    ],
+    [['EVAL', "return redis.call('XGROUP', 'DESTROY', KEYS[1], 'g')", 1, 'key']],
+    [['DEL', 'key']],
+    [['SET', 'key', 'text']],
+  ].map((rival) => [
+    ['XREADGROUP', 'GROUP', 'g', 'c', 'COUNT', 2, 'BLOCK', 1_000 * LONG, 'STREAMS', 'key', '>'],
+    ...rival,
+  ]),
 ]
 
 /** Returns the number of replies compared. */
@@ -142,9 +158,17 @@ class Actor {
       return words.map((word) => (word === 'key' ? key : word))
     }) as [TestArgument[], ...TestArgument[][]]
     return async (own, rival) => {
-      const emptied = await pipeline(own, [['DEL', key]])
+      const group = waiting[0] === 'XREADGROUP' ? [['XGROUP', 'CREATE', key, 'g', 0, 'MKSTREAM']] : []
+      const emptied = await pipeline(own, [['DEL', key], ...group])
       const met = await Promise.all([pipeline(own, [waiting]), pipeline(rival, bringing)])
-      return [...emptied, ...met.flat(), ...(await pipeline(own, [['TYPE', key]]))]
+      return [
+        ...emptied,
+        ...met.flat(),
+        ...(await pipeline(own, [
+          ['TYPE', key],
+          ['XPENDING', key, 'g'],
+        ])),
+      ]
     }
   }
 

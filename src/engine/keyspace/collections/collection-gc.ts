@@ -8,12 +8,20 @@ import type { StorageKeyRange } from '../../../sql/rows/storage-keys.ts'
 import type { Rows } from '../../state/rows.ts'
 import type { Row } from '../../state/store.ts'
 import type { Databases } from '../databases.ts'
-import { type KeyRecord, RecordType } from '../records.ts'
+import { type KeyHeader, type KeyRecord, RecordType } from '../records.ts'
 import { eachEntry, HASH_ENTRY, readFieldRest, rowOfText } from './entries.ts'
-import { type CollectionHead, decodeHead } from './head.ts'
+import { type CollectionHead, decodeHead, groupsIdOf, STREAM_START_SIZE } from './head.ts'
 import { entryEnd, LIST_ORDER, STREAM_ORDER } from './ordered-entries.ts'
 import { decodeMark, encodeMark, type RemovalMark, scheduleRemoval } from './removal-mark.ts'
-import { collectionPrefix, fieldExpiryKey, parseRowKey, RowKind, removalOf, rowKey } from './row-keys.ts'
+import {
+  collectionPrefix,
+  fieldExpiryKey,
+  PATH_STEP_SIZE,
+  parseRowKey,
+  RowKind,
+  removalOf,
+  rowKey,
+} from './row-keys.ts'
 
 /** Up to this many rows that a record references directly are deleted with it. */
 const IMMEDIATE_ROWS_MAX = 8
@@ -43,6 +51,21 @@ export function releaseRows(rows: Rows, physicalDatabase: number, record: KeyRec
   } else {
     scheduleRemoval(rows, physicalDatabase, head, head.entries === null && head.expiring > 0)
   }
+}
+
+/** Schedules the removal of a stream's consumer groups, unless the record that replaces it still has them. */
+export function releaseGroups(
+  rows: Rows,
+  physicalDatabase: number,
+  before: KeyHeader,
+  after: KeyHeader | null,
+): void {
+  const id = groupsIn(before)
+  if (id !== 0 && id !== groupsIn(after)) scheduleRemoval(rows, physicalDatabase, { id, rows: 0 })
+}
+
+function groupsIn(record: KeyHeader | null): number {
+  return record?.type === RecordType.stream ? groupsIdOf(record.valueStart(STREAM_START_SIZE)) : 0
 }
 
 /** The value rows of a list or stream that consists of only its ends. */
@@ -76,22 +99,23 @@ function fieldsIn(
   return { values, expiries }
 }
 
+type RemovalPosition = Pick<RemovalMark, 'kind' | 'number' | 'rest'>
+
 /** The range to scan next. `resumeAt` is where to continue after it, or null if the collection is then gone. */
 export interface RemovalStep extends StorageKeyRange {
   /** Buckets with expiring fields are read in full. For other rows only the keys are needed. */
   readonly valueBytes: number
-  readonly resumeAt: Pick<RemovalMark, 'kind' | 'number'> | null
+  readonly resumeAt: RemovalPosition | null
 }
 
 /** The next step for the collection that a mark in REMOVALS names. */
 export function removalStep({ key, value }: Row): RemovalStep {
-  const { physicalDatabase, id } = removalOf(key)
-  const { kind, number, isExpiring } = decodeMark(value)
-  const prefix = collectionPrefix(physicalDatabase, id)
-  const from = rowKey(prefix, kind, number)
+  const { kind, number, rest, isExpiring } = decodeMark(value)
+  const prefix = removedPrefix(key)
+  const from = rowKey(prefix, kind, number) + rest
   if (!isExpiring || kind > RowKind.bucket)
     return { from, to: `${prefix}\xff`, valueBytes: 0, resumeAt: null }
-  const resumeAt = { kind: RowKind.bucket + 1, number: 0 }
+  const resumeAt = { kind: RowKind.bucket + 1, number: 0, rest: '' }
   return { from, to: rowKey(prefix, resumeAt.kind, 0), valueBytes: Number.POSITIVE_INFINITY, resumeAt }
 }
 
@@ -116,14 +140,22 @@ export function encodeRemoval(
     keys.push(...going)
   }
   const last = isAll && taken === found.length ? undefined : found[taken - 1]
-  const position = last === undefined ? resumeAt : positionAfter(last.key)
-  const next = position === null ? NOTHING : encodeMark({ ...mark, ...position, rows: mark.rows - taken })
+  const position = last === undefined ? resumeAt : positionAfter(last.key, removedPrefix(key).length)
+  const rows = Math.max(0, mark.rows - taken)
+  const next = position === null ? NOTHING : encodeMark({ ...mark, ...position, rows })
   return [fromByteString(key), value, next, ...keys.map(fromByteString)]
 }
 
-function positionAfter(key: ByteString): Pick<RemovalMark, 'kind' | 'number'> {
-  const { kind, number } = parseRowKey(key)
-  return { kind, number: number + 1 }
+/** The common prefix of the rows that the mark with this key covers. */
+export function removedPrefix(mark: ByteString): ByteString {
+  const { physicalDatabase, id, path } = removalOf(mark)
+  return collectionPrefix(physicalDatabase, id) + path
+}
+
+function positionAfter(key: ByteString, prefixSize: number): RemovalPosition {
+  const { kind, number } = parseRowKey(key, prefixSize)
+  const rest = key.slice(prefixSize + PATH_STEP_SIZE)
+  return rest === '' ? { kind, number: number + 1, rest } : { kind, number, rest: `${rest}\0` }
 }
 
 /** C11: removes rows without reading them. Skips them if another command did so first, or their database is gone. */

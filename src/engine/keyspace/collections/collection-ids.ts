@@ -29,6 +29,8 @@ export interface CollectionShape {
   /** Longer list elements and stream entries are stored in their own rows. */
   readonly elementBytes: number
   readonly streamEntryBytes: number
+  /** The most pending entries of a deleted consumer that one command removes. */
+  readonly purgedEntries: number
   /** The most buckets or entries that a read visits at once, if its caller allows slicing. */
   readonly sliceRows: number
 }
@@ -46,6 +48,7 @@ const SHAPE: CollectionShape = {
   rebuildBytes: 256 * 1024,
   elementBytes: 96,
   streamEntryBytes: 256,
+  purgedEntries: 1_000,
   sliceRows: 16_384,
 }
 

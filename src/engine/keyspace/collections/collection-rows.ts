@@ -25,9 +25,18 @@ export class CollectionRows {
   readonly inlineBytes: number
   /** The id in the stored record; 0 if it has none. */
   readonly #storedId: number
+  /** Empty unless the collection is nested (nested-collection.ts). */
+  readonly #path: ByteString
   #prefix: ByteString = ''
 
-  constructor(host: CollectionHost, physicalDatabase: number, head: CollectionHead, inlineBytes = 0) {
+  constructor(
+    host: CollectionHost,
+    physicalDatabase: number,
+    head: CollectionHead,
+    inlineBytes = 0,
+    path = '',
+  ) {
+    this.#path = path
     this.inlineBytes = inlineBytes
     this.#host = host
     this.#physicalDatabase = physicalDatabase
@@ -101,7 +110,8 @@ export class CollectionRows {
 
   /** For readers of a pinned state. All other callers use get() and put(). */
   keyOf(kind: RowKind, number: number): ByteString {
-    if (this.#prefix === '') this.#prefix = collectionPrefix(this.#physicalDatabase, this.takeId())
+    if (this.#prefix === '')
+      this.#prefix = collectionPrefix(this.#physicalDatabase, this.takeId()) + this.#path
     return rowKey(this.#prefix, kind, number)
   }
 }

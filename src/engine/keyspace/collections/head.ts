@@ -3,7 +3,7 @@
  * below, followed by the entries of a small collection or the roots of a large one. Little-endian. The layout is final.
  *
  *   offset size
- *        0    1  form: 1 = the entries follow, 2 = they are rows
+ *        0    1  form: 1 = the entries follow, 2 = they are rows, 3 = the same for a stream with consumer groups
  *        1    1  encoding, as Redis reports it
  *        2    7  id of the collection's rows; 0 = it has none yet
  *        9    6  members
@@ -12,6 +12,7 @@
  *       27    6  number of rows
  *       33    6  hashes only: fields with a TTL
  *       33   40  streams only: last id 16 BE, highest deleted id 16 BE, u64 entries that were ever added
+ *       73    8  form 3 only: id of the rows of its groups (values/stream/groups/stream-groups.ts)
  *        -    -  form 1: the entries
  *        -    4  form 2 of hashes, sets and sorted sets: buckets
  *        -    6  load of all buckets (dictionary.ts)
@@ -37,6 +38,7 @@ export type Encoding = (typeof Encoding)[keyof typeof Encoding]
 
 const SMALL = 1
 const ROWS = 2
+const GROUPED = 3
 const COMMON_SIZE = 33
 const EXPIRING_SIZE = 6
 const BUCKETS_SIZE = 10
@@ -44,6 +46,7 @@ const ORDER_SIZE = 10
 /** The size of a stream entry's id. */
 export const STREAM_ID_SIZE = 16
 const STREAM_SIZE = 2 * STREAM_ID_SIZE + 8
+const GROUPS_SIZE = 8
 const NO_ENTRIES = Buffer.alloc(0)
 const NO_ID = Buffer.alloc(STREAM_ID_SIZE)
 
@@ -68,6 +71,8 @@ export interface CollectionHead {
   lastId: Buffer
   highestDeletedId: Buffer
   added: number
+  /** Streams only: the id of the rows of its consumer groups; 0 = it has no group. */
+  groupsId: number
 }
 
 /** Lists and streams are ordered collections from the start. */
@@ -90,13 +95,14 @@ export function newHead(type: RecordType): CollectionHead {
     lastId: NO_ID,
     highestDeletedId: NO_ID,
     added: 0,
+    groupsId: 0,
   }
 }
 
 /** Decodes a record's value. Entries and ids are views of it. */
 export function decodeHead(type: RecordType, value: Buffer): CollectionHead {
   const form = value[0]
-  assert(form === SMALL || form === ROWS, () => `Collection has unknown form ${form}`)
+  assert(form === SMALL || form === ROWS || form === GROUPED, () => `Collection has unknown form ${form}`)
   const head = newHead(type)
   head.encoding = value[1] as Encoding
   head.id = idOf(value)
@@ -112,7 +118,8 @@ export function decodeHead(type: RecordType, value: Buffer): CollectionHead {
     head.lastId = value.subarray(at, at + STREAM_ID_SIZE)
     head.highestDeletedId = value.subarray(at + STREAM_ID_SIZE, at + 2 * STREAM_ID_SIZE)
     head.added = readU64(value, at + 2 * STREAM_ID_SIZE)
-    at += STREAM_SIZE
+    head.groupsId = groupsIdOf(value)
+    at += form === GROUPED ? STREAM_SIZE + GROUPS_SIZE : STREAM_SIZE
   }
   head.entries = form === SMALL ? value.subarray(at) : null
   if (form === SMALL) return head
@@ -132,7 +139,7 @@ export function decodeHead(type: RecordType, value: Buffer): CollectionHead {
 
 export function encodeHead(type: RecordType, head: CollectionHead): Buffer {
   const out = Buffer.allocUnsafe(sizeOf(type, head))
-  out[0] = head.entries === null ? ROWS : SMALL
+  out[0] = head.entries !== null ? SMALL : head.groupsId === 0 ? ROWS : GROUPED
   out[1] = head.encoding
   writeU32(out, 2, head.id % 2 ** 32)
   const high = Math.floor(head.id / 2 ** 32)
@@ -152,6 +159,10 @@ export function encodeHead(type: RecordType, head: CollectionHead): Buffer {
     head.highestDeletedId.copy(out, at + STREAM_ID_SIZE)
     writeU64(out, at + 2 * STREAM_ID_SIZE, head.added)
     at += STREAM_SIZE
+    if (head.groupsId !== 0) {
+      writeU64(out, at, head.groupsId)
+      at += GROUPS_SIZE
+    }
   }
   if (head.entries !== null) {
     head.entries.copy(out, at)
@@ -171,10 +182,10 @@ export function encodeHead(type: RecordType, head: CollectionHead): Buffer {
   return out
 }
 
-function sizeOf(type: RecordType, { entries, front, back }: CollectionHead): number {
+function sizeOf(type: RecordType, { entries, front, back, groupsId }: CollectionHead): number {
   let size = COMMON_SIZE
   if (type === RecordType.hash) size += EXPIRING_SIZE
-  if (type === RecordType.stream) size += STREAM_SIZE
+  if (type === RecordType.stream) size += groupsId === 0 ? STREAM_SIZE : STREAM_SIZE + GROUPS_SIZE
   if (entries !== null) return size + entries.length
   if (hasBuckets(type)) size += BUCKETS_SIZE
   return hasOrder(type) ? size + ORDER_SIZE + front.length + back.length : size
@@ -207,4 +218,12 @@ export function encodingName(value: Buffer): string {
 export function idOf(value: Buffer): number {
   const high = (value[6] as number) + (value[7] as number) * 2 ** 8 + (value[8] as number) * 2 ** 16
   return high * 2 ** 32 + readU32(value, 2)
+}
+
+/** How many leading bytes of a stream's value groupsIdOf() reads. */
+export const STREAM_START_SIZE = COMMON_SIZE + STREAM_SIZE + GROUPS_SIZE
+
+/** Reads only the id of the consumer groups from a stream's value; 0 if it has none. */
+export function groupsIdOf(value: Buffer): number {
+  return value[0] === GROUPED ? readU64(value, COMMON_SIZE + STREAM_SIZE) : 0
 }

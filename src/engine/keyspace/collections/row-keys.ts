@@ -1,9 +1,11 @@
 /**
  * Storage keys of collection rows (keys.ts has those of records). The layout is final.
  *
- *   rows of a collection   database u32 BE | 0x02 | id u56 BE | kind u8 | number u48 BE
- *   removal marks          0 u32 | 0x40 | id u56 BE | database u32 BE                             collection-gc.ts
+ *   rows of a collection   database u32 BE | 0x02 | id u56 BE | path | kind u8 | number u48 BE
+ *   removal marks          0 u32 | 0x40 | id u56 BE | database u32 BE | path                      collection-gc.ts
  *   field expiry index     0 u32 | 0x41 | time u64 BE | database u32 BE | id u56 BE | field       no value
+ *
+ * The path is empty except for nested collections (nested-collection.ts). Each step of it is a kind and a number.
  */
 
 import { bigEndian32, bigEndian64, readBigEndian32, readBigEndian64 } from '../../../lib/big-endian.ts'
@@ -11,7 +13,17 @@ import type { ByteString } from '../../../lib/bytes.ts'
 import type { StorageKeyRange } from '../../../sql/rows/storage-keys.ts'
 
 /** The numbers are part of the format. They also define the order in which rows are removed. */
-export const RowKind = { bucket: 1, node: 2, value: 3, userKey: 4 } as const
+export const RowKind = {
+  /** Nested collections only. */
+  head: 0,
+  bucket: 1,
+  node: 2,
+  value: 3,
+  userKey: 4,
+  /** Steps of a path. */
+  directory: 0x10,
+  member: 0x11,
+} as const
 export type RowKind = (typeof RowKind)[keyof typeof RowKind]
 
 const SYSTEM = bigEndian32(0)
@@ -20,6 +32,8 @@ const FIELD_EXPIRY = `${SYSTEM}\x41`
 const COLLECTION = '\x02'
 /** Database, kind and id. */
 const COLLECTION_SIZE = 12
+/** A kind and a number. */
+export const PATH_STEP_SIZE = 7
 
 /** The key prefix of a collection's rows. */
 export function collectionPrefix(physicalDatabase: number, id: number): ByteString {
@@ -31,9 +45,8 @@ export function rowKey(prefix: ByteString, kind: number, number: number): ByteSt
   return prefix + String.fromCharCode(kind) + bigEndian64(number).slice(2)
 }
 
-/** The inverse of rowKey(). */
-export function parseRowKey(key: ByteString): { kind: number; number: number } {
-  const at = COLLECTION_SIZE
+/** The inverse of rowKey(). `at` is the size of the prefix. */
+export function parseRowKey(key: ByteString, at = COLLECTION_SIZE): { kind: number; number: number } {
   const high = key.charCodeAt(at + 1) * 2 ** 8 + key.charCodeAt(at + 2)
   return { kind: key.charCodeAt(at), number: high * 2 ** 32 + readBigEndian32(key, at + 3) }
 }
@@ -46,9 +59,9 @@ export function removalKey(physicalDatabase: number, id: number): ByteString {
 export const REMOVALS: StorageKeyRange = { from: REMOVAL, to: FIELD_EXPIRY }
 
 /** The inverse of removalKey(). */
-export function removalOf(key: ByteString): { physicalDatabase: number; id: number } {
+export function removalOf(key: ByteString): { physicalDatabase: number; id: number; path: ByteString } {
   const at = REMOVAL.length
-  return { id: readId(key, at), physicalDatabase: readBigEndian32(key, at + 7) }
+  return { id: readId(key, at), physicalDatabase: readBigEndian32(key, at + 7), path: key.slice(at + 11) }
 }
 
 export function fieldExpiryKey(

@@ -8,6 +8,7 @@ import { decodeHead } from '../../keyspace/collections/head.ts'
 import { expiryRowKey } from '../../keyspace/expiry-index.ts'
 import { RECORD_PREFIX_SIZE } from '../../keyspace/keys.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
+import { groupBytes } from '../stream/groups/info.ts'
 
 /** Overhead of one row: its storage key, and the framing of its entries. */
 const ROW_BYTES = 96
@@ -29,17 +30,18 @@ export function memoryUsage(context: CommandContext, args: readonly Buffer[]): B
   const record = context.read(key)
   if (record === null) return NULL_REPLY
   const expiryBytes = record.expiresAt === 0 ? 0 : EXPIRY_ROW_BYTES + key.length
-  return integerReply(RECORD_PREFIX_SIZE + key.length + record.size + expiryBytes + rowBytes(record))
+  return integerReply(RECORD_PREFIX_SIZE + key.length + record.size + expiryBytes + rowBytes(context, record))
 }
 
-/** Estimates the bytes stored outside the record, without reading any row. */
-function rowBytes({ type, value }: KeyRecord): number {
+/** Estimates the bytes stored outside the record, without reading any row but those of consumer groups. */
+function rowBytes(context: CommandContext, { type, value }: KeyRecord): number {
   if (type === RecordType.string) return 0
-  const { bytes, entries, front, back, rows } = decodeHead(type, value)
+  const head = decodeHead(type, value)
+  const { bytes, entries, front, back, rows } = head
   const inRecord = entries?.length ?? front.length + back.length
   // A large sorted set stores each member a second time, in its hash buckets.
   const copies = type === RecordType.sortedSet && entries === null ? 2 : 1
-  return Math.max(0, copies * bytes - inRecord) + ROW_BYTES * rows
+  return Math.max(0, copies * bytes - inRecord) + ROW_BYTES * rows + groupBytes(context, head)
 }
 
 export const memoryCommands: readonly CommandRow[] = [

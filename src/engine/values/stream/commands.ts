@@ -2,6 +2,11 @@
 import type { CommandRow } from '../../commands/command.ts'
 import { xaddCommand } from './add.ts'
 import { changeCommands } from './change.ts'
+import { claimCommands } from './groups/claim.ts'
+import { groupInfoCommands } from './groups/info.ts'
+import { pendingCommands } from './groups/pending.ts'
+import { xreadgroupCommand } from './groups/read-group.ts'
+import { xgroupCommands } from './groups/xgroup.ts'
 import { infoCommands } from './info.ts'
 import { rangeCommands } from './range.ts'
 import { xreadCommand } from './read.ts'
@@ -14,4 +19,9 @@ export const streamCommands: readonly CommandRow[] = [
   ...rangeCommands,
   xreadCommand,
   ...infoCommands,
+  ...xgroupCommands,
+  xreadgroupCommand,
+  ...pendingCommands,
+  ...claimCommands,
+  ...groupInfoCommands,
 ]

@@ -11,6 +11,7 @@ import { type Collection, openCollection } from '../../keyspace/collections/coll
 import { longText, nameIn, textSize, writeText } from '../../keyspace/collections/entries.ts'
 import type { OrderedCollection } from '../../keyspace/collections/ordered-collection.ts'
 import { RecordType } from '../../keyspace/records.ts'
+import type { Rows } from '../../state/rows.ts'
 import { FIRST_ID, ID_SIZE, idAfter } from './ids.ts'
 
 /** The stream at `key`, null when there is none, or the error reply for a key of another type. */
@@ -80,4 +81,21 @@ export function ranksBetween(
 export interface StreamEntry {
   readonly id: Buffer
   readonly packed: Buffer
+}
+
+/** An id, and the entry as the stream stores it; null if the stream has no such entry. */
+export interface ListedEntry {
+  readonly id: Buffer
+  readonly stored: Buffer | null
+}
+
+/** Looks up entries by id. C2: the nodes of one level that are not in memory cause a single miss. */
+export function findEntries(rows: Rows, { order, work }: Collection, ids: readonly Buffer[]): ListedEntry[] {
+  const found: ListedEntry[] = []
+  work.objects(3 * ids.length)
+  rows.needEach(ids, (id) => {
+    const rank = rankOf(order, id)
+    found.push({ id, stored: rank === null ? null : order.entryAt(rank) })
+  })
+  return found
 }

@@ -1,15 +1,15 @@
-/** The consumer group commands, which are not supported, and the error that clients and scripts get for them. */
+/** The error that scripts get for consumer group commands below their cluster version. Old entries replay with it. */
+import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../level.ts'
 
-/** The names of the commands and subcommands, separated by spaces. */
-export const GROUP_COMMANDS = 'xack xautoclaim xclaim xgroup xinfo|consumers xinfo|groups xpending xreadgroup'
-
-export const NO_GROUPS =
+const NAMES: ReadonlySet<string> = new Set(
+  'xack xautoclaim xclaim xgroup xinfo|consumers xinfo|groups xpending xreadgroup'.split(' '),
+)
+const NO_GROUPS =
   'is not supported yet: streams have no consumer groups here. Read with XREAD, and keep the last id that was read'
 
-const names: ReadonlySet<string> = new Set(GROUP_COMMANDS.split(' '))
-
-/** The error for a call from a script, or null if it is not a consumer group command. */
-export function refuseGroups(name: string, subcommand: string): string | null {
-  const found = [name, `${name}|${subcommand}`].find((one) => names.has(one))
+/** Returns null for any other command, and at any other cluster version. */
+export function refuseGroups(engineLevel: number, name: string, subcommand: string): string | null {
+  if (engineLevel < ORDERS_LEVEL || engineLevel >= CONSUMER_GROUPS_LEVEL) return null
+  const found = [name, `${name}|${subcommand}`].find((one) => NAMES.has(one))
   return found === undefined ? null : `ERR ${found.replace('|', ' ').toUpperCase()} ${NO_GROUPS}`
 }

@@ -13,9 +13,11 @@ import {
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
-import { ORDERS_LEVEL } from '../../level.ts'
+import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../level.ts'
 import { NO_SUCH_KEY } from './change.ts'
 import { openStream, outerId } from './entries.ts'
+import { fullGroupsReply } from './groups/info.ts'
+import { StreamGroups } from './groups/stream-groups.ts'
 import { FIRST_ID, idText } from './ids.ts'
 import { EVERY_ENTRY, entriesReply, outerReply } from './reply.ts'
 import { entriesOfGroup } from './trim.ts'
@@ -28,9 +30,19 @@ const HELP = [
   'XINFO <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'STREAM <key> [FULL [COUNT <count>]]',
   '    Numbers and ids of a stream, and its first and last entry; with FULL its first entries.',
-  'HELP',
-  '    Print this help.',
 ]
+const GROUPS_HELP = [
+  'GROUPS <key>',
+  '    The consumer groups of a stream.',
+  'CONSUMERS <key> <group>',
+  '    The consumers of a group.',
+]
+
+/** Scripts can store the text, so it depends on the cluster version. */
+function xinfoHelp({ engineLevel }: CommandContext): Buffer {
+  const groups = engineLevel >= CONSUMER_GROUPS_LEVEL ? GROUPS_HELP : []
+  return arrayReply([...HELP, ...groups, 'HELP', '    Print this help.'].map(simpleReply))
+}
 
 /** XINFO STREAM key [FULL [COUNT count]]: 0 = every entry. */
 function xinfoStream(context: CommandContext, args: readonly Buffer[]): Buffer {
@@ -56,7 +68,7 @@ function shortReply(context: CommandContext, stream: Collection): Buffer {
   return mapReply([
     ...facts(context, stream),
     textReply('groups'),
-    integerReply(0),
+    integerReply(new StreamGroups(context, stream.head).count),
     textReply('first-entry'),
     outerReply(context, stream, 'first'),
     textReply('last-entry'),
@@ -73,8 +85,10 @@ function fullReply(context: CommandContext, stream: Collection, count: number): 
     textReply('groups'),
     EMPTY_ARRAY_REPLY,
   ])
-  const after = Buffer.concat([textReply('groups'), EMPTY_ARRAY_REPLY])
-  const before = whole.subarray(0, whole.length - after.length - EMPTY_ARRAY_REPLY.length)
+  const name = textReply('groups')
+  const before = whole.subarray(0, whole.length - name.length - 2 * EMPTY_ARRAY_REPLY.length)
+  const groups = stream.head.groupsId === 0 ? EMPTY_ARRAY_REPLY : fullGroupsReply(context, stream, count)
+  const after = Buffer.concat([name, groups])
   return entriesReply(context, stream, { ...EVERY_ENTRY, count }, { type: '*', before, after })
 }
 
@@ -110,6 +124,6 @@ export const infoCommands = [
     flags: ['loading', 'stale'],
     categories: ['@stream', '@slow'],
     summary: 'Lists the subcommands of XINFO.',
-    execute: () => arrayReply(HELP.map(simpleReply)),
+    execute: xinfoHelp,
   }),
 ]

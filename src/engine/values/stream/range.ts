@@ -39,21 +39,32 @@ function range(
   end: Buffer,
   isBackwards: boolean,
 ): Buffer {
-  const first = parseBound(start, 'first')
-  if (first === null) return INVALID_ID
-  const from = first.isOpen ? idAfter(first.id) : first.id
-  if (from === null) return INVALID_START
-  const last = parseBound(end, 'last')
-  if (last === null) return INVALID_ID
-  const to = last.isOpen ? idBefore(last.id) : last.id
-  if (to === null) return INVALID_END
+  const interval = parseInterval(start, end)
+  if (Buffer.isBuffer(interval)) return interval
   const count = parseCount(args)
   if (Buffer.isBuffer(count)) return count
   const stream = openStream(context, args[0] as Buffer)
   if (stream === null) return EMPTY_ARRAY_REPLY
   if (Buffer.isBuffer(stream)) return stream
   if (count === 0) return NULL_ARRAY_REPLY
-  return entriesReply(context, stream, { from, to, count, isBackwards })
+  return entriesReply(context, stream, { ...interval, count, isBackwards })
+}
+
+/** The inclusive ids between two bounds, or an error reply. */
+export function parseInterval(start: Buffer, end: Buffer): { from: Buffer; to: Buffer } | Buffer {
+  const first = parseStart(start)
+  if (Buffer.isBuffer(first)) return first
+  const last = parseBound(end, 'last')
+  if (last === null) return INVALID_ID
+  const to = last.isOpen ? idBefore(last.id) : last.id
+  return to === null ? INVALID_END : { from: first.from, to }
+}
+
+export function parseStart(start: Buffer): { from: Buffer } | Buffer {
+  const first = parseBound(start, 'first')
+  if (first === null) return INVALID_ID
+  const from = first.isOpen ? idAfter(first.id) : first.id
+  return from === null ? INVALID_START : { from }
 }
 
 /** Parses a range bound. A leading '(' makes it exclusive. */

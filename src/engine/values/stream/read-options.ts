@@ -1,4 +1,4 @@
-/** Argument parser for XREAD: the streams, their start ids and the blocking timeout. */
+/** Argument parser for XREAD and XREADGROUP: the streams, their start ids and the blocking timeout. */
 import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/arguments.ts'
 import { parseInteger } from '../../../protocol/integers.ts'
 import { errorReply } from '../../../protocol/reply.ts'
@@ -10,6 +10,10 @@ import { FIRST_ID, INVALID_ID, idBefore, idText, parseId } from './ids.ts'
 const UNBALANCED = errorReply(
   "ERR Unbalanced 'xread' list of streams: for each stream key an ID or '$' must be specified.",
 )
+const UNBALANCED_FOR_GROUP = errorReply(
+  "ERR Unbalanced 'xreadgroup' list of streams: for each stream key an ID or '>' must be specified.",
+)
+const MISSING_GROUP = errorReply('ERR Missing GROUP option for XREADGROUP')
 const NO_GROUP = errorReply('ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead.')
 const NO_ACK = errorReply('ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead.')
 const NEW_FOR_GROUP = errorReply(
@@ -42,21 +46,52 @@ export interface StreamCursor {
   readonly after: Buffer
 }
 
-/** `args` exclude the command name. Errors are detected in the same order as in Redis. */
+/** The parsed arguments of XREADGROUP. */
+export interface GroupRead extends StreamRead {
+  readonly group: Buffer
+  readonly consumer: Buffer
+  readonly noAck: boolean
+}
+
+/** `args` exclude the command name. */
 export function parseStreamRead(args: readonly Buffer[]): StreamRead | Buffer {
+  return parseRead(args, false)
+}
+
+export function parseGroupRead(args: readonly Buffer[]): GroupRead | Buffer {
+  const read = parseRead(args, true)
+  if (Buffer.isBuffer(read)) return read
+  const [group, consumer] = read.names
+  return group === undefined || consumer === undefined ? MISSING_GROUP : { ...read, group, consumer }
+}
+
+/** Errors are detected in the same order as in Redis. `names` are the two words after GROUP, if it is given. */
+function parseRead(
+  args: readonly Buffer[],
+  isForGroup: boolean,
+): (StreamRead & { readonly names: readonly Buffer[]; readonly noAck: boolean }) | Buffer {
+  let names: readonly Buffer[] = []
+  let noAck = false
   let count = Number.POSITIVE_INFINITY
   let blockMs: number | null = null
-  for (let i = 0; i < args.length; i += 2) {
+  for (let i = 0; i < args.length; i++) {
     const word = optionWord(args[i] as Buffer)
-    const value = args[i + 1]
-    if (word === 'NOACK') return NO_ACK
-    if (word === 'GROUP' && i + 2 < args.length) return NO_GROUP
+    if (word === 'NOACK') {
+      if (!isForGroup) return NO_ACK
+      noAck = true
+      continue
+    }
+    const value = args[++i]
     if (value === undefined) return SYNTAX_ERROR
     if (word === 'STREAMS') {
-      const streams = pairsOf(args.slice(i + 1))
-      return streams === null ? UNBALANCED : { count, blockMs, streams }
+      const streams = pairsOf(args.slice(i))
+      if (streams === null) return isForGroup ? UNBALANCED_FOR_GROUP : UNBALANCED
+      return { count, blockMs, streams, names, noAck }
     }
-    if (word === 'BLOCK') {
+    if (word === 'GROUP' && i + 1 < args.length) {
+      if (!isForGroup) return NO_GROUP
+      names = [value, args[++i] as Buffer]
+    } else if (word === 'BLOCK') {
       const timeout = parseTimeout(value)
       if (Buffer.isBuffer(timeout)) return timeout
       blockMs = timeout

@@ -1,16 +1,16 @@
 /** Reply encoding for stream entries: each entry is its id, followed by its field names and values. */
 
 import { readVarint, varintSize } from '../../../lib/varint.ts'
-import { isErrorReply, NULL_REPLY } from '../../../protocol/reply.ts'
+import { isErrorReply, NULL_ARRAY_REPLY, NULL_REPLY } from '../../../protocol/reply.ts'
 import { ReplyWriter } from '../../../protocol/reply-writer.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Collection } from '../../keyspace/collections/collection.ts'
-import { textStart } from '../../keyspace/collections/entries.ts'
+import { textStart, textsOf } from '../../keyspace/collections/entries.ts'
 import { ranksReply } from '../../keyspace/collections/long-range-read.ts'
 import { STREAM_ORDER } from '../../keyspace/collections/ordered-entries.ts'
 import { type EntryReplyFormat, NO_FRAME, type ReplyFrame } from '../../keyspace/collections/range-reply.ts'
 import { PRICE } from '../../state/work.ts'
-import { ranksBetween } from './entries.ts'
+import { type ListedEntry, ranksBetween } from './entries.ts'
 import { FIRST_ID, ID_SIZE, ID_TEXT_MAX, LAST_ID, writeIdText } from './ids.ts'
 
 /** An inclusive id range of at most `count` entries, read from the end if `isBackwards`. */
@@ -32,6 +32,8 @@ export const EVERY_ENTRY: EntryRange = {
 const ONE_HEADER_BYTES = 4
 /** The cost per reply byte, priced for the shortest fields. */
 const REPLY_BYTE_PRICE = 6
+/** The cost of writing a name and a value, besides copying them. */
+const FIELD_PRICE = 200
 /** Scratch buffer for the text of an id. */
 const idBytes = Buffer.alloc(ID_TEXT_MAX)
 
@@ -71,6 +73,30 @@ export function outerReply(context: CommandContext, stream: Collection, end: 'fi
   if (stream.order.length === 0) return NULL_REPLY
   const reply = entriesReply(context, stream, { ...EVERY_ENTRY, count: 1, isBackwards: end === 'last' })
   return isErrorReply(reply) ? reply : reply.subarray(ONE_HEADER_BYTES)
+}
+
+/** Writes an array of entries. One that is not in the stream has a null array for its fields. */
+export function writeEntries(
+  reply: ReplyWriter,
+  { rows, work }: Collection,
+  entries: readonly ListedEntry[],
+): void {
+  const stored = entries.flatMap((entry) => entry.stored ?? [])
+  const texts = textsOf(rows, stored, ID_SIZE)
+  let next = 0
+  reply.header('*', entries.length)
+  for (const entry of entries) {
+    const packed = entry.stored === null ? null : (texts[next++] as Buffer)
+    work.charge(2 * PRICE.object + (packed === null ? 0 : readVarint(packed, 0) * FIELD_PRICE))
+    reply.header('*', 2)
+    writeId(reply, entry.id)
+    if (packed === null) reply.reply(NULL_ARRAY_REPLY)
+    else writeFields(reply, packed, 0)
+  }
+}
+
+export function writeId(reply: ReplyWriter, id: Buffer): void {
+  reply.bulk(idBytes, 0, writeIdText(idBytes, id))
 }
 
 /** Writes the names and values that are packed at `start`. */

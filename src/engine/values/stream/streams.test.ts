@@ -1,10 +1,10 @@
-/** Tests of stream behaviour that the differential tests miss: clocks, trimming, limits and consumer groups. */
+/** Tests of stream behaviour that the differential tests miss: clocks, trimming and limits. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
 import { EngineClient, type TestArgument } from '../../../testing/engine/engine-client.ts'
 import { assertSameRevision, script } from '../../../testing/engine/engine-script.ts'
-import { ORDERS_LEVEL } from '../../level.ts'
+import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../level.ts'
 
 const NOW_MS = 1_700_000_000_000
 
@@ -155,13 +155,17 @@ describe('scripts', () => {
     ])
   })
 
-  test('are told that there are no consumer groups', () => {
+  test('are told that there are no consumer groups below their cluster version', () => {
     for (const [words, name] of [
       ['XGROUP CREATE a g 0', 'XGROUP'],
       ['xinfo groups a', 'XINFO GROUPS'],
       ['XREADGROUP GROUP g c STREAMS a >', 'XREADGROUP'],
     ] as const) {
-      const reply = new EngineClient().run('EVAL', call(words), '0')
+      const reply = new EngineClient(undefined, 1_000, CONSUMER_GROUPS_LEVEL - 1).run(
+        'EVAL',
+        call(words),
+        '0',
+      )
       assert.match(reply, new RegExp(`^-ERR ${name} is not supported yet: streams have no consumer groups`))
     }
     const before = new EngineClient(undefined, 1_000, ORDERS_LEVEL - 1).run('EVAL', call('XACK a g 1'), '0')
