@@ -60,27 +60,34 @@ export function fromByteString(text: ByteString): Buffer {
   return bytes
 }
 
-/** Up to this size a loop is quicker than a native call. */
+/** Up to these sizes a loop is quicker than a native call: for bytes, and for the characters of a string. */
 const LOOP_BYTES = 32
+const LOOP_CHARACTERS = 96
 
 export function writeByteString(to: Buffer, at: number, text: ByteString): void {
-  if (text.length > LOOP_BYTES) to.write(text, at, 'latin1')
+  if (text.length > LOOP_CHARACTERS) to.write(text, at, 'latin1')
   else for (let i = 0; i < text.length; i++) to[at + i] = text.charCodeAt(i)
 }
 
-/** Above this length, a native copy is faster than a loop. */
-const LONG_BYTES = 64
-
 /** Copies all of `from` to `at`; Buffer.copy() does the same and costs more. */
 export function copyInto(to: Buffer, at: number, from: Buffer): void {
-  if (from.length > LONG_BYTES) to.set(from, at)
+  if (from.length > LOOP_BYTES) to.set(from, at)
   else for (let i = 0; i < from.length; i++) to[at + i] = from[i] as number
 }
 
 /** Copies bytes [start, end) of `from` to `at`. Within one buffer, `at` must not exceed `start`. */
 export function copyRange(to: Buffer, at: number, from: Buffer, start: number, end: number): void {
-  if (end - start > LOOP_BYTES) from.copy(to, at, start, end)
-  else for (let i = start; i < end; i++) to[at + i - start] = from[i] as number
+  if (end - start <= LOOP_BYTES) for (let i = start; i < end; i++) to[at + i - start] = from[i] as number
+  else if (end - start === from.length) to.set(from, at)
+  else from.copy(to, at, start, end)
+}
+
+/** Buffer.concat() for two buffers, at half its cost. */
+export function joined(first: Buffer, second: Buffer): Buffer {
+  const out = Buffer.allocUnsafe(first.length + second.length)
+  copyInto(out, 0, first)
+  copyInto(out, first.length, second)
+  return out
 }
 
 /** Small copies share slabs of this size. A slab stays alive while any part of it is referenced. */

@@ -50,9 +50,9 @@ export interface CommandSpec {
   /** The 0-based index of the argument that gives the number of keys after it; -1 if `keys` has the positions. */
   readonly keyCount: number
   /** The options, if one of them takes a key (command-syntax.ts). If it is repeated, the last one counts. */
-  readonly keyOptions?: readonly KeyOption[]
+  readonly keyOptions?: readonly KeyOption[] | undefined
   /** The keyword that is followed by keys and then by as many other arguments, e.g. 'STREAMS'. */
-  readonly keyWord?: string
+  readonly keyWord?: string | undefined
   /** ACL categories, with '@', and the documentation group, e.g. 'string'. */
   readonly categories: readonly string[]
   readonly group: string
@@ -70,7 +70,7 @@ export interface CommandSpec {
   /** The lowest cluster version (R7) that executes it; 0 for local commands, which no other node sees. */
   readonly level: number
   /** The lowest cluster version that serves it as a standalone read, which no other node sees. Default: `level`. */
-  readonly aloneLevel?: number
+  readonly aloneLevel?: number | undefined
 }
 
 /** A command as the frontends pass it to execute(). `args` excludes the name. */
@@ -107,8 +107,8 @@ export function shapeOf(
     keys: keyPositions(words, args),
     members: memberPositions(words, args),
     keyCount: keyCountAt(args),
-    ...(options.length === 0 ? {} : { keyOptions: options }),
-    ...(word === null ? {} : { keyWord: word }),
+    keyOptions: options.length === 0 ? undefined : options,
+    keyWord: word ?? undefined,
   }
 }
 

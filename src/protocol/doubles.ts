@@ -1,6 +1,7 @@
 /** Parsing and formatting of doubles as in Redis, for sorted set scores and arithmetic on them. */
 import { toByteString } from '../lib/bytes.ts'
 import { grisuDigits } from '../lib/grisu.ts'
+import { parseInteger } from './integers.ts'
 
 /** Whole numbers up to this one are written in full. */
 export const WHOLE_MAX = 2 ** 62
@@ -24,6 +25,8 @@ const EXPONENT_MAX = 2 ** 40
 
 /** Parses a double. Null if `text` is not a number, overflows, or underflows to 0. */
 export function parseDouble(text: Buffer): number | null {
+  const integer = parseInteger(text)
+  if (typeof integer === 'number') return integer
   if (text.length > TEXT_BYTES_MAX) return null
   const spelled = toByteString(text)
   const value = spelledDouble(spelled)
@@ -34,6 +37,8 @@ export function parseDouble(text: Buffer): number | null {
 
 /** Parses a range bound, which allows overflow and underflow and accepts more spellings. */
 export function parseBound(text: Buffer): number | null {
+  const integer = parseInteger(text)
+  if (typeof integer === 'number') return integer
   if (text.length > TEXT_BYTES_MAX) return null
   const [spelled = ''] = toByteString(text).split('\0', 1)
   return spelled === '' ? 0 : spelledDouble(spelled.replace(/^[\t-\r ]+/, ''))

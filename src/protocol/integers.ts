@@ -3,8 +3,6 @@
  * and a bigint only beyond that.
  */
 
-import { toByteString } from '../lib/bytes.ts'
-
 /** A signed 64-bit integer; a bigint only where a number would not be exact. */
 export type Int64 = number | bigint
 
@@ -13,8 +11,6 @@ const INT64_MIN = -(2n ** 63n)
 const ZERO = 0x30
 const NINE = 0x39
 const MINUS = 0x2d
-/** Digits that always fit a safe number. */
-const SAFE_DIGITS = 15
 const INT64_DIGITS = 19
 
 /**
@@ -22,19 +18,24 @@ const INT64_DIGITS = 19
  * anything else.
  */
 export function parseInteger(text: Buffer): Int64 | null {
-  const negative = text[0] === MINUS
-  const start = negative ? 1 : 0
-  const digits = text.length - start
+  return parseIntegerIn(text, 0, text.length)
+}
+
+/** The same for bytes [from, end) of `text`. */
+export function parseIntegerIn(text: Buffer, from: number, end: number): Int64 | null {
+  const negative = text[from] === MINUS
+  const start = negative ? from + 1 : from
+  const digits = end - start
   if (digits < 1 || digits > INT64_DIGITS) return null
   if (text[start] === ZERO) return digits === 1 && !negative ? 0 : null
   let value = 0
-  for (let i = start; i < text.length; i++) {
+  for (let i = start; i < end; i++) {
     const byte = text[i] as number
     if (byte < ZERO || byte > NINE) return null
     value = value * 10 + (byte - ZERO)
   }
-  if (digits <= SAFE_DIGITS) return negative ? -value : value
-  return narrow(BigInt(toByteString(text)))
+  if (value <= Number.MAX_SAFE_INTEGER) return negative ? -value : value
+  return narrow(BigInt(text.toString('latin1', from, end)))
 }
 
 /** The sum, or null when it does not fit 64 bits. */

@@ -1,5 +1,7 @@
 /** ReplyWriter: builds a reply of many elements in a single buffer, in the format of reply.ts. */
 
+import { copyInto, copyRange } from '../lib/bytes.ts'
+
 const CR = 0x0d
 const LF = 0x0a
 const ZERO = 0x30
@@ -9,8 +11,6 @@ const COMMA = 0x2c
 const HEADER_BYTES = 19
 /** The approximate framing overhead of a string in a reply. */
 export const FRAME_BYTES = 8
-/** Shorter strings are copied faster byte by byte. */
-const SHORT_BYTES = 24
 
 /** Is notified before memory is allocated, and throws to refuse it. */
 export interface Allocations {
@@ -47,8 +47,7 @@ export class ReplyWriter {
     this.#line(DOLLAR, length)
     const out = this.#bytes
     const at = this.#size
-    if (length > SHORT_BYTES) bytes.copy(out, at, start, end)
-    else for (let i = 0; i < length; i++) out[at + i] = bytes[start + i] as number
+    copyRange(out, at, bytes, start, end)
     out[at + length] = CR
     out[at + length + 1] = LF
     this.#size = at + length + 2
@@ -70,7 +69,7 @@ export class ReplyWriter {
   /** Appends a complete reply. */
   reply(reply: Buffer): void {
     this.#reserve(reply.length)
-    reply.copy(this.#bytes, this.#size)
+    copyInto(this.#bytes, this.#size, reply)
     this.#size += reply.length
   }
 

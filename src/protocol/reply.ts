@@ -9,7 +9,7 @@
  * The RESP3 frontend turns both nulls into `_\r\n`. The RESP2 frontend converts maps, sets, doubles, booleans and so on
  * as Redis does. The HTTP and text frontends parse the bytes.
  */
-import { copyInto } from '../lib/bytes.ts'
+import { type ByteString, copyInto, fromByteString, writeByteString } from '../lib/bytes.ts'
 import { type ErrorCode, errors } from './errors.ts'
 
 const CRLF = Buffer.from('\r\n')
@@ -45,7 +45,7 @@ export function integerReply(value: number | bigint): Buffer {
   if (typeof value === 'number' && value >= 0 && value < SMALL_INTEGERS.length) {
     return SMALL_INTEGERS[value] as Buffer
   }
-  return Buffer.from(`:${value}\r\n`)
+  return fromByteString(`:${value}\r\n`)
 }
 
 /** True for the shared buffers that integerReply() gives for 0-1023, and for equal bytes. */
@@ -57,6 +57,12 @@ export function isSmallIntegerReply(reply: Buffer): boolean {
 export function bulkReply(bytes: Buffer): Buffer {
   const out = blankBulkReply(bytes.length)
   copyInto(out, out.length - bytes.length - 2, bytes)
+  return out
+}
+
+export function byteStringReply(text: ByteString): Buffer {
+  const out = blankBulkReply(text.length)
+  writeByteString(out, out.length - text.length - 2, text)
   return out
 }
 

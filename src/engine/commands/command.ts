@@ -27,7 +27,7 @@ export interface CommandRow extends CommandSpec {
    */
   readonly isNeverRefused: boolean
   /** For a blocking command: what it waits for, and how long. */
-  readonly waitsFor?: ParseBlockingRequest
+  readonly waitsFor?: ParseBlockingRequest | undefined
 }
 
 export interface CommandDescription {
@@ -89,8 +89,9 @@ export function command(code: number, name: string, description: CommandDescript
     isTaking: kind === 'write' && (description.uses?.includes('access delete') ?? false),
     isNeverRefused: description.isNeverRefused ?? false,
     runsCommands: description.runsCommands ?? false,
-    ...(aloneLevel === undefined ? {} : { aloneLevel }),
-    ...(waitsFor === undefined ? {} : { waitsFor }),
+    // All rows have the same properties, so that V8 can optimize the code that reads them.
+    aloneLevel,
+    waitsFor,
     execute,
   }
 }

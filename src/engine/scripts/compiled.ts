@@ -2,6 +2,7 @@
  * Cache of compiled scripts, bounded and per process. It is not replicated state: the same text compiles to the same
  * program on every node, whether or not it was cached.
  */
+import { copyToKeep } from '../../lib/bytes.ts'
 import { sha1Hex } from '../../lib/sha1.ts'
 import { compileChunk } from '../../lua/compile-statement.ts'
 import { SyntaxFailure } from '../../lua/lexer.ts'
@@ -31,24 +32,38 @@ export interface CompiledScript {
 const PUBLISH = /publish/i
 const LEXED_BYTES = 512
 
-const cache = new Map<string, CompiledScript>()
-/** By digest: whether the script may use the result of PUBLISH. */
-const publishing = new Map<string, boolean>()
+interface CachedScript {
+  readonly script: CompiledScript
+  readonly source: Buffer
+  /** It may use the result of PUBLISH. */
+  readonly usesReceivers: boolean
+}
+
+const byText = new Map<string, CompiledScript>()
+const byDigest = new Map<string, CachedScript>()
 let cacheBytes = 0
 
-export function compiledScript(source: Buffer): CompiledScript {
+/** With the `digest` of the source, a cached program is found without decoding and hashing its text. */
+export function compiledScript(source: Buffer, digest = ''): CompiledScript {
+  const cached = byDigest.get(digest)
+  // Two texts can have the same SHA-1.
+  if (cached?.source.equals(source)) return cached.script
   const text = source.toString('latin1')
-  const known = cache.get(text)
+  const known = byText.get(text)
   if (known !== undefined) return known
   const script = compile(source, text, true)
-  cache.set(text, script)
-  publishing.set(script.sha, script.main !== null && usesReceivers(text))
-  cacheBytes += script.heapBytes
-  for (const [oldestText, oldest] of cache) {
-    if (cache.size <= CACHE_SIZE && cacheBytes <= CACHE_BYTES) break
-    publishing.delete(oldest.sha)
-    cache.delete(oldestText)
-    cacheBytes -= oldest.heapBytes
+  byText.set(text, script)
+  byDigest.set(script.sha, {
+    script,
+    source: copyToKeep(source, 0, source.length),
+    usesReceivers: script.main !== null && usesReceivers(text),
+  })
+  cacheBytes += script.heapBytes + text.length
+  for (const [oldestText, oldest] of byText) {
+    if (byText.size <= CACHE_SIZE && cacheBytes <= CACHE_BYTES) break
+    byDigest.delete(oldest.sha)
+    byText.delete(oldestText)
+    cacheBytes -= oldest.heapBytes + oldestText.length
   }
   return script
 }
@@ -69,9 +84,9 @@ export function mayUseReceivers({ spec: { name }, args }: Command): boolean {
   const [script, ...others] = args as [Buffer, ...Buffer[]]
   if (script.length > limits.scriptBytes) return false
   const text = script.toString('latin1')
-  const sha = name === 'eval' ? cache.get(text)?.sha : text.toLowerCase()
+  const sha = name === 'eval' ? byText.get(text)?.sha : text.toLowerCase()
   return (
-    (sha === undefined ? mayPublish(text) : (publishing.get(sha) ?? true)) ||
+    (sha === undefined ? mayPublish(text) : (byDigest.get(sha)?.usesReceivers ?? true)) ||
     others.some((arg) => arg.length <= 'spublish'.length && PUBLISH.test(arg.toString('latin1')))
   )
 }
@@ -89,13 +104,13 @@ function mayPublish(text: string): boolean {
 
 /** The number of programs in this process's cache. */
 export function cachedScriptCount(): number {
-  return cache.size
+  return byText.size
 }
 
 /** Empties the cache, for SCRIPT FLUSH. */
 export function clearScriptCache(): void {
-  cache.clear()
-  publishing.clear()
+  byText.clear()
+  byDigest.clear()
   cacheBytes = 0
 }
 

@@ -206,20 +206,20 @@ export const scriptHelp = command(1015, 'script|help', {
 })
 
 function stored(context: CommandContext, args: readonly Buffer[]): CompiledScript | null {
-  const sha = must(args[0], 'a digest').toString('latin1')
-  const source = storedScript(context, sha)
-  return source === null ? null : compiled(context, source, `${DIGEST_MARK}${sha.toLowerCase()}`)
+  const digest = must(args[0], 'a digest').toString('latin1').toLowerCase()
+  const source = storedScript(context, digest)
+  return source === null ? null : compiled(context, source, digest)
 }
 
 /**
  * Compilation is charged whether or not this node has the program cached. A command keeps the programs that it has
- * paid for under their `name`, so a transaction that runs one script many times pays once.
+ * paid for, by digest or by text, so a transaction that runs one script many times pays once.
  */
-function compiled(context: CommandContext, source: Buffer, name?: string): CompiledScript {
+function compiled(context: CommandContext, source: Buffer, digest?: string): CompiledScript {
   if (!context.isMetered) return legacyCompiledScript(source)
   const { meter, scripts } = context
-  if (name === undefined) meter.charge(source.length * TEXT_BYTE_COST)
-  const key = name ?? source.toString('latin1')
+  if (digest === undefined) meter.charge(source.length * TEXT_BYTE_COST)
+  const key = digest === undefined ? source.toString('latin1') : DIGEST_MARK + digest
   const known = scripts.compiled.get(key)
   if (known !== undefined) return known
   const cost = COMPILE_COST + source.length * COMPILE_BYTE_COST
@@ -227,7 +227,7 @@ function compiled(context: CommandContext, source: Buffer, name?: string): Compi
   context.rows.notRepeated(cost)
   const mostBytes = source.length * TOKEN_BYTES
   meter.hold(mostBytes)
-  const script = compiledScript(source)
+  const script = compiledScript(source, digest)
   meter.release(mostBytes)
   meter.hold(script.heapBytes)
   scripts.compiled.set(key, script)

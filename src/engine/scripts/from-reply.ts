@@ -3,6 +3,7 @@ import { OBJECT_BYTES } from '../../lua/budget.ts'
 import type { LuaMachine } from '../../lua/machine.ts'
 import type { LuaTable } from '../../lua/table.ts'
 import type { LuaValue } from '../../lua/values.ts'
+import { parseIntegerIn } from '../../protocol/integers.ts'
 import { errorTable } from './errors.ts'
 
 /** In units of the cost meter: one value of a reply. */
@@ -10,21 +11,24 @@ const VALUE_COST = 200
 const FRAMING_BYTES = 24
 /** '^2' and its line end. */
 const PAIR_HEADER_BYTES = 4
+const CR = 0x0d
 
 /** Reads one reply; `protocol` is what the script chose with redis.setresp(). */
 export function valueOfReply(machine: LuaMachine, reply: Buffer, protocol: 2 | 3): LuaValue {
   machine.budget.charge(reply.length)
   machine.budget.borrow(reply.length)
-  return new ReplyReader(machine, reply.toString('latin1'), protocol).value()
+  return new ReplyReader(machine, reply, protocol).value()
 }
 
 class ReplyReader {
   readonly #machine: LuaMachine
-  readonly #bytes: string
+  readonly #bytes: Buffer
+  /** The whole reply as a string. It is decoded on demand, because most replies are numbers or null. */
+  #text: string | null = null
   readonly #protocol: 2 | 3
   #at = 0
 
-  constructor(machine: LuaMachine, bytes: string, protocol: 2 | 3) {
+  constructor(machine: LuaMachine, bytes: Buffer, protocol: 2 | 3) {
     this.#machine = machine
     this.#bytes = bytes
     this.#protocol = protocol
@@ -32,49 +36,73 @@ class ReplyReader {
 
   value(): LuaValue {
     this.#machine.budget.charge(VALUE_COST)
-    const type = this.#bytes[this.#at++]
-    const line = this.#line()
+    const type = String.fromCharCode(this.#bytes[this.#at++] as number)
     switch (type) {
-      case '+':
-        return this.#single('ok', this.#retained(line))
-      case '-':
-        return errorTable(this.#machine, this.#retained(line))
       case ':':
-        return Number(line)
-      case '$':
-        return line === '-1' ? this.#nothing() : this.#bulk(Number(line))
+        return this.#integer()
+      case '$': {
+        const length = this.#integer()
+        return length < 0 ? this.#nothing() : this.#bulk(length)
+      }
       case '*':
-        return line === '-1' ? this.#nothing() : this.#array(Number(line))
+      case '^': {
+        const count = this.#integer()
+        return count < 0 ? this.#nothing() : this.#array(count)
+      }
+      case '+':
+        return this.#single('ok', this.#retained(this.#line()))
+      case '-':
+        return errorTable(this.#machine, this.#retained(this.#line()))
       case '%':
-        return this.#map(Number(line))
+        return this.#map(this.#integer())
       case '&':
-        return this.#pairs(Number(line))
+        return this.#pairs(this.#integer())
       case '@':
-        return this.#mapOfPairs(Number(line))
-      case '^':
-        return this.#array(Number(line))
+        return this.#mapOfPairs(this.#integer())
       case '~':
-        return this.#set(Number(line))
+        return this.#set(this.#integer())
       case '_':
+        this.#line()
         return this.#nothing()
       case '#':
-        return this.#boolean(line === 't')
+        return this.#boolean(this.#line() === 't')
       case ',':
-        return this.#double(line)
-      case '(':
-        return this.#protocol === 2 ? this.#retained(line) : this.#single('big_number', this.#retained(line))
+        return this.#double(this.#line())
+      case '(': {
+        const digits = this.#retained(this.#line())
+        return this.#protocol === 2 ? digits : this.#single('big_number', digits)
+      }
       case '=':
-        return this.#verbatim(this.#bulk(Number(line)))
+        return this.#verbatim(this.#bulk(this.#integer()))
       default:
         throw new Error(`Cannot read a reply of type ${type}`)
     }
   }
 
+  #lineLength(): number {
+    let end = this.#at
+    while (end < this.#bytes.length && this.#bytes[end] !== CR) end++
+    return end - this.#at
+  }
+
   #line(): string {
-    const end = this.#bytes.indexOf('\r', this.#at)
-    const line = this.#bytes.slice(this.#at, end)
+    return this.#take(this.#lineLength())
+  }
+
+  #integer(): number {
+    const end = this.#at + this.#lineLength()
+    const value = parseIntegerIn(this.#bytes, this.#at, end)
+    if (value === null) return Number(this.#line())
     this.#at = end + 2
-    return line
+    return Number(value)
+  }
+
+  /** Reads `length` bytes and the line end after them. */
+  #take(length: number): string {
+    this.#text ??= this.#bytes.toString('latin1')
+    const text = this.#text.slice(this.#at, this.#at + length)
+    this.#at += length + 2
+    return text
   }
 
   /** Charges for a line that the script gets as a string. */
@@ -87,9 +115,7 @@ class ReplyReader {
     this.#machine.budget.allocate(length)
     // The string is a slice, which keeps the whole reply with its framing.
     this.#machine.budget.hold(FRAMING_BYTES)
-    const text = this.#bytes.slice(this.#at, this.#at + length)
-    this.#at += length + 2
-    return text
+    return this.#take(length)
   }
 
   /** A null reply is false in RESP2, so that a list can hold it, and nil in RESP3. */

@@ -1,5 +1,6 @@
 /** Conversion of a script's return value into a reply, as Redis does it. */
 
+import { writeByteString } from '../../lib/bytes.ts'
 import { toInt64 } from '../../lua/format.ts'
 import { type LuaMachine, REAL_TEXT_COST } from '../../lua/machine.ts'
 import { LuaTable } from '../../lua/table.ts'
@@ -48,14 +49,18 @@ export class ValueWriter {
     this.#machine.budget.borrow(this.#length)
     const reply = Buffer.allocUnsafe(this.#length)
     let at = 0
-    for (const chunk of this.#chunks) at += reply.write(chunk, at, 'latin1')
+    for (const chunk of this.#chunks) {
+      writeByteString(reply, at, chunk)
+      at += chunk.length
+    }
     return reply
   }
 
   #value(value: LuaValue, depth: number): void {
     this.#machine.budget.spend(VALUE_STEPS)
     if (typeof value === 'string') this.#bulk(`$${value.length}\r\n`, value)
-    else if (typeof value === 'number') this.#add(`:${toInt64(value)}\r\n`)
+    else if (typeof value === 'number')
+      this.#add(`:${Number.isSafeInteger(value) ? value : toInt64(value)}\r\n`)
     else if (typeof value === 'boolean') this.#add(this.#boolean(value))
     else if (!(value instanceof LuaTable)) this.#add(NULL)
     else if (depth >= DEPTH_MAX) this.#add(TOO_DEEP)

@@ -7,6 +7,7 @@
  * A child's keys are at or above its separator, and those of earlier children are below it. The first child has an
  * empty separator, as do all children in a list.
  */
+import { copyInto, copyRange } from '../../../lib/bytes.ts'
 import { readVarint, varintSize, writeVarint } from '../../../lib/varint.ts'
 import { compareBytes } from './ordered-entries.ts'
 
@@ -99,7 +100,7 @@ export function childrenOf(node: Buffer): BTreeChild[] {
 }
 
 export function separatorIn(node: Buffer, { separatorAt, end }: BTreeChild): Buffer {
-  return node.subarray(separatorAt, end)
+  return separatorAt === end ? NOTHING : node.subarray(separatorAt, end)
 }
 
 /** A copy of `node` in which `children` replace bytes [start, end). */
@@ -116,15 +117,16 @@ export function withChildren(
   let size = node.length - (end - start)
   for (const child of children) size += childSize(child)
   const out = Buffer.allocUnsafe(size)
-  node.copy(out, 0, 0, start)
+  copyRange(out, 0, node, 0, start)
   let at = start
   for (const { number, count, separator } of children) {
     at = writeVarint(out, at, number)
     at = writeVarint(out, at, count)
     at = writeVarint(out, at, 2 * separator.length)
-    at += separator.copy(out, at)
+    copyInto(out, at, separator)
+    at += separator.length
   }
-  node.copy(out, at, end)
+  copyRange(out, at, node, end, node.length)
   return out
 }
 

@@ -4,6 +4,7 @@
  * once. btree-node.ts has the layout.
  */
 import { assert, must } from '../../../lib/assert.ts'
+import { joined } from '../../../lib/bytes.ts'
 import { PRICE } from '../../state/work.ts'
 import {
   type BTreeChild,
@@ -70,9 +71,10 @@ export class CountedBTree {
   readonly #rows: CollectionRows
   readonly #form: OrderedForm
   readonly #shape: CollectionShape
-  readonly #nodes = new Map<number, Node>()
+  /** Null until a node is needed, because most commands touch only the ends of a collection. */
+  #nodes: Map<number, Node> | null = null
   /** The path to the leaf that was looked up last. */
-  readonly #path: PathStep[] = []
+  #path: PathStep[] = []
   #length: number
 
   /** `length` is the number of entries in the tree. */
@@ -200,11 +202,12 @@ export class CountedBTree {
 
   /** Writes every node that the command changed. */
   flush(): void {
+    if (this.#nodes === null) return
     for (const { number, bytes, existed, isChanged } of this.#nodes.values()) {
       if (!isChanged) continue
       this.#rows.put(RowKind.node, number, bytes.length === CONTENT_AT ? null : bytes, existed)
     }
-    this.#nodes.clear()
+    this.#nodes = null
   }
 
   #change(leaf: Node, bytes: Buffer, delta: number): void {
@@ -283,7 +286,7 @@ export class CountedBTree {
     return runs.map(({ bytes, count }, i) => {
       this.#rows.work.charge(PRICE.changedNode)
       this.#rows.work.allocate(bytes.length)
-      const leaf = Buffer.concat([LEAF, bytes])
+      const leaf = joined(LEAF, bytes)
       return {
         number: i === knownIndex && known !== null ? this.#set(known, leaf) : this.#newNode(leaf).number,
         count,
@@ -320,19 +323,19 @@ export class CountedBTree {
       bytes = withChildren(bytes, CONTENT_AT, first.end, [{ ...first, separator }])
     }
     if (into.bytes.length + bytes.length - 2 * CONTENT_AT > this.#shape.fullBytes) return false
-    this.#set(into, Buffer.concat([into.bytes, bytes.subarray(CONTENT_AT)]))
+    this.#set(into, joined(into.bytes, bytes.subarray(CONTENT_AT)))
     this.#drop(from)
-    const joined = {
+    const both = {
       number: left.number,
       count: left.count + right.count,
       separator: separatorIn(parent.bytes, left),
     }
-    parent.bytes = withChildren(parent.bytes, left.at, right.end, [joined])
+    parent.bytes = withChildren(parent.bytes, left.at, right.end, [both])
     return true
   }
 
   #goToRank(rank: number): Cursor {
-    this.#path.length = 0
+    this.#path = []
     let node = this.#node(this.#head.root)
     let left = rank
     while (node.bytes[0] !== 0) {
@@ -347,7 +350,7 @@ export class CountedBTree {
   }
 
   #goToKey(key: Buffer): Cursor {
-    this.#path.length = 0
+    this.#path = []
     let node = this.#node(this.#head.root)
     let rank = 0
     while (node.bytes[0] !== 0) {
@@ -374,7 +377,7 @@ export class CountedBTree {
   }
 
   #node(number: number): Node {
-    const known = this.#nodes.get(number)
+    const known = this.#nodes?.get(number)
     const node = known ?? this.#keep(number, must(this.#rows.get(RowKind.node, number), 'node'), true)
     this.#rows.work.charge(PRICE.visitedNode + node.bytes.length)
     return node
@@ -382,7 +385,7 @@ export class CountedBTree {
 
   /** Reads the nodes in one batch. */
   #nodesOf(numbers: readonly number[]): Node[] {
-    const unknown = numbers.filter((number) => !this.#nodes.has(number))
+    const unknown = numbers.filter((number) => !this.#nodes?.has(number))
     const rows = unknown.length === 0 ? [] : this.#rows.getAll(RowKind.node, unknown)
     for (const [i, row] of rows.entries()) this.#keep(unknown[i] as number, must(row, 'node'), true)
     return numbers.map((number) => this.#node(number))
@@ -397,6 +400,7 @@ export class CountedBTree {
   #keep(number: number, bytes: Buffer, existed: boolean): Node {
     this.#rows.work.objects(1)
     const node = { number, bytes, existed, isChanged: false }
+    this.#nodes ??= new Map()
     this.#nodes.set(number, node)
     return node
   }

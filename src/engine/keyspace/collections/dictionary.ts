@@ -53,10 +53,11 @@ export class Dictionary {
   readonly #form: EntryForm
   readonly #ids: CollectionIds
   readonly #work: Work
-  readonly #buckets = new Map<number, Bucket>()
+  /** Null until a bucket is needed, so that a small dictionary is cheap to open. */
+  #buckets: Map<number, Bucket> | null = null
   /** The inline entries that #offsets describes. Any change creates a new buffer, which invalidates the index. */
   #indexed: Buffer | null = null
-  #offsets = new Map<ByteString, number>()
+  #offsets: Map<ByteString, number> | null = null
 
   constructor(head: CollectionHead, rows: CollectionRows, form: EntryForm, ids: CollectionIds, work: Work) {
     this.#head = head
@@ -79,7 +80,7 @@ export class Dictionary {
   get(name: Buffer): Buffer | null {
     const entries = this.#head.entries ?? this.#bucket(this.#numberOf(name)).entries
     const isIndexed = entries === this.#indexed
-    const at = isIndexed ? (this.#offsets.get(this.#work.keyOf(name)) ?? -1) : this.#find(entries, name)
+    const at = isIndexed ? (this.#offsets?.get(this.#work.keyOf(name)) ?? -1) : this.#find(entries, name)
     return at < 0 ? null : this.#rest(entries, at, name)
   }
 
@@ -225,12 +226,13 @@ export class Dictionary {
 
   /** Writes every bucket that the command changed. */
   flush(): void {
+    if (this.#buckets === null) return
     for (const [number, bucket] of this.#buckets) {
       if (!bucket.isChanged) continue
       const value = bucket.entries.length === 0 ? null : bucket.entries
       this.#rows.put(RowKind.bucket, number, value, bucket.existed)
     }
-    this.#buckets.clear()
+    this.#buckets = null
   }
 
   #find(entries: Buffer, name: Buffer): number {
@@ -250,10 +252,11 @@ export class Dictionary {
     this.#work.look(this.#head.members)
     this.#work.objects(this.#head.members)
     this.#indexed = entries
-    this.#offsets = new Map()
+    const offsets = new Map<ByteString, number>()
+    this.#offsets = offsets
     let start = 0
     eachEntry(entries, this.#form, (_all, nameAt, nameEnd, end) => {
-      this.#offsets.set(entries.toString('latin1', nameAt, nameEnd), start)
+      offsets.set(entries.toString('latin1', nameAt, nameEnd), start)
       start = end
     })
   }
@@ -323,6 +326,7 @@ export class Dictionary {
       parts[number]?.push(all.subarray(nameAt - varintSize(2 * (nameEnd - nameAt)), end))
     })
     // Cache the empty buckets too, since they are known to have no rows.
+    this.#buckets ??= new Map()
     for (const [number, part] of parts.entries()) {
       this.#buckets.set(number, { entries: Buffer.concat(part), existed: false, isChanged: part.length > 0 })
     }
@@ -338,12 +342,12 @@ export class Dictionary {
   }
 
   #bucket(number: number): Bucket {
-    return this.#buckets.get(number) ?? this.#keep(number, this.#rows.get(RowKind.bucket, number))
+    return this.#buckets?.get(number) ?? this.#keep(number, this.#rows.get(RowKind.bucket, number))
   }
 
   /** A new bucket has no row to read, unless this command removed it earlier. */
   #addedBucket(number: number): Bucket {
-    const known = this.#buckets.get(number)
+    const known = this.#buckets?.get(number)
     if (known !== undefined) return known
     this.#work.legacy?.rows(1)
     return this.#keep(number, null)
@@ -352,6 +356,7 @@ export class Dictionary {
   #keep(number: number, row: Buffer | null): Bucket {
     this.#work.objects(1)
     const bucket = { entries: row ?? NOTHING, existed: row !== null, isChanged: false }
+    this.#buckets ??= new Map()
     this.#buckets.set(number, bucket)
     return bucket
   }
@@ -365,7 +370,7 @@ export class Dictionary {
 
   /** Reads the buckets in one batch. */
   #needBuckets(numbers: readonly number[]): void {
-    const unknown = [...new Set(numbers)].filter((number) => !this.#buckets.has(number))
+    const unknown = [...new Set(numbers)].filter((number) => !this.#buckets?.has(number))
     const rows = this.#rows.getAll(RowKind.bucket, unknown)
     for (const [i, row] of rows.entries()) this.#keep(unknown[i] as number, row)
   }

@@ -11,6 +11,7 @@
  * Names are never rows.
  */
 import { must } from '../../../lib/assert.ts'
+import { copyInto, copyRange, joined } from '../../../lib/bytes.ts'
 import { readVarint, varintSize, writeVarint } from '../../../lib/varint.ts'
 import { readU48, writeU48 } from '../records.ts'
 import type { CollectionRows } from './collection-rows.ts'
@@ -94,7 +95,7 @@ export function textSize(length: number): number {
 /** Writes an inline text and returns the offset after it. */
 export function writeText(out: Buffer, at: number, text: Buffer): number {
   const start = writeVarint(out, at, 2 * text.length)
-  text.copy(out, start)
+  copyInto(out, start, text)
   return start + text.length
 }
 
@@ -118,14 +119,14 @@ export function encodeFieldRest(expiresAt: number, { length, bytes, row }: Entry
   if (expiresAt !== 0) writeU48(out, 1, expiresAt)
   const at = writeVarint(out, start, tag)
   if (bytes === null) writeU48(out, at, row)
-  else bytes.copy(out, at)
+  else copyInto(out, at, bytes)
   return out
 }
 
 /** `rest` is the name's payload. */
 export function encodeEntry(name: Buffer, rest: Buffer): Buffer {
   const out = Buffer.allocUnsafe(textSize(name.length) + rest.length)
-  rest.copy(out, writeText(out, 0, name))
+  copyInto(out, writeText(out, 0, name), rest)
   return out
 }
 
@@ -177,9 +178,9 @@ export function findScored(entries: Buffer, name: Buffer): number {
 /** A copy of `entries` in which `middle` replaces bytes [start, end). */
 export function spliced(entries: Buffer, start: number, end: number, middle: Buffer): Buffer {
   const out = Buffer.allocUnsafe(entries.length - (end - start) + middle.length)
-  entries.copy(out, 0, 0, start)
-  middle.copy(out, start)
-  entries.copy(out, start + middle.length, end)
+  copyRange(out, 0, entries, 0, start)
+  copyInto(out, start, middle)
+  copyRange(out, start + middle.length, entries, end, entries.length)
   return out
 }
 
@@ -195,7 +196,7 @@ export function replaced(
   before: Buffer | null,
   entry: Buffer,
 ): Buffer {
-  if (before === null) return Buffer.concat([entries, entry])
+  if (before === null) return joined(entries, entry)
   return spliced(entries, at, at + sizeOf(name, before), entry)
 }
 

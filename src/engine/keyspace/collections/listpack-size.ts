@@ -3,15 +3,10 @@
  * the encoding that it reports depends on their sum (C5). A listpack adds PACKED_FRAME_SIZE bytes.
  */
 import { readVarint, varintSize } from '../../../lib/varint.ts'
-import { type Int64, parseInteger } from '../../../protocol/integers.ts'
+import { type Int64, parseIntegerIn } from '../../../protocol/integers.ts'
 
 /** The header and terminator of a listpack. */
 export const PACKED_FRAME_SIZE = 7
-
-const INTEGER_BYTES_MAX = 20
-const MINUS = 0x2d
-const ZERO = 0x30
-const NINE = 0x39
 
 /** The listpack size of the text at `at` (entries.ts). */
 export function packedSize(entries: Buffer, at: number): number {
@@ -25,17 +20,12 @@ export function packedSize(entries: Buffer, at: number): number {
 /** The listpack size of bytes [start, end) of `text`. */
 export function packedSizeOf(text: Buffer, start: number, end: number): number {
   const length = end - start
-  const isShort = length > 0 && length <= INTEGER_BYTES_MAX
-  const integer = isShort && mayBeInteger(text[start]) ? parseInteger(text.subarray(start, end)) : null
+  const integer = parseIntegerIn(text, start, end)
   return framed(integer === null ? stringSize(length) : integerSize(integer))
 }
 
 function framed(size: number): number {
   return size + sizeOfLength(size)
-}
-
-function mayBeInteger(first = 0): boolean {
-  return first === MINUS || (first >= ZERO && first <= NINE)
 }
 
 function stringSize(length: number): number {
@@ -46,9 +36,9 @@ function stringSize(length: number): number {
 function integerSize(value: Int64): number {
   if (value >= 0 && value < 128) return 1
   if (value >= -4_096 && value < 4_096) return 2
-  for (const bytes of [2, 3, 4])
-    if (value >= -(2 ** (8 * bytes - 1)) && value < 2 ** (8 * bytes - 1)) return 1 + bytes
-  return 9
+  if (value >= -(2 ** 15) && value < 2 ** 15) return 3
+  if (value >= -(2 ** 23) && value < 2 ** 23) return 4
+  return value >= -(2 ** 31) && value < 2 ** 31 ? 5 : 9
 }
 
 /** Each element is followed by its length, in 7 bits per byte. */

@@ -251,11 +251,11 @@ export class OrderedCollection {
     if (this.#head.entries === null) {
       const { fullBytes, nodeBytes } = this.#ids.shape
       const runs = cutEntries(this.#form, entries, fullBytes, nodeBytes)
-      Object.assign(this.#front, runs.shift())
-      Object.assign(this.#back, runs.pop())
+      setEnd(this.#front, runs.shift())
+      setEnd(this.#back, runs.pop())
       if (runs.length > 0) this.#tree.give(true, runs)
     } else {
-      Object.assign(this.#front, { bytes: entries, count })
+      setEnd(this.#front, { bytes: entries, count })
     }
     this.#head.members = this.length
   }
@@ -266,8 +266,8 @@ export class OrderedCollection {
     this.#head.root = 0
     this.#head.members = 0
     this.#head.bytes = 0
-    Object.assign(this.#front, { bytes: NOTHING, count: 0 })
-    Object.assign(this.#back, { bytes: NOTHING, count: 0 })
+    setEnd(this.#front, { bytes: NOTHING, count: 0 })
+    setEnd(this.#back, { bytes: NOTHING, count: 0 })
     this.#tree = this.#openTree(0)
   }
 
@@ -306,17 +306,17 @@ export class OrderedCollection {
 
   #shedFront(stays: number): void {
     const [kept, given] = splitKeepingFirst(this.#form, this.#front, stays)
-    Object.assign(this.#front, kept)
+    setEnd(this.#front, kept)
     const runs = this.#cutGiven(given)
-    if (this.#back.count === 0) Object.assign(this.#back, runs.pop())
+    if (this.#back.count === 0) setEnd(this.#back, runs.pop())
     if (runs.length > 0) this.#tree.give(true, runs)
   }
 
   #shedBack(stays: number): void {
     const [given, kept] = splitKeepingLast(this.#form, this.#back, stays)
-    Object.assign(this.#back, kept)
+    setEnd(this.#back, kept)
     const runs = this.#cutGiven(given)
-    if (this.#front.count === 0) Object.assign(this.#front, runs.shift())
+    if (this.#front.count === 0) setEnd(this.#front, runs.shift())
     if (runs.length > 0) this.#tree.give(false, runs)
   }
 
@@ -337,13 +337,13 @@ export class OrderedCollection {
     if (positions.length === 0) return
     const { left, gone } = removeEntries(this.#form, end.bytes, 0, positions)
     this.#countRemoved(gone)
-    Object.assign(end, { bytes: left, count: end.count - gone.count })
+    setEnd(end, { bytes: left, count: end.count - gone.count })
   }
 
   /** Refills an empty end from the nearest leaf. */
   #refill(): void {
-    if (this.#front.count === 0 && this.#tree.length > 0) Object.assign(this.#front, this.#tree.take(true))
-    if (this.#back.count === 0 && this.#tree.length > 0) Object.assign(this.#back, this.#tree.take(false))
+    if (this.#front.count === 0 && this.#tree.length > 0) setEnd(this.#front, this.#tree.take(true))
+    if (this.#back.count === 0 && this.#tree.length > 0) setEnd(this.#back, this.#tree.take(false))
     this.#head.members = this.length
   }
 
@@ -397,4 +397,10 @@ export class OrderedCollection {
     this.fill(Buffer.concat(entries), entries.length)
     return true
   }
+}
+
+function setEnd(end: End, run: EntryRun | undefined): void {
+  if (run === undefined) return
+  end.bytes = run.bytes
+  end.count = run.count
 }

@@ -2,6 +2,7 @@
  * Packed entries of an ordered collection: their layout, their sort keys, and how runs of them are split. List entries
  * have no key. The key of a sorted set entry is its 8-byte score and member; that of a stream entry is its 16-byte id.
  */
+import { copyRange } from '../../../lib/bytes.ts'
 import { readVarint, varintSize } from '../../../lib/varint.ts'
 import { textEnd, textStart } from './entries.ts'
 import { packedSize } from './listpack-size.ts'
@@ -50,8 +51,8 @@ export function keyOfEntry({ prefix, isByText }: OrderedForm, entries: Buffer, a
   const start = textStart(entries, textAt)
   const end = textEnd(entries, textAt)
   const key = Buffer.allocUnsafe(prefix + end - start)
-  entries.copy(key, 0, at, textAt)
-  entries.copy(key, prefix, start, end)
+  copyRange(key, 0, entries, at, textAt)
+  copyRange(key, prefix, entries, start, end)
   return key
 }
 
@@ -218,7 +219,14 @@ export function visitEntriesBack(
   to: number,
   visit: VisitOrdered,
 ): boolean {
-  const positions: number[] = []
-  visitEntries(form, entries, start, from, to, (_entries, at) => positions.push(at))
-  return positions.reverse().every((at) => visit(entries, at, entryEnd(form, entries, at)) !== false)
+  const starts: number[] = []
+  let end = skipEntries(form, entries, start, from)
+  for (let left = to - from; left > 0 && end < entries.length; left--) {
+    starts.push(end)
+    end = entryEnd(form, entries, end)
+  }
+  for (let at = starts.pop(); at !== undefined; end = at, at = starts.pop()) {
+    if (visit(entries, at, end) === false) return false
+  }
+  return true
 }

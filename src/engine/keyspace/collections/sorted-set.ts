@@ -2,7 +2,7 @@
  * Sorted set storage. A small set is kept in its record, sorted by score and member. A large one uses an ordered
  * collection, and a dictionary that maps members to scores. C8: both always hold the same members.
  */
-import { type ByteString, toByteString } from '../../../lib/bytes.ts'
+import { type ByteString, copyInto, joined, toByteString } from '../../../lib/bytes.ts'
 import type { CommandContext } from '../../context.ts'
 import { MIXED_LEX_LEVEL } from '../../level.ts'
 import { PRICE } from '../../state/work.ts'
@@ -226,7 +226,7 @@ function visitMember(entries: Buffer, at: number, visit: VisitMember): unknown {
 }
 
 function keyOf(member: Buffer, score: number): Buffer {
-  return Buffer.concat([scoreBytes(score), member])
+  return joined(scoreBytes(score), member)
 }
 
 /** Increments `bytes` in place. They must not all be 255. */
@@ -240,7 +240,7 @@ function nextBytes(bytes: Buffer): Buffer {
 
 function entryOf(member: Buffer, score: Buffer): Buffer {
   const out = Buffer.allocUnsafe(SCORE_SIZE + textSize(member.length))
-  score.copy(out)
+  copyInto(out, 0, score)
   writeText(out, SCORE_SIZE, member)
   return out
 }

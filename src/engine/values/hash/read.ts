@@ -37,20 +37,19 @@ export function valuesReply(
   isDeleting: boolean,
 ): Buffer {
   hash?.names.need(names)
-  const deleted = new Set<string>()
+  const deleted = isDeleting ? new Set<string>() : null
+  const rows: number[] = []
   let bytes = 0
   const fields: (FieldRest | null)[] = names.map((name) => {
     const field = hash === null ? null : findField(context, hash, name)
     if (field === null) return null
-    if (isDeleting && deleted.size === deleted.add(context.work.keyOf(name)).size) return null
+    if (deleted !== null && deleted.size === deleted.add(context.work.keyOf(name)).size) return null
     bytes += field.value.length
+    if (field.value.bytes === null) rows.push(field.value.row)
     return field
   })
   // One field may be named a million times.
   if (bytes > limits.multipleReplyBytes) return REPLY_TOO_LARGE
-  const rows = fields.flatMap((field) =>
-    field === null || field.value.bytes !== null ? [] : field.value.row,
-  )
   const long = hash?.rows.getAll(RowKind.value, rows) ?? []
   let next = 0
   const reply = context.work.replyWriter(bytes + FRAME_BYTES * names.length)

@@ -1,9 +1,10 @@
 /** XADD: appends an entry to a stream. */
 import { wrongArity } from '../../../protocol/arguments.ts'
-import { errorReply, NULL_REPLY, textReply } from '../../../protocol/reply.ts'
+import { byteStringReply, errorReply, NULL_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { Collection } from '../../keyspace/collections/collection.ts'
+import { isSame } from '../../keyspace/collections/entries.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import { ORDERS_LEVEL } from '../../level.ts'
 import { appendEntry, openStream, packFields, refuseLargeEntry } from './entries.ts'
@@ -33,7 +34,7 @@ function xadd(context: CommandContext, args: readonly Buffer[]): Buffer {
   if (found === null && options.noMkStream) return NULL_REPLY
   const stream = found ?? new Collection(context, key, RecordType.stream, null)
   const { lastId } = stream.head
-  if (lastId.equals(LAST_ID)) return EXHAUSTED
+  if (isSame(lastId, 0, LAST_ID)) return EXHAUSTED
   const id = newId(context, lastId, options.id)
   if (id === null) return TOO_SMALL
   const trimCount = options.trim === null ? 0 : countToTrim(context, stream, options.trim, id)
@@ -43,7 +44,7 @@ function xadd(context: CommandContext, args: readonly Buffer[]): Buffer {
   stream.save()
   context.notify('t', 'xadd', key)
   if (trimCount > 0) context.notify('t', 'xtrim', key)
-  return textReply(idText(id))
+  return byteStringReply(idText(id))
 }
 
 /** Returns null if the id would not exceed `last`. `*` uses the wall-clock time that all replicas agree on (R12). */

@@ -2,6 +2,7 @@
  * Stream entry ids: 64-bit milliseconds and a 64-bit sequence, big-endian, so that ids sort bytewise. Their text form
  * is 'ms-sequence'.
  */
+import { copyInto } from '../../../lib/bytes.ts'
 import { errorReply } from '../../../protocol/reply.ts'
 
 export const ID_SIZE = 16
@@ -71,7 +72,8 @@ export function writeIdText(out: Buffer, bytes: Buffer, at = 0): number {
 
 /** The next id, or null after the largest. */
 export function idAfter(id: Buffer): Buffer | null {
-  const next = Buffer.from(id)
+  const next = Buffer.allocUnsafe(ID_SIZE)
+  copyInto(next, 0, id)
   for (let i = ID_SIZE - 1; i >= 0; i--) {
     next[i] = ((id[i] as number) + 1) & 0xff
     if (next[i] !== 0) return next
@@ -91,10 +93,11 @@ export function idBefore(id: Buffer): Buffer | null {
 
 /** Generates an id at wall-clock time `nowMs`. Ids increase even if the clock goes back. Null = none is left. */
 export function nextId(last: Buffer, nowMs: number): Buffer | null {
+  if (last.readUInt32BE(0) * 2 ** 32 + last.readUInt32BE(4) >= nowMs) return idAfter(last)
   const now = Buffer.alloc(ID_SIZE)
   now.writeUInt32BE(Math.floor(nowMs / 2 ** 32), 0)
   now.writeUInt32BE(nowMs % 2 ** 32, 4)
-  return last.compare(now, 0, HALF_SIZE, 0, HALF_SIZE) < 0 ? now : idAfter(last)
+  return now
 }
 
 /** Completes 'ms-*' with the next sequence for that millisecond. Returns null if the id would not exceed `last`. */

@@ -14,10 +14,12 @@ const NX_AND_XX = errorReply('ERR XX and NX options at the same time are not com
 const TOO_MANY_CONDITIONS = errorReply('ERR GT, LT, and/or NX options at the same time are not compatible')
 const ONE_INCREMENT = errorReply('ERR INCR option supports a single increment-element pair')
 const NOT_A_NUMBER = errorReply('ERR resulting score is not a number (NaN)')
-const WORDS: readonly string[] = ['NX', 'XX', 'GT', 'LT', 'CH', 'INCR']
+const CONDITIONS: readonly string[] = ['NX', 'GT', 'LT']
+const WORDS: readonly string[] = [...CONDITIONS, 'XX', 'CH', 'INCR']
+const NINE = 0x39
 
 /** The options before the first score, in upper case. */
-type Options = ReadonlySet<string>
+type Options = readonly string[]
 
 /** ZADD key [NX | XX] [GT | LT] [CH] [INCR] score member...: counts new members, and with CH also updated ones. */
 export function zadd(context: CommandContext, args: readonly Buffer[]): Buffer {
@@ -29,29 +31,33 @@ function zincrby(context: CommandContext, args: readonly Buffer[]): Buffer {
   return add(context, args, ['INCR'])
 }
 
-function add(context: CommandContext, [key, ...words]: readonly Buffer[], given: readonly string[]): Buffer {
-  const found = words.findIndex((word) => !WORDS.includes(optionWord(word)))
-  const first = found < 0 ? words.length : found
-  const options = new Set([...given, ...words.slice(0, first).map(optionWord)])
-  const pairs = words.slice(first)
+function add(context: CommandContext, args: readonly Buffer[], options: string[]): Buffer {
+  const key = args[0] as Buffer
+  let first = 1
+  // A word that begins with a digit or a sign is a score.
+  for (; (args[first]?.[0] ?? 0) > NINE; first++) {
+    const word = optionWord(args[first] as Buffer)
+    if (!WORDS.includes(word)) break
+    if (!options.includes(word)) options.push(word)
+  }
+  const pairs = args.slice(first)
   const refused = refuse(options, pairs.length)
   if (refused !== null) return refused
   const members = parsePairs(pairs)
   if (Buffer.isBuffer(members)) return members
-  const set = openSortedSet(context, key as Buffer)
+  const set = openSortedSet(context, key)
   if (Buffer.isBuffer(set)) return set
-  if (options.has('INCR')) return increment(context, key as Buffer, set, members[0] as ScoredMember, options)
-  if (set === null && options.has('XX')) return integerReply(0)
-  return integerReply(addAll(context, key as Buffer, set, members, options))
+  if (options.includes('INCR')) return increment(context, key, set, members[0] as ScoredMember, options)
+  if (set === null && options.includes('XX')) return integerReply(0)
+  return integerReply(addAll(context, key, set, members, options))
 }
 
 /** Validates the options in the same order as Redis. Returns an error reply or null. */
 function refuse(options: Options, pairWords: number): Buffer | null {
   if (pairWords === 0 || pairWords % 2 !== 0) return SYNTAX_ERROR
-  if (options.has('NX') && options.has('XX')) return NX_AND_XX
-  const conditions = ['NX', 'GT', 'LT'].filter((word) => options.has(word))
-  if (conditions.length > 1) return TOO_MANY_CONDITIONS
-  return options.has('INCR') && pairWords > 2 ? ONE_INCREMENT : null
+  if (options.includes('NX') && options.includes('XX')) return NX_AND_XX
+  if (options.filter((word) => CONDITIONS.includes(word)).length > 1) return TOO_MANY_CONDITIONS
+  return options.includes('INCR') && pairWords > 2 ? ONE_INCREMENT : null
 }
 
 function parsePairs(words: readonly Buffer[]): ScoredMember[] | Buffer {
@@ -95,7 +101,7 @@ function addAll(
   if (added + moved === 0) return 0
   set.save()
   context.notify('z', 'zadd', key)
-  return options.has('CH') ? added + moved : added
+  return options.includes('CH') ? added + moved : added
 }
 
 /** The new score, or null when a condition does not hold. */
@@ -108,7 +114,7 @@ function increment(
 ): Buffer {
   const before = found?.scoreOf(member) ?? null
   const next = before === null ? score : before + score
-  if (Number.isNaN(next) && !options.has('NX')) return NOT_A_NUMBER
+  if (Number.isNaN(next) && !options.includes('NX')) return NOT_A_NUMBER
   if (!meetsConditions(options, before, next)) return NULL_REPLY
   if (before !== next) {
     const set = found ?? newSortedSet(context, key)
@@ -121,9 +127,9 @@ function increment(
 
 /** Whether the conditions allow a member to get this score. `before` is null for a new member. */
 function meetsConditions(options: Options, before: number | null, score: number): boolean {
-  if (before === null) return !options.has('XX')
-  if (options.has('NX')) return false
-  return !(options.has('GT') && score <= before) && !(options.has('LT') && score >= before)
+  if (before === null) return !options.includes('XX')
+  if (options.includes('NX')) return false
+  return !(options.includes('GT') && score <= before) && !(options.includes('LT') && score >= before)
 }
 
 function put(context: CommandContext, set: SortedSet, { member, score }: ScoredMember, isNew: boolean): void {
