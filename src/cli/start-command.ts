@@ -10,6 +10,7 @@ import {
   resolveConfig,
 } from '../server/config.ts'
 import { envName, type Setting, settingRows } from '../server/config-settings.ts'
+import { EVICTION_FLAGS } from '../server/config-sources.ts'
 import { withStoredNodeId } from '../server/stored-node-id.ts'
 import { note, usageError } from './exit.ts'
 import { visibleText } from './sql/text-width.ts'
@@ -44,6 +45,9 @@ export function addSettingOptions(command: Command): void {
   for (const [, setting] of settingRows()) command.addOption(optionOf(setting))
   for (const [flag, help] of Object.entries(vikdbFlags))
     command.addOption(new Option(`--${flag} <VALUE>`, help).hideHelp())
+  // These pass the parser, so that the check of the configuration can explain why they do not exist.
+  for (const flag of EVICTION_FLAGS)
+    command.addOption(new Option(`--${flag} [VALUE]`, 'Refused, because keys are never evicted.').hideHelp())
 }
 
 /** Flags that may be given with one dash as well. */

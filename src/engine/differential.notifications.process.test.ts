@@ -12,6 +12,7 @@ import { CommandGenerator } from '../testing/engine/command-generator.ts'
 import { CrossTypeGenerator } from '../testing/engine/cross-type-generator.ts'
 import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
 import { HashGenerator } from '../testing/engine/hash-generator.ts'
+import { HyperLogLogGenerator } from '../testing/engine/hyperloglog-generator.ts'
 import { ListGenerator } from '../testing/engine/list-generator.ts'
 import { describeWithRedis, type RedisOracle, SAME_VALUE_LIMIT } from '../testing/engine/redis-oracle.ts'
 import { SetGenerator } from '../testing/engine/set-generator.ts'
@@ -30,6 +31,7 @@ describeWithRedis('notices are those of redis-server', '7.4', OPTIONS, (redis) =
   compare(redis, 'streams', new StreamGenerator(25))
   compare(redis, 'lists', new ListGenerator(26))
   compare(redis, 'sorted sets', new SortedSetGenerator(27, true))
+  compare(redis, 'HyperLogLogs', new HyperLogLogGenerator(30))
   compare(redis, 'keys of every type', new CrossTypeGenerator(28, true))
 })
 

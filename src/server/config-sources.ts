@@ -12,6 +12,17 @@ import { isTable, type KeyPosition, parseToml, positionOfKey, tomlProblems } fro
 /** TOML tables that group settings: `every` under [backup] is the setting backup_every. */
 const TABLES: readonly string[] = ['backup']
 
+/** Redis' eviction settings. The nearest name would be --memory, which means something else. */
+export const EVICTION_FLAGS: readonly string[] = [
+  'maxmemory',
+  'maxmemory-policy',
+  'maxmemory-samples',
+  'maxmemory-eviction-tenacity',
+  'lazyfree-lazy-eviction',
+]
+const NO_EVICTION =
+  ': Kvorum keeps all data on disk and never evicts keys. Remove this setting, and give a TTL to keys that should expire'
+
 interface FileEntry {
   /** The name of the setting. */
   readonly key: string
@@ -210,7 +221,7 @@ function checkNames(sources: ConfigSources, problems: string[]): void {
   const rows = settingRows().map(([, setting]) => setting)
   const flags = ['config', ...rows.map((row) => row.flag)]
   for (const flag of Object.keys(sources.flags)) {
-    if (!flags.includes(flag)) problems.push(`Unknown flag --${flag}${suggestion(flag, flags, '--')}`)
+    if (!flags.includes(flag)) problems.push(`Unknown flag --${flag}${hint(flag, flags, '--')}`)
   }
   const variables = rows
     .flatMap((row) => (row.secret ? [row.flag, `${row.flag}-file`] : [row.flag]))
@@ -218,14 +229,20 @@ function checkNames(sources: ConfigSources, problems: string[]): void {
   const known = [...variables, ...OTHER_VARIABLES]
   for (const name of Object.keys(sources.env)) {
     if (!name.startsWith(ENV_PREFIX) || known.includes(name) || SERVICE_LINK.test(name)) continue
-    const meant = suggestion(withoutPrefix(name), known.map(withoutPrefix), ENV_PREFIX)
+    const meant = hint(withoutPrefix(name), known.map(withoutPrefix), ENV_PREFIX)
     problems.push(`Unknown environment variable ${name}${meant}`)
   }
 }
 
 /** Also matches variable names, because a line of an environment file may be valid TOML. */
 function suggestKey(key: string): string {
-  return suggestion(key.replace(/^KVORUM_/i, ''), KEYS)
+  return hint(key.replace(/^KVORUM_/i, ''), KEYS)
+}
+
+/** The end of the message about an unknown name, in the spelling of any source. */
+function hint(name: string, known: readonly string[], prefix = ''): string {
+  const isEviction = EVICTION_FLAGS.includes(name.toLowerCase().replaceAll('_', '-'))
+  return isEviction ? NO_EVICTION : suggestion(name, known, prefix)
 }
 
 function withoutPrefix(name: string): string {

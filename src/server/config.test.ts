@@ -57,6 +57,17 @@ describe('resolveConfig', () => {
     }
   })
 
+  test("Redis' eviction settings are refused with the reason, and without a suggestion", () => {
+    for (const sources of [
+      { flags: { maxmemory: '1gb' } },
+      { env: { KVORUM_MAXMEMORY_POLICY: 'allkeys-lru' } },
+      { flags: { config: 'f' }, files: { f: "maxmemory = '1gb'" } },
+    ]) {
+      assert.match(problems(sources), /never evicts keys/)
+      assert.doesNotMatch(problems(sources), /did you mean/)
+    }
+  })
+
   test('unknown names are refused with the one that was meant', () => {
     assert.match(
       problems({ flags: { 'reddis-port': '1' } }),

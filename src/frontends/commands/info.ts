@@ -116,6 +116,7 @@ function clients(frontend: FrontendContext): InfoFields {
     ['tracking_clients', frontend.pushes.tracking.clientCount],
     ['pubsub_clients', frontend.pushes.pubsub.subscriptions.clientCount],
     ['watching_clients', watching],
+    ['total_blocking_keys', frontend.executor.waiting.keyCount],
   ]
 }
 
@@ -165,6 +166,7 @@ function persistence(frontend: FrontendContext, status: NodeStatus): InfoFields 
 
 function stats(frontend: FrontendContext, status: NodeStatus): InfoFields {
   const counted = frontend.stats
+  const { denials } = frontend.gate.aclLog
   const counter = (name: string): number => status.counters[name] ?? 0
   return [
     ['total_connections_received', counted.connectionsReceived],
@@ -186,6 +188,10 @@ function stats(frontend: FrontendContext, status: NodeStatus): InfoFields {
     ['tracking_total_prefixes', frontend.pushes.tracking.prefixCount],
     ['latest_fork_usec', 0],
     ['total_error_replies', counted.errorReplies],
+    ['acl_access_denied_auth', denials.auth],
+    ['acl_access_denied_cmd', denials.command],
+    ['acl_access_denied_key', denials.key],
+    ['acl_access_denied_channel', denials.channel],
     ['total_http_requests', counted.httpRequests],
   ]
 }

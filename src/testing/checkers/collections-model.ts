@@ -1,7 +1,7 @@
 /**
- * Linearizability model of hashes and sets. It covers a group of keys, because commands rename and move between them.
- * Its state is the set of all possible contents: SPOP picks a random member and a field with a TTL may expire at any
- * time, so only the replies reveal the actual contents.
+ * Linearizability model of hashes, sets and HyperLogLogs. It covers a group of keys, because commands rename and move
+ * between them. Its state is the set of all possible contents: SPOP picks a random member and a field with a TTL may
+ * expire at any time, so only the replies reveal the actual contents.
  */
 import { ILLEGAL, type SequentialModel } from './linearizability-models.ts'
 
@@ -25,7 +25,7 @@ interface Field {
 }
 type Fields = ReadonlyMap<string, Field>
 
-const READS = new Set(['hget', 'hgetall', 'hlen', 'sismember', 'smembers', 'scard'])
+const READS = new Set(['hget', 'hgetall', 'hlen', 'sismember', 'smembers', 'scard', 'pfcount'])
 const NO_FIELDS: Fields = new Map()
 
 /** The contents of all keys. No stored collection is empty. */
@@ -215,6 +215,17 @@ function run(contents: Contents, words: readonly string[]): [Contents, Collectio
       const from = contents.with(key, without(fields, [second]))
       return [from.with(first, added(from.of(first), [second, ''])), 1]
     }
+    case 'pfadd': {
+      const next = added(
+        fields,
+        [SKETCH, ...args].flatMap((element) => [element, '']),
+      )
+      return change(next, next.size > fields.size ? 1 : 0)
+    }
+    case 'pfmerge':
+      return change(union(contents, [key, ...args]), 'OK')
+    case 'pfcount':
+      return [contents, union(contents, [key, ...args]).size - 1]
     case 'rename':
       if (fields.size === 0) return [contents, NO_SUCH_KEY]
       return [contents.with(key, NO_FIELDS).with(first, fields), 'OK']
@@ -225,6 +236,16 @@ function run(contents: Contents, words: readonly string[]): [Contents, Collectio
     default:
       return [contents, read(fields, words)]
   }
+}
+
+/**
+ * A HyperLogLog is a set that also holds this marker, because it can exist without elements. Its count is exact as long
+ * as it has few elements, each in a register of its own.
+ */
+const SKETCH = ''
+
+function union(contents: Contents, keys: readonly string[]): Fields {
+  return added(new Map(keys.flatMap((key) => [...contents.of(key)])), [SKETCH, ''])
 }
 
 /** A SPOP count larger than any set in a history, so SPOP removes all members. */

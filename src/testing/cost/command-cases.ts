@@ -19,7 +19,7 @@ export interface DataShape {
   readonly repeats: number
 }
 
-const TYPES = ['string', 'hash', 'set', 'sorted-set', 'geo', 'list', 'stream'] as const
+const TYPES = ['string', 'hash', 'set', 'sorted-set', 'geo', 'list', 'stream', 'hyperloglog'] as const
 type KeyType = (typeof TYPES)[number]
 const LONG = 20_000
 const BATCH = 2_000
@@ -62,6 +62,7 @@ export function fill(client: EngineClient, { count, member, text }: DataShape): 
       add('SADD', 'set', (i) => [member(i)])
       add('ZADD', 'sorted-set', (i) => [copy === 0 ? i / 7 : 0, member(i)])
       add('GEOADD', 'geo', (i) => [((i * 7) % 1_000) / 1e4, i / count / 10, member(i)])
+      add('PFADD', 'hyperloglog', (i) => [member(i)])
       add('RPUSH', 'list', (i) => [member(i)])
       for (const i of indexes) client.run('XADD', `stream:${copy}`, `${i + 1}-0`, 'f', member(i))
     }
@@ -108,6 +109,7 @@ export function generateCall(
     if (name === 'group') return [GROUP]
     if (name === 'min-idle-time') return [0, 1e9]
     if (row.name === 'xreadgroup' && name === 'id') return ['>', 0]
+    if (row.name === 'pfdebug') return ['GETREG', 'DECODE']
     if (name === 'encoding') return ['i64']
     if (name === 'script') return [`return ${'1+'.repeat(150)}1`]
     if (/longitude|latitude/.test(name)) return [(index % 1_000) / 1e4]

@@ -9,6 +9,7 @@ import { CrossTypeGenerator } from './cross-type-generator.ts'
 import type { TestArgument } from './engine-client.ts'
 import { GeoGenerator } from './geo-generator.ts'
 import { HashGenerator } from './hash-generator.ts'
+import { HyperLogLogGenerator } from './hyperloglog-generator.ts'
 import { ListGenerator } from './list-generator.ts'
 import { SetGenerator } from './set-generator.ts'
 import { SortedSetGenerator } from './sorted-set-generator.ts'
@@ -31,7 +32,7 @@ function hasUndefinedResult(words: readonly TestArgument[]): boolean {
 
 /** Commands whose first argument is not a key. */
 const KEY_LATER =
-  /^(OBJECT|BITOP|[SZ]INTERCARD|LMPOP|Z?MPOP|Z(UNION|INTER|DIFF)|XREAD|XINFO|SWAPDB|FLUSH.*)$/i
+  /^(OBJECT|PFDEBUG|BITOP|[SZ]INTERCARD|LMPOP|Z?MPOP|Z(UNION|INTER|DIFF)|XREAD|XINFO|SWAPDB|FLUSH.*)$/i
 const KEYS_KEPT = 40
 
 export class MixedGenerator {
@@ -50,6 +51,7 @@ export class MixedGenerator {
       ListGenerator,
       StreamGenerator,
       GeoGenerator,
+      HyperLogLogGenerator,
     ]
     this.#sources = [
       ...scripts.map((TypeGeneratorClass) => new TypeGeneratorClass(seed)),

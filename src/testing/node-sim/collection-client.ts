@@ -1,10 +1,15 @@
 /**
  * Collection workload: single commands, transactions and scripts on keys that are constantly renamed, overwritten and
  * deleted. Simulated nodes use tiny collection limits, so a hundred commands split and merge buckets and tree nodes.
- * Half of the clients use hashes and sets, the others ordered collections.
+ * Half of the clients use hashes, sets and HyperLogLogs, the others ordered collections.
  */
 
-import { COLLECTIONS_LEVEL, CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../../engine/level.ts'
+import {
+  COLLECTIONS_LEVEL,
+  CONSUMER_GROUPS_LEVEL,
+  HYPERLOGLOG_LEVEL,
+  ORDERS_LEVEL,
+} from '../../engine/level.ts'
 import { transactionCommand } from '../../engine/transactions/transaction-command.ts'
 import type { Random } from '../../lib/random.ts'
 import { ALL, type CollectionsReply, NO_SUCH_KEY } from '../checkers/collections-model.ts'
@@ -26,13 +31,14 @@ const LONG_VALUE = 300
 const COMMANDS_MAX = 150
 const UNKNOWN_MAX = 4
 
-type Kind = 'hashes' | 'sets' | OrderedKind
+type Kind = 'hashes' | 'sets' | 'hyperloglogs' | OrderedKind
 
 const UNORDERED = ['hashes', 'sets'] as const
 const ORDERED = ['lists', 'sorted sets', 'streams'] as const
 const COUNTS = {
   hashes: 'hlen',
   sets: 'scard',
+  hyperloglogs: 'pfcount',
   lists: 'llen',
   'sorted sets': 'zcard',
   streams: 'xlen',
@@ -131,9 +137,7 @@ export class CollectionClient {
   }
 
   #sendOne(connection: SimClientConnection): void {
-    const hasGroups = this.#kinds === ORDERED && connection.node.engine.engineLevel >= CONSUMER_GROUPS_LEVEL
-    const isForGroups = hasGroups && this.#random.below(3) === 0
-    const group = this.#groups.latest(isForGroups ? 'consumer groups' : this.#pick(...this.#kinds))
+    const group = this.#groups.latest(this.#pickKind(connection.node.engine.engineLevel))
     const next = (): Words => this.#words(group)
     if (this.#random.float() < 0.7) return connection.send(requestOf(group, [next()], 'alone'))
     const commands = Array.from({ length: 1 + this.#random.below(4) }, next)
@@ -143,10 +147,20 @@ export class CollectionClient {
     connection.send(requestOf(group, commands, this.#pick('transaction', 'script')))
   }
 
+  /** The newer kinds are used only once the cluster version has them. */
+  #pickKind(engineLevel: number): Kind {
+    const [newer, level] =
+      this.#kinds === ORDERED
+        ? (['consumer groups', CONSUMER_GROUPS_LEVEL] as const)
+        : (['hyperloglogs', HYPERLOGLOG_LEVEL] as const)
+    return engineLevel >= level && this.#random.below(3) === 0 ? newer : this.#pick(...this.#kinds)
+  }
+
   #words(group: KeyGroup): Words {
     const { kind, keys } = group
     if (kind === 'hashes') return this.#hashWords(group)
     if (kind === 'sets') return this.#setWords(group)
+    if (kind === 'hyperloglogs') return this.#hyperLogLogWords(group)
     return randomOrderedCommand({
       kind,
       keys,
@@ -208,6 +222,23 @@ export class CollectionClient {
     }
   }
 
+  #hyperLogLogWords(group: KeyGroup): Words {
+    const key = this.#pick(...group.keys)
+    switch (this.#random.below(8)) {
+      case 0:
+      case 1:
+        return ['pfcount', key]
+      case 2:
+        return ['pfcount', ...group.keys]
+      case 3:
+        return ['pfmerge', key, this.#pick(...group.keys)]
+      case 4:
+        return this.#wholeKey(group)
+      default:
+        return ['pfadd', key, ...this.#names('m')]
+    }
+  }
+
   #wholeKey({ keys }: KeyGroup): Words {
     const key = this.#pick(...keys)
     return this.#random.below(3) === 0 ? ['del', key] : ['rename', key, this.#pick(...keys)]
@@ -264,10 +295,11 @@ function requestOf(
 }
 
 function isOrdered(kind: Kind): kind is OrderedKind {
-  return kind !== 'hashes' && kind !== 'sets'
+  return kind !== 'hashes' && kind !== 'sets' && kind !== 'hyperloglogs'
 }
 
 function wordsOfAll(kind: Kind, key: string): Words {
+  if (kind === 'hyperloglogs') return ['pfcount', key]
   return isOrdered(kind) ? readAllCommand(kind, key) : [kind === 'hashes' ? 'hgetall' : 'smembers', key]
 }
 

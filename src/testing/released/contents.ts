@@ -4,7 +4,7 @@
  */
 import type { Argument, Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
-import { COLLECTIONS_LEVEL, SCRIPTS_LEVEL } from '../../engine/level.ts'
+import { COLLECTIONS_LEVEL, HYPERLOGLOG_LEVEL, SCRIPTS_LEVEL } from '../../engine/level.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
@@ -69,6 +69,12 @@ export async function fillPart(node: NodeProcess, level: number, part: string): 
       await run('HSET', `${part}:hash:${count}`, ...names.flatMap((name) => [name, `value of ${name}`]))
       await run('HPEXPIREAT', `${part}:hash:${count}`, FAR_MS, 'FIELDS', 2, ...names.slice(0, 2))
     }
+  }
+  if (level >= HYPERLOGLOG_LEVEL) {
+    await run('CONFIG', 'SET', 'hll-sparse-max-bytes', 200)
+    await run('PFADD', `${part}:sparse`, 'a', 'b', 'c')
+    await run('PFADD', `${part}:dense`, ...Array.from({ length: 400 }, (_, i) => i))
+    await run('PFMERGE', `${part}:union`, `${part}:sparse`, `${part}:dense`)
   }
   await put(node, `${part}/typed?ttl=87600h`, 'text/x-kvorum', `${part}-1`)
   await put(node, `${part}/json`, 'application/json', `${part}-2`)

@@ -6,11 +6,19 @@
  */
 import { createHash } from 'node:crypto'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
-import { ACCOUNTS_LEVEL, FIRST_LEVEL, LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL } from '../../engine/level.ts'
+import {
+  ACCOUNTS_LEVEL,
+  FIRST_LEVEL,
+  HYPERLOGLOG_LEVEL,
+  LEASES_LEVEL,
+  ORDERS_LEVEL,
+  SLOTS_LEVEL,
+} from '../../engine/level.ts'
 import { toByteString } from '../../lib/bytes.ts'
 import { CommandGenerator } from '../engine/command-generator.ts'
 import { EngineClient, type TestArgument } from '../engine/engine-client.ts'
 import { HashGenerator } from '../engine/hash-generator.ts'
+import { HyperLogLogGenerator } from '../engine/hyperloglog-generator.ts'
 import { LuaGenerator } from '../engine/lua-generator.ts'
 import { SetGenerator } from '../engine/set-generator.ts'
 import { StringGenerator } from '../engine/string-generator.ts'
@@ -111,6 +119,7 @@ function randomCommands(level: number): TestArgument[][] {
   const sources: { command(): TestArgument[] }[] = [new CommandGenerator(level), new StringGenerator(level)]
   // The commands of released cluster versions are already fixed in their files.
   if (level >= ACCOUNTS_LEVEL) sources.push(new HashGenerator(level), new SetGenerator(level))
+  if (level >= HYPERLOGLOG_LEVEL) sources.push(new HyperLogLogGenerator(level))
   const scripts = new LuaGenerator(level)
   return Array.from({ length: RANDOM_COMMANDS }, (_, i) => {
     if (level > FIRST_LEVEL && i % 5 === 0) return scripts.command()
