@@ -85,13 +85,19 @@ export const copiers: Readonly<Record<string, CollectionCopier>> = {
 
 /** The XSETID command that restores a stream's metadata. */
 export function streamMetadataCommand(name: Buffer, info: Reply): Words {
-  const words = info.kind === 'map' ? info.pairs.flat() : itemsOf(info)
+  const fields = fieldsIn(info)
   const field = (of: string): Argument => {
-    const value = words[words.findIndex((word) => bulkBytes(word).toString('latin1') === of) + 1]
+    const value = fields.get(of)
     return value?.kind === 'integer' ? String(value.value) : bulkBytes(value)
   }
   const added = ['ENTRIESADDED', field('entries-added'), 'MAXDELETEDID', field('max-deleted-entry-id')]
   return ['XSETID', name, field('last-generated-id'), ...added]
+}
+
+/** The values of a map reply by name, in RESP2 or RESP3. */
+export function fieldsIn(reply: Reply): ReadonlyMap<string, Reply | undefined> {
+  const items = reply.kind === 'map' ? reply.pairs.flat() : itemsOf(reply)
+  return new Map(items.flatMap((name, at) => (at % 2 === 0 ? [[`${bulkBytes(name)}`, items[at + 1]]] : [])))
 }
 
 function entriesOf(words: readonly Buffer[], width: number): readonly CollectionEntry[] {

@@ -5,7 +5,12 @@
 import { randomBytes } from 'node:crypto'
 import type { Argument } from '../../client/connection.ts'
 import type { Reply } from '../../client/reply.ts'
+import type { FullGroup } from '../../engine/values/stream/full-group.ts'
 import type { KvItem } from '../../protocol/kv-reply.ts'
+import { dumpOfGroups } from '../transfer/keys/dump-values.ts'
+import { pagedGroups } from '../transfer/keys/group-pages.ts'
+import type { RunCommand } from '../transfer/keys/key-commands.ts'
+import { PartSplitter } from '../transfer/keys/key-record.ts'
 import {
   BEGINNING,
   type CollectionCopier,
@@ -13,6 +18,7 @@ import {
   type CollectionEntry,
   copiers,
   DUPLICATE_STREAM_ID,
+  fieldsIn,
   itemsOf,
   streamMetadataCommand,
 } from './collection-copiers.ts'
@@ -65,13 +71,32 @@ export class LargeCollections {
       }
       position = form.next(page, position, entries)
     }
-    if (written === 0) return 'expired'
     if (type === 'stream') {
-      const info = await this.#task.node.command(this.#database, 'XINFO|STREAM', key)
-      const failure = failureIn((await link.ask(...streamMetadataCommand(name, info))).value)
+      const failure = await this.#completeStream(name, key, written > 0)
       if (failure !== null) return failure
-    }
+    } else if (written === 0) return 'expired'
     return this.#finish(name, key, expiresAt)
+  }
+
+  /** Writes the consumer groups and the metadata. A stream without entries can be large because of its groups. */
+  async #completeStream(name: Buffer, key: Buffer, hasEntries: boolean): Promise<KeyOutcome | null> {
+    const { node, aheadMs } = this.#task
+    const ask: RunCommand = ([command, ...args]) =>
+      command === 'XINFO'
+        ? node.command(this.#database, `XINFO|${args[0]}`, ...args.slice(1))
+        : node.command(this.#database, `${command}`, ...args)
+    const info = await ask(['XINFO', 'STREAM', key])
+    if (info.kind === 'error') return hasEntries ? { reason: info.text } : 'expired'
+    let hasBegun = hasEntries
+    // A backup of an earlier cluster version has no commands for groups.
+    const count = fieldsIn(info).get('groups')
+    const hasGroups = count?.kind === 'integer' && count.value > 0
+    for await (const part of hasGroups ? groupParts(ask, key, () => Date.now() + aheadMs) : []) {
+      const failure = await this.#writePart(name, [['XRESTOREGROUPS', name, dumpOfGroups(part)]], hasBegun)
+      if (failure !== null) return failure
+      hasBegun = true
+    }
+    return failureIn((await this.#task.redisForLarge.ask(...streamMetadataCommand(name, info))).value)
   }
 
   /** Reads a page, retrying with fewer entries if the reply would exceed the size limit. */
@@ -152,6 +177,19 @@ function* parts(entries: readonly CollectionEntry[]): Generator<readonly Collect
     bytes = 0
   }
   if (part.length > 0) yield part
+}
+
+/** The consumer groups of a stream, in parts small enough for one command. */
+async function* groupParts(
+  ask: RunCommand,
+  key: Buffer,
+  nowMs: () => number,
+): AsyncGenerator<readonly FullGroup[]> {
+  const splitter = new PartSplitter({ position: 0, database: 0, key, expiresAt: 0 }, 'stream')
+  for await (const group of pagedGroups(ask, key, nowMs)) {
+    for (const { groups } of splitter.addGroup(group)) yield groups
+  }
+  for (const { groups } of splitter.end(null)) if (groups.length > 0) yield groups
 }
 
 function failureIn(reply: Reply): { readonly reason: string } | null {

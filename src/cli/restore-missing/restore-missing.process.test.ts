@@ -13,6 +13,7 @@ import { ENTRY, type NodeProcess } from '../../testing/processes/node-process.ts
 import { until } from '../../testing/processes/wait.ts'
 import { BACKUP_LEVEL } from '../../testing/released/backups.ts'
 import { readFixture, unpack } from '../../testing/released/fixtures.ts'
+import { groupsOf } from '../transfer/testing/workbench.ts'
 
 const HOUR_MS = 3_600_000
 const LARGE = 12_000
@@ -109,6 +110,12 @@ async function fill(node: NodeProcess): Promise<void> {
   }
   await run('HPEXPIREAT', 'large hash', endMs, 'FIELDS', 2, 'member 0', 'member 11999')
   await run('PEXPIREAT', 'large hash', endMs)
+  for (const key of ['log', 'large log']) {
+    await run('XGROUP', 'CREATE', key, 'workers', 0)
+    for (const consumer of ['ann', 'bob']) {
+      await run('XREADGROUP', 'GROUP', 'workers', consumer, 'COUNT', 1_200, 'STREAMS', key, '>')
+    }
+  }
   await run('XDEL', 'large log', '7-0', `${LARGE}-0`)
   connection.close()
   const { host, httpPort } = node.options
@@ -151,7 +158,14 @@ async function stateOf(connection: Connection, database: number): Promise<string
       const value = await connection.command(read, bytes, ...options)
       const items = value.kind === 'map' ? value.pairs : value.kind === 'set' ? value.items : [value]
       const texts = items.map((item) => JSON.stringify(item)).toSorted()
-      if (read === 'XRANGE') texts.push(JSON.stringify(await connection.command('XINFO', 'STREAM', bytes)))
+      if (read === 'XRANGE') {
+        texts.push(
+          JSON.stringify([
+            await connection.command('XINFO', 'STREAM', bytes),
+            await groupsOf(connection, bytes),
+          ]),
+        )
+      }
       const time = bytes.toString() === 'page' ? '' : await connection.command('PEXPIRETIME', bytes)
       found.push(`${bytes.toString('latin1')} ${type} ${JSON.stringify(time)} ${texts.join()}`)
     }

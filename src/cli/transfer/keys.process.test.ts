@@ -276,21 +276,11 @@ describe('RDB files', () => {
       await withRedis(path, bench.folder, ['--dbfilename', `theirs-${version}.rdb`], async (redis) => {
         await fill(redis)
         await redis.command('XGROUP', 'CREATE', 'stream', 'workers', 0)
-        await redis.command('XREADGROUP', 'GROUP', 'workers', 'ann', 'STREAMS', 'stream', '>')
-        await redis.command(
-          'FUNCTION',
-          'LOAD',
-          "#!lua name=lib\nredis.register_function('f', function() end)",
-        )
         await redis.command('SAVE')
         wanted = await keysIn(redis)
       })
       const summary = await bench.import(bench.path(`theirs-${version}.rdb`))
       assert.deepEqual(errorsOf(summary), [])
-      assert.deepEqual(summary.warnings, [
-        'Redis functions are not imported: library lib',
-        'Consumer groups of streams are not copied: key "stream"',
-      ])
       assert.deepEqual(await keysIn(node), wanted)
       await bench.export(`ours-${version}.rdb`)
       await withRedis(path, bench.folder, ['--dbfilename', `ours-${version}.rdb`], async (redis) => {

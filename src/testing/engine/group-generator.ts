@@ -171,6 +171,7 @@ export class GroupGenerator {
       ['DEL', this.#draw.pick(KEYS)],
       ['RENAME', 'a', 'b'],
       ['RENAME', 'b', 'a'],
+      ['COPY', 'a', 'b', 'REPLACE'],
     ])
   }
 

@@ -4,16 +4,19 @@ import { FIELD_TIME_MAX_MS } from '../../../engine/values/hash/expire.ts'
 import { CliError, exitCodes } from '../../exit.ts'
 import {
   BEGINNING,
+  bulkBytes,
   type CollectionCopier,
   type CollectionCursor,
   type CollectionEntry,
   copiers,
+  fieldsIn,
   itemsOf,
 } from '../../restore-missing/collection-copiers.ts'
 import { quoteValue } from '../bad-input.ts'
 import type { TransferStats } from '../task.ts'
 import { fieldEntry } from './dump-values.ts'
-import type { CommandArgs } from './key-commands.ts'
+import { pagedGroups } from './group-pages.ts'
+import type { RunCommand } from './key-commands.ts'
 import {
   bytesOf,
   type KeyHead,
@@ -25,9 +28,14 @@ import {
   type TransferCollectionType,
 } from './key-record.ts'
 
-export type RunCommand = (words: CommandArgs) => Promise<Reply>
+/** A server whose collections are read. */
+export interface PagedSource {
+  readonly ask: RunCommand
+  /** The time on which idle times are based. */
+  readonly nowMs: () => number
+}
 
-export const WITHOUT_GROUPS = 'Consumer groups of streams are not copied'
+export const WITHOUT_GROUPS = 'Consumer groups are not copied until every node of the cluster is upgraded'
 export const WITHOUT_PRODUCERS = 'The idempotency state of streams (XADD IDMP) is not copied'
 /** By default the first page is small, because the size of the entries is not known yet. */
 const FIRST_PAGE_ENTRIES = 8
@@ -36,7 +44,7 @@ const PAGE_BYTES = 2 * 1024 * 1024
 const NO_FIELD = -2
 
 export async function* pagedCollection(
-  ask: RunCommand,
+  { ask, nowMs }: PagedSource,
   head: KeyHead,
   type: TransferCollectionType,
   tally: TransferStats,
@@ -66,7 +74,9 @@ export async function* pagedCollection(
   const info = type === 'stream' ? requirePermission(key, await ask(['XINFO', 'STREAM', key])) : null
   if (info?.kind === 'error' && count === 0) return
   const facts = info === null ? null : infoIn(info)
-  if (Number(facts?.get('groups')) > 0) tally.warn(WITHOUT_GROUPS, `key ${quoteValue(key)}`)
+  if (Number(facts?.get('groups')) > 0) {
+    for await (const group of pagedGroups(ask, key, nowMs)) yield [...parts.addGroup(group)]
+  }
   if (Number(facts?.get('pids-tracked')) > 0) tally.warn(WITHOUT_PRODUCERS, `key ${quoteValue(key)}`)
   yield parts.end(streamMetadataIn(facts, count))
 }
@@ -112,11 +122,9 @@ async function withFieldExpiries(
 }
 
 function infoIn(reply: Reply): ReadonlyMap<string, string> {
-  const texts = itemsOf(reply).map((item) => {
-    if (item.kind === 'integer') return `${item.value}`
-    return item.kind === 'bulk' ? item.bytes.toString() : ''
-  })
-  return new Map(texts.flatMap((name, at) => (at % 2 === 0 ? [[name, texts[at + 1] ?? '']] : [])))
+  const textOf = (item: Reply | undefined): string =>
+    `${item?.kind === 'integer' ? item.value : bulkBytes(item)}`
+  return new Map(Array.from(fieldsIn(reply), ([name, item]) => [name, textOf(item)]))
 }
 
 function streamMetadataIn(info: ReadonlyMap<string, string> | null, entries: number): StreamMetadata | null {

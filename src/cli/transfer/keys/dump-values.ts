@@ -1,6 +1,8 @@
 /** Conversion between collection entries and the engine's representation for DUMP and RESTORE. */
 import type { FullValue } from '../../../engine/values/any/full-value.ts'
+import { encodeDump } from '../../../engine/values/any/rdb/dump-format.ts'
 import { packFields, unpackFields } from '../../../engine/values/stream/entries.ts'
+import type { FullGroup } from '../../../engine/values/stream/full-group.ts'
 import { FIRST_ID, idText, parseId } from '../../../engine/values/stream/ids.ts'
 import { doubleText, parseDouble } from '../../../protocol/doubles.ts'
 import type { CollectionEntry } from '../../restore-missing/collection-copiers.ts'
@@ -46,14 +48,14 @@ export function streamMetadataOf(whole: DumpCollection): StreamMetadata | null {
 }
 
 /** If a member occurs twice, the last one wins. */
-export function dumpCollectionOf({ type, entries, facts }: PartRecord): DumpCollection {
+export function dumpCollectionOf({ type, entries, facts, groups }: PartRecord): DumpCollection {
   const first = (entry: CollectionEntry): Buffer => entry[0] as Buffer
   if (type === 'list') return { type, elements: entries.map(first) }
   if (type === 'stream') {
     const all = entries.map(([id, ...words]) => ({ id: idOf(id), packed: packFields(words) }))
     const lastId = facts === null ? (all.at(-1)?.id ?? FIRST_ID) : idOf(facts.lastId)
     const highestDeletedId = idOf(facts?.highestDeletedId)
-    return { type, entries: all, lastId, highestDeletedId, added: facts?.added ?? all.length }
+    return { type, entries: all, lastId, highestDeletedId, added: facts?.added ?? all.length, groups }
   }
   const distinct = [...new Map(entries.map((entry) => [first(entry).toString('latin1'), entry])).values()]
   if (type === 'set') return { type, members: distinct.map(first) }
@@ -67,6 +69,18 @@ export function dumpCollectionOf({ type, entries, facts }: PartRecord): DumpColl
   return { type, fields: pairs.map(([name, value, end]) => ({ name, value, expiresAt: Number(end ?? 0) })) }
 }
 
-function idOf(text: Buffer | string = '0-0'): Buffer {
+/** The dump of a stream that has only these groups, for XRESTOREGROUPS. */
+export function dumpOfGroups(groups: readonly FullGroup[]): Buffer {
+  return encodeDump({
+    type: 'stream',
+    entries: [],
+    lastId: FIRST_ID,
+    highestDeletedId: FIRST_ID,
+    added: 0,
+    groups,
+  })
+}
+
+export function idOf(text: Buffer | string = '0-0'): Buffer {
   return parseId(Buffer.from(text)) ?? FIRST_ID
 }

@@ -14,6 +14,7 @@ import { keysInJson } from './json-keys.ts'
 import { KeyCommands } from './key-commands.ts'
 import { bytesOf, checkLimits, isLast, type TransferKey } from './key-record.ts'
 import { KeySink } from './key-sink.ts'
+import { LibrarySink } from './library-sink.ts'
 
 export async function importKeyFile(
   task: TransferTask,
@@ -25,8 +26,10 @@ export async function importKeyFile(
   const nowMs = await new KeyCommands(task.link).clock()
   const keyOptions = { ...options, nowMs }
   let records: RecordBatches<TransferKey>
-  if (work === 'rdb keys') records = keysInRdbFile(task, input)
-  else {
+  if (work === 'rdb keys') {
+    const libraries = new LibrarySink(task, options)
+    records = keysInRdbFile(task, input, { onLibrary: (code) => libraries.load(code) })
+  } else {
     const texts = textOf(input.chunks(), options.encoding)
     const { tally } = task
     const csv = {

@@ -2,18 +2,18 @@
  * The lossless JSON Lines format for keys. Each line is one key. A large collection spans several lines, which are
  * numbered so that a missing one is detected. Binary values in entries are {"base64": …}.
  */
-import { parseId } from '../../../engine/values/stream/ids.ts'
 import { isJsonObject, type Json, readJson, writeJson } from '../../../lib/exact-json.ts'
 import { parseDouble } from '../../../protocol/doubles.ts'
 import type { CollectionEntry } from '../../restore-missing/collection-copiers.ts'
 import { BadInput, quoteValue, type RecordBatches, withInputPosition } from '../bad-input.ts'
-import { requireWellFormed } from '../files/json-lines.ts'
 import type { ExportContent } from '../files/output.ts'
 import { type FileRow, isJsonCell, type RowFile } from '../files/rows.ts'
 import { KEY_TYPES } from '../options.ts'
 import { fieldEntry } from './dump-values.ts'
 import type { KeyImportOptions } from './import-keys.ts'
-import { formatExpiry, fromBase64, KeyColumns, parseExpiry } from './key-columns.ts'
+import { groupJson, groupsInJson } from './json-groups.ts'
+import { idInText, wordIn } from './json-words.ts'
+import { formatExpiry, KeyColumns, parseExpiry } from './key-columns.ts'
 import { jsonMember, jsonWord } from './key-commands.ts'
 import {
   bytesOf,
@@ -25,7 +25,7 @@ import {
   type TransferKey,
 } from './key-record.ts'
 
-const COLLECTION_MEMBERS = ['type', 'part', 'more', 'last_id', 'max_deleted_id', 'entries_added']
+const COLLECTION_MEMBERS = ['type', 'part', 'more', 'last_id', 'max_deleted_id', 'entries_added', 'groups']
 
 export async function* keysInJson({ rows }: RowFile, options: KeyImportOptions): RecordBatches<TransferKey> {
   const reader = new LineReader(options)
@@ -105,7 +105,7 @@ class LineReader {
       parts: new PartSplitter(head, type),
       lines: 0,
       entries: 0,
-      lastId: idOf('0-0'),
+      lastId: idInText('0-0'),
     }
     const { key, database } = open.parts.head
     const isSame =
@@ -117,6 +117,12 @@ class LineReader {
     if (type === 'stream') checkOrder(entries, open)
     open.entries += entries.length
     const full = open.parts.add(entries)
+    const groups = columns.cell(row, 'groups')
+    if (groups !== null) {
+      if (type !== 'stream') throw new BadInput(`a ${type} cannot have groups`, 'remove the field')
+      const json = isJsonCell(groups) ? parsed(groups.json) : `${groups}`
+      for (const group of groupsInJson(json)) full.push(...open.parts.addGroup(group))
+    }
     this.#open = columns.text(row, 'more') === 'true' ? open : null
     if (this.#open !== null) return full
     if (type !== 'stream' && open.entries === 0)
@@ -130,7 +136,7 @@ class LineReader {
 
 function checkOrder(entries: readonly CollectionEntry[], open: OpenCollection): void {
   for (const [text = ''] of entries) {
-    const id = idOf(text.toString())
+    const id = idInText(text.toString())
     if (id.compare(open.lastId) <= 0)
       throw new BadInput(`stream ID ${quoteValue(text)} is not greater than the previous ID`)
     open.lastId = id
@@ -146,18 +152,11 @@ function streamMetadataIn(
   const lastId = columns.text(row, 'last_id') ?? entries.at(-1)?.[0]?.toString() ?? '0-0'
   const highestDeletedId = columns.text(row, 'max_deleted_id') ?? '0-0'
   const added = Number(columns.text(row, 'entries_added') ?? open.entries)
-  const isBehind = [open.lastId, idOf(highestDeletedId)].some((id) => idOf(lastId).compare(id) < 0)
+  const isBehind = [open.lastId, idInText(highestDeletedId)].some((id) => idInText(lastId).compare(id) < 0)
   if (isBehind || !Number.isSafeInteger(added) || added < open.entries) {
     throw new BadInput("last_id or entries_added is too low for the stream's entries", 'omit both fields')
   }
   return { lastId, highestDeletedId, added }
-}
-
-function idOf(text: string): Buffer {
-  const id = parseId(Buffer.from(text))
-  if (id === null)
-    throw new BadInput(`${quoteValue(text)} is not a valid stream ID`, 'use an ID such as 1700000000000-0')
-  return id
 }
 
 export async function* keysAsJson(keys: AsyncIterable<readonly TransferKey[]>): ExportContent {
@@ -175,7 +174,7 @@ function lineOf(record: TransferKey): string {
     const typed = record.mediaType !== null && { media_type: record.mediaType }
     return `${JSON.stringify({ ...head, ...jsonMember('value', record.value), ...typed, ...tail })}\n`
   }
-  const { type, part, isLast, facts } = record
+  const { type, part, isLast, facts, groups } = record
   const front = JSON.stringify({
     ...head,
     type,
@@ -187,6 +186,7 @@ function lineOf(record: TransferKey): string {
       max_deleted_id: facts.highestDeletedId,
       entries_added: facts.added,
     }),
+    ...(groups.length > 0 && { groups: groups.map(groupJson) }),
   })
   return `${front.slice(0, -1)},"value":${entriesJson(record)}}\n`
 }
@@ -235,14 +235,6 @@ function entryIn(type: TransferCollectionType, item: readonly Json[]): Collectio
   const words = isJsonObject(second) ? Object.entries(second).flat() : second
   if (!Array.isArray(words) || words.length === 0 || words.length % 2 !== 0) return null
   return [first, ...words].map(wordIn)
-}
-
-/** A value that is not a string is stored as its JSON text. */
-function wordIn(json: Json): Buffer {
-  if (typeof json === 'string') return Buffer.from(requireWellFormed(json))
-  if (json === null) throw new BadInput('a collection cannot contain null', 'use "" for an empty value')
-  const isEncoded = isJsonObject(json) && typeof json.base64 === 'string' && Object.keys(json).length === 1
-  return isEncoded ? fromBase64(json.base64 as string) : Buffer.from(writeJson(json))
 }
 
 function entriesJson({ type, entries }: PartRecord): string {

@@ -78,7 +78,18 @@ export class KeyColumns {
         return text === null ? [] : [[Buffer.from(this.names[at] ?? ''), Buffer.from(text)]]
       })
       if (entries.length === 0) throw new BadInput(`key ${quoteValue(key)} has no value in any column`)
-      return { position, database, key, expiresAt, type: 'hash', entries, part: 1, isLast: true, facts: null }
+      return {
+        position,
+        database,
+        key,
+        expiresAt,
+        type: 'hash',
+        entries,
+        part: 1,
+        isLast: true,
+        facts: null,
+        groups: [],
+      }
     }
     const mediaType =
       this.text(row, 'media_type') || (isJsonValue(this.cell(row, 'value')) ? JSON_TYPE : null)

@@ -1,6 +1,7 @@
 /** Redis commands over HTTP, where idempotency keys make them apply once: singly, or batched in a script. */
 
 import { isUtf8 } from 'node:buffer'
+import type { Reply } from '../../../client/reply.ts'
 import { DATABASE_COUNT } from '../../../protocol/commands.ts'
 import { CliError, exitCodes } from '../../exit.ts'
 import { statesNoEffect } from '../../sql/response.ts'
@@ -10,6 +11,7 @@ import type { ConflictRule } from '../options.ts'
 import type { TextOrBytes } from './key-record.ts'
 
 export type CommandArgs = readonly TextOrBytes[]
+export type RunCommand = (words: CommandArgs) => Promise<Reply>
 
 /** The maximum number of arguments that a script can pass to a command. */
 export const SCRIPT_WORDS_MAX = 5_000
@@ -36,6 +38,8 @@ return {done, taken, ''}`
 const EXISTING = `local found = {}
 for at, key in ipairs(KEYS) do found[at] = redis.call('EXISTS', key) end
 return found`
+/** A script does not know the commands of a later cluster version, whereas a client would be told to retry. */
+const KNOWS_GROUPS = "return string.find(redis.pcall('XPENDING').err, 'Unknown Redis command') and 0 or 1"
 
 /** Bytes in JSON: a string if they are text, otherwise base64. */
 export type JsonWord = string | { readonly base64: string }
@@ -56,6 +60,7 @@ export function jsonMember(name: string, word: TextOrBytes): Record<string, stri
 
 export class KeyCommands {
   readonly #link: ClusterLink
+  #hasGroups: boolean | null = null
 
   constructor(link: ClusterLink) {
     this.#link = link
@@ -89,6 +94,12 @@ export class KeyCommands {
       if (size > 0) sizes.set(database, size)
     }
     return sizes
+  }
+
+  /** Whether the cluster has reached the version that adds consumer groups and functions. */
+  async hasGroupsAndFunctions(): Promise<boolean> {
+    this.#hasGroups ??= (await this.read<number>(0, ['EVAL_RO', KNOWS_GROUPS, '0'])) === 1
+    return this.#hasGroups
   }
 
   async existing(database: number, keys: CommandArgs): Promise<boolean[]> {

@@ -30,7 +30,7 @@ for at, key in ipairs(KEYS) do
 end
 return dumps`
 /** XINFO needs a connection or a script. */
-const STREAM_INFO = "return redis.call('XINFO', 'STREAM', KEYS[1])"
+const STREAM_INFO = "return redis.pcall('XINFO', ARGV[1], KEYS[1], unpack(ARGV, 2))"
 const SNAPSHOT_LOST =
   'The export is not a consistent snapshot: a node lost the snapshot, so the remaining keys were read from a newer one'
 
@@ -94,13 +94,13 @@ async function* recordsOf(
     })
   }
   const ask = async (words: CommandArgs): Promise<Reply> => {
-    const isInfo = words[0] === 'XINFO'
-    return replyOf(
-      await commands.tryRead(database, isInfo ? ['EVAL_RO', STREAM_INFO, '1', ...words.slice(2)] : words),
-    )
+    const [name, subcommand = '', key = '', ...rest] = words
+    const sent = name === 'XINFO' ? ['EVAL_RO', STREAM_INFO, '1', key, subcommand, ...rest] : words
+    return replyOf(await commands.tryRead(database, sent))
   }
+  const nowMs = large.some(({ type }) => type === 'stream') ? await commands.clock() : Date.now
   for (const item of large)
-    yield* pagedCollection(ask, headOf(item), item.type as TransferCollectionType, task.tally)
+    yield* pagedCollection({ ask, nowMs }, headOf(item), item.type as TransferCollectionType, task.tally)
 }
 
 /** Returns null if the collection has grown too large to dump. */
@@ -110,7 +110,12 @@ function dumped(head: KeyHead, dump: JsonWord | null): TransferKey[] | null {
   if (Buffer.isBuffer(whole)) return null
   if (whole.type === 'string') return [{ ...head, type: 'string', value: whole.value, mediaType: null }]
   const parts = new PartSplitter(head, typeOf(whole))
-  return [...parts.add(entriesOf(whole)), ...parts.end(streamMetadataOf(whole))]
+  const groups = whole.type === 'stream' ? whole.groups : []
+  return [
+    ...parts.add(entriesOf(whole)),
+    ...groups.flatMap((group) => [...parts.addGroup(group)]),
+    ...parts.end(streamMetadataOf(whole)),
+  ]
 }
 
 function bytesIn(word: JsonWord): Buffer {

@@ -3,6 +3,12 @@
  */
 
 import { parseServerUrl } from '../../../client/url.ts'
+import type {
+  FullConsumer,
+  FullGroup,
+  FullPendingEntry,
+  GroupPosition,
+} from '../../../engine/values/stream/full-group.ts'
 import { DATABASE_COUNT } from '../../../protocol/commands.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { CollectionEntry } from '../../restore-missing/collection-copiers.ts'
@@ -17,6 +23,8 @@ export type TransferCollectionType = Exclude<TransferKeyType, 'string'>
 /** The size of a part, which one command can add while staying well within the limits. */
 export const PART_ENTRIES = 1_000
 const PART_BYTES = 1024 * 1024
+/** About what a group, consumer or pending entry takes in a dump, apart from its name. */
+const GROUP_ITEM_BYTES = 48
 
 export interface KeyHead {
   readonly position: number
@@ -48,6 +56,19 @@ export interface PartRecord extends KeyHead {
   readonly isLast: boolean
   /** Set in the last part of a stream. */
   readonly facts: StreamMetadata | null
+  /** The consumer groups of a stream. One that continues in the next part repeats its position there. */
+  readonly groups: readonly FullGroup[]
+}
+
+/** A consumer group or a part of it, whose pending entries need not be in memory as objects. */
+export interface GroupSource extends GroupPosition {
+  readonly consumers: readonly FullConsumer[]
+  readonly pending: Iterable<FullPendingEntry>
+}
+
+interface GroupInPart extends GroupPosition {
+  readonly consumers: Set<FullConsumer>
+  readonly pending: FullPendingEntry[]
 }
 
 export type TransferKey = StringRecord | PartRecord
@@ -57,6 +78,9 @@ export class PartSplitter {
   readonly head: KeyHead
   readonly type: TransferCollectionType
   #entries: CollectionEntry[] = []
+  #groups: GroupInPart[] = []
+  /** The number of groups, consumers and pending entries in `#groups`. */
+  #groupItems = 0
   #bytes = 0
   #part = 1
 
@@ -77,16 +101,59 @@ export class PartSplitter {
     return full
   }
 
+  /** Yields the parts that are full. Each part lists the consumers of its pending entries. */
+  *addGroup({ consumers, pending, ...position }: GroupSource): Generator<PartRecord> {
+    if (this.#isFullOfGroups) yield this.#take(false, null)
+    this.#include(position, null)
+    for (const consumer of consumers) {
+      if (this.#isFullOfGroups) yield this.#take(false, null)
+      this.#include(position, consumer)
+    }
+    for (const entry of pending) {
+      if (this.#isFullOfGroups) yield this.#take(false, null)
+      this.#include(position, entry.consumer).pending.push(entry)
+      // JSON Lines repeat the name of the consumer.
+      this.#countGroupItem(entry.consumer.name)
+    }
+  }
+
   /** Returns the last part. Only a stream can be empty; any other empty collection yields no key. */
   end(facts: StreamMetadata | null): PartRecord[] {
     return this.#entries.length === 0 && this.type !== 'stream' ? [] : [this.#take(true, facts)]
   }
 
+  get #isFullOfGroups(): boolean {
+    return this.#groupItems >= PART_ENTRIES || this.#bytes >= PART_BYTES
+  }
+
+  /** Adds the group and the consumer to the current part, unless it has them. */
+  #include(position: GroupPosition, consumer: FullConsumer | null): GroupInPart {
+    let group = this.#groups.at(-1)
+    if (group?.name !== position.name) {
+      group = { ...position, consumers: new Set(), pending: [] }
+      this.#groups.push(group)
+      this.#countGroupItem(group.name)
+    }
+    if (consumer !== null && !group.consumers.has(consumer)) {
+      group.consumers.add(consumer)
+      this.#countGroupItem(consumer.name)
+    }
+    return group
+  }
+
+  #countGroupItem(name: Buffer): void {
+    this.#groupItems++
+    this.#bytes += GROUP_ITEM_BYTES + name.length
+  }
+
   #take(isLast: boolean, facts: StreamMetadata | null): PartRecord {
     const entries = this.#entries
+    const groups = this.#groups.map((group) => ({ ...group, consumers: [...group.consumers] }))
     this.#entries = []
+    this.#groups = []
+    this.#groupItems = 0
     this.#bytes = 0
-    return { ...this.head, type: this.type, entries, part: this.#part++, isLast, facts }
+    return { ...this.head, type: this.type, entries, part: this.#part++, isLast, facts, groups }
   }
 }
 
@@ -97,7 +164,12 @@ function entryBytes(entry: CollectionEntry): number {
 /** The approximate size in bytes. */
 export function approximateSize(record: TransferKey): number {
   if (record.type === 'string') return record.key.length + record.value.length
-  return record.entries.reduce((sum, entry) => sum + entryBytes(entry) + 32, record.key.length)
+  let bytes = record.entries.reduce((sum, entry) => sum + entryBytes(entry) + 32, record.key.length)
+  for (const group of record.groups) {
+    for (const { name } of [group, ...group.consumers]) bytes += GROUP_ITEM_BYTES + name.length
+    bytes += GROUP_ITEM_BYTES * group.pending.length
+  }
+  return bytes
 }
 
 export function isWhole(record: TransferKey): boolean {
@@ -138,6 +210,10 @@ export function checkLimits(record: TransferKey): void {
   for (const entry of record.entries) {
     if (hasNames) check('a member', entry[0] as Buffer, limits.keyBytes)
     for (const word of entry) check('a value', word, limits.valueBytes)
+  }
+  for (const { name, consumers } of record.groups) {
+    check('the name of a consumer group', name, limits.keyBytes)
+    for (const consumer of consumers) check('the name of a consumer', consumer.name, limits.keyBytes)
   }
 }
 

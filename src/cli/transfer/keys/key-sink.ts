@@ -8,7 +8,8 @@ import { UnknownOutcome } from '../cluster-link.ts'
 import type { ImportSink, SendResult } from '../loader.ts'
 import type { ConflictRule } from '../options.ts'
 import type { TransferTask } from '../task.ts'
-import { dumpCollectionOf } from './dump-values.ts'
+import { WITHOUT_GROUPS } from './collection-pages.ts'
+import { dumpCollectionOf, dumpOfGroups } from './dump-values.ts'
 import {
   type CommandArgs,
   jsonMember,
@@ -81,7 +82,7 @@ export class KeySink implements ImportSink<TransferKey> {
     if (!isDryRun && first.type !== 'string' && first.part > 1 && this.#staged?.expects(first) !== true) {
       return { done: 1, refusal: null }
     }
-    const sent = await this.#write(records)
+    const sent = await this.#write(await this.#supported(records))
     tally.skipped += sent.taken
     tally.written += records.slice(0, sent.done).filter(isLast).length - sent.taken
     if (sent.refusal === null) return sent
@@ -97,6 +98,15 @@ export class KeySink implements ImportSink<TransferKey> {
   async close(): Promise<void> {
     await this.#staged?.discard()
     this.#staged = null
+  }
+
+  /** Drops consumer groups if the cluster's upgrade has not finished. */
+  async #supported(records: readonly TransferKey[]): Promise<readonly TransferKey[]> {
+    if (!records.some(hasGroups) || (await this.#commands.hasGroupsAndFunctions())) return records
+    for (const { key } of records.filter(hasGroups).filter(isLast)) {
+      this.#task.tally.warn(WITHOUT_GROUPS, `key ${quoteValue(key)}`)
+    }
+    return records.map((record) => (hasGroups(record) ? { ...record, groups: [] } : record))
   }
 
   async #write(records: readonly TransferKey[]): Promise<KeySendResult> {
@@ -193,6 +203,10 @@ function isTyped(record: TransferKey): boolean {
   return record.type === 'string' && record.mediaType !== null
 }
 
+function hasGroups(record: TransferKey): boolean {
+  return record.type === 'stream' && record.groups.length > 0
+}
+
 function keysOf(records: readonly TransferKey[]): CommandArgs {
   return records.map(({ key }) => key)
 }
@@ -273,7 +287,7 @@ class StagedCollection {
   }
 }
 
-function additionsOf(name: Buffer, { type, entries, facts }: PartRecord): CommandArgs[] {
+function additionsOf(name: Buffer, { type, entries, facts, groups }: PartRecord): CommandArgs[] {
   switch (type) {
     case 'set':
       return [['SADD', name, ...entries.flat()]]
@@ -290,6 +304,7 @@ function additionsOf(name: Buffer, { type, entries, facts }: PartRecord): Comman
       ]
     case 'stream': {
       const additions = entries.map((entry) => ['XADD', name, ...entry])
+      if (groups.length > 0) additions.push(['XRESTOREGROUPS', name, dumpOfGroups(groups)])
       if (facts === null) return additions
       const { lastId, added, highestDeletedId } = facts
       return [

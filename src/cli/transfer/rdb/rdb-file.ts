@@ -21,19 +21,27 @@ const BATCH_BYTES = 1024 * 1024
 export const END_MARK_BYTES = 40
 
 /** The checksum is at the end, so a file that can be read twice is verified before any key is written. */
-export async function* keysInRdbFile(task: TransferTask, input: ImportInput): RecordBatches<TransferKey> {
+export async function* keysInRdbFile(
+  task: TransferTask,
+  input: ImportInput,
+  hooks: RdbHooks,
+): RecordBatches<TransferKey> {
   if (input.size > 0 && !task.isDryRun) {
-    for await (const _ of wholeFile(input, new TransferStats())) {
+    for await (const _ of wholeFile(input, new TransferStats(), {})) {
       if (task.stop.aborted) throw interruptedError()
       task.listener.progress('Checking', input.position, input.size)
     }
   }
-  yield* wholeFile(input, task.tally)
+  yield* wholeFile(input, task.tally, hooks)
 }
 
-async function* wholeFile(input: ImportInput, tally: TransferStats): RecordBatches<TransferKey> {
+async function* wholeFile(
+  input: ImportInput,
+  tally: TransferStats,
+  hooks: RdbHooks,
+): RecordBatches<TransferKey> {
   const source = new ByteSource(input.chunks())
-  yield* keysInRdb(source, tally)
+  yield* keysInRdb(source, tally, hooks)
   const isLonger = await source.has(END_MARK_BYTES + 1)
   const { offset } = source
   if (isLonger || !/^(?:[\da-f]{40})?$/.test((await source.take(source.buffered)).toString('latin1'))) {
@@ -50,18 +58,21 @@ export async function versionProblem(source: ByteSource): Promise<string | null>
   return `RDB version ${Number(redis ?? valkey)} is not supported; the supported versions are those ${supported}`
 }
 
-/** Receives the file's auxiliary fields. */
-type OnAuxField = (name: string, value: string) => void
+/** The receivers of what a file has besides keys. */
+export interface RdbHooks {
+  readonly onAuxField?: (name: string, value: string) => void
+  readonly onLibrary?: (code: Buffer) => Promise<void>
+}
 
 /** Consumes `source` through the checksum. */
 export async function* keysInRdb(
   source: ByteSource,
   tally: TransferStats,
-  onAuxField: OnAuxField = () => {},
+  hooks: RdbHooks,
 ): RecordBatches<TransferKey> {
   let batch: (TransferKey | BadInput)[] = []
   let bytes = 0
-  const reader = new FileReader(source, tally, onAuxField)
+  const reader = new FileReader(source, tally, hooks)
   try {
     await reader.begin()
     for (let key = await reader.nextKey(); key !== null; key = await reader.nextKey()) {
@@ -86,14 +97,14 @@ class FileReader {
   readonly #source: ByteSource
   readonly #primitives: RdbPrimitives
   readonly #tally: TransferStats
-  readonly #onAuxField: OnAuxField
+  readonly #hooks: RdbHooks
   #version = 0
   #database = 0
   /** The offset at which the current key began. */
   position = 0
 
-  constructor(source: ByteSource, tally: TransferStats, onAuxField: OnAuxField) {
-    this.#onAuxField = onAuxField
+  constructor(source: ByteSource, tally: TransferStats, hooks: RdbHooks) {
+    this.#hooks = hooks
     this.#source = source
     this.#primitives = new RdbPrimitives(source)
     this.#tally = tally
@@ -159,11 +170,15 @@ class FileReader {
       case Opcode.database:
         this.#database = await words.length()
         return
-      case Opcode.auxiliary:
-        return this.#onAuxField(`${await words.string()}`, `${await words.string()}`)
+      case Opcode.auxiliary: {
+        const [name, value] = [await words.string(), await words.string()]
+        return this.#hooks.onAuxField?.(`${name}`, `${value}`)
+      }
       case Opcode.functions: {
-        const name = /name=(\S+)/.exec((await words.string()).toString('utf8', 0, 200))?.[1] ?? '?'
-        return this.#tally.warn('Redis functions are not imported', `library ${name}`)
+        const library = await words.string()
+        // One that is too long was read as empty, and is rejected as such.
+        words.tooLong = 0
+        return this.#hooks.onLibrary?.(library)
       }
       case Opcode.moduleData:
         return this.#tally.warn('Module data is not imported', await words.module())

@@ -43,6 +43,10 @@ export class RdbPrimitives {
       : BigInt(await this.length(first))
   }
 
+  async streamId(): Promise<string> {
+    return `${await this.exact()}-${await this.exact()}`
+  }
+
   async skipLengths(count: number): Promise<void> {
     for (let left = count; left > 0; left--) await this.length()
   }

@@ -5,11 +5,10 @@
 import { decodeDump, valkeyFieldTime } from '../../../engine/values/any/rdb/dump-format.ts'
 import { readListpack } from '../../../engine/values/any/rdb/listpack.ts'
 import { writeLength } from '../../../engine/values/any/rdb/rdb-string.ts'
-import { ID_SIZE } from '../../../engine/values/stream/ids.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
 import type { CollectionEntry } from '../../restore-missing/collection-copiers.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
-import { limitFieldTime, WITHOUT_GROUPS, WITHOUT_PRODUCERS } from '../keys/collection-pages.ts'
+import { limitFieldTime, WITHOUT_PRODUCERS } from '../keys/collection-pages.ts'
 import { entriesOf, fieldEntry, scoredEntry } from '../keys/dump-values.ts'
 import {
   type KeyHead,
@@ -20,6 +19,7 @@ import {
 } from '../keys/key-record.ts'
 import type { TransferStats } from '../task.ts'
 import { DUMP_FOOTER_BYTES, LENGTH_64, RdbType } from './rdb-codes.ts'
+import { readGroup } from './rdb-groups.ts'
 import { damaged, type RdbPrimitives } from './rdb-primitives.ts'
 
 /** Type codes by collection type: `counted` has a count and then entries, `packed` is one packed string. */
@@ -104,17 +104,21 @@ export class RdbValue {
       const entries = form.isPacked
         ? this.#unpacked(this.#code, firstTime, lengthPrefixed(await this.#primitives.string()))
         : await this.#entries(firstTime, tally)
-      if (this.#refusal !== '' || this.#primitives.tooLong > 0) continue
+      if (this.#isRefused) continue
       for (const part of parts.add(entries)) yield part
     }
-    const facts = form.type === 'stream' ? await this.#streamEnd(tally) : null
+    const facts = form.type === 'stream' ? yield* this.#streamEnd(parts, tally) : null
     const problem = this.#problem()
     yield* problem === null ? parts.end(facts) : [problem]
   }
 
+  get #isRefused(): boolean {
+    return this.#refusal !== '' || this.#primitives.tooLong > 0
+  }
+
   #problem(): BadInput | null {
     const { tooLong } = this.#primitives
-    if (tooLong === 0 && this.#refusal === '') return null
+    if (!this.#isRefused) return null
     this.#primitives.tooLong = 0
     const why = tooLong > 0 ? `a value of ${tooLong} bytes is larger than any command accepts` : this.#refusal
     return new BadInput(
@@ -185,41 +189,24 @@ export class RdbValue {
     return []
   }
 
-  async #streamEnd(tally: TransferStats): Promise<StreamMetadata> {
+  /** Reads what follows the entries, and yields the parts that the consumer groups fill. */
+  async *#streamEnd(parts: PartSplitter, tally: TransferStats): AsyncGenerator<TransferKey, StreamMetadata> {
     const primitives = this.#primitives
-    const id = async (): Promise<string> => `${await primitives.exact()}-${await primitives.exact()}`
     const isOld = this.#code === RdbType.streamBefore7
     const count = await primitives.length()
-    const lastId = await id()
-    if (!isOld) await id()
-    const highestDeletedId = isOld ? '0-0' : await id()
+    const lastId = await primitives.streamId()
+    if (!isOld) await primitives.streamId()
+    const highestDeletedId = isOld ? '0-0' : await primitives.streamId()
     const added = isOld ? count : await primitives.length()
     if (!Number.isSafeInteger(added)) this.#refusal ||= 'its count of added entries is 2^53 or more'
-    const groups = await primitives.length()
-    if (groups > 0) tally.warn(WITHOUT_GROUPS, `key ${quoteValue(this.#head.key)}`)
-    for (let left = groups; left > 0; left--) await this.#skipGroup(isOld)
+    for (let left = await primitives.length(); left > 0; left--) {
+      const group = await readGroup(primitives, this.#code)
+      if (!this.#isRefused) yield* parts.addGroup(group)
+    }
     if (this.#code >= RdbType.streamFrom86 && (await this.#skipProducers()) > 0) {
       tally.warn(WITHOUT_PRODUCERS, `key ${quoteValue(this.#head.key)}`)
     }
     return { lastId, highestDeletedId, added }
-  }
-
-  /** Skips a consumer group: name, position, pending entries, consumers with theirs, and those released by XNACK. */
-  async #skipGroup(isOld: boolean): Promise<void> {
-    const primitives = this.#primitives
-    await primitives.string()
-    await primitives.skipLengths(isOld ? 2 : 3)
-    for (let left = await primitives.length(); left > 0; left--) {
-      await primitives.source.skip(ID_SIZE + TIME_BYTES)
-      await primitives.length()
-    }
-    for (let left = await primitives.length(); left > 0; left--) {
-      await primitives.string()
-      await primitives.source.skip(this.#code >= RdbType.streamFrom72 ? 2 * TIME_BYTES : TIME_BYTES)
-      await primitives.source.skip(ID_SIZE * (await primitives.length()))
-    }
-    if (this.#code >= RdbType.streamFrom88)
-      await primitives.source.skip(ID_SIZE * (await primitives.length()))
   }
 
   /** Skips the state of XADD IDMP: two settings, the producers, and two counters. Returns the producer count. */

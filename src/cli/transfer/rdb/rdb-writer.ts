@@ -1,9 +1,11 @@
 /** The RDB file writer. Redis 7.0 and later can load its output. */
 import { encodeDump } from '../../../engine/values/any/rdb/dump-format.ts'
+import { GroupsWriter } from '../../../engine/values/any/rdb/group-format.ts'
 import { RdbReader } from '../../../engine/values/any/rdb/rdb-reader.ts'
 import {
   readLength,
   readString,
+  writeId,
   writeLength,
   writeString,
 } from '../../../engine/values/any/rdb/rdb-string.ts'
@@ -11,15 +13,15 @@ import { ByteWriter } from '../../../lib/byte-writer.ts'
 import { quoteValue } from '../bad-input.ts'
 import type { ExportContent } from '../files/output.ts'
 import { Spool } from '../files/spool.ts'
-import { dumpCollectionOf } from '../keys/dump-values.ts'
+import { dumpCollectionOf, idOf } from '../keys/dump-values.ts'
 import { bytesOf, isWhole, type KeyHead, type PartRecord, type TransferKey } from '../keys/key-record.ts'
 import type { TransferStats } from '../task.ts'
 import { ByteSource } from './byte-source.ts'
 import { Checksum } from './checksum.ts'
-import { DUMP_FOOTER_BYTES, LENGTH_64, Opcode, RdbType } from './rdb-codes.ts'
+import { DUMP_FOOTER_BYTES, Opcode, RdbType } from './rdb-codes.ts'
 import { RdbPrimitives } from './rdb-primitives.ts'
 
-/** The oldest version with this stream encoding. Field expiry is indicated by the type code. */
+/** The oldest version with this stream encoding. Field expiry and consumers are indicated by the type code. */
 const HEAD = 'REDIS0010'
 const FLUSH_FIELDS = 1_000
 
@@ -81,6 +83,9 @@ function warnOfLosses(record: TransferKey, tally: TransferStats): void {
   if (record.type === 'hash' && record.entries.some(({ length }) => length > 2)) {
     tally.warn('Some hash fields have a TTL, so only Redis 7.4 or later can load this file')
   }
+  if (record.type === 'stream' && record.groups.some(({ consumers }) => consumers.length > 0)) {
+    tally.warn('Some streams have consumers, so only Redis 7.2 or later can load this file')
+  }
 }
 
 function writeWhole(writer: ByteWriter, record: TransferKey): void {
@@ -105,6 +110,7 @@ function writeHead(writer: ByteWriter, { key, expiresAt }: KeyHead, code: number
 /** RDB puts the entry count first, but it is only known at the end, so entries are spooled to disk. */
 class LargeValue {
   readonly #spool = new Spool()
+  readonly #groups = new GroupsWriter()
   #code = 0
   /** The number of entries, or of nodes for a stream. */
   #count = 0
@@ -114,9 +120,10 @@ class LargeValue {
   #firstTime = Number.POSITIVE_INFINITY
 
   add(part: PartRecord): void {
-    if (this.#entries === 0) this.#firstId = `${part.entries[0]?.[0]}`
+    if (this.#entries === 0) this.#firstId = `${part.entries[0]?.[0] ?? '0-0'}`
     this.#entries += part.entries.length
-    const whole = dumpCollectionOf(part)
+    for (const group of part.groups) this.#groups.add(group)
+    const whole = dumpCollectionOf({ ...part, groups: [] })
     if (whole.type === 'hash') {
       const writer = new ByteWriter()
       for (const { name, value, expiresAt } of whole.fields) {
@@ -142,7 +149,7 @@ class LargeValue {
   async *finish(last: PartRecord): AsyncGenerator<Buffer> {
     this.#spool.end()
     const head = new ByteWriter()
-    writeHead(head, last, this.#code)
+    writeHead(head, last, this.#groups.hasConsumers ? RdbType.streamFrom72 : this.#code)
     if (this.#code === RdbType.hashExpiring) head.u64(this.#firstTime)
     writeLength(head, this.#count)
     yield head.finish()
@@ -174,14 +181,9 @@ class LargeValue {
     const writer = new ByteWriter()
     writeLength(writer, this.#entries)
     const ids = [facts?.lastId ?? `${entries.at(-1)?.[0]}`, this.#firstId, facts?.highestDeletedId ?? '0-0']
-    for (const half of ids.flatMap((id) => id.split('-'))) {
-      const length = Buffer.alloc(9, LENGTH_64)
-      length.writeBigUInt64BE(BigInt(half), 1)
-      writer.raw(length)
-    }
+    for (const id of ids) writeId(writer, idOf(id))
     writeLength(writer, facts?.added ?? this.#entries)
-    // No consumer groups.
-    writeLength(writer, 0)
+    this.#groups.finish(writer)
     return writer.finish()
   }
 }

@@ -1,6 +1,7 @@
 /** The sink for a Redis replication stream: applies each change once, in order, and transactions atomically. */
 import { type BadInput, quoteValue, type RecordBatches, withInputPosition } from '../bad-input.ts'
 import { type CommandArgs, KeyCommands, SCRIPT_WORDS_MAX } from '../keys/key-commands.ts'
+import type { LibrarySink } from '../keys/library-sink.ts'
 import type { ImportSink, SendResult } from '../loader.ts'
 import type { TransferTask } from '../task.ts'
 import { type ChangeTranslator, SKIP_REMEDY } from './change-translator.ts'
@@ -9,7 +10,7 @@ import type { RedisReplica, ReplicatedCommand } from './redis-replica.ts'
 const REQUEST_CHANGES = 1_000
 const REQUEST_BYTES = 512 * 1024
 /** Commands that a script cannot call. Redis before 7 may replicate scripts instead of their effects. */
-const NOT_IN_SCRIPTS = new Set<unknown>(['EVAL', 'EVALSHA', 'SCRIPT'])
+const NOT_IN_SCRIPTS = new Set<unknown>(['EVAL', 'EVALSHA', 'SCRIPT', 'FUNCTION'])
 /** The script is this sink's own, so the error would mislead. */
 const UNKNOWN_IN_SCRIPT = /^ERR Unknown Redis command called from script.*/s
 const WITHOUT_KEY = new Set(['FLUSHALL', 'FLUSHDB', 'SWAPDB', 'BITOP'])
@@ -48,8 +49,10 @@ export class ChangeSink implements ImportSink<TranslatedCommand> {
   readonly #task: TransferTask
   readonly #commands: KeyCommands
   readonly #replica: RedisReplica
+  readonly #libraries: LibrarySink
 
-  constructor(task: TransferTask, replica: RedisReplica) {
+  constructor(task: TransferTask, replica: RedisReplica, libraries: LibrarySink) {
+    this.#libraries = libraries
     this.#task = task
     this.#commands = new KeyCommands(task.link)
     this.#replica = replica
@@ -76,13 +79,17 @@ export class ChangeSink implements ImportSink<TranslatedCommand> {
     if (changes.some(({ name }) => name === 'REPLCONF')) this.#replica.acknowledge()
     if (sent.refusal === null || refused === undefined) return { done, refusal: null }
     const why = sent.refusal.message.replace(UNKNOWN_IN_SCRIPT, 'the cluster does not support this command')
-    const message = `${refused.name} ${quoteValue(refused.words[1] ?? '')}: ${why}`
+    const message = `${refused.name} ${quoteValue(keysOf(refused)[0] ?? '')}: ${why}`
     return { done, refusal: { message, remedy: SKIP_REMEDY }, of: sent.of }
   }
 
   async #apply(changes: readonly TranslatedCommand[]): Promise<SendResult> {
     const [first] = changes
     if (first === undefined) return { done: 0, refusal: null }
+    if (first.name === 'FUNCTION') {
+      await this.#libraries.follow(first.words)
+      return { done: 1, refusal: null }
+    }
     if (needsOwnRequest(first)) return this.#commands.write(first.database, first.words, 1)
     const commands = changes.flatMap((change, at) => {
       const isElsewhere = change.database !== (changes[at - 1] ?? first).database
@@ -90,9 +97,14 @@ export class ChangeSink implements ImportSink<TranslatedCommand> {
     })
     const keys = changes
       .filter(({ name, database }) => database === first.database && !WITHOUT_KEY.has(name))
-      .flatMap(({ words }) => words.slice(1, 2))
+      .flatMap(keysOf)
     return this.#commands.runBatch(first.database, commands, keys, 'replace')
   }
+}
+
+/** The first key of the command, if it has any argument. */
+function keysOf({ words }: TranslatedCommand): CommandArgs {
+  return words[0] === 'XGROUP' ? words.slice(2, 3) : words.slice(1, 2)
 }
 
 function needsOwnRequest({ words }: TranslatedCommand): boolean {

@@ -3,11 +3,10 @@
  * here, with TTLs suspended. A source replicates only writes that took place, so conditions such as IFEQ can be
  * dropped. Other commands pass unchanged, and the cluster rejects those that it does not know.
  */
-import { encodeDump } from '../../../engine/values/any/rdb/dump-format.ts'
-import { FIRST_ID } from '../../../engine/values/stream/ids.ts'
 import { optionWord } from '../../../protocol/arguments.ts'
 import { BadInput, quoteValue } from '../bad-input.ts'
 import { WITHOUT_GROUPS, WITHOUT_PRODUCERS } from '../keys/collection-pages.ts'
+import { dumpOfGroups } from '../keys/dump-values.ts'
 import type { CommandArgs } from '../keys/key-commands.ts'
 import type { TextOrBytes } from '../keys/key-record.ts'
 import type { TransferStats } from '../task.ts'
@@ -17,14 +16,7 @@ import type { SuspendedTtls } from './suspended-ttls.ts'
 export const SKIP_REMEDY = 'use --max-errors N to skip it, which leaves the copy different from the source'
 /** Commands that change no data. */
 const IGNORED = new Set(['PING', 'REPLCONF', 'SELECT', 'MULTI', 'EXEC', 'PUBLISH', 'SPUBLISH'])
-/** Commands that change only state which is not imported, with the warning for each. */
-const NOT_COPIED: ReadonlyMap<string, string> = new Map([
-  ...['XGROUP', 'XREADGROUP', 'XCLAIM', 'XAUTOCLAIM', 'XACK', 'XNACK'].map(
-    (name) => [name, WITHOUT_GROUPS] as const,
-  ),
-  ...['XCFGSET', 'XIDMPRECORD'].map((name) => [name, WITHOUT_PRODUCERS] as const),
-  ['FUNCTION', 'Redis functions are not imported'],
-])
+const GROUP_COMMANDS = new Set(['XGROUP', 'XREADGROUP', 'XCLAIM', 'XAUTOCLAIM', 'XACK', 'XNACK'])
 /** For each command or option that takes a time: its unit in ms, and whether it is relative. */
 const TIMES = new Map<string, readonly [number, boolean]>([
   ...['EX', 'SETEX', 'EXPIRE', 'HEXPIRE'].map((word) => [word, [1000, true]] as const),
@@ -37,27 +29,26 @@ const CONDITIONS = new Set(['NX', 'XX', 'FNX', 'FXX', 'GET'])
 /** The same, but followed by a value. */
 const COMPARISONS = new Set(['IFEQ', 'IFNE', 'IFDEQ', 'IFDNE'])
 const BIT_OPERATORS = new Set(['AND', 'OR', 'XOR', 'NOT'])
-const NEEDS_GROUPS = 'which entries it deletes depends on consumer groups, which are not copied'
+const NEEDS_GROUPS = 'the source does not replicate which entries it has deleted'
+const REFERENCES_STAY =
+  'Entries that were deleted with DELREF stay pending in the copy until they are claimed'
+const DELIVERIES_DIFFER = 'XNACK SILENT did not lower the delivery counts in the copy'
 const DISTANCES_DIFFER = 'The distances of STOREDIST were computed again, so their last digits may differ'
 const TRIM_DIFFERS =
   'Redis replicates MINID ~ with DELREF with too low a threshold, so the copy may keep entries that were trimmed'
 const MAKE_STREAM =
   "if redis.call('EXISTS', KEYS[1]) == 0 then redis.call('RESTORE', KEYS[1], 0, ARGV[1]) end"
-const EMPTY_STREAM = encodeDump({
-  type: 'stream',
-  entries: [],
-  lastId: FIRST_ID,
-  highestDeletedId: FIRST_ID,
-  added: 0,
-})
 const NOTHING = Buffer.alloc(0)
 
 export class ChangeTranslator {
   readonly #ttls: SuspendedTtls
   readonly #tally: TransferStats
   readonly #nowMs: () => number
+  readonly #hasGroups: boolean
 
-  constructor(ttls: SuspendedTtls, tally: TransferStats, nowMs: () => number) {
+  /** `hasGroups` is false while the cluster's version lacks consumer groups. */
+  constructor(ttls: SuspendedTtls, tally: TransferStats, nowMs: () => number, hasGroups: boolean) {
+    this.#hasGroups = hasGroups
     this.#ttls = ttls
     this.#tally = tally
     this.#nowMs = nowMs
@@ -66,12 +57,8 @@ export class ChangeTranslator {
   /** Throws BadInput if the effect of the command cannot be reproduced. */
   translate({ name, args }: ReplicatedCommand): CommandArgs[] {
     const [key = NOTHING, second = NOTHING, third = NOTHING] = args
-    const loss = NOT_COPIED.get(name)
-    if (loss !== undefined) this.#tally.warn(loss)
-    // The group is not imported, but the stream that it creates is.
-    if (name === 'XGROUP' && args.slice(4).some((word) => optionWord(word) === 'MKSTREAM'))
-      return [['EVAL', MAKE_STREAM, '1', second, EMPTY_STREAM]]
-    if (loss !== undefined || IGNORED.has(name)) return []
+    if (IGNORED.has(name)) return []
+    if (!this.#hasGroups && GROUP_COMMANDS.has(name)) return this.#withoutGroups(name, args)
     switch (name) {
       case 'SET':
         return [[name, key, second, ...this.#setOptions(name, key, args.slice(2))]]
@@ -115,6 +102,12 @@ export class ChangeTranslator {
         return this.#streamWrite(name, args)
       case 'XDELEX':
         return this.#xdelex(args)
+      case 'XNACK':
+        return this.#xnack(args)
+      case 'XCFGSET':
+      case 'XIDMPRECORD':
+        this.#tally.warn(WITHOUT_PRODUCERS)
+        return []
       default:
         this.#checkUnchanged(name, args)
         return [[name, ...args]]
@@ -166,13 +159,32 @@ export class ChangeTranslator {
     return Array.from({ length }, (_, at) => ['SET', ...words.slice(2 * at, 2 * at + 2), ...options])
   }
 
+  /** The group is not copied, but a stream that it creates is. */
+  #withoutGroups(name: string, args: readonly Buffer[]): CommandArgs[] {
+    this.#tally.warn(WITHOUT_GROUPS)
+    const isCreating = name === 'XGROUP' && args.slice(4).some((word) => optionWord(word) === 'MKSTREAM')
+    return isCreating ? [['EVAL', MAKE_STREAM, '1', args[1] as Buffer, dumpOfGroups([])]] : []
+  }
+
+  /**
+   * XNACK key group SILENT | FAIL | FATAL IDS numids id... [RETRYCOUNT count] [FORCE], with the options at either end.
+   * As in a dump, the released entries go to the unnamed consumer, and have been idle for longer than any other.
+   */
+  #xnack([key = NOTHING, group = NOTHING, mode = NOTHING, ...words]: readonly Buffer[]): CommandArgs[] {
+    this.#warnMissing('XNACK')
+    const { ids, options } = splitIds(words)
+    const count = optionWord(mode) === 'FATAL' ? ['RETRYCOUNT', `${Number.MAX_SAFE_INTEGER}`] : []
+    if (optionWord(mode) === 'SILENT') this.#tally.warn(DELIVERIES_DIFFER, `key ${quoteValue(key)}`)
+    return [['XCLAIM', key, group, '', '0', ...ids, 'TIME', '0', 'JUSTID', ...count, ...options]]
+  }
+
   /** XDELEX key [KEEPREF | DELREF | ACKED] IDS numids id..., with the option at either end. */
   #xdelex([key = NOTHING, ...words]: readonly Buffer[]): CommandArgs[] {
     const names = words.map(optionWord)
     if (names.includes('ACKED')) throw notReproducible('XDELEX', key, `with ACKED, ${NEEDS_GROUPS}`)
     this.#warnMissing('XDELEX')
-    const countAt = names.indexOf('IDS') + 1
-    return [['XDEL', key, ...words.slice(countAt + 1, countAt + 1 + Number(words[countAt]))]]
+    if (names.includes('DELREF')) this.#tally.warn(REFERENCES_STAY, `key ${quoteValue(key)}`)
+    return [['XDEL', key, ...splitIds(words).ids]]
   }
 
   /** XADD or XTRIM. The source has replaced an approximate threshold by the exact one, so LIMIT no longer applies. */
@@ -198,6 +210,8 @@ export class ChangeTranslator {
     if (optionWord(words[at] ?? NOTHING) === '*') return []
     if (references === 'ACKED' && trim.length > 0)
       throw notReproducible(name, key, `with ACKED, ${NEEDS_GROUPS}`)
+    if (references === 'DELREF' && trim.length > 0)
+      this.#tally.warn(REFERENCES_STAY, `key ${quoteValue(key)}`)
     // The source writes "=" in place of "~", so only a threshold without either is known to have been exact.
     if (references === 'DELREF' && trim.length === 3 && optionWord(trim[0] as Buffer) === 'MINID')
       this.#tally.warn(TRIM_DIFFERS, `key ${quoteValue(key)}`)
@@ -230,6 +244,13 @@ function splitFields(words: readonly Buffer[], width: 1 | 2): { options: Buffer[
   const from = words.findIndex((word) => optionWord(word) === 'FIELDS')
   const to = from + 2 + width * Number(words[from + 1])
   return { options: [...words.slice(0, from), ...words.slice(to)], fields: words.slice(from, to) }
+}
+
+/** Separates `IDS numids id...` from the options around it. */
+function splitIds(words: readonly Buffer[]): { options: Buffer[]; ids: Buffer[] } {
+  const from = words.findIndex((word) => optionWord(word) === 'IDS')
+  const to = from + 2 + Number(words[from + 1])
+  return { options: [...words.slice(0, from), ...words.slice(to)], ids: words.slice(from + 2, to) }
 }
 
 function notReproducible(name: string, key: Buffer, why: string): BadInput {

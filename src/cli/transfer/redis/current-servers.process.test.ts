@@ -28,7 +28,6 @@ const REDIS = findRedisServer('8.8')
 const VALKEY = findRedisServer('9.1', 'valkey')
 const SERVERS = { 'Redis 8.6': findRedisServer('8.6'), 'Redis 8.8': REDIS, 'Valkey 9.1': VALKEY }
 const DATABASES = [...Array(16).keys()]
-const GROUPS = 'Consumer groups of streams are not copied'
 const PRODUCERS = 'The idempotency state of streams (XADD IDMP) is not copied'
 /** Random commands of each generator. */
 const COMMANDS = commandCount(200)
@@ -81,6 +80,7 @@ const NEW_WRITES = `MSET s1 old s2 px s3 old s4 old s5 old s6 old s7 old
   HGETEX h EX 7000 FIELDS 2 d none; HGETEX h PERSIST FIELDS 1 b; HGETDEL h FIELDS 1 fields; HSETNX h other 1
   HEXPIRE h 8000 NX FIELDS 2 a new; HEXPIRE h 9000 FIELDS 1 c GT; HEXPIREAT h 4000000000 FIELDS 1 other
   HSETEX h2 NX FNX EX 5000 FIELDS 1 a 1; COPY h2 h3 DB 3; RENAME h2 h4
+  PFADD p1 a b c; PFADD p2 c d; PFCOUNT p1; PFMERGE p3 p1 p2; PFCOUNT p2 p3; PFADD p4 ${MANY.join(' ')}; PFCOUNT p4
   ${STREAM_STATE}
   XADD jobs IDMP producer first * a 3; XADD jobs IDMPAUTO producer * a 4; XACK jobs workers 2-1
   XCFGSET jobs IDMP-DURATION 1000; XAUTOCLAIM jobs workers bob 0 0; XGROUP CREATE later workers $ MKSTREAM
@@ -146,7 +146,7 @@ for (const [server, path] of Object.entries(SERVERS)) {
           await fill(redis)
           await run(redis, `${STREAM_STATE}; SAVE`)
           const wanted = await keysIn(redis)
-          const warnings = [GROUPS, ...(isRedis ? [PRODUCERS] : [])].map((text) => `${text}: key "jobs"`)
+          const warnings = isRedis ? [`${PRODUCERS}: key "jobs"`] : []
           for (const source of [file, url]) {
             const summary = await bench.import(source)
             assert.deepEqual([errorsOf(summary), summary.warnings], [[], warnings])
@@ -159,6 +159,44 @@ for (const [server, path] of Object.entries(SERVERS)) {
         },
         flags,
       )
+    })
+
+    test('has function libraries, which are copied and followed', async () => {
+      const library = (name: string, result: number): string =>
+        `#!lua name=${name}\nredis.register_function('${name}', function() return ${result} end)`
+      const call = async (name: string): Promise<string | null> =>
+        replyText(await node.send(['FCALL', name, 0]))
+      await withSource(path, async (redis, url, file) => {
+        await redis.command('FUNCTION', 'LOAD', library('a', 1))
+        await redis.command('SAVE')
+        for (const [source, options] of [
+          [file, {}],
+          [url, { scan: true }],
+        ] as const) {
+          await node.command('FUNCTION', 'LOAD', 'REPLACE', library('a', 0))
+          for (const [more, warning] of [
+            [{ match: 'k*' }, /not imported if keys are selected or renamed: library "a"/],
+            [{ onConflict: 'skip' }, /already exists\): library "a"/],
+            [{ dryRun: true }, /^(?!.*library)/],
+          ] as const) {
+            assert.match((await bench.import(source, { ...options, ...more })).warnings.join(), warning)
+          }
+          assert.equal(await call('a'), '0')
+          await bench.import(source, options)
+          assert.equal(await call('a'), '1')
+        }
+        await node.command('FUNCTION', 'FLUSH')
+        await redis.command('FUNCTION', 'LOAD', library('b', 2))
+        const following = await follow(url, bench.target)
+        await redis.command('FUNCTION', 'LOAD', library('c', 3))
+        await redis.command('FUNCTION', 'LOAD', `${library('huge', 4)}${' '.repeat(limits.libraryBytes)}`)
+        await run(redis, 'FUNCTION DELETE a; SET last 1')
+        const summary = await following.stop()
+        assert.deepEqual(errorsOf(summary), [])
+        assert.match(summary.warnings.join(), /^Functions were not imported \(.*\): library "huge"$/)
+        assert.deepEqual(await Promise.all(['a', 'b', 'c'].map(call)), ['ERR Function not found', '2', '3'])
+        await node.command('FUNCTION', 'FLUSH')
+      })
     })
 
     test('writes dumps that RESTORE reads', async () => {

@@ -2,9 +2,11 @@
 import type { ServerUrl } from '../../../client/url.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'
 import { bytesText } from '../../progress.ts'
+import { bulkBytes, fieldsIn, itemsOf } from '../../restore-missing/collection-copiers.ts'
 import { mapRecords, type RecordBatches } from '../bad-input.ts'
 import { type KeyImportOptions, loadKeys } from '../keys/import-keys.ts'
 import { KeyCommands } from '../keys/key-commands.ts'
+import { LibrarySink } from '../keys/library-sink.ts'
 import type { Loader } from '../loader.ts'
 import { flagText, type ImportOptions } from '../options.ts'
 import { amount } from '../summary.ts'
@@ -26,6 +28,7 @@ interface Migration {
   readonly loader: Loader
   readonly url: ServerUrl
   readonly keyOptions: KeyImportOptions
+  readonly libraries: LibrarySink
 }
 
 export async function importRedis(
@@ -44,7 +47,7 @@ export async function importRedis(
   }
   const keyOptions = { ...options, ...only, nowMs: await commands.clock() }
   if (options.follow === true) await checkFollowing(keyOptions, commands)
-  const migration = { task, loader, url, keyOptions }
+  const migration = { task, loader, url, keyOptions, libraries: new LibrarySink(task, keyOptions) }
   if (options.scan !== true) {
     const refusal = await withSource(migration, true, (source) => replicate(migration, source))
     if (refusal === null) return
@@ -111,12 +114,20 @@ async function scan(migration: Migration, source: RedisSource): Promise<void> {
   task.tally.warn(KEY_BY_KEY)
   if (/^# Raft/im.test(await source.info('raft')))
     task.tally.warn('Media types are not copied; to keep them, export to a JSON Lines file and import that')
-  const libraries = await source.ask(['FUNCTION', 'LIST'])
-  if (libraries.kind === 'array' && libraries.items.length > 0)
-    task.tally.warn('Redis functions are not imported')
+  await copyLibraries(migration, source)
   const databases = database === undefined ? await databasesOf(source, keyspace) : [database]
   const keys = scannedKeys(source, task.tally, { databases, match, nowMs })
   await loadKeys(task, loader, withProgress(task, keys, total), keyOptions)
+}
+
+/** Other errors than a missing permission mean that the source has no functions. */
+async function copyLibraries({ task, libraries }: Migration, source: RedisSource): Promise<void> {
+  const listed = await source.ask(['FUNCTION', 'LIST', 'WITHCODE'])
+  if (listed.kind === 'error' && listed.text.startsWith('NOPERM')) {
+    task.tally.warn(`Functions were not imported, if the source has any (${listed.text})`)
+  }
+  for (const library of itemsOf(listed))
+    await libraries.load(bulkBytes(fieldsIn(library).get('library_code')))
 }
 
 /** Returns the reason if the source cannot be replicated, or null on success. */
@@ -134,7 +145,11 @@ async function replicate(migration: Migration, source: RedisSource): Promise<str
   })
   if (typeof replica === 'string') return replica
   try {
-    const keys = withProgress(task, replica.snapshot(task.tally), total)
+    const keys = withProgress(
+      task,
+      replica.snapshot(task.tally, (code) => migration.libraries.load(code)),
+      total,
+    )
     if (keyOptions.follow !== true) await loadKeys(task, loader, keys, keyOptions)
     else {
       await withSuspendedTtls(task, async (ttls) => {
@@ -172,7 +187,7 @@ async function withSuspendedTtls(
 
 /** Applies changes until Ctrl-C, then catches up to the source's offset at that time. */
 async function follow(
-  { task, loader, url, keyOptions }: Migration,
+  { task, loader, url, keyOptions, libraries }: Migration,
   replica: RedisReplica,
   ttls: SuspendedTtls,
 ): Promise<void> {
@@ -191,8 +206,9 @@ async function follow(
   if (stop.aborted) void finish()
   else stop.addEventListener('abort', finish)
   try {
-    const changes = translatedChanges(replica, new ChangeTranslator(ttls, tally, keyOptions.nowMs))
-    await loader.load(changes, new ChangeSink(task, replica), abort)
+    const hasGroups = await new KeyCommands(task.link).hasGroupsAndFunctions()
+    const changes = translatedChanges(replica, new ChangeTranslator(ttls, tally, keyOptions.nowMs, hasGroups))
+    await loader.load(changes, new ChangeSink(task, replica, libraries), abort)
   } finally {
     clearInterval(timer)
     stop.removeEventListener('abort', finish)

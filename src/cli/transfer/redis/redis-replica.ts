@@ -83,10 +83,16 @@ export class RedisReplica {
     this.#source.send([['REPLCONF', 'ACK', `${this.applied}`]])
   }
 
-  async *snapshot(tally: TransferStats): RecordBatches<TransferKey> {
+  async *snapshot(
+    tally: TransferStats,
+    onLibrary: (code: Buffer) => Promise<void>,
+  ): RecordBatches<TransferKey> {
     const { bytes } = this.#source
-    yield* keysInRdb(bytes, tally, (field, value) => {
-      if (field === 'repl-stream-db') this.#database = Number(value)
+    yield* keysInRdb(bytes, tally, {
+      onLibrary,
+      onAuxField: (field, value) => {
+        if (field === 'repl-stream-db') this.#database = Number(value)
+      },
     })
     if (this.#hasEndMark) await bytes.skip(END_MARK_BYTES)
     this.#shift = this.#offset - bytes.offset

@@ -79,7 +79,7 @@ export async function* scannedKeys(
       )
       cursor = bulkBytes(next).toString()
       const found = await describeKeys(source, database, itemsOf(keys).map(bulkBytes), options.nowMs)
-      yield* recordsOf(source, found, tally)
+      yield* recordsOf(source, found, tally, options.nowMs)
     } while (cursor !== '0')
   }
 }
@@ -113,10 +113,11 @@ async function* recordsOf(
   source: RedisSource,
   found: readonly ScannedKey[],
   tally: TransferStats,
+  nowMs: () => number,
 ): RecordBatches<TransferKey> {
   const pagesOf = ({ head, type }: ScannedKey, firstPageEntries?: number): AsyncGenerator<TransferKey[]> =>
     pagedCollection(
-      (words) => source.ask(words),
+      { ask: (words) => source.ask(words), nowMs },
       head,
       type as TransferCollectionType,
       tally,

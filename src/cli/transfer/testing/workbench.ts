@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Connection } from '../../../client/connection.ts'
 import type { Reply } from '../../../client/reply.ts'
-import { itemsOf } from '../../restore-missing/collection-copiers.ts'
+import { bulkBytes, fieldsIn, itemsOf } from '../../restore-missing/collection-copiers.ts'
 import type { TargetOptions } from '../../target.ts'
 import { ClusterLink } from '../cluster-link.ts'
 import { runExport } from '../export.ts'
@@ -132,11 +132,28 @@ async function contentOf(connection: Connection, key: Buffer): Promise<unknown> 
       return [
         info.filter(([name = '']) => /^(last-gen|max-del|entries)/.test(name)),
         await ask('XRANGE', '-', '+'),
+        await groupsOf(connection, key),
       ]
     }
     default:
       return ask('GET')
   }
+}
+
+/** The consumer groups of a stream, without times, and without the unnamed consumer that stands in for XNACK. */
+export async function groupsOf(connection: Connection, key: Buffer): Promise<unknown[]> {
+  const groups: unknown[] = []
+  for (const group of itemsOf(await connection.command('XINFO', 'GROUPS', key)).map(fieldsIn)) {
+    const name = bulkBytes(group.get('name'))
+    const consumers = itemsOf(await connection.command('XINFO', 'CONSUMERS', key, name))
+    const pending = plain(await connection.command('XPENDING', key, name, '-', '+', 1e9)) as unknown[][]
+    groups.push([
+      ['name', 'last-delivered-id', 'entries-read'].map((field) => plain(group.get(field) as Reply)),
+      consumers.map((one) => plain(fieldsIn(one).get('name') as Reply)).filter((one) => one !== ''),
+      pending.map(([id, consumer, , deliveries]) => `${id} ${consumer} ${deliveries}`),
+    ])
+  }
+  return groups
 }
 
 function plain(reply: Reply): unknown {

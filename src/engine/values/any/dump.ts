@@ -11,6 +11,7 @@ import { anyExpiry, MILLISECOND_MS } from '../../keyspace/expiry-time.ts'
 import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
 import { COLLECTIONS_LEVEL } from '../../level.ts'
 import type { HashField } from '../hash/fields.ts'
+import { countGroupItems, type FullGroup } from '../stream/full-group.ts'
 import { STRING_BYTES_MAX, STRING_TOO_LONG } from '../string/strings.ts'
 import { type FullValue, putCollection, readFullValue } from './full-value.ts'
 import { DumpVersion, decodeDump, encodeDump, isDump } from './rdb/dump-format.ts'
@@ -25,6 +26,10 @@ const INVALID_TTL = errorReply('ERR Invalid TTL value, must be >= 0')
 const INVALID_IDLETIME = errorReply('ERR Invalid IDLETIME value, must be >= 0')
 const INVALID_FREQ = errorReply('ERR Invalid FREQ value, must be >= 0 and <= 255')
 const WRONG_PAYLOAD = errorReply('ERR DUMP payload version or checksum are wrong')
+const GROUPS_TOO_LARGE = errorCodeReply(
+  'TOO_LARGE',
+  `the stream has more than ${limits.commandEntries} groups, consumers and pending entries; copy it with kvorum export`,
+)
 /** Memory overhead of one entry while the dump is built. */
 const ENTRY_BYTES = 256
 /** Field expiry times are stored in 48 bits. */
@@ -53,15 +58,38 @@ export function dump(context: CommandContext, args: readonly Buffer[]): Buffer {
   if (record === null) return NULL_REPLY
   const bytes = estimatedDumpBytes(record)
   if (bytes > limits.requestBytes) return tooLarge(record)
-  context.scannedBytes += bytes * CHECKSUM_WEIGHT
-  context.work.hold(2 * bytes)
-  context.work.charge(bytes * DUMP_BYTE_PRICE)
+  const isStream = record.type === RecordType.stream
+  if (isStream && countGroupItems(context, decodeHead(record.type, record.value)) > limits.commandEntries) {
+    return GROUPS_TOO_LARGE
+  }
+  chargeDumped(context, bytes)
   const fullValue = readFullValue(context, key, record)
+  if (fullValue.type === 'stream') {
+    const groupBytes = estimatedGroupBytes(fullValue.groups)
+    if (bytes + groupBytes > limits.requestBytes) return tooLarge(record)
+    chargeDumped(context, groupBytes)
+  }
   const toWall = (ms: number): number => context.wallTime.toWall(ms)
   const dumped: FullValue =
     fullValue.type === 'hash' ? { ...fullValue, fields: mapExpiryTimes(fullValue.fields, toWall) } : fullValue
   const stringVersion = context.engineLevel >= COLLECTIONS_LEVEL ? DumpVersion.plain : DumpVersion.strings
   return bulkReply(encodeDump(dumped, stringVersion))
+}
+
+function chargeDumped(context: CommandContext, bytes: number): void {
+  context.scannedBytes += bytes * CHECKSUM_WEIGHT
+  context.work.hold(2 * bytes)
+  context.work.charge(bytes * DUMP_BYTE_PRICE)
+}
+
+/** A stream's record does not count the bytes of its groups. */
+function estimatedGroupBytes(groups: readonly FullGroup[]): number {
+  let bytes = 0
+  for (const group of groups) {
+    for (const { name } of [group, ...group.consumers]) bytes += ENTRY_BYTES + name.length
+    bytes += ENTRY_BYTES * group.pending.length
+  }
+  return bytes
 }
 
 function estimatedDumpBytes({ type, value }: KeyRecord): number {
@@ -80,9 +108,7 @@ export function restore(context: CommandContext, args: readonly Buffer[]): Buffe
   const ms = parseInteger(time)
   if (ms === null) return NOT_AN_INTEGER
   if (ms < 0) return INVALID_TTL
-  context.work.charge(payload.length * DUMP_BYTE_PRICE)
-  if (!isDump(payload, context.engineLevel)) return WRONG_PAYLOAD
-  const fullValue = decodeDump(payload, context.engineLevel, context.work)
+  const fullValue = readPayload(context, payload)
   if (Buffer.isBuffer(fullValue)) return fullValue
   if (fullValue.type === 'string' && fullValue.value.length > STRING_BYTES_MAX) return STRING_TOO_LONG
   const fromMs = options.absolute ? context.wallTime.offsetMs : context.nowMs
@@ -98,6 +124,12 @@ export function restore(context: CommandContext, args: readonly Buffer[]): Buffe
   else putCollection(context, key, left, expiresAt, null)
   context.notify('g', 'restore', key)
   return OK_REPLY
+}
+
+/** Verifies and decodes a dump. Returns the error reply if that fails. */
+export function readPayload({ work, engineLevel }: CommandContext, payload: Buffer): FullValue | Buffer {
+  work.charge(payload.length * DUMP_BYTE_PRICE)
+  return isDump(payload, engineLevel) ? decodeDump(payload, engineLevel, work) : WRONG_PAYLOAD
 }
 
 /** Converts field expiry times to log time and drops expired fields. Returns null if none remain. */
@@ -155,7 +187,7 @@ export const dumpCommands: readonly CommandRow[] = [
     does: 'grow',
     since: '2.6.0',
     summary: 'Creates a key from a value that DUMP serialized.',
-    note: `Supports all types, but not streams with consumer groups. Accepts at most ${grouped(limits.commandEntries)} elements.`,
+    note: `Accepts at most ${grouped(limits.commandEntries)} elements, and as many groups, consumers and pending entries together.`,
     uses: 'OW update',
     categories: ['@keyspace', '@write', '@slow', '@dangerous'],
     execute: restore,

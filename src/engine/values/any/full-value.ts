@@ -35,7 +35,7 @@ export function readFullValue(context: CommandContext, key: Buffer, record: KeyR
       return { type: 'sortedSet', members: membersWithScores(set) }
     }
     case RecordType.stream:
-      return readFullStream(new Collection(context, key, record.type, record))
+      return readFullStream(context, new Collection(context, key, record.type, record))
   }
 }
 

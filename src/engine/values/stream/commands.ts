@@ -10,6 +10,7 @@ import { xgroupCommands } from './groups/xgroup.ts'
 import { infoCommands } from './info.ts'
 import { rangeCommands } from './range.ts'
 import { xreadCommand } from './read.ts'
+import { restoreGroupsCommand } from './restore-groups.ts'
 import { xtrimCommand } from './trim.ts'
 
 export const streamCommands: readonly CommandRow[] = [
@@ -24,4 +25,5 @@ export const streamCommands: readonly CommandRow[] = [
   ...pendingCommands,
   ...claimCommands,
   ...groupInfoCommands,
+  restoreGroupsCommand,
 ]

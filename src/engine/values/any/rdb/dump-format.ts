@@ -18,6 +18,7 @@ import type { Work } from '../../../state/work.ts'
 import type { HashField } from '../../hash/fields.ts'
 import type { ScoredMember } from '../../zset/members.ts'
 import type { FullValue } from '../full-value.ts'
+import { GroupsWriter } from './group-format.ts'
 import { readIntset, readZipmap } from './intset-zipmap.ts'
 import {
   elementsOf,
@@ -31,10 +32,10 @@ import {
 import { readListpack, readZiplist } from './listpack.ts'
 import { checkCount, checkNames, DumpError, RdbReader } from './rdb-reader.ts'
 import { readLength, readLongLength, readString, writeLength, writeString } from './rdb-string.ts'
-import { readStream, readStreamWithProducers, writeStream } from './stream-format.ts'
+import { readStream, writeStream } from './stream-format.ts'
 
-/** RDB versions. Redis 7.2 writes 11, which 7.0 rejects. Our stream encoding needs 10, and field TTLs need 12. */
-export const DumpVersion = { plain: 9, streams: 10, strings: 11, expiringFields: 12 } as const
+/** RDB versions. Redis 7.2 writes 11, which 7.0 rejects. Streams need 10, their consumers 11, and field TTLs 12. */
+export const DumpVersion = { plain: 9, streams: 10, strings: 11, consumers: 11, expiringFields: 12 } as const
 /** The newest RDB version of Redis that can be read, which Redis 8.8 writes. */
 export const NEWEST_REDIS_RDB = 14
 /** The RDB version of Valkey 9. Its types are those of Redis only up to 21. */
@@ -98,9 +99,10 @@ export function encodeDump(fullValue: FullValue, stringVersion: number = DumpVer
     writer.u8(RdbType.sortedSet)
     writeScored(writer, fullValue.members)
   } else if (fullValue.type === 'stream') {
-    version = DumpVersion.streams
-    writer.u8(RdbType.stream)
-    writeStream(writer, fullValue)
+    const groups = new GroupsWriter(fullValue.groups)
+    version = groups.hasConsumers ? DumpVersion.consumers : DumpVersion.streams
+    writer.u8(groups.hasConsumers ? RdbType.streamFrom72 : RdbType.stream)
+    writeStream(writer, fullValue, groups)
   } else {
     const isExpiring = fullValue.fields.some(({ expiresAt }) => expiresAt !== 0)
     if (isExpiring) version = DumpVersion.expiringFields
@@ -224,11 +226,11 @@ function readValue(reader: RdbReader, level: number): FullValue {
     case RdbType.stream:
     case RdbType.streamFrom72:
       if (level < ORDERS_LEVEL) throw new DumpError()
-      return readStream(reader, type === RdbType.streamBefore7)
+      return readStream(reader, type, level)
     case RdbType.streamFrom86:
     case RdbType.streamFrom88:
       if (level < REDIS_8_LEVEL) throw new DumpError()
-      return readStreamWithProducers(reader)
+      return readStream(reader, type, level)
     default:
       throw new DumpError(level < REDIS_8_LEVEL ? undefined : UNSUPPORTED.get(type))
   }

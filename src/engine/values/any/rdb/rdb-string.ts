@@ -4,10 +4,11 @@
  *
  *   00xxxxxx            length up to 63       11000000 i8     11000010 i32 LE
  *   01xxxxxx byte       length up to 16 383   11000001 i16 LE 11000011 compressed length, length, bytes
- *   10000000 u32 BE     length                10000001 u64 BE, only for times
+ *   10000000 u32 BE     length                10000001 u64 BE, for times, counters and ids
  */
 import type { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { parseInteger } from '../../../../protocol/integers.ts'
+import { ID_SIZE } from '../../stream/ids.ts'
 import { STRING_BYTES_MAX } from '../../string/strings.ts'
 import { decompress } from './lzf.ts'
 import { DumpError, type RdbReader } from './rdb-reader.ts'
@@ -21,6 +22,7 @@ const COMPRESSED = 0xc3
 const LENGTH_14 = 0x40
 const LENGTH_32 = 0x80
 const LENGTH_64 = 0x81
+const HALF_SIZE = 8
 
 export function writeLength(writer: ByteWriter, length: number): void {
   if (length < 2 ** 6) return writer.u8(length)
@@ -94,4 +96,30 @@ export function readString(reader: RdbReader): Buffer {
     default:
       throw new DumpError()
   }
+}
+
+/** A stream id is two lengths. */
+export function writeId(writer: ByteWriter, id: Buffer): void {
+  for (const half of [0, HALF_SIZE]) {
+    const value = id.readBigUInt64BE(half)
+    if (value < 2n ** 32n) {
+      writeLength(writer, Number(value))
+    } else {
+      writer.u8(LENGTH_64)
+      writer.raw(id.subarray(half, half + HALF_SIZE))
+    }
+  }
+}
+
+export function readId(reader: RdbReader): Buffer {
+  const id = Buffer.alloc(ID_SIZE)
+  for (const half of [0, HALF_SIZE]) {
+    if (reader.peek() === LENGTH_64) {
+      reader.u8()
+      reader.raw(HALF_SIZE).copy(id, half)
+    } else {
+      id.writeUInt32BE(readLength(reader), half + 4)
+    }
+  }
+  return id
 }

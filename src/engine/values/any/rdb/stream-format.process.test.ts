@@ -62,13 +62,6 @@ for (const version of ['', '7.4']) {
         assert.equal(client.run('RESTORE', 'back', 0, dump), '+OK\r\n', `${length}`)
       }
     })
-
-    test('has streams with consumer groups, which are refused by name', async () => {
-      await redis.client.command('XGROUP', 'CREATE', 'grouped', 'g', '0', 'MKSTREAM')
-      const dump = bytesIn(await redis.client.command('DUMP', 'grouped'))
-      const reply = new EngineClient().run('RESTORE', 'k', 0, dump)
-      assert.match(reply, /^-ERR streams with consumer groups are not supported yet/)
-    })
   })
 }
 
@@ -122,7 +115,7 @@ test('cut and changed dumps are read or refused, and nothing else happens', () =
     const other = new EngineClient()
     const reply = other.run('RESTORE', 'k', 0, sealed(body))
     if (reply !== '+OK\r\n') {
-      assert.match(reply, /^-ERR Bad data format|: RESTORE accepts at most|consumer groups/)
+      assert.match(reply, /^-ERR Bad data format|: RESTORE accepts at most/)
       continue
     }
     taken++

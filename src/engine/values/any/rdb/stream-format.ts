@@ -6,18 +6,28 @@
  *   flags (1 = deleted, 2 = the same names), ms, sequence, [fields,] [names and] values, elements of this entry
  *
  * After the listpacks come the entry count and the last id; from type 19 on also the first id, the highest deleted id
- * and the number of entries ever added; then the number of consumer groups, which must be zero. From type 26
+ * and the number of entries ever added; then the consumer groups (group-format.ts). From type 26
  * on, the state of XADD IDMP follows: two settings, the number of producers, which must be zero, and two counters.
  */
 import type { ByteWriter } from '../../../../lib/byte-writer.ts'
 import { errorReply } from '../../../../protocol/reply.ts'
+import { CONSUMER_GROUPS_LEVEL } from '../../../level.ts'
 import { packFields, type StreamEntry, unpackFields } from '../../stream/entries.ts'
 import type { FullStream } from '../../stream/full-stream.ts'
 import { FIRST_ID, ID_SIZE } from '../../stream/ids.ts'
+import { type GroupsWriter, readGroups, StreamTypeWith } from './group-format.ts'
 import { readListpack } from './listpack.ts'
 import { ListpackWriter } from './listpack-writer.ts'
 import { checkCount, DumpError, type RdbReader } from './rdb-reader.ts'
-import { readLength, readLongLength, readString, writeLength, writeString } from './rdb-string.ts'
+import {
+  readId,
+  readLength,
+  readLongLength,
+  readString,
+  writeId,
+  writeLength,
+  writeString,
+} from './rdb-string.ts'
 
 const DELETED = 1
 const SAME_NAMES = 2
@@ -27,13 +37,14 @@ const NODE_BYTES = 4_096
 /** Bytes that each listpack element adds to the decompressed size, because even the shortest takes work. */
 const ELEMENT_BYTES = 64
 const HALF_SIZE = 8
-const LENGTH_64 = 0x81
+/** The reply before CONSUMER_GROUPS_LEVEL. */
 const GROUPS = errorReply('ERR streams with consumer groups are not supported yet: this dump has some')
 const PRODUCERS = errorReply('ERR streams with idempotent producers are not supported: this dump has some')
 
 export function writeStream(
   writer: ByteWriter,
   { entries, lastId, highestDeletedId, added }: FullStream,
+  groups: GroupsWriter,
 ): void {
   const nodes = nodesOf(entries)
   writeLength(writer, nodes.length)
@@ -47,11 +58,12 @@ export function writeStream(
   writeId(writer, entries[0]?.id ?? FIRST_ID)
   writeId(writer, highestDeletedId)
   writeLength(writer, added)
-  writeLength(writer, 0)
+  groups.finish(writer)
 }
 
-/** `isOld` selects type 15, which Redis wrote before version 7. */
-export function readStream(reader: RdbReader, isOld: boolean): FullStream {
+/** Reads a stream of the RDB type `type`, at the cluster version `level`. */
+export function readStream(reader: RdbReader, type: number, level: number): FullStream {
+  const isOld = type < StreamTypeWith.counters
   const entries: StreamEntry[] = []
   for (let left = readLength(reader); left > 0; left--) {
     const first = readString(reader)
@@ -63,20 +75,18 @@ export function readStream(reader: RdbReader, isOld: boolean): FullStream {
   if (!isOld) readId(reader)
   const highestDeletedId = isOld ? FIRST_ID : readId(reader)
   const added = isOld ? count : readLongLength(reader)
-  if (readLength(reader) > 0) throw new DumpError(GROUPS)
+  const groupCount = readLength(reader)
+  if (groupCount > 0 && level < CONSUMER_GROUPS_LEVEL) throw new DumpError(GROUPS)
   const isOrdered = entries.every(
     ({ id }, i) => id.compare(entries[i + 1]?.id ?? lastId) < (i + 1 < count ? 0 : 1),
   )
   if (count !== entries.length || !isOrdered || !Number.isSafeInteger(added)) throw new DumpError()
-  return { type: 'stream', entries, lastId, highestDeletedId, added }
-}
-
-/** Reads type 26 or 27. They differ only in their consumer groups. */
-export function readStreamWithProducers(reader: RdbReader): FullStream {
-  const stream = readStream(reader, false)
-  const [, , producers] = Array.from({ length: 3 }, () => readLongLength(reader))
-  if (producers !== 0) throw new DumpError(PRODUCERS)
-  return stream
+  const groups = readGroups(reader, type, groupCount)
+  if (type >= StreamTypeWith.producers) {
+    const [, , producers] = Array.from({ length: 3 }, () => readLongLength(reader))
+    if (producers !== 0) throw new DumpError(PRODUCERS)
+  }
+  return { type: 'stream', entries, lastId, highestDeletedId, added, groups }
 }
 
 interface Node {
@@ -172,31 +182,6 @@ function sumOf(first: Buffer, differences: readonly Buffer[]): Buffer {
     const half = i * HALF_SIZE
     const sum = first.readBigUInt64BE(half) + BigInt(text.toString('latin1'))
     id.writeBigUInt64BE(BigInt.asUintN(64, sum), half)
-  }
-  return id
-}
-
-function writeId(writer: ByteWriter, id: Buffer): void {
-  for (const half of [0, HALF_SIZE]) {
-    const value = id.readBigUInt64BE(half)
-    if (value < 2n ** 32n) {
-      writeLength(writer, Number(value))
-    } else {
-      writer.u8(LENGTH_64)
-      writer.raw(id.subarray(half, half + HALF_SIZE))
-    }
-  }
-}
-
-function readId(reader: RdbReader): Buffer {
-  const id = Buffer.alloc(ID_SIZE)
-  for (const half of [0, HALF_SIZE]) {
-    if (reader.peek() === LENGTH_64) {
-      reader.u8()
-      reader.raw(HALF_SIZE).copy(id, half)
-    } else {
-      id.writeUInt32BE(readLength(reader), half + 4)
-    }
   }
   return id
 }

@@ -1,0 +1,56 @@
+/**
+ * The sink for function libraries. A library that cannot be loaded causes a warning and not an error, because no key
+ * depends on it.
+ */
+import { CliError, exitCodes } from '../../exit.ts'
+import { quoteValue } from '../bad-input.ts'
+import type { ImportOptions } from '../options.ts'
+import type { TransferTask } from '../task.ts'
+import { type CommandArgs, KeyCommands } from './key-commands.ts'
+
+/** A library's name is in its first line. */
+const NAME = /^#!.*\sname=(\S+)/i
+const HEAD_BYTES = 1_000
+
+export class LibrarySink {
+  readonly #task: TransferTask
+  readonly #commands: KeyCommands
+  readonly #options: ImportOptions
+
+  constructor(task: TransferTask, options: ImportOptions) {
+    this.#task = task
+    this.#commands = new KeyCommands(task.link)
+    this.#options = options
+  }
+
+  /** Libraries belong to the whole server, so an import that selects or renames keys leaves them out. */
+  async load(code: Buffer): Promise<void> {
+    const { match, database, keyPrefix, onConflict = 'replace' } = this.#options
+    const library = `library ${quoteValue(NAME.exec(code.toString('utf8', 0, HEAD_BYTES))?.[1] ?? '')}`
+    if (match !== undefined || database !== undefined || keyPrefix !== undefined) {
+      return this.#task.tally.warn('Functions are not imported if keys are selected or renamed', library)
+    }
+    await this.#send(['FUNCTION', 'LOAD', ...(onConflict === 'replace' ? ['REPLACE'] : []), code], library)
+  }
+
+  /** Applies a FUNCTION command from a replication stream. */
+  async follow(words: CommandArgs): Promise<void> {
+    const subcommand = `${words[1]}`.toUpperCase()
+    if (subcommand === 'LOAD') await this.load(words.at(-1) as Buffer)
+    else await this.#send(words, `FUNCTION ${quoteValue(subcommand)}`)
+  }
+
+  async #send(words: CommandArgs, example: string): Promise<void> {
+    if (this.#task.isDryRun) return
+    const reason = await this.#refusalOf(words).catch((error: Error) => {
+      if (error instanceof CliError && error.exitCode === exitCodes.forbidden) return error.message
+      throw error
+    })
+    if (reason !== null) this.#task.tally.warn(`Functions were not imported (${reason})`, example)
+  }
+
+  async #refusalOf(words: CommandArgs): Promise<string | null> {
+    if (!(await this.#commands.hasGroupsAndFunctions())) return 'not every node of the cluster is upgraded'
+    return (await this.#commands.write(0, words, 1)).refusal?.message ?? null
+  }
+}
