@@ -129,6 +129,8 @@ export interface NodeStatus {
   /** There is no quorum and none is expected (as it is after a start): requests that need one fail at once. */
   readonly quorumLost: boolean
   readonly keyspace: readonly { database: number; keys: number; expires: number }[]
+  /** The numbers of function libraries and of their functions. */
+  readonly libraryTotals: { readonly libraries: number; readonly functions: number }
   /** 'ok', or why writes that grow data are refused. */
   readonly space: 'ok' | 'low' | 'full'
   /** Ready to serve its default consistency; else why not, for /readyz and logs. */

@@ -11,6 +11,7 @@ import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import { RestoreCounts } from './counts.ts'
 import { HttpLink } from './http-link.ts'
 import { MissingKeys } from './missing-keys.ts'
+import { copyMissingLibraries } from './missing-libraries.ts'
 import { MissingTables } from './missing-tables.ts'
 import { MissingUsers } from './missing-users.ts'
 import type { OfflineNode } from './offline-node.ts'
@@ -32,7 +33,7 @@ export interface MissingReport {
   /** Null if no keys were requested. */
   readonly keys: RestoreCounts | null
   readonly rows: RestoreCounts | null
-  /** Descriptions of the users, tables, namespaces and storages that were recreated. */
+  /** Descriptions of the libraries, users, tables, namespaces and storages that were recreated. */
   readonly made: readonly string[]
   /** Further notes for the operator. */
   readonly notes: readonly string[]
@@ -75,6 +76,8 @@ export async function copyMissing(
       }
       for (const one of databases) await new MissingKeys(task, one.database).run()
     }
+    if (wantsTables && table === undefined)
+      await copyMissingLibraries({ node, redis, made, counts: keys, isDryRun })
     if (wantsTables) {
       const common = { node, sql: new SqlLink(http), counts: rows, made, notes, isDryRun }
       const users = new MissingUsers({ ...common, redis })

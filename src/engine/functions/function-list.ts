@@ -13,7 +13,7 @@ import {
 } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
 import { LibraryError } from './library-error.ts'
-import type { FunctionInfo } from './register-function.ts'
+import type { FunctionInfo } from './loaded-library.ts'
 import { storedCodes, storedLibraries } from './stored-libraries.ts'
 
 const ENGINE = 'LUA'

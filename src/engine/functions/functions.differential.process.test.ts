@@ -1,4 +1,4 @@
-/** Differential test of functions: replies must equal those of redis-server, and each must restore the other's dumps. */
+/** Differential test of functions: replies must equal those of redis-server, and dumps must be exchangeable. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ByteWriter } from '../../lib/byte-writer.ts'

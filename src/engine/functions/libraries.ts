@@ -2,7 +2,7 @@
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { LoadedLibrary } from './load-library.ts'
+import type { LoadedLibrary } from './loaded-library.ts'
 
 /** In the order in which they are stored. */
 const AMOUNTS = ['libraries', 'functions', 'codeBytes', 'heapBytes', 'runCost'] as const

@@ -15,7 +15,6 @@ import { SyntaxFailure } from '../../lua/lexer.ts'
 import { stringMetatable } from '../../lua/lib-string.ts'
 import { LuaMachine } from '../../lua/machine.ts'
 import { share } from '../../lua/shared-state.ts'
-import type { LuaTable } from '../../lua/table.ts'
 import { LuaError, LuaExhausted } from '../../lua/values.ts'
 import type { CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -24,7 +23,8 @@ import { undefinedNameGuard } from '../scripts/globals.ts'
 import { LOAD_TIME_CONSTANTS, log } from '../scripts/redis-library.ts'
 import { LibraryError } from './library-error.ts'
 import { libraryNameOf } from './library-header.ts'
-import { type RegisteredFunction, registerFunction } from './register-function.ts'
+import type { LoadedLibrary, RegisteredFunction } from './loaded-library.ts'
+import { registerFunction } from './register-function.ts'
 
 /** The chunk name of every library in error texts. */
 export const LIBRARY_CHUNK = 'user_function'
@@ -32,18 +32,6 @@ export const LIBRARY_CHUNK = 'user_function'
 const LOAD_COST = 60_000
 const KEPT_ITERATOR =
   'A library cannot keep an iterator of string.gmatch() for its functions: create it inside the function'
-
-export interface LoadedLibrary {
-  readonly name: string
-  readonly sha: string
-  /** By lower-case name. */
-  readonly functions: ReadonlyMap<string, RegisteredFunction>
-  /** The tables that the functions share (lua/shared-state.ts). */
-  readonly tables: ReadonlySet<LuaTable>
-  /** An upper bound of the heap that the library takes, and the cost of its top-level code. */
-  readonly heapBytes: number
-  readonly runCost: number
-}
 
 /** The functions that each loading machine has registered. A function that is called later has another machine. */
 const registered = new WeakMap<LuaMachine, Map<string, RegisteredFunction>>()

@@ -6,6 +6,7 @@ import { LuaFunction, type LuaValue } from '../../lua/values.ts'
 import { SCRIPT_FLAGS } from '../scripts/compiled.ts'
 import { fail } from '../scripts/errors.ts'
 import { INVALID_NAME, isValidName } from './library-header.ts'
+import type { RegisteredFunction } from './loaded-library.ts'
 
 const NAME = 'redis.register_function'
 /** No named argument and no flag is longer. */
@@ -13,18 +14,6 @@ const WORD_MAX = 32
 /** The heap that a function takes besides its texts, which exist in the library, in its row and in FUNCTION LIST. */
 const FUNCTION_BYTES = 512
 const TEXT_COPIES = 8
-
-/** What FUNCTION LIST shows of a function. */
-export interface FunctionInfo {
-  readonly name: string
-  readonly description: string | null
-  /** In the order of SCRIPT_FLAGS. */
-  readonly flags: readonly string[]
-}
-
-export interface RegisteredFunction extends FunctionInfo {
-  readonly callback: LuaFunction
-}
 
 /** Adds a function to `functions`, under its lower-case name. */
 export function registerFunction(functions: Map<string, RegisteredFunction>, args: LuaArguments): void {

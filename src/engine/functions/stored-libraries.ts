@@ -15,8 +15,8 @@ import { CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { CommandContext } from '../context.ts'
 import { type LibraryUsage, usageOf, writeUsage } from './libraries.ts'
-import { type LoadedLibrary, loadLibrary } from './load-library.ts'
-import type { FunctionInfo } from './register-function.ts'
+import { loadLibrary } from './load-library.ts'
+import type { FunctionInfo, LoadedLibrary } from './loaded-library.ts'
 
 const PREFIX = `${bigEndian32(0)}\x0e`
 const LIBRARY = `${PREFIX}l`

@@ -140,6 +140,8 @@ function memory(frontend: FrontendContext, status: NodeStatus): InfoFields {
     ['maxmemory_policy', 'noeviction'],
     ['mem_fragmentation_ratio', (rss / used).toFixed(2)],
     ['number_of_cached_scripts', cachedScriptCount()],
+    ['number_of_functions', status.libraryTotals.functions],
+    ['number_of_libraries', status.libraryTotals.libraries],
     ...memoryParts(frontend, status, frontend.executor.measurements(), rss).map(
       ([part, bytes]) => [`kvorum_memory_${part}`, bytes] as const,
     ),

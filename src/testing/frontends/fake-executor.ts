@@ -365,6 +365,7 @@ function baseStatus(): NodeStatus {
     quorum: true,
     quorumLost: false,
     keyspace: [],
+    libraryTotals: { libraries: 0, functions: 0 },
     space: 'ok',
     ready: true,
     reasons: [],

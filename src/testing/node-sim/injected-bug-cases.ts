@@ -284,7 +284,7 @@ export function simulateWithBug({ bug, simulate }: InjectedBugCase, seed: number
 }
 
 function inNodes(params: Partial<NodeSimParams>, findings: Partial<Record<Bug, RegExp>>): InjectedBugCase[] {
-  const options = { params: { ...params, migrators: 0, leaseHolders: 0 } }
+  const options = { params: { ...params, migrators: 0, leaseHolders: 0, callers: 0 } }
   return casesOf((seed) => runNodeSeed(seed, options).violation, findings)
 }
 

@@ -69,6 +69,8 @@ export interface NodeSimParams {
   readonly migrators: number
   /** Clients that take leases and put keys under them. */
   readonly leaseHolders: number
+  /** Clients that load and call functions. */
+  readonly callers: number
   /** Clients that keep copies of live queries. */
   readonly mirrors: number
   /** User names whose accounts are created, changed and dropped. Each user owns rows. */
@@ -132,6 +134,7 @@ const WITHOUT_FURTHER = {
   tellers: 0,
   migrators: 0,
   leaseHolders: 0,
+  callers: 0,
   mirrors: 0,
   people: 0,
   liveTtlSeconds: 0,
@@ -252,6 +255,7 @@ function drawFurther(random: Random): Pick<NodeSimParams, keyof typeof WITHOUT_F
     workers: pick(0, 0, 0, 2, 5),
     migrators: pick(0, 0, 0, 0, 0, 2),
     leaseHolders: pick(0, 0, 0, 0, 2),
+    callers: pick(0, 0, 0, 0, 2),
   }
 }
 
@@ -269,6 +273,7 @@ function drawForTransactions(random: Random, drawn: NodeSimParams): Partial<Node
     ...{ watchers: 0, idempotentWriters: 0, scripters: 0, collectors: 0, tellers: 0, migrators: 0 },
     ...{
       leaseHolders: 0,
+      callers: 0,
       mirrors: 0,
       people: 0,
       workers: 0,

@@ -14,6 +14,7 @@ import type { BatchSender } from './batch-sender.ts'
 import { CollectionClient, CollectionGroups } from './collection-client.ts'
 import { Convergence } from './convergence.ts'
 import { FaultInjector } from './faults.ts'
+import { FunctionClient } from './function-client.ts'
 import { IdempotentWriter } from './idempotent-writer.ts'
 import { Invariants } from './invariants.ts'
 import { KeyValueClient } from './key-value-client.ts'
@@ -96,6 +97,7 @@ class NodeSimulation {
   readonly migrations = new MigrationOracle()
   readonly migrators: Migrator[] = []
   readonly leases = new LeaseOracle()
+  readonly callers: FunctionClient[] = []
   readonly leaseHolders: LeaseHolder[] = []
   readonly liveTruth = new LiveOracle()
   readonly liveClients: LiveClient[] = []
@@ -163,6 +165,9 @@ class NodeSimulation {
       const random = this.#workloadRandom.fork(`scripter ${i}`)
       this.batchSenders.push(new ScriptClient(shared, this.scriptShelf, i, random).roamer)
     }
+    for (let i = 0; i < params.callers; i++)
+      this.callers.push(new FunctionClient(shared, i, this.#workloadRandom.fork(`caller ${i}`)))
+    this.batchSenders.push(...this.callers.map(({ roamer }) => roamer))
     for (let i = 0; i < params.collectors; i++) {
       const random = this.#workloadRandom.fork(`collector ${i}`)
       this.batchSenders.push(new CollectionClient(shared, this.collectionGroups, i, random).roamer)
@@ -325,6 +330,8 @@ export function runNodeSeed(seed: number, options: NodeSimOptions = {}): NodeSim
       ...(simulation.params.messengers === 0 ? {} : simulation.messageOrder.counts),
       onceReplayed: sumOf(simulation.idempotentWriters, (writer) => writer.replayed),
       ...simulation.scriptShelf.counts,
+      librariesLoaded: sumOf(simulation.callers, ({ counts }) => counts.librariesLoaded),
+      functionsCalled: sumOf(simulation.callers, ({ counts }) => counts.functionsCalled),
       ...simulation.bank.counts,
       ...simulation.migrations.counts,
       ...(simulation.params.mirrors === 0 ? {} : simulation.liveTruth.counts),

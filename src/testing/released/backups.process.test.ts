@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { LEASES_LEVEL, SLOTS_LEVEL } from '../../engine/level.ts'
+import { FUNCTIONS_LEVEL, LEASES_LEVEL, SLOTS_LEVEL } from '../../engine/level.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { runOrThrow } from '../processes/executables.ts'
@@ -15,6 +15,7 @@ import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { BACKUP_LEVEL, readNodeContents } from './backups.ts'
 import { lastWriteMs, withoutFooters } from './contents.ts'
 import { LAST_STORED_LEVEL, readFixture, unpack } from './fixtures.ts'
+import { useFunctions } from './functions.ts'
 import { renewAndRevoke } from './leases.ts'
 import { useSlotsAndLocks } from './slots-and-locks.ts'
 import { useTransactions } from './transactions.ts'
@@ -47,6 +48,7 @@ async function restored(kind: 'backup' | 'encrypted', level: number): Promise<vo
       assert.deepEqual(found.orders, orders, `made by ${writtenBy}`)
       assert.deepEqual(found.leases, leases, `made by ${writtenBy}`)
       if (level >= LEASES_LEVEL) await renewAndRevoke(cluster.node(0), leases)
+      if (level >= FUNCTIONS_LEVEL) await useFunctions(cluster.node(0), ['table', 'later'])
       if (level >= SLOTS_LEVEL) await useSlotsAndLocks(cluster.node(0), ['table', 'later'])
       if (level >= TRANSACTIONS_LEVEL) await useTransactions(cluster.node(0), level)
     })

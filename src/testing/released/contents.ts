@@ -4,10 +4,11 @@
  */
 import type { Argument, Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
-import { COLLECTIONS_LEVEL, HYPERLOGLOG_LEVEL, SCRIPTS_LEVEL } from '../../engine/level.ts'
+import { COLLECTIONS_LEVEL, FUNCTIONS_LEVEL, HYPERLOGLOG_LEVEL, SCRIPTS_LEVEL } from '../../engine/level.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
+import { fixtureLibrary } from './functions.ts'
 
 /** Small files, and a memtable small enough that fill() flushes it. */
 export const SMALL_FILES = {
@@ -61,6 +62,7 @@ export async function fillPart(node: NodeProcess, level: number, part: string): 
   await run('SET', `${part}:after the flush`, 'value')
   await run('CONFIG', 'SET', 'notify-keyspace-events', 'Kx')
   if (level >= SCRIPTS_LEVEL) await run('EVAL', SCRIPT, 1, `${part}:counter`, 7)
+  if (level >= FUNCTIONS_LEVEL) await run('FUNCTION', 'LOAD', 'REPLACE', fixtureLibrary(part))
   if (level >= COLLECTIONS_LEVEL) {
     // One of each type is packed, and one has a row per member.
     for (const count of [3, 400]) {

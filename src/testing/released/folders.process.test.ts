@@ -4,7 +4,14 @@
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ACCOUNTS_LEVEL, ENGINE_LEVEL, FIRST_LEVEL, LEASES_LEVEL, SLOTS_LEVEL } from '../../engine/level.ts'
+import {
+  ACCOUNTS_LEVEL,
+  ENGINE_LEVEL,
+  FIRST_LEVEL,
+  FUNCTIONS_LEVEL,
+  LEASES_LEVEL,
+  SLOTS_LEVEL,
+} from '../../engine/level.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { withCluster } from '../processes/cluster.ts'
@@ -14,6 +21,7 @@ import { until } from '../processes/wait.ts'
 import { readNodeContents } from './backups.ts'
 import { FAR_MS, lastWriteMs, plain, withoutFooters } from './contents.ts'
 import { LAST_STORED_LEVEL, readFixture, unpack } from './fixtures.ts'
+import { useFunctions } from './functions.ts'
 import { leasedKeys, leasesOf, renewAndRevoke } from './leases.ts'
 import { RELEASED } from './released-build.ts'
 import { useSlotsAndLocks } from './slots-and-locks.ts'
@@ -41,6 +49,7 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
       await node.restart()
       await verify(node)
       if (level >= LEASES_LEVEL) await renewAndRevoke(node, leases)
+      if (level >= FUNCTIONS_LEVEL) await useFunctions(node, ['table', 'log'])
       if (level >= SLOTS_LEVEL) await useSlotsAndLocks(node, ['table', 'log'])
       if (level >= TRANSACTIONS_LEVEL) await useTransactions(node, level)
     })

@@ -9,6 +9,7 @@ import { commandTable, internalCommands } from '../../engine/commands/command-ta
 import {
   ACCOUNTS_LEVEL,
   FIRST_LEVEL,
+  FUNCTIONS_LEVEL,
   HYPERLOGLOG_LEVEL,
   LEASES_LEVEL,
   ORDERS_LEVEL,
@@ -17,6 +18,7 @@ import {
 import { toByteString } from '../../lib/bytes.ts'
 import { CommandGenerator } from '../engine/command-generator.ts'
 import { EngineClient, type TestArgument } from '../engine/engine-client.ts'
+import { functionCases } from '../engine/function-cases.ts'
 import { HashGenerator } from '../engine/hash-generator.ts'
 import { HyperLogLogGenerator } from '../engine/hyperloglog-generator.ts'
 import { LuaGenerator } from '../engine/lua-generator.ts'
@@ -55,7 +57,15 @@ export function play(client: EngineClient, level: number): RecordedSession {
   const orders = level >= ORDERS_LEVEL ? orderedSession(level).map((words) => words.map(textOf)) : []
   const leases = level >= LEASES_LEVEL ? leaseSession() : []
   const slots = level >= SLOTS_LEVEL ? slotAndLockSession(runnerAfter(leases)) : []
-  const commands = [...leases, ...slots, ...orders, ...optionCommands(level), ...randomCommands(level)]
+  const functions = level >= FUNCTIONS_LEVEL ? functionCases : []
+  const commands = [
+    ...leases,
+    ...slots,
+    ...orders,
+    ...optionCommands(level),
+    ...randomCommands(level),
+    ...functions,
+  ]
   return { level, commands, ...run(client, commands) }
 }
 

@@ -1,0 +1,35 @@
+/** Tests of the function workload: some seeds pass, and injected bugs are found. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Libraries } from '../../engine/functions/libraries.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { StateJournal } from '../../lua/shared-state.ts'
+import { intercept } from '../patch.ts'
+import { WITHOUT_WATCHERS } from './params.ts'
+import { runNodeSeed } from './simulation.ts'
+
+const params = { ...WITHOUT_WATCHERS, engineLevel: ENGINE_LEVEL, callers: 2, clients: 1, faultyMs: 2_000 }
+
+test('under faults every node calls the current library, as it was after loading', () => {
+  for (const seed of [1, 2]) {
+    const { violation, faults } = runNodeSeed(seed, { params })
+    assert.equal(violation, null, `seed ${seed}`)
+    assert.ok((faults.librariesLoaded ?? 0) > 2 && (faults.functionsCalled ?? 0) > 20, JSON.stringify(faults))
+  }
+})
+
+test('library state that survives a call is found', (t) => {
+  t.after(intercept(StateJournal.prototype, 'undo', () => {}))
+  assert.match(runNodeSeed(1, { params }).violation ?? '', /state of an earlier call/)
+})
+
+test('a replaced library that stays in use is found', (t) => {
+  const first = new Map<string, ReturnType<Libraries['cached']>>()
+  t.after(
+    intercept(Libraries.prototype, 'cached', ({ original }, name, sha) => {
+      first.set(name, first.get(name) ?? original(name, sha))
+      return first.get(name) ?? null
+    }),
+  )
+  assert.match(runNodeSeed(1, { params }).violation ?? '', /ran in version/)
+})
