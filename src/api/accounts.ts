@@ -18,8 +18,11 @@ export interface LiveAccount {
 export type LoginResult =
   /** `verifier` is the id of the matching password, or 0 if none is needed. See throughVerifier(). */
   | { readonly kind: 'right'; readonly account: LiveAccount; readonly verifier: number }
-  /** locked: for some minutes after several wrong passwords. busy: too many password checks are queued. */
-  | { readonly kind: 'wrong' | 'locked' | 'busy' }
+  /**
+   * locked: for some minutes after several wrong passwords. busy: too many password checks are queued. `hint` is for
+   * the node's log only, because it shows that the account exists.
+   */
+  | { readonly kind: 'wrong' | 'locked' | 'busy'; readonly hint?: string }
   | { readonly kind: 'error'; readonly code: ErrorCode }
 
 /** The desired state of an account. It may omit verifiers; new ones are derived from the passwords. */

@@ -26,8 +26,8 @@ export type BlockedDone = (reply: Buffer | null, sinceMs: number) => void
 export interface BlockingApi {
   /** The number of blocked clients. */
   readonly count: number
-  /** The number of distinct keys that they wait for. */
-  readonly keyCount: number
+  /** Counts the distinct keys that they wait for, and those among them for which a client is in XREADGROUP. */
+  countKeys(): { readonly all: number; readonly ofGroups: number }
   begin(request: BlockedCommand, done: BlockedDone): void
   /** CLIENT UNBLOCK: ends the wait as a timeout or with an error. */
   unblock(session: Session, withError: boolean): void

@@ -1,6 +1,7 @@
 /** Tests of CONFIG SET with an unchanged value, startup parameters, and CONFIG REWRITE. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { HYPERLOGLOG_LEVEL } from '../../engine/level.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { fixtureFor, openFixture, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 
@@ -119,4 +120,15 @@ test('REWRITE saves what CONFIG SET changed on this node, under the keys of the 
     '-ERR Rewriting config file: EROFS: read-only file system\r\n',
   )
   assert.match(await ask(client, 'INFO', 'server'), /\nconfig_file:\/etc\/k\.toml\r/)
+})
+
+test('R7: hll-sparse-max-bytes is replicated, and only stored below the version that has HyperLogLog', async (t) => {
+  for (const engineLevel of [HYPERLOGLOG_LEVEL - 1, HYPERLOGLOG_LEVEL]) {
+    const executor = new FakeExecutor({ engineLevel })
+    executor.overrides = { engineLevel }
+    const client = await (await fixtureFor(t, {}, executor)).client()
+    assert.equal(await ask(client, 'CONFIG', 'SET', 'hll-sparse-max-bytes', '1kb'), '+OK\r\n')
+    assert.match(await ask(client, 'CONFIG', 'GET', 'hll-*'), /\n1024\r/)
+    assert.equal(executor.setting('hll-sparse-max-bytes'), engineLevel < HYPERLOGLOG_LEVEL ? null : '1024')
+  }
 })

@@ -102,6 +102,7 @@ function server(frontend: FrontendContext, status: NodeStatus): InfoFields {
 function clients(frontend: FrontendContext): InfoFields {
   let outputMax = 0
   let watching = 0
+  const blockingKeys = frontend.executor.waiting.countKeys()
   for (const client of frontend.clients.all.values()) outputMax = Math.max(outputMax, client.replyBytes)
   for (const client of frontend.clients.resp.values()) {
     if (multiOf(client).watched.size > 0) watching++
@@ -116,7 +117,8 @@ function clients(frontend: FrontendContext): InfoFields {
     ['tracking_clients', frontend.pushes.tracking.clientCount],
     ['pubsub_clients', frontend.pushes.pubsub.subscriptions.clientCount],
     ['watching_clients', watching],
-    ['total_blocking_keys', frontend.executor.waiting.keyCount],
+    ['total_blocking_keys', blockingKeys.all],
+    ['total_blocking_keys_on_nokey', blockingKeys.ofGroups],
   ]
 }
 

@@ -45,12 +45,15 @@ export function logIn(
   done: (who: Identity | ErrorCode) => void,
 ): void {
   const address = hostOf(peer)
-  const noteWrong = (): void => {
-    frontend.log('warn', 'Wrong password', { event: 'wrong_password', client: peer })
+  const noteWrong = (hint?: string): void => {
+    frontend.log('warn', hint === undefined ? 'Wrong password' : `Wrong password: ${hint}`, {
+      event: 'wrong_password',
+      client: peer,
+    })
     frontend.gate.aclLog.add({ reason: 'auth', context: 'toplevel', object: 'AUTH', user, peer })
   }
-  const refuse = (code: ErrorCode): void => {
-    if (code === 'WRONG_PASSWORD') noteWrong()
+  const refuse = (code: ErrorCode, hint?: string): void => {
+    if (code === 'WRONG_PASSWORD') noteWrong(hint)
     done(code)
   }
   const { credentials, executor, gate, clock } = frontend
@@ -69,7 +72,8 @@ export function logIn(
       return done({ principal: { name: account.name, account }, verifier })
     }
     if (login.kind === 'wrong') credentials.recordFailure(address)
-    refuse(login.kind === 'error' ? login.code : CODES[login.kind])
+    if (login.kind === 'error') refuse(login.code)
+    else refuse(CODES[login.kind], login.hint)
   })
 }
 

@@ -8,17 +8,25 @@ import { type Account, encodeAccount, newAccount, type ScramVerifier } from '../
 import { AUDIT_RANGE, decodeRecord } from '../../engine/accounts/audit.ts'
 import { FAILURES_MAX, LOCKED_MS, tokenKeyChange } from '../../engine/accounts/commands.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
+import { PASSWORD_HASHES_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 
 class Node {
-  readonly executor = new FakeExecutor()
-  readonly accounts = this.executor.accounts
-  readonly options: ExecuteOptions = {
-    session: this.executor.openSession(),
-    consistency: 'linearizable',
-    deadlineMs: Number.POSITIVE_INFINITY,
-    principal: ROOT,
+  readonly executor: FakeExecutor
+  readonly accounts: FakeExecutor['accounts']
+  readonly options: ExecuteOptions
+
+  constructor(executor = new FakeExecutor()) {
+    this.executor = executor
+    this.accounts = executor.accounts
+    const session = executor.openSession()
+    this.options = {
+      session,
+      consistency: 'linearizable',
+      deadlineMs: Number.POSITIVE_INFINITY,
+      principal: ROOT,
+    }
   }
 
   change(name: string, edit: EditAccount): Promise<unknown> {
@@ -144,6 +152,15 @@ test('setting the password itself replaces its hash, and allows SCRAM without en
   )
   const failure = await node.edit('ann', {}, { passwords: [{ ...BY_HASH, kind: 'remove' }] })
   assert.match(JSON.stringify(failure), /removed with <password or resetpass/)
+})
+
+test('R7: a hash is refused while older nodes could not read its account', async () => {
+  const node = new Node(new FakeExecutor({ engineLevel: PASSWORD_HASHES_LEVEL - 1 }))
+  await node.make('ann', 'other')
+  assert.match(
+    JSON.stringify(await node.edit('ann', {}, { passwords: [BY_HASH] })),
+    /require cluster version 15/,
+  )
 })
 
 test('a removed password is gone, in whichever ways and however recently it was added', async () => {

@@ -57,6 +57,8 @@ type VerifiersDone = (verifiers: readonly ScramVerifier[] | string | null) => vo
 const NO_SUCH_PASSWORD = 'the password to remove is not set for this user'
 const NO_SUCH_HASH =
   'no password of this user was set with this hash; one that was set with >password is removed with <password or resetpass'
+const NO_SCRAM =
+  'a password that was set by its hash does not work on the PostgreSQL port; set it with >password'
 const TOO_MANY_PASSWORDS = `a user can have at most ${limits.accountPasswords} passwords`
 const HASHES_TOO_NEW = `password hashes require cluster version ${PASSWORD_HASHES_LEVEL}; finish the upgrade, or use >password`
 const { changeAccount, changeTokenKeys, countLogin, readRows, writeRecord } = internalCommands
@@ -286,21 +288,27 @@ export class AccountService implements Accounts, EffectsListener {
         // This node's state was replaced meanwhile, or the account was dropped.
         if (before !== null && account?.now === null && lookupsLeft > 1) {
           this.#logIn(name, password, options, done, lookupsLeft - 1)
-        } else done(this.#decideLogin(account, verifier, options))
+        } else done(this.#decideLogin(account, verifier, typeof password === 'function', options))
         release?.()
       })
     })
   }
 
   /** Uses the account's state after hashing, so that concurrent guesses get no more tries than sequential ones. */
-  #decideLogin(account: LiveAccount | null, verifier: number | null, options: ExecuteOptions): LoginResult {
+  #decideLogin(
+    account: LiveAccount | null,
+    verifier: number | null,
+    isScram: boolean,
+    options: ExecuteOptions,
+  ): LoginResult {
     if (verifier === null) return { kind: 'busy' }
     const now = account?.now ?? null
     if (account === null || now?.isOn !== true) return { kind: 'wrong' }
     if (this.#isLocked(now)) return { kind: 'locked' }
     if (verifier === 0 && !now.needsNoPassword) {
       this.#recordLogin(account.name, '0', options)
-      return { kind: 'wrong' }
+      const hasUnchecked = isScram && now.verifiers.some(({ isOfHash }) => isOfHash)
+      return hasUnchecked ? { kind: 'wrong', hint: NO_SCRAM } : { kind: 'wrong' }
     }
     const seen = throughVerifier(account, verifier)
     if (seen.now === null) return { kind: 'wrong' }

@@ -92,8 +92,8 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     return this.#waiters.size
   }
 
-  get keyCount(): number {
-    return this.#queues.count
+  countKeys(): ReturnType<BlockingApi['countKeys']> {
+    return this.#queues.countKeys()
   }
 
   begin(request: BlockedCommand, done: BlockedDone): void {

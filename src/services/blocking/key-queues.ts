@@ -43,8 +43,14 @@ export class KeyQueues {
   changes = 0
   #count = 0
 
-  get count(): number {
-    return this.#count
+  /** Counts the keys that have a queue, and those that have one for a consumer group. */
+  countKeys(): { readonly all: number; readonly ofGroups: number } {
+    const counts = { all: 0, ofGroups: 0 }
+    for (const keys of this.#queues.values()) {
+      counts.all += keys.size
+      for (const ofKey of keys.values()) if (ofKey.size > 1 || !ofKey.has(null)) counts.ofGroups++
+    }
+    return counts
   }
 
   /** The approximate memory of all queues. */

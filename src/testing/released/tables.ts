@@ -38,7 +38,7 @@ const SEEN = [
 
 export async function fillTables(node: NodeProcess, level = SQL_LEVEL): Promise<void> {
   await runSql(node, CREATE)
-  if (level >= ACCOUNTS_LEVEL) await fillUsers(node)
+  if (level >= ACCOUNTS_LEVEL) await fillUsers(node, level)
   if (level >= POSTGRES_LEVEL) await fillFixtureSchema((sql, choice) => runSql(node, sql, choice))
 }
 

@@ -3,7 +3,9 @@
  * backups from cluster version 7 on. The checks log in as these users.
  */
 import assert from 'node:assert/strict'
+import { createHash } from 'node:crypto'
 import { replyText } from '../../client/reply.ts'
+import { PASSWORD_HASHES_LEVEL } from '../../engine/level.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { LinesClient } from '../clients/lines-client.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
@@ -41,10 +43,15 @@ const SEEN_BY_ROOT = [
 const SEEN_BY_USERS = [NOTES, 'SELECT *, _seq FROM shop.events ORDER BY _seq']
 
 /** Must run after the tables of tables.ts are created. */
-export async function fillUsers(node: NodeProcess): Promise<void> {
+export async function fillUsers(node: NodeProcess, level: number): Promise<void> {
   await runSql(node, CREATE)
   const connection = await node.connect()
   for (const rules of RULES) await connection.command('ACL', 'SETUSER', ...rules)
+  if (level >= PASSWORD_HASHES_LEVEL) {
+    // From here on, bob's logins check a password that was set by its hash.
+    const hash = createHash('sha256').update('hunter2').digest('hex')
+    await connection.command('ACL', 'SETUSER', 'bob', '<hunter2', `#${hash}`)
+  }
   for (const login of [ANN, BOB]) await runSql(node, ROWS, { login })
   await flush(node)
   await runSql(node, "UPDATE shop.notes SET text = 'later' WHERE id = 2", { login: BOB })

@@ -12,7 +12,7 @@ import { assertNotifications, assertSameRevision, script } from '../../../testin
 import { patch } from '../../../testing/patch.ts'
 import { MapStore } from '../../../testing/storage/map-store.ts'
 import { SortedSet } from '../../keyspace/collections/sorted-set.ts'
-import { LEASES_LEVEL } from '../../level.ts'
+import { LEASES_LEVEL, NOSCORES_LEVEL } from '../../level.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 
 /** Alternating scores and members. */
@@ -117,6 +117,15 @@ test('the sign of 0 does not last, and ZSCAN shows long scores of large ones', (
     [['ZADD', 'b', 0.1, 'x'.repeat(65)], ':1'],
     ['ZSCAN b 0', `*2\r\n$1\r\n0\r\n*2\r\n$65\r\n${'x'.repeat(65)}\r\n$19\r\n0.10000000000000001`],
   ])
+})
+
+test('R7: ZSCAN takes NOSCORES from its cluster version on', () => {
+  const replies = [NOSCORES_LEVEL - 1, NOSCORES_LEVEL].map((level) => {
+    const client = new EngineClient(new MapStore(), 1_000, level)
+    client.run('ZADD', 'a', 1, 'x', 2, 'y')
+    return client.run('ZSCAN', 'a', 0, 'noscores', 'MATCH', 'y')
+  })
+  assert.deepEqual(replies, ['-ERR syntax error\r\n', '*2\r\n$1\r\n0\r\n*1\r\n$1\r\ny\r\n'])
 })
 
 test('ZRANDMEMBER draws members with their scores, the same when rows were missed', () => {
