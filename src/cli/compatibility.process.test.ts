@@ -101,6 +101,9 @@ test('docs/guides/scripts.md has the limits of the program', () => {
     `| Script cache | ${limits.scripts.toLocaleString('en-US')} scripts or ${mebibytes(limits.scriptCacheBytes)};`,
     `or a whole \`MULTI\` | about ${limits.commandCost / 1e9} seconds |`,
     `read and written | ${mebibytes(limits.commandMemoryBytes)} |`,
+    `| Library source | ${limits.libraryBytes / 1024} KiB |`,
+    `${limits.libraries.toLocaleString('en-US')} libraries, ${limits.functions.toLocaleString('en-US')} functions`,
+    `${limits.libraryTotalBytes / 1024} KiB of source, ${mebibytes(limits.libraryMemoryBytes)} of memory`,
     `| Reply | ${mebibytes(limits.scriptReplyBytes)} |`,
   ]) {
     assert.ok(text.includes(row), row)

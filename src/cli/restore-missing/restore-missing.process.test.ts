@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import type { Argument, Connection } from '../../client/connection.ts'
 import type { Reply } from '../../client/reply.ts'
+import { libraryCode } from '../../testing/engine/function-cases.ts'
 import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
 import { runKvorum } from '../../testing/processes/kvorum.ts'
 import { ENTRY, type NodeProcess } from '../../testing/processes/node-process.ts'
@@ -97,6 +98,8 @@ async function fill(node: NodeProcess): Promise<void> {
     await run('XADD', 'log', '5-1', 'field', 'value')
   }
   await run('SELECT', 0)
+  for (const name of ['deleted', 'replaced'])
+    await run('FUNCTION', 'LOAD', libraryCode(name, { [name]: 'return 1' }))
   await run('SET', 'gone soon', 'x', 'PX', 1)
   await run('SETBIT', 'bits', 1_000, 1)
   await run('SET', 'largest', Buffer.alloc(16 * 1024 * 1024, 'x'))
@@ -230,11 +233,17 @@ before(async () => {
 })
 after(() => cluster?.close())
 
-test('where nothing is missing, nothing is changed', async () => {
+test('a deleted function library returns, and whatever is present stays as it is', async () => {
+  const node = cluster.node(0)
+  await node.command('FUNCTION', 'DELETE', 'deleted')
+  await node.command('FUNCTION', 'LOAD', 'REPLACE', libraryCode('replaced', { replaced: 'return 2' }))
   assert.deepEqual(await bring(), [
+    'Recreated function library deleted',
     `Keys: 0 restored, ${KEYS} already present`,
     'Rows: 0 restored, 10 already present',
   ])
+  assert.deepEqual(await node.command('FCALL', 'deleted', 0), { kind: 'integer', value: 1 })
+  assert.deepEqual(await node.command('FCALL', 'replaced', 0), { kind: 'integer', value: 2 })
 })
 
 test('behind a FLUSHALL keys of all types are back in all databases, newer ones as they were', async () => {
