@@ -42,7 +42,7 @@ function start(context, command, args) {
   context.after(() => child.kill('SIGKILL'))
 }
 
-/** The samples that do not depend on the server's implementation. Idle times are only checked for being plausible. */
+/** Idle times need only be plausible. So does the size of Redis' radix tree, which Kvorum estimates. */
 async function streamMetrics(context, server) {
   const address = `127.0.0.1:${await freePort()}`
   const streams = ['-check-streams', 'orders:*,db3=orders:*']
@@ -60,6 +60,7 @@ async function streamMetrics(context, server) {
     .split('\n')
     .filter((line) => /^redis_(stream_|up |exporter_last_scrape_error)/.test(line))
     .map((line) => line.replace(/(idle_seconds.*) [1-5]?\d(\.\d+)?$/, '$1 under a minute'))
+    .map((line) => line.replace(/(radix_tree_nodes.*) [1-9]$/, '$1 a few'))
 }
 
 test('the metrics of streams equal those of redis-server', async (context) => {

@@ -6,11 +6,14 @@ import { CliError, exitCodes } from '../../exit.ts'
 import { quoteValue } from '../bad-input.ts'
 import type { ImportOptions } from '../options.ts'
 import type { TransferTask } from '../task.ts'
-import { type CommandArgs, KeyCommands } from './key-commands.ts'
+import { type CommandArgs, isError, KeyCommands } from './key-commands.ts'
 
 /** A library's name is in its first line. */
 const NAME = /^#!.*\sname=(\S+)/i
 const HEAD_BYTES = 1_000
+/** These take no idempotency key, and are safe to repeat. */
+const REMOVALS = new Set(['DELETE', 'FLUSH'])
+const NOT_FOUND = 'ERR Library not found'
 
 export class LibrarySink {
   readonly #task: TransferTask
@@ -35,7 +38,7 @@ export class LibrarySink {
 
   /** Applies a FUNCTION command from a replication stream. */
   async follow(words: CommandArgs): Promise<void> {
-    const subcommand = `${words[1]}`.toUpperCase()
+    const subcommand = subcommandOf(words)
     if (subcommand === 'LOAD') await this.load(words.at(-1) as Buffer)
     else await this.#send(words, `FUNCTION ${quoteValue(subcommand)}`)
   }
@@ -51,6 +54,13 @@ export class LibrarySink {
 
   async #refusalOf(words: CommandArgs): Promise<string | null> {
     if (!(await this.#commands.hasGroupsAndFunctions())) return 'not every node of the cluster is upgraded'
-    return (await this.#commands.write(0, words, 1)).refusal?.message ?? null
+    if (!REMOVALS.has(subcommandOf(words)))
+      return (await this.#commands.write(0, words, 1)).refusal?.message ?? null
+    const result = await this.#commands.tryRead(0, words)
+    return isError(result) && result.error !== NOT_FOUND ? result.error : null
   }
+}
+
+function subcommandOf(words: CommandArgs): string {
+  return `${words[1]}`.toUpperCase()
 }

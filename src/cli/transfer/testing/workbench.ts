@@ -136,7 +136,8 @@ async function contentOf(connection: Connection, key: Buffer): Promise<unknown> 
       ]
     }
     default:
-      return ask('GET')
+      // Only Redis caches the count in the header of a HyperLogLog.
+      return `${await ask('GET')}`.replace(/^(HYLL.{4}).{8}/s, '$1')
   }
 }
 

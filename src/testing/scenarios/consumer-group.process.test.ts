@@ -1,0 +1,7 @@
+/** Test of a consumer group whose leader is killed. `npm run test:programs -- groups` runs the long version. */
+import { test } from 'node:test'
+import { runGroupFailover } from './consumer-group.ts'
+
+test('a killed leader: > delivers each entry once, and every entry is acknowledged', async () => {
+  await runGroupFailover({ entries: 6_000, kills: 1 })
+})
