@@ -56,7 +56,8 @@ type VerifiersDone = (verifiers: readonly ScramVerifier[] | string | null) => vo
 
 const NO_SUCH_PASSWORD = 'the password to remove is not set for this user'
 const NO_SUCH_HASH =
-  'no password of this user was set with this hash; one that was set with >password is removed with <password or resetpass'
+  'no password of this user was set with this hash; ' +
+  'one that was set with >password is removed with <password or resetpass'
 const NO_SCRAM =
   'a password that was set by its hash does not work on the PostgreSQL port; set it with >password'
 const TOO_MANY_PASSWORDS = `a user can have at most ${limits.accountPasswords} passwords`
