@@ -13,13 +13,20 @@ import { EffectsStage, type RecordChange } from './effects/effects.ts'
 import { Libraries } from './functions/libraries.ts'
 import { releaseGroups, releaseRows } from './keyspace/collections/collection-gc.ts'
 import type { CollectionIds } from './keyspace/collections/collection-ids.ts'
-import { HEAD_START_SIZE, idOf } from './keyspace/collections/head.ts'
+import { idOf } from './keyspace/collections/head.ts'
 import { Databases } from './keyspace/databases.ts'
 import { type DueKey, moveExpiryRow } from './keyspace/expiry-index.ts'
 import { Presence } from './keyspace/presence.ts'
 import { RecordLookup } from './keyspace/record-lookup.ts'
 import { RecordScratch } from './keyspace/record-scratch.ts'
-import { encodeRecord, type KeyHeader, KeyRecord, type RecordHeader, RecordType } from './keyspace/records.ts'
+import {
+  encodeRecord,
+  type KeyHeader,
+  KeyRecord,
+  type RecordHeader,
+  RecordType,
+  writeRecordHeader,
+} from './keyspace/records.ts'
 import { WallTime } from './keyspace/wall-time.ts'
 import { IdempotencyTable } from './kv/idempotency.ts'
 import { COST_METER_LEVEL, FIRST_LEVEL } from './level.ts'
@@ -39,7 +46,7 @@ import { ReturnedRows } from './write-plans/returned-rows.ts'
 /** Runs one command of a transaction. The engine supplies it, because it knows the command table. */
 type RunInner = (context: CommandContext, command: DecodedCommand) => Buffer
 
-/** Finds a client command by its lower-case name, including 'container|sub'. The engine supplies it too. */
+/** Finds a client command by its name in lower or upper case, including 'container|sub'. The engine supplies it too. */
 type FindCommand = (name: string) => CommandSpec | null
 
 /** What distinguishes one execution from another. */
@@ -178,22 +185,16 @@ export class CommandContext {
   ): void {
     const before = this.#lookup.header(this.database, key)
     const alive = this.#visible(before)
-    const header = this.#header
-    header.type = type
-    header.createRevision = alive === null ? this.#revision : alive.createRevision
-    header.modRevision = this.#revision
-    header.version = alive === null ? 1 : alive.version + 1
-    header.createdAt = alive === null ? this.stampMs : alive.createdAt
-    header.updatedAt = this.stampMs
-    header.expiresAt = expiresAt
-    this.#replace(
-      'put',
-      key,
-      before,
-      alive,
-      expiresAt,
-      encodeRecord(this.#scratch, header, value, contentType),
-    )
+    const record = encodeRecord(this.#scratch, this.#nextHeader(alive, type, expiresAt), value, contentType)
+    this.#replace('put', key, before, alive, expiresAt, record)
+  }
+
+  /** The same without a copy: `record` is RECORD_HEADER_SIZE unused bytes, followed by the value. */
+  putInPlace(key: Buffer, type: RecordType, record: Buffer, expiresAt: number): void {
+    const before = this.#lookup.header(this.database, key)
+    const alive = this.#visible(before)
+    writeRecordHeader(record, this.#nextHeader(alive, type, expiresAt))
+    this.#replace('put', key, before, alive, expiresAt, record)
   }
 
   /** Deletes the record of `key`. False if there is none or it has expired. */
@@ -379,6 +380,19 @@ export class CommandContext {
 
   // --- Private ---
 
+  /** The header of the record that follows `alive`. It is valid until the next call. */
+  #nextHeader(alive: KeyHeader | null, type: RecordType, expiresAt: number): RecordHeader {
+    const header = this.#header
+    header.type = type
+    header.createRevision = alive === null ? this.#revision : alive.createRevision
+    header.modRevision = this.#revision
+    header.version = alive === null ? 1 : alive.version + 1
+    header.createdAt = alive === null ? this.stampMs : alive.createdAt
+    header.updatedAt = this.stampMs
+    header.expiresAt = expiresAt
+    return header
+  }
+
   #remove(key: Buffer, releasesRows: boolean): boolean {
     const before = this.#lookup.header(this.database, key)
     if (this.#visible(before) === null) return false
@@ -413,12 +427,22 @@ export class CommandContext {
     this.scannedBytes += bytes?.length ?? 0
     if (releasesRows && before !== null && before.type !== RecordType.string)
       this.#releaseRows(key, before, bytes)
-    const repeated = this.rows.put(this.#lookup.physicalKey, bytes)
-    if (bytes === null && before !== null) this.presence.removed(this.#lookup.physicalKey, before.modRevision)
-    if (alive === null && bytes !== null) this.presence.created(this.#lookup.physicalKey, this.database)
+    const { physicalKey } = this.#lookup
+    const repeated = this.rows.put(physicalKey, bytes)
+    if (bytes === null && before !== null) this.presence.removed(physicalKey, before.modRevision)
+    if (alive === null && bytes !== null) this.presence.created(physicalKey, this.database)
     if (kind === 'expire' || (before !== null && alive === null)) this.notify('x', 'expired', key)
     if (kind === 'put' && alive === null) this.notify('n', 'new', key)
-    this.effects.change(kind, this.database, key, bytes, alive === null, before !== null, repeated)
+    this.effects.change(
+      kind,
+      this.database,
+      key,
+      physicalKey,
+      bytes,
+      alive === null,
+      before !== null,
+      repeated,
+    )
     // Presence keeps every removal, even repeated removals of one key.
     if (repeated && bytes === null) this.meter.hold(KEY_OVERHEAD + key.length)
     this.#changed = true
@@ -426,18 +450,18 @@ export class CommandContext {
     this.databases.count(this.database, keysChange, (expiresAt === 0 ? 0 : 1) - (expiredAt === 0 ? 0 : 1))
     if (expiresAt !== 0 || expiredAt !== 0) {
       const id = this.databases.idOf(this.database)
-      moveExpiryRow(this.rows, this.#lookup.physicalKey, id, expiredAt, expiresAt, this.#revision)
+      moveExpiryRow(this.rows, physicalKey, id, expiredAt, expiresAt, this.#revision)
     }
     this.#lookup.forget()
   }
 
   /** C10: removing or replacing a collection must release its rows. If the id is the same, the collection lives on. */
   #releaseRows(key: Buffer, before: KeyHeader, bytes: Buffer | null): void {
-    const id = idOf(before.valueStart(HEAD_START_SIZE))
+    const id = idOf(before)
     const after = bytes === null ? null : new KeyRecord(bytes)
     if (before.type === RecordType.stream)
       releaseGroups(this.rows, this.databases.idOf(this.database), before, after)
-    if (id === 0 || (after !== null && after.type !== RecordType.string && idOf(after.value) === id)) return
+    if (id === 0 || (after !== null && after.type !== RecordType.string && idOf(after) === id)) return
     releaseRows(
       this.rows,
       this.databases.idOf(this.database),

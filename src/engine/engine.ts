@@ -44,6 +44,10 @@ import type { ReturnedRows } from './write-plans/returned-rows.ts'
 
 /** For engines in tests, and for entries that raise the cluster version to one without collections. */
 const NO_SALT = Buffer.alloc(8)
+const BY_NAME = new Map([
+  ...commandTable,
+  ...[...commandTable].map(([name, row]) => [name.toUpperCase(), row] as const),
+])
 const UPGRADING = errorCodeReply('UPGRADING')
 
 /** The engine over a store; a new one is in the state before the first log entry. */
@@ -338,7 +342,7 @@ export class KvEngine implements Engine {
 
   /** For scripts: finds a client command that exists at the current cluster version. */
   #findCommand(name: string): CommandRow | null {
-    const row = commandTable.get(name)
+    const row = BY_NAME.get(name)
     return row !== undefined && row.level <= this.engineLevel ? row : null
   }
 

@@ -8,7 +8,7 @@ export function bigEndian32(value: number): ByteString {
 
 /** An integer up to 2^53 - 1, in 8 bytes. */
 export function bigEndian64(value: number): ByteString {
-  return bigEndian32(Math.floor(value / 2 ** 32)) + bigEndian32(value % 2 ** 32)
+  return bigEndian32(Math.floor(value / 2 ** 32)) + bigEndian32(value >>> 0)
 }
 
 /** The u32 at `at`. */

@@ -7,6 +7,7 @@ import { assert } from './assert.ts'
 /** A key or other byte sequence as a string whose code units are the bytes (latin1): compares and hashes as bytes. */
 export type ByteString = string
 
+/** Writes the low 32 bits of a non-negative integer. */
 export function writeU32(buffer: Buffer, offset: number, value: number): void {
   buffer[offset] = value & 0xff
   buffer[offset + 1] = (value >>> 8) & 0xff
@@ -34,7 +35,7 @@ export function readU16(buffer: Buffer, offset: number): number {
 }
 
 export function writeU64(buffer: Buffer, offset: number, value: number): void {
-  writeU32(buffer, offset, value % 2 ** 32)
+  writeU32(buffer, offset, value >>> 0)
   writeU32(buffer, offset + 4, Math.floor(value / 2 ** 32))
 }
 
@@ -42,7 +43,12 @@ export function writeU64(buffer: Buffer, offset: number, value: number): void {
 export function readU64(buffer: Buffer, offset: number): number {
   const high = readU32(buffer, offset + 4)
   assert(high < 2 ** 21, () => `Integer at offset ${offset} is above 2^53 - 1`)
-  return high * 2 ** 32 + readU32(buffer, offset)
+  return fromHalves(high, readU32(buffer, offset))
+}
+
+/** V8 keeps the result of the multiplication as a double, and so every field that it is stored in. */
+export function fromHalves(high: number, low: number): number {
+  return high === 0 ? low : high * 2 ** 32 + low
 }
 
 /** `size` rounded up to a multiple of 8. */

@@ -12,7 +12,7 @@ import { arrayReply, bulkReply } from '../../protocol/reply.ts'
 import { arrayElements, bulkOf } from '../../protocol/reply-elements.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
-import { HEAD_START_SIZE, membersOf } from '../keyspace/collections/head.ts'
+import { membersOf } from '../keyspace/collections/head.ts'
 import { type KeyHeader, RecordType } from '../keyspace/records.ts'
 import { CONSUMER_GROUPS_LEVEL, ORDERS_LEVEL } from '../level.ts'
 import { countUndelivered } from '../values/stream/groups/read-group.ts'
@@ -64,7 +64,7 @@ function encodeState(record: KeyHeader | null): Buffer {
   const out = Buffer.alloc(SIZE)
   if (record === null) return out
   out[0] = record.type
-  writeU64(out, 1, record.type === RecordType.string ? 0 : membersOf(record.valueStart(HEAD_START_SIZE)))
+  writeU64(out, 1, record.type === RecordType.string ? 0 : membersOf(record))
   writeU64(out, 9, record.expiresAt)
   return out
 }

@@ -109,7 +109,7 @@ export interface Effects {
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
 /** `existed`: there was a record before this command, expired or not, so watchers know of it. */
-type StagedRecordChange = Mutable<RecordChange> & { existed: boolean }
+type StagedRecordChange = Mutable<RecordChange> & { existed: boolean; physicalKey: ByteString }
 type StagedChange = StagedRecordChange | Mutable<DatabaseChange>
 
 const NOTHING: readonly never[] = []
@@ -183,6 +183,7 @@ export class EffectsStage {
     kind: RecordChange['kind'],
     database: number,
     key: Buffer,
+    physicalKey: ByteString,
     record: Buffer | null,
     created: boolean,
     existed: boolean,
@@ -195,11 +196,12 @@ export class EffectsStage {
       for (const [at, change] of this.#changes.entries()) this.#index(change as StagedChange, at)
     }
     const sub = this.#changes.length
-    if (sub > 0) return this.#stage({ kind, database, key, record, created, existed, sub })
+    if (sub > 0) return this.#stage({ kind, database, key, physicalKey, record, created, existed, sub })
     const first = this.#first
     first.kind = kind
     first.database = database
     first.key = key
+    first.physicalKey = physicalKey
     first.record = record
     first.created = created
     first.existed = existed
@@ -359,9 +361,8 @@ export class EffectsStage {
     const positions = this.#positions
     if (positions === null) return
     if ('other' in change) return positions.clear()
-    const id = `${change.database}:${change.key.toString('latin1')}`
-    const before = positions.get(id)
-    positions.set(id, at)
+    const before = positions.get(change.physicalKey)
+    positions.set(change.physicalKey, at)
     if (before === undefined) return
     const earlier = this.#changes[before] as StagedRecordChange
     change.existed = earlier.existed
@@ -371,7 +372,16 @@ export class EffectsStage {
 }
 
 function firstChange(): StagedRecordChange {
-  return { kind: 'put', database: 0, key: NO_BYTES, record: null, created: false, existed: false, sub: 0 }
+  return {
+    kind: 'put',
+    database: 0,
+    key: NO_BYTES,
+    physicalKey: '',
+    record: null,
+    created: false,
+    existed: false,
+    sub: 0,
+  }
 }
 
 /** The last change of each key. A key that was created and deleted is omitted, unless it replaced an expired record. */

@@ -14,7 +14,16 @@
  *        -    -  the value itself for strings; a type's own metadata for others
  */
 import { assert } from '../../lib/assert.ts'
-import { copyInto, readU16, readU32, readU64, writeU16, writeU32, writeU64 } from '../../lib/bytes.ts'
+import {
+  copyInto,
+  fromHalves,
+  readU16,
+  readU32,
+  readU64,
+  writeU16,
+  writeU32,
+  writeU64,
+} from '../../lib/bytes.ts'
 import type { RecordScratch } from './record-scratch.ts'
 
 const PLAIN = 1
@@ -55,7 +64,7 @@ export function typeOf(record: Buffer): RecordType {
 /** A record read from the store; its fields are decoded when asked for. */
 export class KeyRecord implements Readonly<RecordHeader> {
   /** The record, or at least its first PREFIX_BYTES. */
-  readonly #bytes: Buffer
+  readonly bytes: Buffer
   /** The size of the whole record. */
   readonly size: number
 
@@ -66,12 +75,12 @@ export class KeyRecord implements Readonly<RecordHeader> {
       bytes[0] === PLAIN || bytes[0] === WITH_CONTENT_TYPE,
       () => `Record has unknown format ${bytes[0]}`,
     )
-    this.#bytes = bytes
+    this.bytes = bytes
     this.size = size
   }
 
   get type(): RecordType {
-    return typeOf(this.#bytes)
+    return typeOf(this.bytes)
   }
 
   /** The name that TYPE reports. */
@@ -80,52 +89,48 @@ export class KeyRecord implements Readonly<RecordHeader> {
   }
 
   get createRevision(): number {
-    return readU48(this.#bytes, 2)
+    return readU48(this.bytes, 2)
   }
 
   get modRevision(): number {
-    return readU48(this.#bytes, 8)
+    return readU48(this.bytes, 8)
   }
 
   get version(): number {
-    return readU48(this.#bytes, 14)
+    return readU48(this.bytes, 14)
   }
 
   get createdAt(): number {
-    return readU48(this.#bytes, 20)
+    return readU48(this.bytes, 20)
   }
 
   get updatedAt(): number {
-    return readU48(this.#bytes, 26)
+    return readU48(this.bytes, 26)
   }
 
   get expiresAt(): number {
-    return readU64(this.#bytes, 32)
+    return readU64(this.bytes, 32)
   }
 
   /** A view of the record: valid and unchanged for as long as it is referenced. */
   get value(): Buffer {
-    assert(this.#bytes.length === this.size, 'Only the header of the record was read')
-    return this.#bytes.subarray(this.#valueAt)
+    assert(this.bytes.length === this.size, 'Only the header of the record was read')
+    return this.bytes.subarray(this.valueAt)
   }
 
   get valueLength(): number {
-    return this.size - this.#valueAt
-  }
-
-  /** A view of the first `length` bytes of the value. They must lie within PREFIX_BYTES of the record. */
-  valueStart(length: number): Buffer {
-    return this.#bytes.subarray(this.#valueAt, this.#valueAt + length)
+    return this.size - this.valueAt
   }
 
   /** The bytes of the content type that came with the value, or null; a view of the record. */
   get contentType(): Buffer | null {
-    return this.#bytes[0] === PLAIN ? null : this.#bytes.subarray(RECORD_HEADER_SIZE + 1, this.#valueAt)
+    return this.bytes[0] === PLAIN ? null : this.bytes.subarray(RECORD_HEADER_SIZE + 1, this.valueAt)
   }
 
-  get #valueAt(): number {
-    if (this.#bytes[0] === PLAIN) return RECORD_HEADER_SIZE
-    return RECORD_HEADER_SIZE + 1 + (this.#bytes[RECORD_HEADER_SIZE] as number)
+  /** Where the value begins in `bytes`. */
+  get valueAt(): number {
+    if (this.bytes[0] === PLAIN) return RECORD_HEADER_SIZE
+    return RECORD_HEADER_SIZE + 1 + (this.bytes[RECORD_HEADER_SIZE] as number)
   }
 }
 
@@ -141,16 +146,10 @@ export function encodeRecord(
 ): Buffer {
   const valueAt = RECORD_HEADER_SIZE + (contentType === null ? 0 : 1 + contentType.length)
   const out = pad.take(valueAt + value.length)
-  out[0] = contentType === null ? PLAIN : WITH_CONTENT_TYPE
-  out[1] = header.type
-  writeU48(out, 2, header.createRevision)
-  writeU48(out, 8, header.modRevision)
-  writeU48(out, 14, header.version)
-  writeU48(out, 20, header.createdAt)
-  writeU48(out, 26, header.updatedAt)
-  writeU64(out, 32, header.expiresAt)
+  writeRecordHeader(out, header)
   if (contentType !== null) {
     assert(contentType.length <= 255, () => `Content type has ${contentType.length} bytes, at most 255 fit`)
+    out[0] = WITH_CONTENT_TYPE
     out[RECORD_HEADER_SIZE] = contentType.length
     copyInto(out, RECORD_HEADER_SIZE + 1, contentType)
   }
@@ -158,11 +157,23 @@ export function encodeRecord(
   return out
 }
 
+/** Writes the first RECORD_HEADER_SIZE bytes of a record without a content type. */
+export function writeRecordHeader(out: Buffer, header: Readonly<RecordHeader>): void {
+  out[0] = PLAIN
+  out[1] = header.type
+  writeU48(out, 2, header.createRevision)
+  writeU48(out, 8, header.modRevision)
+  writeU48(out, 14, header.version)
+  writeU48(out, 20, header.createdAt)
+  writeU48(out, 26, header.updatedAt)
+  writeU64(out, 32, header.expiresAt)
+}
+
 export function writeU48(out: Buffer, offset: number, value: number): void {
-  writeU32(out, offset, value % 2 ** 32)
+  writeU32(out, offset, value >>> 0)
   writeU16(out, offset + 4, Math.floor(value / 2 ** 32))
 }
 
 export function readU48(bytes: Buffer, offset: number): number {
-  return readU16(bytes, offset + 4) * 2 ** 32 + readU32(bytes, offset)
+  return fromHalves(readU16(bytes, offset + 4), readU32(bytes, offset))
 }

@@ -16,9 +16,7 @@ export function itemOf(record: KeyHeader | null, withValue: boolean, wallTime: W
   const isString = record.type === RecordType.string
   return {
     value: withValue && isString ? (record as KeyRecord).value : null,
-    collection: isString
-      ? null
-      : { type: record.typeName, members: membersOf(record.valueStart(HEAD_START_SIZE)) },
+    collection: isString ? null : { type: record.typeName, members: membersOf(record) },
     contentType: record.contentType?.toString() ?? null,
     createRevision,
     modRevision,
@@ -32,5 +30,5 @@ export function itemOf(record: KeyHeader | null, withValue: boolean, wallTime: W
 /** Trims an encoded record to what itemOf() reads, by dropping the inline entries of a collection. */
 export function withoutEntries(bytes: Buffer): Buffer {
   if (typeOf(bytes) === RecordType.string) return bytes
-  return bytes.subarray(0, bytes.length - new KeyRecord(bytes).value.length + HEAD_START_SIZE)
+  return bytes.subarray(0, new KeyRecord(bytes).valueAt + HEAD_START_SIZE)
 }

@@ -3,6 +3,7 @@
  * and the few local commands below. call() raises an error as a table, and pcall() returns that table.
  */
 
+import { type ByteString, fromByteString } from '../../lib/bytes.ts'
 import type { LuaArguments } from '../../lua/arguments.ts'
 import { REAL_TEXT_COST } from '../../lua/machine.ts'
 import { LuaTable } from '../../lua/table.ts'
@@ -105,32 +106,41 @@ export function mayCall(run: ScriptRun, args: LuaArguments): boolean | string {
   const words = wordsOf(run, args)
   if (words === null) return NO_WORDS
   const name = nameOf(words[0])
-  const spec = ownCommand(name)?.spec ?? find(run, name, words)
+  const named = ownCommand(name)?.spec ?? run.context.findCommand(name)
+  const spec = named ?? findSubcommand(run, words)
   if (spec === null) return REFUSED.has(name) ? rules === null : INVALID_CHECK
-  const given = words.slice(spec.name === name ? 1 : 2)
+  const given = argumentsOf(words, named === null ? 2 : 1)
   if (!hasArity(spec, given.length)) return WRONG_CHECK_COUNT
   return (rules?.refusal(spec, given, meter) ?? null) === null
 }
 
 /** The arguments as the words of a command; null if one is neither a string nor a number. */
-function wordsOf({ machine, context }: ScriptRun, { values }: LuaArguments): Buffer[] | null {
+function wordsOf({ machine, context }: ScriptRun, { values }: LuaArguments): ByteString[] | null {
   machine.budget.charge(CALL_COST + values.length * WORD_COST)
-  const texts: string[] = []
+  const words: ByteString[] = new Array(values.length)
   let bytes = 0
-  for (const value of values) {
+  for (let i = 0; i < values.length; i++) {
+    const value = values[i]
     if (typeof value !== 'string' && typeof value !== 'number') return null
     if (typeof value === 'number' && !Number.isSafeInteger(value)) machine.budget.charge(REAL_TEXT_COST)
-    const text = typeof value === 'string' ? value : argumentText(value, context.engineLevel)
-    texts.push(text)
-    bytes += text.length
+    const word = typeof value === 'string' ? value : argumentText(value, context.engineLevel)
+    words[i] = word
+    bytes += word.length
   }
-  if (texts.length > 0) machine.budget.work(bytes)
-  machine.budget.borrow(bytes + texts.length * WORD_BYTES)
-  return texts.map((text) => Buffer.from(text, 'latin1'))
+  if (words.length > 0) machine.budget.work(bytes)
+  machine.budget.borrow(bytes + words.length * WORD_BYTES)
+  return words
 }
 
-function find({ context }: ScriptRun, name: string, words: readonly Buffer[]): CommandSpec | null {
-  return context.findCommand(name) ?? context.findCommand(`${name}|${nameOf(words[1])}`)
+/** The words after the command's name, which has `nameWords` of them. */
+function argumentsOf(words: readonly ByteString[], nameWords: number): Buffer[] {
+  const args: Buffer[] = []
+  for (let i = nameWords; i < words.length; i++) args.push(fromByteString(words[i] as ByteString))
+  return args
+}
+
+function findSubcommand({ context }: ScriptRun, words: readonly ByteString[]): CommandSpec | null {
+  return context.findCommand(`${nameOf(words[0])}|${nameOf(words[1])}`)
 }
 
 function isError(reply: Buffer | string): boolean {
@@ -138,18 +148,12 @@ function isError(reply: Buffer | string): boolean {
 }
 
 /** Returns the command's reply, or an error text if the script's call itself is invalid. */
-function execute(run: ScriptRun, words: readonly Buffer[]): Buffer | string {
-  const name = nameOf(words[0])
-  const own = ownCommand(name)
-  if (own !== undefined) {
-    const { spec, answer } = own
-    const args = words.slice(1)
-    if (!hasArity(spec, args.length) || args.length > 1) return WRONG_COUNT
-    return denied(run, spec, args) ?? reportCall(run, words, answer(run, args))
-  }
-  const spec = find(run, name, words)
-  if (spec === null) return REFUSED.has(name) ? NOT_ALLOWED : absent(run, words)
-  const args = words.slice(spec.name === name ? 1 : 2)
+function execute(run: ScriptRun, words: readonly ByteString[]): Buffer | string {
+  const { findCommand } = run.context
+  const named = findCommand(words[0] as ByteString) ?? findCommand(nameOf(words[0]))
+  const spec = named ?? findSubcommand(run, words)
+  if (spec === null) return executeLocal(run, words)
+  const args = argumentsOf(words, named === null ? 2 : 1)
   if (!hasArity(spec, args.length)) return WRONG_COUNT
   const denial = denied(run, spec, args)
   if (denial !== null) return denial
@@ -159,6 +163,15 @@ function execute(run: ScriptRun, words: readonly Buffer[]): Buffer | string {
   return refusal ?? reportCall(run, words, run.execute({ code: spec.code, database: run.database, args }))
 }
 
+function executeLocal(run: ScriptRun, words: readonly ByteString[]): Buffer | string {
+  const name = nameOf(words[0])
+  const own = ownCommand(name)
+  if (own === undefined) return REFUSED.has(name) ? NOT_ALLOWED : absent(run, words)
+  const args = argumentsOf(words, 1)
+  if (!hasArity(own.spec, args.length) || args.length > 1) return WRONG_COUNT
+  return denied(run, own.spec, args) ?? reportCall(run, words, own.answer(run, args))
+}
+
 /** The error text if the script's account may not run the command; otherwise null. */
 function denied({ context }: ScriptRun, spec: CommandSpec, args: readonly Buffer[]): string | null {
   const denial = context.rules?.refusal(spec, args, context.meter) ?? null
@@ -166,26 +179,26 @@ function denied({ context }: ScriptRun, spec: CommandSpec, args: readonly Buffer
 }
 
 /** Reports an executed command to MONITOR, as the script wrote it and with the database selected afterwards. */
-function reportCall(run: ScriptRun, words: readonly Buffer[], reply: Buffer): Buffer {
+function reportCall(run: ScriptRun, words: readonly ByteString[], reply: Buffer): Buffer {
   run.context.scripts.called(run.database, words)
   return reply
 }
 
 /** The error for a command that does not exist, or not yet at this cluster version. */
-function absent(run: ScriptRun, words: readonly Buffer[]): string {
+function absent(run: ScriptRun, words: readonly ByteString[]): string {
   return refuseGroups(run.context.engineLevel, nameOf(words[0]), nameOf(words[1])) ?? unknown(run, words)
 }
 
 /** Scripts can read this text, so it must match that of older binaries in the cluster. */
-function unknown({ context }: ScriptRun, [name, sub]: readonly Buffer[]): string {
+function unknown({ context }: ScriptRun, [name, sub]: readonly ByteString[]): string {
   if (context.engineLevel < SCRIPT_SEEDS_LEVEL) return UNKNOWN
   const isContainer = sub !== undefined && context.findCommand(`${nameOf(name)}|help`) !== null
   const words = isContainer ? [name, sub] : [name]
-  return `${UNKNOWN}: '${words.map((word) => word?.toString('latin1', 0, NAME_MAX)).join(' ')}'`
+  return `${UNKNOWN}: '${words.map((word) => word?.slice(0, NAME_MAX)).join(' ')}'`
 }
 
-function nameOf(word: Buffer | undefined): string {
-  return word === undefined || word.length > NAME_MAX ? '' : word.toString('latin1').toLowerCase()
+function nameOf(word: ByteString | undefined): string {
+  return word === undefined || word.length > NAME_MAX ? '' : word.toLowerCase()
 }
 
 /** Seconds and microseconds. They come from the entry's stamp, so that all nodes agree. */

@@ -1,5 +1,5 @@
 /** State shared by the scripts of the executing command, and the calls that they report to MONITOR. */
-import { copyToKeep } from '../../lib/bytes.ts'
+import { type ByteString, copyToKeep, fromByteString } from '../../lib/bytes.ts'
 import { channelKey, missingChannelsReply, type ReceiverCounts } from '../../protocol/receivers.ts'
 import { CommandAborted } from '../state/abort.ts'
 import type { CompiledScript } from './compiled.ts'
@@ -78,12 +78,15 @@ export class ScriptWork {
     this.#callsBytes = 0
   }
 
-  called(database: number, words: readonly Buffer[]): void {
+  called(database: number, words: readonly ByteString[]): void {
     if (!this.#isMonitored) return
     // The cost meter cannot count this: only one node has a listener.
     for (const word of words) this.#callsBytes += WORD_BYTES + word.length
     if (this.#callsBytes > CALLS_BYTES) return
-    this.#calls.push({ database, words: words.map((word) => copyToKeep(word, 0, word.length)) })
+    this.#calls.push({
+      database,
+      words: words.map((word) => copyToKeep(fromByteString(word), 0, word.length)),
+    })
   }
 
   /** Passes the recorded calls to the listener, once the command has taken effect. */

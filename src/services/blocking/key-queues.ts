@@ -207,5 +207,5 @@ export class KeyQueues {
 function stateOf(bytes: Buffer): KeyState {
   const record = new KeyRecord(bytes)
   const { type, expiresAt } = record
-  return { type, members: type === RecordType.string ? 0 : membersOf(record.value), expiresAt }
+  return { type, members: type === RecordType.string ? 0 : membersOf(record), expiresAt }
 }

@@ -10,7 +10,7 @@ import type { Row } from '../../state/store.ts'
 import type { Databases } from '../databases.ts'
 import { type KeyHeader, type KeyRecord, RecordType } from '../records.ts'
 import { eachEntry, HASH_ENTRY, readFieldRest, rowOfText } from './entries.ts'
-import { type CollectionHead, decodeHead, groupsIdOf, STREAM_START_SIZE } from './head.ts'
+import { type CollectionHead, decodeHead, groupsIdOf } from './head.ts'
 import { entryEnd, LIST_ORDER, STREAM_ORDER } from './ordered-entries.ts'
 import { decodeMark, encodeMark, type RemovalMark, scheduleRemoval } from './removal-mark.ts'
 import {
@@ -65,7 +65,7 @@ export function releaseGroups(
 }
 
 function groupsIn(record: KeyHeader | null): number {
-  return record?.type === RecordType.stream ? groupsIdOf(record.valueStart(STREAM_START_SIZE)) : 0
+  return record?.type === RecordType.stream ? groupsIdOf(record) : 0
 }
 
 /** The value rows of a list or stream that consists of only its ends. */

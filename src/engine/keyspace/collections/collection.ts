@@ -7,7 +7,7 @@ import { WRONG_TYPE } from '../../../protocol/arguments.ts'
 import type { NotificationClass } from '../../../protocol/notification-classes.ts'
 import type { CommandContext } from '../../context.ts'
 import type { Work } from '../../state/work.ts'
-import { type KeyRecord, RecordType } from '../records.ts'
+import { type KeyRecord, RECORD_HEADER_SIZE, RecordType } from '../records.ts'
 import { CollectionRows } from './collection-rows.ts'
 import { Dictionary } from './dictionary.ts'
 import { type EntryForm, HASH_ENTRY, SCORED_ENTRY, SET_ENTRY } from './entries.ts'
@@ -59,7 +59,7 @@ export class Collection {
     this.key = key
     this.type = type
     this.#record = record
-    this.head = record === null ? newHead(type) : decodeHead(type, record.value)
+    this.head = record === null ? newHead(type) : decodeHead(type, record.bytes, record.valueAt)
     const { elementBytes, streamEntryBytes } = context.collections.shape
     const inlineBytes = type === RecordType.stream ? streamEntryBytes : elementBytes
     this.rows = new CollectionRows(context, context.databases.idOf(context.database), this.head, inlineBytes)
@@ -87,12 +87,12 @@ export class Collection {
     this.#order?.flush()
     const { head, key, type } = this
     if (head.members > 0 || type === RecordType.stream) {
-      this.#context.put(key, type, encodeHead(type, head), expiresAt)
+      this.#context.putInPlace(key, type, encodeHead(type, head, RECORD_HEADER_SIZE), expiresAt)
       return true
     }
     assert(head.rows === 0, () => `An empty collection has ${head.rows} rows`)
     if (this.#record === null) return false
-    if (idOf(this.#record.value) === head.id) this.#context.removeEmptied(key)
+    if (idOf(this.#record) === head.id) this.#context.removeEmptied(key)
     else this.#context.remove(key)
     return false
   }

@@ -21,8 +21,8 @@
  *        -    4  size of the front end, which follows; then the back end
  */
 import { assert } from '../../../lib/assert.ts'
-import { readU32, readU64, writeU32, writeU64 } from '../../../lib/bytes.ts'
-import { RecordType, readU48, writeU48 } from '../records.ts'
+import { copyInto, fromHalves, readU32, readU64, writeU32, writeU64 } from '../../../lib/bytes.ts'
+import { type KeyHeader, RecordType, readU48, writeU48 } from '../records.ts'
 
 /** The numbers are part of the format. */
 export const Encoding = {
@@ -99,18 +99,18 @@ export function newHead(type: RecordType): CollectionHead {
   }
 }
 
-/** Decodes a record's value. Entries and ids are views of it. */
-export function decodeHead(type: RecordType, value: Buffer): CollectionHead {
-  const form = value[0]
+/** Decodes the value that begins at `start`. Entries and ids are views of it. */
+export function decodeHead(type: RecordType, value: Buffer, start = 0): CollectionHead {
+  const form = value[start]
   assert(form === SMALL || form === ROWS || form === GROUPED, () => `Collection has unknown form ${form}`)
   const head = newHead(type)
-  head.encoding = value[1] as Encoding
-  head.id = idOf(value)
-  head.members = readU48(value, 9)
-  head.bytes = readU48(value, 15)
-  head.nextRow = readU48(value, 21)
-  head.rows = readU48(value, 27)
-  let at = COMMON_SIZE
+  head.encoding = value[start + 1] as Encoding
+  head.id = readId(value, start)
+  head.members = readU48(value, start + 9)
+  head.bytes = readU48(value, start + 15)
+  head.nextRow = readU48(value, start + 21)
+  head.rows = readU48(value, start + 27)
+  let at = start + COMMON_SIZE
   if (type === RecordType.hash) {
     head.expiring = readU48(value, at)
     at += EXPIRING_SIZE
@@ -118,7 +118,7 @@ export function decodeHead(type: RecordType, value: Buffer): CollectionHead {
     head.lastId = value.subarray(at, at + STREAM_ID_SIZE)
     head.highestDeletedId = value.subarray(at + STREAM_ID_SIZE, at + 2 * STREAM_ID_SIZE)
     head.added = readU64(value, at + 2 * STREAM_ID_SIZE)
-    head.groupsId = groupsIdOf(value)
+    if (form === GROUPED) head.groupsId = readU64(value, at + STREAM_SIZE)
     at += form === GROUPED ? STREAM_SIZE + GROUPS_SIZE : STREAM_SIZE
   }
   head.entries = form === SMALL ? value.subarray(at) : null
@@ -137,26 +137,27 @@ export function decodeHead(type: RecordType, value: Buffer): CollectionHead {
   return head
 }
 
-export function encodeHead(type: RecordType, head: CollectionHead): Buffer {
-  const out = Buffer.allocUnsafe(sizeOf(type, head))
-  out[0] = head.entries !== null ? SMALL : head.groupsId === 0 ? ROWS : GROUPED
-  out[1] = head.encoding
-  writeU32(out, 2, head.id % 2 ** 32)
+/** The first `start` bytes of the result are left for the caller to fill. */
+export function encodeHead(type: RecordType, head: CollectionHead, start = 0): Buffer {
+  const out = Buffer.allocUnsafe(start + sizeOf(type, head))
+  out[start] = head.entries !== null ? SMALL : head.groupsId === 0 ? ROWS : GROUPED
+  out[start + 1] = head.encoding
+  writeU32(out, start + 2, head.id >>> 0)
   const high = Math.floor(head.id / 2 ** 32)
-  out[6] = high & 0xff
-  out[7] = (high >>> 8) & 0xff
-  out[8] = high >>> 16
-  writeU48(out, 9, head.members)
-  writeU48(out, 15, head.bytes)
-  writeU48(out, 21, head.nextRow)
-  writeU48(out, 27, head.rows)
-  let at = COMMON_SIZE
+  out[start + 6] = high & 0xff
+  out[start + 7] = (high >>> 8) & 0xff
+  out[start + 8] = high >>> 16
+  writeU48(out, start + 9, head.members)
+  writeU48(out, start + 15, head.bytes)
+  writeU48(out, start + 21, head.nextRow)
+  writeU48(out, start + 27, head.rows)
+  let at = start + COMMON_SIZE
   if (type === RecordType.hash) {
     writeU48(out, at, head.expiring)
     at += EXPIRING_SIZE
   } else if (type === RecordType.stream) {
-    head.lastId.copy(out, at)
-    head.highestDeletedId.copy(out, at + STREAM_ID_SIZE)
+    copyInto(out, at, head.lastId)
+    copyInto(out, at + STREAM_ID_SIZE, head.highestDeletedId)
     writeU64(out, at + 2 * STREAM_ID_SIZE, head.added)
     at += STREAM_SIZE
     if (head.groupsId !== 0) {
@@ -165,7 +166,7 @@ export function encodeHead(type: RecordType, head: CollectionHead): Buffer {
     }
   }
   if (head.entries !== null) {
-    head.entries.copy(out, at)
+    copyInto(out, at, head.entries)
     return out
   }
   if (hasBuckets(type)) {
@@ -176,8 +177,8 @@ export function encodeHead(type: RecordType, head: CollectionHead): Buffer {
   if (hasOrder(type)) {
     writeU48(out, at, head.root)
     writeU32(out, at + 6, head.front.length)
-    head.front.copy(out, at + ORDER_SIZE)
-    head.back.copy(out, at + ORDER_SIZE + head.front.length)
+    copyInto(out, at + ORDER_SIZE, head.front)
+    copyInto(out, at + ORDER_SIZE + head.front.length, head.back)
   }
   return out
 }
@@ -202,28 +203,30 @@ export function hasOrder(type: RecordType): boolean {
 /** How many leading bytes of a record's value idOf() and membersOf() read. */
 export const HEAD_START_SIZE = 15
 
-/** Reads only the member count from a record's value. */
-export function membersOf(value: Buffer): number {
-  return readU48(value, 9)
+/** The functions below read one field, so the rest of the record need not be in memory. */
+type RecordStart = Pick<KeyHeader, 'bytes' | 'valueAt'>
+
+export function membersOf({ bytes, valueAt }: RecordStart): number {
+  return readU48(bytes, valueAt + 9)
 }
 
-/** Reads the name that OBJECT ENCODING reports from a record's value. */
-export function encodingName(value: Buffer): string {
-  const name = Object.entries(Encoding).find(([, encoding]) => encoding === value[1])?.[0]
-  assert(name !== undefined, () => `Collection has unknown encoding ${value[1]}`)
+/** The name that OBJECT ENCODING reports. */
+export function encodingName({ bytes, valueAt }: RecordStart): string {
+  const stored = bytes[valueAt + 1]
+  const name = Object.entries(Encoding).find(([, encoding]) => encoding === stored)?.[0]
+  assert(name !== undefined, () => `Collection has unknown encoding ${stored}`)
   return name
 }
 
-/** Reads only the id from a record's value. */
-export function idOf(value: Buffer): number {
-  const high = (value[6] as number) + (value[7] as number) * 2 ** 8 + (value[8] as number) * 2 ** 16
-  return high * 2 ** 32 + readU32(value, 2)
+export function idOf({ bytes, valueAt }: RecordStart): number {
+  return readId(bytes, valueAt)
 }
 
-/** How many leading bytes of a stream's value groupsIdOf() reads. */
-export const STREAM_START_SIZE = COMMON_SIZE + STREAM_SIZE + GROUPS_SIZE
+/** The id of a stream's consumer groups; 0 if it has none. */
+export function groupsIdOf({ bytes, valueAt }: RecordStart): number {
+  return bytes[valueAt] === GROUPED ? readU64(bytes, valueAt + COMMON_SIZE + STREAM_SIZE) : 0
+}
 
-/** Reads only the id of the consumer groups from a stream's value; 0 if it has none. */
-export function groupsIdOf(value: Buffer): number {
-  return value[0] === GROUPED ? readU64(value, COMMON_SIZE + STREAM_SIZE) : 0
+function readId(value: Buffer, start: number): number {
+  return fromHalves(readU32(value, start + 5) >>> 8, readU32(value, start + 2))
 }

@@ -42,7 +42,8 @@ export function collectionPrefix(physicalDatabase: number, id: number): ByteStri
 
 /** `prefix` is that of collectionPrefix(). */
 export function rowKey(prefix: ByteString, kind: number, number: number): ByteString {
-  return prefix + String.fromCharCode(kind) + bigEndian64(number).slice(2)
+  const high = Math.floor(number / 2 ** 32)
+  return prefix + (String.fromCharCode(kind, high >>> 8, high & 0xff) + bigEndian32(number >>> 0))
 }
 
 /** The inverse of rowKey(). `at` is the size of the prefix. */

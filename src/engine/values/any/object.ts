@@ -43,7 +43,7 @@ export function objectEncoding(context: CommandContext, args: readonly Buffer[])
   const record = context.read(args[0] as Buffer)
   if (record === null) return NULL_REPLY
   const { value } = record
-  if (record.type !== RecordType.string) return bulkReply(Buffer.from(encodingName(value)))
+  if (record.type !== RecordType.string) return bulkReply(Buffer.from(encodingName(record)))
   if (parseInteger(value) !== null) return INTEGER
   return value.length <= EMBEDDED_BYTES_MAX ? EMBEDDED : RAW
 }

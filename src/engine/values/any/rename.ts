@@ -102,7 +102,7 @@ function putInto(
 ): boolean {
   const isTaken = context.within(database, () => context.header(key) !== null)
   if (isTaken && !replace) return false
-  if (record.type !== RecordType.string) context.work.legacy?.expectChanges(membersOf(record.value))
+  if (record.type !== RecordType.string) context.work.legacy?.expectChanges(membersOf(record))
   // A limit on rows does not bound long elements, which every node would hold in memory all at once.
   if (hasOrder(record.type) && decodeHead(record.type, record.value).bytes > LEGACY_ENTRY_BYTES) {
     throw new CommandAborted(TOO_LARGE)
