@@ -2,7 +2,7 @@
 import { type LuaMachine, typeName } from './machine.ts'
 import { toNumber } from './operations.ts'
 import { LuaTable } from './table.ts'
-import { LuaFunction, type LuaValue, type LuaValues, type NativeFunction } from './values.ts'
+import { type FunctionCode, LuaFunction, type LuaResults, type LuaValue, type LuaValues } from './values.ts'
 
 /** The arguments of one call of a library function; positions begin at 1. */
 export class LuaArguments {
@@ -77,20 +77,30 @@ export class LuaArguments {
 }
 
 /** The signature of a library function. It returns one value, several, or none. */
-export type LibraryFunction = (args: LuaArguments, machine: LuaMachine) => LuaValue | LuaValues
-
-/** Wraps a library function so that scripts can call it. */
-export function native(name: string, run: LibraryFunction): LuaFunction {
-  const call: NativeFunction = (machine, values) => {
-    machine.budget.spend(CALL_STEPS)
-    const found = run(new LuaArguments(machine, name, values), machine)
-    return Array.isArray(found) ? found : [found]
-  }
-  return new LuaFunction(name, call)
-}
+export type LibraryFunction = (args: LuaArguments, machine: LuaMachine) => LuaResults
 
 /** The cost of calling a library function. */
 const CALL_STEPS = 6
+
+class LibraryCode implements FunctionCode {
+  readonly #name: string
+  readonly #body: LibraryFunction
+
+  constructor(name: string, body: LibraryFunction) {
+    this.#name = name
+    this.#body = body
+  }
+
+  run(machine: LuaMachine, values: LuaValues): LuaResults {
+    machine.budget.spend(CALL_STEPS)
+    return this.#body(new LuaArguments(machine, this.#name, values), machine)
+  }
+}
+
+/** Wraps a library function so that scripts can call it. */
+export function native(name: string, body: LibraryFunction): LuaFunction {
+  return new LuaFunction(name, new LibraryCode(name, body))
+}
 
 /** Builds a read-only table of library functions. */
 export function library(

@@ -1,137 +1,89 @@
 /** Expression compiler: turns the syntax tree into closures, so that the tree is walked and dispatched on only once. */
 import type { FunctionBody, LuaArithmetic, LuaComparison, LuaExpression, TableItem } from './ast.ts'
-import { SLOT_BYTES, STEP_COST } from './budget.ts'
+import { SLOT_BYTES } from './budget.ts'
+import type { CompiledFunction } from './compiled-function.ts'
+import { borrowing, type EvaluateExpression, type LuaFrame } from './frame.ts'
+import { SHORT_STRING } from './machine.ts'
 import {
-  borrowing,
-  type EvaluateMany,
-  type EvaluateOne,
-  type ExecuteBlock,
-  type LuaFrame,
-  RETURN,
-  UpvalueCell,
-} from './frame.ts'
-import { CALL_WEIGHT, type LuaMachine, SHORT_STRING } from './machine.ts'
+  computed,
+  constant,
+  type LuaOperand,
+  type OperandList,
+  read,
+  readAll,
+  readList,
+  variable,
+} from './operand.ts'
 import { arithmetic, compute, concatenate, isEqual, isLess, lengthOf, negate } from './operations.ts'
 import { LuaTable } from './table.ts'
-import { isTruthy, LuaFunction, type LuaValue, type LuaValues } from './values.ts'
+import { allOf, isTruthy, type LuaValue } from './values.ts'
 
 type Of<K extends LuaExpression['kind']> = Extract<LuaExpression, { kind: K }>
 
-/** Compiles a function body. compile-statement.ts supplies it, because that module imports this one. */
-export type CompileBody = (body: FunctionBody) => ExecuteBlock
+/** Compiles a function. compile-statement.ts supplies it, because that module imports this one. */
+export type CompileFunction = (body: FunctionBody) => CompiledFunction
 
 /** Adds one item of a table constructor: to the table, or to the values without a key. */
 type AddItem = (frame: LuaFrame, table: LuaTable, listed: LuaValue[]) => void
 
-/** The heap size of a closure, and of a captured variable. */
-const CLOSURE_BYTES = 160
-const CELL_BYTES = 56
-/** In units of the cost meter: a call of a Lua function, and each of its parameters. */
-const CALL_COST = 80
-const PARAMETER_COST = 20
-
 export class ExpressionCompiler {
-  readonly #compileBody: CompileBody
+  readonly #compileFunction: CompileFunction
 
-  constructor(compileBody: CompileBody) {
-    this.#compileBody = compileBody
+  constructor(compileFunction: CompileFunction) {
+    this.#compileFunction = compileFunction
   }
 
   /** Compiles an expression that is adjusted to exactly one value. */
-  one(node: LuaExpression): EvaluateOne {
+  one(node: LuaExpression): LuaOperand {
     switch (node.kind) {
-      case 'constant': {
-        const { value } = node
-        return () => value
-      }
+      case 'constant':
+        return constant(typeof node.value === 'string' ? interned(node.value) : node.value)
       case 'local':
-        return localGetter(node)
-      case 'upvalue': {
-        const { index } = node
-        return (frame) => (frame.upvalues[index] as UpvalueCell).value
-      }
-      case 'global':
-        return globalGetter(node)
+        return variable(node.local.isCaptured ? 'captured' : 'local', node.local.slot)
+      case 'upvalue':
+        return variable('upvalue', node.index)
       case 'varargs':
-        return (frame) => frame.varargs[0]
-      case 'call':
-      case 'method': {
-        const many = this.many(node)
-        return (frame) => many(frame)[0]
-      }
+        return computed((frame) => frame.varargs[0])
       case 'paren':
         return this.one(node.inner)
-      case 'function':
-        return this.#function(node.body)
-      case 'table':
-        return this.#table(node.items)
       default:
-        return this.#operation(node)
+        return computed(this.#operation(node))
     }
   }
 
   /** Compiles an expression with all its values. Calls and varargs may yield any number. */
-  many(node: LuaExpression): EvaluateMany {
-    if (node.kind === 'varargs') {
-      return ({ machine, varargs }) => {
-        machine.handedOn(varargs.length)
-        return varargs.slice()
-      }
-    }
-    if (node.kind === 'call') return this.#call(node)
-    if (node.kind === 'method') return this.#method(node)
-    const one = this.one(node)
-    return (frame) => [one(frame)]
+  many(node: LuaExpression): EvaluateExpression {
+    if (node.kind === 'varargs') return allVarargs
+    return isMany(node) ? this.#operation(node) : reader(this.one(node))
   }
 
   /** The values of a list: the last expression may give any number, the others one. */
-  list(nodes: readonly LuaExpression[]): EvaluateMany {
+  list(nodes: readonly LuaExpression[]): OperandList {
     const last = nodes.at(-1)
-    if (last === undefined) return () => []
-    if (nodes.length === 1) return this.many(last)
-    const singles = (isMany(last) ? nodes.slice(0, -1) : nodes).map((node) => this.one(node))
-    const bytes = nodes.length * SLOT_BYTES
-    if (!isMany(last)) return borrowing(bytes, (frame) => evaluateAll(singles, frame))
-    const rest = this.many(last)
-    return borrowing(bytes, (frame) => {
-      const values = evaluateAll(singles, frame)
-      const more = rest(frame)
-      frame.machine.budget.charge(more.length * STEP_COST)
-      for (const value of more) values.push(value)
-      return values
-    })
+    const rest = last !== undefined && isMany(last) ? this.many(last) : null
+    const singles = (rest === null ? nodes : nodes.slice(0, -1)).map((node) => this.one(node))
+    return { singles, rest, bytes: nodes.length * SLOT_BYTES }
   }
 
-  /** Compiles a condition directly to a boolean. */
-  test(node: LuaExpression): (frame: LuaFrame) => boolean {
-    if (node.kind === 'unary' && node.operator === 'not') {
-      const inner = this.test(node.operand)
-      return (frame) => !inner(frame)
-    }
-    const one = this.one(node)
-    return (frame) => isTruthy(one(frame))
-  }
-
-  #operation(node: LuaExpression): EvaluateOne {
+  #operation(node: LuaExpression): EvaluateExpression {
     switch (node.kind) {
+      case 'global':
+        return globalGetter(node)
       case 'index':
         return this.#index(node)
+      case 'call':
+        return this.#call(node)
+      case 'method':
+        return this.#method(node)
+      case 'function':
+        return this.#function(node.body)
+      case 'table':
+        return this.#table(node.items)
       case 'binary':
         return isComparison(node.operator) ? this.#comparison(node) : this.#arithmetic(node)
-      case 'and': {
-        const [left, right] = [this.one(node.left), this.one(node.right)]
-        return (frame) => {
-          const value = left(frame)
-          return isTruthy(value) ? right(frame) : value
-        }
-      }
-      case 'or': {
-        const [left, right] = [this.one(node.left), this.one(node.right)]
-        return (frame) => {
-          const value = left(frame)
-          return isTruthy(value) ? value : right(frame)
-        }
-      }
+      case 'and':
+      case 'or':
+        return this.#logical(node.kind === 'and', node.left, node.right)
       case 'concat':
         return this.#concat(node)
       case 'unary':
@@ -141,14 +93,14 @@ export class ExpressionCompiler {
     }
   }
 
-  #index(node: Of<'index'>): EvaluateOne {
+  #index(node: Of<'index'>): EvaluateExpression {
     const { line } = node
     const object = this.one(node.object)
     const key = this.one(node.key)
     const what = nameOf(node.object)
     return (frame) => {
-      const table = object(frame)
-      const at = key(frame)
+      const table = read(object, frame)
+      const at = read(key, frame)
       const isShort = typeof at !== 'string' || at.length <= SHORT_STRING
       const { machine } = frame
       if (isShort && table instanceof LuaTable && table.metatable === null) return machine.rawGet(table, at)
@@ -157,13 +109,21 @@ export class ExpressionCompiler {
     }
   }
 
-  #arithmetic({ line, operator, left, right }: Of<'binary'>): EvaluateOne {
+  #logical(isAnd: boolean, left: LuaExpression, right: LuaExpression): EvaluateExpression {
+    const [a, b] = [this.one(left), this.one(right)]
+    return (frame) => {
+      const value = read(a, frame)
+      return isTruthy(value) === isAnd ? read(b, frame) : value
+    }
+  }
+
+  #arithmetic({ line, operator, left, right }: Of<'binary'>): EvaluateExpression {
     const [a, b] = [this.one(left), this.one(right)]
     const names = [nameOf(left), nameOf(right)] as const
-    const sign = operator as LuaArithmetic
+    const sign = interned(operator) as LuaArithmetic
     return (frame) => {
-      const x = a(frame)
-      const y = b(frame)
+      const x = read(a, frame)
+      const y = read(b, frame)
       if (typeof x === 'number' && typeof y === 'number') return compute(sign, x, y)
       const { machine } = frame
       machine.lines[machine.level] = line
@@ -171,103 +131,87 @@ export class ExpressionCompiler {
     }
   }
 
-  #comparison({ line, operator, left, right }: Of<'binary'>): EvaluateOne {
+  #comparison({ line, operator, left, right }: Of<'binary'>): EvaluateExpression {
     const [a, b] = [this.one(left), this.one(right)]
-    const at = (frame: LuaFrame): LuaMachine => {
+    if (operator === '==' || operator === '~=') {
+      const wanted = operator === '=='
+      return (frame) => {
+        const { machine } = frame
+        machine.lines[machine.level] = line
+        return isEqual(machine, read(a, frame), read(b, frame)) === wanted
+      }
+    }
+    const isReversed = operator === '>' || operator === '>='
+    const orEqual = operator === '<=' || operator === '>='
+    return (frame) => {
+      const x = read(a, frame)
+      const y = read(b, frame)
       const { machine } = frame
       machine.lines[machine.level] = line
-      return machine
-    }
-    switch (operator as LuaComparison) {
-      case '==':
-        return (frame) => isEqual(at(frame), a(frame), b(frame))
-      case '~=':
-        return (frame) => !isEqual(at(frame), a(frame), b(frame))
-      case '<':
-        return (frame) => {
-          const [x, y] = [a(frame), b(frame)]
-          return isLess(at(frame), x, y, false)
-        }
-      case '<=':
-        return (frame) => {
-          const [x, y] = [a(frame), b(frame)]
-          return isLess(at(frame), x, y, true)
-        }
-      case '>':
-        return (frame) => {
-          const [x, y] = [a(frame), b(frame)]
-          return isLess(at(frame), y, x, false)
-        }
-      case '>=':
-        return (frame) => {
-          const [x, y] = [a(frame), b(frame)]
-          return isLess(at(frame), y, x, true)
-        }
+      return isLess(machine, isReversed ? y : x, isReversed ? x : y, orEqual)
     }
   }
 
-  #concat({ line, parts }: Of<'concat'>): EvaluateOne {
+  #concat({ line, parts }: Of<'concat'>): EvaluateExpression {
     const all = parts.map((part) => this.one(part))
     const names = parts.map(nameOf)
     const partName = (part: number): string => names[part] ?? 'value'
     return borrowing(parts.length * SLOT_BYTES, (frame) => {
-      const values = evaluateAll(all, frame)
+      const values = readAll(all, frame)
       const { machine } = frame
       machine.lines[machine.level] = line
       return concatenate(machine, values, partName)
     })
   }
 
-  #unary({ line, operator, operand }: Of<'unary'>): EvaluateOne {
-    if (operator === 'not') {
-      const inner = this.test(operand)
-      return (frame) => !inner(frame)
-    }
+  #unary({ line, operator, operand }: Of<'unary'>): EvaluateExpression {
     const one = this.one(operand)
+    if (operator === 'not') return (frame) => !isTruthy(read(one, frame))
     const name = nameOf(operand)
     const apply = operator === '-' ? negate : lengthOf
     return (frame) => {
-      const value = one(frame)
+      const value = read(one, frame)
       const { machine } = frame
       machine.lines[machine.level] = line
       return apply(machine, value, name)
     }
   }
 
-  #call({ line, callee, args }: Of<'call'>): EvaluateMany {
+  #call({ line, callee, args }: Of<'call'>): EvaluateExpression {
     const target = this.one(callee)
-    const values = this.list(args)
+    const list = this.list(args)
     const what = nameOf(callee)
     return (frame) => {
       const { machine } = frame
-      const found = target(frame)
-      const given = values(frame)
+      const found = read(target, frame)
+      const given = readList(list, frame)
       machine.lines[machine.level] = line
       return machine.invoke(found, given, what)
     }
   }
 
-  #method({ line, object, name, args }: Of<'method'>): EvaluateMany {
+  #method({ line, object, name, args }: Of<'method'>): EvaluateExpression {
     const target = this.one(object)
-    const values = this.list(args)
+    const key = interned(name)
+    const list = this.list(args)
     const objectName = nameOf(object)
     const what = `method '${name}'`
     return (frame) => {
       const { machine } = frame
-      const self = target(frame)
+      const self = read(target, frame)
       machine.lines[machine.level] = line
-      const found = machine.index(self, name, objectName)
-      const given = values(frame)
+      const found = machine.index(self, key, objectName)
+      const given = readList(list, frame)
       given.unshift(self)
       machine.lines[machine.level] = line
       return machine.invoke(found, given, what)
     }
   }
 
-  #table(items: readonly TableItem[]): EvaluateOne {
+  #table(items: readonly TableItem[]): EvaluateExpression {
     if (items.every(({ key }) => key === null)) {
       const list = this.list(items.map(({ value }) => value))
-      return (frame) => frame.machine.listOf(list(frame))
+      return (frame) => frame.machine.listOf(readList(list, frame))
     }
     // Items are evaluated in source order. Those without a key are stored last.
     const steps = items.map((item, i) => this.#tableItem(item, i === items.length - 1))
@@ -284,68 +228,26 @@ export class ExpressionCompiler {
   #tableItem({ key, value }: TableItem, isLast: boolean): AddItem {
     if (key === null) {
       // Only the very last item may give more than one value.
-      const values = isLast ? this.many(value) : this.list([single(value)])
+      const values = isLast ? this.many(value) : reader(this.one(value))
       return (frame, _table, listed) => {
-        for (const found of values(frame)) listed.push(found)
+        for (const found of allOf(values(frame))) listed.push(found)
       }
     }
     const [keyOf, one] = [this.one(key), this.one(value)]
     const { line } = key
     return (frame, table) => {
       const { machine } = frame
-      const at = keyOf(frame)
-      const found = one(frame)
+      const at = read(keyOf, frame)
+      const found = read(one, frame)
       machine.lines[machine.level] = line
       machine.rawSet(table, at, found)
     }
   }
 
-  #function(body: FunctionBody): EvaluateOne {
-    const { upvalues } = body
-    const make = functionMaker(body, this.#compileBody(body))
-    return (frame) => {
-      const { machine } = frame
-      machine.budget.allocate(0)
-      machine.budget.hold(CLOSURE_BYTES + 8 * upvalues.length)
-      const cells = upvalues.map(({ isLocal, index }) => {
-        const cell = (isLocal ? frame.slots[index] : frame.upvalues[index]) as UpvalueCell
-        if (!cell.isHeld) machine.budget.hold(CELL_BYTES)
-        cell.isHeld = true
-        return cell
-      })
-      return make(cells)
-    }
+  #function(body: FunctionBody): EvaluateExpression {
+    const code = this.#compileFunction(body)
+    return (frame) => code.closure(frame)
   }
-}
-
-/** Returns a factory for closures of this body, each with its own upvalues. */
-export function functionMaker(
-  body: FunctionBody,
-  run: ExecuteBlock,
-): (upvalues: readonly UpvalueCell[]) => LuaFunction {
-  const { parameters, isVariadic } = body
-  const count = parameters.length
-  const weight = CALL_WEIGHT + body.body.depth
-  const captured = parameters.filter(({ isCaptured }) => isCaptured).map(({ slot }) => slot)
-  return (upvalues) =>
-    new LuaFunction(
-      '?',
-      (machine: LuaMachine, args: LuaValues) => {
-        machine.budget.charge(CALL_COST + count * PARAMETER_COST)
-        machine.enter(weight)
-        const slots: LuaFrame['slots'] = args.slice(0, count)
-        while (slots.length < count) slots.push(undefined)
-        for (const slot of captured) slots[slot] = new UpvalueCell(slots[slot] as LuaValue)
-        const varargs = isVariadic ? args.slice(count) : []
-        const frame: LuaFrame = { machine, slots, upvalues, varargs, result: [] }
-        machine.lines[++machine.level] = body.line
-        const signal = run(frame)
-        machine.level--
-        machine.leave(weight)
-        return signal === RETURN ? frame.result : []
-      },
-      upvalues,
-    )
 }
 
 /** The description of an expression in error messages. */
@@ -364,19 +266,23 @@ export function nameOf(node: LuaExpression): string {
   }
 }
 
-function evaluateAll(all: readonly EvaluateOne[], frame: LuaFrame): LuaValues {
-  const values: LuaValues = new Array(all.length)
-  for (let i = 0; i < all.length; i++) values[i] = (all[i] as EvaluateOne)(frame)
-  return values
+/** V8 keeps one copy of each property name, and compares two of them by address. */
+function interned(text: string): string {
+  return text.length > SHORT_STRING ? text : (Object.keys({ __proto__: null, [text]: true })[0] as string)
 }
 
-function localGetter({ local }: Of<'local'>): EvaluateOne {
-  const { slot } = local
-  if (local.isCaptured) return (frame) => (frame.slots[slot] as UpvalueCell).value
-  return (frame) => frame.slots[slot] as LuaValue
+function reader(operand: LuaOperand): EvaluateExpression {
+  return (frame) => read(operand, frame)
 }
 
-function globalGetter({ name, line }: Of<'global'>): EvaluateOne {
+function allVarargs({ machine, varargs }: LuaFrame): LuaValue[] {
+  machine.handedOn(varargs.length)
+  return varargs.slice()
+}
+
+function globalGetter(node: Of<'global'>): EvaluateExpression {
+  const { line } = node
+  const name = interned(node.name)
   return (frame) => {
     const { machine } = frame
     const value = machine.globals.get(name)
@@ -392,8 +298,4 @@ function isComparison(operator: LuaArithmetic | LuaComparison): operator is LuaC
 
 function isMany({ kind }: LuaExpression): boolean {
   return kind === 'call' || kind === 'method' || kind === 'varargs'
-}
-
-function single(node: LuaExpression): LuaExpression {
-  return isMany(node) ? { kind: 'paren', inner: node, line: node.line, depth: node.depth } : node
 }

@@ -1,19 +1,23 @@
 /** Statement compiler: turns statements into closures, and a whole chunk into its main function. */
 import type { FunctionBody, Local, LuaBlock, LuaExpression, LuaStatement } from './ast.ts'
-import { ExpressionCompiler, functionMaker, nameOf } from './compile-expression.ts'
+import { ExpressionCompiler, nameOf } from './compile-expression.ts'
+import { CompiledFunction } from './compiled-function.ts'
 import {
   BREAK,
   borrowing,
-  type EvaluateOne,
-  type ExecuteBlock,
+  type CompiledBlock,
+  declare,
+  type ExecuteStatement,
   type LuaFrame,
   NORMAL,
   RETURN,
-  UpvalueCell,
+  runBlock,
+  type UpvalueCell,
 } from './frame.ts'
+import { constant, type LuaOperand, read, readAll, readList } from './operand.ts'
 import { toNumber } from './operations.ts'
 import { parseChunk } from './parser.ts'
-import type { LuaFunction, LuaValue } from './values.ts'
+import { allOf, isTruthy, LuaFunction, type LuaValue } from './values.ts'
 
 type Of<K extends LuaStatement['kind']> = Extract<LuaStatement, { kind: K }>
 type Assign = (frame: LuaFrame, value: LuaValue) => void
@@ -40,29 +44,20 @@ const TARGET_BYTES = 160
 /** Throws SyntaxFailure. Older cluster versions are not `strict`: see LuaTokens.checkUpvalues(). */
 export function compileChunk(source: string, chunk: string, strict = true): CompiledChunk {
   const { body, size } = parseChunk(source, chunk, strict)
-  return { main: functionMaker(body, compileBody(body))([]), heapBytes: source.length + size * TOKEN_BYTES }
+  return { main: new LuaFunction('?', compileFunction(body)), heapBytes: source.length + size * TOKEN_BYTES }
 }
 
-const expressions = new ExpressionCompiler(compileBody)
+const expressions = new ExpressionCompiler(compileFunction)
 
-function compileBody({ body }: FunctionBody): ExecuteBlock {
-  return compileBlock(body)
+function compileFunction(body: FunctionBody): CompiledFunction {
+  return new CompiledFunction(body, compileBlock(body.body))
 }
 
-function compileBlock({ statements, cost }: LuaBlock): ExecuteBlock {
-  const runs = statements.map(compileStatement)
-  const count = runs.length
-  return (frame) => {
-    frame.machine.budget.spend(cost)
-    for (let i = 0; i < count; i++) {
-      const signal = (runs[i] as ExecuteBlock)(frame)
-      if (signal !== NORMAL) return signal
-    }
-    return NORMAL
-  }
+function compileBlock({ statements, cost }: LuaBlock): CompiledBlock {
+  return { statements: statements.map(compileStatement), steps: cost }
 }
 
-function compileStatement(node: LuaStatement): ExecuteBlock {
+function compileStatement(node: LuaStatement): ExecuteStatement {
   switch (node.kind) {
     case 'local':
       return compileLocal(node)
@@ -70,15 +65,10 @@ function compileStatement(node: LuaStatement): ExecuteBlock {
       return compileAssign(node)
     case 'localFunction':
       return compileLocalFunction(node)
-    case 'call': {
-      const call = expressions.many(node.call)
-      return (frame) => {
-        call(frame)
-        return NORMAL
-      }
-    }
+    case 'call':
+      return compileCall(node)
     case 'do':
-      return compileBlock(node.body)
+      return compileDo(node)
     case 'if':
       return compileIf(node)
     case 'while':
@@ -89,82 +79,82 @@ function compileStatement(node: LuaStatement): ExecuteBlock {
       return compileNumericFor(node)
     case 'genericFor':
       return compileGenericFor(node)
-    case 'return': {
-      const values = expressions.list(node.values)
-      return (frame) => {
-        frame.result = values(frame)
-        return RETURN
-      }
-    }
+    case 'return':
+      return compileReturn(node)
     case 'break':
       return () => BREAK
   }
 }
 
-function compileLocal({ locals, values }: Of<'local'>): ExecuteBlock {
-  const [first] = locals as [Local]
-  const [value] = values
-  if (locals.length === 1 && values.length <= 1) {
-    const init = declare(first)
-    const one: EvaluateOne = value === undefined ? () => undefined : expressions.one(value)
+function compileCall(node: Of<'call'>): ExecuteStatement {
+  const call = expressions.many(node.call)
+  return (frame) => {
+    call(frame)
+    return NORMAL
+  }
+}
+
+function compileDo({ body }: Of<'do'>): ExecuteStatement {
+  const block = compileBlock(body)
+  return (frame) => runBlock(block, frame)
+}
+
+function compileReturn({ values }: Of<'return'>): ExecuteStatement {
+  if (values.length === 1) {
+    const results = expressions.many(values[0] as LuaExpression)
     return (frame) => {
-      init(frame, one(frame))
+      frame.result = results(frame)
+      return RETURN
+    }
+  }
+  const list = expressions.list(values)
+  return (frame) => {
+    frame.result = readList(list, frame)
+    return RETURN
+  }
+}
+
+function compileLocal({ locals, values }: Of<'local'>): ExecuteStatement {
+  if (locals.length === 1 && values.length <= 1) {
+    const [local] = locals as [Local]
+    const one = values[0] === undefined ? constant(undefined) : expressions.one(values[0])
+    return (frame) => {
+      declare(frame, local, read(one, frame))
       return NORMAL
     }
   }
-  const inits = locals.map(declare)
   const list = expressions.list(values)
   return (frame) => {
-    frame.machine.budget.charge(inits.length * LOCAL_COST)
-    const found = list(frame)
-    for (let i = 0; i < inits.length; i++) (inits[i] as Assign)(frame, found[i])
+    frame.machine.budget.charge(locals.length * LOCAL_COST)
+    const found = readList(list, frame)
+    for (let i = 0; i < locals.length; i++) declare(frame, locals[i] as Local, found[i])
     return NORMAL
   }
 }
 
-/** A new variable: a captured one gets a cell of its own each time. */
-function declare({ slot, isCaptured }: Local): Assign {
-  if (!isCaptured) {
-    return (frame, value) => {
-      frame.slots[slot] = value
-    }
-  }
-  return (frame, value) => {
-    frame.slots[slot] = new UpvalueCell(value)
-  }
-}
-
-function compileLocalFunction({ local, value }: Of<'localFunction'>): ExecuteBlock {
-  const init = declare(local)
-  const one = expressions.one(value)
-  const { slot, isCaptured } = local
+function compileLocalFunction({ local, value }: Of<'localFunction'>): ExecuteStatement {
+  const code = compileFunction((value as Extract<LuaExpression, { kind: 'function' }>).body)
   return (frame) => {
     // The function may refer to itself, so its variable must exist first.
-    init(frame, undefined)
-    const found = one(frame)
-    if (isCaptured) (frame.slots[slot] as UpvalueCell).value = found
-    else frame.slots[slot] = found
+    declare(frame, local, undefined)
+    assignLocal(frame, local, code.closure(frame))
     return NORMAL
   }
 }
 
-function compileAssign({ targets, values, line }: Of<'assign'>): ExecuteBlock {
-  const [target] = targets as [LuaExpression]
-  const [value] = values as [LuaExpression]
+function assignLocal({ slots }: LuaFrame, { slot, isCaptured }: Local, value: LuaValue): void {
+  if (isCaptured) (slots[slot] as UpvalueCell).value = value
+  else slots[slot] = value
+}
+
+function compileAssign({ targets, values, line }: Of<'assign'>): ExecuteStatement {
   if (targets.length === 1 && values.length === 1) {
-    const prepare = prepareTarget(target, line)
-    const one = expressions.one(value)
-    if (target.kind === 'local' && !target.local.isCaptured) {
-      const { slot } = target.local
-      return (frame) => {
-        frame.slots[slot] = one(frame)
-        return NORMAL
-      }
-    }
+    const [target] = targets as [LuaExpression]
+    const one = expressions.one(values[0] as LuaExpression)
     if (target.kind === 'index') return assignField(target, one)
+    const assign = assignVariable(target, line)
     return (frame) => {
-      const assign = prepare(frame)
-      assign(one(frame))
+      assign(frame, read(one, frame))
       return NORMAL
     }
   }
@@ -173,22 +163,22 @@ function compileAssign({ targets, values, line }: Of<'assign'>): ExecuteBlock {
   return borrowing(targets.length * TARGET_BYTES, (frame) => {
     frame.machine.budget.charge(targets.length * TARGET_COST)
     const assigns = prepares.map((prepare) => prepare(frame))
-    const found = list(frame)
+    const found = readList(list, frame)
     for (let i = assigns.length - 1; i >= 0; i--) (assigns[i] as (value: LuaValue) => void)(found[i])
     return NORMAL
   })
 }
 
 /** Fast path for table[key] = value, the most common assignment. It allocates no closure. */
-function assignField(target: Extract<LuaExpression, { kind: 'index' }>, value: EvaluateOne): ExecuteBlock {
+function assignField(target: Extract<LuaExpression, { kind: 'index' }>, value: LuaOperand): ExecuteStatement {
   const object = expressions.one(target.object)
   const key = expressions.one(target.key)
   const what = nameOf(target.object)
   const { line } = target
   return (frame) => {
-    const table = object(frame)
-    const name = key(frame)
-    const found = value(frame)
+    const table = read(object, frame)
+    const name = read(key, frame)
+    const found = read(value, frame)
     const { machine } = frame
     machine.lines[machine.level] = line
     machine.setIndex(table, name, found, what)
@@ -196,18 +186,15 @@ function assignField(target: Extract<LuaExpression, { kind: 'index' }>, value: E
   }
 }
 
-function prepareTarget(target: LuaExpression, line: number): Prepare {
+function assignVariable(target: LuaExpression, line: number): Assign {
   switch (target.kind) {
     case 'local': {
-      const { slot, isCaptured } = target.local
-      return (frame) => (value) => {
-        if (isCaptured) (frame.slots[slot] as UpvalueCell).value = value
-        else frame.slots[slot] = value
-      }
+      const { local } = target
+      return (frame, value) => assignLocal(frame, local, value)
     }
     case 'upvalue': {
       const { index, name } = target
-      return (frame) => (value) => {
+      return (frame, value) => {
         const cell = frame.upvalues[index] as UpvalueCell
         if (cell.isShared) frame.machine.journal?.beforeAssignment(cell, value, name, line)
         cell.value = value
@@ -215,25 +202,9 @@ function prepareTarget(target: LuaExpression, line: number): Prepare {
     }
     case 'global': {
       const { name } = target
-      return ({ machine }) =>
-        (value) => {
-          machine.lines[machine.level] = line
-          machine.setIndex(machine.globals, name, value)
-        }
-    }
-    case 'index': {
-      const object = expressions.one(target.object)
-      const key = expressions.one(target.key)
-      const what = nameOf(target.object)
-      const at = target.line
-      return (frame) => {
-        const table = object(frame)
-        const name = key(frame)
-        const { machine } = frame
-        return (value) => {
-          machine.lines[machine.level] = at
-          machine.setIndex(table, name, value, what)
-        }
+      return ({ machine }, value) => {
+        machine.lines[machine.level] = line
+        machine.setIndex(machine.globals, name, value)
       }
     }
     default:
@@ -241,23 +212,44 @@ function prepareTarget(target: LuaExpression, line: number): Prepare {
   }
 }
 
-function compileIf({ branches, otherwise }: Of<'if'>): ExecuteBlock {
-  const compiled = branches.map(({ condition, body }) => {
-    return { test: expressions.test(condition), run: compileBlock(body) }
-  })
-  const last: ExecuteBlock = otherwise === null ? () => NORMAL : compileBlock(otherwise)
+function prepareTarget(target: LuaExpression, line: number): Prepare {
+  if (target.kind !== 'index') {
+    const assign = assignVariable(target, line)
+    return (frame) => (value) => assign(frame, value)
+  }
+  const object = expressions.one(target.object)
+  const key = expressions.one(target.key)
+  const what = nameOf(target.object)
+  const at = target.line
   return (frame) => {
-    for (const { test, run } of compiled) if (test(frame)) return run(frame)
-    return last(frame)
+    const table = read(object, frame)
+    const name = read(key, frame)
+    const { machine } = frame
+    return (value) => {
+      machine.lines[machine.level] = at
+      machine.setIndex(table, name, value, what)
+    }
   }
 }
 
-function compileWhile({ condition, body }: Of<'while'>): ExecuteBlock {
-  const test = expressions.test(condition)
-  const run = compileBlock(body)
+function compileIf({ branches, otherwise }: Of<'if'>): ExecuteStatement {
+  const tests = branches.map(({ condition }) => expressions.one(condition))
+  const blocks = branches.map(({ body }) => compileBlock(body))
+  const last = otherwise === null ? null : compileBlock(otherwise)
   return (frame) => {
-    while (test(frame)) {
-      const signal = run(frame)
+    for (let i = 0; i < tests.length; i++) {
+      if (isTruthy(read(tests[i] as LuaOperand, frame))) return runBlock(blocks[i] as CompiledBlock, frame)
+    }
+    return last === null ? NORMAL : runBlock(last, frame)
+  }
+}
+
+function compileWhile({ condition, body }: Of<'while'>): ExecuteStatement {
+  const test = expressions.one(condition)
+  const block = compileBlock(body)
+  return (frame) => {
+    while (isTruthy(read(test, frame))) {
+      const signal = runBlock(block, frame)
       if (signal === BREAK) break
       if (signal === RETURN) return RETURN
     }
@@ -265,35 +257,38 @@ function compileWhile({ condition, body }: Of<'while'>): ExecuteBlock {
   }
 }
 
-function compileRepeat({ condition, body }: Of<'repeat'>): ExecuteBlock {
-  const test = expressions.test(condition)
-  const run = compileBlock(body)
+function compileRepeat({ condition, body }: Of<'repeat'>): ExecuteStatement {
+  const test = expressions.one(condition)
+  const block = compileBlock(body)
   return (frame) => {
     do {
-      const signal = run(frame)
+      const signal = runBlock(block, frame)
       if (signal === BREAK) break
       if (signal === RETURN) return RETURN
-    } while (!test(frame))
+    } while (!isTruthy(read(test, frame)))
     return NORMAL
   }
 }
 
-function compileNumericFor({ local, from, to, step, body, line }: Of<'numericFor'>): ExecuteBlock {
-  const bounds = [from, to].map((bound) => expressions.one(bound)) as [EvaluateOne, EvaluateOne]
-  const increment: EvaluateOne = step === null ? () => 1 : expressions.one(step)
-  const init = declare(local)
-  const run = compileBlock(body)
+function compileNumericFor({ local, from, to, step, body, line }: Of<'numericFor'>): ExecuteStatement {
+  const bounds = [
+    expressions.one(from),
+    expressions.one(to),
+    step === null ? constant(1) : expressions.one(step),
+  ]
+  const block = compileBlock(body)
   return (frame) => {
     const { machine } = frame
-    const [start, end, by] = [bounds[0](frame), bounds[1](frame), increment(frame)].map((bound) =>
-      toNumber(machine, bound),
-    )
+    const values = readAll(bounds, frame)
+    const start = toNumber(machine, values[0])
+    const end = toNumber(machine, values[1])
+    const by = toNumber(machine, values[2])
     if (start === undefined) return machine.raiseAt(line, "'for' initial value must be a number")
     if (end === undefined) return machine.raiseAt(line, "'for' limit must be a number")
     if (by === undefined) return machine.raiseAt(line, "'for' step must be a number")
     for (let at = start; by > 0 ? at <= end : at >= end; at += by) {
-      init(frame, at)
-      const signal = run(frame)
+      declare(frame, local, at)
+      const signal = runBlock(block, frame)
       if (signal === BREAK) break
       if (signal === RETURN) return RETURN
     }
@@ -301,22 +296,21 @@ function compileNumericFor({ local, from, to, step, body, line }: Of<'numericFor
   }
 }
 
-function compileGenericFor({ locals, values, body, line }: Of<'genericFor'>): ExecuteBlock {
+function compileGenericFor({ locals, values, body, line }: Of<'genericFor'>): ExecuteStatement {
   const list = expressions.list(values)
-  const inits = locals.map(declare)
-  const run = compileBlock(body)
+  const block = compileBlock(body)
   return (frame) => {
     const { machine } = frame
-    const [iterator, state, initial] = list(frame)
+    const [iterator, state, initial] = readList(list, frame)
     let control = initial
     for (;;) {
       machine.lines[machine.level] = line
-      machine.budget.charge(inits.length * LOCAL_COST)
-      const found = machine.invoke(iterator, [state, control], 'value')
+      machine.budget.charge(locals.length * LOCAL_COST)
+      const found = allOf(machine.invoke(iterator, [state, control], 'value'))
       control = found[0]
       if (control === undefined) return NORMAL
-      for (let i = 0; i < inits.length; i++) (inits[i] as Assign)(frame, found[i])
-      const signal = run(frame)
+      for (let i = 0; i < locals.length; i++) declare(frame, locals[i] as Local, found[i])
+      const signal = runBlock(block, frame)
       if (signal === BREAK) return NORMAL
       if (signal === RETURN) return RETURN
     }

@@ -1,6 +1,7 @@
 /** Call frames of Lua functions, and the types of compiled code: closures that run on a frame. */
+import type { Local } from './ast.ts'
 import type { LuaMachine } from './machine.ts'
-import type { LuaValue, LuaValues } from './values.ts'
+import type { LuaResults, LuaValue } from './values.ts'
 
 /** A local variable that inner functions share. */
 export class UpvalueCell {
@@ -20,9 +21,14 @@ export interface LuaFrame {
   /** Local variables by slot; captured ones are in cells. */
   readonly slots: (LuaValue | UpvalueCell)[]
   readonly upvalues: readonly UpvalueCell[]
-  readonly varargs: LuaValues
+  readonly varargs: readonly LuaValue[]
   /** The values of the return statement. */
-  result: LuaValues
+  result: LuaResults
+}
+
+/** Initializes a new variable. A captured one gets a cell of its own each time. */
+export function declare(frame: LuaFrame, { slot, isCaptured }: Local, value: LuaValue): void {
+  frame.slots[slot] = isCaptured ? new UpvalueCell(value) : value
 }
 
 /** How a statement ended. */
@@ -31,12 +37,26 @@ export const BREAK = 1
 export const RETURN = 2
 export type Signal = typeof NORMAL | typeof BREAK | typeof RETURN
 
-export type ExecuteBlock = (frame: LuaFrame) => Signal
-export type EvaluateOne = (frame: LuaFrame) => LuaValue
-export type EvaluateMany = (frame: LuaFrame) => LuaValues
+export type ExecuteStatement = (frame: LuaFrame) => Signal
+/** Only calls and varargs give an array. */
+export type EvaluateExpression = (frame: LuaFrame) => LuaResults
+
+export interface CompiledBlock {
+  readonly statements: readonly ExecuteStatement[]
+  readonly steps: number
+}
+
+export function runBlock({ statements, steps }: CompiledBlock, frame: LuaFrame): Signal {
+  frame.machine.budget.spend(steps)
+  for (let i = 0; i < statements.length; i++) {
+    const signal = (statements[i] as ExecuteStatement)(frame)
+    if (signal !== NORMAL) return signal
+  }
+  return NORMAL
+}
 
 /** Less temporary memory than this is not worth counting: the depth of calls bounds its total. */
-const UNCOUNTED_BYTES = 1_024
+export const UNCOUNTED_BYTES = 1_024
 
 /** Wraps `run` to charge the memory that it holds while evaluating a long expression list, which may contain calls. */
 export function borrowing<T>(bytes: number, run: (frame: LuaFrame) => T): (frame: LuaFrame) => T {

@@ -7,7 +7,7 @@ import { type LuaMachine, READONLY, typeName } from './machine.ts'
 import { NUMBER_TEXT_MAX, parseInBase } from './numbers.ts'
 import { chargeDigits, isEqual, toNumber } from './operations.ts'
 import { LuaTable } from './table.ts'
-import { isTruthy, type LuaError, type LuaValue, type LuaValues } from './values.ts'
+import { isTruthy, type LuaError, type LuaValues } from './values.ts'
 
 /** The most values that unpack() returns, roughly what Redis' stack allows. */
 const UNPACK_MAX = 8_000
@@ -188,15 +188,10 @@ const functions: Readonly<Record<string, LibraryFunction>> = {
   xpcall: handledCall,
 }
 
-/** These are created once, because they hold no per-run state. */
-const builtins: readonly (readonly [string, LuaValue])[] = [
-  ...Object.entries(functions).map(([name, run]) => [name, native(name, run)] as const),
-  ['next', next],
-  ['_VERSION', 'Lua 5.1'],
-]
-
-/** Puts the functions among the globals of a run. */
+/** Puts the basic library into a table of globals. */
 export function openBase(globals: LuaTable): void {
-  for (const [name, value] of builtins) globals.set(name, value)
+  for (const [name, run] of Object.entries(functions)) globals.set(name, native(name, run))
+  globals.set('next', next)
+  globals.set('_VERSION', 'Lua 5.1')
   globals.set('_G', globals)
 }

@@ -13,9 +13,9 @@ const NUMBER_STEPS = 8
 const VALUE_STEPS = 4
 /** The heap of a key and its value while their table is packed. */
 const FIELD_PAIR_BYTES = 80
-/** In units of the cost meter: the buffer of a packed number, and a view of the input. */
+/** In units of the cost meter: the buffer of a packed number, and reading a part of the input. */
 const NUMBER_COST = 800
-const VIEW_COST = 100
+const READ_COST = 100
 
 class Packer {
   readonly #machine: LuaMachine
@@ -123,24 +123,27 @@ class Packer {
   }
 }
 
+/** Holds the bytes of one number while it is unpacked. */
+const scratch = new DataView(new ArrayBuffer(8))
+
 class Unpacker {
   readonly #machine: LuaMachine
-  readonly #bytes: Buffer
+  readonly #input: string
   at: number
 
-  constructor(machine: LuaMachine, bytes: Buffer, at: number) {
+  constructor(machine: LuaMachine, input: string, at: number) {
     this.#machine = machine
-    this.#bytes = bytes
+    this.#input = input
     this.at = at
   }
 
   get isAtEnd(): boolean {
-    return this.at >= this.#bytes.length
+    return this.at >= this.#input.length
   }
 
   value(): LuaValue {
     this.#machine.budget.spend(VALUE_STEPS)
-    const kind = this.#take(1).readUInt8(0)
+    const kind = this.#input.charCodeAt(this.#take(1))
     if (kind <= 0x7f) return kind
     if (kind >= 0xe0) return kind - 0x100
     if (kind <= 0x8f) return this.#map(kind & 0x0f)
@@ -157,52 +160,62 @@ class Unpacker {
       case 0xc3:
         return kind === 0xc3
       case 0xca:
-        return this.#take(4).readFloatBE(0)
+        return this.#view(4).getFloat32(0)
       case 0xcb:
-        return this.#take(8).readDoubleBE(0)
+        return this.#view(8).getFloat64(0)
       case 0xcc:
       case 0xcd:
       case 0xce:
-        return this.#unsigned(2 ** (kind - 0xcc))
+        return this.#unsigned(1 << (kind - 0xcc))
       case 0xcf:
-        return Number(this.#take(8).readBigUInt64BE(0))
+        return Number(this.#view(8).getBigUint64(0))
       case 0xd0:
+        return this.#view(1).getInt8(0)
       case 0xd1:
+        return this.#view(2).getInt16(0)
       case 0xd2:
-        return this.#take(2 ** (kind - 0xd0)).readIntBE(0, 2 ** (kind - 0xd0))
+        return this.#view(4).getInt32(0)
       case 0xd3:
-        return Number(this.#take(8).readBigInt64BE(0))
+        return Number(this.#view(8).getBigInt64(0))
       case 0xd9:
       case 0xda:
       case 0xdb:
-        return this.#text(this.#unsigned(2 ** (kind - 0xd9)))
+        return this.#text(this.#unsigned(1 << (kind - 0xd9)))
       case 0xdc:
       case 0xdd:
-        return this.#list(this.#unsigned(2 ** (kind - 0xdb)))
+        return this.#list(this.#unsigned(1 << (kind - 0xdb)))
       case 0xde:
       case 0xdf:
-        return this.#map(this.#unsigned(2 ** (kind - 0xdd)))
+        return this.#map(this.#unsigned(1 << (kind - 0xdd)))
       default:
         return this.#machine.raise('Bad data format in input.')
     }
   }
 
-  #take(size: number): Buffer {
-    if (this.at + size > this.#bytes.length) this.#machine.raise('Missing bytes in input.')
-    this.#machine.budget.charge(VIEW_COST)
-    const part = this.#bytes.subarray(this.at, this.at + size)
+  /** Skips `size` bytes, and returns the offset of the first. */
+  #take(size: number): number {
+    if (this.at + size > this.#input.length) this.#machine.raise('Missing bytes in input.')
+    this.#machine.budget.charge(READ_COST)
     this.at += size
-    return part
+    return this.at - size
+  }
+
+  #view(size: number): DataView {
+    const from = this.#take(size)
+    for (let i = 0; i < size; i++) scratch.setUint8(i, this.#input.charCodeAt(from + i))
+    return scratch
   }
 
   #unsigned(size: number): number {
-    return this.#take(size).readUIntBE(0, size)
+    let value = 0
+    for (let at = this.#take(size); at < this.at; at++) value = value * 256 + this.#input.charCodeAt(at)
+    return value
   }
 
   #text(length: number): string {
-    const part = this.#take(length)
+    const from = this.#take(length)
     this.#machine.budget.allocate(length)
-    return part.toString('latin1')
+    return this.#input.slice(from, this.at)
   }
 
   #list(count: number): LuaTable {
@@ -246,7 +259,7 @@ function unpackFrom(
   if (offset > text.length) machine.raise(`Start offset ${offset} greater than input length ${text.length}.`)
   machine.budget.work(text.length)
   machine.budget.borrow(text.length)
-  const unpacker = new Unpacker(machine, Buffer.from(text, 'latin1'), offset)
+  const unpacker = new Unpacker(machine, text, offset)
   const found: LuaValue[] = []
   while (!unpacker.isAtEnd && (limit === null || found.length < limit)) {
     machine.copied(2)

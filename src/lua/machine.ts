@@ -4,11 +4,20 @@
  */
 import type { CostMeter } from '../protocol/cost-meter.ts'
 import { FIELD_BYTES, LuaBudget, OBJECT_BYTES, SLOT_BYTES, type StepLimits } from './budget.ts'
+import type { JsonSettings } from './json-encode.ts'
 import { numberText } from './numbers.ts'
 import { ScriptRandom } from './random.ts'
 import type { StateJournal } from './shared-state.ts'
 import { LIST_BYTES, LuaTable, NO_NEW_FIELD, TABLE_BYTES } from './table.ts'
-import { LightUserdata, LuaError, LuaFunction, type LuaValue, type LuaValues } from './values.ts'
+import {
+  allOf,
+  LightUserdata,
+  LuaError,
+  LuaFunction,
+  type LuaResults,
+  type LuaValue,
+  type LuaValues,
+} from './values.ts'
 
 /**
  * The JavaScript stack depth that a run may use, counted in weights: a call weighs the depth of the callee's syntax
@@ -60,6 +69,10 @@ export class LuaMachine {
   readonly random = new ScriptRandom()
   /** Set if the run uses variables and tables that an earlier run left behind. */
   journal: StateJournal | null = null
+  /** What the functions of the host's library need to know about this run. */
+  host: unknown = null
+  /** The settings of the global `cjson`, once the run has used it. */
+  jsonSettings: JsonSettings | null = null
   #depth = 0
   /** The call stack: `lines` holds the current line of each active call, or 0 for a library function. */
   level = 0
@@ -193,19 +206,21 @@ export class LuaMachine {
     const found = this.invoke(callee, args, 'value')
     this.level--
     this.leave(CALL_WEIGHT)
-    return found
+    return allOf(found)
   }
 
   /** Calls a value; `what` names it in the error text. */
-  invoke(callee: LuaValue, args: LuaValues, what: string): LuaValues {
+  invoke(callee: LuaValue, args: LuaValues, what: string): LuaResults {
     this.handedOn(args.length)
-    if (callee instanceof LuaFunction) {
-      const mark = this.budget.borrowedBytes
-      if (args.length > FEW_VALUES) this.copied(args.length)
-      const results = callee.call(this, args)
-      if (this.budget.borrowedBytes !== mark) this.budget.giveBack(mark)
-      return results
-    }
+    if (!(callee instanceof LuaFunction)) return this.#invokeHandler(callee, args, what)
+    const mark = this.budget.borrowedBytes
+    if (args.length > FEW_VALUES) this.copied(args.length)
+    const results = callee.code.run(this, args, callee.upvalues)
+    if (this.budget.borrowedBytes !== mark) this.budget.giveBack(mark)
+    return results
+  }
+
+  #invokeHandler(callee: LuaValue, args: LuaValues, what: string): LuaResults {
     const handler = this.metamethod(callee, '__call')
     if (!(handler instanceof LuaFunction)) return this.raise(`attempt to call ${described(what, callee)}`)
     const mark = this.budget.borrowedBytes

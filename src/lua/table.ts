@@ -9,6 +9,9 @@ import type { LuaValue } from './values.ts'
 
 /** Cleared keys are swept once there are more than this, and more than half of all. */
 const CLEARED_KEPT = 8
+/** A table with up to this many fields, all with string keys up to this length, is searched without an index. */
+const SCANNED_FIELDS = 12
+const SCANNED_KEY_LENGTH = 32
 /** Shared by all tables without fields, and never changed. */
 const NONE: LuaValue[] = []
 
@@ -70,7 +73,7 @@ export class LuaTable {
 
   /** What looking up `key` costs beyond a step, in units of the cost meter. */
   lookupCost(key: LuaValue): number {
-    if (this.#index === null) return 0
+    if (this.#keys === NONE) return 0
     const base = this.#keys.length > CACHED_FIELDS ? CACHE_MISS_COST : 0
     if (typeof key === 'number') {
       if (!this.#hasNumberFields) return 0
@@ -126,8 +129,8 @@ export class LuaTable {
     budget.hold(TABLE_BYTES + INDEX_BYTES + this.list.length * FIELD_BYTES + fields * INDEXED_FIELD_BYTES)
     const copy = new LuaTable()
     copy.restore(this)
-    if (this.#index === null) return copy
-    copy.#index = new Map(this.#index)
+    if (this.#keys === NONE) return copy
+    if (this.#index !== null) copy.#index = new Map(this.#index)
     copy.#keys = this.#keys.slice()
     copy.#values = this.#values.slice()
     return copy
@@ -146,6 +149,16 @@ export class LuaTable {
     this.metatable = copy.metatable
   }
 
+  /**
+   * Gives an empty table the fields of `template`, whose keys must be short strings. The two share their keys, so
+   * neither may get another one.
+   */
+  inherit(template: LuaTable): void {
+    this.#index = template.#index
+    this.#keys = template.#keys
+    this.#values = template.#values.slice()
+  }
+
   #isInList(key: number): boolean {
     return key >= 1 && key <= this.list.length && Number.isInteger(key)
   }
@@ -153,7 +166,14 @@ export class LuaTable {
   /** The position of `key` among the fields. */
   #find(key: LuaValue): number | undefined {
     if (typeof key === 'number' && !this.#hasNumberFields) return undefined
-    return this.#index?.get(indexKey(key))
+    if (this.#index !== null) return this.#index.get(indexKey(key))
+    if (typeof key !== 'string') return undefined
+    const keys = this.#keys
+    for (let at = 0; at < keys.length; at++) {
+      const other = keys[at] as string
+      if (other.length === key.length && other === key) return at
+    }
+    return undefined
   }
 
   #nextField(from: number): [LuaValue, LuaValue] | null {
@@ -211,33 +231,33 @@ export class LuaTable {
     if (this.#cleared > CLEARED_KEPT && this.#cleared * 2 > this.#keys.length) this.#compact()
     if (typeof key === 'number') this.#hasNumberFields = true
     if (typeof key === 'string' && key.length > HASHED_LENGTH_MAX) this.#longKeyBytes += key.length
-    const isFirst = this.#index === null
-    if (this.#index === null) {
-      this.#index = new Map()
+    const isFirst = this.#keys === NONE
+    if (isFirst) {
       this.#keys = []
       this.#values = []
     }
-    this.#index.set(indexKey(key), this.#keys.length)
+    const isScanned =
+      typeof key === 'string' && key.length <= SCANNED_KEY_LENGTH && this.#keys.length < SCANNED_FIELDS
+    if (this.#index === null && !isScanned) this.#index = indexOf(this.#keys)
+    this.#index?.set(indexKey(key), this.#keys.length)
     this.#keys.push(key)
     this.#values.push(value)
     return INDEXED_FIELD_BYTES + (isFirst ? INDEX_BYTES : 0)
   }
 
   #compact(): void {
-    const keys: LuaValue[] = []
-    const values: LuaValue[] = []
-    this.#index = new Map()
-    for (let at = 0; at < this.#keys.length; at++) {
-      const value = this.#values[at]
-      if (value === undefined) continue
-      this.#index.set(indexKey(this.#keys[at]), keys.length)
-      keys.push(this.#keys[at])
-      values.push(value)
-    }
-    this.#keys = keys
-    this.#values = values
+    const values = this.#values
+    this.#keys = this.#keys.filter((_, at) => values[at] !== undefined)
+    this.#values = values.filter((value) => value !== undefined)
+    this.#index = indexOf(this.#keys)
     this.#cleared = 0
   }
+}
+
+function indexOf(keys: readonly LuaValue[]): Map<LuaValue, number> {
+  const index = new Map<LuaValue, number>()
+  for (let at = 0; at < keys.length; at++) index.set(indexKey(keys[at]), at)
+  return index
 }
 
 /**

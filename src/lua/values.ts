@@ -11,7 +11,21 @@ export type LuaValue = undefined | boolean | number | string | LuaTable | LuaFun
 /** The arguments or results of a function. */
 export type LuaValues = LuaValue[]
 
-export type NativeFunction = (machine: LuaMachine, args: LuaValues) => LuaValues
+/** What a call returns. Most calls return one value, which needs no array. */
+export type LuaResults = LuaValue | LuaValues
+
+export function firstOf(results: LuaResults): LuaValue {
+  return Array.isArray(results) ? results[0] : results
+}
+
+export function allOf(results: LuaResults): LuaValues {
+  return Array.isArray(results) ? results : [results]
+}
+
+/** The code of a Lua function or of a library function. */
+export interface FunctionCode {
+  run(machine: LuaMachine, args: LuaValues, upvalues: readonly UpvalueCell[]): LuaResults
+}
 
 const NO_UPVALUES: readonly UpvalueCell[] = []
 
@@ -19,14 +33,18 @@ const NO_UPVALUES: readonly UpvalueCell[] = []
 export class LuaFunction {
   /** For error texts. */
   readonly name: string
-  readonly call: NativeFunction
-  /** The variables that a closure has captured, for shared-state.ts. */
+  readonly code: FunctionCode
+  /** The variables that a closure has captured. */
   readonly upvalues: readonly UpvalueCell[]
 
-  constructor(name: string, call: NativeFunction, upvalues = NO_UPVALUES) {
+  constructor(name: string, code: FunctionCode, upvalues = NO_UPVALUES) {
     this.name = name
-    this.call = call
+    this.code = code
     this.upvalues = upvalues
+  }
+
+  call(machine: LuaMachine, args: LuaValues): LuaValues {
+    return allOf(this.code.run(machine, args, this.upvalues))
   }
 }
 

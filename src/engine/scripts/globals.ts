@@ -29,21 +29,36 @@ export const undefinedNameGuard = new LuaTable()
 undefinedNameGuard.set('__index', missing)
 undefinedNameGuard.isReadonly = true
 
-/** `lists` are KEYS and ARGV. A function has neither, because it gets them as arguments. */
-export function openGlobals(run: ScriptRun, lists: readonly LuaTable[] | null): void {
-  const { machine } = run
-  const { globals } = machine
-  machine.stringMetatable = stringMetatable
+/** The globals that all runs start from, in the order of traversal. Everything in them is read-only. */
+function template(hasServer: boolean): LuaTable {
+  const globals = new LuaTable()
+  const redis = redisLibrary(hasServer)
   openBase(globals)
   globals.set('string', stringLibrary)
   globals.set('table', tableLibrary)
   globals.set('math', mathLibrary)
   globals.set('bit', bitLibrary)
-  globals.set('cjson', cjsonLibrary())
+  globals.set('cjson', cjsonLibrary)
   globals.set('cmsgpack', cmsgpackLibrary)
   globals.set('struct', structLibrary)
-  globals.set('redis', redisLibrary(run))
-  if (run.context.engineLevel >= FUNCTIONS_LEVEL) globals.set('server', globals.get('redis'))
+  globals.set('redis', redis)
+  if (hasServer) globals.set('server', redis)
+  globals.set('KEYS', false)
+  globals.set('ARGV', false)
+  return globals
+}
+
+const WITH_SERVER = template(true)
+const WITHOUT_SERVER = template(false)
+
+/** `lists` are KEYS and ARGV. A function has neither, because it gets them as arguments. */
+export function openGlobals(run: ScriptRun, lists: readonly LuaTable[] | null): void {
+  const { machine } = run
+  const { globals } = machine
+  machine.host = run
+  machine.stringMetatable = stringMetatable
+  globals.inherit(run.context.engineLevel >= FUNCTIONS_LEVEL ? WITH_SERVER : WITHOUT_SERVER)
+  globals.set('_G', globals)
   globals.set('KEYS', lists?.[0])
   globals.set('ARGV', lists?.[1])
   globals.metatable = undefinedNameGuard

@@ -1,16 +1,13 @@
 /** The `redis` library of Lua scripts. */
 import { sha1Hex } from '../../lib/sha1.ts'
-import { type LuaArguments, native } from '../../lua/arguments.ts'
+import { type LibraryFunction, type LuaArguments, library } from '../../lua/arguments.ts'
 import type { LuaMachine } from '../../lua/machine.ts'
-import { LuaTable } from '../../lua/table.ts'
+import type { LuaTable } from '../../lua/table.ts'
 import type { LuaValue, LuaValues } from '../../lua/values.ts'
 import { REDIS_VERSION } from '../../protocol/redis-version.ts'
-import { FUNCTIONS_LEVEL } from '../level.ts'
 import { callCommand, mayCall } from './call.ts'
 import { errorTable, errorTableOf, fail } from './errors.ts'
 import type { ScriptRun } from './script-run.ts'
-
-type RunFunction = (run: ScriptRun, args: LuaArguments, machine: LuaMachine) => LuaValue | LuaValues
 
 /** No command has a longer name. */
 const NAME_MAX = 64
@@ -20,6 +17,11 @@ const DIGEST_BYTES = 400
 const LOG_LEVELS = ['LOG_DEBUG', 'LOG_VERBOSE', 'LOG_NOTICE', 'LOG_WARNING']
 const WRONG_ARGUMENTS = 'wrong number or type of arguments'
 
+/** All runs share the library, so its functions find their run through the machine. */
+function runOf(machine: LuaMachine): ScriptRun {
+  return machine.host as ScriptRun
+}
+
 export function log(args: LuaArguments, machine: LuaMachine): LuaValues {
   if (args.count < 2) fail(machine, 'redis.log() requires two arguments or more.')
   const level = args.at(1)
@@ -28,15 +30,16 @@ export function log(args: LuaArguments, machine: LuaMachine): LuaValues {
   return []
 }
 
-function setProtocol(run: ScriptRun, args: LuaArguments, machine: LuaMachine): LuaValues {
+function setProtocol(args: LuaArguments, machine: LuaMachine): LuaValues {
   if (args.count !== 1) fail(machine, 'redis.setresp() requires one argument.')
   const protocol = args.at(1)
   if (protocol !== 2 && protocol !== 3) return fail(machine, 'RESP version must be 2 or 3.')
-  run.protocol = protocol
+  runOf(machine).protocol = protocol
   return []
 }
 
-function checkAccess(run: ScriptRun, args: LuaArguments, machine: LuaMachine): LuaValue {
+function checkAccess(args: LuaArguments, machine: LuaMachine): LuaValue {
+  const run = runOf(machine)
   if (args.count === 0)
     fail(machine, 'Please specify at least one argument for this redis.acl_check_cmd() call')
   if (run.legacy !== null) return commandExists(run, args, machine)
@@ -55,22 +58,22 @@ function commandExists(run: ScriptRun, args: LuaArguments, machine: LuaMachine):
   return fail(machine, 'Invalid command passed to redis.acl_check_cmd()')
 }
 
-const FUNCTIONS: Readonly<Record<string, RunFunction>> = {
-  call: (run, args) => callCommand(run, args, true),
-  pcall: (run, args) => callCommand(run, args, false),
-  error_reply: (_run, args, machine) => {
+const FUNCTIONS: Readonly<Record<string, LibraryFunction>> = {
+  call: (args, machine) => callCommand(runOf(machine), args, true),
+  pcall: (args, machine) => callCommand(runOf(machine), args, false),
+  error_reply: (args, machine) => {
     const text = args.at(1)
     if (typeof text === 'string') machine.budget.allocate(text.length)
     return args.count === 1 && typeof text === 'string'
       ? errorTableOf(machine, text)
       : errorTable(machine, `ERR ${WRONG_ARGUMENTS}`)
   },
-  status_reply: (_run, args, machine) => {
+  status_reply: (args, machine) => {
     const text = args.at(1)
     if (args.count !== 1 || typeof text !== 'string') return errorTable(machine, `ERR ${WRONG_ARGUMENTS}`)
     return machine.recordOf('ok', text)
   },
-  sha1hex: (_run, args, machine) => {
+  sha1hex: (args, machine) => {
     if (args.count !== 1) return fail(machine, 'wrong number of arguments')
     const text = args.string(1)
     machine.budget.spend(text.length)
@@ -79,7 +82,7 @@ const FUNCTIONS: Readonly<Record<string, RunFunction>> = {
     machine.budget.borrow(text.length)
     return sha1Hex(Buffer.from(text, 'latin1'))
   },
-  log: (_run, args, machine) => log(args, machine),
+  log,
   setresp: setProtocol,
   acl_check_cmd: checkAccess,
   breakpoint: () => false,
@@ -109,17 +112,7 @@ const CONSTANTS: Readonly<Record<string, LuaValue>> = {
   ...VERSION_CONSTANTS,
 }
 
-/** Built for each run, because its functions close over the run. */
-export function redisLibrary(run: ScriptRun): LuaTable {
-  const table = new LuaTable()
-  for (const [name, body] of Object.entries(FUNCTIONS)) {
-    table.set(
-      name,
-      native(name, (args, machine) => body(run, args, machine)),
-    )
-  }
-  for (const [name, value] of Object.entries(CONSTANTS)) table.set(name, value)
-  if (run.context.engineLevel >= FUNCTIONS_LEVEL) table.set('SERVER_NAME', SERVER_NAME)
-  table.isReadonly = true
-  return table
+/** `hasServerName` is false below FUNCTIONS_LEVEL. */
+export function redisLibrary(hasServerName: boolean): LuaTable {
+  return library(FUNCTIONS, hasServerName ? { ...CONSTANTS, SERVER_NAME } : CONSTANTS)
 }
