@@ -11,6 +11,7 @@ import { RespTestClient } from '../testing/clients/resp-client.ts'
 import { CommandGenerator } from '../testing/engine/command-generator.ts'
 import { CrossTypeGenerator } from '../testing/engine/cross-type-generator.ts'
 import { EngineClient, type TestArgument } from '../testing/engine/engine-client.ts'
+import { GroupGenerator } from '../testing/engine/group-generator.ts'
 import { HashGenerator } from '../testing/engine/hash-generator.ts'
 import { HyperLogLogGenerator } from '../testing/engine/hyperloglog-generator.ts'
 import { ListGenerator } from '../testing/engine/list-generator.ts'
@@ -29,6 +30,7 @@ describeWithRedis('notices are those of redis-server', '7.4', OPTIONS, (redis) =
   compare(redis, 'hashes', new HashGenerator(23))
   compare(redis, 'sets', new SetGenerator(24))
   compare(redis, 'streams', new StreamGenerator(25))
+  compare(redis, 'consumer groups', new GroupGenerator(31))
   compare(redis, 'lists', new ListGenerator(26))
   compare(redis, 'sorted sets', new SortedSetGenerator(27, true))
   compare(redis, 'HyperLogLogs', new HyperLogLogGenerator(30))

@@ -328,3 +328,20 @@ test('when the frontends close, who waits is cut off without a word', async () =
   waiting.destroy()
   await closed
 })
+
+test('XREADGROUP BLOCK waits for new entries only, and never in a transaction', async () => {
+  const entries = '*1\r\n*2\r\n$1\r\ns\r\n*1\r\n*2\r\n$3\r\n1-1\r\n*2\r\n$1\r\nf\r\n$1\r\nv\r\n'
+  await ask(client, 'XGROUP CREATE s g 0 MKSTREAM', '+OK\r\n')
+  await ask(client, 'XREADGROUP GROUP g c BLOCK 10 STREAMS s >', NULL)
+  await ask(client, 'XREADGROUP GROUP g c BLOCK 0 STREAMS s 0', '*1\r\n*2\r\n$1\r\ns\r\n*0\r\n')
+  await ask(
+    client,
+    'MULTI\r\nXREADGROUP GROUP g c BLOCK 0 STREAMS s >\r\nEXEC',
+    `+OK\r\n+QUEUED\r\n*1\r\n${NULL}`,
+  )
+  client.send('XREADGROUP GROUP g c BLOCK 0 STREAMS s >\r\n')
+  await untilWaiting()
+  await ask(other, 'XADD s 1-1 f v', '$3\r\n1-1\r\n')
+  assert.equal(await client.take(entries.length), entries)
+  await ask(other, 'XREADGROUP GROUP g c BLOCK 0 STREAMS s 0', entries)
+})

@@ -71,7 +71,7 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
     const flags = { ...FOLDER_FLAGS, ...(hasTransactions && { 'postgres-port': port }) }
     await withCluster({ size: 1, entry, flags, dataFolders: [folder] }, async (cluster) => {
       const node = cluster.node(0)
-      if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'table')
+      if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, level, 'table')
       if (level >= LEASES_LEVEL) await fillLeases(node, 'table')
       if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'table')
       if (hasTransactions) await fillTransactions(node, 'early', level)
@@ -79,7 +79,7 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
       await fill(node, level)
       if (hasTransactions) await fillTransactions(node, 'late', level)
       await fillTables(node, level)
-      if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'log', 'table')
+      if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, level, 'log', 'table')
       if (level >= LEASES_LEVEL) await fillLeases(node, 'log')
       if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'log')
       const held = await readNodeContents(node, level)

@@ -1,7 +1,7 @@
 /**
- * Collections benchmark (`npm run bench -- --collections`): commands on lists, sets, hashes and sorted sets of given
- * sizes. It interleaves runs on three nodes and on redis-server (one node, `appendfsync always`), with 64 connections
- * each. Small collections are numerous, so that the run itself does not grow any of them much.
+ * Collections benchmark (`npm run bench -- --collections`): commands on lists, sets, hashes, sorted sets and consumer
+ * groups of given sizes. It interleaves runs on three nodes and on redis-server (one node, `appendfsync always`), with
+ * 64 connections each. Small collections are numerous, so that the run itself does not grow any of them much.
  */
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../lib/random.ts'
@@ -31,8 +31,8 @@ interface Operation {
 }
 
 interface Type {
-  /** The command that fills the collection, and the arguments for one member. */
-  readonly load: string
+  /** The words before the key of the command that fills the collection, and the arguments for one member. */
+  readonly load: readonly [string, ...string[]]
   words(n: number): readonly string[]
   readonly operations: readonly Operation[]
 }
@@ -41,10 +41,16 @@ const random = new SeededRandom(1)
 /** A number that no member uses yet. */
 let nextUnused = 1e11
 
+/** Adds entries with the ids 1-0, 1-1 and so on, and makes them pending. */
+const ADD_PENDING = `
+  redis.pcall('XGROUP', 'CREATE', KEYS[1], 'g', 0, 'MKSTREAM')
+  for _, value in ipairs(ARGV) do redis.call('XADD', KEYS[1], '1-*', 'f', value) end
+  return #redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'STREAMS', KEYS[1], '>')`
+
 /** Members, fields, elements and values have 16 bytes. */
 const TYPES: Readonly<Record<string, Type>> = {
   list: {
-    load: 'RPUSH',
+    load: ['RPUSH'],
     words: (n) => [keyOf(n)],
     operations: [
       { name: 'LPUSH', request: (key) => command('LPUSH', key, keyOf(nextUnused++)) },
@@ -52,12 +58,12 @@ const TYPES: Readonly<Record<string, Type>> = {
     ],
   },
   set: {
-    load: 'SADD',
+    load: ['SADD'],
     words: (n) => [keyOf(n)],
     operations: [{ name: 'SADD', request: (key) => command('SADD', key, keyOf(nextUnused++)) }],
   },
   hash: {
-    load: 'HSET',
+    load: ['HSET'],
     words: (n) => [keyOf(n), keyOf(n)],
     operations: [
       {
@@ -67,7 +73,7 @@ const TYPES: Readonly<Record<string, Type>> = {
     ],
   },
   zset: {
-    load: 'ZADD',
+    load: ['ZADD'],
     words: (n) => [String(n), keyOf(n)],
     operations: [
       {
@@ -82,6 +88,33 @@ const TYPES: Readonly<Record<string, Type>> = {
           return command('ZRANGE', key, String(from), String(from + RANGE - 1))
         },
         replies: RANGE + 1,
+      },
+    ],
+  },
+  // Its members are pending entries. Each operation is a pair of commands.
+  group: {
+    load: ['EVAL', ADD_PENDING, '1'],
+    words: (n) => [keyOf(n)],
+    operations: [
+      {
+        name: 'XADD, XREADGROUP',
+        request: (key) =>
+          Buffer.concat([
+            command('XADD', key, '1-*', 'f', keyOf(nextUnused++)),
+            command('XREADGROUP', 'GROUP', 'g', 'c', 'COUNT', '1', 'STREAMS', key, '>'),
+          ]),
+        replies: 10,
+      },
+      {
+        name: 'XACK, XCLAIM',
+        request: (key, members) => {
+          const id = `1-${random.below(members)}`
+          return Buffer.concat([
+            command('XACK', key, 'g', id),
+            command('XCLAIM', key, 'g', 'c', '0', id, 'FORCE', 'JUSTID'),
+          ])
+        },
+        replies: 3,
       },
     ],
   },
@@ -152,7 +185,7 @@ async function load(port: number, name: string, members: number): Promise<number
   const request = (n: number): Buffer => {
     const from = (n % parts) * EACH
     const numbers = Array.from({ length: Math.min(EACH, members - from) }, (_, i) => from + i)
-    return command(type.load, `${name}:${Math.floor(n / parts)}`, ...numbers.flatMap(type.words))
+    return command(...type.load, `${name}:${Math.floor(n / parts)}`, ...numbers.flatMap(type.words))
   }
   await respLoad(port, LOADERS, { next: times(parts * countOf(members), request) })
   return (performance.now() - sinceMs) / 1_000

@@ -106,7 +106,7 @@ export function generateCall(
     if (kind === 'key') return [/dest|dst|new/.test(name) ? 'target' : `${type}:${(copy + index) % 2}`]
     if (kind === 'pattern') return ['*', `*${'a'.repeat(200)}b`, `*[${'b'.repeat(200)}]`, 'string:*', '#']
     if (name === 'serialized-value') return [dumpOf(client, `${type}:0`)]
-    if (name === 'group') return [GROUP]
+    if (name === 'group') return [row.name === 'xgroup|create' ? `new ${random.u32()}` : GROUP]
     if (name === 'min-idle-time') return [0, 1e9]
     if (row.name === 'xreadgroup' && name === 'id') return ['>', 0]
     if (row.name === 'pfdebug') return ['GETREG', 'DECODE']

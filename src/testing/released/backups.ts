@@ -41,7 +41,7 @@ export async function makeBackup(
     await writeFile(keyFile, key)
     await mkdir(destination)
     await withCluster({ ...node, flags: SMALL_FILES }, async (cluster) => {
-      if (level >= ORDERS_LEVEL) await fillOrderedCollections(cluster.node(0), 'table')
+      if (level >= ORDERS_LEVEL) await fillOrderedCollections(cluster.node(0), level, 'table')
       if (level >= LEASES_LEVEL) await fillLeases(cluster.node(0), 'table')
       if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(cluster.node(0), 'table')
       await fill(cluster.node(0), level)
@@ -70,7 +70,7 @@ async function awaitBackupAndLog(
 ): Promise<NodeContents> {
   await until('a backup', async () => (await filesIn(destination)).some((name) => name.endsWith('.backup')))
   await fillPart(node, level, 'later')
-  if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, 'later', 'table')
+  if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, level, 'later', 'table')
   if (level >= LEASES_LEVEL) await fillLeases(node, 'later')
   if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'later')
   if (level >= TRANSACTIONS_LEVEL) await fillTransactions(node, 'late', level)

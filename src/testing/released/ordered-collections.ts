@@ -5,7 +5,9 @@
 import assert from 'node:assert/strict'
 import type { Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
+import { CONSUMER_GROUPS_LEVEL } from '../../engine/level.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { changeGroupCommands, consumerGroupCommands } from './consumer-groups.ts'
 import { FAR_MS } from './contents.ts'
 
 export type CommandWords = readonly [string, ...(string | number)[]]
@@ -98,6 +100,7 @@ export function changeCommands(part: string): CommandWords[] {
 /** `earlier` is a part that is already in SSTables or in a backup, and whose rows the log should change. */
 export async function fillOrderedCollections(
   node: NodeProcess,
+  level: number,
   part: string,
   earlier?: string,
 ): Promise<void> {
@@ -107,6 +110,12 @@ export async function fillOrderedCollections(
     ...orderedCollectionCommands(part),
     ...(earlier === undefined ? [] : changeCommands(earlier)),
   ]
+  if (level >= CONSUMER_GROUPS_LEVEL) {
+    commands.push(
+      ...consumerGroupCommands(part),
+      ...(earlier === undefined ? [] : changeGroupCommands(earlier)),
+    )
+  }
   for (const words of commands) await connection.command(...words)
   for (const name of ['zset:small', 'list:long', 'stream:ends']) {
     const dump = await connection.command('DUMP', `${part}:${name}`)
@@ -148,7 +157,8 @@ async function factsOf(connection: Connection, key: string): Promise<unknown[]> 
     }
     case 'stream': {
       const found = await ask('XREVRANGE', key, 13, 11)
-      return [...facts, await ask('XRANGE', key, '-', '+'), found, await ask('XINFO', 'STREAM', key)]
+      const full = key.endsWith(':groups') ? ['FULL', 'COUNT', 0] : []
+      return [...facts, await ask('XRANGE', key, '-', '+'), found, await ask('XINFO', 'STREAM', key, ...full)]
     }
     case 'hash':
       return [...facts, await ask('HGETALL', key), await ask('HPEXPIRETIME', key, 'FIELDS', 1, 'long')]

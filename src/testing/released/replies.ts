@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto'
 import { commandTable, internalCommands } from '../../engine/commands/command-table.ts'
 import {
   ACCOUNTS_LEVEL,
+  CONSUMER_GROUPS_LEVEL,
   FIRST_LEVEL,
   FUNCTIONS_LEVEL,
   HYPERLOGLOG_LEVEL,
@@ -24,6 +25,7 @@ import { HyperLogLogGenerator } from '../engine/hyperloglog-generator.ts'
 import { LuaGenerator } from '../engine/lua-generator.ts'
 import { SetGenerator } from '../engine/set-generator.ts'
 import { StringGenerator } from '../engine/string-generator.ts'
+import { consumerGroupSession } from './consumer-groups.ts'
 import { leaseSession } from './leases.ts'
 import { ORDER_OPTIONS, orderedSession } from './ordered-replies.ts'
 import { slotAndLockSession } from './slots-and-locks.ts'
@@ -55,6 +57,7 @@ const OPTIONS = `
 /** Records a new session. `client` may come from another build. */
 export function play(client: EngineClient, level: number): RecordedSession {
   const orders = level >= ORDERS_LEVEL ? orderedSession(level).map((words) => words.map(textOf)) : []
+  const groups = level >= CONSUMER_GROUPS_LEVEL ? consumerGroupSession(level) : []
   const leases = level >= LEASES_LEVEL ? leaseSession() : []
   const slots = level >= SLOTS_LEVEL ? slotAndLockSession(runnerAfter(leases)) : []
   const functions = level >= FUNCTIONS_LEVEL ? functionCases : []
@@ -62,6 +65,7 @@ export function play(client: EngineClient, level: number): RecordedSession {
     ...leases,
     ...slots,
     ...orders,
+    ...groups,
     ...optionCommands(level),
     ...randomCommands(level),
     ...functions,

@@ -7,6 +7,7 @@ import { SeededRandom } from '../../lib/random.ts'
 import { RespTestClient } from '../clients/resp-client.ts'
 import { assertSameReply, CommandGenerator } from '../engine/command-generator.ts'
 import type { TestArgument } from '../engine/engine-client.ts'
+import { GroupGenerator, withoutTimes } from '../engine/group-generator.ts'
 import { MixedGenerator } from '../engine/mixed-generator.ts'
 import {
   comparable,
@@ -98,6 +99,7 @@ class Actor {
   readonly #random: SeededRandom
   readonly #script: CommandGenerator
   readonly #mixed: MixedGenerator
+  readonly #groups: GroupGenerator
   #compared = 0
 
   constructor(options: ConcurrentOptions, database: number) {
@@ -107,6 +109,7 @@ class Actor {
     this.#random = new SeededRandom(seed)
     this.#script = new CommandGenerator(seed)
     this.#mixed = new MixedGenerator(seed)
+    this.#groups = new GroupGenerator(seed)
   }
 
   async run(count: number): Promise<number> {
@@ -146,8 +149,9 @@ class Actor {
   }
 
   #step(): (own: RespTestClient, rival: RespTestClient) => Promise<Replies> {
-    const number = this.#random.below(9)
+    const number = this.#random.below(10)
     if (number === 0) return this.#blocking()
+    if (number === 9) return this.#groupBatch()
     return number < 4 ? this.#transaction() : this.#batch()
   }
 
@@ -175,6 +179,17 @@ class Actor {
   #batch(): (own: RespTestClient) => Promise<Replies> {
     const commands = Array.from({ length: 1 + this.#random.below(PIPELINE_MAX) }, () => this.#command())
     return (own) => pipeline(own, commands)
+  }
+
+  /** These have keys of their own, because other commands would show the times in their groups. */
+  #groupBatch(): (own: RespTestClient) => Promise<Replies> {
+    const commands = Array.from({ length: PIPELINE_MAX }, () => {
+      return this.#groups
+        .command()
+        .map((word) => (/^(a|b|text|none)$/.test(String(word)) ? `grouped ${word}` : word))
+    })
+    return async (own) =>
+      (await pipeline(own, commands)).map(([words, reply]) => [words, withoutTimes(words, reply)])
   }
 
   /** WATCH, perhaps a change by the rival, MULTI, commands, EXEC. */
