@@ -20,6 +20,8 @@ import { EffectsHub } from './effects-hub.ts'
 
 const SESSION = 1
 const STAMP_MS = 1_000
+/** An entry with more commands has several runs. */
+const RUN_COMMANDS = 16
 
 function set(key: string, value: string): Buffer {
   const { code } = must(commandTable.get('set'), 'SET')
@@ -28,6 +30,14 @@ function set(key: string, value: string): Buffer {
 
 function increment(key: string): Buffer {
   return encodeCommand(must(commandTable.get('incr'), 'INCR').code, 0, [Buffer.from(key)])
+}
+
+function commandOf(name: string, ...args: (string | number)[]): Buffer {
+  return encodeCommand(
+    must(commandTable.get(name), name).code,
+    0,
+    args.map((arg) => Buffer.from(String(arg))),
+  )
 }
 
 function fixture(missShare = 0) {
@@ -40,6 +50,7 @@ function fixture(missShare = 0) {
   const deferred: (() => void)[] = []
   const timers: (() => void)[] = []
   const happened: string[] = []
+  const pins = new Set<readonly string[]>()
   const state = {
     readsBefore: new Map<number, PendingRead[]>(),
     mustWait: false,
@@ -60,8 +71,14 @@ function fixture(missShare = 0) {
     ) => {
       happened.push('fetch')
       deferred.push(() => {
+        pins.add(keys)
         rows.fetch(keys)
-        done(null, { release: () => rows.release() })
+        const release = (): void => {
+          pins.delete(keys)
+          rows.release()
+          for (const pinned of pins) rows.fetch(pinned)
+        }
+        done(null, { release })
       })
     },
   } as unknown as Store
@@ -115,9 +132,12 @@ function fixture(missShare = 0) {
     },
   })
   const append = (...commands: Buffer[]): void => {
-    const run = encodeRun({ session: SESSION, firstSequence: state.sequence, floor: 1 }, commands)
-    state.sequence += commands.length
-    const chunks = [encodeStamp(STAMP_MS), run]
+    const chunks = [encodeStamp(STAMP_MS)]
+    for (let at = 0; at < commands.length; at += RUN_COMMANDS) {
+      const run = commands.slice(at, at + RUN_COMMANDS)
+      chunks.push(encodeRun({ session: SESSION, firstSequence: state.sequence, floor: 1 }, run))
+      state.sequence += run.length
+    }
     entries.push(encodeEntry(0, 1, entries.length + 1, EntryKind.commands, chunks))
   }
   /** Runs deferred callbacks until none is left. */
@@ -165,6 +185,44 @@ test('R2: a command that misses is run again after one fetch, and nothing behind
   settle()
   assert.deepEqual(happened, ['fetch', '1 :1', '2 :2', '3 :1', 'end 1'])
 })
+
+const MEMBERS = 3_000
+const SORTED_SET_WRITES: Readonly<Record<string, (member: string, number: number) => Buffer>> = {
+  ZADD: (member, number) => commandOf('zadd', 'z', number + 0.5, member),
+  'ZADD of new members': (member, number) => commandOf('zadd', 'z', 'NX', 'CH', number, `new ${member}`),
+  'ZADD INCR': (member, number) => commandOf('zadd', 'z', 'XX', 'INCR', number / 8, member),
+  ZINCRBY: (member, number) => commandOf('zincrby', 'z', -number / 8, member),
+  ZREM: (member) => commandOf('zrem', 'z', member, 'absent'),
+  GEOADD: (member, number) => commandOf('geoadd', 'z', 'CH', number / 100, 50, member),
+}
+
+for (const [name, write] of Object.entries(SORTED_SET_WRITES)) {
+  test(`C2: an entry of ${name} on a cold sorted set misses per tree level, not per command`, () => {
+    const [warm, cold] = [0, 1].map((missShare) => {
+      const { applier, append, happened, settle, rows } = fixture()
+      const random = new SeededRandom(1)
+      append(commandOf('zadd', 'z', ...Array.from({ length: MEMBERS }, (_, i) => [i, `member-${i}`]).flat()))
+      applier.advance(1)
+      // As in a memtable, a row stays in memory once it is written.
+      const put = rows.put.bind(rows)
+      rows.put = (key, value) => {
+        put(key, value)
+        rows.keep(key)
+      }
+      rows.missShare = missShare
+      append(
+        ...Array.from({ length: 48 }, () => write(`member-${random.below(MEMBERS)}`, random.below(MEMBERS))),
+      )
+      applier.advance(2)
+      settle()
+      const replies = happened.filter((event) => event !== 'fetch')
+      return { misses: applier.misses, outcome: [replies, rows.range('', null, Infinity)] }
+    })
+    assert.deepEqual(cold?.outcome, warm?.outcome)
+    // The record, the buckets with the root, two more levels, and a few neighbors for splits and merges.
+    assert.ok(cold !== undefined && cold.misses >= 4 && cold.misses <= 8, `${cold?.misses} misses`)
+  })
+}
 
 test('R3: a read ahead of a write of its connection is served right before that write', () => {
   const { applier, append, happened, state } = fixture()

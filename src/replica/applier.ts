@@ -12,7 +12,7 @@ import type { Engine } from '../engine/types.ts'
 import { assert, must } from '../lib/assert.ts'
 import type { ByteString } from '../lib/bytes.ts'
 import { errorCode } from '../lib/coded-error.ts'
-import { type DecodedCommand, decodeCommand, skipCommand } from '../protocol/commands.ts'
+import type { DecodedCommand } from '../protocol/commands.ts'
 import { type Entry, EntryKind, entryPayload } from '../protocol/entry.ts'
 import { decodeStamp, type RunHeader } from '../protocol/runs.ts'
 import { decodeTick } from '../protocol/tick.ts'
@@ -319,15 +319,13 @@ export class Applier {
     store.fetch(this.#prefetchKeys(), engine.missedRanges, fetched, engine.missedPlan)
   }
 
-  /** The keys that the command missed and those that the rest of its run declares, so that one fetch gets all. */
+  /** The keys that the command missed and those that the rest of its entry declares, so that one fetch gets all. */
   #prefetchKeys(): ByteString[] {
     const { engine } = this.#options
     const keys = [...engine.missedKeys]
-    const cursor = must(this.#cursor, 'command that missed')
-    let at = skipCommand(cursor.payload, cursor.at)
-    for (let left = cursor.left - 1; left > 0 && keys.length < PREFETCH_KEYS; left--) {
-      for (const key of engine.declaredKeys(decodeCommand(cursor.payload, at))) keys.push(key)
-      at = skipCommand(cursor.payload, at)
+    for (const command of must(this.#cursor, 'command that missed').following()) {
+      if (keys.length >= PREFETCH_KEYS) break
+      for (const key of engine.declaredKeys(command)) keys.push(key)
     }
     return keys
   }

@@ -47,4 +47,24 @@ export class CommandCursor {
     this.sequence++
     this.left--
   }
+
+  /** The commands after the current one, to the end of the entry. The cursor does not move. */
+  following(): Generator<DecodedCommand> {
+    return commandsOf(this.payload, skipCommand(this.payload, this.at), this.left - 1)
+  }
+}
+
+/** The commands of an entry's payload from `start` on, where `inRun` commands precede the next run header. */
+export function* commandsOf(payload: Buffer, start = STAMP_SIZE, inRun = 0): Generator<DecodedCommand> {
+  for (let at = start, left = inRun; at < payload.length; ) {
+    if (left === 0) {
+      const run = decodeRunHeader(payload, at)
+      at = run.start
+      left = run.count
+    } else {
+      yield decodeCommand(payload, at)
+      at = skipCommand(payload, at)
+      left--
+    }
+  }
 }

@@ -3,11 +3,13 @@
  * has them, while the sync and replication are in progress, and for reads before their ReadIndex round is sent.
  */
 import type { Engine } from '../engine/types.ts'
-import { type Command, type DecodedCommand, decodeCommand, skipCommand } from '../protocol/commands.ts'
+import type { Command, DecodedCommand } from '../protocol/commands.ts'
 import { type Entry, EntryKind, entryPayload } from '../protocol/entry.ts'
-import { decodeRunHeader, STAMP_SIZE } from '../protocol/runs.ts'
 import type { Store } from '../storage/lsm/types.ts'
+import { commandsOf } from './command-cursor.ts'
 
+/** Only this many keys of an entry are examined, because that work is not divided into time slices. */
+const ENTRY_KEYS_MAX = 8_192
 /** After this many keys in a row needed no disk block, only one in SAMPLE entries or reads is examined. */
 const USELESS_KEYS_MAX = 1_024
 const SAMPLE = 16
@@ -54,22 +56,24 @@ export class RecordPrefetcher {
   }
 
   #expectAll(payload: Buffer): void {
-    let at = STAMP_SIZE
-    while (at < payload.length) {
-      const { start, end } = decodeRunHeader(payload, at)
-      for (at = start; at < end; at = skipCommand(payload, at))
-        this.#expect(decodeCommand(payload, at), this.#entries)
+    let keys = 0
+    for (const command of commandsOf(payload)) {
+      keys += this.#expect(command, this.#entries)
+      if (keys >= ENTRY_KEYS_MAX) return
     }
   }
 
-  #expect(command: DecodedCommand, sampling: Sampling): void {
+  /** Returns the number of keys that the command declares. */
+  #expect(command: DecodedCommand, sampling: Sampling): number {
     try {
       const keys = this.#engine.declaredKeys(command)
       // Finding that a command declares no key, as an INSERT with a generated one, takes time too.
       if (keys.length === 0) sampling.onKey(false)
       for (const key of keys) sampling.onKey(this.#store.expect(key))
+      return keys.length
     } catch {
       // G7: only a later version can parse the command. Executing it reports that (R7).
+      return 0
     }
   }
 }

@@ -13,8 +13,12 @@ import { rowsToPrefetch } from '../keyspace/collections/prefetch.ts'
 import { decodeDueKey } from '../keyspace/expiry-index.ts'
 import { recordPrefix } from '../keyspace/keys.ts'
 import { decodeHeld } from '../locks/lock-codec.ts'
+import { scoreChangesOf } from '../values/zset/score-changes.ts'
 import { writePlanKeys } from '../write-plans/prefetch.ts'
 import { findCommandRow, internalCommands, KV_CODES, WRITE_PLAN_CODES } from './command-table.ts'
+
+/** A transaction stops descending trees once it has declared this many keys, because no meter limits that work. */
+const DESCENT_KEYS_MAX = 4_096
 
 /** The physical keys that `command` reads, as far as they are known without running it. */
 export function declaredKeys(state: DeclaringState, command: DecodedCommand): ByteString[] {
@@ -76,7 +80,8 @@ function declareInto(
     const names = argumentsAt(row.members, row.name, args)
     if (key === undefined) return
     const isTaking = row.group === 'list' && row.kind === 'write' && !row.flags.includes('denyoom')
-    addAll(found, rowsToPrefetch(state, databases.idOf(database), key, names, isTaking))
+    const changes = found.length < DESCENT_KEYS_MAX ? scoreChangesOf(row.name, args) : []
+    addAll(found, rowsToPrefetch(state, databases.idOf(database), key, { names, changes, isTaking }))
   }
 }
 

@@ -12,7 +12,9 @@ import { bigEndian32 } from '../../lib/big-endian.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
 import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 
-const RECORD_KIND = '\x01'
+export const RECORD_KIND = '\x01'
+/** The rows of collections (collections/row-keys.ts). */
+export const COLLECTION_KIND = '\x02'
 /** The number of bytes before the user key in a record's physical key. */
 export const RECORD_PREFIX_SIZE = 5
 /** Physical database ids are 1 to this, inclusive. */
@@ -36,6 +38,12 @@ export function recordKey(prefix: ByteString, key: Buffer): ByteString {
   for (let i = 0; i < RECORD_PREFIX_SIZE; i++) short[i] = prefix.charCodeAt(i)
   for (let i = 0; i < key.length; i++) short[RECORD_PREFIX_SIZE + i] = key[i] as number
   return short.toString('latin1', 0, RECORD_PREFIX_SIZE + key.length)
+}
+
+/** The kind of a row of a database, as a character; '' for a system row. */
+export function kindInDatabase(key: ByteString): string {
+  const isSystem = (key.charCodeAt(0) | key.charCodeAt(1) | key.charCodeAt(2) | key.charCodeAt(3)) === 0
+  return isSystem ? '' : key.charAt(4)
 }
 
 /** Every row of a physical database. */

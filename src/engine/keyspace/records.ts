@@ -145,7 +145,9 @@ export function encodeRecord(
   contentType: Buffer | null = null,
 ): Buffer {
   const valueAt = RECORD_HEADER_SIZE + (contentType === null ? 0 : 1 + contentType.length)
-  const out = pad.take(valueAt + value.length)
+  const size = valueAt + value.length
+  // C4: the store keeps the record of a collection without copying it.
+  const out = header.type === RecordType.string ? pad.take(size) : Buffer.allocUnsafe(size)
   writeRecordHeader(out, header)
   if (contentType !== null) {
     assert(contentType.length <= 255, () => `Content type has ${contentType.length} bytes, at most 255 fit`)

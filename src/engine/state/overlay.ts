@@ -84,7 +84,7 @@ export class Overlay {
   }
 
   /** Puts every change into the store, in the order the keys were first changed, and forgets them. */
-  moveTo(store: EngineStore): void {
+  moveTo(store: Pick<EngineStore, 'put'>): void {
     for (let at = 0; at < this.#size; at++) {
       store.put(this.#keys[at] as ByteString, this.#values[at] as Buffer | null)
     }

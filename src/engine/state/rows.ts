@@ -8,6 +8,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
 import { CostLimitExceeded, CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
+import { isHotRow } from '../keyspace/collections/hot-rows.ts'
 import { databaseRange } from '../keyspace/keys.ts'
 import { Overlay } from './overlay.ts'
 import {
@@ -134,13 +135,18 @@ export class Rows {
     this.#stored.cachedCost += cost
   }
 
-  /** The stored value if it is in memory; otherwise null. Only for prefetching, since it is not charged. */
+  /** The stored value if reading it does not miss; otherwise null. Only for prefetching, since it is not charged. */
   peek(key: ByteString): Buffer | null {
     try {
       return this.#store.get(key)
     } catch {
       return null
     }
+  }
+
+  /** Like peek(), but never reads a file. Returns undefined if the row is not in memory. */
+  peekCached(key: ByteString): Buffer | null | undefined {
+    return this.#store.getCached?.(key)
   }
 
   /** C2: loads all `keys` before any is used. All that are not in memory cause a single miss. */
@@ -247,7 +253,7 @@ export class Rows {
 
   commit(): void {
     this.#stored.end()
-    this.#overlay.moveTo(this.#store)
+    this.#overlay.moveTo(this.#committed)
     this.#bulk?.(this.#putBytes)
     this.#bulk = null
     this.#entryBytes += this.#stagedBytes
@@ -299,6 +305,14 @@ export class Rows {
     this.#meter.charge(COST.change + COST.keyByte * key.length + COST.valueByte * bytes)
     this.#meter.hold(WRITE_WEIGHT * added)
     return true
+  }
+
+  readonly #committed: Pick<EngineStore, 'put'> = {
+    put: (key, value) => {
+      const store = this.#store
+      if (store.putHot !== undefined && value !== null && isHotRow(key, value)) store.putHot(key, value)
+      else store.put(key, value)
+    },
   }
 
   readonly #putBytes = (record: RecordBytes): void => {

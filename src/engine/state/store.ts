@@ -42,10 +42,14 @@ export interface EngineStore {
   get(key: ByteString): Buffer | null
   /** Like get(), but may give only the prefix of the value. A store that has everything in memory needs none. */
   getPrefix?(key: ByteString): Buffer | ValuePrefix | null
+  /** Like get(), but gives undefined instead of reading a file or missing. Only prefetching needs it. */
+  getCached?(key: ByteString): Buffer | null | undefined
   /** At most `limit` rows with from <= key < to, in order, each with at least `valueBytes` of its value. */
   range(from: ByteString, to: ByteString, limit: number, valueBytes: number): readonly Row[]
   /** Copies the value. Null deletes the row. */
   put(key: ByteString, value: Buffer | null): void
+  /** C4: like put(), for a row that the entry is likely to write again. `value` is kept, so it must never change. */
+  putHot?(key: ByteString, value: Buffer): void
   /** Like put(), for bulk loads: it needs no string and no buffer for each record. */
   putBytes?(record: RecordBytes): void
   dropRange(from: ByteString, to: ByteString): void

@@ -46,6 +46,7 @@ import {
   type StoreStatus,
 } from './types.ts'
 import type { LsmVersion } from './version.ts'
+import { WriteBuffer } from './write-buffer.ts'
 
 /**
  * A compaction step writes two SSTables, as much as a flush. Sizing SSTables in proportion to memtables keeps the
@@ -101,6 +102,8 @@ class LsmTree implements Store {
   readonly #scrubber: StoreScrubber
   readonly #garbage: GarbageEstimator
   readonly #scans: LiveScans
+  /** C4: only reads of single keys look here. It is drained before anything else reads the memtable. */
+  readonly #buffer = new WriteBuffer((key, hash, value) => this.#write(key, hash, value))
   #onManifest: (index: number) => void = () => {}
   /** The index of the last completed entry. */
   #index: number
@@ -153,11 +156,20 @@ class LsmTree implements Store {
   }
 
   get(key: ByteString): Buffer | null {
-    return this.#state.get(key, this.#pins, true) as Buffer | null
+    return this.#get(key, true, true) as Buffer | null
   }
 
   getPrefix(key: ByteString): Buffer | ValuePrefix | null {
-    return this.#state.get(key, this.#pins, false)
+    return this.#get(key, false, true) as Buffer | ValuePrefix | null
+  }
+
+  getCached(key: ByteString): Buffer | null | undefined {
+    return this.#get(key, true, false) as Buffer | null | undefined
+  }
+
+  #get(key: ByteString, isWhole: boolean, mayRead: boolean): Buffer | ValuePrefix | null | undefined {
+    const hash = hashKey(key)
+    return this.#buffer.get(key, hash) ?? this.#state.get(key, hash, this.#pins, isWhole, mayRead)
   }
 
   range(
@@ -166,6 +178,7 @@ class LsmTree implements Store {
     limit: number,
     valueBytes = Number.POSITIVE_INFINITY,
   ): Row[] {
+    this.#buffer.drain()
     const pinned = this.#scans.pinnedRows(from, to, limit, valueBytes)
     if (pinned !== null) return pinned
     const scan = new LiveScan(this.#state, from, to, limit, valueBytes)
@@ -175,8 +188,20 @@ class LsmTree implements Store {
 
   put(key: ByteString, value: Buffer | null): void {
     this.#inEntry = true
-    const { active, gaps } = this.#state
     const hash = hashKey(key)
+    this.#buffer.drainKey(key, hash)
+    this.#write(key, hash, value)
+  }
+
+  putHot(key: ByteString, value: Buffer): void {
+    // A live scan must see every write. It drained the buffer when it began.
+    if (!this.#scans.areIdle) return this.put(key, value)
+    this.#inEntry = true
+    this.#buffer.set(key, hashKey(key), value)
+  }
+
+  #write(key: ByteString, hash: number, value: Buffer | null): void {
+    const { active, gaps } = this.#state
     const address = active.put(key, hash, this.#index + 1, value)
     if (value === null) this.#garbage.onDelete(key, hash)
     else gaps.onPut(key)
@@ -185,6 +210,7 @@ class LsmTree implements Store {
 
   putBytes(record: RecordBytes): void {
     this.#inEntry = true
+    this.#buffer.drain()
     const { active, gaps } = this.#state
     const address = active.putBytes(record, this.#index + 1)
     if (gaps.isEmpty && this.#scans.areIdle) return
@@ -196,6 +222,7 @@ class LsmTree implements Store {
   dropRange(from: ByteString, to: ByteString): void {
     assert(from < to, 'A dropped range must not be empty')
     this.#inEntry = true
+    this.#buffer.drain()
     this.#state.drops = this.#state.drops.with({ from, to, version: this.#index + 1 })
     this.#state.active.charge(DROP_CHARGE)
     this.#pins.drop(from, to)
@@ -204,6 +231,7 @@ class LsmTree implements Store {
 
   endEntry(index: number, term: number): void {
     assert(index > this.#index, () => `Cannot end entry ${index}: the last one was ${this.#index}`)
+    this.#buffer.drain()
     this.#index = index
     this.#term = term
     this.#inEntry = false
@@ -227,12 +255,15 @@ class LsmTree implements Store {
     done: Callback<Pin>,
     plan?: FetchPlan,
   ): void {
+    // A key that is only in the buffer would be read from the SSTables for nothing.
+    this.#buffer.drain()
     this.#fetches.fetch(
       keys,
       plan ?? { prefixes: 0, needed: keys.length, wantsPrefixes: false },
       (error, pin) => {
-        if (error !== null || ranges.length === 0) done(error, pin)
-        else this.#scans.pin(ranges, pin, done)
+        if (error !== null || ranges.length === 0) return done(error, pin)
+        this.#buffer.drain()
+        this.#scans.pin(ranges, pin, done)
       },
     )
   }
@@ -244,10 +275,12 @@ class LsmTree implements Store {
     done: Callback<Row[]>,
     valueBytes = Number.POSITIVE_INFINITY,
   ): void {
+    this.#buffer.drain()
     this.#scans.read({ from, to, limit, valueBytes }, done)
   }
 
   seek(from: ByteString, to: ByteString, fraction: number): SamplePoint | null {
+    this.#buffer.drain()
     return samplePoint(this.#state, from, to, fraction)
   }
 
@@ -397,6 +430,8 @@ class LsmTree implements Store {
   #replace(version: LsmVersion): void {
     const state = this.#state
     const old = state.version
+    // The rows of an unfinished entry are discarded with the memtable.
+    this.#buffer.drain()
     this.#statePins.clear()
     state.version = version.retain()
     state.active = new Memtable()

@@ -58,10 +58,16 @@ export class LsmState {
 
   /**
    * Returns the value, or null if the key is absent; throws MISS. The result does not depend on where a block comes
-   * from (G1). Unless `isWhole` is set, a pinned prefix may be returned instead of the value.
+   * from (G1). Unless `isWhole` is set, a pinned prefix may be returned instead of the value. `hash` is hashKey(key).
+   * Without `mayRead` it reads no file, and returns undefined where it would have to.
    */
-  get(key: ByteString, pins: KeyPins, isWhole: boolean): Buffer | ValuePrefix | null {
-    const hash = hashKey(key)
+  get(
+    key: ByteString,
+    hash: number,
+    pins: KeyPins,
+    isWhole: boolean,
+    mayRead: boolean,
+  ): Buffer | ValuePrefix | null | undefined {
     const address = this.active.find(key, hash)
     if (address !== undefined) return this.#valueAt(this.active, address, key)
     for (let i = this.sealed.length - 1; i >= 0; i--) {
@@ -75,6 +81,7 @@ export class LsmState {
       let found = lookup(run, key, hash, null)
       const isTransient = found.kind === 'missing'
       if (found.kind === 'missing') {
+        if (!mayRead) return undefined
         const block = found.table.transientBlock(found.block)
         if (block === null) throw MISS
         found = findIn(block, key)

@@ -172,9 +172,16 @@ export interface Store extends StateView {
 
   /** Like get(), but may return just the value's prefix if only that is in memory. */
   getPrefix(key: ByteString): Buffer | ValuePrefix | null
+  /** Like get(), but never reads a file or throws: it returns undefined instead. */
+  getCached(key: ByteString): Buffer | null | undefined
 
   /** A null value writes a tombstone. The write belongs to the current entry and is visible immediately. */
   put(key: ByteString, value: Buffer | null): void
+  /**
+   * C4: like put(), for a row that the entry is likely to write again. The store copies only its last value, so `value`
+   * must never change. Every read sees it at once, as after put().
+   */
+  putHot(key: ByteString, value: Buffer): void
   putBytes(record: RecordBytes): void
   /** Writes a range tombstone for [from, to). Compaction removes the keys; the caller must never read them again. */
   dropRange(from: ByteString, to: ByteString): void

@@ -29,6 +29,7 @@ export interface MapStoreOptions {
 export class MapStore implements EngineStore, StateView {
   readonly #rows = new Map<ByteString, Buffer>()
   readonly #pinned = new Set<ByteString>()
+  readonly #kept = new Set<ByteString>()
   readonly #random: Random | null
   #sorted: ByteString[] | null = null
   missShare: number
@@ -46,8 +47,12 @@ export class MapStore implements EngineStore, StateView {
   }
 
   get(key: ByteString): Buffer | null {
-    if (this.missShare > 0 && !this.#pinned.has(key)) this.#perhapsMiss()
+    if (this.#mayMiss(key)) this.#perhapsMiss()
     return this.#rows.get(key) ?? null
+  }
+
+  getCached(key: ByteString): Buffer | null | undefined {
+    return this.#mayMiss(key) ? undefined : (this.#rows.get(key) ?? null)
   }
 
   /** Always truncates, to expose a command that reads beyond the prefix. */
@@ -86,6 +91,12 @@ export class MapStore implements EngineStore, StateView {
     this.puts++
     if (value === null ? this.#rows.delete(key) : !this.#rows.has(key)) this.#sorted = null
     if (value !== null) this.#rows.set(key, Buffer.from(value))
+  }
+
+  /** Keeps the buffer itself, to expose a caller that changes it later. */
+  putHot(key: ByteString, value: Buffer): void {
+    this.put(key, value)
+    this.#rows.set(key, value)
   }
 
   dropRange(from: ByteString, to: ByteString): void {
@@ -165,6 +176,15 @@ export class MapStore implements EngineStore, StateView {
 
   release(): void {
     this.#pinned.clear()
+  }
+
+  /** Guarantees that reads of `key` never miss again. */
+  keep(key: ByteString): void {
+    this.#kept.add(key)
+  }
+
+  #mayMiss(key: ByteString): boolean {
+    return this.missShare > 0 && !this.#pinned.has(key) && !this.#kept.has(key)
   }
 
   #perhapsMiss(): void {

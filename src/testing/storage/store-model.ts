@@ -321,9 +321,10 @@ export class StoreModel {
 
   #applyToStore(changes: readonly Change[], index: number): void {
     const { store } = this.fixture
-    for (const change of changes) {
+    for (const [at, change] of changes.entries()) {
       if (change.kind !== 'put') store.dropRange(change.from, change.to)
-      else if (change.value === null || index % 2 === 0) store.put(change.key, change.value)
+      else if (change.value === null || (index + at) % 3 === 0) store.put(change.key, change.value)
+      else if (index % 2 === 0) store.putHot(change.key, change.value)
       else {
         const { key, value } = change
         const keyLength = key.length
