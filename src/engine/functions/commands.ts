@@ -1,5 +1,5 @@
 /** The commands of functions: the subcommands of FUNCTION, and the list that includes FCALL. */
-import { arrayReply, bulkReply, OK_REPLY, simpleReply, textReply } from '../../protocol/reply.ts'
+import { arrayReply, bulkReply, errorReply, OK_REPLY, simpleReply, textReply } from '../../protocol/reply.ts'
 import { type CommandRow, command, type Execute } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { FIRST_LEVEL, FUNCTIONS_LEVEL } from '../level.ts'
@@ -91,9 +91,8 @@ const flush = command(1024, 'function|flush', {
   syntax: '[( ASYNC | SYNC )]',
   summary: 'Removes all libraries.',
   execute: replying((context, args) => {
-    if (args.length > 1) throw tooManyArguments('flush')
-    if (!['sync', 'async'].includes(optionOf(args[0]) ?? 'sync'))
-      throw new LibraryError('FUNCTION FLUSH only supports SYNC|ASYNC option')
+    const refusal = refuseFlushOptions(args)
+    if (refusal !== null) return refusal
     changeLibraries(context, storedLibraries(context), [])
     return OK_REPLY
   }),
@@ -104,7 +103,7 @@ const restore = command(1025, 'function|restore', {
   syntax: 'serialized-value:string [( FLUSH | APPEND | REPLACE )]',
   summary: 'Adds the libraries of a dump.',
   execute: replying((context, args) => {
-    if (args.length > 2) throw tooManyArguments('restore')
+    if (args.length > 2) return tooManyArguments('restore')
     const policy = optionOf(args[1]) ?? 'append'
     if (!['flush', 'append', 'replace'].includes(policy))
       throw new LibraryError('Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.')
@@ -168,6 +167,13 @@ export const functionCommands: readonly CommandRow[] = [
   help,
 ]
 
+/** The error reply for the arguments of FUNCTION FLUSH; null if they are valid. */
+export function refuseFlushOptions(args: readonly Buffer[]): Buffer | null {
+  if (args.length > 1) return tooManyArguments('flush')
+  const isKnown = ['sync', 'async'].includes(optionOf(args[0]) ?? 'sync')
+  return isKnown ? null : errorReply('ERR FUNCTION FLUSH only supports SYNC|ASYNC option')
+}
+
 /** The stored libraries that must go for those of a dump. */
 function displacedBy(context: CommandContext, codes: readonly Buffer[], policy: string): StoredLibrary[] {
   const names = new Set<string>()
@@ -197,8 +203,8 @@ function optionOf(word: Buffer | undefined): string | undefined {
   return word?.toString('latin1', 0, OPTION_MAX).toLowerCase()
 }
 
-function tooManyArguments(subcommand: string): LibraryError {
-  return new LibraryError(
-    `unknown subcommand or wrong number of arguments for '${subcommand}'. Try FUNCTION HELP.`,
+function tooManyArguments(subcommand: string): Buffer {
+  return errorReply(
+    `ERR unknown subcommand or wrong number of arguments for '${subcommand}'. Try FUNCTION HELP.`,
   )
 }

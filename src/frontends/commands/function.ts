@@ -3,24 +3,36 @@
  * that would remove them. Applications send those at startup, so they get the answer for an empty set.
  */
 import { commandTable } from '../../engine/commands/command-table.ts'
+import { refuseFlushOptions } from '../../engine/functions/commands.ts'
+import { FUNCTIONS_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { checkCommand } from '../../protocol/check-command.ts'
-import { errorCodeReply, errorReply, OK_REPLY } from '../../protocol/reply.ts'
-import { type LocalCommand, localCommand } from '../local-command.ts'
+import { errorReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
+import { blockUntilReply, type LocalCommand, localCommand } from '../local-command.ts'
 
-const UPGRADING = errorCodeReply('UPGRADING')
+const STATS = { spec: must(commandTable.get('function|stats'), 'FUNCTION STATS'), database: 0, args: [] }
 
-function removing(name: string, withoutLibraries: Buffer): LocalCommand {
+function removing(name: string, withoutLibraries: (args: readonly Buffer[]) => Buffer): LocalCommand {
   const spec = must(commandTable.get(name), name)
   return {
     ...localCommand(name, { summary: spec.summary, remote: { spec, finish: (reply) => reply } }),
     spec,
-    run: (client, args) => {
+    run: (client, args, { executor }) => {
       const command = { spec, database: client.database, args: [...args] }
       const refusal = checkCommand(command)
       if (refusal !== null) return refusal
-      const slot = client.deferReply()
-      client.ask(command, (reply) => slot.answer(reply.equals(UPGRADING) ? withoutLibraries : reply))
+      const hasFunctions = (): boolean => executor.position().engineLevel >= FUNCTIONS_LEVEL
+      if (hasFunctions()) {
+        client.execute(command)
+        return null
+      }
+      // This node may only be lagging. After a read it knows the version of the cluster.
+      const answer = blockUntilReply(client)
+      client.ask(STATS, (reply) => {
+        if (isErrorReply(reply)) answer(reply)
+        else if (hasFunctions()) client.ask(command, answer)
+        else answer(withoutLibraries(command.args))
+      })
       return null
     },
   }
@@ -33,7 +45,7 @@ export const functions = localCommand('function', {
   categories: ['@slow'],
   summary: 'A container for function commands.',
   subcommands: [
-    removing('function|flush', OK_REPLY),
-    removing('function|delete', errorReply('ERR Library not found')),
+    removing('function|flush', (args) => refuseFlushOptions(args) ?? OK_REPLY),
+    removing('function|delete', () => errorReply('ERR Library not found')),
   ],
 })

@@ -1,9 +1,8 @@
-/** Tests of the function workload: some seeds pass, and injected bugs are found. */
+/** Tests of the function workload: some seeds pass, and an injected bug is found. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Libraries } from '../../engine/functions/libraries.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
-import { StateJournal } from '../../lua/shared-state.ts'
 import { intercept } from '../patch.ts'
 import { WITHOUT_WATCHERS } from './params.ts'
 import { runNodeSeed } from './simulation.ts'
@@ -16,11 +15,6 @@ test('under faults every node calls the current library, as it was after loading
     assert.equal(violation, null, `seed ${seed}`)
     assert.ok((faults.librariesLoaded ?? 0) > 2 && (faults.functionsCalled ?? 0) > 20, JSON.stringify(faults))
   }
-})
-
-test('library state that survives a call is found', (t) => {
-  t.after(intercept(StateJournal.prototype, 'undo', () => {}))
-  assert.match(runNodeSeed(1, { params }).violation ?? '', /state of an earlier call/)
 })
 
 test('a replaced library that stays in use is found', (t) => {

@@ -11,6 +11,7 @@ import { after, before, describe, test } from 'node:test'
 import { Redis as Redis5 } from 'ioredis5'
 import { Redis as Redis6 } from 'ioredis6'
 import { createClient, defineScript } from 'redis6'
+import { libraryCode } from '../engine/function-cases.ts'
 import { NO_REFUSALS, openCluster, type TestCluster } from '../processes/cluster.ts'
 import { LONG_COMMAND_TIMEOUT } from '../processes/counter-load.ts'
 import { runOrThrow } from '../processes/executables.ts'
@@ -255,6 +256,36 @@ describe('clients with scripts of their own', () => {
     connection.destroy()
   })
 
+  test('node-redis: a library is loaded, listed and called, and PUBLISH counts subscribers', async (t) => {
+    const options = {
+      socket: { port: cluster.node(1).options.redisPort },
+      commandOptions: LONG_COMMAND_TIMEOUT,
+    }
+    const [connection, subscriber] = [
+      await createClient(options).connect(),
+      await createClient(options).connect(),
+    ]
+    t.after(() => {
+      connection.destroy()
+      subscriber.destroy()
+    })
+    const bodies = {
+      announce: "return redis.call('publish', args[1], 'x')",
+      'echo no-writes': 'return {keys, args}',
+    }
+    assert.equal(await connection.functionLoad(libraryCode('shop', bodies)), 'shop')
+    const [listed] = await connection.functionList({ LIBRARYNAME: 'sh*' })
+    assert.deepEqual(
+      listed?.functions.map(({ name }) => name),
+      ['announce', 'echo'],
+    )
+    assert.deepEqual(await connection.fCallRo('echo', { keys: ['k'], arguments: ['a'] }), [['k'], ['a']])
+    await subscriber.subscribe('news', () => {})
+    assert.equal(await connection.fCall('announce', { arguments: ['news'] }), 1)
+    assert.match(await connection.info('memory'), /number_of_functions:2\r\nnumber_of_libraries:1\r\n/)
+    assert.equal(await connection.functionDelete('shop'), 'OK')
+  })
+
   test('redis-cli --eval', {
     skip: existsSync('/usr/bin/redis-cli') ? false : 'redis-cli is not installed',
   }, async () => {
@@ -287,7 +318,8 @@ test('a script in MULTI, its error among the replies', async () => {
   assert.match(String(replies?.[2]?.[0]), /Unknown Redis command called from script/)
 })
 
-test('a script that was loaded is known at every node, and still after the leader was killed', async () => {
+test('scripts and functions are known at every node, and still after the leader was killed', async () => {
+  await client(0).call('FUNCTION', 'LOAD', libraryCode('kept', { 'kept no-writes': 'return 7' }))
   const sha = String(await client(0).script('LOAD', "return redis.call('incr', KEYS[1])"))
   for (const [index, connection] of clients.entries()) {
     assert.equal(await connection.evalsha(sha, 1, 'loaded'), index + 1)
@@ -302,4 +334,5 @@ test('a script that was loaded is known at every node, and still after the leade
   assert.ok(Number(value) >= 4)
   leader.start()
   await leader.ready()
+  assert.deepEqual(await leader.command('FCALL_RO', 'kept', 0), { kind: 'integer', value: 7 })
 })

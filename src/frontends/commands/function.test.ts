@@ -1,0 +1,16 @@
+/** Tests of FUNCTION on a cluster that does not have functions yet. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { FUNCTIONS_LEVEL } from '../../engine/level.ts'
+import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
+import { fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
+
+test('R7: during an upgrade, FUNCTION answers as for an empty set and loads nothing', async (t) => {
+  const fixture = await fixtureFor(t, {}, new FakeExecutor({ engineLevel: FUNCTIONS_LEVEL - 1 }))
+  const client = await fixture.client()
+  await client.exchange(
+    ['FUNCTION LIST', 'FUNCTION FLUSH', 'FUNCTION FLUSH x', 'FUNCTION DELETE x'],
+    '*0\r\n+OK\r\n-ERR FUNCTION FLUSH only supports SYNC|ASYNC option\r\n-ERR Library not found\r\n',
+  )
+  assert.match(await client.replies('FUNCTION LOAD x'), /^-TRYAGAIN /)
+})
