@@ -61,7 +61,7 @@ const NO_SUCH_HASH =
 const NO_SCRAM =
   'a password that was set by its hash does not work on the PostgreSQL port; set it with >password'
 const TOO_MANY_PASSWORDS = `a user can have at most ${limits.accountPasswords} passwords`
-const HASHES_TOO_NEW = `password hashes require cluster version ${PASSWORD_HASHES_LEVEL}; finish the upgrade, or use >password`
+const HASHES_TOO_NEW = `password hashes require cluster version ${PASSWORD_HASHES_LEVEL}; use >password until then`
 const { changeAccount, changeTokenKeys, countLogin, readRows, writeRecord } = internalCommands
 /** A login is recorded if the last recorded one is this old, or if it follows failed attempts. */
 const LOGIN_MS = 60 * 60_000
