@@ -68,12 +68,15 @@ export function checkGroups(
       .filter(([key, isPurge]) => isPurge && key.startsWith(scope))
       .map(([key]) => key)
     const owned: Buffer[] = []
+    const busy = new Set(membersOf(rowKey(scope, RowKind.directory, 1), scope))
     let stale = 0
     for (const key of [...membersOf(rowKey(scope, RowKind.directory, 0), scope), ...deleted]) {
       const consumer = open(key, RecordType.list)
       const isDeleted = deleted.includes(key)
       if ((consumer === null || consumer.fields[0] === 1) !== isDeleted)
         faults.push('a consumer is wrongly deleted')
+      const isBusy = !isDeleted && consumer?.head.members !== 0
+      if (busy.delete(key) !== isBusy) faults.push('a consumer is wrongly listed as busy or idle')
       for (const entry of consumer === null ? [] : entriesOf(consumer)) {
         if (rowKey(scope, RowKind.member, decodePending(entry, 0).owner) !== key)
           faults.push('an owner is wrong')
@@ -81,6 +84,7 @@ export function checkGroups(
         owned.push(entry)
       }
     }
+    if (busy.size > 0) faults.push('a missing consumer is listed as busy')
     const isSame = Buffer.concat(owned.sort(Buffer.compare)).equals(Buffer.concat(entriesOf(group)))
     if (!isSame) faults.push('a group has other pending entries than its consumers')
     if (stale !== readU48(group.fields, STALE_AT)) faults.push('a group miscounts its stale entries')

@@ -87,12 +87,9 @@ export class ConsumerGroup {
     return this.#sorted(this.#names.numbers())
   }
 
-  /** The consumers that have pending entries, by name. This visits the entries or the consumers, whichever are fewer. */
+  /** The consumers that have pending entries, by name. */
   busyConsumers(): Consumer[] {
-    if (this.list.length > this.consumerCount)
-      return this.consumers().filter(({ pending }) => pending.length > 0)
-    const owners = new Set(this.list.select(EVERY_ENTRY).map(({ owner }) => owner))
-    return this.#sorted([...owners]).filter(({ isDeleted }) => !isDeleted)
+    return this.#sorted(this.#openBusy().numbers())
   }
 
   /** The group must not have a consumer of that name. */
@@ -149,6 +146,7 @@ export class ConsumerGroup {
 
   /** Writes what has changed in the group and in its consumers. */
   save(): void {
+    this.#saveBusy()
     for (const consumer of this.#consumers.values()) consumer.save()
     this.#directory?.save()
     this.list.flush()
@@ -163,6 +161,23 @@ export class ConsumerGroup {
   get #names(): NameDirectory {
     this.#directory ??= new NameDirectory(this.#host, innerScope(this.scope, RowKind.directory, 0))
     return this.#directory
+  }
+
+  /** Lists the busy consumers, so that XPENDING need not visit idle ones. Its names are their numbers, which are short. */
+  #openBusy(): NameDirectory {
+    return new NameDirectory(this.#host, innerScope(this.scope, RowKind.directory, 1))
+  }
+
+  #saveBusy(): void {
+    let busy: NameDirectory | null = null
+    for (const { number, isBusy, wasBusy } of this.#consumers.values()) {
+      if (isBusy === wasBusy) continue
+      busy ??= this.#openBusy()
+      const name = Buffer.from(String(number))
+      if (isBusy) busy.set(name, number)
+      else busy.delete(name)
+    }
+    busy?.save()
   }
 
   #open(number: number, newName: Buffer | null): Consumer {

@@ -27,6 +27,8 @@ export class Consumer {
   activeAt = NEVER_ACTIVE
   /** A deleted consumer remains until its entries have been purged from the group's list. */
   isDeleted = false
+  /** Whether it was busy when it was read or last saved. */
+  wasBusy = false
   readonly #nested: NestedCollection
 
   /** Opens a stored consumer, or with `newName` creates one. */
@@ -41,13 +43,19 @@ export class Consumer {
     this.isDeleted = fields[0] === 1
     this.seenAt = readU64(fields, 1)
     this.activeAt = readU64(fields, 9) - 1
+    this.wasBusy = this.isBusy
   }
 
   get scope(): NestedScope {
     return this.#nested.scope
   }
 
+  get isBusy(): boolean {
+    return !this.isDeleted && this.pending.length > 0
+  }
+
   save(): void {
+    this.wasBusy = this.isBusy
     this.pending.flush()
     if (this.isDeleted && this.pending.length === 0) return this.#nested.remove()
     const fields = Buffer.allocUnsafe(NAME_AT + this.name.length)

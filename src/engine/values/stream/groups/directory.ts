@@ -47,11 +47,16 @@ export class NameDirectory {
   /** Adds a name that is not in the directory, and returns its number. */
   add(name: Buffer): number {
     const number = this.#nested.rows.takeNumber()
+    this.set(name, number)
+    return number
+  }
+
+  /** For a directory that lists numbers which another one has given out. */
+  set(name: Buffer, number: number): void {
     const payload = Buffer.allocUnsafe(NUMBER_SIZE)
     writeU48(payload, 0, number)
     this.#names.set(name, payload)
     this.#isChanged = true
-    return number
   }
 
   delete(name: Buffer): void {

@@ -196,7 +196,7 @@ test('C13: charges do not depend on misses, and hardly on the numbers of entries
       assert.equal(costOf(cold, words), costOf(warm, words), JSON.stringify(words))
   }
   const lines = ['XADD s * f v', 'XREADGROUP GROUP g bob STREAMS s >', 'XCLAIM s g bob 0 50', 'XACK s g 60']
-  lines.push('XPENDING s g - + 10', 'XAUTOCLAIM s g bob 0 0 COUNT 5', 'XGROUP DESTROY s g')
+  lines.push('XPENDING s g', 'XPENDING s g - + 10', 'XAUTOCLAIM s g bob 0 0 COUNT 5', 'XGROUP DESTROY s g')
   const [small = [], large = []] = [100, 10_000].map((count) => {
     const client = withPending(count)
     const add =

@@ -5,6 +5,7 @@
  *   (no path)                     the directory of groups          directory.ts
  *   member g                      group g                          consumer-group.ts
  *   member g, directory 0         the directory of its consumers
+ *   member g, directory 1         those with pending entries
  *   member g, member c            its consumer c                   consumer.ts
  *
  * Reading, acknowledging and claiming entries therefore do not write the stream's record, and XADD touches no group.
