@@ -82,6 +82,8 @@ export function fill(client: EngineClient, { count, member, text }: DataShape): 
       )
     }
     client.run('XGROUP', 'SETID', `stream:${copy}`, GROUP, 0)
+    client.run('COPY', `stream:${copy}`, `groups:${copy}`)
+    client.run('XTRIM', `groups:${copy}`, 'MAXLEN', 0)
   }
 }
 
@@ -105,6 +107,7 @@ export function generateCall(
     if (name === 'numkeys' || name === 'numfields') return [repeats]
     if (kind === 'key') return [/dest|dst|new/.test(name) ? 'target' : `${type}:${(copy + index) % 2}`]
     if (kind === 'pattern') return ['*', `*${'a'.repeat(200)}b`, `*[${'b'.repeat(200)}]`, 'string:*', '#']
+    if (row.name === 'xrestoregroups' && kind === 'string') return [dumpOf(client, `groups:${copy}`)]
     if (name === 'serialized-value') return [dumpOf(client, `${type}:0`)]
     if (name === 'group') return [row.name === 'xgroup|create' ? `new ${random.u32()}` : GROUP]
     if (name === 'min-idle-time') return [0, 1e9]

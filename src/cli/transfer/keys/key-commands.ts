@@ -39,7 +39,8 @@ const EXISTING = `local found = {}
 for at, key in ipairs(KEYS) do found[at] = redis.call('EXISTS', key) end
 return found`
 /** A script does not know the commands of a later cluster version, whereas a client would be told to retry. */
-const KNOWS_GROUPS = "return string.find(redis.pcall('XPENDING').err, 'Unknown Redis command') and 0 or 1"
+export const KNOWS_GROUPS =
+  "return string.find(redis.pcall('XRESTOREGROUPS').err, 'number of arg') and 1 or 0"
 
 /** Bytes in JSON: a string if they are text, otherwise base64. */
 export type JsonWord = string | { readonly base64: string }
