@@ -6,7 +6,10 @@ import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
 
 test('R7: during an upgrade, FUNCTION answers as for an empty set and loads nothing', async (t) => {
-  const fixture = await fixtureFor(t, {}, new FakeExecutor({ engineLevel: FUNCTIONS_LEVEL - 1 }))
+  const engineLevel = FUNCTIONS_LEVEL - 1
+  const executor = new FakeExecutor({ engineLevel })
+  executor.overrides = { engineLevel }
+  const fixture = await fixtureFor(t, {}, executor)
   const client = await fixture.client()
   await client.exchange(
     ['FUNCTION LIST', 'FUNCTION FLUSH', 'FUNCTION FLUSH x', 'FUNCTION DELETE x'],
