@@ -29,76 +29,108 @@ export function checkGroups(
   rows: readonly Row[],
   marks: ReadonlyMap<ByteString, boolean>,
 ): string[] {
-  const faults: string[] = []
-  const unvisited = new Map<ByteString, Row[]>()
-  for (const row of rows) {
-    const scope = row.key.slice(0, -PATH_STEP_SIZE)
-    const own = unvisited.get(scope) ?? []
-    unvisited.set(scope, own)
-    own.push(row)
+  return new GroupChecker(rows, marks).run(prefix)
+}
+
+class GroupChecker {
+  readonly #faults: string[] = []
+  readonly #marks: ReadonlyMap<ByteString, boolean>
+  /** The rows of the nested collections that nothing has named so far, by their prefix. */
+  readonly #unvisited = new Map<ByteString, Row[]>()
+
+  constructor(rows: readonly Row[], marks: ReadonlyMap<ByteString, boolean>) {
+    this.#marks = marks
+    for (const row of rows) {
+      const scope = row.key.slice(0, -PATH_STEP_SIZE)
+      const own = this.#unvisited.get(scope) ?? []
+      this.#unvisited.set(scope, own)
+      own.push(row)
+    }
   }
-  const open = (scope: ByteString, type: RecordType): StoredNested | null => {
-    const [first, ...others] = unvisited.get(scope) ?? []
+
+  run(prefix: ByteString): string[] {
+    const groups = this.#membersOf(prefix, prefix)
+    this.#expect(groups.length > 0, 'the record names groups, and there are none')
+    for (const scope of groups) {
+      const group = this.#open(scope, RecordType.list)
+      this.#expect(group !== null && !this.#marks.has(scope), 'a group is missing or being removed')
+      if (group !== null) this.#checkGroup(scope, group)
+    }
+    for (const scope of this.#unvisited.keys()) {
+      this.#expect(
+        this.#marks.has(scope.slice(0, prefix.length + PATH_STEP_SIZE)),
+        'rows belong to no group or consumer',
+      )
+    }
+    return this.#faults
+  }
+
+  #checkGroup(scope: ByteString, group: StoredNested): void {
+    const deleted = [...this.#marks]
+      .filter(([key, isPurge]) => isPurge && key.startsWith(scope))
+      .map(([key]) => key)
+    const busy = new Set(this.#membersOf(rowKey(scope, RowKind.directory, 1), scope))
+    const owned: Buffer[] = []
+    let stale = 0
+    for (const key of [...this.#membersOf(rowKey(scope, RowKind.directory, 0), scope), ...deleted]) {
+      const consumer = this.#open(key, RecordType.list)
+      const entries = consumer === null ? [] : this.#entriesOf(consumer)
+      const isDeleted = deleted.includes(key)
+      this.#expect(
+        (consumer === null || consumer.fields[0] === 1) === isDeleted,
+        'a consumer is wrongly deleted',
+      )
+      this.#expect(
+        busy.delete(key) === (!isDeleted && entries.length > 0),
+        'a consumer is wrongly busy or idle',
+      )
+      for (const entry of entries) {
+        this.#expect(
+          rowKey(scope, RowKind.member, decodePending(entry, 0).owner) === key,
+          'an owner is wrong',
+        )
+        owned.push(entry)
+      }
+      if (isDeleted) stale += entries.length
+    }
+    this.#expect(busy.size === 0, 'a missing consumer is listed as busy')
+    const isSame = Buffer.concat(owned.sort(Buffer.compare)).equals(Buffer.concat(this.#entriesOf(group)))
+    this.#expect(isSame, 'a group has other pending entries than its consumers')
+    this.#expect(stale === readU48(group.fields, STALE_AT), 'a group miscounts its stale entries')
+  }
+
+  #open(scope: ByteString, type: RecordType): StoredNested | null {
+    const [first, ...others] = this.#unvisited.get(scope) ?? []
     if (first?.key !== rowKey(scope, RowKind.head, 0)) return null
-    unvisited.delete(scope)
+    this.#unvisited.delete(scope)
     const { nameAt, nameEnd } = nameIn(first.value, 0)
     const head = decodeHead(type, first.value.subarray(nameEnd))
-    if (head.rows !== others.length) faults.push(`a head counts ${head.rows} rows and has ${others.length}`)
+    this.#expect(head.rows === others.length, 'a head miscounts its rows')
     const numbered = others.map(({ key, value }) => [parseRowKey(key, scope.length).number, value] as const)
     return { fields: first.value.subarray(nameAt, nameEnd), head, rows: new Map(numbered) }
   }
-  const membersOf = (directory: ByteString, parent: ByteString): ByteString[] => {
-    const stored = open(directory, RecordType.set)
+
+  /** The prefixes below `parent` that a directory names. */
+  #membersOf(directory: ByteString, parent: ByteString): ByteString[] {
+    const stored = this.#open(directory, RecordType.set)
+    if (stored === null) return []
     const scopes: ByteString[] = []
-    for (const entries of stored?.head.entries ? [stored.head.entries] : (stored?.rows.values() ?? [])) {
+    for (const entries of stored.head.entries === null ? stored.rows.values() : [stored.head.entries]) {
       eachEntry(entries, DIRECTORY_ENTRY, (all, _at, end) =>
         scopes.push(rowKey(parent, RowKind.member, readU48(all, end))),
       )
     }
-    if (scopes.length !== (stored?.head.members ?? 0)) faults.push('a directory miscounts its names')
+    this.#expect(scopes.length === stored.head.members, 'a directory miscounts its names')
     return scopes
   }
-  const entriesOf = ({ head, rows: nodes }: StoredNested): Buffer[] => {
-    const checked = checkCountedBTree(STREAM_ORDER, head, nodes)
-    faults.push(...checked.faults)
-    return checked.entries
+
+  #entriesOf({ head, rows }: StoredNested): Buffer[] {
+    const { faults, entries } = checkCountedBTree(STREAM_ORDER, head, rows)
+    this.#faults.push(...faults)
+    return entries
   }
-  const checkGroup = (scope: ByteString, group: StoredNested): void => {
-    const deleted = [...marks]
-      .filter(([key, isPurge]) => isPurge && key.startsWith(scope))
-      .map(([key]) => key)
-    const owned: Buffer[] = []
-    const busy = new Set(membersOf(rowKey(scope, RowKind.directory, 1), scope))
-    let stale = 0
-    for (const key of [...membersOf(rowKey(scope, RowKind.directory, 0), scope), ...deleted]) {
-      const consumer = open(key, RecordType.list)
-      const isDeleted = deleted.includes(key)
-      if ((consumer === null || consumer.fields[0] === 1) !== isDeleted)
-        faults.push('a consumer is wrongly deleted')
-      const isBusy = !isDeleted && consumer?.head.members !== 0
-      if (busy.delete(key) !== isBusy) faults.push('a consumer is wrongly listed as busy or idle')
-      for (const entry of consumer === null ? [] : entriesOf(consumer)) {
-        if (rowKey(scope, RowKind.member, decodePending(entry, 0).owner) !== key)
-          faults.push('an owner is wrong')
-        if (isDeleted) stale++
-        owned.push(entry)
-      }
-    }
-    if (busy.size > 0) faults.push('a missing consumer is listed as busy')
-    const isSame = Buffer.concat(owned.sort(Buffer.compare)).equals(Buffer.concat(entriesOf(group)))
-    if (!isSame) faults.push('a group has other pending entries than its consumers')
-    if (stale !== readU48(group.fields, STALE_AT)) faults.push('a group miscounts its stale entries')
+
+  #expect(holds: boolean, fault: string): void {
+    if (!holds) this.#faults.push(fault)
   }
-  const groups = membersOf(prefix, prefix)
-  if (groups.length === 0) faults.push('the record names groups, and there are none')
-  for (const scope of groups) {
-    const group = open(scope, RecordType.list)
-    if (group === null || marks.has(scope)) faults.push('a group is missing or being removed')
-    else checkGroup(scope, group)
-  }
-  for (const scope of unvisited.keys()) {
-    if (!marks.has(scope.slice(0, prefix.length + PATH_STEP_SIZE)))
-      faults.push('rows belong to no group or consumer')
-  }
-  return faults
 }
