@@ -5,13 +5,14 @@
  * leaders are killed, and `-- groups [--jobs N] [--kills N]` does the same with a consumer group of a stream.
  * `-- large [--jobs N]` runs the queue libraries' operations on a whole queue. The exit status
  * is 1 on a failure and 2 if something is not installed. `-- postgres [NAME…]` runs PostgreSQL's drivers and the
- * ORMs on Kvorum and on PostgreSQL, which is also done if nothing is named.
+ * ORMs on Kvorum and on PostgreSQL, which is also done if nothing is named. `-- sentinel [NAME…] [--kills N]
+ * [--fault kill|transfer|freeze]` measures the pause of clients in Sentinel mode.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { withCluster } from './processes/cluster.ts'
+import { RULE_TIMES, withCluster } from './processes/cluster.ts'
 import {
   APPLICATIONS,
   type Application,
@@ -23,6 +24,12 @@ import { runFailover } from './programs/failover.ts'
 import { DRIVERS, runDriversOnKvorum, runDriversOnPostgres } from './programs/postgres/drivers.ts'
 import { ORMS, runOrm } from './programs/postgres/orms.ts'
 import { type TestEndpoint, withKvorum, withPostgres } from './programs/postgres/servers.ts'
+import {
+  LEADER_FAULTS,
+  runSentinelFailover,
+  SENTINEL_CLIENTS,
+  sentinelReport,
+} from './programs/sentinel-failover.ts'
 import { findRedisServer, startRedisServer } from './redis-server.ts'
 import { runGroupFailover } from './scenarios/consumer-group.ts'
 
@@ -37,14 +44,32 @@ const { values, positionals } = parseArgs({
     redis: { type: 'boolean', default: false },
     jobs: { type: 'string' },
     kills: { type: 'string', default: '10' },
+    fault: { type: 'string', default: 'kill' },
   },
   allowPositionals: true,
 })
 const see = (text: string): boolean => process.stdout.write(text)
 if (positionals[0] === POSTGRES) process.exitCode = await runPostgresClients(positionals.slice(1))
+else if (positionals[0] === 'sentinel') process.exitCode = await runSentinelClients(positionals.slice(1))
 else
   process.exitCode =
     (await main()) || (positionals.length === 0 && !values.redis ? await runPostgresClients([]) : 0)
+
+async function runSentinelClients(names: readonly string[]): Promise<number> {
+  const clients = SENTINEL_CLIENTS.filter(({ name }) => names.length === 0 || names.includes(name))
+  if (clients.length < names.length)
+    throw new Error(`The clients are ${SENTINEL_CLIENTS.map(({ name }) => name)}`)
+  if (!Object.hasOwn(LEADER_FAULTS, values.fault))
+    throw new Error(`The faults are ${Object.keys(LEADER_FAULTS)}`)
+  if (!areInstalled(clients)) return 2
+  const fault = values.fault as keyof typeof LEADER_FAULTS
+  console.log(
+    sentinelReport(
+      await runSentinelFailover({ clients, fault, rounds: Number(values.kills), flags: RULE_TIMES }),
+    ),
+  )
+  return 0
+}
 
 async function runPostgresClients(names: readonly string[]): Promise<number> {
   const unknown = names.find((wanted) => ![...DRIVERS, ...ORMS].some(({ name }) => name === wanted))

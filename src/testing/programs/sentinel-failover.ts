@@ -1,0 +1,185 @@
+/**
+ * Sentinel failover test: unmodified clients that know only the Sentinel ports write while the leader is killed, frozen
+ * or replaced. Each adds the numbers 1, 2, 3… to a set with its name, one at a time and 10 ms apart; a queue library
+ * adds a job that does so. It prints a line for each: the number once it is acknowledged, or the error. Any input stops
+ * the writing, and the end of the input ends the process.
+ */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { createInterface } from 'node:readline'
+import { replyText } from '../../client/reply.ts'
+import { freePorts } from '../free-ports.ts'
+import { Violation } from '../node-sim/violation.ts'
+import { type ClusterOptions, type TestCluster, withCluster } from '../processes/cluster.ts'
+import type { NodeProcess } from '../processes/node-process.ts'
+import { until } from '../processes/wait.ts'
+import { type Application, findApplication, nodeScript, PROGRAMS, ROOT } from './applications.ts'
+
+/** A client has recovered when this many writes were acknowledged after the new leader was known. */
+const RECOVERED_WRITES = 30
+
+export interface SentinelClient extends Application {
+  /** The jobs that one fault may lose, because their workers had popped them and got no reply. */
+  readonly mayLose?: number
+}
+
+export const SENTINEL_CLIENTS: readonly SentinelClient[] = [
+  ...['ioredis5', 'ioredis6', 'redis5', 'redis6'].map((name) => ({
+    name,
+    needs: `${ROOT}node_modules/${name}`,
+    ...nodeScript('sentinel-writer.mjs', name),
+  })),
+  { ...findApplication('rq'), name: 'redis-py', args: [`${PROGRAMS}sentinel_writer.py`] },
+  { ...findApplication('sidekiq'), args: [`${PROGRAMS}sentinel_writer.rb`], mayLose: 5 },
+  { ...findApplication('bullmq'), ...nodeScript('sentinel-writer.mjs', 'bullmq') },
+]
+
+interface LeaderFault {
+  begin(leader: NodeProcess): unknown
+  /** Called only when every client has recovered. */
+  end(leader: NodeProcess): unknown
+}
+
+export const LEADER_FAULTS = {
+  kill: { begin: (leader) => leader.kill(), end: (leader) => leader.restart() },
+  transfer: { begin: (leader) => leader.command('KVORUM', 'LEADER', 'TRANSFER'), end: () => {} },
+  freeze: { begin: (leader) => leader.signal('SIGSTOP'), end: (leader) => leader.signal('SIGCONT') },
+} satisfies Record<string, LeaderFault>
+
+export interface SentinelFailoverOptions {
+  readonly clients: readonly SentinelClient[]
+  readonly fault: keyof typeof LEADER_FAULTS
+  readonly rounds: number
+  readonly flags?: ClusterOptions['flags']
+}
+
+export interface SentinelFailoverResult {
+  readonly name: string
+  /** The longest time between two acknowledgements in each round. */
+  readonly pausesMs: readonly number[]
+  readonly acknowledged: number
+  /** The errors that reached the application. */
+  readonly errors: readonly string[]
+  /** Acknowledged jobs that never ran; see SentinelClient.mayLose. */
+  readonly lost: number
+}
+
+/** Throws if a client does not recover, or if an acknowledged write is missing at the end. */
+export async function runSentinelFailover(
+  options: SentinelFailoverOptions,
+): Promise<SentinelFailoverResult[]> {
+  const { clients, fault, rounds, flags = {} } = options
+  const first = await freePorts(3)
+  const ports = [first, first + 1, first + 2]
+  return withCluster(
+    { flags, nodeFlags: ports.map((port) => ({ 'sentinel-port': port })) },
+    async (cluster) => {
+      const writers = clients.map((client) => new Writer(client, ports))
+      try {
+        for (let round = 0; round < rounds; round++) await runRound(cluster, writers, LEADER_FAULTS[fault])
+        for (const writer of writers) writer.stopWriting()
+        const leader = await cluster.leader()
+        return await Promise.all(writers.map((writer) => writer.verify(leader, rounds)))
+      } finally {
+        for (const writer of writers) writer.end()
+      }
+    },
+  )
+}
+
+async function runRound(cluster: TestCluster, writers: readonly Writer[], fault: LeaderFault): Promise<void> {
+  const allWrite = (): Promise<unknown> => Promise.all(writers.map((writer) => writer.progress()))
+  await allWrite()
+  const leader = await cluster.leader()
+  const others = cluster.others(leader)
+  for (const writer of writers) writer.beginRound()
+  await fault.begin(leader)
+  await cluster.leader(others, leader)
+  await allWrite()
+  for (const writer of writers) writer.endRound()
+  await fault.end(leader)
+  await cluster.ready()
+}
+
+class Writer {
+  readonly #client: SentinelClient
+  readonly #child: ChildProcess
+  readonly #acknowledged: string[] = []
+  readonly #errors: string[] = []
+  readonly #pausesMs: number[] = []
+  #lastMs = 0
+  #longestMs = 0
+
+  constructor(client: SentinelClient, ports: readonly number[]) {
+    const env = { ...process.env, SENTINELS: ports.join(','), PYTHONDONTWRITEBYTECODE: '1' }
+    const child = spawn(client.command, client.args, { env, stdio: ['pipe', 'pipe', 'inherit'] })
+    this.#client = client
+    this.#child = child
+    child.stdin.on('error', () => {})
+    createInterface(child.stdout).on('line', (line) => this.#take(line))
+  }
+
+  progress(): Promise<boolean> {
+    const count = this.#acknowledged.length + RECOVERED_WRITES
+    return until(`${this.#client.name} to write`, (saw) => {
+      saw({ exitCode: this.#child.exitCode, errors: this.#errors.slice(-3) })
+      return this.#acknowledged.length >= count
+    })
+  }
+
+  beginRound(): void {
+    this.#longestMs = 0
+  }
+
+  endRound(): void {
+    this.#pausesMs.push(this.#longestMs)
+  }
+
+  stopWriting(): void {
+    this.#child.stdin?.write('\n')
+  }
+
+  /** A client that is stuck does not notice the end of its input. */
+  end(): void {
+    this.#child.kill('SIGTERM')
+  }
+
+  /** Waits, because queued jobs run later. The last one shows that the workers have recovered too. */
+  async verify(node: NodeProcess, rounds: number): Promise<SentinelFailoverResult> {
+    const { name, mayLose = 0 } = this.#client
+    let missing: string[] = []
+    const areStored = async (): Promise<boolean> => {
+      const acknowledged = [...this.#acknowledged]
+      const stored = new Set([await node.command('SMEMBERS', name)].flat().map(replyText))
+      missing = acknowledged.filter((number) => !stored.has(number))
+      return missing.length <= mayLose * rounds && stored.has(acknowledged.at(-1) ?? '')
+    }
+    await until(`the writes of ${name}`, areStored).catch((cause: unknown) => {
+      throw new Violation(`${name} lost the acknowledged writes ${missing.join(', ')} (${cause})`)
+    })
+    const acknowledged = this.#acknowledged.length
+    return { name, pausesMs: this.#pausesMs, acknowledged, errors: this.#errors, lost: missing.length }
+  }
+
+  #take(line: string): void {
+    if (!/^\d+$/.test(line)) return void this.#errors.push(line)
+    const nowMs = performance.now()
+    this.#acknowledged.push(line)
+    this.#longestMs = Math.max(this.#longestMs, nowMs - this.#lastMs)
+    this.#lastMs = nowMs
+  }
+}
+
+/** A Markdown table of the results, followed by the distinct errors. */
+export function sentinelReport(results: readonly SentinelFailoverResult[]): string {
+  const rows = results.map(({ name, pausesMs, acknowledged, errors, lost }) => {
+    const sorted = pausesMs.map(Math.round).sort((a, b) => a - b)
+    const cells = [name, sorted[sorted.length >> 1], sorted.at(-1), acknowledged, errors.length, lost]
+    return `| ${cells.join(' | ')} |`
+  })
+  return [
+    '| Client | Median pause (ms) | Longest pause (ms) | Acknowledged | Errors | Popped jobs lost |',
+    '|---|---|---|---|---|---|',
+    ...rows,
+    ...results.flatMap(({ name, errors }) => [...new Set(errors)].map((error) => `${name}: ${error}`)),
+  ].join('\n')
+}
