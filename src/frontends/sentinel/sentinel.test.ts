@@ -11,6 +11,7 @@ import type { FrontendConfig } from '../settings/config.ts'
 import { memberId } from './topology.ts'
 
 const ADDRESS = 'SENTINEL get-master-addr-by-name mymaster'
+const SUBSCRIBED = '*3\r\n$9\r\nsubscribe\r\n$14\r\n+switch-master\r\n:1\r\n'
 const NOAUTH = '-NOAUTH Authentication required.\r\n'
 
 function words(...all: string[]): string {
@@ -159,12 +160,28 @@ describe('events', () => {
     await sentinel.exchange(['PING'], words('pong', ''))
   })
 
+  test("after a crash, but not after a transfer, ioredis' failover detector hears of the switch late", async (t) => {
+    const { sentinel, connect, executor, clock } = await open(t)
+    const detector = await connect()
+    const switched = (from: number, to: number): string =>
+      words('message', '+switch-master', `mymaster 10.0.0.${from} 6379 10.0.0.${to} 6379`)
+    await detector.exchange(['CLIENT SETINFO LIB-NAME ioredis'], '+OK\r\n')
+    for (const client of [sentinel, detector]) await client.exchange(['SUBSCRIBE +switch-master'], SUBSCRIBED)
+    executor.changeLeader(statusOf(3))
+    for (const client of [sentinel, detector]) await client.expect(switched(2, 3))
+    executor.changeLeader(statusOf(1, [3]))
+    await sentinel.expect(switched(3, 1))
+    executor.changeLeader(statusOf(2, [3]))
+    await sentinel.expect(switched(1, 2))
+    await detector.exchange(['PING'], words('pong', ''))
+    clock.advance(300)
+    await detector.expect(switched(3, 1), switched(1, 2))
+    await sentinel.exchange(['PING'], words('pong', ''))
+  })
+
   test('a leader that was removed is still the old master of the switch', async (t) => {
     const { sentinel, executor, clock } = await open(t)
-    await sentinel.exchange(
-      ['SUBSCRIBE +switch-master'],
-      '*3\r\n$9\r\nsubscribe\r\n$14\r\n+switch-master\r\n:1\r\n',
-    )
+    await sentinel.exchange(['SUBSCRIBE +switch-master'], SUBSCRIBED)
     const peers = must(statusOf(0).peers, 'peers').filter(({ member }) => member.peerId !== 2)
     executor.overrides = { peers, leader: '' }
     clock.advance(100)
@@ -175,9 +192,8 @@ describe('events', () => {
   test('the channels of the two ports are separate', async (t) => {
     const { sentinel, fixture, executor } = await open(t)
     const [publisher, subscriber] = [await fixture.client(), await fixture.client()]
-    const subscribed = '*3\r\n$9\r\nsubscribe\r\n$14\r\n+switch-master\r\n:1\r\n'
     for (const client of [sentinel, subscriber])
-      await client.exchange(['SUBSCRIBE +switch-master'], subscribed)
+      await client.exchange(['SUBSCRIBE +switch-master'], SUBSCRIBED)
     await publisher.exchange(['PUBLISH +switch-master forged'], ':1\r\n')
     executor.changeLeader(statusOf(1))
     await sentinel.expect(words('message', '+switch-master', 'mymaster 10.0.0.2 6379 10.0.0.1 6379'))

@@ -5,7 +5,8 @@
 import type { NodeStatus } from '../../api/execute.ts'
 import type { Timer } from '../../lib/clock.ts'
 import type { FrontendContext } from '../context.ts'
-import { emptyTopology, eventsBetween, liveMaster, type SentinelTopology, topologyOf } from './topology.ts'
+import { SentinelEventPublisher } from './event-publisher.ts'
+import { emptyTopology, liveMaster, type SentinelTopology, topologyOf } from './topology.ts'
 
 /** A change of the leader is reported at once. Other changes, such as a member that falls silent, are polled. */
 const POLL_MS = 100
@@ -13,15 +14,15 @@ const POLL_MS = 100
 export class TopologyWatcher {
   readonly #frontend: FrontendContext
   #topology: SentinelTopology
-  /** The last topology that had a master. A leader that is removed is still the old master of the next switch. */
-  #announced: SentinelTopology
+  readonly #events: SentinelEventPublisher
   readonly #waiting = new Map<() => void, Timer>()
   readonly #stopListening: () => void
   #poller: Timer | null = null
 
   constructor(frontend: FrontendContext) {
     this.#frontend = frontend
-    this.#topology = this.#announced = emptyTopology(frontend.config.sentinelMasterName)
+    this.#topology = emptyTopology(frontend.config.sentinelMasterName)
+    this.#events = new SentinelEventPublisher(frontend.pushes.sentinel, frontend.clock, this.#topology)
     this.#stopListening = frontend.executor.watchLeader(() =>
       frontend.clock.defer(() => {
         if (this.#poller !== null) this.#refresh()
@@ -58,15 +59,9 @@ export class TopologyWatcher {
   }
 
   #refresh(): void {
-    const { executor, pushes } = this.#frontend
-    const topology = this.view(executor.status())
-    this.#topology = topology
-    if (topology.master === null) return
-    const events = eventsBetween(this.#announced, topology)
-    this.#announced = topology
-    pushes.sentinel.begin(events.length)
-    for (const [channel, message] of events) pushes.sentinel.send(Buffer.from(channel), Buffer.from(message))
-    if (liveMaster(topology) !== null) this.#release()
+    this.#topology = this.view(this.#frontend.executor.status())
+    this.#events.publish(this.#topology)
+    if (liveMaster(this.#topology) !== null) this.#release()
   }
 
   #release(): void {

@@ -106,22 +106,27 @@ class Writer {
   readonly #acknowledged: string[] = []
   readonly #errors: string[] = []
   readonly #pausesMs: number[] = []
+  /** The end of its standard error, where ioredis reports every Sentinel that is down. */
+  #diagnostics = ''
   #lastMs = 0
   #longestMs = 0
 
   constructor(client: SentinelClient, ports: readonly number[]) {
     const env = { ...process.env, SENTINELS: ports.join(','), PYTHONDONTWRITEBYTECODE: '1' }
-    const child = spawn(client.command, client.args, { env, stdio: ['pipe', 'pipe', 'inherit'] })
+    const child = spawn(client.command, client.args, { env })
     this.#client = client
     this.#child = child
     child.stdin.on('error', () => {})
+    child.stderr.on('data', (chunk) => {
+      this.#diagnostics = `${this.#diagnostics}${chunk}`.slice(-1_000)
+    })
     createInterface(child.stdout).on('line', (line) => this.#take(line))
   }
 
   progress(): Promise<boolean> {
     const count = this.#acknowledged.length + RECOVERED_WRITES
     return until(`${this.#client.name} to write`, (saw) => {
-      saw({ exitCode: this.#child.exitCode, errors: this.#errors.slice(-3) })
+      saw({ exitCode: this.#child.exitCode, errors: this.#errors.slice(-3), stderr: this.#diagnostics })
       return this.#acknowledged.length >= count
     })
   }

@@ -28,6 +28,8 @@ export class Broker {
   readonly #matcher = new PatternMatcher()
   /** How many more frames the current batch may send to subscribers. */
   #deliveriesLeft = 0
+  /** Selects the subscribers that get the current batch. Undefined selects all. */
+  #isReceiver: ((client: RedisClient) => boolean) | undefined
 
   constructor(log: LogFunction) {
     this.#log = log
@@ -67,7 +69,8 @@ export class Broker {
   }
 
   /** Starts a batch of messages to this many channels. They share one budget for matching and for deliveries. */
-  begin(channels: number): void {
+  begin(channels: number, isReceiver?: (client: RedisClient) => boolean): void {
+    this.#isReceiver = isReceiver
     this.#deliveriesLeft = limits.commandDeliveries
     this.#matcher.begin(channels, this.subscriptions.pattern.size)
   }
@@ -99,6 +102,7 @@ export class Broker {
     }
     let count = 0
     for (const client of audience.clients) {
+      if (this.#isReceiver?.(client) === false) continue
       client.push(frame.in(client.protocol))
       count++
     }
