@@ -47,7 +47,7 @@ uses deploy/kalamdb, or deploy/docker if containers or volumes of that project a
 Environment:
   KVORUM_PASSWORD      the cluster password
   CLUSTER_DATA         with --local: the data directory
-  CLUSTER_REDIS_PORT, CLUSTER_HTTP_PORT, CLUSTER_PEER_PORT, CLUSTER_POSTGRES_PORT
+  CLUSTER_REDIS_PORT, CLUSTER_HTTP_PORT, CLUSTER_PEER_PORT, CLUSTER_POSTGRES_PORT, CLUSTER_SENTINEL_PORT
                        with --local: the ports of node 1
   CLUSTER_DEPLOY       with --docker: kalamdb or docker, to choose the project explicitly
 TEXT
@@ -211,6 +211,7 @@ start_local() {
   if [[ ! -f "$DATA/cluster.json" ]]; then
     ports=(--nodes "$NODES" --redis-port "$REDIS_PORT" --http-port "$HTTP_PORT" --peer-port "$PEER_PORT")
     if [[ -n "${CLUSTER_POSTGRES_PORT:-}" ]]; then ports+=(--postgres-port "$CLUSTER_POSTGRES_PORT"); fi
+    if [[ -n "${CLUSTER_SENTINEL_PORT:-}" ]]; then ports+=(--sentinel-port "$CLUSTER_SENTINEL_PORT"); fi
   fi
   kvorum cluster start --data "$DATA" ${ports[@]+"${ports[@]}"}
 }

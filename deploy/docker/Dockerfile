@@ -45,8 +45,8 @@ USER 1000:1000
 WORKDIR /data
 VOLUME /data
 # The Redis port, the HTTP port (which also accepts the other client protocols) and the peer port. The PostgreSQL port
-# is open only with KVORUM_POSTGRES_PORT=5432.
-EXPOSE 5432 6379 8080 9090
+# is open only with KVORUM_POSTGRES_PORT=5432, and the Sentinel port only with KVORUM_SENTINEL_PORT=26379.
+EXPOSE 5432 6379 8080 9090 26379
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=10s --start-period=30s --retries=3 CMD ["node", "/app/bin/kvorum.js", "health"]
 ENTRYPOINT ["node", "/app/bin/kvorum.js"]

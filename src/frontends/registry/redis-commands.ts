@@ -43,7 +43,7 @@ export const refusedCommands: readonly RefusedCommands[] = [
     names: 'sentinel',
     reason: 'the command must fail, or clients would mistake the node for a Sentinel',
     literal:
-      'ERR Sentinel is not supported or needed: every node accepts every command and forwards writes to the leader',
+      'ERR Sentinel is not served on this port: start the nodes with --sentinel-port, and connect to that port',
   },
   { topic: 'Modules', names: 'module|load module|loadex module|unload', reason: NO_MODULES },
   {
