@@ -10,7 +10,18 @@ import type { RedisClient } from '../connection/client.ts'
 import type { Broker } from '../push/pubsub/broker.ts'
 import { eventsBetween, type SentinelTopology } from './topology.ts'
 
-const DETECTOR_DELAY_MS = 300
+const DETECTOR_DELAY_MS = 3_000
+
+/** Every ioredis connection begins with INFO, unless it is a detector or its application has turned that off. */
+const haveSentInfo = new WeakSet<RedisClient>()
+
+export function noteInfoFrom(client: RedisClient): void {
+  haveSentInfo.add(client)
+}
+
+function isDetector(client: RedisClient): boolean {
+  return client.libName.startsWith('ioredis') && !haveSentInfo.has(client)
+}
 
 export class SentinelEventPublisher {
   readonly #broker: Broker
@@ -41,12 +52,7 @@ export class SentinelEventPublisher {
   }
 
   #sendSparingDetectors(channel: string, message: string): void {
-    const { subscriptions } = this.#broker
-    const isDetector = (client: RedisClient): boolean =>
-      client.libName.startsWith('ioredis') &&
-      subscriptions.of(client)?.size === 1 &&
-      subscriptions.of(client)?.channel.size === 1
-    const detectors = new Set(subscriptions.clients().filter(isDetector))
+    const detectors = new Set(this.#broker.subscriptions.clients().filter(isDetector))
     this.#send(channel, message, (client) => !detectors.has(client))
     this.#delayed++
     this.#clock.setTimer(DETECTOR_DELAY_MS, () => {

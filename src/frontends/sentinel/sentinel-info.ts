@@ -5,6 +5,7 @@ import { chosenSections, type InfoFields, sectionText } from '../commands/info.t
 import { statusFor } from '../commands/kvorum.ts'
 import { type LocalCommand, localCommand } from '../local-command.ts'
 import { REDIS_VERSION } from '../version.ts'
+import { noteInfoFrom } from './event-publisher.ts'
 import { memberId, type SentinelTopology } from './topology.ts'
 import type { TopologyWatcher } from './topology-watcher.ts'
 
@@ -13,6 +14,7 @@ export function sentinelInfo(watcher: TopologyWatcher): LocalCommand {
     syntax: '[section:string]...',
     summary: 'Returns the server and sentinel sections.',
     run: (client, args, frontend) => {
+      noteInfoFrom(client)
       const status = statusFor(client, frontend)
       const server: InfoFields = [
         ['redis_version', REDIS_VERSION],

@@ -154,12 +154,13 @@ class Writer {
     let missing: string[] = []
     const areStored = async (): Promise<boolean> => {
       const acknowledged = [...this.#acknowledged]
-      const stored = new Set([await node.command('SMEMBERS', name)].flat().map(replyText))
+      const members = await node.command('SMEMBERS', name)
+      const stored = new Set('items' in members ? members.items.map(replyText) : [])
       missing = acknowledged.filter((number) => !stored.has(number))
       return missing.length <= mayLose * rounds && stored.has(acknowledged.at(-1) ?? '')
     }
     await until(`the writes of ${name}`, areStored).catch((cause: unknown) => {
-      throw new Violation(`${name} lost the acknowledged writes ${missing.join(', ')} (${cause})`)
+      throw new Violation(`Acknowledged writes of ${name} are missing: ${missing.join(', ')} (${cause})`)
     })
     const acknowledged = this.#acknowledged.length
     return { name, pausesMs: this.#pausesMs, acknowledged, errors: this.#errors, lost: missing.length }
