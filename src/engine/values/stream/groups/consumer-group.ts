@@ -163,7 +163,7 @@ export class ConsumerGroup {
     return this.#directory
   }
 
-  /** Lists the busy consumers, so that XPENDING need not visit idle ones. Its names are their numbers, which are short. */
+  /** Lists the busy consumers, so that XPENDING need not visit idle ones. It names them by their numbers. */
   #openBusy(): NameDirectory {
     return new NameDirectory(this.#host, innerScope(this.scope, RowKind.directory, 1))
   }
