@@ -36,6 +36,8 @@ const CHUNK = 32 * 1024 * 1024
 const OWN_CHUNK = CHUNK / 4
 /** Below this length, a loop over code units is faster than a call into native code. */
 const SHORT_KEY = 48
+/** Up to this length, set() is faster than fill(). */
+const SHORT_VALUE = 128
 
 /** The bytes in an abbreviated key: as many as keep the number below 2^41. */
 export const ABBREVIATION_BYTES = 5
@@ -71,7 +73,7 @@ export class Arena {
     const address = this.#allocate(version, key.length, value === null ? -1 : value.length)
     const chunk = this.chunkOf(address)
     writeKey(chunk, keyStart(address), key)
-    if (value !== null) chunk.set(value, keyStart(address) + key.length)
+    if (value !== null) writeValue(chunk, keyStart(address) + key.length, value)
     return address
   }
 
@@ -268,6 +270,12 @@ function recordValue(chunk: Buffer, offset: number): Buffer | null {
   if (size === DELETED) return null
   const start = offset + HEADER_SIZE + readU32(chunk, offset + 8)
   return chunk.subarray(start, start + size)
+}
+
+/** V8's set() copies to and from shared memory byte by byte unless both sides are aligned, but fill() uses memcpy. */
+export function writeValue(target: Buffer, offset: number, value: Uint8Array): void {
+  if (value.length > SHORT_VALUE) target.fill(value, offset, offset + value.length)
+  else target.set(value, offset)
 }
 
 /** Writes the bytes of `key` at `offset`. The caller ensures that they fit. */

@@ -154,7 +154,7 @@ export class SSTableIndex implements SortedKeys {
   readonly #crcs: number
   readonly #separators: number
   readonly #keys: number
-  /** A search starts here, because consecutive lookups of a join or an index scan are often in one block. */
+  /** This block is tried first, because consecutive lookups of a join or an index scan are often in one block. */
   #lastFound = 0
 
   constructor(bytes: Buffer) {
@@ -179,7 +179,8 @@ export class SSTableIndex implements SortedKeys {
     const last = this.#lastFound
     const isAbove = last + 1 < this.count && this.compareKey(last + 1, key, 0) <= 0
     if (!isAbove && (last === 0 || this.compareKey(last, key, 0) <= 0)) return last
-    const block = isAbove ? searchKeys(this, last + 2, this.count, key) : searchKeys(this, 1, last, key)
+    // A search of the whole index always begins with the same few keys, which stay in the CPU's cache.
+    const block = searchKeys(this, 1, this.count, key)
     this.#lastFound = block >= 0 ? block : ~block - 1
     return this.#lastFound
   }

@@ -3,7 +3,7 @@ import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { readU32, readU64, writeU32, writeU64 } from '../../lib/bytes.ts'
 import { writeVarint } from '../../lib/varint.ts'
-import { writeKey } from './arena.ts'
+import { writeKey, writeValue } from './arena.ts'
 
 /** The most bytes that one integer takes. */
 const VARINT_MAX_SIZE = 8
@@ -47,7 +47,7 @@ export class VarintWriter {
 
   bytes(bytes: Uint8Array): void {
     this.#room(bytes.length)
-    this.#buffer.set(bytes, this.#size)
+    writeValue(this.#buffer, this.#size, bytes)
     this.#size += bytes.length
   }
 

@@ -39,7 +39,7 @@ export function childAt(node: Buffer, at: number): BTreeChild {
   const textAt = countAt + varintSize(count)
   const tag = readVarint(node, textAt)
   const separatorAt = textAt + varintSize(tag)
-  return { at, number, count, separatorAt, end: separatorAt + tag / 2 }
+  return { at, number, count, separatorAt, end: separatorAt + (tag >>> 1) }
 }
 
 /** A child, and the number of entries before it. */
@@ -63,19 +63,21 @@ export function childOfRank(node: Buffer, rank: number): FoundChild {
 
 /** The child below which `key` belongs. */
 export function childOfKey(node: Buffer, key: Buffer): FoundChild {
+  let found = CONTENT_AT
   let before = 0
-  for (let at = CONTENT_AT; ; ) {
+  for (let at = CONTENT_AT, passed = 0; at < node.length; ) {
     const countAt = skipVarint(node, at)
-    const end = skipText(node, skipVarint(node, countAt))
-    if (end === node.length) return { child: childAt(node, at), before }
-    const textAt = skipVarint(node, skipVarint(node, end))
-    const separatorEnd = skipText(node, textAt)
-    if (compareBytes(node, skipVarint(node, textAt), separatorEnd, key, 0) > 0) {
-      return { child: childAt(node, at), before }
-    }
-    before += readVarint(node, countAt)
+    const textAt = skipVarint(node, countAt)
+    const separatorAt = skipVarint(node, textAt)
+    const end = separatorAt + (readVarint(node, textAt) >>> 1)
+    // The first child's separator is empty, so it is never above the key.
+    if (compareBytes(node, separatorAt, end, key, 0) > 0) break
+    found = at
+    before = passed
+    passed += readVarint(node, countAt)
     at = end
   }
+  return { child: childAt(node, found), before }
 }
 
 function skipVarint(bytes: Buffer, at: number): number {
@@ -86,7 +88,7 @@ function skipVarint(bytes: Buffer, at: number): number {
 
 /** The offset after an inline text. */
 function skipText(bytes: Buffer, at: number): number {
-  return skipVarint(bytes, at) + readVarint(bytes, at) / 2
+  return skipVarint(bytes, at) + (readVarint(bytes, at) >>> 1)
 }
 
 export function childrenOf(node: Buffer): BTreeChild[] {
@@ -117,7 +119,9 @@ export function withChildren(
   let size = node.length - (end - start)
   for (const child of children) size += childSize(child)
   const out = Buffer.allocUnsafe(size)
-  copyRange(out, 0, node, 0, start)
+  // Usually only a count changes, and one copy of everything is quicker than two of parts.
+  const isSameSize = size === node.length
+  copyRange(out, 0, node, 0, isSameSize ? size : start)
   let at = start
   for (const { number, count, separator } of children) {
     at = writeVarint(out, at, number)
@@ -126,7 +130,7 @@ export function withChildren(
     copyInto(out, at, separator)
     at += separator.length
   }
-  copyRange(out, at, node, end, node.length)
+  if (!isSameSize) copyRange(out, at, node, end, node.length)
   return out
 }
 
