@@ -23,7 +23,8 @@
  *
  * All take --quick (a short, rough run) and --json FILE. --turns may be repeated. It, --caches, --http, --sql, --scans,
  * --pgbench, --copy, --bullmq and the default take --rounds N. --growth takes --folder DIR, where the data is kept, and
- * --minutes N, after which the next run resumes. --collections takes --members N,N… and --types list,set,hash,zset.
+ * --minutes N, after which the next run resumes. --collections takes --members N,N…, --types list,set,hash,zset and
+ * --seconds N, the length of one run.
  * --tpch takes --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next
  * run. --tpcb takes --rounds N, --scale N and --protocol simple|extended|prepared.
  */
@@ -63,6 +64,7 @@ const { values } = parseArgs({
     caches: { type: 'boolean', default: false },
     collections: { type: 'boolean', default: false },
     members: { type: 'string', default: '1000,1000000' },
+    seconds: { type: 'string', default: '1' },
     types: { type: 'string', default: '' },
     waiting: { type: 'boolean', default: false },
     bullmq: { type: 'boolean', default: false },
@@ -84,7 +86,7 @@ const { values } = parseArgs({
   },
 })
 
-function positive(name: 'rounds' | 'minutes'): number {
+function positive(name: 'rounds' | 'minutes' | 'seconds'): number {
   const number = Number(values[name])
   assert.ok(number > 0, `--${name} requires a number above 0`)
   return number
@@ -104,7 +106,8 @@ function bench(): Promise<readonly object[]> {
   if (caches) return cachesBench(rounds, 8_000 * share, print)
   if (collections) {
     const types = values.types.split(',').filter((name) => name !== '')
-    return collectionsBench({ sizes: values.members.split(',').map(Number), types, ms: 1_000 * share }, print)
+    const sizes = values.members.split(',').map(Number)
+    return collectionsBench({ sizes, types, ms: 1_000 * positive('seconds') * share }, print)
   }
   if (waiting) return blockingBench(1_000, 15_000 * share, print)
   if (values.bullmq) return bullmqBench(rounds, 10_000 * share, print)
