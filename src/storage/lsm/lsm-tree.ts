@@ -194,10 +194,10 @@ class LsmTree implements Store {
   }
 
   putHot(key: ByteString, value: Buffer): void {
-    // A live scan must see every write. It drained the buffer when it began.
-    if (!this.#scans.areIdle) return this.put(key, value)
     this.#inEntry = true
-    this.#buffer.set(key, hashKey(key), value)
+    // A live scan must see every write. It drained the buffer when it began.
+    if (this.#scans.areIdle) this.#buffer.set(key, hashKey(key), value)
+    else this.#write(key, hashKey(key), value)
   }
 
   #write(key: ByteString, hash: number, value: Buffer | null): void {

@@ -6,9 +6,14 @@ import type { Store } from '../../storage/lsm/types.ts'
 /** `observe` is called after each record. It may keep the value. */
 export function observePuts(store: Store, observe: Store['put']): void {
   const put = store.put.bind(store)
+  const putHot = store.putHot.bind(store)
   const putBytes = store.putBytes.bind(store)
   store.put = (key, value) => {
     put(key, value)
+    observe(key, value)
+  }
+  store.putHot = (key, value) => {
+    putHot(key, value)
     observe(key, value)
   }
   store.putBytes = (record) => {
