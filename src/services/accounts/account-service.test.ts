@@ -115,8 +115,8 @@ const BY_PASSWORD = { kind: 'add', secret: Buffer.from('secret') } as const
 
 test('a hash admits its password, is not stored, and is no password itself', async () => {
   const node = new Node()
-  await node.make('ann', 'other')
-  assert.equal(await node.edit('ann', {}, { passwords: [BY_HASH, BY_HASH] }), null)
+  const passwords = [BY_HASH, BY_HASH, { kind: 'add', secret: Buffer.from('other') }] as const
+  assert.equal(await node.change('ann', () => ({ account: newAccount('ann', null), passwords })), null)
   const login = await node.logIn('ann', 'secret')
   assert.ok(login.kind === 'right')
   const account = must(login.account.now, 'account')
@@ -152,6 +152,14 @@ test('setting the password itself replaces its hash, and allows SCRAM without en
   )
   const failure = await node.edit('ann', {}, { passwords: [{ ...BY_HASH, kind: 'remove' }] })
   assert.match(JSON.stringify(failure), /removed with <password or resetpass/)
+})
+
+test('removing a hash is refused if its password could keep working', async () => {
+  const node = new Node()
+  await node.make('ann', 'secret')
+  await node.edit('ann', {}, { passwords: [BY_HASH] })
+  const failure = await node.edit('ann', {}, { passwords: [{ ...BY_HASH, kind: 'remove' }] })
+  assert.match(JSON.stringify(failure), /would keep working; use <password or resetpass/)
 })
 
 test('R7: a hash is refused while older nodes could not read its account', async () => {

@@ -58,6 +58,9 @@ const NO_SUCH_PASSWORD = 'the password to remove is not set for this user'
 const NO_SUCH_HASH =
   'no password of this user was set with this hash; ' +
   'one that was set with >password is removed with <password or resetpass'
+const HASH_MAY_HAVE_TWIN =
+  'this hash may also belong to an earlier password that was set with >password, which would keep working; ' +
+  'use <password or resetpass'
 const NO_SCRAM =
   'a password that was set by its hash does not work on the PostgreSQL port; set it with >password'
 const TOO_MANY_PASSWORDS = `a user can have at most ${limits.accountPasswords} passwords`
@@ -374,7 +377,11 @@ export class AccountService implements Accounts, EffectsListener {
       if (id === null) return done(null)
       if (id === 0) return done(isHash ? NO_SUCH_HASH : NO_SUCH_PASSWORD)
       const left = without(verifiers, id)
-      if (isHash) return done(left)
+      if (isHash) {
+        // A password that is set after its hash replaces it. An earlier one cannot be compared with the hash.
+        const first = verifiers.find((verifier) => verifier.id === id || !verifier.isOfHash)
+        return done(first?.id === id ? left : HASH_MAY_HAVE_TWIN)
+      }
       // The same password may also have been set by its hash.
       const ofHashes = left.filter(({ isOfHash }) => isOfHash)
       this.#passwords.find(ofHashes, secret, (twin) => done(twin === null ? null : without(left, twin)))

@@ -92,7 +92,9 @@ describe('ACL', () => {
           'ACL',
           ...(random.below(2) === 0 ? (commands[0] as () => string[])() : pick(commands)()),
         ]
-        const [ours, theirs] = await Promise.all([client.text(...words), redis.client.text(...words)])
+        const [first, theirs] = await Promise.all([client.text(...words), redis.client.text(...words)])
+        // Where !hash is refused, the remedy in its error must do the same.
+        const ours = /would keep working/.test(first) ? await client.text(...words.with(-1, '<three')) : first
         assert.equal(comparable(words, ours), comparable(words, theirs), `${i}: ${words.join(' ')}`)
       }
     } finally {
