@@ -90,7 +90,7 @@ function checkFunctionNames(
   const seen = new Set<string>()
   for (const name of names) {
     const holder = libraryOfFunction(context, name)
-    if (seen.has(name.toLowerCase()) || (holder !== null && !freed.has(holder.name)))
+    if (seen.has(name.toLowerCase()) || (holder !== null && !freed.has(holder)))
       throw new LibraryError(`Function ${name} already exists`)
     seen.add(name.toLowerCase())
   }

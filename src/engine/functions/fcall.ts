@@ -45,13 +45,13 @@ function call(context: CommandContext, args: readonly Buffer[], isRead: boolean)
   const [given, keyCount] = args as [Buffer, Buffer]
   if (given.length > limits.functionNameBytes) return NOT_FOUND
   const wanted = given.toString('latin1').toLowerCase()
-  const found = libraryOfFunction(context, wanted)
-  if (found === null) return NOT_FOUND
+  const library = libraryOfFunction(context, wanted)
+  if (library === null) return NOT_FOUND
   const count = parseInteger(keyCount)
   if (count === null) return BAD_KEY_COUNT
   const refusal = refuseKeyCount(count, args)
   if (refusal !== null) return refusal
-  const { functions, tables } = loadedLibrary(context, found.name, found.sha)
+  const { functions, tables } = loadedLibrary(context, library)
   const { name, flags, callback } = must(functions.get(wanted), 'a stored function')
   const isReadOnly = flags.includes('no-writes')
   if (isRead && !isReadOnly) return MAY_WRITE

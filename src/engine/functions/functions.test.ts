@@ -130,6 +130,25 @@ describe('stored libraries', () => {
     assert.equal(client.run('FUNCTION', 'STATS'), statistics)
   })
 
+  test('R20: a removal that is rolled back does not make the node load the library again', (t) => {
+    const client = withLibrary({ f: 'return 1' })
+    const get = t.mock.method(client.store, 'get')
+    const commands = [
+      ['FUNCTION', 'DELETE', 'lib'],
+      ['EVAL', 'while true do end', 0],
+    ]
+    const readsOfCall = (): number => {
+      get.mock.resetCalls()
+      assert.equal(client.run('FCALL', 'f', 0), ':1\r\n')
+      return get.mock.callCount()
+    }
+    const whenLoaded = readsOfCall()
+    withCostLimit(20_000_000, () => client.transaction(commands))
+    assert.equal(readsOfCall(), whenLoaded)
+    restart(client)
+    assert.equal(readsOfCall(), whenLoaded + 1)
+  })
+
   test('FUNCTION FLUSH leaves no rows', () => {
     const client = withLibrary({ f: '', g: '' })
     client.run('FUNCTION', 'LOAD', 'REPLACE', libraryCode('lib', { H: '' }))

@@ -1,7 +1,6 @@
 /** What an engine keeps in memory about function libraries: their replicated totals, and a cache of the loaded ones. */
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
-import { limits } from '../../protocol/limits.ts'
 import type { LoadedLibrary } from './loaded-library.ts'
 
 /** In the order in which they are stored. */
@@ -24,38 +23,40 @@ export class Libraries {
   /** Includes the changes of the executing command. */
   totals = NO_LIBRARIES
   #committed = NO_LIBRARIES
-  /** By name. It is not replicated state, and may hold the libraries of commands that were undone. */
+  /**
+   * The committed libraries that this node has loaded, by name. Loading is not charged, so a command that is undone or
+   * attempted again must leave them here.
+   */
   readonly #cache = new Map<string, LoadedLibrary>()
-  #cacheBytes = 0
+  /** The libraries that the executing command has stored, or removed (null). */
+  readonly #staged = new Map<string, LoadedLibrary | null>()
 
-  cached(name: string, sha: string): LoadedLibrary | null {
-    const library = this.#cache.get(name)
-    return library?.sha === sha ? library : null
+  /** A stored library as the executing command sees it. `load` is called if this node has not loaded it yet. */
+  get(name: string, load: () => LoadedLibrary): LoadedLibrary {
+    const known = this.#staged.get(name) ?? this.#cache.get(name)
+    if (known !== undefined) return known
+    const library = load()
+    this.#cache.set(name, library)
+    return library
   }
 
-  /** All stored libraries fit, so the cache overflows only with those of undone commands. */
-  cache(library: LoadedLibrary): void {
-    this.evict(library.name)
-    if (
-      this.#cacheBytes + library.heapBytes > limits.libraryMemoryBytes ||
-      this.#cache.size >= limits.libraries
-    )
-      this.#evictAll()
-    this.#cache.set(library.name, library)
-    this.#cacheBytes += library.heapBytes
-  }
-
-  evict(name: string): void {
-    this.#cacheBytes -= this.#cache.get(name)?.heapBytes ?? 0
-    this.#cache.delete(name)
+  stage(name: string, library: LoadedLibrary | null): void {
+    this.#staged.set(name, library)
   }
 
   commit(): void {
     this.#committed = this.totals
+    if (this.#staged.size === 0) return
+    for (const [name, library] of this.#staged) {
+      if (library === null) this.#cache.delete(name)
+      else this.#cache.set(name, library)
+    }
+    this.#staged.clear()
   }
 
   rollBack(): void {
     this.totals = this.#committed
+    this.#staged.clear()
   }
 
   save(writer: ByteWriter): void {
@@ -64,13 +65,8 @@ export class Libraries {
 
   /** `reader` is null if the saved state predates functions. */
   load(reader: ByteReader | null): void {
-    this.totals = usageOf(() => reader?.u64() ?? 0)
-    this.commit()
-    this.#evictAll()
-  }
-
-  #evictAll(): void {
+    this.#committed = usageOf(() => reader?.u64() ?? 0)
+    this.rollBack()
     this.#cache.clear()
-    this.#cacheBytes = 0
   }
 }

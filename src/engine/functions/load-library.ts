@@ -3,7 +3,6 @@
  * data nor time nor random numbers, so the result depends only on the text, and a node can load it again at any time.
  * A new cluster version must keep this true for libraries that are already stored.
  */
-import { sha1Hex } from '../../lib/sha1.ts'
 import { library, native } from '../../lua/arguments.ts'
 import {
   COMPILE_BYTE_COST,
@@ -74,7 +73,6 @@ export function loadLibrary(
     if (tables === null) throw new LibraryError(KEPT_ITERATOR)
     return {
       name,
-      sha: sha1Hex(code),
       functions,
       tables,
       heapBytes: Math.ceil(heapBytes + meter.heldBytes - heldBytes),

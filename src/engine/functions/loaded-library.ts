@@ -16,7 +16,6 @@ export interface RegisteredFunction extends FunctionInfo {
 
 export interface LoadedLibrary {
   readonly name: string
-  readonly sha: string
   /** By lower-case name. */
   readonly functions: ReadonlyMap<string, RegisteredFunction>
   /** The tables that the functions share (lua/shared-state.ts). */

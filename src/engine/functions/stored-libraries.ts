@@ -3,7 +3,7 @@
  *
  *   library row    0 u32 | 0x0e | 'l' | name                      ->  owner, usage, functions
  *   code row       0 u32 | 0x0e | 'c' | name                      ->  code
- *   function row   0 u32 | 0x0e | 'f' | lower-case function name  ->  SHA-1 of the code in hex, name of the library
+ *   function row   0 u32 | 0x0e | 'f' | lower-case function name  ->  name of the library
  *
  * A node reads a code row only if it has not loaded the library yet, so that read must not be charged.
  */
@@ -23,7 +23,6 @@ const LIBRARY = `${PREFIX}l`
 const LIBRARIES_END = `${PREFIX}m`
 const CODE = `${PREFIX}c`
 const FUNCTION = `${PREFIX}f`
-const SHA_DIGITS = 40
 /** In units of the cost meter: reading a code row, each of its bytes, and decoding or listing a function. */
 const CODE_COST = 5_000
 const CODE_BYTE_COST = 10
@@ -62,26 +61,20 @@ export function storedCodes({ rows, meter }: CommandContext, libraries: readonly
   return codes
 }
 
-/** The name of the library that has the function, and the digest of its code. */
-export function libraryOfFunction(
-  { rows }: CommandContext,
-  name: string,
-): Pick<LoadedLibrary, 'name' | 'sha'> | null {
-  const text = rows.get(functionRow(name))?.toString('latin1')
-  return text === undefined ? null : { sha: text.slice(0, SHA_DIGITS), name: text.slice(SHA_DIGITS) }
+/** The name of the library that has the function. */
+export function libraryOfFunction({ rows }: CommandContext, name: string): string | null {
+  return rows.get(functionRow(name))?.toString('latin1') ?? null
 }
 
 /**
  * A stored library, ready to be called. Loading it again is not charged, because only some nodes have to. The limits
  * on all libraries together bound that work.
  */
-export function loadedLibrary({ rows, libraries }: CommandContext, name: string, sha: string): LoadedLibrary {
-  const cached = libraries.cached(name, sha)
-  if (cached !== null) return cached
-  const code = must(rows.getUncharged(CODE + name), 'library code')
-  const library = loadLibrary(code, new CostMeter(), Number.POSITIVE_INFINITY)
-  libraries.cache(library)
-  return library
+export function loadedLibrary({ rows, libraries }: CommandContext, name: string): LoadedLibrary {
+  return libraries.get(name, () => {
+    const code = must(rows.getUncharged(CODE + name), 'library code')
+    return loadLibrary(code, new CostMeter(), Number.POSITIVE_INFINITY)
+  })
 }
 
 /** The caller updates the totals. */
@@ -93,16 +86,16 @@ export function storeLibrary(
 ): void {
   rows.put(LIBRARY + stored.name, encode(stored))
   rows.put(CODE + stored.name, Buffer.from(code))
-  const reference = Buffer.from(loaded.sha + stored.name, 'latin1')
+  const reference = Buffer.from(stored.name, 'latin1')
   for (const { name } of stored.functions) rows.put(functionRow(name), reference)
-  libraries.cache(loaded)
+  libraries.stage(stored.name, loaded)
 }
 
 export function removeLibrary({ rows, libraries }: CommandContext, stored: StoredLibrary): void {
   rows.put(LIBRARY + stored.name, null)
   rows.put(CODE + stored.name, null)
   for (const { name } of stored.functions) rows.put(functionRow(name), null)
-  libraries.evict(stored.name)
+  libraries.stage(stored.name, null)
 }
 
 function functionRow(name: string): string {

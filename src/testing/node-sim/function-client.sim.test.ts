@@ -18,11 +18,12 @@ test('under faults every node calls the current library, as it was after loading
 })
 
 test('a replaced library that stays in use is found', (t) => {
-  const first = new Map<string, ReturnType<Libraries['cached']>>()
+  const first = new Map<string, ReturnType<Libraries['get']>>()
   t.after(
-    intercept(Libraries.prototype, 'cached', ({ original }, name, sha) => {
-      first.set(name, first.get(name) ?? original(name, sha))
-      return first.get(name) ?? null
+    intercept(Libraries.prototype, 'get', ({ original }, name, load) => {
+      const library = first.get(name) ?? original(name, load)
+      first.set(name, library)
+      return library
     }),
   )
   assert.match(runNodeSeed(1, { params }).violation ?? '', /ran in version/)
