@@ -8,9 +8,12 @@ import { FUNCTIONS_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
 import { checkCommand } from '../../protocol/check-command.ts'
 import { errorReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
+import type { FrontendContext } from '../context.ts'
 import { blockUntilReply, type LocalCommand, localCommand } from '../local-command.ts'
+import type { QueuedCommand } from '../resp/transaction.ts'
 
 const STATS = { spec: must(commandTable.get('function|stats'), 'FUNCTION STATS'), database: 0, args: [] }
+const NEED_FUNCTIONS = new Set(['fcall', 'fcall_ro', 'function|load', 'function|restore'])
 
 function removing(name: string, withoutLibraries: (args: readonly Buffer[]) => Buffer): LocalCommand {
   const spec = must(commandTable.get(name), name)
@@ -49,3 +52,25 @@ export const functions = localCommand('function', {
     removing('function|delete', () => errorReply('ERR Library not found')),
   ],
 })
+
+/**
+ * Older nodes could not apply a transaction that contains FUNCTION. So these commands become local ones, which run
+ * after the others, unless one of the others needs functions too.
+ */
+export function withLocalFunctions(
+  queued: readonly QueuedCommand[],
+  { executor }: FrontendContext,
+): readonly QueuedCommand[] {
+  if (executor.position().engineLevel >= FUNCTIONS_LEVEL) return queued
+  if (queued.some(({ entry }) => NEED_FUNCTIONS.has(entry.spec.name))) return queued
+  return queued.map(({ entry, args }) => {
+    const { spec } = entry
+    if (!spec.name.startsWith('function|')) return { entry, args }
+    const execute: LocalCommand['run'] = (client) => {
+      client.execute({ spec, database: client.database, args })
+      return null
+    }
+    const local = localCommand(spec.name, { summary: spec.summary, run: entry.local?.run ?? execute })
+    return { entry: { ...entry, local }, args }
+  })
+}

@@ -24,6 +24,7 @@ import { NESTED_MULTI } from '../resp/errors.ts'
 import { multiOf } from '../resp/multi.ts'
 import { isPassThrough, type QueuedCommand, QueuedTransaction, remoteSpec } from '../resp/transaction.ts'
 import { parseDatabase } from './connection.ts'
+import { withLocalFunctions } from './function.ts'
 import { askTransaction, isScript, needsScriptHandling } from './scripts.ts'
 import { afterOwnWrites, subscriptionCommands } from './subscribe.ts'
 
@@ -117,21 +118,22 @@ export const exec = localCommand('exec', {
     if (transaction.isBroken) return ABORTED
     const denied = reauthorize(client, frontend, transaction.commands)
     if (denied !== null) return denied
+    const queued = withLocalFunctions(transaction.commands, frontend)
     const tracking = frontend.pushes.tracking.of(client)
-    if (tracking !== null) chooseTracking(tracking, transaction.commands)
-    const remote = remoteCommands(client, frontend, transaction.commands)
+    if (tracking !== null) chooseTracking(tracking, queued)
+    const remote = remoteCommands(client, frontend, queued)
     if (Buffer.isBuffer(remote)) return remote
-    const isAtRead = transaction.commands.some(({ entry }) => entry.local?.runAtRead != null)
+    const isAtRead = queued.some(({ entry }) => entry.local?.runAtRead != null)
     const isHere = remote.length === 0 && watched.length === 0 && !isAtRead
-    if (isHere && transaction.commands.length === 0) return EMPTY_ARRAY_REPLY
-    const isPlain = transaction.commands.every(isPassThrough)
-    const hasScripts = transaction.commands.some(({ entry }) => isScript(entry))
+    if (isHere && queued.length === 0) return EMPTY_ARRAY_REPLY
+    const isPlain = queued.every(isPassThrough)
+    const hasScripts = queued.some(({ entry }) => isScript(entry))
     if (!isHere && isPlain && !(hasScripts && needsScriptHandling(frontend, remote))) {
       client.execute(transactionCommand(watched, remote))
       return null
     }
     const ask: Ask = (then) => askTransaction(client, frontend, watched, remote, then)
-    executeMixed(client, frontend, isHere ? null : ask, remote, transaction.commands)
+    executeMixed(client, frontend, isHere ? null : ask, remote, queued)
     return null
   },
 })
