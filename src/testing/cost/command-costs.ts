@@ -41,6 +41,7 @@ export function measureCommands(
   fill(client, shape)
   // Changes are ignored from here on, so that every call meets the same data.
   store.put = () => {}
+  store.putHot = () => {}
   store.dropRange = () => {}
   const state = client.engine.save()
   let meter = new CostMeter()
