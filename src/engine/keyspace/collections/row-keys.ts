@@ -11,6 +11,7 @@
 import { bigEndian32, bigEndian64, readBigEndian32, readBigEndian64 } from '../../../lib/big-endian.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { StorageKeyRange } from '../../../sql/rows/storage-keys.ts'
+import { COLLECTION_KIND } from '../keys.ts'
 
 /** The numbers are part of the format. They also define the order in which rows are removed. */
 export const RowKind = {
@@ -29,7 +30,6 @@ export type RowKind = (typeof RowKind)[keyof typeof RowKind]
 const SYSTEM = bigEndian32(0)
 const REMOVAL = `${SYSTEM}\x40`
 const FIELD_EXPIRY = `${SYSTEM}\x41`
-const COLLECTION = '\x02'
 /** Database, kind and id. */
 const COLLECTION_SIZE = 12
 /** A kind and a number. */
@@ -37,7 +37,7 @@ export const PATH_STEP_SIZE = 7
 
 /** The key prefix of a collection's rows. */
 export function collectionPrefix(physicalDatabase: number, id: number): ByteString {
-  return bigEndian32(physicalDatabase) + COLLECTION + bigEndian64(id).slice(1)
+  return bigEndian32(physicalDatabase) + COLLECTION_KIND + bigEndian64(id).slice(1)
 }
 
 /** `prefix` is that of collectionPrefix(). */
