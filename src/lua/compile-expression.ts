@@ -1,13 +1,17 @@
-/** Expression compiler: turns the syntax tree into closures, so that the tree is walked and dispatched on only once. */
+/**
+ * Expression compiler: turns the syntax tree into closures, so that the tree is walked and dispatched on only once.
+ *
+ * The functions that create closures do not destructure their parameters, here and in compile-statement.ts. V8 would
+ * give each closure a second context for them, which is one more cache miss whenever it runs.
+ */
 import type { FunctionBody, LuaArithmetic, LuaComparison, LuaExpression, TableItem } from './ast.ts'
 import { SLOT_BYTES } from './budget.ts'
 import type { CompiledFunction } from './compiled-function.ts'
 import { borrowing, type EvaluateExpression, type LuaFrame } from './frame.ts'
-import { SHORT_STRING } from './machine.ts'
+import { type LuaMachine, SHORT_STRING } from './machine.ts'
 import {
-  computed,
-  constant,
   type LuaOperand,
+  localVariable,
   type OperandList,
   read,
   readAll,
@@ -37,17 +41,17 @@ export class ExpressionCompiler {
   one(node: LuaExpression): LuaOperand {
     switch (node.kind) {
       case 'constant':
-        return constant(typeof node.value === 'string' ? interned(node.value) : node.value)
+        return typeof node.value === 'string' ? interned(node.value) : node.value
       case 'local':
-        return variable(node.local.isCaptured ? 'captured' : 'local', node.local.slot)
+        return localVariable(node.local)
       case 'upvalue':
         return variable('upvalue', node.index)
       case 'varargs':
-        return computed((frame) => frame.varargs[0])
+        return (frame) => frame.varargs[0]
       case 'paren':
         return this.one(node.inner)
       default:
-        return computed(this.#operation(node))
+        return this.#operation(node)
     }
   }
 
@@ -80,7 +84,8 @@ export class ExpressionCompiler {
       case 'table':
         return this.#table(node.items)
       case 'binary':
-        return isComparison(node.operator) ? this.#comparison(node) : this.#arithmetic(node)
+        if (node.operator === '==' || node.operator === '~=') return this.#equality(node)
+        return isOrder(node.operator) ? this.#order(node) : this.#arithmetic(node)
       case 'and':
       case 'or':
         return this.#logical(node.kind === 'and', node.left, node.right)
@@ -95,18 +100,11 @@ export class ExpressionCompiler {
 
   #index(node: Of<'index'>): EvaluateExpression {
     const { line } = node
-    const object = this.one(node.object)
     const key = this.one(node.key)
     const what = nameOf(node.object)
-    return (frame) => {
-      const table = read(object, frame)
-      const at = read(key, frame)
-      const isShort = typeof at !== 'string' || at.length <= SHORT_STRING
-      const { machine } = frame
-      if (isShort && table instanceof LuaTable && table.metatable === null) return machine.rawGet(table, at)
-      machine.lines[machine.level] = line
-      return machine.index(table, at, what)
-    }
+    if (node.object.kind === 'global') return globalFieldGetter(node.object, key, what, line)
+    const object = this.one(node.object)
+    return (frame) => fieldOf(frame.machine, read(object, frame), read(key, frame), what, line)
   }
 
   #logical(isAnd: boolean, left: LuaExpression, right: LuaExpression): EvaluateExpression {
@@ -117,7 +115,8 @@ export class ExpressionCompiler {
     }
   }
 
-  #arithmetic({ line, operator, left, right }: Of<'binary'>): EvaluateExpression {
+  #arithmetic(node: Of<'binary'>): EvaluateExpression {
+    const { line, operator, left, right } = node
     const [a, b] = [this.one(left), this.one(right)]
     const names = [nameOf(left), nameOf(right)] as const
     const sign = interned(operator) as LuaArithmetic
@@ -131,16 +130,20 @@ export class ExpressionCompiler {
     }
   }
 
-  #comparison({ line, operator, left, right }: Of<'binary'>): EvaluateExpression {
+  #equality(node: Of<'binary'>): EvaluateExpression {
+    const { line, operator, left, right } = node
     const [a, b] = [this.one(left), this.one(right)]
-    if (operator === '==' || operator === '~=') {
-      const wanted = operator === '=='
-      return (frame) => {
-        const { machine } = frame
-        machine.lines[machine.level] = line
-        return isEqual(machine, read(a, frame), read(b, frame)) === wanted
-      }
+    const wanted = operator === '=='
+    return (frame) => {
+      const { machine } = frame
+      machine.lines[machine.level] = line
+      return isEqual(machine, read(a, frame), read(b, frame)) === wanted
     }
+  }
+
+  #order(node: Of<'binary'>): EvaluateExpression {
+    const { line, operator, left, right } = node
+    const [a, b] = [this.one(left), this.one(right)]
     const isReversed = operator === '>' || operator === '>='
     const orEqual = operator === '<=' || operator === '>='
     return (frame) => {
@@ -152,7 +155,8 @@ export class ExpressionCompiler {
     }
   }
 
-  #concat({ line, parts }: Of<'concat'>): EvaluateExpression {
+  #concat(node: Of<'concat'>): EvaluateExpression {
+    const { line, parts } = node
     const all = parts.map((part) => this.one(part))
     const names = parts.map(nameOf)
     const partName = (part: number): string => names[part] ?? 'value'
@@ -164,7 +168,8 @@ export class ExpressionCompiler {
     })
   }
 
-  #unary({ line, operator, operand }: Of<'unary'>): EvaluateExpression {
+  #unary(node: Of<'unary'>): EvaluateExpression {
+    const { line, operator, operand } = node
     const one = this.one(operand)
     if (operator === 'not') return (frame) => !isTruthy(read(one, frame))
     const name = nameOf(operand)
@@ -177,7 +182,8 @@ export class ExpressionCompiler {
     }
   }
 
-  #call({ line, callee, args }: Of<'call'>): EvaluateExpression {
+  #call(node: Of<'call'>): EvaluateExpression {
+    const { line, callee, args } = node
     const target = this.one(callee)
     const list = this.list(args)
     const what = nameOf(callee)
@@ -190,7 +196,8 @@ export class ExpressionCompiler {
     }
   }
 
-  #method({ line, object, name, args }: Of<'method'>): EvaluateExpression {
+  #method(node: Of<'method'>): EvaluateExpression {
+    const { line, object, name, args } = node
     const target = this.one(object)
     const key = interned(name)
     const list = this.list(args)
@@ -283,17 +290,40 @@ function allVarargs({ machine, varargs }: LuaFrame): LuaValue[] {
 function globalGetter(node: Of<'global'>): EvaluateExpression {
   const { line } = node
   const name = interned(node.name)
+  return (frame) => globalOf(frame.machine, name, line)
+}
+
+/** Such as KEYS[1] and redis.call, which are too frequent to take two closures each. */
+function globalFieldGetter(
+  table: Of<'global'>,
+  key: LuaOperand,
+  what: string,
+  line: number,
+): EvaluateExpression {
+  const name = interned(table.name)
+  const nameLine = table.line
   return (frame) => {
     const { machine } = frame
-    const value = machine.globals.get(name)
-    if (value !== undefined || machine.globals.metatable === null) return value
-    machine.lines[machine.level] = line
-    return machine.index(machine.globals, name)
+    return fieldOf(machine, globalOf(machine, name, nameLine), read(key, frame), what, line)
   }
 }
 
-function isComparison(operator: LuaArithmetic | LuaComparison): operator is LuaComparison {
-  return ['==', '~=', '<', '<=', '>', '>='].includes(operator)
+function globalOf(machine: LuaMachine, name: string, line: number): LuaValue {
+  const value = machine.globals.get(name)
+  if (value !== undefined || machine.globals.metatable === null) return value
+  machine.lines[machine.level] = line
+  return machine.index(machine.globals, name)
+}
+
+function fieldOf(machine: LuaMachine, object: LuaValue, key: LuaValue, what: string, line: number): LuaValue {
+  const isShort = typeof key !== 'string' || key.length <= SHORT_STRING
+  if (isShort && object instanceof LuaTable && object.metatable === null) return machine.rawGet(object, key)
+  machine.lines[machine.level] = line
+  return machine.index(object, key, what)
+}
+
+function isOrder(operator: LuaArithmetic | LuaComparison): boolean {
+  return ['<', '<=', '>', '>='].includes(operator)
 }
 
 function isMany({ kind }: LuaExpression): boolean {

@@ -6,15 +6,23 @@ import {
   BREAK,
   borrowing,
   type CompiledBlock,
-  declare,
   type ExecuteStatement,
   type LuaFrame,
   NORMAL,
   RETURN,
   runBlock,
-  type UpvalueCell,
 } from './frame.ts'
-import { constant, type LuaOperand, read, readAll, readList } from './operand.ts'
+import {
+  cellOf,
+  declare,
+  type LuaOperand,
+  type LuaVariable,
+  localVariable,
+  read,
+  readAll,
+  readList,
+  variable,
+} from './operand.ts'
 import { toNumber } from './operations.ts'
 import { parseChunk } from './parser.ts'
 import { allOf, isTruthy, LuaFunction, type LuaValue } from './values.ts'
@@ -66,7 +74,7 @@ function compileStatement(node: LuaStatement): ExecuteStatement {
     case 'localFunction':
       return compileLocalFunction(node)
     case 'call':
-      return compileCall(node)
+      return expressions.many(node.call)
     case 'do':
       return compileDo(node)
     case 'if':
@@ -86,20 +94,14 @@ function compileStatement(node: LuaStatement): ExecuteStatement {
   }
 }
 
-function compileCall(node: Of<'call'>): ExecuteStatement {
-  const call = expressions.many(node.call)
-  return (frame) => {
-    call(frame)
-    return NORMAL
-  }
-}
-
-function compileDo({ body }: Of<'do'>): ExecuteStatement {
+function compileDo(node: Of<'do'>): ExecuteStatement {
+  const { body } = node
   const block = compileBlock(body)
   return (frame) => runBlock(block, frame)
 }
 
-function compileReturn({ values }: Of<'return'>): ExecuteStatement {
+function compileReturn(node: Of<'return'>): ExecuteStatement {
+  const { values } = node
   if (values.length === 1) {
     const results = expressions.many(values[0] as LuaExpression)
     return (frame) => {
@@ -114,40 +116,47 @@ function compileReturn({ values }: Of<'return'>): ExecuteStatement {
   }
 }
 
-function compileLocal({ locals, values }: Of<'local'>): ExecuteStatement {
-  if (locals.length === 1 && values.length <= 1) {
-    const [local] = locals as [Local]
-    const one = values[0] === undefined ? constant(undefined) : expressions.one(values[0])
-    return (frame) => {
-      declare(frame, local, read(one, frame))
-      return NORMAL
-    }
-  }
+function compileLocal(node: Of<'local'>): ExecuteStatement {
+  const { locals, values } = node
+  if (locals.length === 1 && values.length <= 1) return singleLocal(locals[0] as Local, values[0])
+  const variables = locals.map(localVariable)
   const list = expressions.list(values)
   return (frame) => {
-    frame.machine.budget.charge(locals.length * LOCAL_COST)
+    frame.machine.budget.charge(variables.length * LOCAL_COST)
     const found = readList(list, frame)
-    for (let i = 0; i < locals.length; i++) declare(frame, locals[i] as Local, found[i])
+    for (let i = 0; i < variables.length; i++) declare(frame, variables[i] as LuaVariable, found[i])
     return NORMAL
   }
 }
 
-function compileLocalFunction({ local, value }: Of<'localFunction'>): ExecuteStatement {
+function singleLocal(local: Local, value: LuaExpression | undefined): ExecuteStatement {
+  const target = localVariable(local)
+  const one = value === undefined ? undefined : expressions.one(value)
+  return (frame) => {
+    declare(frame, target, read(one, frame))
+    return NORMAL
+  }
+}
+
+function compileLocalFunction(node: Of<'localFunction'>): ExecuteStatement {
+  const { local, value } = node
+  const target = localVariable(local)
   const code = compileFunction((value as Extract<LuaExpression, { kind: 'function' }>).body)
   return (frame) => {
     // The function may refer to itself, so its variable must exist first.
-    declare(frame, local, undefined)
-    assignLocal(frame, local, code.closure(frame))
+    declare(frame, target, undefined)
+    assignLocal(frame, target, code.closure(frame))
     return NORMAL
   }
 }
 
-function assignLocal({ slots }: LuaFrame, { slot, isCaptured }: Local, value: LuaValue): void {
-  if (isCaptured) (slots[slot] as UpvalueCell).value = value
-  else slots[slot] = value
+function assignLocal(frame: LuaFrame, target: LuaVariable, value: LuaValue): void {
+  if (target.kind === 'local') frame.slots[target.index] = value
+  else cellOf(target, frame).value = value
 }
 
-function compileAssign({ targets, values, line }: Of<'assign'>): ExecuteStatement {
+function compileAssign(node: Of<'assign'>): ExecuteStatement {
+  const { targets, values, line } = node
   if (targets.length === 1 && values.length === 1) {
     const [target] = targets as [LuaExpression]
     const one = expressions.one(values[0] as LuaExpression)
@@ -189,13 +198,14 @@ function assignField(target: Extract<LuaExpression, { kind: 'index' }>, value: L
 function assignVariable(target: LuaExpression, line: number): Assign {
   switch (target.kind) {
     case 'local': {
-      const { local } = target
+      const local = localVariable(target.local)
       return (frame, value) => assignLocal(frame, local, value)
     }
     case 'upvalue': {
-      const { index, name } = target
+      const { name } = target
+      const upvalue = variable('upvalue', target.index)
       return (frame, value) => {
-        const cell = frame.upvalues[index] as UpvalueCell
+        const cell = cellOf(upvalue, frame)
         if (cell.isShared) frame.machine.journal?.beforeAssignment(cell, value, name, line)
         cell.value = value
       }
@@ -232,19 +242,29 @@ function prepareTarget(target: LuaExpression, line: number): Prepare {
   }
 }
 
-function compileIf({ branches, otherwise }: Of<'if'>): ExecuteStatement {
+function compileIf(node: Of<'if'>): ExecuteStatement {
+  const { branches, otherwise } = node
   const tests = branches.map(({ condition }) => expressions.one(condition))
   const blocks = branches.map(({ body }) => compileBlock(body))
   const last = otherwise === null ? null : compileBlock(otherwise)
+  if (branches.length === 1) return singleIf(tests[0], blocks[0] as CompiledBlock, last)
   return (frame) => {
     for (let i = 0; i < tests.length; i++) {
-      if (isTruthy(read(tests[i] as LuaOperand, frame))) return runBlock(blocks[i] as CompiledBlock, frame)
+      if (isTruthy(read(tests[i], frame))) return runBlock(blocks[i] as CompiledBlock, frame)
     }
     return last === null ? NORMAL : runBlock(last, frame)
   }
 }
 
-function compileWhile({ condition, body }: Of<'while'>): ExecuteStatement {
+function singleIf(test: LuaOperand, then: CompiledBlock, otherwise: CompiledBlock | null): ExecuteStatement {
+  return (frame) => {
+    const block = isTruthy(read(test, frame)) ? then : otherwise
+    return block === null ? NORMAL : runBlock(block, frame)
+  }
+}
+
+function compileWhile(node: Of<'while'>): ExecuteStatement {
+  const { condition, body } = node
   const test = expressions.one(condition)
   const block = compileBlock(body)
   return (frame) => {
@@ -257,7 +277,8 @@ function compileWhile({ condition, body }: Of<'while'>): ExecuteStatement {
   }
 }
 
-function compileRepeat({ condition, body }: Of<'repeat'>): ExecuteStatement {
+function compileRepeat(node: Of<'repeat'>): ExecuteStatement {
+  const { condition, body } = node
   const test = expressions.one(condition)
   const block = compileBlock(body)
   return (frame) => {
@@ -270,12 +291,10 @@ function compileRepeat({ condition, body }: Of<'repeat'>): ExecuteStatement {
   }
 }
 
-function compileNumericFor({ local, from, to, step, body, line }: Of<'numericFor'>): ExecuteStatement {
-  const bounds = [
-    expressions.one(from),
-    expressions.one(to),
-    step === null ? constant(1) : expressions.one(step),
-  ]
+function compileNumericFor(node: Of<'numericFor'>): ExecuteStatement {
+  const { local, from, to, step, body, line } = node
+  const counter = localVariable(local)
+  const bounds = [expressions.one(from), expressions.one(to), step === null ? 1 : expressions.one(step)]
   const block = compileBlock(body)
   return (frame) => {
     const { machine } = frame
@@ -287,7 +306,7 @@ function compileNumericFor({ local, from, to, step, body, line }: Of<'numericFor
     if (end === undefined) return machine.raiseAt(line, "'for' limit must be a number")
     if (by === undefined) return machine.raiseAt(line, "'for' step must be a number")
     for (let at = start; by > 0 ? at <= end : at >= end; at += by) {
-      declare(frame, local, at)
+      declare(frame, counter, at)
       const signal = runBlock(block, frame)
       if (signal === BREAK) break
       if (signal === RETURN) return RETURN
@@ -296,7 +315,9 @@ function compileNumericFor({ local, from, to, step, body, line }: Of<'numericFor
   }
 }
 
-function compileGenericFor({ locals, values, body, line }: Of<'genericFor'>): ExecuteStatement {
+function compileGenericFor(node: Of<'genericFor'>): ExecuteStatement {
+  const { locals, values, body, line } = node
+  const variables = locals.map(localVariable)
   const list = expressions.list(values)
   const block = compileBlock(body)
   return (frame) => {
@@ -305,11 +326,11 @@ function compileGenericFor({ locals, values, body, line }: Of<'genericFor'>): Ex
     let control = initial
     for (;;) {
       machine.lines[machine.level] = line
-      machine.budget.charge(locals.length * LOCAL_COST)
+      machine.budget.charge(variables.length * LOCAL_COST)
       const found = allOf(machine.invoke(iterator, [state, control], 'value'))
       control = found[0]
       if (control === undefined) return NORMAL
-      for (let i = 0; i < locals.length; i++) declare(frame, locals[i] as Local, found[i])
+      for (let i = 0; i < variables.length; i++) declare(frame, variables[i] as LuaVariable, found[i])
       const signal = runBlock(block, frame)
       if (signal === BREAK) return NORMAL
       if (signal === RETURN) return RETURN

@@ -1,7 +1,8 @@
 /** CompiledFunction: the code of a Lua function, shared by all its closures. It creates them and runs their calls. */
-import type { FunctionBody, Local, Upvalue } from './ast.ts'
-import { type CompiledBlock, declare, type LuaFrame, RETURN, runBlock, type UpvalueCell } from './frame.ts'
+import type { FunctionBody } from './ast.ts'
+import { type CompiledBlock, type LuaFrame, RETURN, runBlock, type UpvalueCell } from './frame.ts'
 import { CALL_WEIGHT, type LuaMachine } from './machine.ts'
+import { cellOf, declare, type LuaVariable, localVariable, variable } from './operand.ts'
 import { type FunctionCode, LuaFunction, type LuaResults, type LuaValue, type LuaValues } from './values.ts'
 
 /** The heap size of a closure, and of a captured variable. */
@@ -14,8 +15,8 @@ const NO_VARARGS: readonly LuaValue[] = []
 
 export class CompiledFunction implements FunctionCode {
   readonly #block: CompiledBlock
-  readonly #parameters: readonly Local[]
-  readonly #upvalues: readonly Upvalue[]
+  readonly #parameters: readonly LuaVariable[]
+  readonly #upvalues: readonly LuaVariable[]
   readonly #isVariadic: boolean
   readonly #line: number
   readonly #weight: number
@@ -26,8 +27,8 @@ export class CompiledFunction implements FunctionCode {
     block: CompiledBlock,
   ) {
     this.#block = block
-    this.#parameters = parameters
-    this.#upvalues = upvalues
+    this.#parameters = parameters.map(localVariable)
+    this.#upvalues = upvalues.map(({ isLocal, index }) => variable(isLocal ? 'captured' : 'upvalue', index))
     this.#isVariadic = isVariadic
     this.#line = line
     this.#weight = CALL_WEIGHT + body.depth
@@ -43,8 +44,7 @@ export class CompiledFunction implements FunctionCode {
     budget.hold(CLOSURE_BYTES + 8 * upvalues.length)
     const cells: UpvalueCell[] = new Array(upvalues.length)
     for (let i = 0; i < upvalues.length; i++) {
-      const { isLocal, index } = upvalues[i] as Upvalue
-      const cell = (isLocal ? frame.slots[index] : frame.upvalues[index]) as UpvalueCell
+      const cell = cellOf(upvalues[i] as LuaVariable, frame)
       if (!cell.isHeld) budget.hold(CELL_BYTES)
       cell.isHeld = true
       cells[i] = cell
@@ -65,7 +65,7 @@ export class CompiledFunction implements FunctionCode {
       varargs,
       result: undefined,
     }
-    for (let i = 0; i < count; i++) declare(frame, parameters[i] as Local, args[i])
+    for (let i = 0; i < count; i++) declare(frame, parameters[i] as LuaVariable, args[i])
     machine.lines[++machine.level] = this.#line
     const signal = runBlock(this.#block, frame)
     machine.level--

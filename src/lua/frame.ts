@@ -1,5 +1,4 @@
 /** Call frames of Lua functions, and the types of compiled code: closures that run on a frame. */
-import type { Local } from './ast.ts'
 import type { LuaMachine } from './machine.ts'
 import type { LuaResults, LuaValue } from './values.ts'
 
@@ -26,18 +25,14 @@ export interface LuaFrame {
   result: LuaResults
 }
 
-/** Initializes a new variable. A captured one gets a cell of its own each time. */
-export function declare(frame: LuaFrame, { slot, isCaptured }: Local, value: LuaValue): void {
-  frame.slots[slot] = isCaptured ? new UpvalueCell(value) : value
-}
-
-/** How a statement ended. */
-export const NORMAL = 0
-export const BREAK = 1
-export const RETURN = 2
+/** How a statement or a block ended. */
+export const NORMAL = undefined
+export const BREAK = Symbol('break')
+export const RETURN = Symbol('return')
 export type Signal = typeof NORMAL | typeof BREAK | typeof RETURN
 
-export type ExecuteStatement = (frame: LuaFrame) => Signal
+/** A call is a statement as it is: its results count as NORMAL. */
+export type ExecuteStatement = (frame: LuaFrame) => Signal | LuaResults
 /** Only calls and varargs give an array. */
 export type EvaluateExpression = (frame: LuaFrame) => LuaResults
 
@@ -50,7 +45,7 @@ export function runBlock({ statements, steps }: CompiledBlock, frame: LuaFrame):
   frame.machine.budget.spend(steps)
   for (let i = 0; i < statements.length; i++) {
     const signal = (statements[i] as ExecuteStatement)(frame)
-    if (signal !== NORMAL) return signal
+    if (typeof signal === 'symbol') return signal
   }
   return NORMAL
 }

@@ -7,11 +7,14 @@ const HEXADECIMAL = /^([+-]?)0x([0-9a-f]*)(?:\.([0-9a-f]*))?(p[+-]?\d+)?$/i
 const SPECIAL = /^([+-]?)(inf|infinity|nan)$/i
 /** Longer text is not parsed as a number. */
 export const NUMBER_TEXT_MAX = 4_096
+const EXACT_DIGITS = 15
 const SPACES = ' \t\n\v\f\r'
 
 /** Parses a number, or returns undefined. */
 export function parseNumber(text: string): number | undefined {
   if (text.length > NUMBER_TEXT_MAX) return undefined
+  const whole = shortInteger(text)
+  if (whole !== undefined) return whole
   const word = trimmed(text)
   if (DECIMAL.test(word)) return Number(word)
   const hex = HEXADECIMAL.exec(word)
@@ -22,6 +25,18 @@ export function parseNumber(text: string): number | undefined {
   if (special === null) return undefined
   if (special[2]?.toLowerCase() === 'nan') return Number.NaN
   return special[1] === '-' ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
+}
+
+/** Fast path for the most common text: digits only, and few enough to be exact. */
+function shortInteger(text: string): number | undefined {
+  if (text.length === 0 || text.length > EXACT_DIGITS) return undefined
+  let value = 0
+  for (let i = 0; i < text.length; i++) {
+    const digit = text.charCodeAt(i) - 0x30
+    if (digit < 0 || digit > 9) return undefined
+    value = value * 10 + digit
+  }
+  return value
 }
 
 /** Strips surrounding whitespace as defined by isspace(). */
@@ -82,6 +97,7 @@ export function fixed(value: number, precision: number): string {
 export function general(value: number, precision: number, keepZeros: boolean): string {
   const special = specialText(value)
   if (special !== null) return special
+  if (value === 0 && !keepZeros) return signed(value, '0')
   const digits = Math.max(precision, 1)
   const text = rounded(Math.abs(value), digits - 1)
   const at = text.indexOf('e')

@@ -1,44 +1,53 @@
 /**
- * Operands: compiled expressions as their consumers hold them. Most are constants or variables, which the consumer
- * reads in place, because calling a closure for each would cost more than the work itself.
+ * Operands: compiled expressions as their consumers hold them. A typical script runs each expression once, so its time
+ * goes into cache misses on the compiled code. Constants and variables therefore have no object of their own.
  */
+import type { Local } from './ast.ts'
 import { STEP_COST } from './budget.ts'
-import { type EvaluateExpression, type LuaFrame, UNCOUNTED_BYTES, type UpvalueCell } from './frame.ts'
+import { type EvaluateExpression, type LuaFrame, UNCOUNTED_BYTES, UpvalueCell } from './frame.ts'
 import { allOf, firstOf, type LuaValue, type LuaValues } from './values.ts'
 
-/** All kinds have the same fields, so that V8 sees one shape. */
-export interface LuaOperand {
-  readonly kind: 'constant' | 'local' | 'captured' | 'upvalue' | 'computed'
-  readonly value: LuaValue
-  /** The slot of a local variable, or the index of an upvalue. */
+/** Where a frame keeps a variable: in a slot, in a cell in a slot, or in a cell among the upvalues. */
+export interface LuaVariable {
+  readonly kind: 'local' | 'captured' | 'upvalue'
   readonly index: number
-  readonly evaluate: EvaluateExpression | null
 }
 
-export function constant(value: LuaValue): LuaOperand {
-  return { kind: 'constant', value, index: 0, evaluate: null }
+/** A constant is its own operand. */
+export type LuaOperand = undefined | boolean | number | string | LuaVariable | EvaluateExpression
+
+/** Shared by all scripts. The parser's limits bound the indexes. */
+const VARIABLES: Record<LuaVariable['kind'], LuaVariable[]> = { local: [], captured: [], upvalue: [] }
+
+export function variable(kind: LuaVariable['kind'], index: number): LuaVariable {
+  VARIABLES[kind][index] ??= { kind, index }
+  return VARIABLES[kind][index]
 }
 
-export function variable(kind: 'local' | 'captured' | 'upvalue', index: number): LuaOperand {
-  return { kind, value: undefined, index, evaluate: null }
+export function localVariable({ slot, isCaptured }: Local): LuaVariable {
+  return variable(isCaptured ? 'captured' : 'local', slot)
 }
 
-export function computed(evaluate: EvaluateExpression): LuaOperand {
-  return { kind: 'computed', value: undefined, index: 0, evaluate }
+/** Initializes a new variable. A captured one gets a cell of its own each time. */
+export function declare(frame: LuaFrame, { kind, index }: LuaVariable, value: LuaValue): void {
+  frame.slots[index] = kind === 'local' ? value : new UpvalueCell(value)
+}
+
+/** The cell of a captured variable or of an upvalue. */
+export function cellOf({ kind, index }: LuaVariable, frame: LuaFrame): UpvalueCell {
+  return (kind === 'upvalue' ? frame.upvalues[index] : frame.slots[index]) as UpvalueCell
 }
 
 /** The value of an operand. A call is adjusted to one value. */
 export function read(operand: LuaOperand, frame: LuaFrame): LuaValue {
-  const { kind } = operand
-  if (kind === 'local') return frame.slots[operand.index] as LuaValue
-  if (kind === 'constant') return operand.value
-  if (kind === 'computed') return firstOf((operand.evaluate as EvaluateExpression)(frame))
-  return ((kind === 'upvalue' ? frame.upvalues : frame.slots)[operand.index] as UpvalueCell).value
+  if (typeof operand === 'function') return firstOf(operand(frame))
+  if (typeof operand !== 'object') return operand
+  return operand.kind === 'local' ? (frame.slots[operand.index] as LuaValue) : cellOf(operand, frame).value
 }
 
 export function readAll(operands: readonly LuaOperand[], frame: LuaFrame): LuaValues {
   const values: LuaValues = new Array(operands.length)
-  for (let i = 0; i < operands.length; i++) values[i] = read(operands[i] as LuaOperand, frame)
+  for (let i = 0; i < operands.length; i++) values[i] = read(operands[i], frame)
   return values
 }
 
