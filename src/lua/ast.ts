@@ -2,6 +2,7 @@
  * The abstract syntax tree of a Lua script, with names resolved. A local variable records its slot and whether an inner
  * function captures it. An upvalue records its index in its function's upvalues.
  */
+import type { EvaluateExpression } from './frame.ts'
 
 export interface Local {
   readonly name: string
@@ -52,6 +53,13 @@ export type ExpressionShape =
   | { readonly kind: 'unary'; readonly operator: '-' | 'not' | '#'; readonly operand: LuaExpression }
   | { readonly kind: 'paren'; readonly inner: LuaExpression }
   | { readonly kind: 'table'; readonly items: readonly TableItem[] }
+  // Not from the parser: flatten.ts puts this in place of an operand that an earlier step evaluates.
+  | {
+      readonly kind: 'evaluated'
+      readonly result: EvaluateExpression
+      readonly name: string
+      readonly isMany: boolean
+    }
 
 export type LuaExpression = Node & ExpressionShape
 
@@ -111,4 +119,28 @@ export interface FunctionBody {
   readonly upvalues: readonly Upvalue[]
   readonly slotCount: number
   readonly body: LuaBlock
+}
+
+/** The description of an expression in error messages. */
+export function nameOf(node: LuaExpression): string {
+  switch (node.kind) {
+    case 'local':
+      return `local '${node.local.name}'`
+    case 'upvalue':
+      return `upvalue '${node.name}'`
+    case 'global':
+      return `global '${node.name}'`
+    case 'index':
+      return `field '${node.key.kind === 'constant' && typeof node.key.value === 'string' ? node.key.value : '?'}'`
+    case 'evaluated':
+      return node.name
+    default:
+      return 'value'
+  }
+}
+
+/** Whether an expression may give any number of values. */
+export function isMany(node: LuaExpression): boolean {
+  if (node.kind === 'evaluated') return node.isMany
+  return node.kind === 'call' || node.kind === 'method' || node.kind === 'varargs'
 }

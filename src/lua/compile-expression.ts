@@ -4,9 +4,18 @@
  * The functions that create closures do not destructure their parameters, here and in compile-statement.ts. V8 would
  * give each closure a second context for them, which is one more cache miss whenever it runs.
  */
-import type { FunctionBody, LuaArithmetic, LuaComparison, LuaExpression, TableItem } from './ast.ts'
+import {
+  type FunctionBody,
+  isMany,
+  type LuaArithmetic,
+  type LuaComparison,
+  type LuaExpression,
+  nameOf,
+  type TableItem,
+} from './ast.ts'
 import { SLOT_BYTES } from './budget.ts'
 import type { CompiledFunction } from './compiled-function.ts'
+import { ExpressionFlattener, NESTED_DEPTH_MAX } from './flatten.ts'
 import { borrowing, type EvaluateExpression, type LuaFrame } from './frame.ts'
 import { type LuaMachine, SHORT_STRING } from './machine.ts'
 import {
@@ -15,6 +24,7 @@ import {
   type OperandList,
   read,
   readAll,
+  reader,
   readList,
   variable,
 } from './operand.ts'
@@ -70,7 +80,10 @@ export class ExpressionCompiler {
   }
 
   #operation(node: LuaExpression): EvaluateExpression {
+    if (node.depth > NESTED_DEPTH_MAX) return new ExpressionFlattener(this).compile(node)
     switch (node.kind) {
+      case 'evaluated':
+        return node.result
       case 'global':
         return globalGetter(node)
       case 'index':
@@ -221,7 +234,7 @@ export class ExpressionCompiler {
       return (frame) => frame.machine.listOf(readList(list, frame))
     }
     // Items are evaluated in source order. Those without a key are stored last.
-    const steps = items.map((item, i) => this.#tableItem(item, i === items.length - 1))
+    const steps = items.map((item, i) => this.tableItem(item, i === items.length - 1))
     return borrowing(items.length * SLOT_BYTES, (frame) => {
       const { machine } = frame
       const table = machine.newTable()
@@ -232,7 +245,7 @@ export class ExpressionCompiler {
     })
   }
 
-  #tableItem({ key, value }: TableItem, isLast: boolean): AddItem {
+  tableItem({ key, value }: TableItem, isLast: boolean): AddItem {
     if (key === null) {
       // Only the very last item may give more than one value.
       const values = isLast ? this.many(value) : reader(this.one(value))
@@ -257,29 +270,9 @@ export class ExpressionCompiler {
   }
 }
 
-/** The description of an expression in error messages. */
-export function nameOf(node: LuaExpression): string {
-  switch (node.kind) {
-    case 'local':
-      return `local '${node.local.name}'`
-    case 'upvalue':
-      return `upvalue '${node.name}'`
-    case 'global':
-      return `global '${node.name}'`
-    case 'index':
-      return `field '${node.key.kind === 'constant' && typeof node.key.value === 'string' ? node.key.value : '?'}'`
-    default:
-      return 'value'
-  }
-}
-
 /** V8 keeps one copy of each property name, and compares two of them by address. */
 function interned(text: string): string {
   return text.length > SHORT_STRING ? text : (Object.keys({ __proto__: null, [text]: true })[0] as string)
-}
-
-function reader(operand: LuaOperand): EvaluateExpression {
-  return (frame) => read(operand, frame)
 }
 
 function allVarargs({ machine, varargs }: LuaFrame): LuaValue[] {
@@ -324,8 +317,4 @@ function fieldOf(machine: LuaMachine, object: LuaValue, key: LuaValue, what: str
 
 function isOrder(operator: LuaArithmetic | LuaComparison): boolean {
   return ['<', '<=', '>', '>='].includes(operator)
-}
-
-function isMany({ kind }: LuaExpression): boolean {
-  return kind === 'call' || kind === 'method' || kind === 'varargs'
 }

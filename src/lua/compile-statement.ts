@@ -1,6 +1,13 @@
 /** Statement compiler: turns statements into closures, and a whole chunk into its main function. */
-import type { FunctionBody, Local, LuaBlock, LuaExpression, LuaStatement } from './ast.ts'
-import { ExpressionCompiler, nameOf } from './compile-expression.ts'
+import {
+  type FunctionBody,
+  type Local,
+  type LuaBlock,
+  type LuaExpression,
+  type LuaStatement,
+  nameOf,
+} from './ast.ts'
+import { ExpressionCompiler } from './compile-expression.ts'
 import { CompiledFunction } from './compiled-function.ts'
 import {
   BREAK,

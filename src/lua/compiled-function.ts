@@ -63,6 +63,7 @@ export class CompiledFunction implements FunctionCode {
       slots: new Array(this.#initialSlots),
       upvalues,
       varargs,
+      stack: null,
       result: undefined,
     }
     for (let i = 0; i < count; i++) declare(frame, parameters[i] as LuaVariable, args[i])

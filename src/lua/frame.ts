@@ -21,6 +21,8 @@ export interface LuaFrame {
   readonly slots: (LuaValue | UpvalueCell)[]
   readonly upvalues: readonly UpvalueCell[]
   readonly varargs: readonly LuaValue[]
+  /** The intermediate results of the flattened expression that is being evaluated. */
+  stack: LuaResults[] | null
   /** The values of the return statement. */
   result: LuaResults
 }

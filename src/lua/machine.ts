@@ -21,7 +21,8 @@ import {
 
 /**
  * The JavaScript stack depth that a run may use, counted in weights: a call weighs the depth of the callee's syntax
- * tree. This is a small part of Node's stack, so that no node overflows its real stack first.
+ * tree. Node's stack has 246 bytes for each weight, and compiled code must take well below that (see flatten.ts), so
+ * that no node overflows its real stack first.
  */
 const DEPTH_MAX = 4_000
 /** The weight of a call, in addition to the depth of its function. */
