@@ -4,7 +4,6 @@
  * be final, and in the end every entry is acknowledged and none is pending.
  */
 import assert from 'node:assert/strict'
-import { bulkBytes, itemsOf } from '../../cli/restore-missing/collection-copiers.ts'
 import { type Argument, Connection, ConnectionError } from '../../client/connection.ts'
 import { type Reply, ReplyError, replyText } from '../../client/reply.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
@@ -239,9 +238,9 @@ class GroupFailover {
   /** Checks the entries in the reply to a command that was sent at `sentMs`, and returns their numbers. */
   #received(entries: Reply | undefined, sentMs: number): number[] {
     return itemsOf(entries).map((entry) => {
-      const [id, fields] = itemsOf(entry)
-      const number = Number(bulkBytes(itemsOf(fields)[1]))
-      assert.equal(`${bulkBytes(id)}`, `${number}-0`)
+      const [id, fields] = itemsOf(entry) as [Reply, Reply]
+      const number = Number(replyText(itemsOf(fields)[1] as Reply))
+      assert.equal(replyText(id), `${number}-0`)
       const acknowledgedAt = this.#acknowledgedAt[number] as number
       assert.ok(acknowledgedAt === 0 || acknowledgedAt >= sentMs, `${number} was delivered after its XACK`)
       return number
@@ -273,4 +272,8 @@ class GroupFailover {
       assert.deepEqual([info.pending, info.lag, info['entries-read']], ['0', '0', `${entries}`], node.name)
     }
   }
+}
+
+function itemsOf(reply: Reply | undefined): readonly Reply[] {
+  return reply?.kind === 'array' ? reply.items : []
 }

@@ -1,6 +1,6 @@
 /**
  * XRESTOREGROUPS: adds the consumer groups of a dump to a stream, so that a stream too large for one RESTORE can be
- * written in parts. Redis' commands cannot do that: they cannot make a deleted entry pending, or set a consumer's times.
+ * written in parts. No command of Redis can make a deleted entry pending, or set a consumer's times.
  */
 import { errorReply, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
