@@ -17,7 +17,13 @@ import { pick } from '../random-choice.ts'
 import { BatchSender } from './batch-sender.ts'
 import { command, type ParsedReply, paddedValue, withoutPadding } from './commands.ts'
 import type { SimClientConnection, SimRequest } from './connection.ts'
-import { GROUP_NAMES, type OrderedKind, randomOrderedCommand, readAllCommand } from './ordered-commands.ts'
+import {
+  CONSUMER_NAMES,
+  GROUP_NAMES,
+  type OrderedKind,
+  randomOrderedCommand,
+  readAllCommand,
+} from './ordered-commands.ts'
 import type { ClientWorld } from './workload.ts'
 
 /** The first client id that this workload uses in the history. */
@@ -139,12 +145,39 @@ export class CollectionClient {
   #sendOne(connection: SimClientConnection): void {
     const group = this.#groups.latest(this.#pickKind(connection.node.engine.engineLevel))
     const next = (): Words => this.#words(group)
+    if (group.kind === 'consumer groups' && this.#random.below(3) === 0) this.#deliver(connection, group)
     if (this.#random.float() < 0.7) return connection.send(requestOf(group, [next()], 'alone'))
     const commands = Array.from({ length: 1 + this.#random.below(4) }, next)
     // A value of another type exists only within this atomic step.
     const key = this.#pick(...group.keys)
     if (this.#random.float() < 0.2) commands.push(['set', key, 'overwritten'], ['del', key])
     connection.send(requestOf(group, commands, this.#pick('transaction', 'script')))
+  }
+
+  /** Makes some entries pending, which random commands alone would rarely do before the keys are replaced. */
+  #deliver(connection: SimClientConnection, group: KeyGroup): void {
+    const key = this.#pick(...group.keys)
+    const [name] = GROUP_NAMES
+    const adds = Array.from({ length: 6 }, () => [
+      'xadd',
+      key,
+      `${group.nextNumber++}-1`,
+      'field',
+      this.#value(),
+    ])
+    connection.send(requestOf(group, [['xgroup|create', key, name, '0', 'MKSTREAM'], ...adds], 'transaction'))
+    const read = [
+      'xreadgroup',
+      'GROUP',
+      name,
+      this.#pick(...CONSUMER_NAMES),
+      'COUNT',
+      '5',
+      'STREAMS',
+      key,
+      '>',
+    ]
+    connection.send(requestOf(group, [read], 'alone'))
   }
 
   /** The newer kinds are used only once the cluster version has them. */

@@ -24,6 +24,7 @@ export interface OrderedCommandOptions {
 const RANKS = 40
 /** The groups of each stream. */
 export const GROUP_NAMES = ['g', 'h'] as const
+export const CONSUMER_NAMES = ['ann', 'bob', 'cy'] as const
 
 export function randomOrderedCommand(words: OrderedCommandOptions): readonly string[] {
   const { kind, keys, random } = words
@@ -130,7 +131,7 @@ function streamWords(key: string, { random, value, nextNumber }: OrderedCommandO
 
 function groupWords(key: string, { random, nextNumber }: OrderedCommandOptions): readonly string[] {
   const group = random.below(4) === 0 ? GROUP_NAMES[1] : GROUP_NAMES[0]
-  const consumer = pick(random, ['ann', 'bob', 'cy'])
+  const consumer = pick(random, CONSUMER_NAMES)
   const id = (): string => `${1 + random.below(nextNumber())}-1`
   const ids = (): string[] => [...new Set(Array.from({ length: 8 }, id))]
   const count = ['COUNT', String(1 + random.below(8))]
