@@ -24,7 +24,6 @@ import {
   type OperandList,
   read,
   readAll,
-  reader,
   readList,
   variable,
 } from './operand.ts'
@@ -68,7 +67,9 @@ export class ExpressionCompiler {
   /** Compiles an expression with all its values. Calls and varargs may yield any number. */
   many(node: LuaExpression): EvaluateExpression {
     if (node.kind === 'varargs') return allVarargs
-    return isMany(node) ? this.#operation(node) : reader(this.one(node))
+    const one = this.one(node)
+    // A parenthesized call gives one value.
+    return typeof one === 'function' && node.kind !== 'paren' ? one : reader(one)
   }
 
   /** The values of a list: the last expression may give any number, the others one. */
@@ -132,7 +133,7 @@ export class ExpressionCompiler {
     const { line, operator, left, right } = node
     const [a, b] = [this.one(left), this.one(right)]
     const names = [nameOf(left), nameOf(right)] as const
-    const sign = interned(operator) as LuaArithmetic
+    const sign = operator as LuaArithmetic
     return (frame) => {
       const x = read(a, frame)
       const y = read(b, frame)
@@ -273,6 +274,10 @@ export class ExpressionCompiler {
 /** V8 keeps one copy of each property name, and compares two of them by address. */
 function interned(text: string): string {
   return text.length > SHORT_STRING ? text : (Object.keys({ __proto__: null, [text]: true })[0] as string)
+}
+
+function reader(operand: LuaOperand): EvaluateExpression {
+  return (frame) => read(operand, frame)
 }
 
 function allVarargs({ machine, varargs }: LuaFrame): LuaValue[] {

@@ -9,7 +9,7 @@ import { isMany, type LuaExpression, nameOf, type TableItem } from './ast.ts'
 import { SLOT_BYTES } from './budget.ts'
 import type { ExpressionCompiler } from './compile-expression.ts'
 import { type EvaluateExpression, UNCOUNTED_BYTES } from './frame.ts'
-import { read, reader, readList } from './operand.ts'
+import { type LuaOperand, read, readList } from './operand.ts'
 import { isEqual } from './operations.ts'
 import type { LuaTable } from './table.ts'
 import { isTruthy, type LuaResults, type LuaValues } from './values.ts'
@@ -20,12 +20,21 @@ type Of<K extends LuaExpression['kind']> = Extract<LuaExpression, { kind: K }>
 export const NESTED_DEPTH_MAX = 4
 
 interface Step {
-  readonly evaluate: EvaluateExpression
+  readonly operand: LuaOperand
+  /** The result may be an array of values, and is not adjusted to one. */
+  readonly keepsAll: boolean
   /** The result replaces everything on the stack from this position on. */
   readonly position: number
   /** How many steps to skip if the result is false. */
   skipped: number
 }
+
+function stackReader(position: number): EvaluateExpression {
+  return (frame) => (frame.stack as LuaResults[])[position]
+}
+
+/** Shared by all expressions, to keep compiled code small. */
+const STACK_READERS = Array.from({ length: 256 }, (_, position) => stackReader(position))
 
 export class ExpressionFlattener {
   readonly #compiler: ExpressionCompiler
@@ -42,10 +51,10 @@ export class ExpressionFlattener {
   }
 
   /** Adds a step, and returns what reads its result. */
-  #push(evaluate: EvaluateExpression): EvaluateExpression {
+  #push(operand: LuaOperand, keepsAll = false): EvaluateExpression {
     const position = this.#height++
-    this.#steps.push({ evaluate, position, skipped: 0 })
-    return (frame) => (frame.stack as LuaResults[])[position]
+    this.#steps.push({ operand, keepsAll, position, skipped: 0 })
+    return STACK_READERS[position] ?? stackReader(position)
   }
 
   /** Adds the steps of an operand, and returns the node that stands for its result. */
@@ -53,14 +62,14 @@ export class ExpressionFlattener {
     if (node.kind === 'constant') return node
     const height = this.#height
     const keepsAll = isLast && isMany(node)
-    const evaluate = node.depth > NESTED_DEPTH_MAX ? this.#operation(node) : this.#shallow(node, keepsAll)
+    const operand = node.depth > NESTED_DEPTH_MAX ? this.#operation(node) : this.#shallow(node, keepsAll)
     this.#height = height
-    const result = this.#push(isMany(node) && !keepsAll ? reader(evaluate) : evaluate)
+    const result = this.#push(operand, keepsAll)
     return { kind: 'evaluated', result, name: nameOf(node), isMany: keepsAll, line: node.line, depth: 1 }
   }
 
-  #shallow(node: LuaExpression, keepsAll: boolean): EvaluateExpression {
-    return keepsAll ? this.#compiler.many(node) : reader(this.#compiler.one(node))
+  #shallow(node: LuaExpression, keepsAll: boolean): LuaOperand {
+    return keepsAll ? this.#compiler.many(node) : this.#compiler.one(node)
   }
 
   /** Adds the steps of the operands, and returns the operation on their results. */
@@ -69,30 +78,34 @@ export class ExpressionFlattener {
     if (node.kind === 'binary' && (node.operator === '==' || node.operator === '~='))
       return this.#equality(node)
     if (node.kind === 'table' && node.items.some(({ key }) => key !== null)) return this.#record(node.items)
-    return this.#compiler.many({ ...this.#withOperands(node), depth: 2 })
+    return this.#compiler.many(this.#withOperands(node))
   }
 
   #withOperands(node: LuaExpression): LuaExpression {
-    switch (node.kind) {
+    const { kind, line } = node
+    const depth = 2
+    switch (kind) {
       case 'paren':
-        return { ...node, inner: this.#operand(node.inner) }
+        return { kind, line, depth, inner: this.#operand(node.inner) }
       case 'unary':
-        return { ...node, operand: this.#operand(node.operand) }
-      case 'binary':
-        return { ...node, left: this.#operand(node.left), right: this.#operand(node.right) }
+        return { kind, line, depth, operator: node.operator, operand: this.#operand(node.operand) }
+      case 'binary': {
+        const left = this.#operand(node.left)
+        return { kind, line, depth, operator: node.operator, left, right: this.#operand(node.right) }
+      }
       case 'and':
       case 'or':
         return this.#logical(node)
       case 'index':
-        return { ...node, object: this.#operand(node.object), key: this.#operand(node.key) }
+        return { kind, line, depth, object: this.#operand(node.object), key: this.#operand(node.key) }
       case 'call':
-        return { ...node, callee: this.#operand(node.callee), args: this.#list(node.args) }
+        return { kind, line, depth, callee: this.#operand(node.callee), args: this.#list(node.args) }
       case 'concat':
-        return { ...node, parts: this.#list(node.parts, false) }
+        return { kind, line, depth, parts: this.#list(node.parts, false) }
       case 'table':
-        return { ...node, items: this.#list(node.items.map(({ value }) => value)).map(listItem) }
+        return { kind, line, depth, items: this.#list(node.items.map(({ value }) => value)).map(listItem) }
       default:
-        throw new Error(`Cannot flatten ${node.kind}`)
+        throw new Error(`Cannot flatten ${kind}`)
     }
   }
 
@@ -130,7 +143,7 @@ export class ExpressionFlattener {
     this.#push((frame) => isTruthy(read(test, frame)) === isAnd)
     const right = this.#operand(node.right)
     ;(this.#steps[guard] as Step).skipped = this.#steps.length - guard - 1
-    return { ...node, left, right }
+    return { kind: node.kind, line: node.line, depth: 2, left, right }
   }
 
   #equality(node: Of<'binary'>): EvaluateExpression {
@@ -161,7 +174,7 @@ export class ExpressionFlattener {
   #record(items: readonly TableItem[]): EvaluateExpression {
     this.#borrow(items.length, 1)
     const table = this.#push((frame) => frame.machine.newTable())
-    const listed = this.#push(() => [])
+    const listed = this.#push(() => [], true)
     const height = this.#height
     for (const [i, { key, value }] of items.entries()) {
       const isLast = i === items.length - 1
@@ -191,7 +204,7 @@ function stepRunner(steps: readonly Step[], last: EvaluateExpression): EvaluateE
     frame.stack = stack
     for (let i = 0; i < steps.length; i++) {
       const step = steps[i] as Step
-      const result = step.evaluate(frame)
+      const result = step.keepsAll ? (step.operand as EvaluateExpression)(frame) : read(step.operand, frame)
       while (stack.length > step.position) stack.pop()
       stack.push(result)
       if (result === false) i += step.skipped

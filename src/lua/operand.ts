@@ -75,7 +75,3 @@ export function readList({ singles, rest, bytes }: OperandList, frame: LuaFrame)
   if (bytes >= UNCOUNTED_BYTES) budget.giveBack(mark)
   return values
 }
-
-export function reader(operand: LuaOperand): EvaluateExpression {
-  return (frame) => read(operand, frame)
-}
