@@ -182,9 +182,10 @@ test('a failed open gives the reason and leaves nothing behind', async () => {
 })
 
 test('a named configuration file replaces the defaults, and options override it', async () => {
-  const [config, data, port] = [join(root, 'node.toml'), join(root, 'configured'), await freePorts(3)]
+  const [config, data, port] = [join(root, 'node.toml'), join(root, 'configured'), await freePorts(4)]
   writeFileSync(config, `data = '${data}'\npassword = 'filed'\nhttp_port = ${port}\nredis_port = 1\n`)
-  const node = await opened({ config, redisPort: port + 1, postgresPort: port + 2 })
+  const node = await opened({ config, redisPort: port + 1, postgresPort: port + 2, sentinelPort: port + 3 })
+  assert.deepEqual(node.members[0].sentinel, { host: '127.0.0.1', port: port + 3 })
   await node.client.set('a', 1)
   assert.deepEqual(node.urls, {
     http: `http://127.0.0.1:${port}`,

@@ -6,7 +6,7 @@
  * `-- large [--jobs N]` runs the queue libraries' operations on a whole queue. The exit status
  * is 1 on a failure and 2 if something is not installed. `-- postgres [NAME…]` runs PostgreSQL's drivers and the
  * ORMs on Kvorum and on PostgreSQL, which is also done if nothing is named. `-- sentinel [NAME…] [--kills N]
- * [--fault kill|transfer|freeze]` measures the pause of clients in Sentinel mode.
+ * [--fault kill|stop|transfer|freeze]` measures the pause of clients in Sentinel mode.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -65,7 +65,13 @@ async function runSentinelClients(names: readonly string[]): Promise<number> {
   const fault = values.fault as keyof typeof LEADER_FAULTS
   console.log(
     sentinelReport(
-      await runSentinelFailover({ clients, fault, rounds: Number(values.kills), flags: RULE_TIMES }),
+      await runSentinelFailover({
+        clients,
+        fault,
+        rounds: Number(values.kills),
+        flags: RULE_TIMES,
+        say: console.log,
+      }),
     ),
   )
   return 0

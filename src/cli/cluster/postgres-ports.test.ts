@@ -36,3 +36,13 @@ test('a stopped node leaves a port that is in use, unless the user chose it', as
   ])
   assert.notEqual(moved, port)
 })
+
+test('Sentinel ports are off until they are chosen, and are then kept', () => {
+  const sentinelsIn = ({ nodes }: ClusterLayout): unknown[] => nodes.map(({ sentinelPort }) => sentinelPort)
+  const off = newLayout('x', { nodes: 2 })
+  const on = adaptLayout(off, { sentinelPort: 26_379 })
+  assert.deepEqual(sentinelsIn(off), [undefined, undefined])
+  assert.deepEqual(sentinelsIn(adaptLayout(on, {})), [26_379, 26_380])
+  assert.deepEqual(adaptLayout(on, { sentinelPort: 'off' }), off)
+  assert.throws(() => newLayout('x', { sentinelPort: 6380 }), /Port 6380 would be used twice/)
+})

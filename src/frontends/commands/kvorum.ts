@@ -145,7 +145,7 @@ function learningReply({ done, total, unit }: Learning): Buffer {
 }
 
 /** The node's status, with addresses that this client can connect to. */
-export function statusFor(client: RedisClient, frontend: FrontendContext): NodeStatus {
+function statusFor(client: RedisClient, frontend: FrontendContext): NodeStatus {
   return asSeenFrom(hostOf(client.local), frontend.executor.status())
 }
 

@@ -2,10 +2,9 @@
  * The SENTINEL command. Its queries are answered from this node's status and need no quorum. No subcommand takes an
  * address, so a client cannot make the node connect anywhere.
  */
-import type { NodeStatus } from '../../api/execute.ts'
 import { arrayReply, errorReply, NULL_ARRAY_REPLY, simpleReply, textReply } from '../../protocol/reply.ts'
 import { helpReply } from '../commands/help.ts'
-import { administer, statusFor } from '../commands/kvorum.ts'
+import { administer } from '../commands/kvorum.ts'
 import type { FrontendContext } from '../context.ts'
 import { blockUntilReply, type LocalCommand, localCommand } from '../local-command.ts'
 import { instanceReply } from './instance-reply.ts'
@@ -33,7 +32,7 @@ interface SentinelQuery {
    * second, which is much longer than an election takes.
    */
   readonly awaitsMaster?: boolean
-  readonly answer: (topology: SentinelTopology, status: NodeStatus) => Buffer
+  readonly answer: (topology: SentinelTopology) => Buffer
 }
 
 export function sentinelCommand(frontend: FrontendContext, watcher: TopologyWatcher): LocalCommand {
@@ -67,7 +66,7 @@ function queries({ config }: FrontendContext): Record<string, SentinelQuery> {
     ckquorum: {
       summary: 'Checks that this node reaches enough voters to elect a leader.',
       unknown: NO_SUCH_MASTER,
-      answer: (_topology, status) => quorumReply(status),
+      answer: quorumReply,
     },
     'get-master-addr-by-name': {
       summary:
@@ -101,7 +100,7 @@ function queries({ config }: FrontendContext): Record<string, SentinelQuery> {
     myid: {
       summary: 'Returns the ID of this Sentinel.',
       unknown: null,
-      answer: (_topology, status) => textReply(memberId(status.peerId)),
+      answer: ({ self }) => textReply(memberId(self)),
     },
     replicas,
     sentinels: {
@@ -122,24 +121,20 @@ function queryCommand(name: string, query: SentinelQuery, watcher: TopologyWatch
     summary,
     run: (client, [masterName], frontend) => {
       if (unknown !== null && masterName?.toString() !== frontend.config.sentinelMasterName) return unknown
-      const status = statusFor(client, frontend)
-      const topology = watcher.view(status)
-      const isElecting = liveMaster(topology) === null && !status.quorumLost && !frontend.isClosing
-      if (!awaitsMaster || !isElecting) return answer(topology, status)
+      const topology = watcher.viewFor(client)
+      if (!awaitsMaster || liveMaster(topology) !== null || !watcher.expectsLeader) return answer(topology)
       const reply = blockUntilReply(client)
-      watcher.awaitMaster(() => {
-        const later = statusFor(client, frontend)
-        reply(answer(watcher.view(later), later))
-      })
+      watcher.awaitMaster(() => reply(answer(watcher.viewFor(client))))
       return null
     },
   })
 }
 
 /** Voters decide a failover, whether or not they have a Sentinel port. */
-function quorumReply({ peers, quorum }: NodeStatus): Buffer {
-  const usable = `${peers.filter(({ voter, reachable }) => voter && reachable).length} usable Sentinels.`
-  if (quorum) return simpleReply(`OK ${usable} Quorum and failover authorization can be reached`)
+function quorumReply({ reachableVoters, quorum }: SentinelTopology): Buffer {
+  const usable = `${reachableVoters} usable Sentinels.`
+  if (reachableVoters >= quorum)
+    return simpleReply(`OK ${usable} Quorum and failover authorization can be reached`)
   return errorReply(
     `NOQUORUM ${usable} Not enough available Sentinels to reach the majority and authorize a failover`,
   )
@@ -151,7 +146,7 @@ function failover(watcher: TopologyWatcher): LocalCommand {
     syntax: 'master-name:string',
     summary: 'Transfers leadership to the most up-to-date voter, and replies when it is done.',
     run: (client, [masterName], frontend) => {
-      const { name, replicas } = watcher.view(frontend.executor.status())
+      const { name, replicas } = watcher.viewFor(client)
       if (masterName?.toString() !== name) return NO_SUCH_MASTER
       if (!replicas.some(({ isVoter, isDown }) => isVoter && !isDown)) return NO_SUCCESSOR
       return administer(client, frontend, { kind: 'transferLeader', to: null })

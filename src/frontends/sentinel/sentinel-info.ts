@@ -2,7 +2,6 @@
 import { formatHostPort } from '../../lib/host-port.ts'
 import { verbatimReply } from '../../protocol/reply.ts'
 import { chosenSections, type InfoFields, sectionText } from '../commands/info.ts'
-import { statusFor } from '../commands/kvorum.ts'
 import { type LocalCommand, localCommand } from '../local-command.ts'
 import { REDIS_VERSION } from '../version.ts'
 import { noteInfoFrom } from './event-publisher.ts'
@@ -15,15 +14,15 @@ export function sentinelInfo(watcher: TopologyWatcher): LocalCommand {
     summary: 'Returns the server and sentinel sections.',
     run: (client, args, frontend) => {
       noteInfoFrom(client)
-      const status = statusFor(client, frontend)
+      const topology = watcher.viewFor(client)
       const server: InfoFields = [
         ['redis_version', REDIS_VERSION],
         ['redis_mode', 'sentinel'],
-        ['run_id', memberId(status.peerId)],
+        ['run_id', memberId(topology.self)],
         ['tcp_port', frontend.sentinelPort ?? 0],
       ]
       const texts = chosenSections(args, ['server', 'sentinel']).map((name) =>
-        sectionText(name, name === 'server' ? server : sentinelFields(watcher.view(status))),
+        sectionText(name, name === 'server' ? server : sentinelFields(topology)),
       )
       return verbatimReply('txt', texts.join('\r\n'))
     },

@@ -67,7 +67,7 @@ describe('queries', () => {
     )
     const master = await ask(sentinel, 'SENTINEL MASTER mymaster')
     assert.match(master, /^\*40 name mymaster ip 10.0.0.2 port 6379 runid \w{40} flags master link-pending/)
-    assert.match(master, /config-epoch 3 num-slaves 2 num-other-sentinels 1 /)
+    assert.match(master, /config-epoch 3 num-slaves 2 num-other-sentinels 1 quorum 2 /)
     assert.equal(await ask(sentinel, 'SENTINEL MASTERS'), `*1 ${master}`)
     const replicas = await ask(sentinel, 'SENTINEL REPLICAS mymaster')
     assert.match(

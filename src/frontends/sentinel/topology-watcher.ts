@@ -4,7 +4,10 @@
  */
 import type { NodeStatus } from '../../api/execute.ts'
 import type { Timer } from '../../lib/clock.ts'
+import { hostOf } from '../../transport/address.ts'
+import type { RedisClient } from '../connection/client.ts'
 import type { FrontendContext } from '../context.ts'
+import { asSeenFrom } from '../replication.ts'
 import { SentinelEventPublisher } from './event-publisher.ts'
 import { emptyTopology, liveMaster, type SentinelTopology, topologyOf } from './topology.ts'
 
@@ -13,7 +16,11 @@ const POLL_MS = 100
 
 export class TopologyWatcher {
   readonly #frontend: FrontendContext
+  #status: NodeStatus
+  #hasLeaderChanged = false
   #topology: SentinelTopology
+  /** By the address that the client connected to. */
+  readonly #views = new Map<string, SentinelTopology>()
   readonly #events: SentinelEventPublisher
   readonly #waiting = new Map<() => void, Timer>()
   readonly #stopListening: () => void
@@ -21,19 +28,32 @@ export class TopologyWatcher {
 
   constructor(frontend: FrontendContext) {
     this.#frontend = frontend
+    this.#status = frontend.executor.status()
     this.#topology = emptyTopology(frontend.config.sentinelMasterName)
     this.#events = new SentinelEventPublisher(frontend.pushes.sentinel, frontend.clock, this.#topology)
-    this.#stopListening = frontend.executor.watchLeader(() =>
+    this.#stopListening = frontend.executor.watchLeader(() => {
+      this.#hasLeaderChanged = true
       frontend.clock.defer(() => {
         if (this.#poller !== null) this.#refresh()
-      }),
-    )
+      })
+    })
     this.#poll()
   }
 
-  /** The topology for `status`, whose addresses may be those that one client sees. */
-  view(status: NodeStatus): SentinelTopology {
-    return topologyOf(status, this.#topology)
+  /** The topology with addresses that this client can reach. It is cached, because anyone may flood the port. */
+  viewFor({ local }: RedisClient): SentinelTopology {
+    if (this.#hasLeaderChanged) this.#read()
+    let view = this.#views.get(local)
+    if (view === undefined) {
+      view = topologyOf(asSeenFrom(hostOf(local), this.#status), this.#topology)
+      this.#views.set(local, view)
+    }
+    return view
+  }
+
+  /** Whether this node expects a leader soon, if it knows none. */
+  get expectsLeader(): boolean {
+    return !this.#status.quorumLost && !this.#frontend.isClosing
   }
 
   /** Calls `done` as soon as there is a live master, or after an election timeout. */
@@ -58,8 +78,15 @@ export class TopologyWatcher {
     this.#poller = this.#frontend.clock.setTimer(POLL_MS, () => this.#poll())
   }
 
+  #read(): void {
+    this.#hasLeaderChanged = false
+    this.#status = this.#frontend.executor.status()
+    this.#topology = topologyOf(this.#status, this.#topology)
+    this.#views.clear()
+  }
+
   #refresh(): void {
-    this.#topology = this.view(this.#frontend.executor.status())
+    this.#read()
     this.#events.publish(this.#topology)
     if (liveMaster(this.#topology) !== null) this.#release()
   }

@@ -20,9 +20,11 @@ export interface SentinelInstance extends HostPort {
 
 export interface SentinelTopology {
   readonly name: string
+  readonly self: PeerId
   readonly term: number
-  /** The number of voters that elect a leader. */
+  /** The number of voters that elect a leader, and the number that this node reaches. */
   readonly quorum: number
+  readonly reachableVoters: number
   /** The last leader, which is down while no live one is known. Null if there was none, or it has been removed. */
   readonly master: SentinelInstance | null
   readonly replicas: readonly SentinelInstance[]
@@ -33,7 +35,7 @@ export interface SentinelTopology {
 export type SentinelEvent = readonly [channel: string, message: string]
 
 export function emptyTopology(name: string): SentinelTopology {
-  return { name, term: 0, quorum: 1, master: null, replicas: [], sentinels: [] }
+  return { name, self: 0, term: 0, quorum: 1, reachableVoters: 0, master: null, replicas: [], sentinels: [] }
 }
 
 /** A status has no addresses for members that are disconnected, so those are taken from `previous`. */
@@ -63,10 +65,13 @@ export function topologyOf(status: NodeStatus, previous: SentinelTopology): Sent
     if (sentinel && !isSelf) sentinels.push({ ...sentinel, ...state, kind: 'sentinel' })
   }
   const master = leader ?? nodes.find(({ peerId }) => peerId === previous.master?.peerId)
+  const voters = status.peers.filter(({ voter }) => voter)
   return {
     name: previous.name,
+    self: status.peerId,
     term: leader === undefined ? previous.term : status.term,
-    quorum: Math.floor(status.confState.voters.length / 2) + 1,
+    quorum: Math.floor(voters.length / 2) + 1,
+    reachableVoters: voters.filter(({ reachable }) => reachable).length,
     master: master === undefined ? null : { ...master, kind: 'master', isDown: leader === undefined },
     replicas: nodes.filter((node) => node !== master),
     sentinels,

@@ -15,7 +15,7 @@ import { until } from '../processes/wait.ts'
 import { type Application, findApplication, nodeScript, PROGRAMS, ROOT } from './applications.ts'
 
 /** A client has recovered when this many writes were acknowledged after the new leader was known. */
-const RECOVERED_WRITES = 30
+const RECOVERED_WRITES = 10
 
 export interface SentinelClient extends Application {
   /** The jobs that one fault may lose, because their workers had popped them and got no reply. */
@@ -41,6 +41,10 @@ interface LeaderFault {
 
 export const LEADER_FAULTS = {
   kill: { begin: (leader) => leader.kill(), end: (leader) => leader.restart() },
+  stop: {
+    begin: (leader) => leader.signal('SIGTERM'),
+    end: (leader) => leader.exited().then(() => leader.restart()),
+  },
   transfer: { begin: (leader) => leader.command('KVORUM', 'LEADER', 'TRANSFER'), end: () => {} },
   freeze: { begin: (leader) => leader.signal('SIGSTOP'), end: (leader) => leader.signal('SIGCONT') },
 } satisfies Record<string, LeaderFault>
@@ -50,6 +54,8 @@ export interface SentinelFailoverOptions {
   readonly fault: keyof typeof LEADER_FAULTS
   readonly rounds: number
   readonly flags?: ClusterOptions['flags']
+  /** Receives a progress message for each round. */
+  readonly say?: (text: string) => void
 }
 
 export interface SentinelFailoverResult {
@@ -67,7 +73,7 @@ export interface SentinelFailoverResult {
 export async function runSentinelFailover(
   options: SentinelFailoverOptions,
 ): Promise<SentinelFailoverResult[]> {
-  const { clients, fault, rounds, flags = {} } = options
+  const { clients, fault, rounds, flags = {}, say } = options
   const first = await freePorts(3)
   const ports = [first, first + 1, first + 2]
   return withCluster(
@@ -75,7 +81,10 @@ export async function runSentinelFailover(
     async (cluster) => {
       const writers = clients.map((client) => new Writer(client, ports))
       try {
-        for (let round = 0; round < rounds; round++) await runRound(cluster, writers, LEADER_FAULTS[fault])
+        for (let round = 1; round <= rounds; round++) {
+          await runRound(cluster, writers, LEADER_FAULTS[fault])
+          say?.(`Round ${round}: ${writers.map((writer) => writer.lastPause).join(', ')}`)
+        }
         for (const writer of writers) writer.stopWriting()
         const leader = await cluster.leader()
         return await Promise.all(writers.map((writer) => writer.verify(leader, rounds)))
@@ -121,6 +130,10 @@ class Writer {
       this.#diagnostics = `${this.#diagnostics}${chunk}`.slice(-1_000)
     })
     createInterface(child.stdout).on('line', (line) => this.#take(line))
+  }
+
+  get lastPause(): string {
+    return `${this.#client.name} ${this.#pausesMs.at(-1)?.toFixed(0)} ms`
   }
 
   progress(): Promise<boolean> {

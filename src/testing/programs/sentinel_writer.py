@@ -6,14 +6,14 @@ import select
 import sys
 
 from redis import RedisError, Sentinel
-from redis.backoff import ConstantBackoff, NoBackoff
+from redis.backoff import NoBackoff
 from redis.retry import Retry
 
 sentinel = Sentinel(
     [("127.0.0.1", int(port)) for port in os.environ["SENTINELS"].split(",")],
     sentinel_kwargs={"socket_timeout": 1, "retry": Retry(NoBackoff(), 0)},
 )
-redis = sentinel.master_for("mymaster", socket_timeout=2, retry=Retry(ConstantBackoff(0.05), 3))
+redis = sentinel.master_for("mymaster", socket_timeout=2)
 
 for number in itertools.count(1):
     try:
