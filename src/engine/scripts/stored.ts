@@ -20,7 +20,9 @@ const SEQUENCE_PREFIX = `${bigEndian32(SYSTEM_DATABASE)}\x05`
 const COUNTERS_ROW = `${bigEndian32(SYSTEM_DATABASE)}\x06`
 /** The size charged per script, in addition to its text. */
 const ROW_COST = 128
-const SHA_DIGITS = /^[0-9a-f]{40}$/
+const SHA_DIGITS = /^[0-9a-f]{40}$/i
+const SHA_BYTES = 20
+const scratchKey = Buffer.from(SCRIPT_PREFIX.padEnd(SCRIPT_PREFIX.length + SHA_BYTES), 'latin1')
 
 interface Counters {
   first: number
@@ -89,8 +91,9 @@ function writeCounters(context: CommandContext, { first, next, bytes }: Counters
 }
 
 function scriptRow(sha: string): ByteString | null {
-  const digits = sha.toLowerCase()
-  return SHA_DIGITS.test(digits) ? SCRIPT_PREFIX + toByteString(Buffer.from(digits, 'hex')) : null
+  if (!SHA_DIGITS.test(sha)) return null
+  scratchKey.write(sha, SCRIPT_PREFIX.length, 'hex')
+  return toByteString(scratchKey)
 }
 
 function sequenceRow(sequence: number): ByteString {

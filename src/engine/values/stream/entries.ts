@@ -3,6 +3,7 @@
  *
  *   varint field count, then each field's name and value as inline texts
  */
+import { joined } from '../../../lib/bytes.ts'
 import { readVarint, varintSize, writeVarint } from '../../../lib/varint.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
@@ -48,7 +49,7 @@ export function refuseLargeEntry(packed: Buffer): Buffer | null {
 
 /** Appends an entry. `id` must exceed all earlier ids. A null `packed` means that the entry is trimmed at once. */
 export function appendEntry({ head, order, rows }: Collection, id: Buffer, packed: Buffer | null): void {
-  if (packed !== null) order.insert(order.length, [Buffer.concat([id, longText(rows, packed)])])
+  if (packed !== null) order.insert(order.length, [joined(id, longText(rows, packed))])
   head.lastId = id
   head.added = Math.min(head.added + 1, Number.MAX_SAFE_INTEGER)
 }

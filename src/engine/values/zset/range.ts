@@ -30,7 +30,8 @@ interface Selection {
   limit: Int64
 }
 
-interface Query extends Readonly<Selection> {
+interface Query {
+  readonly selection: Readonly<Selection>
   readonly range: FindRanks
 }
 
@@ -41,7 +42,7 @@ function range(form: ImpliedOptions): (context: CommandContext, args: readonly B
     if (Buffer.isBuffer(query)) return query
     const set = openSortedSet(context, args[0] as Buffer)
     if (set === null) return EMPTY_ARRAY_REPLY
-    return Buffer.isBuffer(set) ? set : ranksReply(context, set, ranksOf(set, query), query)
+    return Buffer.isBuffer(set) ? set : ranksReply(context, set, ranksOf(set, query), query.selection)
   }
 }
 
@@ -65,7 +66,7 @@ function parseQuery(form: ImpliedOptions, [, from, to, ...words]: readonly Buffe
   if (withScores && kind === 'lex') return SCORES_OF_LEX
   const ends: [Buffer, Buffer] = [from as Buffer, to as Buffer]
   const found = parseRange(kind, isReversed && kind !== 'rank' ? [ends[1], ends[0]] : ends, isReversed)
-  return Buffer.isBuffer(found) ? found : { ...selection, range: found }
+  return Buffer.isBuffer(found) ? found : { selection, range: found }
 }
 
 function parseOptions(form: ImpliedOptions, words: readonly Buffer[]): Selection | Buffer {
@@ -101,7 +102,8 @@ function parseOptions(form: ImpliedOptions, words: readonly Buffer[]): Selection
 }
 
 /** Applies the offset and limit to the range. */
-function ranksOf(set: SortedSet, { kind, range, isReversed, offset, limit }: Query): SortedSetRanks {
+function ranksOf(set: SortedSet, { selection, range }: Query): SortedSetRanks {
+  const { kind, isReversed, offset, limit } = selection
   const { start, count } = range(set)
   // A rank range accepts LIMIT with a count of -1, and ignores it.
   if (kind === 'rank') return { start, count }
