@@ -144,7 +144,7 @@ function fixture(missShare = 0) {
   const settle = (): void => {
     for (let fn = deferred.shift(); fn !== undefined; fn = deferred.shift()) fn()
   }
-  return { applier, effects, entries, happened, state, deferred, timers, append, settle, rows }
+  return { applier, effects, entries, happened, state, deferred, timers, append, settle, rows, pins }
 }
 
 const read = { done: () => {}, nowMs: 0 } as unknown as PendingRead
@@ -184,6 +184,23 @@ test('R2: a command that misses is run again after one fetch, and nothing behind
   assert.deepEqual(happened, ['fetch'])
   settle()
   assert.deepEqual(happened, ['fetch', '1 :1', '2 :2', '3 :1', 'end 1'])
+})
+
+test('R2: one fetch serves the committed entries after the miss too, and its pin ends with the last of them', () => {
+  const { applier, append, happened, settle, pins } = fixture(1)
+  for (const key of ['a', 'b', 'c', 'd']) append(increment(key))
+  applier.advance(3)
+  settle()
+  assert.deepEqual(happened, ['fetch', '1 :1', 'end 1', '2 :1', 'end 2', '3 :1', 'end 3'])
+  assert.equal(pins.size, 0)
+})
+
+test('R2: a fetch looks ahead only so far', () => {
+  const { applier, append, settle } = fixture(1)
+  for (let i = 0; i < 2_500; i++) append(increment(`key ${i}`))
+  applier.advance(2_500)
+  settle()
+  assert.deepEqual([applier.index, applier.misses], [2_500, 3])
 })
 
 const MEMBERS = 3_000

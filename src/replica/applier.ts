@@ -20,12 +20,13 @@ import { MISS, type Pin, type Store } from '../storage/lsm/types.ts'
 import type { LogGroup } from '../storage/wal/types.ts'
 import type { ApplyTrace, LogPosition } from './apply-trace.ts'
 import type { PendingRead } from './clients/pending.ts'
-import { CommandCursor } from './command-cursor.ts'
+import { CommandCursor, commandsOf } from './command-cursor.ts'
 import type { EffectsHub } from './effects-hub.ts'
 import { decodeLevel } from './leader/cluster-version.ts'
+import { keysToPrefetch } from './prefetcher.ts'
 import { TimeSlice, type TimeSliceOptions } from './time-slice.ts'
 
-/** The most keys to prefetch when a command of an entry misses. */
+/** The most keys to prefetch when a command misses. */
 const PREFETCH_KEYS = 1_024
 const READ_BYTES = 4 * 1024 * 1024
 
@@ -64,7 +65,9 @@ export class Applier {
   #entries: readonly Entry[] = []
   #next = 0
   #cursor: CommandCursor | null = null
+  /** What the last fetch loaded, and the last entry that it was loaded for. */
   #pin: Pin | null = null
+  #pinnedUntil = 0
   /** True while something outside will call back: a fetch, a log read, a deferred slice. */
   #blocked = false
   #running = false
@@ -179,7 +182,7 @@ export class Applier {
       () => `Entry ${entry.index} is applied out of order, after ${this.#index}`,
     )
     this.#cursor = null
-    this.#releasePin()
+    if (entry.index >= this.#pinnedUntil) this.#releasePin()
     this.#next++
     this.#index = entry.index
     this.#options.store.endEntry(entry.index, entry.term)
@@ -308,26 +311,42 @@ export class Applier {
     const { engine, store } = this.#options
     const missed = engine.missedKeys.length + engine.missedRanges.length
     assert(missed > 0, 'A command had a cache miss but recorded nothing to fetch')
+    const { keys, lastIndex } = this.#lookAhead()
     const fetched = (error: Error | null, pin: Pin): void => {
       if (error !== null) return this.#failed(error, generation)
       if (generation !== this.#generation) return pin.release()
       resume(() => {
         this.#releasePin()
         this.#pin = pin
+        this.#pinnedUntil = lastIndex
       })
     }
-    store.fetch(this.#prefetchKeys(), engine.missedRanges, fetched, engine.missedPlan)
+    store.fetch(keys, engine.missedRanges, fetched, engine.missedPlan)
   }
 
-  /** The keys that the command missed and those that the rest of its entry declares, so that one fetch gets all. */
-  #prefetchKeys(): ByteString[] {
+  /**
+   * The keys that the command missed and those that the commands after it declare, so that one fetch gets all, and the
+   * index of the last entry that was examined. Later entries count too: while misses slow the applier down, clients are
+   * answered one by one, so that their next commands arrive in entries of their own.
+   */
+  #lookAhead(): { keys: ByteString[]; lastIndex: number } {
     const { engine } = this.#options
+    const cursor = must(this.#cursor, 'command that missed')
     const keys = [...engine.missedKeys]
-    for (const command of must(this.#cursor, 'command that missed').following()) {
-      if (keys.length >= PREFETCH_KEYS) break
-      for (const key of engine.declaredKeys(command)) keys.push(key)
+    let lastIndex = cursor.index
+    let room = PREFETCH_KEYS - keys.length
+    for (let at = this.#next; at < this.#entries.length && room > 0; at++) {
+      const entry = this.#entries[at] as Entry
+      if (entry.kind !== EntryKind.commands) continue
+      lastIndex = entry.index
+      for (const command of at === this.#next ? cursor.following() : commandsOf(entryPayload(entry))) {
+        const declared = keysToPrefetch(engine, command)
+        for (const key of declared) keys.push(key)
+        room -= Math.max(declared.length, 1)
+        if (room <= 0) break
+      }
     }
-    return keys
+    return { keys, lastIndex }
   }
 
   /** A later version wrote the entry (R7), so nothing after it can be applied here. Any other error is a bug. */

@@ -3,6 +3,7 @@
  * has them, while the sync and replication are in progress, and for reads before their ReadIndex round is sent.
  */
 import type { Engine } from '../engine/types.ts'
+import type { ByteString } from '../lib/bytes.ts'
 import type { Command, DecodedCommand } from '../protocol/commands.ts'
 import { type Entry, EntryKind, entryPayload } from '../protocol/entry.ts'
 import type { Store } from '../storage/lsm/types.ts'
@@ -65,15 +66,20 @@ export class RecordPrefetcher {
 
   /** Returns the number of keys that the command declares. */
   #expect(command: DecodedCommand, sampling: Sampling): number {
-    try {
-      const keys = this.#engine.declaredKeys(command)
-      // Finding that a command declares no key, as an INSERT with a generated one, takes time too.
-      if (keys.length === 0) sampling.onKey(false)
-      for (const key of keys) sampling.onKey(this.#store.expect(key))
-      return keys.length
-    } catch {
-      // G7: only a later version can parse the command. Executing it reports that (R7).
-      return 0
-    }
+    const keys = keysToPrefetch(this.#engine, command)
+    // Finding that a command declares no key, as an INSERT with a generated one, takes time too.
+    if (keys.length === 0) sampling.onKey(false)
+    for (const key of keys) sampling.onKey(this.#store.expect(key))
+    return keys.length
+  }
+}
+
+/** The keys that a command declares before its turn has come. */
+export function keysToPrefetch(engine: Pick<Engine, 'declaredKeys'>, command: DecodedCommand): ByteString[] {
+  try {
+    return engine.declaredKeys(command)
+  } catch {
+    // G7: only a later version can parse the command. Executing it reports that (R7).
+    return []
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Prefetch of collection rows. Once a collection's record is in memory, the rows that a command will need follow from
- * its arguments: first buckets, then the nodes of a sorted set, level by level. Each level is fetched for all commands
- * of an entry together, so the number of misses depends on the depth of the tree, not on the number of commands (C2).
+ * its arguments: first buckets, then the nodes of a sorted set, level by level. Each level is fetched for many waiting
+ * commands together, so the number of misses depends on the depth of the tree, not on the number of commands (C2).
  */
 import type { ByteString } from '../../../lib/bytes.ts'
 import { KeyRecord, RecordType } from '../records.ts'
