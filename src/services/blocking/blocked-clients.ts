@@ -46,7 +46,10 @@ export interface BlockingHost {
   readonly clock: Clock
   /** Once a command has left this node, its outcome is awaited without a deadline. */
   readonly execute: (request: BlockedCommand, done: (result: ExecuteResult) => void) => void
-  /** Reads the keys' local states, in order. `done` gets null if they are unavailable now, or an error reply. */
+  /**
+   * Reads the keys' local states, in order. They are current when `done` is called. It gets null if they are
+   * unavailable now, or an error reply.
+   */
   readonly readKeyStates: (
     database: number,
     keys: readonly AwaitedKey[],
@@ -185,14 +188,11 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     const [first] = lines
     if (first === undefined) return
     this.#isReading = true
-    const { changes } = this.#queues
     this.#host.readKeyStates(first.database, lines, (states) => {
       this.#isReading = false
       if (states === null || Buffer.isBuffer(states)) return this.#onReadFailed(lines, states)
       lines.forEach((queue, i) => {
         this.#queues.learn(queue, must(states[i], 'state of a key'))
-        if (queue.group !== null && queue.changedAt > changes && queue.waiters.size > 0)
-          this.#queues.forgetOne(queue)
         for (const waiter of [...queue.waiters]) {
           this.#checkNewWaiter(waiter)
           this.#settle(waiter)
@@ -292,7 +292,10 @@ export class BlockedClients implements BlockingApi, EffectsListener {
 
   /** A command has read from these groups, or found that another node's client had. */
   #rereadGroups(queues: readonly KeyQueue[]): void {
-    for (const queue of queues) this.#queues.forgetOne(queue)
+    for (const queue of queues) {
+      queue.members = 0
+      this.#queues.forgetOne(queue)
+    }
     this.#serveSoon()
   }
 

@@ -3,10 +3,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ROOT } from '../../api/execute.ts'
 import { commandTable } from '../../engine/commands/command-table.ts'
+import { RecordType } from '../../engine/keyspace/records.ts'
 import { must } from '../../lib/assert.ts'
+import { NULL_ARRAY_REPLY } from '../../protocol/reply.ts'
+import { ModelTime, requestOf } from '../../testing/blocking-model.ts'
 import { command, parseReply } from '../../testing/node-sim/commands.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { SmallCluster } from '../../testing/node-sim/small-cluster.ts'
+import { BlockedClients } from './blocked-clients.ts'
 
 class Workers {
   readonly cluster = new SmallCluster()
@@ -62,6 +66,34 @@ test('C14: the workers of a group are served in order, and only as many write as
   workers.run('xack s g 1')
   workers.run('xdel s 2')
   assert.equal(workers.submitted, 9)
+})
+
+test('C14: a worker is served although its stream changes before and after every read of its state', () => {
+  const clock = new ModelTime()
+  const type = RecordType.stream
+  let submitted = 0
+  const clients: BlockedClients = new BlockedClients({
+    clock,
+    execute: (_request, done) => {
+      if (++submitted === 1) done({ reply: NULL_ARRAY_REPLY, error: null })
+    },
+    // A busy node applies entries while the read waits for a time slice, and again before deferred work.
+    readKeyStates: (_database, _keys, done) => {
+      clock.setTimer(1, () => {
+        clients.reset()
+        done([{ type, members: 5, expiresAt: 0 }])
+        clients.reset()
+      })
+    },
+    confirm: () => assert.fail(),
+    isAhead: () => false,
+    putBack: () => assert.fail(),
+  })
+  const request = requestOf({ id: 1, closed: false, lastWrite: 0 }, ['s'], Number.POSITIVE_INFINITY)
+  const group = { name: Buffer.from('g'), count: 1 }
+  clients.begin({ ...request, blocking: { ...request.blocking, type, group } }, () => assert.fail())
+  clock.advance(100)
+  assert.equal(submitted, 2)
 })
 
 test('a timeout takes no second write', () => {

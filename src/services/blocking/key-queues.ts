@@ -134,8 +134,8 @@ export class KeyQueues {
     for (const queue of this.#all()) this.forgetOne(queue)
   }
 
+  /** The last count stays in use until the next one is known. Otherwise constant changes would starve the waiters. */
   forgetOne(queue: KeyQueue): void {
-    if (queue.group !== null) queue.members = 0
     queue.isKnown = false
     queue.changedAt = ++this.changes
     this.#unknown.add(queue)
