@@ -41,13 +41,17 @@ export interface FullGroup extends GroupPosition {
 
 /** The number of groups, consumers and pending entries of the stream with this head. */
 export function countGroupItems(context: CommandContext, head: CollectionHead): number {
-  const groups = new StreamGroups(context, head).all()
-  return groups.reduce((sum, group) => sum + 1 + group.consumerCount + group.pendingCount, 0)
+  let count = 0
+  context.rows.needEach(new StreamGroups(context, head).all(), (group) => {
+    count += 1 + group.consumerCount + group.pendingCount
+  })
+  return count
 }
 
 export function readFullGroups(context: CommandContext, head: CollectionHead): FullGroup[] {
   const toWall = (ms: number): number => Math.max(0, ms - context.wallTime.offsetMs)
-  return new StreamGroups(context, head).all().map((group) => {
+  const groups: FullGroup[] = []
+  context.rows.needEach(new StreamGroups(context, head).all(), (group) => {
     context.work.objects(group.consumerCount + group.pendingCount)
     const consumers = new Map<number, FullConsumer>()
     for (const { number, name, seenAt, activeAt } of group.consumers()) {
@@ -63,14 +67,15 @@ export function readFullGroups(context: CommandContext, head: CollectionHead): F
       }
     })
     const entriesRead = group.entriesRead === UNKNOWN_COUNT ? null : group.entriesRead
-    return {
+    groups.push({
       name: group.name,
       lastId: group.lastId,
       entriesRead,
       consumers: [...consumers.values()],
       pending,
-    }
+    })
   })
+  return groups
 }
 
 /**
@@ -84,22 +89,24 @@ export function mergeGroups(
 ): void {
   if (given.length === 0) return
   const groups = new StreamGroups(context, head)
-  for (const full of given) mergeGroup(context, groups.find(full.name) ?? groups.add(full.name), full)
+  context.rows.needEach(given, (full) => {
+    mergeGroup(context, groups.find(full.name) ?? groups.add(full.name), full)
+  })
   groups.save()
 }
 
-function mergeGroup({ wallTime, work }: CommandContext, group: ConsumerGroup, full: FullGroup): void {
+function mergeGroup({ rows, wallTime, work }: CommandContext, group: ConsumerGroup, full: FullGroup): void {
   const toLog = (ms: number): number => Math.max(0, ms + wallTime.offsetMs)
   work.objects(full.consumers.length + full.pending.length)
   group.lastId = full.lastId
   group.entriesRead = Math.min(full.entriesRead ?? UNKNOWN_COUNT, ENTRIES_READ_MAX)
   const owners = new Map<FullConsumer, number>()
-  for (const given of full.consumers) {
+  rows.needEach(full.consumers, (given) => {
     const consumer = group.consumer(given.name) ?? group.addConsumer(given.name, 0)
     consumer.seenAt = toLog(given.seenAt)
     consumer.activeAt = given.activeAt === null ? NEVER_ACTIVE : toLog(given.activeAt)
     owners.set(given, consumer.number)
-  }
+  })
   group.assign(
     full.pending.map(({ id, consumer, deliveredAt, deliveries }) => {
       return { id, owner: owners.get(consumer) as number, deliveredAt: toLog(deliveredAt), deliveries }

@@ -37,7 +37,7 @@ export class ConsumerGroup {
   lastId: Buffer = FIRST_ID
   /** How many of the entries ever added are at or before `lastId`. */
   entriesRead = UNKNOWN_COUNT
-  /** It includes stale entries. Change it only with assign() and release(). */
+  /** It includes stale entries. Change it only with assign(), update() and release(). */
   readonly list: PendingList
   readonly #host: NestedHost
   readonly #nested: NestedCollection
@@ -120,12 +120,12 @@ export class ConsumerGroup {
     })
   }
 
-  /** The pending entries in a range that `accepts` selects. Their consumers are loaded together. */
+  /** The pending entries in a range that `accepts` selects, with their consumers loaded. Save any changes first. */
   select(range: EntryRange, accepts: PendingFilter | null = null): PendingEntry[] {
-    const isLive: PendingFilter = (owner, deliveredAt) => {
-      return accepts?.(owner, deliveredAt) !== false && !this.consumerAt(owner).isDeleted
-    }
-    return this.#withOwners(this.list.select(range, this.#stale === 0 ? accepts : isLive))
+    if (this.#stale === 0) return this.#withOwners(this.list.select(range, accepts))
+    const busy = new Set(this.#openBusy().numbers())
+    const isLive: PendingFilter = (owner, at) => busy.has(owner) && accepts?.(owner, at) !== false
+    return this.#withOwners(this.list.select(range, isLive))
   }
 
   /** Makes entries pending for their owners, and takes them from any former owner. Their ids must be ascending. */
@@ -134,8 +134,13 @@ export class ConsumerGroup {
     this.#takeFromOwners(
       former.filter((entry, i): entry is PendingEntry => entry !== null && entry.owner !== entries[i]?.owner),
     )
+    this.update(entries)
+  }
+
+  /** The same for entries that no other consumer owns. */
+  update(entries: readonly PendingEntry[]): void {
     this.list.put(entries)
-    for (const [owner, own] of byOwner(entries)) this.consumerAt(owner).pending.put(own)
+    this.#host.rows.needEach(byOwner(entries), ([owner, own]) => this.consumerAt(owner).pending.put(own))
   }
 
   /** Removes entries that are in the list. They must be distinct. */
@@ -169,15 +174,15 @@ export class ConsumerGroup {
   }
 
   #saveBusy(): void {
-    let busy: NameDirectory | null = null
-    for (const { number, isBusy, wasBusy } of this.#consumers.values()) {
-      if (isBusy === wasBusy) continue
-      busy ??= this.#openBusy()
+    const changed = [...this.#consumers.values()].filter(({ isBusy, wasBusy }) => isBusy !== wasBusy)
+    if (changed.length === 0) return
+    const busy = this.#openBusy()
+    this.#host.rows.needEach(changed, ({ number, isBusy }) => {
       const name = Buffer.from(String(number))
       if (isBusy) busy.set(name, number)
       else busy.delete(name)
-    }
-    busy?.save()
+    })
+    busy.save()
   }
 
   #open(number: number, newName: Buffer | null): Consumer {
@@ -199,23 +204,20 @@ export class ConsumerGroup {
   }
 
   #takeFromOwners(entries: readonly PendingEntry[]): void {
-    const owned = [...byOwner(this.#withOwners(entries))].map(([owner, own]) => {
-      return { consumer: this.consumerAt(owner), ids: own.map(({ id }) => id) }
+    this.#host.rows.needEach(byOwner(entries), ([owner, own]) => {
+      const consumer = this.consumerAt(owner)
+      consumer.pending.remove(own.map(({ id }) => id))
+      if (consumer.isDeleted) this.#stale -= own.length
     })
-    if (owned.length > 1) this.#host.rows.needEach(owned, ({ consumer, ids }) => consumer.pending.find(ids))
-    for (const { consumer, ids } of owned) {
-      consumer.pending.remove(ids)
-      if (consumer.isDeleted) this.#stale -= ids.length
-    }
   }
 }
 
-function byOwner(entries: readonly PendingEntry[]): Map<number, PendingEntry[]> {
+function byOwner(entries: readonly PendingEntry[]): [owner: number, own: PendingEntry[]][] {
   const owned = new Map<number, PendingEntry[]>()
   for (const entry of entries) {
     const own = owned.get(entry.owner)
     if (own === undefined) owned.set(entry.owner, [entry])
     else own.push(entry)
   }
-  return owned
+  return [...owned]
 }

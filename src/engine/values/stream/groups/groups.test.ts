@@ -128,6 +128,56 @@ test('a reader without COUNT catches up in steps that fit the cost limit', () =>
   }
 })
 
+test('the streams of one read share its limit', () => {
+  const client = new EngineClient()
+  const keys = ['a', 'b', 'c']
+  for (const key of keys) {
+    client.run('XADD', key, 1, 'f', Buffer.alloc(limits.valueBytes / 2))
+    ask(client, `XGROUP CREATE ${key} g 0`)
+  }
+  for (const last of [0, 1]) {
+    client.run('XREADGROUP', 'GROUP', 'g', 'ann', 'STREAMS', ...keys, '>', '>', '>')
+    const pending = keys.map((key) => (ask(client, `XPENDING ${key} g`) as unknown[])[0])
+    assert.deepEqual(pending, [1, 1, last])
+  }
+})
+
+test('C2: a command on many cold streams, groups or consumers runs again only a few times', (t) => {
+  const store = new MapStore({ random: new SeededRandom(1) })
+  const client = new EngineClient(store, NOW_MS, ENGINE_LEVEL, new CollectionIds({ purgedEntries: 1 }))
+  const names = Array.from({ length: 60 }, (_, i) => String(i + 1))
+  client.run('EVAL', FILL, 1, 's', 62)
+  ask(client, 'XGROUP CREATE s g 0')
+  for (const name of names) {
+    ask(client, `XREADGROUP GROUP g ${name} COUNT 1 STREAMS s >`)
+    ask(client, `XGROUP CREATE s ${name} 0`)
+    ask(client, `XGROUP CREATE ${name} g 0 MKSTREAM`)
+    ask(client, `XADD ${name} 1 f v`)
+  }
+  for (const line of [
+    'XREADGROUP GROUP g ann STREAMS s >',
+    'XGROUP DELCONSUMER s g ann',
+    'XTRIM s MAXLEN 0',
+  ]) {
+    ask(client, line)
+  }
+  const dump = client.run('DUMP', 's').replace(/^.*\r\n|\r\n$/g, '')
+  const fetch = t.mock.method(store, 'fetch')
+  store.missShare = 1
+  for (const words of [
+    ['XREADGROUP', 'GROUP', 'g', 'ann', 'STREAMS', ...names, ...names.map(() => '>')],
+    ['XPENDING', 's', 'g', '-', '+', 100],
+    ['DUMP', 's'],
+    ['COPY', 's', 't'],
+    ['XRESTOREGROUPS', 's', dump],
+    ['XACK', 's', 'g', ...names],
+  ]) {
+    fetch.mock.resetCalls()
+    assert.doesNotMatch(client.run(...words), /^-/)
+    assert.ok(fetch.mock.callCount() < 20, `${words[0]} ran ${fetch.mock.callCount()} times`)
+  }
+})
+
 test('names are limited like fields, and a refused command changes nothing', () => {
   const client = withPending(1)
   const long = 'n'.repeat(limits.keyBytes + 1)

@@ -20,12 +20,18 @@ import { GROUP_ROW, oneMore, quotingError, seeConsumer } from './shared.ts'
 import { type OpenedGroup, openGroup } from './stream-groups.ts'
 
 /**
- * A read of new entries ends after the entry that reaches one of these sizes. Otherwise a reader without COUNT that has
- * fallen far behind would exceed the cost limit on every attempt.
+ * A read of new entries ends after the entry that reaches one of these sizes, counted over all of its streams.
+ * Otherwise a reader that has fallen far behind would exceed the cost limit on every attempt.
  */
 const NEW_ENTRIES_MAX = limits.commandEntries
 const NEW_BYTES_MAX = limits.valueBytes
 const REPLY_BYTES = 256
+
+/** What a command may still deliver. */
+interface DeliveryBudget {
+  entries: number
+  bytes: number
+}
 
 /** XREADGROUP GROUP group consumer [COUNT count] [BLOCK ms] [NOACK] STREAMS key... id...: this never blocks. */
 function xreadgroup(context: CommandContext, args: readonly Buffer[]): Buffer {
@@ -37,21 +43,22 @@ function xreadgroup(context: CommandContext, args: readonly Buffer[]): Buffer {
   if (read.noAck) context.isTaking = true
   const body = context.work.replyWriter(REPLY_BYTES)
   let streams = 0
-  for (const [i, { key, after, opened: first }] of starts.entries()) {
+  const budget = { entries: NEW_ENTRIES_MAX, bytes: NEW_BYTES_MAX }
+  context.rows.needEach([...starts.entries()], ([i, { key, after, opened: first }]) => {
     // A key may be named twice, and must then see the changes of the first read.
     const opened = i === 0 ? first : (openGroup(context, key, read.group) as OpenedGroup)
     const consumer = seeConsumer(context, opened, read.consumer)
     const entries =
       after === null
-        ? deliverNew(context, opened, consumer, read)
+        ? deliverNew(context, opened, consumer, read, budget)
         : repeat(context, opened, consumer, after, read)
     opened.group.save()
-    if (after === null && entries.length === 0) continue
+    if (after === null && entries.length === 0) return
     streams++
     body.header('^', 2)
     body.bulk(key)
     writeEntries(body, opened.stream, entries)
-  }
+  })
   return streams === 0 ? NULL_ARRAY_REPLY : Buffer.concat([Buffer.from(`@${streams}\r\n`), body.finish()])
 }
 
@@ -65,8 +72,10 @@ interface GroupCursor {
 /** Checks all streams before any of them changes. */
 function startsOf(context: CommandContext, { streams, group }: GroupRead): GroupCursor[] | Buffer {
   const starts: GroupCursor[] = []
-  for (const { key, after: word } of streams) {
-    const opened = openGroup(context, key, group)
+  const groups: (OpenedGroup | Buffer | null)[] = []
+  context.rows.needEach(streams, ({ key }) => groups.push(openGroup(context, key, group)))
+  for (const [i, { key, after: word }] of streams.entries()) {
+    const opened = groups[i] ?? null
     if (Buffer.isBuffer(opened)) return opened
     if (opened === null) {
       return quotingError`NOGROUP No such key '${key}' or consumer group '${group}' in XREADGROUP with GROUP option`
@@ -104,17 +113,18 @@ function deliverNew(
   opened: OpenedGroup,
   consumer: Consumer,
   { count, noAck }: GroupRead,
+  budget: DeliveryBudget,
 ): ListedEntry[] {
   const { stream, group } = opened
   const undelivered = countUndelivered(opened)
   const entries: ListedEntry[] = []
-  if (undelivered === 0) return entries
-  let bytes = 0
-  stream.order.each(stream.order.length - undelivered, Math.min(count, NEW_ENTRIES_MAX), (all, at, end) => {
+  if (undelivered === 0 || budget.entries === 0 || budget.bytes <= 0) return entries
+  stream.order.each(stream.order.length - undelivered, Math.min(count, budget.entries), (all, at, end) => {
     work.objects(5)
     entries.push({ id: all.subarray(at, at + ID_SIZE), stored: all.subarray(at, end) })
-    bytes += bytesOfEntry(STREAM_ORDER, all, at)
-    return bytes < NEW_BYTES_MAX
+    budget.entries--
+    budget.bytes -= bytesOfEntry(STREAM_ORDER, all, at)
+    return budget.bytes > 0
   })
   const progress = new StreamProgress(stream)
   for (const { id } of entries) progress.advance(group, id)
@@ -139,7 +149,7 @@ function repeat(
     pending.map(({ id }) => id),
   )
   const delivered = pending.filter((_entry, i) => entries[i]?.stored !== null)
-  group.assign(
+  group.update(
     delivered.map((entry) => ({ ...entry, deliveredAt: nowMs, deliveries: oneMore(entry.deliveries) })),
   )
   return entries
@@ -171,7 +181,7 @@ export const xreadgroupCommand = command(816, 'xreadgroup', {
   flags: ['write', 'blocking'],
   categories: ['@write', '@stream', '@slow', '@blocking'],
   summary: 'Returns new or pending stream entries to a consumer of a group.',
-  note: '`>` returns at most 65,536 entries, or about 16 MiB, from each stream. The next call returns the rest.',
+  note: '`>` returns at most 65,536 entries, or about 16 MiB, from all streams together. The next call returns the rest.',
   execute: xreadgroup,
   waitsFor,
 })
