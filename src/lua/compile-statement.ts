@@ -59,13 +59,25 @@ const TARGET_BYTES = 160
 /** Throws SyntaxFailure. Older cluster versions are not `strict`: see LuaTokens.checkUpvalues(). */
 export function compileChunk(source: string, chunk: string, strict = true): CompiledChunk {
   const { body, size } = parseChunk(source, chunk, strict)
-  return { main: new LuaFunction('?', compileFunction(body)), heapBytes: source.length + size * TOKEN_BYTES }
+  const main = new LuaFunction('?', compileFunction(body))
+  while (pendingBodies.length > 0) pendingBodies.pop()?.()
+  return { main, heapBytes: source.length + size * TOKEN_BYTES }
 }
 
 const expressions = new ExpressionCompiler(compileFunction)
 
-function compileFunction(body: FunctionBody): CompiledFunction {
-  return new CompiledFunction(body, compileBlock(body.body))
+/**
+ * The parser limits the depth of an expression only within its function. Inner functions are therefore compiled after
+ * the outer one, because a recursion through all of them could overflow the JavaScript stack.
+ */
+const pendingBodies: (() => void)[] = []
+
+function compileFunction(node: FunctionBody): CompiledFunction {
+  const block = { statements: [] as ExecuteStatement[], steps: node.body.cost }
+  pendingBodies.push(() => {
+    block.statements = node.body.statements.map(compileStatement)
+  })
+  return new CompiledFunction(node, block)
 }
 
 function compileBlock({ statements, cost }: LuaBlock): CompiledBlock {

@@ -37,6 +37,11 @@ describe('deep expressions', () => {
     }
   })
 
+  test('R20: compiling them in nested functions does not overflow the JavaScript stack', () => {
+    const nested = `${'g(function() return '.repeat(60)}g${` end)${'()'.repeat(150)}`.repeat(60)}`
+    returns(`local function g() return g end return type(${nested})`, 'function')
+  })
+
   test('they give the values, the order of effects and the errors of shallow ones', () => {
     const prelude = `
       local log, x, t = {}, 1, {}
