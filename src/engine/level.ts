@@ -89,3 +89,5 @@ export const HYPERLOGLOG_LEVEL = 15
 export const NOSCORES_LEVEL = 15
 /** An account can have a password that was set by its SHA-256 hash. */
 export const PASSWORD_HASHES_LEVEL = 15
+/** Compiling a chunk in a script, as loadstring() does, counts toward the call depth. */
+export const COMPILE_DEPTH_LEVEL = 15

@@ -69,6 +69,9 @@ function withStatus(machine: LuaMachine, status: boolean, results: LuaValues): L
 }
 
 function load(machine: LuaMachine, source: string, chunk: string): LuaValues {
+  // The compiler runs no Lua code, so it is enough to check that its weight fits.
+  machine.enter(machine.compileWeight)
+  machine.leave(machine.compileWeight)
   machine.budget.spend(COMPILE_STEPS + source.length * COMPILE_BYTE_STEPS)
   machine.budget.charge(source.length * COMPILE_BYTE_COST)
   // The tree and the closures exist at the same time.

@@ -27,6 +27,8 @@ import {
 const DEPTH_MAX = 4_000
 /** The weight of a call, in addition to the depth of its function. */
 export const CALL_WEIGHT = 8
+/** The weight of compiling a chunk: at their nesting limits, the parser and the compiler take about 250 KB. */
+const COMPILE_WEIGHT = 1_400
 /** A metatable chain of __index is followed this far, as in Lua. */
 const INDEX_CHAIN_MAX = 100
 /** Redis' message. */
@@ -74,6 +76,8 @@ export class LuaMachine {
   host: unknown = null
   /** The settings of the global `cjson`, once the run has used it. */
   jsonSettings: JsonSettings | null = null
+  /** Older cluster versions let load() compile at any call depth. */
+  compileWeight = COMPILE_WEIGHT
   #depth = 0
   /** The call stack: `lines` holds the current line of each active call, or 0 for a library function. */
   level = 0

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { EngineClient } from '../../testing/engine/engine-client.ts'
+import { COMPILE_DEPTH_LEVEL } from '../level.ts'
 
 const client = new EngineClient()
 const LONG_LIST = '1, '.repeat(50)
@@ -78,6 +79,15 @@ describe('deep expressions', () => {
       `1${'false'.repeat(5)}3434`,
     )
   })
+})
+
+test('R20: loadstring() counts toward the call depth, except at older cluster versions', () => {
+  const script = `local function f(n) if n == 0 then return loadstring('return 1')() end return f(n - 1) end
+    return f(tonumber(ARGV[1]))`
+  assert.equal(client.run('EVAL', script, 0, 150), ':1\r\n')
+  assert.match(client.run('EVAL', script, 0, 240), /^-ERR user_script:1: stack overflow/)
+  const older = new EngineClient(undefined, undefined, COMPILE_DEPTH_LEVEL - 1)
+  assert.equal(older.run('EVAL', script, 0, 240), ':1\r\n')
 })
 
 test('a table keeps its fields and their order when it gets an index', () => {

@@ -9,7 +9,7 @@ import { LuaMachine } from '../../lua/machine.ts'
 import type { DecodedCommand } from '../../protocol/commands.ts'
 import { NULL_REPLY } from '../../protocol/reply.ts'
 import type { CommandContext } from '../context.ts'
-import { SCRIPT_SEEDS_LEVEL } from '../level.ts'
+import { COMPILE_DEPTH_LEVEL, SCRIPT_SEEDS_LEVEL } from '../level.ts'
 import { newUnpool } from '../state/unpool.ts'
 import { CHUNK } from './compiled.ts'
 import { LegacyScriptLimits } from './legacy-limits.ts'
@@ -41,6 +41,7 @@ export class ScriptRun {
     this.database = context.database
     this.legacy = context.isMetered ? null : new LegacyScriptLimits(context)
     this.machine = new LuaMachine(chunk, context.meter, this.legacy)
+    if (context.engineLevel < COMPILE_DEPTH_LEVEL) this.machine.compileWeight = 0
     if (context.engineLevel >= SCRIPT_SEEDS_LEVEL)
       this.machine.random.firstSeed = context.scripts.seeds.next()
   }
