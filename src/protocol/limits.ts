@@ -115,6 +115,8 @@ export const limits = {
   subscriptionBytes: 64 * MiB,
   /** Subscriptions of one connection to the Sentinel port. */
   sentinelSubscriptions: 32,
+  /** Pattern subscriptions of all connections to one Sentinel port. Every event is matched against them. */
+  sentinelPatterns: 20_000,
   /** The length of a channel name or pattern on the Sentinel port. */
   sentinelChannelBytes: 64,
   /** Keys that one node tracks for CLIENT TRACKING. The oldest are evicted. */

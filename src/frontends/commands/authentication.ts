@@ -3,7 +3,6 @@
  * logged.
  */
 
-import type { NodeStatus } from '../../api/execute.ts'
 import { SYNTAX_ERROR } from '../../protocol/arguments.ts'
 import { parseInteger } from '../../protocol/integers.ts'
 import {
@@ -104,7 +103,7 @@ function greeting(
     client.name = name.toString('latin1')
   }
   if (protocol !== null) client.protocol = protocol
-  return helloReply(client, frontend.executor.status(), mode)
+  return helloReply(client, frontend, mode)
 }
 
 interface HelloOptions {
@@ -138,8 +137,9 @@ function parseHello(args: readonly Buffer[]): HelloOptions | Buffer {
   return options
 }
 
-function helloReply(client: RedisClient, status: NodeStatus, mode: ServerMode): Buffer {
-  const role = [textReply('role'), textReply(status.role === 'leader' ? 'master' : 'replica')]
+function helloReply(client: RedisClient, { executor }: FrontendContext, mode: ServerMode): Buffer {
+  // A status is expensive, and anyone may send HELLO to the Sentinel port.
+  const role = (): string => (executor.status().role === 'leader' ? 'master' : 'replica')
   return mapReply([
     textReply('server'),
     textReply('redis'),
@@ -151,7 +151,7 @@ function helloReply(client: RedisClient, status: NodeStatus, mode: ServerMode): 
     integerReply(client.id),
     textReply('mode'),
     textReply(mode),
-    ...(mode === 'sentinel' ? [] : role),
+    ...(mode === 'sentinel' ? [] : [textReply('role'), textReply(role())]),
     textReply('modules'),
     EMPTY_ARRAY_REPLY,
   ])

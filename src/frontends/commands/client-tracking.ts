@@ -125,7 +125,7 @@ function parseWords(args: readonly Buffer[], frontend: FrontendContext): Words |
       if (words.redirect !== 0) return SECOND_REDIRECT
       const id = parseInteger(value)
       if (id === null) return NOT_AN_INTEGER
-      if (!frontend.clients.resp.has(Number(id))) return NO_SUCH_CLIENT
+      if (frontend.clients.resp.get(Number(id))?.servesData !== true) return NO_SUCH_CLIENT
       words.redirect = Number(id)
       i++
     } else if (word === 'prefix' && value !== undefined) {

@@ -48,6 +48,8 @@ export interface DeferredReply {
 /** Implemented by resp/connection.ts. */
 export interface RedisClient extends ConnectedClient {
   readonly session: Session
+  /** False on the Sentinel port, which MONITOR, CLIENT PAUSE and CLIENT TRACKING do not reach. */
+  readonly servesData: boolean
   lastActiveMs: number
   protocol: 2 | 3
   database: number

@@ -40,6 +40,7 @@ export class RespConnection implements RedisClient {
   readonly id: number
   readonly speaks = 'resp'
   readonly session: Session
+  readonly servesData: boolean
   readonly peer: string
   readonly local: string
   readonly connectedAtMs: number
@@ -69,8 +70,6 @@ export class RespConnection implements RedisClient {
   readonly #calls: RespCalls
   readonly #multi = multiOf(this)
   readonly #monitors: Monitors
-  /** False on the Sentinel port, which MONITOR and CLIENT PAUSE do not affect. */
-  readonly #servesData: boolean
   /** Commands must take the slow path: the user is not root, or MULTI, tracking, a mode or a pause is active. */
   #isGuarded: boolean
   #stage: Stage = 'open'
@@ -82,7 +81,7 @@ export class RespConnection implements RedisClient {
 
   constructor(frontend: FrontendContext, commands: Commands, socket: Socket, onClosed: () => void) {
     this.#frontend = frontend
-    this.#servesData = commands === frontend.commands
+    this.servesData = commands === frontend.commands
     this.#monitors = frontend.pushes.monitors
     this.#socket = socket
     this.#onClosed = onClosed
@@ -274,7 +273,7 @@ export class RespConnection implements RedisClient {
 
   /** Clients probe a Sentinel for optional commands without a password, and NOAUTH would make them give up. */
   #refuseUnknown(reply: Buffer): void {
-    this.#refuse(this.principal === UNAUTHENTICATED && this.#servesData ? NOAUTH : reply)
+    this.#refuse(this.principal === UNAUTHENTICATED && this.servesData ? NOAUTH : reply)
   }
 
   /** `count` is the number of words, as arity counts them. */
@@ -334,13 +333,13 @@ export class RespConnection implements RedisClient {
 
   /** Shows the command to monitors, unless its arity is wrong. */
   #show({ spec }: CommandEntry, args: readonly Buffer[], isLengthOk: boolean): void {
-    if (this.#monitors.size > 0 && isLengthOk && this.#servesData) this.#monitors.show(this, spec, args)
+    if (this.#monitors.size > 0 && isLengthOk && this.servesData) this.#monitors.show(this, spec, args)
   }
 
   /** CLIENT PAUSE: blocks the connection, and dispatches the command again when the pause ends. */
   #paused(entry: CommandEntry, args: readonly Buffer[]): boolean {
     const { pause } = this.#frontend.gate
-    if (!this.#servesData || !pause.holds(entry)) return false
+    if (!this.servesData || !pause.holds(entry)) return false
     const mode = this.#calls.replyMode
     this.block()
     pause.await(() => {

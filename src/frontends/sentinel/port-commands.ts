@@ -9,6 +9,7 @@ import { CommandIndex } from '../command-index.ts'
 import { auth, sentinelHello } from '../commands/authentication.ts'
 import { client } from '../commands/client.ts'
 import { quit } from '../commands/connection.ts'
+import { helpReply } from '../commands/help.ts'
 import { ping } from '../commands/ping.ts'
 import type { FrontendContext } from '../context.ts'
 import { type LocalCommand, localCommand } from '../local-command.ts'
@@ -23,11 +24,15 @@ import type { TopologyWatcher } from './topology-watcher.ts'
 const OWN_CONNECTION = ['client|id', 'client|getname', 'client|setname', 'client|setinfo']
 const TOO_MANY = errorReply(
   `ERR too many subscriptions: the limit on the Sentinel port is ${limits.sentinelSubscriptions} per connection, ` +
-    `with names of up to ${limits.sentinelChannelBytes} bytes`,
+    `with names of up to ${limits.sentinelChannelBytes} bytes, and ${limits.sentinelPatterns} patterns in all`,
 )
 
 export function sentinelPortCommands(frontend: FrontendContext, watcher: TopologyWatcher): Commands {
   const ownConnection = client.subcommands.filter(({ spec }) => OWN_CONNECTION.includes(spec.name))
+  const clientHelp = localCommand('client|help', {
+    summary: 'Lists the subcommands.',
+    run: () => helpReply('client', ownConnection),
+  })
   const discovery = [
     sentinelCommand(frontend, watcher),
     ...[
@@ -37,7 +42,7 @@ export function sentinelPortCommands(frontend: FrontendContext, watcher: Topolog
       ...subscriptions('', 'channel'),
       ...subscriptions('p', 'pattern'),
     ].map(open),
-    open({ ...client, subcommands: ownConnection.map(open) }),
+    open({ ...client, subcommands: [...ownConnection, clientHelp].map(open) }),
   ]
   const guarded = frontend.config.sentinelAuth ? discovery.map(requiringLogin) : discovery
   return new CommandIndex([], [auth, sentinelHello, quit, ...guarded], frontend.loopClock, frontend.slow)
@@ -73,6 +78,8 @@ function subscriptions(prefix: '' | 'p', kind: 'channel' | 'pattern'): LocalComm
         const count = (sentinel.subscriptions.of(caller)?.size ?? 0) + names.length
         const isTooMuch =
           count > limits.sentinelSubscriptions ||
+          (kind === 'pattern' &&
+            sentinel.subscriptions.totalOf(kind) + names.length > limits.sentinelPatterns) ||
           names.some(({ length }) => length > limits.sentinelChannelBytes)
         return isTooMuch ? TOO_MANY : sentinel.subscribe(caller, kind, names)
       },

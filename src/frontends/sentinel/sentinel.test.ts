@@ -212,6 +212,22 @@ describe('events', () => {
     sentinel.destroy()
     await eventually(() => fixture.frontends.frontend.pushes.sentinel.subscriptions.isEmpty)
   })
+
+  test('R20: the patterns of all connections are limited, which does not affect channels', async (t) => {
+    const { sentinel, connect } = await open(t)
+    const patterns = Array.from({ length: limits.sentinelSubscriptions }, (_, at) => `p${at}*`).join(' ')
+    const others: RawClient[] = []
+    while (others.length < limits.sentinelPatterns / limits.sentinelSubscriptions) {
+      const other = await connect()
+      others.push(other)
+      await ask(other, `HELLO 3\r\nPSUBSCRIBE ${patterns}`)
+    }
+    await ask(sentinel, 'HELLO 3')
+    assert.match(await ask(sentinel, 'PSUBSCRIBE *'), /^-ERR too many subscriptions/)
+    assert.match(await ask(sentinel, 'SUBSCRIBE +switch-master'), /:1$/)
+    await ask(must(others[0], 'a subscriber'), 'PUNSUBSCRIBE p0*')
+    assert.match(await ask(sentinel, 'PSUBSCRIBE *'), /:2$/)
+  })
 })
 
 describe('access', () => {
@@ -267,6 +283,21 @@ describe('access', () => {
     sentinel.send('HELLO 3\r\n')
     assert.match(await sentinel.takeUntil('\r\n'), /^-NOAUTH HELLO/)
     await sentinel.exchange(['AUTH secret', ADDRESS], `+OK\r\n${words('10.0.0.2', '6379')}`)
+  })
+
+  test('R20: no open command computes a node status', async (t) => {
+    const { sentinel, executor } = await open(t)
+    const status = t.mock.method(executor, 'status')
+    for (const line of ['HELLO', 'INFO', 'ROLE', 'CLIENT HELP', 'SENTINEL MASTERS', ADDRESS])
+      assert.match(await ask(sentinel, line), /^[^-]/, line)
+    assert.equal(status.mock.callCount(), 0)
+  })
+
+  test('R19: CLIENT TRACKING cannot send the names of keys to the Sentinel port', async (t) => {
+    const { sentinel, fixture } = await open(t)
+    const id = (await ask(sentinel, 'CLIENT ID')).slice(1)
+    const reply = await (await fixture.client()).replies(`CLIENT TRACKING on BCAST REDIRECT ${id}`)
+    assert.match(reply, /^-ERR The client ID you want redirect to does not exist/)
   })
 
   test('CLIENT PAUSE does not hold the Sentinel port', async (t) => {

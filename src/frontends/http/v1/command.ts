@@ -229,6 +229,7 @@ function find(call: ApiCall, [name, ...rest]: readonly Buffer[]): ResolvedComman
 class CommandClient implements RedisClient {
   readonly id = 0
   readonly speaks = 'http'
+  readonly servesData = true
   readonly session: Session
   readonly principal: Principal
   readonly peer: string

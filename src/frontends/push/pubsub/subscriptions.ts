@@ -42,6 +42,7 @@ export class SubscriptionRegistry {
   readonly shard: Audiences = new Map()
   readonly #clients = new Map<RedisClient, ClientSubscriptions>()
   #bytes = 0
+  readonly #totals: Record<SubscriptionKind, number> = { channel: 0, pattern: 0, shard: 0 }
 
   get isEmpty(): boolean {
     return this.channel.size === 0 && this.pattern.size === 0 && this.shard.size === 0
@@ -50,6 +51,11 @@ export class SubscriptionRegistry {
   /** How many clients have a subscription. */
   get clientCount(): number {
     return this.#clients.size
+  }
+
+  /** How many subscriptions of this kind all clients have together. */
+  totalOf(kind: SubscriptionKind): number {
+    return this.#totals[kind]
   }
 
   /** Every client with a subscription. */
@@ -81,6 +87,7 @@ export class SubscriptionRegistry {
     const text = toByteString(name)
     if (!own[kind].has(text)) {
       own[kind].add(text)
+      this.#totals[kind]++
       this.#bytes += text.length + OVERHEAD_BYTES
       const audience = this[kind].get(text)
       if (audience !== undefined) audience.clients.add(client)
@@ -120,6 +127,7 @@ export class SubscriptionRegistry {
   }
 
   #forget(client: RedisClient, kind: SubscriptionKind, text: ByteString): void {
+    this.#totals[kind]--
     this.#bytes -= text.length + OVERHEAD_BYTES
     const clients = this[kind].get(text)?.clients
     clients?.delete(client)
