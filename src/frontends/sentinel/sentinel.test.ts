@@ -181,6 +181,19 @@ describe('events', () => {
     await sentinel.exchange(['PING'], words('pong', ''))
   })
 
+  test('after a crash, a detector of ioredis before 5.8 hears of the switch after its query is answered', async (t) => {
+    const { sentinel, executor, clock, connect } = await open(t)
+    const jedis = await connect()
+    const switched = words('message', '+switch-master', 'mymaster 10.0.0.2 6379 10.0.0.3 6379')
+    await jedis.exchange(['CLIENT SETINFO LIB-NAME jedis'], '+OK\r\n')
+    for (const client of [sentinel, jedis]) await client.exchange(['SUBSCRIBE +switch-master'], SUBSCRIBED)
+    executor.changeLeader(statusOf(3, [2]))
+    await jedis.expect(switched)
+    await sentinel.exchange(['PING'], words('pong', ''))
+    clock.advance(250)
+    await sentinel.expect(switched)
+  })
+
   test('a leader that was removed is still the old master of the switch', async (t) => {
     const { sentinel, executor, clock } = await open(t)
     await sentinel.exchange(['SUBSCRIBE +switch-master'], SUBSCRIBED)
