@@ -26,7 +26,7 @@
  *  14  large transactions (BULK_LOAD_LEVEL in sql/environment.ts); HSETEX, HGETEX and HGETDEL; RESTORE accepts dumps
  *      of Redis 8.8 and Valkey 9
  *  15  consumer groups, functions and HyperLogLog; scripts have the alias `server` for `redis`; ZSCAN takes NOSCORES;
- *      a password can be set by its hash
+ *      a password can be set by its hash; streams have larger nodes
  */
 
 /** The version of a new cluster, and of a node that reports none. */
@@ -91,3 +91,5 @@ export const NOSCORES_LEVEL = 15
 export const PASSWORD_HASHES_LEVEL = 15
 /** Compiling a chunk in a script, as loadstring() does, counts toward the call depth. */
 export const COMPILE_DEPTH_LEVEL = 15
+/** The ends and tree nodes of streams are four times as large as those of other collections. */
+export const STREAM_NODES_LEVEL = 15

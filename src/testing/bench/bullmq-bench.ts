@@ -1,7 +1,7 @@
 /**
- * BullMQ benchmark (`npm run bench -- --bullmq`): one process adds jobs to a queue and runs them at the same time. One
- * Kvorum node is compared with redis-server, and the leader of three with a redis-server that has two replicas,
- * interleaved. Every server syncs every write, but Redis does not wait for its replicas.
+ * BullMQ benchmark (`npm run bench -- --bullmq`): one process adds jobs to a queue and runs them at the same time. It
+ * does so on redis-server, alone and with two replicas, and on one Kvorum node and the leader of three, interleaved.
+ * Every server syncs every write, but Redis does not wait for its replicas.
  */
 import assert from 'node:assert/strict'
 import { createRequire } from 'node:module'
@@ -17,7 +17,7 @@ const BATCH = 200
 /** The producer waits while this many of its jobs have not run, so that it does not starve the worker. */
 const BACKLOG = 1_000
 /** The first run is this much longer, so that V8 has optimized the servers and the client. */
-const WARM_UP_FACTOR = 3
+const WARM_UP_FACTOR = 4
 
 interface QueueTarget {
   readonly name: string
@@ -32,36 +32,41 @@ export interface QueueRates {
   readonly clientCpuUs: number
 }
 
-export async function bullmqBench(rounds: number, jobs: number, print: Print): Promise<object[]> {
-  const compare = async (peer: QueueTarget, size: number): Promise<[QueueTarget, QueueRates][]> =>
-    withCluster({ size }, async (cluster) => {
-      const { options } = await cluster.leader()
-      const pids = cluster.nodes.map(({ pid }) => pid)
-      const targets = [peer, { name: size === 1 ? 'One node' : 'Three nodes', port: options.redisPort, pids }]
-      for (const target of targets) await runJobs(target, WARM_UP_FACTOR * jobs)
-      return interleave(rounds, targets, (target) => runJobs(target, jobs))
-    })
-  const alone = await withDurableRedis((server) => compare({ name: 'Redis', ...server }, 1))
+export function bullmqBench(rounds: number, jobs: number, print: Print): Promise<object[]> {
+  return withTargets(async (targets) => {
+    for (const target of targets) await runJobs(target, WARM_UP_FACTOR * jobs)
+    const measured = await interleave(rounds, targets, (target) => runJobs(target, jobs))
+    const redisRates = measured.slice(0, 2).map(([, { perSecond }]) => perSecond)
+    printTable(
+      ['Server', 'Jobs/s', 'Ratio to Redis', 'Ratio to Redis with replicas', 'Server CPU (µs/job)'],
+      measured.map(([{ name }, { perSecond, serverCpuUs }]) => [
+        name,
+        withCommas(perSecond),
+        ...redisRates.map((rate) => (perSecond / rate).toFixed(2)),
+        withCommas(serverCpuUs),
+      ]),
+      print,
+    )
+    return measured.map(([{ name }, rates]) => ({ name, ...rates }))
+  })
+}
+
+async function withTargets<T>(use: (targets: readonly QueueTarget[]) => Promise<T>): Promise<T> {
   const { servers, close } = await openRedisReplicas()
-  const primary = { port: servers[0]?.port ?? 0, pids: servers.map(({ pid }) => pid) }
-  const replicated = await compare({ name: 'Redis with two replicas', ...primary }, 3).finally(close)
-  const results = [alone, replicated].flatMap((pair) =>
-    pair.map(([{ name }, rates]) => {
-      return { name, ...rates, ratio: rates.perSecond / (pair[0]?.[1].perSecond ?? 1) }
-    }),
-  )
-  printTable(
-    ['Server', 'Jobs/s', 'Ratio', 'Server CPU (µs/job)', 'Client CPU (µs/job)'],
-    results.map(({ name, perSecond, ratio, serverCpuUs, clientCpuUs }) => [
-      name,
-      withCommas(perSecond),
-      ratio.toFixed(2),
-      withCommas(serverCpuUs),
-      withCommas(clientCpuUs),
-    ]),
-    print,
-  )
-  return results
+  const pids = servers.map(({ pid }) => pid)
+  const replicated = { name: 'Redis with two replicas', port: servers[0]?.port ?? 0, pids }
+  return withDurableRedis((alone) =>
+    withNodes('One node', 1, (one) =>
+      withNodes('Three nodes', 3, (three) => use([{ name: 'Redis', ...alone }, replicated, one, three])),
+    ),
+  ).finally(close)
+}
+
+function withNodes<T>(name: string, size: number, use: (target: QueueTarget) => Promise<T>): Promise<T> {
+  return withCluster({ size }, async (cluster) => {
+    const { options } = await cluster.leader()
+    return use({ name, port: options.redisPort, pids: cluster.nodes.map(({ pid }) => pid) })
+  })
 }
 
 let queues = 0

@@ -52,16 +52,22 @@ const SHAPE: CollectionShape = {
   sliceRows: 16_384,
 }
 
+/** A stream changes almost only at its ends, where larger nodes mean fewer changes of the tree. */
+const STREAM_NODES = { endBytes: 1_536, nodeBytes: 2_048, fullBytes: 1_536, smallNodeBytes: 512 }
+
 export class CollectionIds {
   readonly shape: CollectionShape
+  /** The shape of streams from STREAM_NODES_LEVEL on. */
+  readonly streamShape: CollectionShape
   #next = 1
   #committedNext = 1
   #salt: Buffer = Buffer.alloc(SALT_SIZE)
   /** Hashes names with the salt, so that an attacker cannot choose names that share a bucket. */
   hash = new HalfSipHash(this.#salt)
 
-  constructor(shape: Partial<CollectionShape> = SHAPE) {
+  constructor(shape: Partial<CollectionShape> = {}) {
     this.shape = { ...SHAPE, ...shape }
+    this.streamShape = { ...SHAPE, ...STREAM_NODES, ...shape }
   }
 
   /** Allocates the id for a collection that gets its first row. */

@@ -82,7 +82,7 @@ export class NestedCollection {
 
   /** Delete from it only with deleteEach(): the other ways may move the collection to a new id. */
   openOrder(form: OrderedForm): OrderedCollection {
-    return new OrderedCollection(this.head, this.rows, form, this.#host.collections, this.#host.work)
+    return new OrderedCollection(this.head, this.rows, form, this.#host.collections.shape, this.#host.work)
   }
 
   /** Writes the head row if it has changed. The dictionary or order must have been flushed. */

@@ -8,7 +8,7 @@ import { assert } from '../../../lib/assert.ts'
 import { LEGACY_LIMITS } from '../../state/legacy-limits.ts'
 import { PRICE, type Work } from '../../state/work.ts'
 import { CONTENT_AT } from './btree-node.ts'
-import type { CollectionIds } from './collection-ids.ts'
+import type { CollectionShape } from './collection-ids.ts'
 import type { CollectionRows } from './collection-rows.ts'
 import { CountedBTree } from './counted-btree.ts'
 import { longText, rowOfText, spliced, textsOf } from './entries.ts'
@@ -43,17 +43,23 @@ export class OrderedCollection {
   readonly #head: CollectionHead
   readonly #rows: CollectionRows
   readonly #form: OrderedForm
-  readonly #ids: CollectionIds
+  readonly #shape: CollectionShape
   readonly #work: Work
   readonly #front: End
   readonly #back: End
   #tree: CountedBTree
 
-  constructor(head: CollectionHead, rows: CollectionRows, form: OrderedForm, ids: CollectionIds, work: Work) {
+  constructor(
+    head: CollectionHead,
+    rows: CollectionRows,
+    form: OrderedForm,
+    shape: CollectionShape,
+    work: Work,
+  ) {
     this.#head = head
     this.#rows = rows
     this.#form = form
-    this.#ids = ids
+    this.#shape = shape
     this.#work = work
     const { entries, front, back, members, root } = head
     this.#back = { bytes: back, count: countEntries(form, back, 0) }
@@ -249,7 +255,7 @@ export class OrderedCollection {
   fill(entries: Buffer, count: number): void {
     this.#countAdded({ bytes: entries, count })
     if (this.#head.entries === null) {
-      const { fullBytes, nodeBytes } = this.#ids.shape
+      const { fullBytes, nodeBytes } = this.#shape
       const runs = cutEntries(this.#form, entries, fullBytes, nodeBytes)
       setEnd(this.#front, runs.shift())
       setEnd(this.#back, runs.pop())
@@ -279,7 +285,7 @@ export class OrderedCollection {
   }
 
   #openTree(length: number): CountedBTree {
-    return new CountedBTree(this.#head, this.#rows, this.#form, this.#ids.shape, length)
+    return new CountedBTree(this.#head, this.#rows, this.#form, this.#shape, length)
   }
 
   /** A search by key scans both ends. */
@@ -298,7 +304,7 @@ export class OrderedCollection {
     const isOuter = at === (end === this.#front ? 0 : end.bytes.length)
     end.bytes = spliced(end.bytes, at, at, bytes)
     end.count += count
-    const { endBytes } = this.#ids.shape
+    const { endBytes } = this.#shape
     if (this.#head.entries !== null || end.bytes.length <= endBytes || end.count === 1) return
     if (end === this.#front) this.#shedFront(isOuter ? 0 : endBytes / 2)
     else this.#shedBack(isOuter ? 0 : endBytes / 2)
@@ -321,7 +327,7 @@ export class OrderedCollection {
   }
 
   #cutGiven(run: EntryRun): EntryRun[] {
-    const { fullBytes, nodeBytes } = this.#ids.shape
+    const { fullBytes, nodeBytes } = this.#shape
     return run.bytes.length <= nodeBytes ? [run] : cutEntries(this.#form, run.bytes, fullBytes, nodeBytes)
   }
 
@@ -375,7 +381,7 @@ export class OrderedCollection {
 
   /** Deletes all but these parts by rebuilding them under a new id. Returns false if that would not be less work. */
   #rebuildKeeping(...parts: (readonly [from: number, to: number])[]): boolean {
-    const { rebuildFrom, rebuildBytes } = this.#ids.shape
+    const { rebuildFrom, rebuildBytes } = this.#shape
     const { prefix, isByText } = this.#form
     const gone = parts.reduce((left, [from, to]) => left - (to - from), this.length)
     if (isByText || gone < rebuildFrom || gone < this.length / 2) return false

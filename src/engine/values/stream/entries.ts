@@ -9,7 +9,7 @@ import { limits } from '../../../protocol/limits.ts'
 import { errorCodeReply } from '../../../protocol/reply.ts'
 import type { CommandContext } from '../../context.ts'
 import { type Collection, openCollection } from '../../keyspace/collections/collection.ts'
-import { longText, nameIn, textSize, writeText } from '../../keyspace/collections/entries.ts'
+import { isSame, longText, nameIn, textSize, writeText } from '../../keyspace/collections/entries.ts'
 import type { OrderedCollection } from '../../keyspace/collections/ordered-collection.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import type { Rows } from '../../state/rows.ts'
@@ -95,8 +95,9 @@ export function findEntries(rows: Rows, { order, work }: Collection, ids: readon
   const found: ListedEntry[] = []
   work.objects(3 * ids.length)
   rows.needEach(ids, (id) => {
-    const rank = rankOf(order, id)
-    found.push({ id, stored: rank === null ? null : order.entryAt(rank) })
+    const rank = order.countBelow(id)
+    const entry = rank === order.length ? null : order.entryAt(rank)
+    found.push({ id, stored: entry !== null && isSame(entry, 0, id) ? entry : null })
   })
   return found
 }
