@@ -4,8 +4,8 @@ import { test } from 'node:test'
 import { crc64 } from '../../../../lib/crc64.ts'
 import { SeededRandom } from '../../../../lib/random.ts'
 import { limits } from '../../../../protocol/limits.ts'
+import { checkCollections } from '../../../../testing/engine/collection-invariants.ts'
 import { EngineClient } from '../../../../testing/engine/engine-client.ts'
-import { assertConsistentRows } from '../../../../testing/engine/redis-oracle.ts'
 import { bytesIn } from '../../../../testing/engine/sent-reply.ts'
 import { CONSUMER_GROUPS_LEVEL } from '../../../level.ts'
 import type { FullGroup } from '../../stream/full-group.ts'
@@ -70,7 +70,7 @@ test('RESTORE, COPY and MOVE keep groups, and each copy is independent', () => {
   assert.deepEqual([stateOf(client, 'restored'), stateOf(client, 'copied')], [wanted, wanted])
   client.database = 2
   assert.equal(stateOf(client, 'moved'), wanted)
-  assertConsistentRows(client)
+  assert.deepEqual(checkCollections(client.store.range('', null, Number.POSITIVE_INFINITY)).faults, [])
 })
 
 test('R7: RESTORE refuses groups before their cluster version', () => {
@@ -96,7 +96,7 @@ test('XRESTOREGROUPS adds to a group, moves entries to their new consumer, and c
   assert.match(other.run('XRESTOREGROUPS', 'text', dumpOf()), /^-WRONGTYPE/)
   assert.match(client.run('XRESTOREGROUPS', 'new', 'nonsense'), /checksum are wrong/)
   assert.equal(client.run('EXISTS', 'new'), ':0\r\n')
-  assertConsistentRows(client)
+  assert.deepEqual(checkCollections(client.store.range('', null, Number.POSITIVE_INFINITY)).faults, [])
 })
 
 test('inconsistent groups are refused', () => {
