@@ -6,7 +6,7 @@
  * `-- large [--jobs N]` runs the queue libraries' operations on a whole queue. The exit status
  * is 1 on a failure and 2 if something is not installed. `-- postgres [NAME…]` runs PostgreSQL's drivers and the
  * ORMs on Kvorum and on PostgreSQL, which is also done if nothing is named. `-- sentinel [NAME…] [--kills N]
- * [--fault kill|stop|transfer|freeze]` measures the pause of clients in Sentinel mode.
+ * [--fault FAULT]` measures the pause of clients in Sentinel mode. FAULT is kill, stop, transfer or freeze.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
