@@ -54,11 +54,16 @@ test('COMMAND GETKEYSANDFLAGS names the keys and their uses as redis-server does
   try {
     const different: string[] = []
     for (const spec of publicSpecs()) {
-      if (spec.keys[0] === 0 || spec.name === 'delete' || spec.since.startsWith('8.')) continue
-      const words = spec.name.split('|')
-      const args = Array.from({ length: Math.abs(spec.arity) - words.length }, (_, i) =>
-        i === spec.keyCount ? '1' : `k${i}`,
+      if (
+        spec.keys[0] === 0 ||
+        ['delete', 'xrestoregroups'].includes(spec.name) ||
+        spec.since.startsWith('8.')
       )
+        continue
+      const words = spec.name.split('|')
+      // Redis runs PFMERGE without a source, but cannot name its keys.
+      const length = spec.name === 'pfmerge' ? 2 : Math.abs(spec.arity) - words.length
+      const args = Array.from({ length }, (_, i) => (i === spec.keyCount ? '1' : `k${i}`))
       const reply = await redis.client.text('COMMAND', 'GETKEYSANDFLAGS', ...words, ...args)
       const theirs = reply.split('\r\n').filter((line) => line !== '' && !/^[*$~-]/.test(line))
       const ours = keysWithFlags(

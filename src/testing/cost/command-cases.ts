@@ -24,6 +24,14 @@ type KeyType = (typeof TYPES)[number]
 const LONG = 20_000
 const BATCH = 2_000
 const GROUP = 'group'
+const LIBRARY = 'stored'
+
+/** A library with one function of the same name. */
+function libraryOf(name: string): string {
+  const callback = `function() return ${'1+'.repeat(150)}1 end`
+  const fields = `function_name='${name}', callback=${callback}, flags={'no-writes'}`
+  return `#!lua name=${name}\nredis.register_function{${fields}}`
+}
 
 /** With `scale` 1, a call takes a few milliseconds. */
 export function shapesOf(scale: number): DataShape[] {
@@ -49,8 +57,9 @@ export function shapesOf(scale: number): DataShape[] {
   ]
 }
 
-/** Two equal keys of each type: `hash:0`, `hash:1` and so on. */
+/** Two equal keys of each type: `hash:0`, `hash:1` and so on, and a library. */
 export function fill(client: EngineClient, { count, member, text }: DataShape): void {
+  client.run('FUNCTION', 'LOAD', libraryOf(LIBRARY))
   for (const copy of [0, 1]) {
     client.run('SET', `string:${copy}`, text)
     for (let from = 0; from < count; from += BATCH) {
@@ -107,8 +116,11 @@ export function generateCall(
     if (name === 'numkeys' || name === 'numfields') return [repeats]
     if (kind === 'key') return [/dest|dst|new/.test(name) ? 'target' : `${type}:${(copy + index) % 2}`]
     if (kind === 'pattern') return ['*', `*${'a'.repeat(200)}b`, `*[${'b'.repeat(200)}]`, 'string:*', '#']
-    if (row.name === 'xrestoregroups' && kind === 'string') return [dumpOf(client, `groups:${copy}`)]
-    if (name === 'serialized-value') return [dumpOf(client, `${type}:0`)]
+    if (row.name === 'xrestoregroups' && kind === 'string') return [bulkOf(client, 'DUMP', `groups:${copy}`)]
+    if (row.name === 'function|restore') return [bulkOf(client, 'FUNCTION', 'DUMP')]
+    if (name === 'serialized-value') return [bulkOf(client, 'DUMP', `${type}:0`)]
+    if (name === 'function-code') return [libraryOf(`new${random.u32()}`)]
+    if (name === 'function' || name === 'library-name') return [LIBRARY]
     if (name === 'group') return [row.name === 'xgroup|create' ? `new ${random.u32()}` : GROUP]
     if (name === 'min-idle-time') return [0, 1e9]
     if (row.name === 'xreadgroup' && name === 'id') return ['>', 0]
@@ -147,7 +159,7 @@ export function generateCall(
   return [...row.name.split('|'), ...parseSyntax(row.syntax).flatMap((argument) => wordsOf(argument)(0))]
 }
 
-function dumpOf(client: EngineClient, key: string): string {
-  const reply = client.run('DUMP', key)
+function bulkOf(client: EngineClient, ...words: string[]): string {
+  const reply = client.run(...words)
   return reply.slice(reply.indexOf('\n') + 1, -2)
 }

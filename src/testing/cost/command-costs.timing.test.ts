@@ -25,7 +25,17 @@ test('C13: every command is charged for its CPU time and for its reply', () => {
   const succeeded = new Set(all.filter(({ isError }) => !isError).map(({ command }) => command))
   assert.deepEqual(
     [...commandTable.keys()].filter((name) => !succeeded.has(name)),
-    ['object|freq', 'incr', 'incrby', 'decr', 'decrby', 'evalsha', 'evalsha_ro', 'script|kill'],
+    [
+      'object|freq',
+      'incr',
+      'incrby',
+      'decr',
+      'decrby',
+      'evalsha',
+      'evalsha_ro',
+      'script|kill',
+      'function|kill',
+    ],
     'The generator makes no valid call of a command: teach it the arguments in command-cases.ts',
   )
 })
