@@ -1,11 +1,12 @@
 /** Tests of key export and import round trips, through files and with redis-server. All share one node. */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
-import { after, before, beforeEach, describe, test } from 'node:test'
+import { describe, test } from 'node:test'
 import type { Connection } from '../../client/connection.ts'
 import { replyText } from '../../client/reply.ts'
 import { crc64 } from '../../lib/crc64.ts'
-import { openCluster, type TestCluster } from '../../testing/processes/cluster.ts'
+import type { TestCluster } from '../../testing/processes/cluster.ts'
+import { shareNode } from '../../testing/processes/shared-node.ts'
 import { until } from '../../testing/processes/wait.ts'
 import { findRedisServer, skipWithout } from '../../testing/redis-server.ts'
 import { fill, LATER, MANY, withRedis, withRoughExpiry } from '../../testing/redis-sources.ts'
@@ -18,15 +19,10 @@ let cluster: TestCluster
 let node: Connection
 let bench: Workbench
 
-before(async () => {
-  cluster = await openCluster({ size: 1 })
-  node = await cluster.node(0).connect()
-  bench = new Workbench(cluster.folder, cluster.node(0).options.redisPort)
-})
-beforeEach(() => node.command('FLUSHALL'))
-after(async () => {
-  node.close()
-  await cluster.close()
+shareNode((connection, opened) => {
+  cluster = opened
+  node = connection
+  bench = new Workbench(opened.folder, opened.node(0).options.redisPort)
 })
 
 const get = async (key: string): Promise<string | null> => replyText(await node.command('GET', key))

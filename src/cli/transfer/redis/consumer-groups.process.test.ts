@@ -1,9 +1,9 @@
 /** Tests of consumer groups on their way between Kvorum and real servers: dumps, files, scans and --follow. */
 import assert from 'node:assert/strict'
-import { after, before, beforeEach, describe, test } from 'node:test'
+import { describe, test } from 'node:test'
 import type { Connection } from '../../../client/connection.ts'
 import { type Reply, replyText } from '../../../client/reply.ts'
-import { openCluster, type TestCluster } from '../../../testing/processes/cluster.ts'
+import { shareNode } from '../../../testing/processes/shared-node.ts'
 import { findRedisServer, skipWithout } from '../../../testing/redis-server.ts'
 import { withRedis } from '../../../testing/redis-sources.ts'
 import { bulkBytes, fieldsIn, itemsOf } from '../../restore-missing/collection-copiers.ts'
@@ -29,20 +29,13 @@ end
 redis.call('XTRIM', KEYS[1], 'MAXLEN', 1100)
 redis.call('XTRIM', KEYS[2], 'MAXLEN', 0)`
 
-let cluster: TestCluster
 let node: Connection
 let bench: Workbench
 let files = 0
 
-before(async () => {
-  cluster = await openCluster({ size: 1 })
-  node = await cluster.node(0).connect()
-  bench = new Workbench(cluster.folder, cluster.node(0).options.redisPort)
-})
-beforeEach(() => node.command('FLUSHALL'))
-after(async () => {
-  node.close()
-  await cluster.close()
+shareNode((connection, opened) => {
+  node = connection
+  bench = new Workbench(opened.folder, opened.node(0).options.redisPort)
 })
 
 function run(server: Connection, text: string): Promise<Reply[]> {

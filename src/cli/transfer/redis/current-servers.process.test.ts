@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
-import { after, before, beforeEach, describe, test } from 'node:test'
+import { describe, test } from 'node:test'
 import type { Connection } from '../../../client/connection.ts'
 import { type Reply, replyText } from '../../../client/reply.ts'
 import { crc64 } from '../../../lib/crc64.ts'
@@ -17,7 +17,7 @@ import { SetGenerator } from '../../../testing/engine/set-generator.ts'
 import { SortedSetGenerator } from '../../../testing/engine/sorted-set-generator.ts'
 import { StreamGenerator } from '../../../testing/engine/stream-generator.ts'
 import { StringGenerator } from '../../../testing/engine/string-generator.ts'
-import { openCluster, type TestCluster } from '../../../testing/processes/cluster.ts'
+import { shareNode } from '../../../testing/processes/shared-node.ts'
 import { until } from '../../../testing/processes/wait.ts'
 import { findRedisServer, skipWithout } from '../../../testing/redis-server.ts'
 import { fill, LATER, MANY, withRedis, withRoughExpiry } from '../../../testing/redis-sources.ts'
@@ -32,19 +32,12 @@ const PRODUCERS = 'The idempotency state of streams (XADD IDMP) is not copied'
 /** Random commands of each generator. */
 const COMMANDS = commandCount(200)
 
-let cluster: TestCluster
 let node: Connection
 let bench: Workbench
 
-before(async () => {
-  cluster = await openCluster({ size: 1 })
-  node = await cluster.node(0).connect()
-  bench = new Workbench(cluster.folder, cluster.node(0).options.redisPort)
-})
-beforeEach(() => node.command('FLUSHALL'))
-after(async () => {
-  node.close()
-  await cluster.close()
+shareNode((connection, opened) => {
+  node = connection
+  bench = new Workbench(opened.folder, opened.node(0).options.redisPort)
 })
 
 let files = 0
