@@ -88,7 +88,7 @@ export function copyRange(to: Buffer, at: number, from: Buffer, start: number, e
   else from.copy(to, at, start, end)
 }
 
-/** Buffer.concat() for two buffers, at half its cost. */
+/** Buffer.concat() for two buffers, without its list and its checks. */
 export function joined(first: Buffer, second: Buffer): Buffer {
   const out = Buffer.allocUnsafe(first.length + second.length)
   copyInto(out, 0, first)

@@ -231,6 +231,11 @@ export function scoreBytes(score: number): Buffer {
   return out
 }
 
+/** The key by which a sorted set orders a member. */
+export function scoredKey(member: Buffer, score: number): Buffer {
+  return joined(scoreBytes(score), member)
+}
+
 /** The score whose bytes begin at `at`. */
 export function scoreOf(bytes: Buffer, at: number): number {
   const first = bytes[at] as number

@@ -7,7 +7,7 @@ import type { ByteString } from '../../../lib/bytes.ts'
 import { KeyRecord, RecordType } from '../records.ts'
 import { childOfKey } from './btree-node.ts'
 import type { CollectionHost } from './collection-rows.ts'
-import { findEntry, rowOfText, SCORED_ENTRY, scoreBytes, scoreOf, textSize } from './entries.ts'
+import { findEntry, rowOfText, SCORED_ENTRY, scoredKey, scoreOf, textSize } from './entries.ts'
 import { type CollectionHead, decodeHead } from './head.ts'
 import { bucketOf } from './linear-hashing.ts'
 import { LIST_ORDER, skipEntries } from './ordered-entries.ts'
@@ -94,7 +94,7 @@ class NeededRows {
     const { rows } = this.#host
     const { root } = this.#head
     if (root === 0) return
-    const key = Buffer.concat([scoreBytes(score), member])
+    const key = scoredKey(member, score)
     let node = rows.peekCached(rowKey(this.#prefix, RowKind.node, root))
     while (node && node[0] !== 0) {
       const child = this.add(RowKind.node, childOfKey(node, key).child.number)

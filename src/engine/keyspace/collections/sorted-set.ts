@@ -2,13 +2,22 @@
  * Sorted set storage. A small set is kept in its record, sorted by score and member. A large one uses an ordered
  * collection, and a dictionary that maps members to scores. C8: both always hold the same members.
  */
-import { type ByteString, copyInto, joined, toByteString } from '../../../lib/bytes.ts'
+import { type ByteString, copyInto, toByteString } from '../../../lib/bytes.ts'
 import type { CommandContext } from '../../context.ts'
 import { MIXED_LEX_LEVEL } from '../../level.ts'
 import { PRICE } from '../../state/work.ts'
 import { RecordType } from '../records.ts'
 import { Collection, openCollection } from './collection.ts'
-import { encodeEntry, findScored, nameIn, scoreBytes, scoreOf, textSize, writeText } from './entries.ts'
+import {
+  encodeEntry,
+  findScored,
+  nameIn,
+  scoreBytes,
+  scoredKey,
+  scoreOf,
+  textSize,
+  writeText,
+} from './entries.ts'
 import type { CollectionHead } from './head.ts'
 import type { OrderedCollection } from './ordered-collection.ts'
 
@@ -78,7 +87,7 @@ export class SortedSet {
       const after = scoreAfter(before, index)
       return before === after
         ? []
-        : [before, after].flatMap((one) => (one === null ? [] : keyOf(member, one)))
+        : [before, after].flatMap((one) => (one === null ? [] : scoredKey(member, one)))
     })
     this.#context.rows.needEach(keys, (key) => this.#order.countBelow(key))
   }
@@ -100,7 +109,7 @@ export class SortedSet {
   set(member: Buffer, score: number): number | null {
     const before = this.scoreOf(member)
     if (before === score) return before
-    if (before !== null) this.#order.remove(keyOf(member, before))
+    if (before !== null) this.#order.remove(scoredKey(member, before))
     const bytes = scoreBytes(score)
     if (this.#head.entries === null) this.collection.names.set(member, bytes)
     else this.#context.work.entries(1)
@@ -126,14 +135,14 @@ export class SortedSet {
     if (this.#head.entries === null) this.collection.names.delete(member)
     else this.#context.work.entries(1)
     this.#known?.delete(toByteString(member))
-    this.#order.remove(keyOf(member, score))
+    this.#order.remove(scoredKey(member, score))
     return score
   }
 
   /** -1 if the member is absent. */
   rankOf(member: Buffer): number {
     const score = this.scoreOf(member)
-    return score === null ? -1 : this.#order.countBelow(keyOf(member, score))
+    return score === null ? -1 : this.#order.countBelow(scoredKey(member, score))
   }
 
   /** The number of members with a lower score or, with `isInclusive`, an equal one. */
@@ -223,10 +232,6 @@ export class SortedSet {
 function visitMember(entries: Buffer, at: number, visit: VisitMember): unknown {
   const { nameAt, nameEnd } = nameIn(entries, at + SCORE_SIZE)
   return visit(entries.subarray(nameAt, nameEnd), scoreOf(entries, at))
-}
-
-function keyOf(member: Buffer, score: number): Buffer {
-  return joined(scoreBytes(score), member)
 }
 
 /** Increments `bytes` in place. They must not all be 255. */

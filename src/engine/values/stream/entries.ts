@@ -62,9 +62,14 @@ export function outerId(order: OrderedCollection, end: 'first' | 'last'): Buffer
 
 /** Null when no entry has that id. */
 export function rankOf(order: OrderedCollection, id: Buffer): number | null {
+  return findById(order, id)?.rank ?? null
+}
+
+function findById(order: OrderedCollection, id: Buffer): { rank: number; entry: Buffer } | null {
   const rank = order.countBelow(id)
-  if (rank === order.length || order.entryAt(rank).compare(id, 0, ID_SIZE, 0, ID_SIZE) !== 0) return null
-  return rank
+  if (rank === order.length) return null
+  const entry = order.entryAt(rank)
+  return isSame(entry, 0, id) ? { rank, entry } : null
 }
 
 /** The ranks [start, end) of the entries between two ids, inclusive. */
@@ -94,10 +99,6 @@ export interface ListedEntry {
 export function findEntries(rows: Rows, { order, work }: Collection, ids: readonly Buffer[]): ListedEntry[] {
   const found: ListedEntry[] = []
   work.objects(3 * ids.length)
-  rows.needEach(ids, (id) => {
-    const rank = order.countBelow(id)
-    const entry = rank === order.length ? null : order.entryAt(rank)
-    found.push({ id, stored: entry !== null && isSame(entry, 0, id) ? entry : null })
-  })
+  rows.needEach(ids, (id) => found.push({ id, stored: findById(order, id)?.entry ?? null }))
   return found
 }
