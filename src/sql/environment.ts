@@ -72,3 +72,15 @@ export const BULK_LOAD_LEVEL = 14
 export function hasLargeTransactions({ dialect, clusterVersion }: SqlEnvironment): boolean {
   return dialect === 'postgres' && clusterVersion >= BULK_LOAD_LEVEL
 }
+
+/** The cluster version that adds topics. */
+export const TOPICS_LEVEL = 16
+
+/** The cluster version that stores the contents of FILE columns. */
+export const FILES_LEVEL = 16
+
+/** The cluster version that adds pgvector's type and operators. */
+export const VECTORS_LEVEL = 16
+
+/** The cluster version that adds compaction, backup and export jobs, and storages in S3. */
+export const MAINTENANCE_LEVEL = 16
