@@ -261,6 +261,8 @@ export const limits = {
   sqlNameLength: 64,
   /** Finished jobs shown in system.jobs. The oldest are evicted. */
   sqlJobs: 1_000,
+  /** Unfinished BACKUP DATABASE jobs in a cluster, and unfinished EXPORT USER DATA jobs. */
+  sqlTasks: 16,
   /** Parquet export destinations (CREATE STORAGE) in a cluster. */
   storages: 1_000,
   /**

@@ -327,6 +327,10 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     pfmerge: 352,
     pfdebug: 353,
   },
+  16: {
+    'internal|task': 88,
+    'internal|compact': 89,
+  },
 }
 
 const rowOf = (name: string) => must(commandTable.get(name), name)

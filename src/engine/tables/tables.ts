@@ -78,6 +78,7 @@ export interface TablesView
     | 'lastFlushOf'
     | 'nextFlush'
     | 'schemaJobOf'
+    | 'tasks'
     | 'directory'
     | 'directoryOf'
     | 'directories'

@@ -59,6 +59,8 @@ export interface TableSnapshot {
   readonly file: number
   readonly seq: number
   readonly changes: number
+  /** The job is to merge the files, even if a flush would leave them. */
+  readonly isCompaction: boolean
 }
 
 /** A flush's hold on the job that it has taken. Flushes of shared tables and of USER tables both use it. */
@@ -101,7 +103,8 @@ export class FlushLease {
         return giveUp()
       }
       const changes = tables.changesOf(table.id)
-      then({ pin, table, archive, file: job.file, seq: tables.lastSeq, changes }, job)
+      const isCompaction = job.kind === 'compact'
+      then({ pin, table, archive, file: job.file, seq: tables.lastSeq, changes, isCompaction }, job)
     })
   }
 
@@ -168,12 +171,13 @@ export class SharedFlush {
    * Files are rewritten when their columns differ from the table's, when there are too many of them, or when they hold
    * too many superseded row versions.
    */
-  #planRewrite({ table, archive, file }: TableSnapshot): Rewrite | null {
+  #planRewrite({ table, archive, file, changes, isCompaction }: TableSnapshot): Rewrite | null {
     const { tables, fileLimits: limits } = this.#host
     const liveRows = tables.rowsOf(table.id)
     const isSparse = archive.rows > 2 * liveRows + limits.rows
     const areMany = archive.files >= limits.files + (2 * liveRows) / limits.rows
-    const needsRewrite = archive.changes === OUTDATED || isSparse || areMany
+    const isCompact = archive.files <= 1 && archive.rows === liveRows && archive.changes === changes
+    const needsRewrite = archive.changes === OUTDATED || isSparse || areMany || (isCompaction && !isCompact)
     return needsRewrite ? { first: file, files: 0, rows: 0, seq: 0, forgottenSeq: archive.seq } : null
   }
 

@@ -30,7 +30,7 @@ export const exportTables = {
       job_type: job.kind,
       status: job.state,
       leader_status: job.state,
-      parameters: JSON.stringify({ namespace_id: job.namespace, table_name: job.table }),
+      parameters: job.parameters || JSON.stringify({ namespace_id: job.namespace, table_name: job.table }),
       message: textOrNull(job.message),
       result: job.state === 'completed' ? textOrNull(job.message) : null,
       error_message: job.state === 'failed' ? textOrNull(job.message) : null,

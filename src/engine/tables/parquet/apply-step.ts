@@ -3,11 +3,19 @@ import { TableKeyspace } from '../../../sql/rows/storage-keys.ts'
 import type { CommandContext } from '../../context.ts'
 import { endSchemaJob } from '../change-schema.ts'
 import { commitOwnerFiles } from './commit-owner-files.ts'
-import { type ExportDirectory, isUnfinished, ONLY_DUE, type TableJob } from './definitions.ts'
+import {
+  type ExportDirectory,
+  isFlush,
+  isTask,
+  isUnfinished,
+  ONLY_DUE,
+  type TableJob,
+} from './definitions.ts'
 import { freeDirectory } from './directories.ts'
 import type { ExportState } from './export-state.ts'
 import { finish, reached, summary } from './finish.ts'
 import { encodeFile, type JobStep } from './job-steps.ts'
+import { stepTask } from './tasks.ts'
 
 type StepOf<K extends JobStep['kind']> = Extract<JobStep, { readonly kind: K }>
 
@@ -19,6 +27,7 @@ export function applyStep(context: CommandContext, step: JobStep): boolean {
     if (step.kind === 'end') endSchemaJob(context, job, step.state, step.message)
     return step.kind === 'end'
   }
+  if (isTask(job)) return stepTask(context, job, step)
   switch (step.kind) {
     case 'take':
       return take(context, job, step)
@@ -37,7 +46,7 @@ export function applyStep(context: CommandContext, step: JobStep): boolean {
 function take({ tables, stampMs }: CommandContext, job: TableJob, { node, folder }: StepOf<'take'>): boolean {
   const { parquet, catalogue } = tables
   const table = catalogue.tableById(job.tableId)
-  if (job.kind !== 'flush' || table === null) return false
+  if (!isFlush(job) || table === null) return false
   const directory =
     parquet.directoryOf(job.tableId) ??
     newDirectory(parquet, job.tableId, table.options.storage, folder, stampMs)

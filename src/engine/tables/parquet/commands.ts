@@ -4,6 +4,7 @@ import { ByteReader } from '../../../lib/byte-reader.ts'
 import { ByteWriter } from '../../../lib/byte-writer.ts'
 import { readU32 } from '../../../lib/bytes.ts'
 import { bulkReply, integerReply } from '../../../protocol/reply.ts'
+import { MAINTENANCE_LEVEL } from '../../../sql/environment.ts'
 import type { Catalogue, TableDefinition } from '../../../sql/schema/definition.ts'
 import { internalCommand } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
@@ -13,6 +14,7 @@ import { ONLY_DUE, OUTDATED, type StorageDefinition } from './definitions.ts'
 import { readStorage, writeStorage } from './export-codec.ts'
 import { decodeStep } from './job-steps.ts'
 import { OwnerRecords } from './owner-records.ts'
+import { beginTask } from './tasks.ts'
 
 /** Replaces or removes the storage of that name. */
 export interface StorageChange {
@@ -118,6 +120,43 @@ function isWritten(
   return true
 }
 
+/**
+ * Starts compactions of the tables whose ids are packed into the argument, and replies like `beginFlushes`. 0 means
+ * that the table is gone, or that its queue is full of flushes. A table without files gets a job that is complete.
+ */
+const beginCompactions = internalCommand(89, 'internal|compact', {
+  syntax: 'tables:string',
+  does: 'grow',
+  level: MAINTENANCE_LEVEL,
+  summary: 'Starts merging the Parquet files of tables.',
+  execute: (context, args) => {
+    const ids = args[0] as Buffer
+    const writer = new ByteWriter()
+    for (let at = 0; at < ids.length; at += 4) writer.u64(beginCompaction(context, readU32(ids, at)))
+    return bulkReply(writer.finish())
+  },
+})
+
+function beginCompaction({ tables, stampMs }: CommandContext, tableId: number): number {
+  const { parquet, catalogue } = tables
+  const table = catalogue.tableById(tableId)
+  if (table === null) return 0
+  const current = parquet.flushOf(tableId)
+  const last = parquet.lastFlushOf(tableId)
+  if (last?.kind === 'compact') return last.number
+  if (last !== current) return current?.kind === 'compact' ? current.number : 0
+  const { namespace, name } = table
+  const job = parquet.addJob(
+    { kind: 'compact', state: 'queued', tableId, namespace, table: name, folder: '' },
+    stampMs,
+  )
+  if (current === null && (parquet.directoryOf(tableId)?.files ?? 0) === 0) {
+    const message = 'Nothing to compact: the table has no Parquet files'
+    parquet.putJob({ ...job, state: 'completed', message }, stampMs)
+  }
+  return job.number
+}
+
 /** Replies 1, or 0 if the job has changed since the step was proposed. */
 const stepJob = internalCommand(38, 'internal|job', {
   syntax: 'step:string',
@@ -128,4 +167,4 @@ const stepJob = internalCommand(38, 'internal|job', {
   execute: (context, args) => integerReply(applyStep(context, decodeStep(args[0] as Buffer)) ? 1 : 0),
 })
 
-export const exportCommands = { changeStorage, beginFlushes, stepJob }
+export const exportCommands = { changeStorage, beginFlushes, beginCompactions, beginTask, stepJob }

@@ -19,19 +19,27 @@ export interface StorageDefinition {
 
 export type TableJobState = 'queued' | 'running' | 'completed' | 'failed' | 'cancelled' | 'skipped'
 
+/** Jobs that belong to no table. A leader job runs them from their `parameters`. */
+export type TaskKind = 'backup' | 'user_export'
+
 export interface TableJob {
   /** Increases from job to job. jobId() derives the job's name from it. */
   readonly number: number
-  /** schema: validates existing rows for the pending change of a table (Q18). */
-  readonly kind: 'flush' | 'cleanup' | 'schema'
+  /**
+   * compact: a flush that also merges the table's files. schema: validates existing rows for the pending change of a
+   * table (Q18).
+   */
+  readonly kind: 'flush' | 'compact' | 'cleanup' | 'schema' | TaskKind
   readonly state: TableJobState
   readonly tableId: number
   /** The names when the job began. */
   readonly namespace: string
   readonly table: string
+  /** What a task is to do, as a JSON object; '' for other jobs. */
+  readonly parameters: string
   /** The directory that it writes or cleans, relative to the storage root; '' until that is known. */
   readonly folder: string
-  /** The number of the file that it is writing; -1 = none. */
+  /** The number of the file that it is writing, or of a task's attempt; -1 = none. */
   readonly file: number
   /** What it has written so far. */
   readonly files: number
@@ -86,8 +94,15 @@ export const OUTDATED = Number.MAX_SAFE_INTEGER
 /** A sentinel count: the flush covers only the owners who have reached the threshold of the table's policy. */
 export const ONLY_DUE = Number.MAX_SAFE_INTEGER - 1
 
-const PREFIXES = { flush: 'FL', cleanup: 'CL', schema: 'SC' } as const
-const ID = /^(FL|CL|SC)-([0-9a-f]{12})$/
+const PREFIXES = {
+  flush: 'FL',
+  compact: 'CO',
+  cleanup: 'CL',
+  schema: 'SC',
+  backup: 'BK',
+  user_export: 'UE',
+} as const
+const ID = /^([A-Z]{2})-([0-9a-f]{12})$/
 
 export function jobId({ kind, number }: Pick<TableJob, 'kind' | 'number'>): string {
   return `${PREFIXES[kind]}-${number.toString(16).padStart(12, '0')}`
@@ -97,6 +112,15 @@ export function jobId({ kind, number }: Pick<TableJob, 'kind' | 'number'>): stri
 export function jobNumber(id: string): number {
   const match = ID.exec(id)
   return match === null ? -1 : Number.parseInt(match[2] ?? '', 16)
+}
+
+/** Whether the job writes a table's Parquet files. Such jobs share the table's queue. */
+export function isFlush({ kind }: Pick<TableJob, 'kind'>): boolean {
+  return kind === 'flush' || kind === 'compact'
+}
+
+export function isTask({ kind }: Pick<TableJob, 'kind'>): boolean {
+  return kind === 'backup' || kind === 'user_export'
 }
 
 export function isUnfinished({ state }: Pick<TableJob, 'state'>): boolean {

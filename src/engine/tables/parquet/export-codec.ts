@@ -3,6 +3,7 @@ import type { ByteReader } from '../../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../../lib/byte-writer.ts'
 import {
   type ExportDirectory,
+  isTask,
   isUnfinished,
   type StorageDefinition,
   type TableJob,
@@ -11,7 +12,7 @@ import {
 
 /** The positions in these lists are part of the format. */
 const STATES: readonly TableJobState[] = ['queued', 'running', 'completed', 'failed', 'cancelled', 'skipped']
-const KINDS = ['flush', 'cleanup', 'schema'] as const
+const KINDS = ['flush', 'cleanup', 'schema', 'compact', 'backup', 'user_export'] as const
 
 export function writeStorage(writer: ByteWriter, storage: StorageDefinition): void {
   const { name, title, description, folder, sharedTemplate, userTemplate } = storage
@@ -46,6 +47,7 @@ export function writeJob(writer: ByteWriter, job: TableJob): void {
   for (const ms of [job.createdMs, job.startedMs, job.updatedMs]) writer.u64(ms)
   // The two share one field, because only an unfinished job has a target count of changes.
   writer.u64(isUnfinished(job) ? job.changes : job.finishedMs)
+  if (isTask(job)) writer.text(job.parameters)
 }
 
 export function readJob(reader: ByteReader): TableJob {
@@ -68,9 +70,10 @@ export function readJob(reader: ByteReader): TableJob {
     updatedMs: reader.u64(),
   }
   const last = reader.u64()
+  const parameters = isTask(job) ? reader.text() : ''
   return isUnfinished(job)
-    ? { ...job, changes: last, finishedMs: 0 }
-    : { ...job, changes: 0, finishedMs: last }
+    ? { ...job, parameters, changes: last, finishedMs: 0 }
+    : { ...job, parameters, changes: 0, finishedMs: last }
 }
 
 export function writeExportDirectory(writer: ByteWriter, directory: ExportDirectory): void {

@@ -13,12 +13,15 @@ import { ENGINE_LEVEL } from '../../level.ts'
 import { ChangedDirectories } from './changed-directories.ts'
 import {
   type ExportDirectory,
+  isFlush,
+  isTask,
   isUnfinished,
   jobId,
   ONLY_DUE,
   OUTDATED,
   type StorageDefinition,
   type TableJob,
+  type TaskKind,
 } from './definitions.ts'
 import { OWNER } from './directories.ts'
 import {
@@ -42,7 +45,8 @@ const JOBS_PER_MS = 16
 const JOB_EVICTION_BATCH = 100
 
 /** The fields that the creator of a job supplies. */
-export type NewJob = Pick<TableJob, 'kind' | 'state' | 'tableId' | 'namespace' | 'table' | 'folder'>
+export type NewJob = Pick<TableJob, 'kind' | 'state' | 'tableId' | 'namespace' | 'table' | 'folder'> &
+  Partial<Pick<TableJob, 'parameters'>>
 
 export class ExportState {
   readonly changedDirectories = new ChangedDirectories()
@@ -56,6 +60,8 @@ export class ExportState {
   readonly #waiting = new UndoMap<number, number>()
   /** The running schema job of each table that has a pending change. */
   readonly #schemaJobs = new UndoMap<number, number>()
+  /** The unfinished tasks, by job number. */
+  readonly #tasks = new UndoMap<number, TableJob>()
   #lastJob = 0
   #committedLastJob = 0
   /** Increases with every change, so that the export service can detect new work. */
@@ -120,10 +126,15 @@ export class ExportState {
     return number === null ? null : this.#jobs.get(number)
   }
 
+  /** The unfinished tasks of a kind, oldest first. */
+  tasks(kind: TaskKind): TableJob[] {
+    return [...this.#tasks.values()].filter((job) => job.kind === kind).sort((a, b) => a.number - b.number)
+  }
+
   addJob(job: NewJob, stampMs: number): TableJob {
     const times = { createdMs: stampMs, startedMs: 0, updatedMs: stampMs, finishedMs: 0 }
     const nothing = { file: -1, files: 0, rows: 0, changes: 0, message: '', node: '', holders: [] }
-    const added: TableJob = { ...job, ...nothing, ...times, number: this.#nextJob(stampMs) }
+    const added: TableJob = { parameters: '', ...job, ...nothing, ...times, number: this.#nextJob(stampMs) }
     this.putJob(added, stampMs)
     this.#evictOldJobs()
     return added
@@ -135,8 +146,11 @@ export class ExportState {
     const startedMs = job.state === 'running' && job.startedMs === 0 ? stampMs : job.startedMs
     const finishedMs = isFinished && job.finishedMs === 0 ? stampMs : job.finishedMs
     const changes = isFinished ? 0 : job.changes
-    this.#jobs.set(job.number, { ...job, changes, startedMs, updatedMs: stampMs, finishedMs })
-    if (job.kind === 'flush') this.#updateQueue(job, isFinished)
+    const stored = { ...job, changes, startedMs, updatedMs: stampMs, finishedMs }
+    this.#jobs.set(job.number, stored)
+    if (isFlush(job)) this.#updateQueue(job, isFinished)
+    if (isTask(job) && isFinished) this.#tasks.delete(job.number)
+    else if (isTask(job)) this.#tasks.set(job.number, stored)
     if (job.kind === 'schema' && isFinished) this.#schemaJobs.delete(job.tableId)
     else if (job.kind === 'schema') this.#schemaJobs.set(job.tableId, job.number)
     this.#epoch++
@@ -247,7 +261,14 @@ export class ExportState {
   /** After a restore, files and jobs belong to the old cluster, so all is exported again. Schema jobs continue. */
   forgetFiles(): void {
     const running = this.jobs.filter((job) => job.kind === 'schema' && isUnfinished(job))
-    for (const map of [this.#jobs, this.#directories, this.#pathByTable, this.#flushes, this.#waiting])
+    for (const map of [
+      this.#jobs,
+      this.#directories,
+      this.#pathByTable,
+      this.#flushes,
+      this.#waiting,
+      this.#tasks,
+    ])
       map.clear()
     for (const job of running) this.#jobs.set(job.number, job)
     this.#epoch++
@@ -292,7 +313,8 @@ export class ExportState {
     for (let left = reader.u32(); left > 0; left--) {
       const job = readJob(reader)
       this.#jobs.set(job.number, job)
-      if (job.kind === 'flush' && isUnfinished(job)) this.#updateQueue(job, false)
+      if (isFlush(job) && isUnfinished(job)) this.#updateQueue(job, false)
+      if (isTask(job) && isUnfinished(job)) this.#tasks.set(job.number, job)
       if (job.kind === 'schema' && isUnfinished(job)) this.#schemaJobs.set(job.tableId, job.number)
     }
     for (let left = reader.u32(); left > 0; left--) {
@@ -311,6 +333,7 @@ export class ExportState {
       this.#flushes,
       this.#waiting,
       this.#schemaJobs,
+      this.#tasks,
     ]
   }
 
@@ -332,9 +355,10 @@ export class ExportState {
     return this.#lastJob
   }
 
-  /** Evicts old jobs in batches. Unfinished flushes and schema jobs stay; each table has at most three. */
+  /** Evicts old jobs in batches. Unfinished ones stay, except for cleanups; each table has at most three. */
   #evictOldJobs(): void {
-    const others = this.#jobs.size - this.#flushes.size - this.#waiting.size - this.#schemaJobs.size
+    const unfinished = this.#flushes.size + this.#waiting.size + this.#schemaJobs.size + this.#tasks.size
+    const others = this.#jobs.size - unfinished
     if (others <= limits.sqlJobs) return
     const old = this.jobs.filter((job) => job.kind === 'cleanup' || !isUnfinished(job))
     for (const { number } of old.slice(0, others - limits.sqlJobs + JOB_EVICTION_BATCH))

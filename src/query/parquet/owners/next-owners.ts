@@ -18,7 +18,7 @@ import type { Callback } from '../../../storage/disk.ts'
 import type { PinnedState } from '../../../storage/lsm/types.ts'
 import { lookUp } from '../changed-rows.ts'
 
-/** 'folder' lists the owners whose files have other columns than the table. */
+/** 'folder' lists the owners whose files have other columns than the table, or are to be merged. */
 export type OwnerList = 'folder' | 'unwritten' | 'due'
 
 export interface PendingOwner {
@@ -42,6 +42,11 @@ export interface OwnerSearch {
   /** '' starts at the beginning. */
   readonly from: ByteString
   readonly limit: number
+  readonly isCompaction: boolean
+}
+
+function needsRewrite({ archive, isCompaction }: OwnerSearch, folder: OwnerDirectory | null): boolean {
+  return folder !== null && (folder.first < archive.first || (isCompaction && folder.files > 1))
 }
 
 export function findOwners(search: OwnerSearch, done: Callback<NextOwners>): void {
@@ -53,7 +58,7 @@ export function findOwners(search: OwnerSearch, done: Callback<NextOwners>): voi
   pin.scan(
     { from: from === '' ? range.from : from, to: range.to, reverse: false },
     ({ key, value }) => {
-      if (list === 'folder' && (readOwnerDirectory(value)?.first ?? 0) >= archive.first) return true
+      if (list === 'folder' && !needsRewrite(search, readOwnerDirectory(value))) return true
       listKeys.push(key)
       if (listKeys.length < limit) return true
       next = `${key}\0`

@@ -121,13 +121,16 @@ export class OwnerReader {
    * Files are rewritten when their columns differ from the table's, when there are too many of them, or when they hold
    * too many superseded row versions.
    */
-  #rewriteOf({ name, folder, counts }: PendingOwner, { archive, file }: TableSnapshot): Rewrite | null {
+  #rewriteOf(
+    { name, folder, counts }: PendingOwner,
+    { archive, file, isCompaction }: TableSnapshot,
+  ): Rewrite | null {
     if (this.#unfinished?.name === name) return this.#unfinished.rewriting
     if (folder === null) return null
     const { rows, files } = this.#limits
     const isSparse = folder.rows > 2 * counts.rows + rows
     const areMany = folder.files >= files + (2 * counts.rows) / rows
-    const needsRewrite = folder.first < archive.first || isSparse || areMany
+    const needsRewrite = isCompaction || folder.first < archive.first || isSparse || areMany
     return needsRewrite ? { first: file, files: 0, rows: 0, seq: 0, forgottenSeq: folder.seq } : null
   }
 }

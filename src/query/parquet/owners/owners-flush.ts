@@ -63,16 +63,16 @@ export class OwnersFlush {
 
   #next(): void {
     this.#lease.snapshot(this.#done, (snapshot, job) => {
-      const { pin, archive } = snapshot
+      const { pin, archive, isCompaction } = snapshot
       if (this.#target === null) {
         this.#target = snapshot
         const list = job.changes === ONLY_DUE ? 'due' : 'unwritten'
-        this.#lists = archive.changes === OUTDATED ? ['folder', list] : [list]
+        this.#lists = archive.changes === OUTDATED || isCompaction ? ['folder', list] : [list]
       }
       const { seq: targetSeq } = this.#target
       const [list = 'unwritten'] = this.#lists
       const limit = this.#host.fileLimits.owners
-      findOwners({ pin, archive, list, from: this.#cursor, limit }, (error, found) => {
+      findOwners({ pin, archive, list, from: this.#cursor, limit, isCompaction }, (error, found) => {
         const end = (failure: Error | null, read: OwnersRead): void => {
           pin.release()
           if (this.#lease.shouldRetry(failure)) this.#next()
