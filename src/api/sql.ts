@@ -6,6 +6,7 @@ import type { Dialect } from '../sql/environment.ts'
 import type { ErrorReport } from '../sql/errors/error-report.ts'
 import type { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParameterInput } from '../sql/expression/inputs.ts'
+import type { FileRef } from '../sql/types/file-ref.ts'
 import type { SqlType } from '../sql/types/sql-type.ts'
 import type { Value } from '../sql/types/value.ts'
 import type { ExecuteOptions, Session } from './execute.ts'
@@ -63,6 +64,8 @@ export interface SqlRequest extends ParameterizedSql {
   readonly batch?: readonly ParameterizedSql[] | undefined
   /** The statements belong to an interactive transaction. */
   readonly transaction?: InteractiveClient | undefined
+  /** The staged files that FILE("part") refers to (Upload.files). The request must be one INSERT or UPDATE. */
+  readonly files?: ReadonlyMap<string, FileRef> | undefined
   /** The default is `classic`. */
   readonly dialect?: Dialect | undefined
   /** The database of a request in `postgres`. The default is `kvorum`. */

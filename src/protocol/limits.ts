@@ -283,6 +283,12 @@ export const limits = {
   sqlChangedRows: 5_000,
   /** Total size of the rows that one SQL statement or transaction may change, including keys. */
   sqlChangedBytes: 16 * MiB,
+  /** Size of a file in a FILE column. */
+  uploadedFileBytes: 25 * MiB,
+  /** Files that one request may upload. */
+  requestFiles: 20,
+  /** Length of a file's name, of its media type and of the name of its part. */
+  fileNameBytes: KiB,
   /** Rows of a table that a large transaction copies without `LOCK TABLE`. */
   sqlCopiedRows: 100_000, // P23
   /** Total size of the matching rows that a SQL write reads or changes when it is applied. */

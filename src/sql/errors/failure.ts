@@ -10,6 +10,7 @@ import { connectionErrors } from './connection-errors.ts'
 import { containerErrors } from './container-errors.ts'
 import type { ErrorFields, SqlErrorSpec } from './error-spec.ts'
 import { expressionErrors } from './expression-errors.ts'
+import { fileErrors } from './file-errors.ts'
 import { jobErrors } from './job-errors.ts'
 import { keyErrors } from './key-errors.ts'
 import { lockWaitErrors } from './lock-wait-errors.ts'
@@ -45,6 +46,7 @@ const forms = {
   ...relationErrors,
   ...lockingErrors,
   ...jobErrors,
+  ...fileErrors,
   ...keyErrors,
   ...accountErrors,
   ...sessionErrors,

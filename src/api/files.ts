@@ -1,0 +1,63 @@
+/**
+ * The file API for frontends: uploads and downloads of the contents of FILE columns (docs/internals/files.md).
+ * Callbacks are called once, asynchronously.
+ */
+
+import type { FileRef } from '../sql/types/file-ref.ts'
+import type { ExecuteOptions } from './execute.ts'
+import type { StatementError } from './sql.ts'
+
+export interface FileService {
+  /** Begins the upload of one request. The caller must close it. */
+  upload(options: Pick<ExecuteOptions, 'principal'>): Upload
+  /** A linearizable read with the privileges of reading the file's row. */
+  open(request: FileRequest, options: ExecuteOptions, done: (file: FileReader | StatementError) => void): void
+}
+
+/** The files of one request. They are staged until a statement stores them in a row (SqlRequest.files). */
+export interface Upload {
+  /** The files that have ended, by the name of their part. */
+  readonly files: ReadonlyMap<string, FileRef>
+  /** Begins a file. A repeated part, a name that is too long or too many files fail its first call. */
+  add(file: UploadedFile): FileWriter
+  /**
+   * Removes the files that no row has taken. It is safe at any time, even while the outcome of the statement is unknown:
+   * a statement whose file is gone fails. Callbacks that are pending are not called.
+   */
+  close(): void
+}
+
+export interface UploadedFile {
+  /** The name that FILE("…") refers to. */
+  readonly part: string
+  readonly name: string
+  readonly mime: string
+}
+
+/** Each call must wait for the `done` of the one before, which is the backpressure. An error is final. */
+export interface FileWriter {
+  /** `bytes` may have any length, and must not change before `done`. */
+  write(bytes: Buffer, done: (error: StatementError | null) => void): void
+  end(done: (error: StatementError | null) => void): void
+}
+
+export interface FileRequest {
+  readonly namespace: string
+  readonly table: string
+  /** FileRef.id. Any text is accepted. */
+  readonly id: string
+  /** Reads another user's file, by the rules of EXECUTE AS USER. */
+  readonly user?: string | undefined
+  /** The client's address without the port, for the audit log. */
+  readonly address?: string | undefined
+}
+
+/** It holds no resources, so it need not be closed. */
+export interface FileReader {
+  readonly ref: FileRef
+  /**
+   * Returns the bytes from `offset` to the end of their chunk, or null at the end of the file. It fails if the file has
+   * been removed meanwhile.
+   */
+  read(offset: number, done: (bytes: Buffer | null | StatementError) => void): void
+}
