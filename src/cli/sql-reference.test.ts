@@ -66,6 +66,7 @@ const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported'>,
   comment: 'COMMENT ON table t IS null',
   owner: 'ALTER table t OWNER TO ann',
   'create extension': 'CREATE EXTENSION "uuid-ossp"',
+  'drop extension': 'DROP EXTENSION vector',
 }
 
 test('every kind of statement has a synopsis', () => {

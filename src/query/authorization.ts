@@ -94,6 +94,7 @@ const STATEMENTS: { readonly [K in Kind]: readonly [role: AccountRole, what: str
   comment: ['service', 'set comments'],
   owner: ['service', 'change owners'],
   'create extension': ['user', ''],
+  'drop extension': ['dba', 'DROP EXTENSION'],
   'create storage': ['dba', 'storage operations'],
   'alter storage': ['dba', 'storage operations'],
   'drop storage': ['dba', 'storage operations'],

@@ -5,13 +5,13 @@ import { SeededRandom } from '../lib/random.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
 import { RandomCalls } from '../testing/postgres/random-calls.ts'
 import { startReferenceServer } from '../testing/postgres/reference-server.ts'
-import { scriptDifferences, scriptNames } from '../testing/postgres/scripts.ts'
+import { scriptDifferences, scriptsFor } from '../testing/postgres/scripts.ts'
 
 test('PostgreSQL gives the recorded answers', async (t) => {
   const server = await startReferenceServer()
   if (server === null) return t.skip('PostgreSQL is not installed')
   t.after(() => server.stop())
-  for (const name of scriptNames())
+  for (const name of await server.withDatabase(scriptsFor))
     assert.deepEqual(
       await server.withDatabase((client) => scriptDifferences(name, client, 'postgres')),
       [],

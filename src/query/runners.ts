@@ -13,9 +13,10 @@ import { explainRunner } from './reads/explain.ts'
 import { SqlReads } from './reads/reads.ts'
 import { selectPlans, selectRunner } from './reads/select.ts'
 import { alterIndex, alterTable, createIndex, dropIndex } from './schema/alter-table.ts'
-import { comment, createExtension, owner } from './schema/comments.ts'
+import { comment, owner } from './schema/comments.ts'
 import { createDatabase, dropDatabase } from './schema/databases.ts'
 import { alterType, createType } from './schema/enums.ts'
+import { createExtension, dropExtension } from './schema/extensions.ts'
 import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from './schema/namespaces.ts'
 import { dropObjects } from './schema/objects.ts'
 import { bindRunners, type SchemaRunner, type StatementKind, withNewestSchema } from './schema/runner.ts'
@@ -43,6 +44,7 @@ const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   comment,
   owner,
   'create extension': createExtension,
+  'drop extension': dropExtension,
   'drop table': dropTable,
   truncate,
   'lock table': lockTable,

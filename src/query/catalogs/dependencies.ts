@@ -1,13 +1,13 @@
 /**
  * The rows of pg_depend, from which pg_dump derives the order of a dump. An object depends on another normally ('n'),
- * is dropped with it ('a'), or is a part of it ('i').
+ * is dropped with it ('a'), is a part of it ('i'), or is a member of that extension ('e').
  */
 
 import { CATALOG_OIDS, type CatalogName } from '../../sql/schema/catalog-columns.ts'
 import { isTable, type StoredExpression, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { Dependency, SequenceDefinition, ViewDefinition } from '../../sql/schema/objects.ts'
 import { TABLE_OIDS } from '../../sql/schema/oids.ts'
-import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
+import { oidOfType, VECTOR_TYPE } from '../../sql/types/postgres/builtin-types.ts'
 import { hasKind } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { groupingKeysOf } from './deparse/view-text.ts'
@@ -16,7 +16,7 @@ import { isPortable } from './portability.ts'
 
 type Address = readonly [catalog: CatalogName, oid: number, column?: number]
 
-function dependency(from: Address, on: Address, deptype: 'n' | 'a' | 'i' = 'n'): SystemRow {
+function dependency(from: Address, on: Address, deptype: 'n' | 'a' | 'i' | 'e' = 'n'): SystemRow {
   const [catalog, objid, objsubid = 0] = from
   const [refcatalog, refobjid, refobjsubid = 0] = on
   const classes = { classid: CATALOG_OIDS[catalog], refclassid: CATALOG_OIDS[refcatalog] }
@@ -28,12 +28,19 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
     if (member.kind === 'system') continue
     const { oid = 0, namespace } = member
     const schema: Address = ['pg_namespace', objects.namespaceOid(namespace)]
+    if (member.kind === 'extension') {
+      yield dependency(['pg_extension', oid], schema)
+      yield dependency(['pg_type', VECTOR_TYPE.oid], ['pg_extension', oid], 'e')
+      yield dependency(['pg_type', VECTOR_TYPE.arrayOid], ['pg_type', VECTOR_TYPE.oid], 'i')
+      continue
+    }
     yield dependency([member.kind === 'enum' ? 'pg_type' : 'pg_class', oid], schema)
     if (member.kind === 'enum') yield dependency(['pg_type', oid + 1], ['pg_type', oid], 'i')
     else if (member.kind === 'sequence') yield* ofSequence(objects, member)
     else {
       for (const { id, type } of columnsOf({ member }))
-        if (hasKind(type, 'enum')) yield dependency(['pg_class', oid, id], ['pg_type', oidOfType(type)])
+        if (hasKind(type, 'enum') || hasKind(type, 'vector'))
+          yield dependency(['pg_class', oid, id], ['pg_type', oidOfType(type)])
       yield* isTable(member) ? ofTable(objects, member) : ofView(objects, member)
     }
   }

@@ -4,6 +4,7 @@
  */
 
 import { isTable, liveColumns, type NamespaceMember } from '../../sql/schema/definition.ts'
+import { VECTOR_VERSION, vectorExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { LAST_OID } from '../../sql/schema/oids.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
@@ -25,6 +26,9 @@ export function* extensionRows(objects: CatalogObjects): Generator<SystemRow> {
     return { oid, extname, extowner: ROOT_OID, extnamespace: objects.namespaceOid(namespace), extversion }
   }
   yield row(PLPGSQL_OID, 'plpgsql', PG_CATALOG, '1.0')
+  const vector = vectorExtension(objects.reader.catalogue, objects.reader.environment.database)
+  if (vector !== null)
+    yield { ...row(vector.oid, vector.name, vector.namespace, VECTOR_VERSION), extrelocatable: true }
   if ([...objects.members()].some(callsUuidFunction))
     yield { ...row(UUID_OSSP_OID, 'uuid-ossp', extensionNamespace(objects), '1.1'), extrelocatable: true }
 }

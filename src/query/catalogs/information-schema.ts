@@ -3,6 +3,7 @@
 import { columnOf } from '../../sql/rows/layout.ts'
 import type { INFORMATION_SCHEMA_COLUMNS } from '../../sql/schema/catalog-columns.ts'
 import { isTable, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { vectorExtension } from '../../sql/schema/extensions.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { builtinOf, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
@@ -97,14 +98,16 @@ function typeFacts(objects: CatalogObjects, type: SqlType): SystemRow {
   const { kind } = type
   const [first = null, second = null] = 'modifiers' in type ? (type.modifiers ?? []) : []
   const element = kind === 'array' ? type.element : type
-  const namespace = element.kind === 'enum' ? objects.owner(element.oid)?.namespace : PG_CATALOG
+  const { catalogue, environment } = objects.reader
+  const extension = element.kind === 'vector' ? vectorExtension(catalogue, environment.database) : null
+  const namespace = (element.kind === 'enum' ? objects.owner(element.oid) : extension)?.namespace
   const name = element.kind === 'enum' ? element.name : builtinOf(element)?.name
   const digits = TIME_DIGITS[kind]
   return {
     data_type:
       kind === 'array'
         ? 'ARRAY'
-        : kind === 'enum'
+        : kind === 'enum' || kind === 'vector'
           ? 'USER-DEFINED'
           : postgresTypeText(withoutModifiers(type)),
     character_maximum_length: kind === 'text' ? first : null,

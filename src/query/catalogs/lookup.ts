@@ -13,6 +13,7 @@ import {
   type StoredExpression,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
+import { vectorExtension } from '../../sql/schema/extensions.ts'
 import { foreignKeyText } from '../../sql/schema/foreign-key-text.ts'
 import { TABLE_OIDS } from '../../sql/schema/oids.ts'
 import {
@@ -28,6 +29,7 @@ import {
   oidOfType,
   postgresTypeText,
   typeOfOid,
+  VECTOR_TYPE,
   withModifier,
 } from '../../sql/types/postgres/builtin-types.ts'
 import type { TypeVariant } from '../../sql/types/sql-type.ts'
@@ -128,6 +130,10 @@ export class SchemaLookup implements CatalogLookup {
     const builtin = typeOfOid(oid)
     if (builtin !== null) {
       const text = postgresTypeText(withModifier(builtin, modifier ?? -1))
+      if (isVectorOid(oid)) {
+        const extension = this.#typeOwner(oid)
+        return extension && text.replace(extension.name, () => this.#qualified(extension))
+      }
       // Without a length, `character` would be read as character(1).
       return modifier === -1 ? text.replace(/^character(?! varying)/, 'bpchar') : text
     }
@@ -137,13 +143,15 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   #typeOwner(oid: number): NamespaceMember | null {
+    const { catalogue, environment } = this.#objects.reader
+    if (isVectorOid(oid)) return vectorExtension(catalogue, environment.database)
     const owner = this.#objects.owner(oid)
     const isRowType = owner !== null && isTable(owner) && oid === (owner.oid ?? 0) + TABLE_OIDS.rowType
     return isRowType || owner?.kind === 'enum' ? owner : null
   }
 
   isVisible(variant: 'regclass' | 'regtype', oid: number): boolean | null {
-    if (variant === 'regtype' && typeOfOid(oid) !== null) return true
+    if (variant === 'regtype' && typeOfOid(oid) !== null && !isVectorOid(oid)) return true
     const found = variant === 'regclass' ? this.#objects.relation(oid) : this.#typeOwner(oid)
     return found === undefined || found === null ? null : isVisible(this.#objects.reader, found)
   }
@@ -268,6 +276,10 @@ export class SchemaLookup implements CatalogLookup {
   size(oid: number, part: SizePart): number | null {
     return estimatedSize(this.#objects, oid, part)
   }
+}
+
+function isVectorOid(oid: number): boolean {
+  return oid === VECTOR_TYPE.oid || oid === VECTOR_TYPE.arrayOid
 }
 
 /** `columns` are those of the index: its keys, and then the included ones. */

@@ -29,6 +29,7 @@ import {
   POSTGRES_INFORMATION_SCHEMA,
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
+import { isTypeObject } from '../../sql/schema/objects.ts'
 import { DEFAULT_DATABASE_OID, INDEX_OIDS, oidsFrom, TABLE_OIDS } from '../../sql/schema/oids.ts'
 import { schemasOf } from '../../sql/schema/resolver.ts'
 import { systemNamespaces } from '../../sql/schema/system-tables.ts'
@@ -127,7 +128,7 @@ export class CatalogObjects {
     if (databaseOf(member.namespace) !== canonicalDatabase(environment.database)) return false
     if (isTable(member)) return mayRead(actor.role, member)
     if (member.kind === 'view') return mayReadView(actor.role, catalogue, member)
-    if (member.kind === 'enum') return true
+    if (isTypeObject(member)) return true
     const table = catalogue.tableByOid(member.owner?.oid ?? 0)
     return table === null ? isAtLeast(actor.role, 'service') : mayRead(actor.role, table)
   }
@@ -246,7 +247,7 @@ export const indexesOf = cached((member): readonly CatalogIndex[] => {
 })
 
 export const relationsOf = cached((member): readonly CatalogRelation[] => {
-  if (member.kind === 'enum') return []
+  if (isTypeObject(member)) return []
   const { oid = 0, namespace, name, comment } = member
   const isView = member.kind === 'view' || (member.kind === 'system' && oid >= FIRST_VIEW_OID)
   const kind = isView ? 'v' : member.kind === 'sequence' ? 'S' : 'r'

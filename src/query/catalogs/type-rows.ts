@@ -3,7 +3,7 @@
 import { isTable } from '../../sql/schema/definition.ts'
 import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import { TABLE_OIDS } from '../../sql/schema/oids.ts'
-import { builtinOf, builtinTypes, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
+import { builtinOf, builtinTypes, oidOfType, VECTOR_TYPE } from '../../sql/types/postgres/builtin-types.ts'
 import { isPreferred } from '../../sql/types/postgres/cast-rules.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
@@ -25,6 +25,8 @@ const ALIGNMENTS = new Map([
   [4, 'i'],
   [8, 'd'],
 ])
+
+const STORAGES: Readonly<Partial<Record<SqlType['kind'], string>>> = { numeric: 'm', inet: 'm', vector: 'e' }
 
 export function procedureOid(name: string): number | undefined {
   return PROCEDURES.get(name)
@@ -66,7 +68,7 @@ export function storageOf(type: SqlType): {
     length,
     isByValue: [1, 2, 4, 8].includes(length),
     alignment: isWide || type.kind === 'interval' ? 'd' : (ALIGNMENTS.get(length) ?? 'c'),
-    storage: isPlain ? 'p' : type.kind === 'numeric' || type.kind === 'inet' ? 'm' : 'x',
+    storage: isPlain ? 'p' : (STORAGES[type.kind] ?? 'x'),
   }
 }
 
@@ -118,6 +120,9 @@ export function* typeRows(objects: CatalogObjects): Generator<SystemRow> {
     if (member.kind === 'enum') {
       const kind = { typtype: 'e', typcategory: 'E', typinput: procedureOid('enum_in') ?? 0 }
       yield* withArray(member, { ...named, ...kind, oid, typarray: oid + 1 })
+    } else if (member.kind === 'extension') {
+      const { type, arrayOid: typarray, category: typcategory } = VECTOR_TYPE
+      yield* withArray(type, { ...named, oid: VECTOR_TYPE.oid, typtype: 'b', typcategory, typarray })
     } else if (isTable(member) && member.kind !== 'system') {
       const kind = { typtype: 'c', typcategory: 'C', typinput: procedureOid('record_in') ?? 0 }
       yield* withArray(

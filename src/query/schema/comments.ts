@@ -5,6 +5,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { BUILT_IN_EXTENSIONS } from '../../sql/parser/databases.ts'
 import { type Commented, databaseNamed, schemaNamed, withComment } from '../../sql/schema/comments.ts'
 import { isTable } from '../../sql/schema/definition.ts'
+import { VECTOR_EXTENSION } from '../../sql/schema/extensions.ts'
 import { findRelation } from '../../sql/schema/find-table.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
@@ -17,7 +18,8 @@ export const comment: SchemaRunner<'comment'> = (host, call, { target, text, at 
     throw new SqlFailure('SCHEMA_LIMIT', ['bytes in a comment', `${sqlCommentBytes}`, 'sqlCommentBytes'], at)
   const answer = messageResult(text === '' ? 'Comment removed' : 'Comment set')
   // A dump repeats the comment that the extension comes with.
-  if (target.kind === 'extension' && BUILT_IN_EXTENSIONS.includes(target.name.text)) return done(answer)
+  if (target.kind === 'extension' && [...BUILT_IN_EXTENSIONS, VECTOR_EXTENSION].includes(target.name.text))
+    return done(answer)
   const after = withComment(call, target, text)
   if ('kind' in after && isTable(after) && isBeingChanged(after)) return waitForTable(host, call, after, done)
   changeSchema(host, call, replacing(after), done, () => done(answer))
@@ -40,6 +42,3 @@ export const owner: SchemaRunner<'owner'> = (_host, call, { target, ifExists }, 
   else if ('namespace' in target.name && !ifExists) findRelation(call, target.name)
   done(messageResult('OWNER TO has no effect'))
 }
-
-export const createExtension: SchemaRunner<'create extension'> = (_host, _call, _statement, done) =>
-  done(messageResult('The extension is built in'))

@@ -14,7 +14,7 @@ import { waitForTable } from './table-wait.ts'
 
 export const createType: SchemaRunner<'create type'> = (host, call, { name, labels }, done) => {
   const namespace = creationNamespace(call, name).name
-  checkFree(call.catalogue, namespace, { text: name.name, at: name.at })
+  checkTypeNameFree(call.catalogue, namespace, { text: name.name, at: name.at })
   const oid = call.catalogue.nextOid
   const after = {
     kind: 'enum',
@@ -33,7 +33,7 @@ export const alterType: SchemaRunner<'alter type'> = (host, call, { name, change
   const old = enumNamed(call, name)
   let after: EnumDefinition = old
   if (change.kind === 'rename') {
-    checkFree(catalogue, old.namespace, change.to)
+    checkTypeNameFree(catalogue, old.namespace, change.to)
     after = { ...old, name: change.to.text }
   } else if (change.kind !== 'no effect') after = { ...old, labels: changedLabels(old, change) }
   if (after.name === old.name && after.labels === old.labels)
@@ -51,7 +51,7 @@ export const alterType: SchemaRunner<'alter type'> = (host, call, { name, change
   changeObjects(host, call, { tables, objects }, `Type ${old.name} altered`, done)
 }
 
-function checkFree(catalogue: Catalogue, namespace: string, { text, at }: Name): void {
+export function checkTypeNameFree(catalogue: Catalogue, namespace: string, { text, at }: Name): void {
   if (catalogue.member(namespace, text, 'postgres') !== null)
     throw new SqlFailure('OBJECT_EXISTS', ['type', text], at)
 }

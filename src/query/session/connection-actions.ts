@@ -138,6 +138,7 @@ function execute({ name, values }: ActionOf<'execute'>, call: ActionCall): void 
 /** The name of a type without a length, since a cast would cut the value to it. */
 function unlimitedName(type: SqlType): string {
   if (type.kind === 'enum') return `"${type.name.replaceAll('"', '""')}"`
+  if (type.kind === 'vector') return type.kind
   if (type.kind !== 'array') return `pg_catalog."${must(builtinOf(type), 'built-in type').name}"`
   return type.variant === undefined ? `${unlimitedName(type.element)}[]` : postgresTypeText(type)
 }

@@ -12,8 +12,10 @@ import type { StatementInputs } from '../../sql/expression/inputs.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import { enumTypeOf } from '../../sql/schema/enums.ts'
+import { vectorExtension } from '../../sql/schema/extensions.ts'
 import { typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
+import { hasKind } from '../../sql/types/sql-type.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 import { POSTGRES_PLAN_COLUMN } from '../reads/explain.ts'
 import type { Runners } from '../runners.ts'
@@ -124,12 +126,20 @@ export class Describer {
 }
 
 /** One for each parameter; null where the client has left the type open. */
-function declaredTypes({ parsed, catalogue }: StatementCall, oids: readonly number[]): (SqlType | null)[] {
+function declaredTypes(
+  { parsed, catalogue, environment }: StatementCall,
+  oids: readonly number[],
+): (SqlType | null)[] {
   return Array.from({ length: Math.max(parsed.parameters, oids.length) }, (_, at) => {
     const oid = oids[at] ?? 0
     if (oid === 0 || oid === UNKNOWN_OID) return null
     const type = typeOfOid(oid) ?? enumOfOid(catalogue, oid)
-    if (type !== null) return type
+    // Without the extension, the cluster version may not have the type yet.
+    if (
+      type !== null &&
+      (!hasKind(type, 'vector') || vectorExtension(catalogue, environment.database) !== null)
+    )
+      return type
     const element = enumOfOid(catalogue, oid - 1)
     if (element === null) throw new SqlFailure('UNKNOWN_TYPE_OID', [`${oid}`])
     return { kind: 'array', element }

@@ -10,7 +10,7 @@ import { type Catalogue, SEQ_COLUMN } from '../schema/definition.ts'
 import { declaredType, viewsUsing } from '../schema/dependencies.ts'
 import { localName } from '../schema/name-match.ts'
 import type { Dependency, ViewColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
-import { enumOf } from '../schema/stored-expression.ts'
+import { typeDependency } from '../schema/stored-expression.ts'
 import { foldViews, inputOf, sourceColumns } from '../schema/views.ts'
 import { bindStatement } from './bind-query.ts'
 import { indexOf, relationOf } from './column-numbers.ts'
@@ -80,7 +80,7 @@ function bindText(
       depend(oid, 0)
     },
     expression: (expression) => {
-      depend(enumOf(expression.type), 0)
+      depend(typeDependency(expression.type), 0)
       if (expression.kind === 'column' && indexOf(expression.column) < SEQ_COLUMN)
         depend(tables.get(relationOf(expression.column)) ?? 0, indexOf(expression.column))
       const oid =

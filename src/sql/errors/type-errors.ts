@@ -1,4 +1,4 @@
-/** SQL errors about PostgreSQL's types, casts and numbers: numbers 800 to 849. */
+/** SQL errors about PostgreSQL's types, casts and numbers: numbers 800 to 849, and 1920 to 1949. */
 
 import type { SqlErrorSpecs } from './error-spec.ts'
 
@@ -41,5 +41,19 @@ export const typeErrors = {
     state: '54000',
     text: 'the statement or transaction is too large: its encoding, with enum labels, exceeds {0} bytes',
     hint: 'each use of an enum value repeats all labels of its type; use fewer, or = ANY with an array',
+  },
+  // Vectors, with pgvector's texts.
+  EMPTY_VECTOR: { number: 1920, state: '22000', text: 'vector must have at least 1 dimension' },
+  VECTOR_TOO_LONG: { number: 1921, state: '54000', text: 'vector cannot have more than {0} dimensions' },
+  VECTOR_NOT_FINITE: { number: 1922, state: '22000', text: '{0} not allowed in vector' },
+  VECTOR_OUT_OF_RANGE: { number: 1923, state: '22003', text: '"{0}" is out of range for type vector' },
+  UNEXPECTED_DIMENSIONS: { number: 1924, state: '22000', text: 'expected {0} dimensions, not {1}' },
+  DIFFERENT_DIMENSIONS: { number: 1925, state: '22000', text: 'different vector dimensions {0} and {1}' },
+  NULL_IN_VECTOR: { number: 1926, state: '22004', text: 'array must not contain nulls' },
+  UNUSED_NOT_ZERO: { number: 1927, state: '22000', text: 'expected unused to be 0, not {0}' },
+  NOT_AN_EMBEDDING: {
+    number: 1928,
+    state: '42804',
+    text: "column '{0}' has type {1}, but {2} requires an EMBEDDING column",
   },
 } as const satisfies SqlErrorSpecs

@@ -101,6 +101,7 @@ function isRelabeling(from: SqlType, to: SqlType): boolean {
   if ('modifiers' in to) return false
   if (from.kind === 'text' && to.kind === 'text')
     return to.variant === 'varchar' || to.variant === from.variant
+  if (from.kind === 'vector') return to.kind === 'vector'
   if (from.kind === 'decimal' || from.kind === 'numeric') return to.kind === 'numeric'
   return from.kind === 'oid' ? to.kind === 'oid' : from.kind === 'real' && to.kind === 'double'
 }

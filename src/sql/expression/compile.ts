@@ -19,7 +19,7 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { Jsonb } from '../types/jsonb.ts'
 import { canGrow, growthOf } from '../types/postgres/text-growth.ts'
-import { LONG_KINDS, type SqlType } from '../types/sql-type.ts'
+import { isVectorKind, LONG_KINDS, type SqlType } from '../types/sql-type.ts'
 import { lengthOf, type Tuple, type Value } from '../types/value.ts'
 import { sizeOfValue } from '../types/value-codec.ts'
 import { isBinaryCoercible } from './coerce.ts'
@@ -155,7 +155,7 @@ export function compileOutput(expression: Expression): Evaluate {
     const length = lengthOf(value)
     const growth = grows ? growthOf(value, type) : 0
     meter.charge((length + growth) * outputCost(kind))
-    if (meter.heldBytes === held) meter.hold(kind === 'embedding' ? 4 * length : length)
+    if (meter.heldBytes === held) meter.hold(isVectorKind(kind) ? 4 * length : length)
     if (growth > 0) meter.hold(growth)
     return value
   }

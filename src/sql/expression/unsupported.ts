@@ -37,6 +37,9 @@ const calls: ReadonlyMap<string, string> = new Map([
     .split(' ')
     .map((name) => [name, ''] as const),
   ['network', 'it returns a cidr; use address & netmask(address)'],
+  ...['binary_quantize', 'hamming_distance', 'jaccard_distance'].map(
+    (name) => [name, 'there is no type bit'] as const,
+  ),
   ['setseed', 'random() cannot be seeded'],
   ['vector_search', "use ORDER BY COSINE_DISTANCE(column, '[…]') LIMIT n to find the nearest rows"],
 ])

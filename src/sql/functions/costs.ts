@@ -11,7 +11,7 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
-import { hasKind, LONG_KINDS, type TypeKind } from '../types/sql-type.ts'
+import { hasKind, isVectorKind, LONG_KINDS, type TypeKind } from '../types/sql-type.ts'
 import { isLookup } from './comparison.ts'
 import { isIntegerType } from './function.ts'
 import { CASTS, FUNCTION } from './function-numbers.ts'
@@ -108,7 +108,7 @@ const NUMBER_LENGTH = 4
 
 /** Steps for each character, byte or element of an argument of type `kind` to function `number`. */
 export function lengthSteps(number: number, kind: TypeKind): number {
-  return characterSteps(number) * (kind === 'embedding' ? NUMBER_LENGTH : 1)
+  return characterSteps(number) * (isVectorKind(kind) ? NUMBER_LENGTH : 1)
 }
 
 /** Every function is fast enough for strings up to this length. */
@@ -208,10 +208,16 @@ export function lengthSurcharge(call: CallExpression, at: number): LengthSurchar
   const { function: number, args } = call
   if (parsesJson(call, at)) return PARSED_JSON
   if (PRINTING.has(number) && args[at]?.type.kind === 'embedding') return { cost: PRINTED_NUMBER, bytes: 0 }
+  if (args[at]?.type.kind === 'vector' && printsVector(call)) return { cost: PRINTED_NUMBER, bytes: 0 }
   // An array index with a fraction makes the search keep a table entry for each element.
   if (at === 0 && JSON_READERS.includes(number) && args.some(isReal)) return { cost: 500, bytes: 100 }
   const cost = CHARACTER_SURCHARGES.get(number)
   return cost === undefined ? null : { cost, bytes: 0 }
+}
+
+/** Whether a call turns its vector into text or JSON. */
+function printsVector({ type: { kind } }: CallExpression): boolean {
+  return kind === 'text' || kind === 'json' || kind === 'jsonb'
 }
 
 function isReal({ type }: Expression): boolean {
@@ -224,5 +230,5 @@ export function outputCost(kind: TypeKind): number {
   if (kind === 'numeric') return 100
   // An element may be a timestamp, which is slow to print.
   if (kind === 'array' || kind === 'record') return 50
-  return kind === 'embedding' ? PRINTED_NUMBER : 10
+  return isVectorKind(kind) ? PRINTED_NUMBER : 10
 }

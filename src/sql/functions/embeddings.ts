@@ -2,6 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { SqlType } from '../types/sql-type.ts'
+import { COSINE_DISTANCE, type DistanceEstimate, INNER_PRODUCT, L2_DISTANCE } from './distance-estimates.ts'
 import { define, nonStrict, type SqlFunction, signature, specialForm, strict } from './function.ts'
 import { FUNCTION } from './function-numbers.ts'
 
@@ -11,7 +12,7 @@ function embeddingOf(types: readonly SqlType[]): SqlType {
 
 type Pair = (a: Float32Array, b: Float32Array) => number
 
-const dot: Pair = (a, b) => {
+export const dot: Pair = (a, b) => {
   let sum = 0
   for (let i = 0; i < a.length; i++) sum += (a[i] as number) * (b[i] as number)
   return sum
@@ -20,21 +21,27 @@ const dot: Pair = (a, b) => {
 /** 1 minus the cosine of the angle: 0 for the same direction, 2 for the opposite, NaN for a zero vector. */
 const cosineDistance: Pair = (a, b) => 1 - dot(a, b) / Math.sqrt(dot(a, a) * dot(b, b))
 
-const euclideanDistance: Pair = (a, b) => {
+const squaredDistance: Pair = (a, b) => {
   let sum = 0
   for (let i = 0; i < a.length; i++) {
     const difference = (a[i] as number) - (b[i] as number)
     sum += difference * difference
   }
-  return Math.sqrt(sum)
+  return sum
 }
 
-function distance(number: number, name: string, evaluate: Pair): SqlFunction {
+function distance(
+  number: number,
+  name: string,
+  evaluate: Pair,
+  estimate: DistanceEstimate,
+  isFrozen = true,
+): SqlFunction {
   const pair = signature('same same -> double', ([type]) => {
     if (type?.kind === 'embedding') return { kind: 'double' }
     throw new SqlFailure('NEEDS_EMBEDDING', [name])
   })
-  return define(number, name, [pair], strict(evaluate))
+  return { ...define(number, name, [pair], strict(evaluate), { isFrozen }), estimate }
 }
 
 export const embeddingFunctions: readonly SqlFunction[] = [
@@ -45,7 +52,7 @@ export const embeddingFunctions: readonly SqlFunction[] = [
     nonStrict((values) => (values.includes(null) ? null : Float32Array.from(values as number[]))),
     specialForm,
   ),
-  distance(320, 'cosine_distance', cosineDistance),
-  distance(321, 'l2_distance', euclideanDistance),
-  distance(322, 'inner_product', dot),
+  distance(320, 'cosine_distance', cosineDistance, COSINE_DISTANCE),
+  distance(321, 'l2_distance', (a, b) => Math.sqrt(squaredDistance(a, b)), L2_DISTANCE),
+  distance(322, 'inner_product', dot, INNER_PRODUCT),
 ]

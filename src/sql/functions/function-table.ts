@@ -25,6 +25,7 @@ import { sequenceSet } from './postgres/sequences.ts'
 import { sessionSet } from './postgres/session.ts'
 import { stringSet } from './postgres/strings.ts'
 import { timeSet } from './postgres/times.ts'
+import { vectorSet } from './postgres/vectors.ts'
 import { quoteFunctions } from './quotes.ts'
 import { regexFunctions } from './regex-functions.ts'
 import { textFunctions } from './strings.ts'
@@ -65,6 +66,7 @@ export const postgresSets: readonly FunctionSet[] = [
   backendSet,
   sequenceSet,
   catalogSet,
+  vectorSet,
 ]
 
 export const postgresFunctions = postgresSets.flatMap(({ functions }) => functions)

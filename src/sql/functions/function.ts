@@ -7,6 +7,7 @@ import { builtinTypes } from '../types/postgres/builtin-types.ts'
 import { returnedType } from '../types/postgres/cast-rules.ts'
 import type { SqlType, TypeKind, TypeVariant } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
+import type { DistanceEstimate } from './distance-estimates.ts'
 
 /**
  * What a parameter accepts: a type; `whole`, any integer type, without a cast; `any`, any type, without a cast;
@@ -67,6 +68,8 @@ export interface SqlFunction {
   readonly compile: CompileCall
   /** Its cost in steps, if it is slower than most functions (costs.ts). */
   readonly steps?: FunctionSteps | undefined
+  /** For a distance between two vectors. */
+  readonly estimate?: DistanceEstimate | undefined
 }
 
 export interface FunctionSteps {

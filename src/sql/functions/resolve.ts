@@ -8,6 +8,7 @@ import { SqlFailure } from '../errors/failure.ts'
 import { dialectFor, isBinaryCoercible } from '../expression/coerce.ts'
 import type { StatementInputs } from '../expression/inputs.ts'
 import { OpenType } from '../expression/open-type.ts'
+import { vectorExtension } from '../schema/extensions.ts'
 import { isCastable } from '../types/cast.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -32,7 +33,7 @@ export function resolve<Kind extends Callable>(
   types: readonly SqlType[],
   inputs?: StatementInputs,
 ): ResolvedCall<Kind> | null {
-  if (dialectFor(types, inputs) === 'postgres') return resolveInPostgres(callees, types)
+  if (dialectFor(types, inputs) === 'postgres') return resolveInPostgres(callees, types, inputs)
   let best: ResolvedCall<Kind> | null = null
   for (const callee of callees) {
     for (const signature of callee.signatures) {
@@ -46,10 +47,14 @@ export function resolve<Kind extends Callable>(
 export function resolveInPostgres<Kind extends Callable>(
   callees: readonly Kind[],
   types: readonly SqlType[],
+  inputs?: StatementInputs,
 ): ResolvedCall<Kind> | null {
-  const candidates = callees.flatMap((callee) =>
-    callee.signatures.map((signature) => ({ callee, signature })),
-  )
+  const all = callees.flatMap((callee) => callee.signatures.map((signature) => ({ callee, signature })))
+  const others = all.filter(({ signature }) => signature.parameters[0] !== 'vector')
+  // The extension must not change what a call without a vector means, such as || or l2_distance() of embeddings.
+  const takesVectors =
+    types.some(({ kind }) => kind === 'vector') || (others.length === 0 && hasVectors(inputs))
+  const candidates = takesVectors ? all : others
   const found = bestCandidate(candidates, types)
   if (found !== 'ambiguous') return found
   const name = callees[0]?.names?.[0] ?? ''
@@ -58,6 +63,10 @@ export function resolveInPostgres<Kind extends Callable>(
     ? `function ${name}(${shown.join(', ')})`
     : `operator ${shown.join(` ${name} `)}`
   throw new SqlFailure('AMBIGUOUS_CALL', [call])
+}
+
+function hasVectors(inputs: StatementInputs | undefined): boolean {
+  return inputs?.catalogue != null && vectorExtension(inputs.catalogue, inputs.environment.database) !== null
 }
 
 function isBetter(a: FunctionSignature, b: FunctionSignature, types: readonly SqlType[]): boolean {

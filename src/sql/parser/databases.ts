@@ -1,5 +1,6 @@
 /** Grammar of the statements about databases, extensions, comments and owners, which the `postgres` dialect adds. */
 
+import { VECTOR_EXTENSION } from '../schema/extensions.ts'
 import type { NameStatementSyntax, ObjectName } from './name-syntax.ts'
 import { parseOptions, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
@@ -49,6 +50,8 @@ export function parseDatabaseStatement(reader: TokenReader): StatementSyntax | n
   if (reader.takeAll('drop extension')) {
     const ifExists = reader.takeAll('if exists')
     const name = reader.name('an extension name')
+    if (name.text === VECTOR_EXTENSION)
+      return { kind: 'drop extension', name, ifExists, isCascade: parseCascade(reader), at }
     if (!ifExists) checkExtension(reader, name)
     if (parseCascade(reader) && BUILT_IN_EXTENSIONS.includes(name.text))
       reader.unsupported('DROP EXTENSION … CASCADE')
@@ -105,13 +108,17 @@ function checkExtension(reader: TokenReader, { text, at }: Name): void {
 }
 
 function parseCreateExtension(reader: TokenReader, at: number): NameStatementSyntax {
-  reader.takeAll('if not exists')
+  const ifNotExists = reader.takeAll('if not exists')
   const name = reader.name('an extension name')
-  checkExtension(reader, name)
+  if (name.text !== VECTOR_EXTENSION) checkExtension(reader, name)
+  let namespace = ''
   reader.take('with')
-  while (!reader.isEnd())
-    if (reader.expectOne(['schema', 'version', 'cascade']) !== 'cascade') parseValue(reader)
-  return { kind: 'create extension', at }
+  while (!reader.isEnd()) {
+    const option = reader.expectOne(['schema', 'version', 'cascade'])
+    if (option === 'schema' && name.text === VECTOR_EXTENSION) namespace = reader.namespace().text
+    else if (option !== 'cascade') parseValue(reader)
+  }
+  return { kind: 'create extension', name: { namespace, name: name.text, at: name.at }, ifNotExists, at }
 }
 
 /** ALTER kind name OWNER TO role. Returns null, and consumes nothing, for any other action. */

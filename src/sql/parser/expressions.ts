@@ -1,5 +1,6 @@
 /** Expression parser: parses operators by precedence climbing. operands.ts parses their operands. */
 
+import { isVectorName } from '../functions/postgres/vectors.ts'
 import { plainCall } from './calls.ts'
 import { STANDARD_FUNCTIONS } from './keywords.ts'
 import { SYMBOL } from './lexer.ts'
@@ -99,7 +100,8 @@ function isQualifiedOperator(reader: TokenReader): boolean {
 function parseOperator(reader: TokenReader): string {
   const isQualified = reader.takeAll('operator (')
   if (isQualified && reader.kind !== SYMBOL) {
-    if (reader.anyName().text !== STANDARD_FUNCTIONS) reader.unsupported('an operator outside pg_catalog')
+    const isStandard = reader.anyName().text === STANDARD_FUNCTIONS
+    if (!isStandard && !isVectorName(reader.peek())) reader.unsupported('an operator outside pg_catalog')
     reader.expect('.')
   }
   const { word } = reader

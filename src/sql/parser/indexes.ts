@@ -6,6 +6,8 @@ import type { ExpressionSyntax, Name } from './query-syntax.ts'
 import type { IndexKeySyntax, StatementSyntax, WrittenExpression } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
+export const EXACT_SEARCH = 'leave the index out: vector searches are exact, and need none'
+
 /** Parses an expression that a definition keeps, together with its text. */
 export function parseWritten(
   reader: TokenReader,
@@ -55,7 +57,8 @@ function parseMethod(reader: TokenReader): 'btree' | 'hash' {
   const isPostgres = reader.dialect === 'postgres'
   const method = isPostgres ? reader.name('an index method').text : reader.word
   if (isPostgres && (method === 'btree' || method === 'hash')) return method
-  return reader.unsupported(`index method ${method.toUpperCase()}`, '', at)
+  const hint = method === 'hnsw' || method === 'ivfflat' ? EXACT_SEARCH : ''
+  return reader.unsupported(`index method ${method.toUpperCase()}`, hint, at)
 }
 
 export function parseIndexKeys(reader: TokenReader): readonly IndexKeySyntax[] {

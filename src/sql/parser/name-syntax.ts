@@ -46,7 +46,14 @@ export type NameStatementSyntax = Positioned &
     | { readonly kind: 'alter schema'; readonly name: Name; readonly to: Name }
     /** An empty text removes the comment. */
     | { readonly kind: 'comment'; readonly target: ObjectName; readonly text: string }
-    /** P26: these two have no effect. */
+    /** P26: it has no effect. */
     | { readonly kind: 'owner'; readonly target: ObjectName; readonly ifExists: boolean }
-    | { readonly kind: 'create extension' }
+    /** The name is qualified with the schema of WITH SCHEMA. */
+    | { readonly kind: 'create extension'; readonly name: QualifiedName; readonly ifNotExists: boolean }
+    | {
+        readonly kind: 'drop extension'
+        readonly name: Name
+        readonly ifExists: boolean
+        readonly isCascade: boolean
+      }
   )

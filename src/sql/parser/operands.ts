@@ -1,6 +1,7 @@
 /** Grammar of operands: literals, names, calls, CASE and parenthesized expressions. */
 
 import { SqlFailure } from '../errors/failure.ts'
+import { isVectorName } from '../functions/postgres/vectors.ts'
 import { isFunctionCall, isSpecialCall, parseCall, parseSpecialCall } from './calls.ts'
 import { STANDARD_FUNCTIONS, typeWords } from './keywords.ts'
 import { BYTES, INTEGER, PARAMETER, QUOTED_NAME, TEXT, WORD } from './lexer.ts'
@@ -147,8 +148,8 @@ function parseNamed(reader: TokenReader): ExpressionSyntax {
     name = reader.anyName('a column name').text
     if (reader.is('(') && reader.dialect === 'postgres') {
       if (table === 'pg_temp') throw misplacedFunction(at)
-      // The UUID functions of uuid-ossp and pgcrypto are built in, but are written with the schema of their extension.
-      if (!name.startsWith('uuid_') && name !== 'gen_random_uuid')
+      // The functions of uuid-ossp, pgcrypto and vector are built in, but are written with their extension's schema.
+      if (!name.startsWith('uuid_') && name !== 'gen_random_uuid' && !isVectorName(name))
         throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [`${table}.${name}`], at)
       reader.moveTo(reader.at - 1)
       return parseCall(reader)

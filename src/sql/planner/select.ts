@@ -96,6 +96,7 @@ const INEXACT: readonly TypeKind[] = [
   'double',
   'interval',
   'embedding',
+  'vector',
   'real',
   'numeric',
   'jsonb',

@@ -7,7 +7,7 @@
  *   decimal, interval             16 bytes, as integers: units at the scale of the type; length in microseconds
  *   uuid                          16 bytes
  *   text json file bytes inet     as they are, text in UTF-8: 00 becomes 00 ff, the end is 00 01
- *   embedding                     4 bytes for each number, then as bytes
+ *   embedding, vector             4 bytes for each number, then as bytes
  *   numeric                       01 negative, 02 zero, 03 positive; then the exponent u32, the digits and 00, all
  *                                 inverted when negative
  *   jsonb                         its key, as bytes
@@ -135,6 +135,7 @@ function encodePart(type: SqlType, value: Value, isLast: boolean): ByteString {
     case 'bytes':
       return terminated(toByteString(value as Buffer), isLast)
     case 'embedding':
+    case 'vector':
       return terminated(Array.from(value as Float32Array, encodeSingle).join(''), isLast)
     default:
       return terminated(encodeText(value as string), isLast)
@@ -270,6 +271,7 @@ class KeyReader {
       case 'bytes':
         return fromByteString(this.#terminated(isLast))
       case 'embedding':
+      case 'vector':
         return decodeEmbedding(this.#terminated(isLast))
       default:
         return decodeText(this.#terminated(isLast))

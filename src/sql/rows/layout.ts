@@ -86,6 +86,7 @@ const FORMS: Readonly<Record<TypeKind, number>> = {
   unknown: FORM.text,
   bytes: FORM.bytes,
   embedding: FORM.embedding,
+  vector: FORM.embedding,
   real: FORM.double,
   oid: FORM.integer,
   enum: FORM.integer,

@@ -356,6 +356,8 @@ export class Schema implements Catalogue, SavedObjects {
   /** Whether it is a new object that refers to nothing that exists, so that no other change needs to know of it. */
   #isIndependent(object: SchemaObject | null): boolean {
     if (object === null || object.kind === 'view' || this.objectByOid(object.oid) !== null) return false
+    // A database has an extension only once, in whichever schema.
+    if (object.kind === 'extension') return false
     return object.kind !== 'sequence' || this.tableByOid(object.owner?.oid ?? 0) === null
   }
 

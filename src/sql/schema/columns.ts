@@ -5,6 +5,7 @@ import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { characterCount } from '../functions/characters.ts'
 import { plainCall } from '../parser/calls.ts'
+import { EXACT_SEARCH } from '../parser/indexes.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { ColumnSyntax } from '../parser/syntax.ts'
 import { namedType, type TypeScope } from '../types/named-type.ts'
@@ -128,6 +129,7 @@ export function checkOrdered(
   dialect: Dialect,
 ): void {
   const { kind } = type.kind === 'array' ? type.element : type
+  if (kind === 'vector') throw new SqlFailure('NOT_SUPPORTED', ['an index on a vector', EXACT_SEARCH], at)
   if (!WITHOUT_ORDER.includes(kind) && !PSEUDO_TYPES.includes(kind)) return
   if (dialect === 'postgres') throw new SqlFailure('NO_OPERATOR_CLASS', [kind], at)
   const why = 'values of this type cannot be ordered, so they cannot be part of a key or an index'

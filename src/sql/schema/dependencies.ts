@@ -5,6 +5,7 @@
 
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { VECTOR_TYPE } from '../types/postgres/builtin-types.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { writeType } from '../types/type-codec.ts'
 import { withoutColumn, withoutIndex } from './alter-table.ts'
@@ -18,10 +19,11 @@ import {
   type TableDefinition,
 } from './definition.ts'
 import { LISTED_DEPENDENTS, withKeyDependents } from './key-dependencies.ts'
+import { databaseOf } from './namespace-names.ts'
 import { dependenciesOf, reverseIndex, usersOf } from './object-users.ts'
 import type { Dependency, SchemaObject, ViewDefinition } from './objects.ts'
 import type { ObjectReplacement, SchemaChange, TableReplacement } from './schema-change.ts'
-import { enumOf } from './stored-expression.ts'
+import { typeDependency } from './stored-expression.ts'
 
 type Replacements = Required<Pick<SchemaChange, 'tables' | 'objects'>>
 
@@ -83,9 +85,20 @@ class Cascade {
       (this.#catalogue.objectByOid(oid)?.kind ?? 'view') !== 'view'
     for (const gone of this.dropped) {
       for (const user of usersOf(this.#catalogue, gone.oid)) this.#dropIfUsing(user, gone)
+      const object = this.#catalogue.objectByOid(gone.oid)
+      if (object?.kind === 'extension') this.#dropVectors(databaseOf(object.namespace))
       if (!isTypeOrSequence(gone)) continue
       for (const table of tablesUsing(this.#catalogue, gone.oid)) this.#strip(table, gone)
     }
+  }
+
+  /** The type has the same OID in every database, and the others keep it. */
+  #dropVectors(database: string): void {
+    const gone = { oid: VECTOR_TYPE.oid, column: 0 }
+    for (const user of usersOf(this.#catalogue, gone.oid))
+      if (databaseOf(user.namespace) === database) this.#dropIfUsing(user, gone)
+    for (const table of tablesUsing(this.#catalogue, gone.oid))
+      if (databaseOf(table.namespace) === database) this.#strip(table, gone)
   }
 
   #noteTable(before: TableDefinition | null, after: TableDefinition | null): void {
@@ -143,7 +156,7 @@ class Cascade {
       return result
     }
     const lost = liveColumns(current).filter(
-      (column) => enumOf(column.type) === gone.oid || needs(column.generated),
+      (column) => typeDependency(column.type) === gone.oid || needs(column.generated),
     )
     for (const { id, name } of lost)
       blame(`column ${name}`, this.dropped.push({ oid: table.oid ?? 0, column: id }))
@@ -214,13 +227,13 @@ function expressionsOf({ state, keys = [], predicate }: IndexDefinition): (Store
 
 const neededByTable = new WeakMap<TableDefinition, ReadonlySet<number>>()
 
-/** The enums and sequences that a table or its pending change uses. */
+/** The types and sequences that a table or its pending change uses. */
 export function neededBy(table: TableDefinition): ReadonlySet<number> {
   const known = neededByTable.get(table)
   if (known !== undefined) return known
   const needed = new Set([
     ...liveColumns(table).flatMap((column) => [
-      enumOf(column.type),
+      typeDependency(column.type),
       ...oidsIn(column.default),
       ...oidsIn(column.generated),
     ]),
@@ -238,7 +251,7 @@ export const tablesUsing = reverseIndex(({ tables }) => tables, neededBy)
 /** As PostgreSQL names an object in its messages. */
 function describe(catalogue: Catalogue, { oid, column }: Dependency): string {
   const found = catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
-  if (found === null) return `object ${oid}`
+  if (found === null) return oid === VECTOR_TYPE.oid ? 'type vector' : `object ${oid}`
   if (!isTable(found)) return `${found.kind === 'enum' ? 'type' : found.kind} ${found.name}`
   const name = found.columns.find(({ id }) => id === column)?.name
   return name === undefined ? `table ${found.name}` : `column ${name} of table ${found.name}`

@@ -1,6 +1,6 @@
 /** Printing of the types, names and expressions of a definition, such that a dialect reads them back unchanged. */
 
-import type { Dialect } from '../environment.ts'
+import { DEFAULT_DATABASE, type Dialect } from '../environment.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
 import { printCall, printLiteral, printName, printText } from '../expression/print.ts'
 import { writtenArguments } from '../expression/session-zone.ts'
@@ -12,6 +12,7 @@ import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type { Catalogue, StoredExpression, TableDefinition } from './definition.ts'
 import { columnTypeText, storedText } from './describe.ts'
+import { vectorExtension } from './extensions.ts'
 import { schemaName } from './namespace-names.ts'
 
 const KEYWORDS = /^(?:current_(?:date|time|timestamp|user|role|catalog)|session_user|localtime(?:stamp)?)$/
@@ -21,8 +22,11 @@ const ASSIGNMENTS: readonly number[] = [FUNCTION.assignmentCast, FUNCTION.zonedA
 export class DdlPrinter {
   readonly #catalogue: Catalogue
   readonly dialect: Dialect
+  readonly #database: string
 
-  constructor(catalogue: Catalogue, dialect: Dialect) {
+  /** `database` determines the schema of the type `vector`. */
+  constructor(catalogue: Catalogue, dialect: Dialect, database = DEFAULT_DATABASE) {
+    this.#database = database
     this.#catalogue = catalogue
     this.dialect = dialect
   }
@@ -36,6 +40,9 @@ export class DdlPrinter {
     if (type.kind === 'array') return `${this.type(type.element)}[]`
     const named = type.kind === 'enum' ? this.#catalogue.objectByOid(type.oid) : null
     if (named !== null) return this.qualified(named)
+    const extension = type.kind === 'vector' ? vectorExtension(this.#catalogue, this.#database) : null
+    if (extension !== null)
+      return postgresTypeText(type).replace(extension.name, () => this.qualified(extension))
     // CHARACTER without a length would mean CHARACTER(1).
     if (type.kind === 'text' && type.variant === 'bpchar' && type.modifiers === undefined) return 'bpchar'
     const isClassic = this.dialect === 'classic' || type.kind === 'embedding' || type.kind === 'file'

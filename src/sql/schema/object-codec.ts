@@ -20,7 +20,7 @@ import type { EnumDefinition, SchemaObject, SourceColumn, ViewColumn, ViewSource
 type Kind = SchemaObject['kind']
 type Fields<K extends Kind> = Omit<Extract<SchemaObject, { kind: K }>, 'kind'>
 
-const KIND = oneOf<Kind>(['database', 'view', 'sequence', 'enum'])
+const KIND = oneOf<Kind>(['database', 'view', 'sequence', 'enum', 'extension'])
 
 /** Tags below 16 are reserved for fields that all objects have. */
 const COMMON = {
@@ -67,6 +67,7 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
     restarts: [25, U32],
   }),
   enum: recordOf<Fields<'enum'>>({ ...COMMON, labels: [16, listOf(LABEL)] }),
+  extension: recordOf<Fields<'extension'>>(COMMON),
 }
 
 /** A cache, which is safe because objects are immutable. */

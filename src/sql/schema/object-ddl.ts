@@ -17,15 +17,18 @@ import {
   type TableDefinition,
 } from './definition.ts'
 import { DdlPrinter } from './expression-ddl.ts'
+import { definingOid } from './extensions.ts'
 import { foreignKeyText } from './foreign-key-text.ts'
 import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from './namespace-names.ts'
 import type {
   DatabaseDefinition,
   EnumDefinition,
+  ExtensionDefinition,
   SchemaObject,
   SequenceDefinition,
   ViewDefinition,
 } from './objects.ts'
+import { typeDependency } from './stored-expression.ts'
 import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
 import { isIntact, viewText } from './views.ts'
 
@@ -93,6 +96,7 @@ export class SchemaDdl {
   *objects(): Generator<ObjectDdl> {
     for (const database of this.#all('database')) yield this.#database(database)
     for (const namespace of this.#catalogue.namespaces) yield this.#namespace(namespace)
+    for (const extension of this.#all('extension')) yield this.#extension(extension)
     for (const type of this.#all('enum')) yield this.#enum(type)
     for (const sequence of this.#all('sequence')) yield this.#sequence(sequence)
     for (const table of this.#catalogue.tables) yield this.table(table)
@@ -104,10 +108,7 @@ export class SchemaDdl {
   table(table: TableDefinition): ObjectDdl {
     const sequences = this.#owned.get(table.oid ?? 0) ?? []
     const [columns, indexes, expressions] = [liveColumns(table), liveIndexes(table), expressionsOf(table)]
-    const enums = columns.flatMap(({ type }) => {
-      const item = type.kind === 'array' ? type.element : type
-      return item.kind === 'enum' ? [item.oid] : []
-    })
+    const types = columns.map(({ type }) => typeDependency(type)).filter((oid) => oid !== 0)
     const parts = [table, ...columns, ...indexes, ...table.checks]
     const isPostgres =
       parts.some(({ dialect }) => dialect === 'postgres') ||
@@ -116,9 +117,13 @@ export class SchemaDdl {
       sequences.length > 0 ||
       databaseOf(table.namespace) !== DEFAULT_DATABASE
     const dialect = isPostgres ? 'postgres' : 'classic'
-    const ddl = new TableDdl(new DdlPrinter(this.#catalogue, dialect), table, sequences)
+    const ddl = new TableDdl(
+      new DdlPrinter(this.#catalogue, dialect, databaseOf(table.namespace)),
+      table,
+      sequences,
+    )
     const needed = expressions.flatMap(({ dependsOn = [] }) => dependsOn.map(({ oid }) => oid))
-    const dependsOn = [...enums, ...needed, ...sequences.map(({ oid }) => oid)]
+    const dependsOn = [...types, ...needed, ...sequences.map(({ oid }) => oid)]
     const isExtended =
       dependsOn.length + ddl.comments().length > 0 ||
       table.primaryKeyName !== undefined ||
@@ -188,7 +193,8 @@ export class SchemaDdl {
     others: readonly number[] = [],
   ): ObjectDdl {
     const parent = this.#catalogue.namespace(namespace)?.oid
-    const dependsOn = [...new Set(parent === undefined ? others : [parent, ...others])]
+    const needed = others.map((each) => definingOid(this.#catalogue, databaseOf(namespace), each))
+    const dependsOn = [...new Set(parent === undefined ? needed : [parent, ...needed])]
     const context = { dialect: 'postgres', database: databaseOf(namespace) } as const
     return { kind, oid, namespace, name, ...context, statements, dependsOn, isClassic: false, warning: '' }
   }
@@ -230,6 +236,11 @@ export class SchemaDdl {
     }
   }
 
+  #extension(extension: ExtensionDefinition): ObjectDdl {
+    const schema = printName(schemaName(this.#catalogue, extension.namespace))
+    return this.#member(extension, [`CREATE EXTENSION IF NOT EXISTS ${extension.name} SCHEMA ${schema}`])
+  }
+
   #enum(type: EnumDefinition): ObjectDdl {
     const target = `TYPE ${this.#postgres.qualified(type)}`
     const labels = type.labels.map(({ label }) => printText(label)).join(', ')
@@ -247,9 +258,9 @@ export class SchemaDdl {
   }
 
   /** The text of a view qualifies its tables, but not its enums and sequences. USE sets a path of one schema. */
-  #inSearchPath({ dependsOn, searchPath }: ViewDefinition, create: string): string {
+  #inSearchPath({ dependsOn, searchPath, namespace }: ViewDefinition, create: string): string {
     const schemas = dependsOn.flatMap(({ oid }) => {
-      const object = this.#catalogue.objectByOid(oid)
+      const object = this.#catalogue.objectByOid(definingOid(this.#catalogue, databaseOf(namespace), oid))
       return object === null || object.kind === 'view' ? [] : [schemaName(this.#catalogue, object.namespace)]
     })
     const schema = searchPath.find((name) => schemas.includes(name)) ?? PUBLIC_SCHEMA

@@ -1,6 +1,6 @@
 /**
- * Schema objects other than tables: databases, views, sequences and enums. They exist from cluster version 12 on, are
- * immutable like table definitions, and refer to other objects by OID (P3).
+ * Schema objects other than tables: databases, views, sequences, enums and extensions. They exist from cluster version 12
+ * on, are immutable like table definitions, and refer to other objects by OID (P3).
  */
 
 import type { Dialect } from '../environment.ts'
@@ -90,4 +90,21 @@ export interface EnumDefinition extends ObjectBase {
   readonly labels: EnumType['labels']
 }
 
-export type SchemaObject = DatabaseDefinition | ViewDefinition | SequenceDefinition | EnumDefinition
+/** It stands for its type too, which has the same name. From cluster version 16 on. */
+export interface ExtensionDefinition extends ObjectBase {
+  readonly kind: 'extension'
+}
+
+export type SchemaObject =
+  | DatabaseDefinition
+  | ViewDefinition
+  | SequenceDefinition
+  | EnumDefinition
+  | ExtensionDefinition
+
+/** Whether a member of a namespace is a type, and not a relation. */
+export function isTypeObject(member: {
+  readonly kind: string
+}): member is EnumDefinition | ExtensionDefinition {
+  return member.kind === 'enum' || member.kind === 'extension'
+}

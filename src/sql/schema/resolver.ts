@@ -22,6 +22,7 @@ import {
   PUBLIC_SCHEMA,
   schemaName,
 } from './namespace-names.ts'
+import { isTypeObject } from './objects.ts'
 import { systemNamespaces } from './system-tables.ts'
 
 export interface NameResolution {
@@ -98,7 +99,7 @@ export function lookUp(
 
 /** The table, view or sequence of this name. */
 export function lookUpRelation(resolution: NameResolution, name: QualifiedName): NamespaceMember | null {
-  return lookUp(resolution, name, ({ kind }) => kind !== 'enum')
+  return lookUp(resolution, name, (member) => !isTypeObject(member))
 }
 
 export function lookUpIndex(resolution: NameResolution, name: QualifiedName): NamedIndex | null {

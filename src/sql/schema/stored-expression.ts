@@ -27,7 +27,8 @@ import { STATEMENT_TIMESTAMP } from '../functions/postgres/connection.ts'
 import { SEQUENCE } from '../functions/postgres/sequence-numbers.ts'
 import { TRANSACTION_TIMESTAMP } from '../functions/postgres/times.ts'
 import type { WrittenExpression } from '../parser/syntax.ts'
-import { LONG_KINDS, type SqlType } from '../types/sql-type.ts'
+import { VECTOR_TYPE } from '../types/postgres/builtin-types.ts'
+import { hasKind, LONG_KINDS, type SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import { SEQ_COLUMN, type StoredExpression, type TableDefinition } from './definition.ts'
 import type { SequenceDefinition } from './objects.ts'
@@ -129,8 +130,13 @@ function usesLabels(expression: Expression): boolean {
 }
 
 /** The OID of the enum that a type is, or is an array of; otherwise 0. */
-export function enumOf(type: SqlType): number {
+function enumOf(type: SqlType): number {
   return type.kind === 'array' ? enumOf(type.element) : type.kind === 'enum' ? type.oid : 0
+}
+
+/** The OID that a definition with this type depends on: that of an enum or of `vector`; otherwise 0. */
+export function typeDependency(type: SqlType): number {
+  return hasKind(type, 'vector') ? VECTOR_TYPE.oid : enumOf(type)
 }
 
 /** The table's own columns, without the system columns. */
@@ -194,7 +200,7 @@ function withTransactionTime(expression: Expression): Expression {
 
 /** Collects the OIDs of enums and sequences. */
 function objectsIn(expression: Expression, found: Set<number>): Set<number> {
-  if (enumOf(expression.type) !== 0) found.add(enumOf(expression.type))
+  if (typeDependency(expression.type) !== 0) found.add(typeDependency(expression.type))
   if (expression.kind !== 'call') return found
   const [first] = expression.args
   if (expression.function === SEQUENCE.next && first?.kind === 'constant') found.add(first.value as number)

@@ -5,10 +5,11 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { TypeSyntax } from '../parser/query-syntax.ts'
 import type { Catalogue } from '../schema/definition.ts'
 import { enumTypeOf } from '../schema/enums.ts'
+import { isTypeObject } from '../schema/objects.ts'
 import { lookUp } from '../schema/resolver.ts'
 import { classicType } from './classic-type.ts'
 import { builtinOf } from './postgres/builtin-types.ts'
-import { builtinNamed, missingType } from './postgres/type-names.ts'
+import { builtinNamed, missingType, vectorType } from './postgres/type-names.ts'
 import type { SqlType } from './sql-type.ts'
 
 export interface TypeScope {
@@ -27,13 +28,11 @@ export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
   throw new SqlFailure('NOT_SUPPORTED', [`the type ${syntax.name}[]`, ''], syntax.at)
 }
 
-/** The enum of that name, or null. */
-function userType(
-  { namespace = '', name, at }: TypeSyntax,
-  { catalogue, environment }: TypeScope,
-): SqlType | null {
-  const found =
-    catalogue && lookUp({ catalogue, environment }, { namespace, name, at }, ({ kind }) => kind === 'enum')
+/** The enum or the extension's type of that name, or null. */
+function userType(syntax: TypeSyntax, { catalogue, environment }: TypeScope): SqlType | null {
+  const { namespace = '', name, at } = syntax
+  const found = catalogue && lookUp({ catalogue, environment }, { namespace, name, at }, isTypeObject)
+  if (found?.kind === 'extension') return vectorType(syntax)
   return found?.kind === 'enum' ? enumTypeOf(found) : null
 }
 

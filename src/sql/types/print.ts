@@ -34,6 +34,7 @@ const NAMES: Readonly<Record<PlainKind, string>> = {
   inet: 'INET',
   oid: 'OID',
   void: 'VOID',
+  vector: 'VECTOR',
 }
 
 /** The type as it is written in CREATE TABLE. */

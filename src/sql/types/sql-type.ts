@@ -26,6 +26,8 @@ export type PlainKind =
   | 'inet'
   | 'oid'
   | 'void'
+  // From cluster version 16 on. Its modifier is the number of dimensions.
+  | 'vector'
 
 /** PostgreSQL types whose values are those of another kind: the first five are text, and the others are OIDs. */
 export type TypeVariant =
@@ -88,10 +90,16 @@ export const LONG_KINDS: ReadonlySet<TypeKind> = new Set([
   'file',
   'bytes',
   'embedding',
+  'vector',
   'jsonb',
   'array',
   'record',
 ])
+
+/** Whether values of this kind are a Float32Array. */
+export function isVectorKind(kind: TypeKind | undefined): boolean {
+  return kind === 'embedding' || kind === 'vector'
+}
 
 /** Whether the type is of this kind, or has elements or fields that are. */
 export function hasKind(type: SqlType, kind: TypeKind): boolean {

@@ -37,6 +37,7 @@ const numbers: Readonly<Record<TypeKind, number>> = {
   array: 26,
   enum: 27,
   record: 28,
+  vector: 29,
 }
 
 /** Is set in the number of a type that is followed by its variant and modifiers. */

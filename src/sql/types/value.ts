@@ -10,7 +10,7 @@
  *   timestamp datetime       Integer, microseconds since 1970 in UTC
  *   date; time               number, days since 1970; microseconds of the day
  *   uuid                     string, 36 characters in lower case
- *   embedding                Float32Array, immutable
+ *   embedding, vector        Float32Array, immutable
  *   interval                 Interval
  *   real                     number, rounded to 32 bits
  *   numeric                  Decimal, at a scale of its own

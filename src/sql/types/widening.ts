@@ -26,6 +26,8 @@ const WIDER: Readonly<Partial<Record<TypeKind, readonly TypeKind[]>>> = {
 /** Whether every value of `from` converts to `to` without loss. */
 export function isWidening(from: SqlType, to: SqlType): boolean {
   if (from.kind === 'embedding' && to.kind === 'embedding') return from.dimensions === to.dimensions
+  if (from.kind === 'vector' && to.kind === 'vector')
+    return to.modifiers === undefined || to.modifiers[0] === from.modifiers?.[0]
   if (from.kind === 'array' && to.kind === 'array') return isWidening(from.element, to.element)
   if (from.kind === 'enum' && to.kind === 'enum') return from.oid === to.oid
   if (to.kind === 'numeric') return isHeldByNumeric(from, to)

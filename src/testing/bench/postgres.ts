@@ -1,7 +1,7 @@
 /**
  * PostgreSQL server for benchmarks, from Debian's packages: one node on loopback with default settings (every commit
  * synced) and its own directory and port. PostgreSQL refuses to run as root, so root runs it under the package's
- * account.
+ * account. POSTGRES_BIN names the programs of another installation, such as one that has pgvector.
  */
 
 import { spawn, spawnSync } from 'node:child_process'
@@ -47,15 +47,16 @@ export async function startPostgres(
   kept = '',
   primary: PostgresServer | null = null,
 ): Promise<PostgresServer | null> {
-  const version = existsSync(VERSIONS) ? readdirSync(VERSIONS).sort().at(-1) : undefined
-  if (version === undefined || !existsSync(join(VERSIONS, version, 'bin', 'pgbench'))) return null
+  const newest = existsSync(VERSIONS) ? readdirSync(VERSIONS).sort().at(-1) : undefined
+  const programs = process.env.POSTGRES_BIN ?? join(VERSIONS, newest ?? '', 'bin')
+  if (!existsSync(join(programs, 'pgbench'))) return null
   const folder = kept === '' ? mkdtempSync(join(tmpdir(), 'kvorum-postgres-')) : kept
   mkdirSync(folder, { recursive: true })
   const port = await freePorts(1)
   const isRoot = process.getuid?.() === 0
   if (isRoot) chownSync(folder, idOf('-u'), idOf('-g'))
   const run = (name: string, args: readonly string[], input = ''): string => {
-    const binary = join(VERSIONS, version, 'bin', name)
+    const binary = join(programs, name)
     const [command, ...rest] = isRoot ? ['runuser', '-u', 'postgres', '--', binary] : [binary]
     const done = spawnSync(command as string, [...rest, ...args], { encoding: 'utf8', input, cwd: folder })
     if (done.status !== 0) throw new Error(`${name} failed: ${done.stderr}`)
@@ -72,9 +73,9 @@ export async function startPostgres(
   run('pg_ctl', ['-D', data, '-w', '-l', join(folder, 'log'), '-o', options, 'start'])
   return {
     port,
-    version,
+    version: readFileSync(join(data, 'PG_VERSION'), 'utf8').trim(),
     sql: (text) => run('psql', psql, text),
-    connect: () => openSession(join(VERSIONS, version, 'bin', 'psql'), psql),
+    connect: () => openSession(join(programs, 'psql'), psql),
     cpuUs: () => cpuOf(Number(readFileSync(join(data, 'postmaster.pid'), 'utf8').split('\n')[0])),
     stop: () => {
       run('pg_ctl', ['-D', data, '-w', '-m', 'immediate', 'stop'])

@@ -11,6 +11,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { postgresTypeText, typeOfOid, withModifier } from '../../sql/types/postgres/builtin-types.ts'
+import { hasKind } from '../../sql/types/sql-type.ts'
 import type { WireAnswer, WireClient, WireColumn } from './wire-client.ts'
 
 export const SCRIPTS = fileURLToPath(new URL('../../../src/query/postgres-scripts/', import.meta.url))
@@ -31,6 +32,13 @@ export function scriptNames(): string[] {
   return readdirSync(SCRIPTS).filter((name) => name.endsWith('.sql'))
 }
 
+/** The scripts that a real server can run. That of vectors needs pgvector. */
+export async function scriptsFor(session: ScriptSession): Promise<string[]> {
+  const answer = await session.query("SELECT FROM pg_available_extensions WHERE name = 'vector'")
+  const hasVectors = 'rows' in answer && answer.rows.length > 0
+  return scriptNames().filter((name) => hasVectors || name !== 'vectors.sql')
+}
+
 function readScript(name: string): ScriptStatement[] {
   const steps: { text: string; answer: string[] }[] = []
   let lines: string[] = []
@@ -46,6 +54,7 @@ function readScript(name: string): ScriptStatement[] {
 
 function columnText({ name, oid, modifier }: WireColumn): string {
   const type = typeOfOid(oid)
+  if (type !== null && hasKind(type, 'vector')) return `${name} user-defined`
   if (type !== null) return `${name} ${postgresTypeText(withModifier(type, modifier))}`
   return `${name} ${oid < FIRST_USER_OID ? oid : 'user-defined'}`
 }

@@ -179,6 +179,7 @@ function physicalTypeOf(type: SqlType): PhysicalType {
       }
     }
     case 'embedding':
+    case 'vector':
       return {
         elements: [
           { num_children: 1, converted_type: 'LIST' },

@@ -151,7 +151,7 @@ function variance(called: string, lost: 0 | 1, isDeviation: boolean): AggregateF
 /** A `character` keeps its length, which says how it is padded. */
 const extremeType: ResultTypeRule = ([given]) => {
   const type = given?.kind === 'embedding' ? given : asPostgresType(must(given, 'argument'))
-  if (!isComparable(type) || type.kind === 'jsonb')
+  if (!isComparable(type) || type.kind === 'jsonb' || type.kind === 'vector')
     throw new SqlFailure('NO_COMPARISON', ['an ordering', postgresTypeText(type)])
   if (type.kind !== 'text') return withoutModifiers(type)
   return type.variant === 'bpchar' ? type : { kind: 'text' }

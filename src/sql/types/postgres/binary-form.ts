@@ -11,6 +11,7 @@ import { asPostgresType, oidOfType, postgresTypeText } from './builtin-types.ts'
 import { textOfUtf8 } from './bytes-input.ts'
 import { postgresText, readPostgresText } from './text-form.ts'
 import { checkedDate, timestampAt } from './time-values.ts'
+import { readVectorBytes, vectorBytes } from './vector.ts'
 
 /** PostgreSQL counts from 2000-01-01. */
 const EPOCH_DAYS = 10_957
@@ -86,6 +87,8 @@ export function postgresBinary(value: Value, type: SqlType): Buffer {
       return inetBytes(postgresText(value, type, 'UTC'))
     case 'embedding':
       return arrayBytes(Array.from(value as Float32Array), asPostgresType(type) as ArrayType)
+    case 'vector':
+      return vectorBytes(value as Float32Array)
     case 'array':
       return arrayBytes(value as readonly Value[], type)
     case 'record':
@@ -193,6 +196,8 @@ export function readPostgresBinary(bytes: Buffer, given: SqlType): Value {
       return bytes[0] === JSONB_VERSION ? ofText(textOfUtf8(bytes.subarray(1))) : invalid(type)
     case 'inet':
       return ofText(inetText(bytes) ?? invalid(type))
+    case 'vector':
+      return readVectorBytes(bytes) ?? invalid(type)
     case 'array': {
       const items = splitBinaryArray(bytes, type).map(
         (item) => item && readPostgresBinary(item, type.element),

@@ -69,13 +69,29 @@ export const builtinTypes: readonly BuiltinType[] = ROWS.map(
   },
 )
 
+/**
+ * The type of the extension `vector`. It has the same OID in every database, so that a type needs no schema to be
+ * described. No release of PostgreSQL uses the OIDs from 8000 to 9999.
+ */
+export const VECTOR_TYPE: BuiltinType = {
+  oid: 8000,
+  arrayOid: 8001,
+  name: 'vector',
+  sqlName: 'vector',
+  length: -1,
+  category: 'U',
+  type: plain('vector'),
+}
+
+const knownTypes = [...builtinTypes, VECTOR_TYPE]
+
 function keyOf(type: SqlType): string {
   return ('variant' in type ? type.variant : undefined) ?? type.kind
 }
 
-const byKey = new Map(builtinTypes.map((builtin) => [keyOf(builtin.type), builtin]))
+const byKey = new Map(knownTypes.map((builtin) => [keyOf(builtin.type), builtin]))
 const byOid = new Map(
-  builtinTypes.flatMap(({ oid, arrayOid, type }): [number, SqlType][] => {
+  knownTypes.flatMap(({ oid, arrayOid, type }): [number, SqlType][] => {
     const array: [number, SqlType] = [arrayOid, { kind: 'array', element: type }]
     return arrayOid === 0 ? [[oid, type]] : [[oid, type], array]
   }),
@@ -151,6 +167,7 @@ export function withModifier(type: SqlType, modifier: number): SqlType {
     case 'timestamp':
     case 'datetime':
     case 'interval':
+    case 'vector':
       return { ...type, modifiers: [modifier & 0xffff] }
     default:
       return type

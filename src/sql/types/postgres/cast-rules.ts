@@ -33,9 +33,14 @@ const CASTS: Readonly<Partial<Record<TypeKind, Readonly<Partial<Record<TypeKind,
 /** An embedding takes an array of any numbers. */
 const NUMBER_LIST: SqlType = { kind: 'array', element: { kind: 'double' } }
 
+/** A vector takes only arrays of these. */
+const VECTOR_ELEMENTS: readonly TypeKind[] = ['int', 'numeric', 'real', 'double']
+
 const CONTEXTS: readonly CastContext[] = ['implicit', 'assignment', 'explicit']
 
 export function canCast(from: SqlType, to: SqlType, how: CastContext): boolean {
+  if (from.kind === 'embedding' && to.kind === 'vector') return true
+  if (from.kind === 'vector' && to.kind === 'embedding') return how !== 'implicit'
   const least = contextOf(asPostgresType(from), to.kind === 'embedding' ? NUMBER_LIST : asPostgresType(to))
   return least !== null && CONTEXTS.indexOf(least) <= CONTEXTS.indexOf(how)
 }
@@ -44,6 +49,9 @@ export function canCast(from: SqlType, to: SqlType, how: CastContext): boolean {
 function contextOf(from: SqlType, to: SqlType): CastContext | null {
   if (from.kind === 'unknown') return 'implicit'
   if (from.kind === 'array' && to.kind === 'array') return contextOf(from.element, to.element)
+  if (from.kind === 'array' && to.kind === 'vector')
+    return VECTOR_ELEMENTS.includes(from.element.kind) ? 'assignment' : null
+  if (from.kind === 'vector' && to.kind === 'array') return to.element.kind === 'real' ? 'implicit' : null
   if (from.kind === 'enum' && to.kind === 'enum') return from.oid === to.oid ? 'implicit' : null
   if (from.kind === 'text' && to.kind === 'text') {
     if (to.variant === undefined || to.variant === from.variant) return 'implicit'
@@ -118,6 +126,7 @@ const POSTGRES_KINDS: ReadonlySet<TypeKind> = new Set([
   'array',
   'enum',
   'record',
+  'vector',
 ])
 
 /** Whether only `postgres` can create the type. A classic statement follows PostgreSQL's rules for its values. */

@@ -7,7 +7,7 @@ import { significantText } from '../double.ts'
 import { inetText } from '../inet.ts'
 import { readJsonb } from '../jsonb.ts'
 import { fitNumeric, notFinite, readNumeric } from '../numeric.ts'
-import type { PlainType, SqlType, TypeKind } from '../sql-type.ts'
+import { isVectorKind, type PlainType, type SqlType, type TypeKind } from '../sql-type.ts'
 import { type Decimal, type Integer, shortened, type Value } from '../value.ts'
 import { mapElements } from './array-text.ts'
 import { asPostgresType, postgresTypeText } from './builtin-types.ts'
@@ -15,6 +15,7 @@ import { afterCharacters, readFloat, readString, toReal, withoutPadding } from '
 import { postgresText, readPostgresText } from './text-form.ts'
 import { castTemporal, TEMPORAL_KINDS } from './time-values.ts'
 import { sessionZone, type ZoneFinder } from './time-zone.ts'
+import { checkDeclaredLength, checkVector, vectorOfArray } from './vector.ts'
 
 export interface CastSettings {
   /** It matters only if usesTimeZone() says so. */
@@ -27,7 +28,8 @@ export interface CastSettings {
 
 export function postgresCast(value: Value, from: SqlType, to: SqlType, settings: CastSettings): Value {
   if (value === null) return null
-  if (from.kind === 'embedding' && to.kind !== 'embedding' && to.kind !== 'json')
+  if (from.kind === 'vector' && to.kind === 'array') return Array.from(value as Float32Array)
+  if (from.kind === 'embedding' && !isVectorKind(to.kind) && to.kind !== 'json')
     return postgresCast(Array.from(value as Float32Array), asPostgresType(from), to, settings)
   if (from.kind === 'array' && to.kind === 'array')
     return mapElements(value as readonly Value[], (item) =>
@@ -64,6 +66,8 @@ function convert(value: Value, from: SqlType, to: SqlType, timeZone: string, fin
       )
     case 'oid':
       return toOid(value as Integer, from)
+    case 'vector':
+      return toVector(value, from)
     case 'jsonb':
       return from.kind === 'jsonb' ? value : readJsonb(value as string)
     default:
@@ -93,9 +97,17 @@ function characterOf(code: number): string {
 
 /** EMBEDDING and FILE keep their classic input, which is JSON. An embedding also takes an array. */
 function toClassic(value: Value, from: SqlType, to: SqlType): Value {
-  if (from.kind === to.kind) return castValue(value, from, to)
+  if (from.kind === to.kind || from.kind === 'vector') return castValue(value, to, to)
   const text = from.kind === 'array' ? postgresText(value, from, 'UTC') : String(value)
   return castValue(to.kind === 'embedding' ? text.replace(/^\{(.*)\}$/s, '[$1]') : text, { kind: 'text' }, to)
+}
+
+function toVector(value: Value, from: SqlType): Value {
+  if (from.kind !== 'array') return from.kind === 'vector' ? value : checkVector(value as Float32Array)
+  const { element } = from
+  return vectorOfArray(value as readonly Value[], (item) =>
+    Number(isExact(element) ? convert(item, element, { kind: 'real' }, 'UTC') : item),
+  )
 }
 
 function ofJsonb(text: string, to: SqlType): Value {
@@ -148,6 +160,7 @@ function withModifiers(value: Value, type: SqlType, settings: CastSettings): Val
     return (value as readonly Value[]).map((item) => withModifiers(item, type.element, settings))
   const [first, second = 0] = 'modifiers' in type ? (type.modifiers ?? []) : []
   if (first === undefined) return value
+  if (type.kind === 'vector') return checkDeclaredLength(value as Float32Array, first)
   if (type.kind === 'numeric') return fitNumeric(value as Decimal, first, second)
   return type.kind === 'text' ? fitString(value as string, type, first, settings) : value
 }

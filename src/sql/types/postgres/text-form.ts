@@ -26,6 +26,7 @@ import {
 import { readTemporal } from './time-input.ts'
 import { temporalText } from './time-output.ts'
 import type { ZoneFinder } from './time-zone.ts'
+import { readVector, vectorText } from './vector.ts'
 
 /** `value` must not be NULL. */
 export function postgresText(value: Value, type: SqlType, timeZone: string): string {
@@ -60,6 +61,8 @@ export function postgresText(value: Value, type: SqlType, timeZone: string): str
       return labelOf(value as number, type)
     case 'embedding':
       return `{${Array.from(value as Float32Array, realText).join(',')}}`
+    case 'vector':
+      return vectorText(value as Float32Array)
     case 'array':
       return arrayText(value as readonly Value[], type, (item, of) => postgresText(item, of, timeZone))
     case 'record':
@@ -114,6 +117,8 @@ export function readPostgresText(
       return readAddress(text)
     case 'enum':
       return readLabel(text, type)
+    case 'vector':
+      return readVector(text)
     case 'array':
       return readArray(text, type, (item, of) => readPostgresText(item, of, timeZone, findZone))
     case 'record':

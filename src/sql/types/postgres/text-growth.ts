@@ -4,14 +4,14 @@
  */
 
 import type { SqlType } from '../sql-type.ts'
-import type { Value } from '../value.ts'
+import { ELEMENT_EXTENT, type Value } from '../value.ts'
 import { labelOf } from './scalar-text.ts'
 
-/** Whether the type has a padded `character`, or a container in another. One level of quoting is cheap. */
+/** Whether the type has a padded `character`, or a container or vector in a container. One level of quoting is cheap. */
 export function canGrow(type: SqlType, isNested = false): boolean {
   if (type.kind === 'array') return isNested || canGrow(type.element, true)
   if (type.kind === 'record') return isNested || type.fields.some((field) => canGrow(field.type, true))
-  return paddedLength(type) > 0
+  return type.kind === 'vector' ? isNested : paddedLength(type) > 0
 }
 
 export function paddedLength(type: SqlType): number {
@@ -27,6 +27,8 @@ export function growthOf(value: Value, type: SqlType, copies = 1): number {
   } else if (type.kind === 'record') {
     for (const [at, field] of type.fields.entries())
       growth += growthOf((value as readonly Value[])[at] ?? null, field.type, 2 * copies)
+  } else if (type.kind === 'vector') {
+    growth += ELEMENT_EXTENT * (value as Float32Array).length
   } else if (typeof value === 'string' || type.kind === 'jsonb' || type.kind === 'enum') {
     const text = type.kind === 'enum' ? labelOf(value as number, type) : String(value)
     if (copies > 1) growth += (copies - 1) * quotesIn(text)

@@ -6,6 +6,7 @@ import type { TypeSyntax } from '../../parser/query-syntax.ts'
 import type { PlainType, SqlType } from '../sql-type.ts'
 import { NUMERIC_DIGITS } from '../value.ts'
 import { builtinTypes } from './builtin-types.ts'
+import { VECTOR_DIMENSIONS_MAX } from './vector.ts'
 
 /** The spellings that are key words, and so cannot be quoted or qualified, by their names in pg_type. */
 const KEY_WORDS: Readonly<Record<string, string>> = {
@@ -44,7 +45,9 @@ const UNSUPPORTED: ReadonlySet<string> = new Set(
   `timetz money cidr macaddr macaddr8 bit varbit xml jsonpath tsvector tsquery point line lseg box path polygon circle
   int4range int8range numrange tsrange tstzrange daterange int4multirange int8multirange nummultirange tsmultirange
   tstzmultirange datemultirange pg_lsn pg_snapshot txid_snapshot xid xid8 cid tid aclitem refcursor regprocedure
-  regoper regoperator regconfig regdictionary regcollation citext hstore ltree`.split(/\s+/),
+  regoper regoperator regconfig regdictionary regcollation citext hstore ltree halfvec sparsevec`.split(
+    /\s+/,
+  ),
 )
 
 /** FLOAT(n) with more binary digits than this is a double precision. */
@@ -99,6 +102,18 @@ function modifiersOf(name: string, { parameters, at }: TypeSyntax): readonly num
     default:
       throw new SqlFailure('MODIFIER_NOT_ALLOWED', [name], at)
   }
+}
+
+/** `vector` or `vector(n)`. */
+export function vectorType({ parameters, at }: TypeSyntax): SqlType {
+  const [dimensions] = parameters
+  if (dimensions === undefined) return { kind: 'vector' }
+  const invalid = (message: string): SqlFailure => new SqlFailure('INVALID_ARGUMENT', [message], at)
+  if (parameters.length > 1) throw invalid('invalid type modifier')
+  if (dimensions < 1) throw invalid('dimensions for type vector must be at least 1')
+  if (dimensions > VECTOR_DIMENSIONS_MAX)
+    throw invalid(`dimensions for type vector cannot exceed ${VECTOR_DIMENSIONS_MAX}`)
+  return { kind: 'vector', modifiers: [dimensions] }
 }
 
 export function checkParameter(what: string, value: number, min: number, max: number, at: number): void {

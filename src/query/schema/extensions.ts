@@ -1,0 +1,40 @@
+/** CREATE and DROP EXTENSION. Only `vector` is stored; the functions of the others are always there (P26). */
+
+import { isAtLeast } from '../../engine/accounts/account.ts'
+import { VECTORS_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { VECTOR_EXTENSION, vectorExtension } from '../../sql/schema/extensions.ts'
+import { creationNamespace } from '../../sql/schema/resolver.ts'
+import { refusedWith } from '../host.ts'
+import { checkTypeNameFree } from './enums.ts'
+import { changeObjects, confirmUnchanged } from './objects.ts'
+import { messageResult, type SchemaRunner } from './runner.ts'
+
+export const createExtension: SchemaRunner<'create extension'> = (host, call, statement, done) => {
+  const { name, ifNotExists } = statement
+  const { catalogue, environment } = call
+  if (name.name !== VECTOR_EXTENSION) return done(messageResult('The extension is built in'))
+  if (vectorExtension(catalogue, environment.database) !== null) {
+    if (!ifNotExists) throw new SqlFailure('OBJECT_EXISTS', ['extension', name.name], name.at)
+    return confirmUnchanged(host, call, `Extension ${name.name} already exists (skipped)`, done)
+  }
+  if (!isAtLeast(call.actor.role, 'service'))
+    throw new SqlFailure('NOT_PERMITTED', ['create extensions'], name.at)
+  if (environment.clusterVersion < VECTORS_LEVEL) return done(refusedWith('UPGRADING'))
+  const namespace = creationNamespace(call, name).name
+  checkTypeNameFree(catalogue, namespace, { text: name.name, at: name.at })
+  const oid = catalogue.nextOid
+  const after = { kind: 'extension', oid, namespace, name: name.name, dialect: 'postgres' } as const
+  changeObjects(host, call, { objects: [{ oid, after }] }, `Extension ${name.name} created`, done)
+}
+
+export const dropExtension: SchemaRunner<'drop extension'> = (host, call, statement, done) => {
+  const { name, ifExists, isCascade } = statement
+  const found = vectorExtension(call.catalogue, call.environment.database)
+  if (found === null) {
+    if (!ifExists) throw new SqlFailure('UNKNOWN_OBJECT', ['extension', name.text], name.at)
+    return confirmUnchanged(host, call, `Extension ${name.text} does not exist (skipped)`, done)
+  }
+  const objects = [{ oid: found.oid, after: null }]
+  changeObjects(host, call, { objects }, `Extension ${name.text} dropped`, done, isCascade)
+}
