@@ -39,6 +39,7 @@ export interface StartSettings {
   memory: Size
   addr: string
   storageRoot: string
+  storageS3: string
   expect: number
   advertiseRedis: string
   advertiseHttp: string

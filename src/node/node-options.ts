@@ -12,6 +12,7 @@ import type { Timing } from '../replica/timing.ts'
 import type { PasswordHasher } from '../services/accounts/passwords.ts'
 import type { Disk } from '../storage/disk.ts'
 import type { Jobs } from '../storage/jobs.ts'
+import type { ObjectStore } from '../storage/object-store.ts'
 import type { Address, Network } from '../transport/network.ts'
 
 export interface NodeSeams {
@@ -25,6 +26,8 @@ export interface NodeSeams {
   readonly passwordWork: PasswordHasher
   /** For the slow jobs of the Parquet export, which only this runner knows. Default: `jobs`. */
   readonly fileJobs?: Jobs
+  /** The part of an S3 bucket that the operator has set aside for the Parquet export. */
+  readonly objects?: ObjectStore | null
 }
 
 export interface NodeDiscovery {

@@ -444,6 +444,7 @@ export class Node implements Executor {
       transport: this.#transport,
       fileJobs: seams.fileJobs ?? seams.jobs,
       storageRoot: settings.storageRoot,
+      objects: seams.objects ?? null,
       reserveBytes: this.#lowSpaceBytes,
       fileLimits: settings.fileLimits,
     })

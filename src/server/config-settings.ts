@@ -90,6 +90,13 @@ export const settings = {
     '',
     'Directory for Parquet exports, which nodes may share. Defaults to storage/ in the data directory.',
   ),
+  storageS3: visible(
+    'storage-s3',
+    values.s3Prefix,
+    '',
+    'Bucket and prefix below which CREATE STORAGE may put Parquet exports. The endpoint and credentials come from ' +
+      'the AWS_* environment variables. Use the same value on all nodes. If empty, S3 storages are refused.',
+  ),
   cluster: visible(
     'cluster',
     values.members,

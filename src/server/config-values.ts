@@ -7,6 +7,7 @@ import { canonicalSetting } from '../engine/cluster/settings.ts'
 import { parameterProblem } from '../frontends/settings/config-parameters.ts'
 import { parseHostPort } from '../lib/host-port.ts'
 import { NODE_NAME } from '../protocol/members.ts'
+import { S3_URL } from './s3/s3-settings.ts'
 
 export interface ValueKind<T> {
   /** Stands for the value in help texts, e.g. 'PORT'. */
@@ -91,6 +92,13 @@ export const backupDestination: ValueKind<string> = {
   placeholder: 'DESTINATION',
   wanted: 'a directory path or s3://BUCKET/PREFIX',
   parse: (text) => (/\0|^(?!s3:)[a-z][a-z\d+.-]*:\/\/|^s3:.*@/i.test(text) ? undefined : text),
+  format: String,
+}
+
+export const s3Prefix: ValueKind<string> = {
+  placeholder: 'URL',
+  wanted: 's3://BUCKET/PREFIX',
+  parse: (text) => (text === '' || S3_URL.test(text) ? text : undefined),
   format: String,
 }
 

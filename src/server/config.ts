@@ -26,7 +26,7 @@ import {
 } from './config-sources.ts'
 import { dnsNameIn, formatBytes } from './config-values.ts'
 import { leastMemory, planMemory } from './memory-plan.ts'
-import { isS3Url, withoutUser } from './s3/s3-settings.ts'
+import { isS3Url, prefixesOverlap, withoutUser } from './s3/s3-settings.ts'
 
 export type { NodeConfig } from './config-settings.ts'
 export type { ConfigSources } from './config-sources.ts'
@@ -199,6 +199,7 @@ function checkTogether(config: NodeConfig, problems: string[]): void {
     )
   }
   checkBackups(config, problems)
+  checkExportPrefix(config, problems)
   checkTls(config, problems)
   checkExposure(config, problems)
 }
@@ -301,6 +302,14 @@ function warningsOf(config: NodeConfig): string[] {
     )
   }
   return warnings
+}
+
+/** SQL chooses the paths below --storage-s3, and must not be able to reach the backups. */
+function checkExportPrefix({ storageS3, backupTo }: NodeConfig, problems: string[]): void {
+  if (storageS3 === '' || !isS3Url(backupTo) || !prefixesOverlap(storageS3, backupTo)) return
+  problems.push(
+    `Invalid value '${storageS3}' for --storage-s3: it overlaps --backup-to ${backupTo}. Use another bucket or prefix`,
+  )
 }
 
 function checkBackups({ backupTo, data }: NodeConfig, problems: string[]): void {

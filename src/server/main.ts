@@ -30,6 +30,7 @@ import { LiveConfig, type LiveParts } from './live-config.ts'
 import { type NodeLog, type NodeLogLevel, openLog } from './logging.ts'
 import { buildDate, packageFile, packageVersion } from './package-file.ts'
 import { warnOfPasswordlessRoot } from './passwordless-root.ts'
+import { exportStore } from './s3/s3-object-store.ts'
 import { killSelf } from './seams/kill-self.ts'
 import { realPasswordWork } from './seams/password-work.ts'
 import { RealClock } from './seams/real-clock.ts'
@@ -120,7 +121,7 @@ class NodeProcess {
     return { logger: this.#log.logger, shutDown: (reason, now) => this.#shutDown(reason, now) }
   }
 
-  /** Throws if the certificate cannot be used. */
+  /** Throws if the certificate or the S3 settings cannot be used. */
   #open(): void {
     const { logger } = this.#log
     const setLogLevel = (level: NodeLogLevel): void => {
@@ -140,6 +141,7 @@ class NodeProcess {
       logJobs: new RealJobs(jobCatalogModule),
       fileJobs: new RealJobs(fileJobCatalogModule),
       passwordWork: realPasswordWork(),
+      objects: exportStore(config.storageS3, new RealRandom()),
     }
     seams.disk.prepare()
     const backupPlan = backupPlans(() => live.config, seams)

@@ -26,6 +26,11 @@ export function startProblems(config: NodeConfig): StartProblems {
   } catch (error) {
     problems.push((error as Error).message)
   }
+  try {
+    if (config.storageS3 !== '') s3Settings(config.storageS3, process.env, 'Parquet exports')
+  } catch (error) {
+    problems.push((error as Error).message)
+  }
   warnings.push(...backupWarnings(config))
   const folder = folderProblem(config.data)
   return { problems: folder === null ? problems : [...problems, folder], warnings }

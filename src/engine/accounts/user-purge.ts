@@ -17,6 +17,7 @@ import {
   writeU64,
 } from '../../lib/bytes.ts'
 import { integerReply } from '../../protocol/reply.ts'
+import { MAINTENANCE_LEVEL } from '../../sql/environment.ts'
 import { kinds, ownerAt, type StorageKeyRange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { internalCommand } from '../commands/command.ts'
@@ -24,7 +25,6 @@ import type { CommandContext } from '../context.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'
 import { cancelSweep } from '../owners/retention-queue.ts'
 import type { Rows } from '../state/rows.ts'
-import { isUnfinished } from '../tables/parquet/definitions.ts'
 import { dropOwnerExports } from '../tables/parquet/owner-records.ts'
 import { type Account, accountKey, accountOf, decodeAccount, encodeAccount, ownerOf } from './account.ts'
 
@@ -96,15 +96,20 @@ function execute(context: CommandContext, [arg]: readonly Buffer[]): Buffer {
  * rows of the old one. Returns true if the account must stay for now; a later check is then queued.
  */
 function waitsForFlush(
-  { rows, tables, stampMs }: CommandContext,
+  { rows, tables, stampMs, engineLevel }: CommandContext,
   entry: ByteString,
   progress: Buffer,
 ): boolean {
   const { parquet } = tables
-  const flush = progress.length === FLUSH_SIZE ? parquet.job(readU64(progress, 0)) : parquet.nextFlush
-  if (flush === null || !isUnfinished(flush)) return false
+  const oldest = parquet.nextFlush
+  if (oldest === null) return false
+  // Flushes to a bucket run alongside those to disk, so a running flush need not be the oldest.
+  const running =
+    engineLevel < MAINTENANCE_LEVEL ? [] : parquet.flushes.filter(({ state }) => state === 'running')
+  const last = progress.length === FLUSH_SIZE ? readU64(progress, 0) : (running.at(-1) ?? oldest).number
+  if (oldest.number > last) return false
   const number = Buffer.allocUnsafe(FLUSH_SIZE)
-  writeU64(number, 0, flush.number)
+  writeU64(number, 0, last)
   rows.putIndex(LIST + bigEndian64(stampMs + FLUSH_POLL_MS) + entry.slice(OWNER_AT), number)
   return true
 }

@@ -76,6 +76,7 @@ export interface TablesView
     | 'jobs'
     | 'flushOf'
     | 'lastFlushOf'
+    | 'flushes'
     | 'nextFlush'
     | 'schemaJobOf'
     | 'tasks'

@@ -8,7 +8,7 @@ import { redactSql } from '../security/redaction.ts'
 /** PostgreSQL's default of track_activity_query_size. */
 const QUERY_LENGTH = 1_024
 /** Statements on users and storages, whose literals must not be shown. */
-const SECRETS = /password|credential|secret/i
+const SECRETS = /password|credential|secret|access_key/i
 
 export class ActivityTracker {
   readonly #database: string

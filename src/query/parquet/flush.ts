@@ -1,6 +1,6 @@
 /**
  * SharedFlush: one Parquet export of a shared table, run on the leader (Q17). Each file is read from its own pinned
- * state, written and verified by a worker job, replicated to a majority, and only then committed to the replicated
+ * state, written and verified by a worker job, made durable at its destination, and only then committed to the replicated
  * state. If the flush is interrupted, uncommitted files are ignored and the rows in the store are unaffected.
  */
 
@@ -14,32 +14,27 @@ import {
 } from '../../engine/tables/parquet/job-steps.ts'
 import type { TablesView } from '../../engine/tables/tables.ts'
 import { must } from '../../lib/assert.ts'
-import type { Clock } from '../../lib/clock.ts'
 import { errorCode } from '../../lib/coded-error.ts'
 import type { Logger } from '../../lib/logger.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { Callback } from '../../storage/disk.ts'
 import type { JobHandle, Jobs } from '../../storage/jobs.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
 import { type ChangedRowsResult, type ExportFileLimits, readChangedRows } from './changed-rows.ts'
-import type { FileOffers } from './file-offers.ts'
-import { fileName } from './paths.ts'
-import type { StorageRoot } from './storage-root.ts'
+import type { ExportDestination, StoredFile, StoredFiles, StoreRequest } from './destinations/destination.ts'
 import { RowBatch } from './writer/row-batch.ts'
-import { WRITE_JOB, type WriteSpec, type WrittenFile } from './writer/write-spec.ts'
 
 const LOST_PINS_MAX = 5
 
 /** What a flush needs from its node. */
 export interface FlushHost {
-  readonly clock: Clock
   readonly logger: Logger
   readonly tables: TablesView
   readonly group: Group
   readonly jobs: Jobs
-  readonly root: StorageRoot
-  readonly offers: FileOffers
+  readonly destination: ExportDestination
   readonly fileLimits: ExportFileLimits
   /** R12: log time, in ms. */
   readonly stampMs: () => number
@@ -85,7 +80,7 @@ export class FlushLease {
 
   stop(): void {
     this.#isStopped = true
-    this.#host.offers.withdraw()
+    this.#host.destination.cancel()
     this.#writer?.cancel()
   }
 
@@ -113,12 +108,22 @@ export class FlushLease {
     return errorCode(error) === 'GONE' && ++this.#lostPins < LOST_PINS_MAX
   }
 
-  /** Runs a worker job that stop() cancels. */
-  write(...[spec, done]: Parameters<Jobs['run']>): void {
-    this.#writer = this.#host.jobs.run(spec, (error, result) => {
-      this.#writer = null
-      done(error, result)
-    })
+  /** Writes files of `size` bytes of rows to the destination. `done` must check that the flush still has its job. */
+  store(
+    { table, file: number }: TableSnapshot,
+    { files, size }: Pick<StoreRequest, 'files' | 'size'>,
+    done: Callback<StoredFiles>,
+  ): void {
+    const { destination, jobs, stampMs } = this.#host
+    if (files.length === 0 || this.job === null) return done(null, { files: [], holders: [] })
+    const run: StoreRequest['run'] = (spec, then) => {
+      this.#writer = jobs.run(spec, (error, result) => {
+        this.#writer = null
+        then(error, result)
+      })
+    }
+    const isWanted = (): boolean => this.job !== null
+    destination.store({ table, number, files, size, createdMs: Math.floor(stampMs()), isWanted, run }, done)
   }
 }
 
@@ -204,37 +209,14 @@ export class SharedFlush {
     })
   }
 
-  #write(snapshot: TableSnapshot, rows: ChangedRowsResult, batch: RowBatch): void {
-    const { root } = this.#host
-    const { archive, table, file } = snapshot
-    root.folder(archive.folder, (error, folder) => {
+  #write(snapshot: TableSnapshot, rows: ChangedRowsResult, { chunks, size }: RowBatch): void {
+    const files = [{ folder: snapshot.archive.folder, chunks }]
+    this.#lease.store(snapshot, { files, size }, (error, stored) => {
+      if (this.#lease.job === null) return this.#done()
       if (error !== null) return this.#fail(snapshot, error)
-      root.checkFreeSpace(batch.size, (refused) => {
-        if (refused !== null) return this.#fail(snapshot, refused)
-        if (this.#lease.job === null) return this.#done()
-        const path = `${folder}/${fileName(file)}`
-        const spec: WriteSpec = { kind: WRITE_JOB, path, table, chunks: batch.chunks }
-        this.#lease.write(spec, (failure, written) => {
-          if (failure === null) this.#replicate(snapshot, rows, written as WrittenFile)
-          else this.#fail(snapshot, failure)
-        })
-      })
-    })
-  }
-
-  #replicate(snapshot: TableSnapshot, rows: ChangedRowsResult, written: WrittenFile): void {
-    const { clock, offers, stampMs } = this.#host
-    if (this.#lease.job === null) return this.#done()
-    const { archive, table, file: number } = snapshot
-    const file: ExportFileInfo = {
-      ...written,
-      number,
-      schemaVersion: table.version,
-      createdMs: Math.floor(stampMs()),
-    }
-    offers.offer([{ folder: archive.folder, file }], clock.monotonicMs(), (holders, error) => {
-      if (error === null) this.#commit(snapshot, rows, file, holders)
-      else this.#fail(snapshot, error)
+      const file = stored.files[0] as StoredFile
+      if ('failure' in file) this.#fail(snapshot, new Error(file.failure))
+      else this.#commit(snapshot, rows, file, stored.holders)
     })
   }
 

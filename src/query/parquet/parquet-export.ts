@@ -1,19 +1,24 @@
 /**
  * ParquetExport: one node's part in exporting tables to Parquet files. It owns the storage root, replicates files
- * between peers, reconciles the local directories, and registers the leader job that runs flushes.
+ * between peers, and for each destination reconciles the directories and registers the leader job that runs flushes.
  */
 
 import type { Group } from '../../api/group.ts'
 import { isPerOwner } from '../../engine/tables/parquet/directories.ts'
+import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import type { Logger } from '../../lib/logger.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Member, PeerId } from '../../protocol/members.ts'
 import type { Disk } from '../../storage/disk.ts'
 import type { Jobs } from '../../storage/jobs.ts'
+import type { ObjectStore } from '../../storage/object-store.ts'
 import { decodeJsonFrame, encodeJsonFrame } from '../../transport/json-frame.ts'
 import { FrameType, type Transport } from '../../transport/types.ts'
 import type { ExportFileLimits } from './changed-rows.ts'
+import { BucketDestination } from './destinations/bucket-destination.ts'
+import type { ExportDestination } from './destinations/destination.ts'
+import { DiskDestination } from './destinations/disk-destination.ts'
 import { isStepDone, ParquetExportJob, stepCommand } from './export-job.ts'
 import { FetchLanes, readChunk } from './file-fetcher.ts'
 import type { FileMessage } from './file-frames.ts'
@@ -33,6 +38,8 @@ export interface ParquetExportOptions {
   readonly disk: Disk
   readonly fileJobs: Jobs
   readonly storageRoot: string
+  /** Null without --storage-s3. */
+  readonly objects: ObjectStore | null
   readonly reserveBytes: number
   readonly fileLimits: ExportFileLimits | undefined
 }
@@ -44,17 +51,23 @@ const FILE_LIMITS: ExportFileLimits = {
   owners: limits.fileOwners,
 }
 
+/** A destination with its reconcilers. */
+interface ExportLane {
+  readonly destination: ExportDestination
+  readonly shared: SharedReconciler
+  readonly owners: OwnersReconciler
+}
+
 export class ParquetExport {
   readonly root: StorageRoot
   readonly #options: ParquetExportOptions
   readonly #fetcher: FetchLanes
   readonly #offers: FileOffers
-  readonly shared: SharedReconciler
-  readonly owners: OwnersReconciler
+  readonly bucket: BucketDestination
+  readonly #lanes: readonly ExportLane[]
 
   constructor(options: ParquetExportOptions) {
-    const { group, self, clusterId, clock, logger, transport, disk, reserveBytes } = options
-    const { tables } = group.state
+    const { group, self, clusterId, clock, transport, disk, objects, reserveBytes } = options
     const root = new StorageRoot({
       disk,
       clusterId,
@@ -70,15 +83,17 @@ export class ParquetExport {
     this.root = root
     this.#fetcher = fetcher
     this.#offers = offers
-    this.shared = new SharedReconciler({ group, tables, disk, logger, root, fetcher })
-    this.owners = new OwnersReconciler({ group, tables, disk, logger, root, fetcher, clock })
+    this.bucket = new BucketDestination({ objects, clusterId, node: self.name })
+    const local = new DiskDestination({ clock, disk, root, fetcher, offers })
+    this.#lanes = [local, this.bucket].map((destination) => this.#startLane(destination))
+  }
+
+  #startLane(destination: ExportDestination): ExportLane {
+    const options = this.#options
+    const { group, self, clock, logger } = options
+    const host = { group, tables: group.state.tables, clock, logger, destination }
     const exportJob = new ParquetExportJob({
-      group,
-      tables,
-      clock,
-      logger,
-      root,
-      offers,
+      ...host,
       self: self.name,
       jobs: options.fileJobs,
       fileLimits: options.fileLimits ?? FILE_LIMITS,
@@ -87,16 +102,20 @@ export class ParquetExport {
       submit: (step, done) =>
         group.submit(stepCommand(step), ({ error, reply }) => done(error === null && isStepDone(reply))),
       isReconciled: (folder) => this.isReconciled(folder),
-      markDirty: (folder) => this.#markDirty(folder),
+      hasFailed: (folder) => this.hasFailed(folder),
+      markDirty: (folder) => this.markDirty(folder),
     })
     group.addLeaderJob(exportJob)
+    return { destination, shared: new SharedReconciler(host), owners: new OwnersReconciler(host) }
   }
 
   tick(nowMs: number): void {
     this.#fetcher.tick(nowMs)
     this.#offers.tick(nowMs)
-    this.shared.tick(nowMs)
-    this.owners.tick(nowMs)
+    for (const { shared, owners } of this.#lanes) {
+      shared.tick(nowMs)
+      owners.tick(nowMs)
+    }
   }
 
   receive(from: PeerId, payload: Buffer): void {
@@ -110,7 +129,7 @@ export class ParquetExport {
       case 'offer': {
         const { folder, number, file } = message
         return this.#fetcher.fetch({ folder, number }, file, from, (error) => {
-          this.#markDirty(folder)
+          this.markDirty(folder)
           if (error === null) this.#send(from, { kind: 'held', folder, number, checksum: file.checksum })
         })
       }
@@ -129,18 +148,41 @@ export class ParquetExport {
     }
   }
 
+  destinationOf(folder: string): ExportDestination {
+    return this.#laneOf(folder).destination
+  }
+
+  /** The manifest.json of a shared table; '' if it is not cached. */
+  manifestOf(folder: string): string {
+    return this.#laneOf(folder).shared.manifestOf(folder)
+  }
+
   /** Whether this node has reconciled the table's directory, or those of all its owners. */
   isReconciled(folder: string): boolean {
-    return isPerOwner(folder) ? this.owners.isReconciled(folder) : this.shared.isReconciled(folder)
+    return this.#reconcilerOf(folder).isReconciled(folder)
   }
 
   hasFailed(folder: string): boolean {
-    return isPerOwner(folder) ? this.owners.hasFailed(folder) : this.shared.hasFailed(folder)
+    return this.#reconcilerOf(folder).hasFailed(folder)
   }
 
-  #markDirty(folder: string): void {
-    if (this.#options.group.state.tables.parquet.directory(folder) === null) this.owners.markDirty(folder)
-    else this.shared.markDirty(folder)
+  #laneOf(folder: string): ExportLane {
+    return must(
+      this.#lanes.find(({ destination }) => destination.has(folder)),
+      'destination',
+    )
+  }
+
+  #reconcilerOf(folder: string): SharedReconciler | OwnersReconciler {
+    const { shared, owners } = this.#laneOf(folder)
+    return isPerOwner(folder) ? owners : shared
+  }
+
+  /** Reports that the directory may contain orphaned files. */
+  markDirty(folder: string): void {
+    const { shared, owners } = this.#laneOf(folder)
+    if (this.#options.group.state.tables.parquet.directory(folder) === null) owners.markDirty(folder)
+    else shared.markDirty(folder)
   }
 
   /** The leader comes first, because it has the newest files. */

@@ -54,6 +54,11 @@ export function ownerDirectory(folder: string, owner: string): string {
   return folder.replaceAll(OWNER, encodePart(owner))
 }
 
+/** A directory in S3 is named by its URL. No local one can look like that, because it has no colon. */
+export function isInBucket(folder: string): boolean {
+  return folder.startsWith('s3://')
+}
+
 /** Whether a directory that a peer names is inside the storage root. */
 export function isInside(folder: unknown): folder is string {
   if (typeof folder !== 'string' || folder.length > PATH_LENGTH_MAX) return false

@@ -41,20 +41,12 @@ interface ManifestFile {
 
 export function reconcileDirectory(host: ReconcileHost, desired: DesiredDirectory, finished: Callback): void {
   const { root, fetcher } = host
-  const { folder, next, writing, files, manifest } = desired
+  const { folder, files, manifest } = desired
   const isUnused = files.length === 0 && (manifest === null || manifest === 'any')
   const done = (error: Error | null): void => finished(isUnused && isForeign(error) ? null : error)
   root.list(folder, (error, names) => {
     if (error !== null) return done(error)
-    const numbers = new Set(files.map(({ number }) => number))
-    const orphans = names.filter((name) => {
-      const number = fileNumber(name)
-      return number >= 0 && number < next && number !== writing && !numbers.has(number)
-    })
-    const hasNewer = names.some((name) => fileNumber(name) >= next)
-    if (manifest === null && !hasNewer && names.includes(MANIFEST)) orphans.push(MANIFEST)
-    const present = new Set(names)
-    const missing = files.filter(({ number }) => !present.has(fileName(number)))
+    const { orphans, missing } = compareDirectory(desired, names)
     steps(
       [
         (after) => (orphans.length === 0 ? after(null) : root.folder(folder, (failure) => after(failure))),
@@ -79,6 +71,27 @@ export function reconcileDirectory(host: ReconcileHost, desired: DesiredDirector
   })
 }
 
+/** Finds the names that must be removed from a directory, and the files that it lacks. */
+export function compareDirectory(
+  { next, writing, files, manifest }: DesiredDirectory,
+  names: readonly string[],
+): { readonly orphans: readonly string[]; readonly missing: readonly ExportFileInfo[] } {
+  const numbers = new Set(files.map(({ number }) => number))
+  const orphans = names.filter((name) => {
+    const number = fileNumber(name)
+    return number >= 0 && number < next && number !== writing && !numbers.has(number)
+  })
+  const hasNewer = names.some((name) => fileNumber(name) >= next)
+  if (manifest === null && !hasNewer && names.includes(MANIFEST)) orphans.push(MANIFEST)
+  const present = new Set(names)
+  return { orphans, missing: files.filter(({ number }) => !present.has(fileName(number))) }
+}
+
+/** -1 if the manifest is absent or damaged. */
+export function versionOfManifest(bytes: Buffer | null): number {
+  return parseJsonObject<{ version: number }>(bytes?.toString() ?? '')?.version ?? -1
+}
+
 /** Whether a file, or a link that leads outside, is where our directory would be. */
 function isForeign(error: Error | null): boolean {
   return ['ENOTDIR', 'LINK'].includes(errorCode(error) ?? '')
@@ -96,8 +109,7 @@ function writeManifest(
     readFileIfPresent(disk, path, (failure, bytes) => {
       if (failure !== null) return done(failure)
       // In a shared directory, another node may have written a newer version.
-      const known = parseJsonObject<{ version: number }>(bytes?.toString() ?? '')?.version ?? -1
-      if (known >= version) return done(null)
+      if (versionOfManifest(bytes) >= version) return done(null)
       root.write(path, Buffer.from(text), done)
     })
   })

@@ -11,15 +11,16 @@ import type { Logger } from '../../lib/logger.ts'
 import { limits } from '../../protocol/limits.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Callback } from '../../storage/disk.ts'
+import type { ExportDestination } from './destinations/destination.ts'
 import { manifestText } from './manifest.ts'
-import { type ReconcileHost, reconcileDirectory } from './reconcile.ts'
 
 /** The most files of one table that are considered. */
 const FILES_MAX = 1_000_000
 /** The delay before a directory that could not be reconciled is tried again. */
 const RETRY_MS = 10_000
 
-export interface ReconcilerOptions extends ReconcileHost {
+export interface ReconcilerOptions {
+  readonly destination: ExportDestination
   readonly tables: TablesView
   readonly group: Pick<Group, 'readRange'>
   readonly logger: Logger
@@ -69,7 +70,7 @@ export class SharedReconciler {
     const { parquet } = this.#options.tables
     if (this.#isBusy || (parquet.epoch === this.#epoch && nowMs < this.#retryMs)) return
     for (const { folder, version } of parquet.directories) {
-      if (isPerOwner(folder)) continue
+      if (isPerOwner(folder) || !this.#options.destination.has(folder)) continue
       const retryMs = this.#failed.get(folder)
       const isDone =
         this.#reconciled.get(folder) === version && !this.#dirty.has(folder) && retryMs === undefined
@@ -90,11 +91,11 @@ export class SharedReconciler {
   }
 
   #fail(folder: string, error: Error, nowMs: number): void {
-    const { logger, root } = this.#options
+    const { logger, destination } = this.#options
     if (!this.#failed.has(folder)) {
       logger.warn('Cannot bring a Parquet directory up to date', {
         event: 'parquet_reconcile_failed',
-        folder: `${root.path}/${folder}`,
+        folder: destination.pathOf(folder),
         error: error.message,
       })
     }
@@ -103,33 +104,31 @@ export class SharedReconciler {
 
   #reconcile(folder: string, done: Callback): void {
     const { tables, group } = this.#options
-    const tableId = tables.parquet.directory(folder)?.tableId ?? 0
-    if (tableId === 0) return this.#compare(folder, tableId, [], done)
+    const { tableId = 0, version } = tables.parquet.directory(folder) ?? {}
+    if (tableId === 0) return this.#compare(folder, [], done)
     const { from, to } = TableKeyspace.ofRecord(tableId, '').range(kinds.file)
     group.readRange({ from, to }, FILES_MAX, (error, rows) => {
-      if (error !== null) done(error)
-      else
-        this.#compare(
-          folder,
-          tableId,
-          rows.map(({ value }) => decodeFile(value)),
-          done,
-        )
+      // A file that was committed during the read would look like an orphan, so a later tick starts again.
+      if (error !== null || tables.parquet.directory(folder)?.version !== version) return done(error)
+      this.#compare(
+        folder,
+        rows.map(({ value }) => decodeFile(value)),
+        done,
+      )
     })
   }
 
-  /** `files` are valid only if the directory still belongs to the table. */
-  #compare(folder: string, tableId: number, files: readonly ExportFileInfo[], done: Callback): void {
+  #compare(folder: string, files: readonly ExportFileInfo[], done: Callback): void {
     const { tables } = this.#options
     const archive = tables.parquet.directory(folder)
-    if (archive === null || archive.tableId !== tableId) return done(null)
-    const { next, version } = archive
+    if (archive === null) return done(null)
+    const { next, version, tableId } = archive
     const writing = tables.parquet.flushOf(tableId)?.file ?? -1
     const table = tables.catalogue.tableById(tableId)
     const text = table === null ? '' : manifestText({ table, user: null, ...archive }, files)
     this.#cacheManifest(folder, text)
     const manifest = table === null ? null : { version, text }
-    reconcileDirectory(this.#options, { folder, next, writing, files, manifest }, (failure) => {
+    this.#options.destination.reconcile({ folder, next, writing, files, manifest }, (failure) => {
       if (failure === null) this.#reconciled.set(folder, version)
       done(failure)
     })

@@ -8,7 +8,7 @@ import { readFileIfPresent, writeFileAtomically } from '../../storage/atomic-fil
 import type { Callback, Disk, SpaceReport } from '../../storage/disk.ts'
 import { type CallbackStep, steps } from '../../storage/steps.ts'
 
-const MARKER_FILE = 'kvorum-storage.json'
+export const MARKER_FILE = 'kvorum-storage.json'
 
 export interface StorageRootOptions {
   readonly disk: Disk
@@ -194,24 +194,30 @@ export class StorageRoot {
       if (error !== null) return done(error)
       if (bytes === null && isMade) return done(codedError('ENOENT', `${path}/${MARKER_FILE} does not stay`))
       if (bytes === null) {
-        const mark = Buffer.from(`${JSON.stringify({ cluster_id: clusterId })}\n`)
-        return this.write(`${path}/${MARKER_FILE}`, mark, (failure) =>
+        return this.write(`${path}/${MARKER_FILE}`, markerOf(clusterId), (failure) =>
           failure === null ? this.#checkMarker(done, true) : done(failure),
         )
       }
-      const owner = parseJsonObject<{ cluster_id: string }>(bytes.toString())?.cluster_id
-      if (owner === clusterId) return done(null)
-      const whose = owner === undefined ? `has a damaged ${MARKER_FILE}` : `belongs to cluster ${owner}`
-      const remedy = 'move that folder away, or name another --storage-root'
-      done(
-        codedError('WRONG_CLUSTER', `storage root ${path} ${whose}; this is cluster ${clusterId}: ${remedy}`),
-      )
+      done(markerProblem(bytes, clusterId, path, '--storage-root'))
     })
   }
 }
 
+export function markerOf(clusterId: string): Buffer {
+  return Buffer.from(`${JSON.stringify({ cluster_id: clusterId })}\n`)
+}
+
+/** Null if the marker is that of this cluster. `flag` is the setting that names `path`. */
+export function markerProblem(marker: Buffer, clusterId: string, path: string, flag: string): Error | null {
+  const owner = parseJsonObject<{ cluster_id: string }>(marker.toString())?.cluster_id
+  if (owner === clusterId) return null
+  const whose = owner === undefined ? `has a damaged ${MARKER_FILE}` : `belongs to cluster ${owner}`
+  const remedy = `move that folder away, or name another ${flag}`
+  return codedError('WRONG_CLUSTER', `storage root ${path} ${whose}; this is cluster ${clusterId}: ${remedy}`)
+}
+
 /** Returns a callback that calls `note` on success, and `next` in any case. */
-function onSuccess(next: Callback, note: () => void): Callback {
+export function onSuccess(next: Callback, note: () => void): Callback {
   return (error) => {
     if (error === null) note()
     next(error)

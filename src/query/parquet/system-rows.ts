@@ -6,16 +6,17 @@ import type { Value } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, type SystemRows, timestampOf } from '../system/system-row.ts'
 import { MANIFEST } from './paths.ts'
+import { filesOf } from './statements/storages.ts'
 
 export const exportTables = {
   storages: (host) => {
-    const root = host.files()?.root.path ?? ''
+    const files = filesOf(host)
     return host.group.state.tables.parquet.storages.map((storage) => ({
       storage_id: storage.name,
       storage_name: storage.title,
       description: storage.description === '' ? null : storage.description,
-      storage_type: 'filesystem',
-      base_directory: storage.folder === '' ? root : `${root}/${storage.folder}`,
+      storage_type: files.destinationOf(storage.folder).type,
+      base_directory: files.destinationOf(storage.folder).pathOf(storage.folder),
       shared_tables_template: storage.sharedTemplate,
       user_tables_template: storage.userTemplate,
       created_at: timestampOrNull(host, storage.createdMs),
@@ -74,10 +75,10 @@ export const exportTables = {
         etag: String(archive.version),
         last_refreshed: timestampOrNull(host, archive.updatedMs),
         last_accessed: timestampOrNull(host, archive.updatedMs),
-        in_memory: files.shared.manifestOf(archive.folder) !== '',
-        source_path: `${files.root.path}/${archive.folder}/${MANIFEST}`,
+        in_memory: files.manifestOf(archive.folder) !== '',
+        source_path: `${files.destinationOf(archive.folder).pathOf(archive.folder)}/${MANIFEST}`,
         sync_state: syncState(host, archive),
-        manifest_json: textOrNull(files.shared.manifestOf(archive.folder)),
+        manifest_json: textOrNull(files.manifestOf(archive.folder)),
       })
     }
     return rows.sort((a, b) => (String(a.cache_key) < String(b.cache_key) ? -1 : 1))

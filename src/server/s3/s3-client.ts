@@ -6,9 +6,10 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { AwsV4Signer } from 'aws4fetch'
 import { type Backoff, backoffMs, withJitter } from '../../lib/backoff.ts'
+import { errorCode } from '../../lib/coded-error.ts'
 import type { Random } from '../../lib/random.ts'
 import { DestinationError } from '../../storage/backup/destination-error.ts'
-import type { S3Settings } from './s3-settings.ts'
+import { locationOf, type S3Settings } from './s3-settings.ts'
 
 /** Timeouts in milliseconds for one attempt and for all attempts. */
 export interface RequestTimeouts {
@@ -36,9 +37,16 @@ export interface S3Response {
   readonly body: Buffer
 }
 
+/** An object, or with a delimiter also a common prefix, whose size is 0. */
+export interface S3Entry {
+  readonly key: string
+  readonly size: number
+}
+
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024
 const BACKOFF: Backoff = { initialMs: 100, maxMs: 5_000 }
 const MESSAGE_LENGTH_MAX = 200
+const PRECONDITION_FAILED = 412
 const RANGE_NOT_SATISFIABLE = 416
 /** Statuses that are worth a retry. */
 const TRANSIENT_STATUSES = new Set([408, 425, 429, 500, 502, 503, 504])
@@ -55,7 +63,7 @@ export class S3Client {
     this.#random = random
   }
 
-  /** Error codes: ENOENT (no object), BEHIND_END (range past its end), NO_UPLOAD, NO_BUCKET, REFUSED, UNREACHABLE. */
+  /** Fails with a DestinationError. */
   async call(request: S3Request): Promise<S3Response> {
     const endMs = performance.now() + request.timeouts.allMs
     let falseSuccesses = 0
@@ -73,16 +81,60 @@ export class S3Client {
     }
   }
 
+  /** Reads all pages of a listing. */
+  async list(
+    filter: { readonly prefix: string; readonly delimiter?: string },
+    timeouts: RequestTimeouts,
+  ): Promise<S3Entry[]> {
+    const found: S3Entry[] = []
+    const tokens = new Set<string>()
+    for (let token = ''; ; ) {
+      const query = { 'list-type': '2', ...filter, ...(token !== '' && { 'continuation-token': token }) }
+      const { body } = await this.call({
+        method: 'GET',
+        key: '',
+        query,
+        result: 'ListBucketResult',
+        timeouts,
+      })
+      const xml = body.toString()
+      for (const item of [...xmlElements(xml, 'Contents'), ...xmlElements(xml, 'CommonPrefixes')]) {
+        const key = xmlText(item, 'Key') || xmlText(item, 'Prefix')
+        if (key.startsWith(filter.prefix)) found.push({ key, size: Number(xmlText(item, 'Size')) })
+      }
+      token = xmlText(xml, 'NextContinuationToken')
+      if (token === '' && xmlText(xml, 'IsTruncated').trim().toLowerCase() === 'false') return found
+      if (token === '' || tokens.has(token)) {
+        const why = 'the object store neither marked it as complete nor returned a new continuation token'
+        throw new DestinationError(
+          'INCOMPLETE',
+          `The listing of ${locationOf(this.#settings)} is incomplete: ${why}`,
+        )
+      }
+      tokens.add(token)
+    }
+  }
+
+  /** Amazon answers 204 for an object that does not exist, Google Cloud Storage 404. */
+  async deleteIfPresent(request: Omit<S3Request, 'method'>): Promise<void> {
+    try {
+      await this.call({ ...request, method: 'DELETE' })
+    } catch (error) {
+      if (errorCode(error) !== 'ENOENT' && errorCode(error) !== 'NO_UPLOAD') throw error
+    }
+  }
+
   async #try(request: S3Request, endMs: number): Promise<S3Response> {
     const { method, key, query = {}, headers = {}, body, timeouts } = request
     const { bucketUrl } = this.#settings
     const search = new URLSearchParams(query).toString()
+    const path = key.split('/').map(encodeURIComponent).join('/')
     const signed = await new AwsV4Signer({
       ...this.#settings,
       service: 's3',
       cache: this.#keys,
       method,
-      url: `${bucketUrl}${key === '' ? '' : `/${key}`}${search === '' ? '' : `?${search}`}`,
+      url: `${bucketUrl}${key === '' ? '' : `/${path}`}${search === '' ? '' : `?${search}`}`,
       // The server verifies this hash, and rejects a body that was corrupted in transit.
       headers: { ...headers, 'x-amz-content-sha256': await sha256(body ?? Buffer.alloc(0)) },
     }).sign()
@@ -121,6 +173,8 @@ export class S3Client {
       return new DestinationError('ENOENT', `Object ${key} does not exist in bucket ${bucket}`)
     if (status === RANGE_NOT_SATISFIABLE)
       return new DestinationError('BEHIND_END', `The requested range is past the end of ${key}`)
+    if (status === PRECONDITION_FAILED || code === 'ConditionalRequestConflict')
+      return new DestinationError('CONFLICT', `Object ${key} was changed by another client`)
     const home = headers.get('x-amz-bucket-region') ?? xmlText(text, 'Region')
     if (home !== '' && home !== region)
       return new DestinationError(

@@ -16,12 +16,23 @@ export interface S3Settings {
   readonly sessionToken: string
 }
 
-const S3_URL = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*)\/*$/
+export const S3_URL = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*)\/*$/
 /** Self-hosted stores have no regions and accept any. */
 const ANY_REGION = 'us-east-1'
 
 export function isS3Url(destination: string): boolean {
   return /^s3:\/\//i.test(destination)
+}
+
+/** The URL of the bucket and prefix, without a trailing slash. */
+export function locationOf({ bucket, prefix }: S3Settings): string {
+  return `s3://${bucket}/${prefix}`.replace(/\/$/, '')
+}
+
+/** Whether two s3:// URLs are equal, or one lies below the other. */
+export function prefixesOverlap(one: string, other: string): boolean {
+  const [a = '', b = ''] = [one, other].map((url) => url.replace(/\/*$/, '/'))
+  return a.startsWith(b) || b.startsWith(a)
 }
 
 /** Redacts credentials, which some tools accept in front of the bucket, so that the URL can be shown. */
@@ -30,10 +41,14 @@ export function withoutUser(address: string): string {
 }
 
 /** Throws an error, ready to show to users, if a setting is missing or invalid. */
-export function s3Settings(destination: string, environment: NodeJS.ProcessEnv): S3Settings {
+export function s3Settings(
+  destination: string,
+  environment: NodeJS.ProcessEnv,
+  purpose = 'backups',
+): S3Settings {
   const match = S3_URL.exec(destination)
   const refuse = (problem: string): Error =>
-    new Error(`Cannot use ${withoutUser(destination)} for backups: ${problem}`)
+    new Error(`Cannot use ${withoutUser(destination)} for ${purpose}: ${problem}`)
   if (match === null)
     throw refuse(
       "expected s3://BUCKET/PREFIX, where each part of the prefix contains only letters, digits, '.', '_' and '-'",

@@ -6,8 +6,8 @@ import { isObjectName } from '../../storage/backup/names.ts'
 import type { BackupTarget, ObjectWriter, StoredObject } from '../../storage/backup/types.ts'
 import type { Callback } from '../../storage/disk.ts'
 import { toCallback } from '../seams/to-callback.ts'
-import { type RequestTimeouts, S3Client, type S3Request, xmlElements, xmlText } from './s3-client.ts'
-import type { S3Settings } from './s3-settings.ts'
+import { type RequestTimeouts, S3Client, xmlElements, xmlText } from './s3-client.ts'
+import { locationOf, type S3Settings } from './s3-settings.ts'
 
 /** S3 requires at least 5 MiB for every part but the last. */
 const PART_BYTES = 8 * 1024 * 1024
@@ -39,10 +39,9 @@ class S3Target implements BackupTarget {
   readonly #timeouts: S3Timeouts
 
   constructor(settings: S3Settings, random: Random, timeouts: S3Timeouts) {
-    const { bucket, prefix } = settings
-    this.location = `s3://${bucket}/${prefix}`.replace(/\/$/, '')
+    this.location = locationOf(settings)
     this.#client = new S3Client(settings, random)
-    this.#prefix = prefix
+    this.#prefix = settings.prefix
     this.#timeouts = timeouts
   }
 
@@ -72,37 +71,11 @@ class S3Target implements BackupTarget {
   }
 
   async #list(prefix: string): Promise<StoredObject[]> {
-    const found: StoredObject[] = []
-    const tokens = new Set<string>()
-    for (let token = ''; ; ) {
-      const query = {
-        'list-type': '2',
-        prefix: this.#prefix + prefix,
-        ...(!prefix.includes('/') && { delimiter: '/' }),
-        ...(token !== '' && { 'continuation-token': token }),
-      }
-      const { body } = await this.#client.call({
-        method: 'GET',
-        key: '',
-        query,
-        result: 'ListBucketResult',
-        timeouts: this.#timeouts.control,
-      })
-      const xml = body.toString()
-      for (const item of xmlElements(xml, 'Contents')) {
-        const key = xmlText(item, 'Key')
-        const name = key.slice(this.#prefix.length)
-        const size = Number(xmlText(item, 'Size'))
-        if (key.startsWith(this.#prefix) && isObjectName(name)) found.push({ name, size })
-      }
-      token = xmlText(xml, 'NextContinuationToken')
-      if (token === '' && xmlText(xml, 'IsTruncated').trim().toLowerCase() === 'false') return found
-      if (token === '' || tokens.has(token)) {
-        const why = 'the object store neither marked it as complete nor returned a new continuation token'
-        throw new DestinationError('INCOMPLETE', `The listing of ${this.location} is incomplete: ${why}`)
-      }
-      tokens.add(token)
-    }
+    const filter = { prefix: this.#prefix + prefix, ...(!prefix.includes('/') && { delimiter: '/' }) }
+    const entries = await this.#client.list(filter, this.#timeouts.control)
+    return entries
+      .map(({ key, size }) => ({ name: key.slice(this.#prefix.length), size }))
+      .filter(({ name }) => isObjectName(name))
   }
 
   async #read(name: string, offset: number, length: number): Promise<Buffer> {
@@ -123,7 +96,7 @@ class S3Target implements BackupTarget {
   }
 
   async #remove(name: string): Promise<void> {
-    await deleteIfPresent(this.#client, { key: this.#prefix + name, timeouts: this.#timeouts.removal })
+    await this.#client.deleteIfPresent({ key: this.#prefix + name, timeouts: this.#timeouts.removal })
   }
 
   /** Lists without a prefix, which some stores treat as a whole key. Uploads without a start time are kept. */
@@ -287,16 +260,7 @@ function abortUpload(
   uploadId: string,
   timeouts: RequestTimeouts,
 ): Promise<void> {
-  return deleteIfPresent(client, { key, query: { uploadId }, timeouts })
-}
-
-/** Amazon answers 204 for an object that does not exist, Google Cloud Storage 404. */
-async function deleteIfPresent(client: S3Client, request: Omit<S3Request, 'method'>): Promise<void> {
-  try {
-    await client.call({ ...request, method: 'DELETE' })
-  } catch (error) {
-    if (errorCode(error) !== 'ENOENT' && errorCode(error) !== 'NO_UPLOAD') throw error
-  }
+  return client.deleteIfPresent({ key, query: { uploadId }, timeouts })
 }
 
 function escaped(text: string): string {

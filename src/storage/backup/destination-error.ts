@@ -19,6 +19,8 @@ export type DestinationErrorCode =
   | 'NO_UPLOAD'
   /** The requested range is past the end of the object. */
   | 'BEHIND_END'
+  /** The condition of a write did not hold. */
+  | 'CONFLICT'
   /** The object store refused the request for another reason. */
   | 'REFUSED'
 

@@ -17,6 +17,7 @@ import { parquetJobs } from '../../query/parquet/writer/write-job.ts'
 import { DEFAULT_TIMING, type Timing } from '../../replica/timing.ts'
 import type { JobCatalog } from '../../storage/jobs.ts'
 import { storeJobs } from '../../storage/lsm/compaction.ts'
+import type { ObjectStore } from '../../storage/object-store.ts'
 import { logJobs } from '../../storage/wal/preallocate.ts'
 import { pickIfAny } from '../random-choice.ts'
 import type { PageCacheRates } from '../sim/disk.ts'
@@ -86,6 +87,8 @@ export interface MachineOptions {
   readonly timing?: Timing
   /** The schedule of the backups that its processes take while they lead. */
   readonly backups?: (seams: SimSeams) => BackupPlan
+  /** The bucket of the Parquet export. */
+  readonly objects?: (seams: SimSeams, name: string) => ObjectStore
   /** Called when a process exits on its own. */
   readonly onEnd: () => void
   /** Called when a process has opened its node, before anything is applied. */
@@ -176,7 +179,7 @@ export class Machine {
     openNode(
       {
         settings: this.#settings(seams),
-        seams,
+        seams: { ...seams, objects: this.#options.objects?.(seams, this.name) ?? null },
         logger: this.#logger(),
         version: '0',
         onFatal: end,

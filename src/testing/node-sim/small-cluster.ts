@@ -27,6 +27,7 @@ export interface SmallClusterOptions {
   readonly seed?: number
   /** MachineOptions.backups */
   readonly backups?: MachineOptions['backups']
+  readonly objects?: MachineOptions['objects']
 }
 
 export class SmallCluster {
@@ -39,6 +40,7 @@ export class SmallCluster {
 
   readonly #timing: Timing
   readonly #backups: MachineOptions['backups']
+  readonly #objects: MachineOptions['objects']
 
   constructor({
     versions = {},
@@ -49,11 +51,13 @@ export class SmallCluster {
     params = {},
     seed = 11,
     backups,
+    objects,
   }: SmallClusterOptions = {}) {
     this.world = new SimWorld(seed)
     this.network = new SimNetwork(this.world, { link })
     this.#timing = timing
     this.#backups = backups
+    this.#objects = objects
     this.#params = {
       ...drawNodeParams(this.world.random.fork('params')),
       clockSkewMs: 0,
@@ -96,6 +100,7 @@ export class SmallCluster {
       timing: this.#timing,
       ...(version === undefined ? {} : { version }),
       ...(this.#backups === undefined ? {} : { backups: this.#backups }),
+      ...(this.#objects === undefined ? {} : { objects: this.#objects }),
       onEnd() {},
       note: (text) => this.notes.push(text),
     })

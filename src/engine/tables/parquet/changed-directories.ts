@@ -7,7 +7,7 @@
 const OWNERS_MAX = 20_000
 
 export class ChangedDirectories {
-  #owners = new Map<string, Set<string>>()
+  readonly #owners = new Map<string, Set<string>>()
   #size = 0
   #losses = 0
 
@@ -29,12 +29,14 @@ export class ChangedDirectories {
     return this.#owners.has(folder)
   }
 
-  /** Returns the owners by directory, and empties the set. */
-  take(): ReadonlyMap<string, ReadonlySet<string>> {
-    const owners = this.#owners
-    this.#owners = new Map()
-    this.#size = 0
-    return owners
+  /** Removes the owners of the selected directories from the set, and returns them. */
+  take(isSelected: (folder: string) => boolean = () => true): ReadonlyMap<string, ReadonlySet<string>> {
+    const taken = new Map([...this.#owners].filter(([folder]) => isSelected(folder)))
+    for (const [folder, { size }] of taken) {
+      this.#owners.delete(folder)
+      this.#size -= size
+    }
+    return taken
   }
 
   lose(): void {

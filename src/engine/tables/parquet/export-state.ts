@@ -113,6 +113,12 @@ export class ExportState {
     return number === null ? this.flushOf(tableId) : this.#jobs.get(number)
   }
 
+  /** The current flush of each table, oldest first. */
+  get flushes(): TableJob[] {
+    const numbers = [...this.#flushes.values()].sort((a, b) => a - b)
+    return numbers.map((number) => must(this.#jobs.get(number), 'flush'))
+  }
+
   /** The oldest unfinished flush. */
   get nextFlush(): TableJob | null {
     let first = Number.POSITIVE_INFINITY

@@ -1,19 +1,19 @@
-/** Finds the owners' directories on disk, including those of owners that the replicated state no longer has. */
+/** Finds the owners' directories at the destination, including those of owners that the replicated state no longer has. */
 
 import { OWNER } from '../../../engine/tables/parquet/directories.ts'
 import { fromByteString } from '../../../lib/bytes.ts'
 import { errorCode } from '../../../lib/coded-error.ts'
 import type { Callback } from '../../../storage/disk.ts'
 import { eachInSeries } from '../../../storage/steps.ts'
+import type { ExportDestination } from '../destinations/destination.ts'
 import { encodePart } from '../paths.ts'
-import type { StorageRoot } from '../storage-root.ts'
 
 /** Matches the output of encodePart(). */
 const PART = '((?:[a-z0-9_-]|%[0-9A-F]{2})+|sha256\\.[0-9a-f]{64})'
 
 /** `folder` is a table's directory, with {userId} for the owner. `done` gets the existing paths that match. */
 export function findOwnerDirectories(
-  root: StorageRoot,
+  destination: Pick<ExportDestination, 'list'>,
   folder: string,
   done: Callback<readonly string[]>,
 ): void {
@@ -28,7 +28,7 @@ export function findOwnerDirectories(
     }
     if (!part.includes(OWNER)) return search([...path, part], next)
     const isPart = patternOf(part)
-    root.list(path.join('/'), (error, names) => {
+    destination.list(path.join('/'), (error, names) => {
       if (error !== null) return next(errorCode(error) === 'ENOTDIR' ? null : error)
       const matching = names.filter((name) => isPart.test(name))
       eachInSeries(matching, (name, after) => search([...path, name], after), next)

@@ -304,7 +304,7 @@ describe('files of a USER table', () => {
     const { folders } = leader.sim.disk
     folders.makeFolder(`${STORAGE}${TABLE}/bob`)
     folders.create(`${STORAGE}${TABLE}/bob/batch-0.parquet`)
-    must(leader.node?.files, 'files').owners.markDirty(`${TABLE}/bob`)
+    must(leader.node?.files, 'files').markDirty(`${TABLE}/bob`)
     cluster.until('it to go', () => !folders.isFolder(`${STORAGE}${TABLE}/bob`))
     assert.deepEqual(pathsOf(leader), ['readme'])
   })

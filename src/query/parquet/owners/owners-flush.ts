@@ -6,19 +6,26 @@
  */
 
 import { ONLY_DUE, OUTDATED } from '../../../engine/tables/parquet/definitions.ts'
-import type { OwnerStep } from '../../../engine/tables/parquet/job-steps.ts'
+import type { ExportFileInfo, OwnerStep } from '../../../engine/tables/parquet/job-steps.ts'
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { PeerId } from '../../../protocol/members.ts'
 import { type FlushHost, FlushLease, type TableSnapshot } from '../flush.ts'
 import { ownerDirectory } from '../paths.ts'
 import { findOwners, type NextOwners, type OwnerList } from './next-owners.ts'
-import { OwnerReader, type OwnersRead } from './owner-reader.ts'
-import { type WrittenOwner, writeOwners } from './write-owners.ts'
+import { type OwnerRead, OwnerReader, type OwnersRead } from './owner-reader.ts'
 
 /** After this many consecutive failures, including a whole batch, the cause is not specific to the owners. */
 const CONSECUTIVE_FAILURES_MAX = 10
 /** The most failures that one flush logs. The rest are only counted. */
 const LOGGED_MAX = 5
+
+interface WrittenOwner {
+  readonly read: OwnerRead
+  /** Null if the owner had no rows to write, or writing failed. */
+  readonly file: ExportFileInfo | null
+  /** The reason why the file could not be written. */
+  readonly failure: string | null
+}
 
 export class OwnersFlush {
   readonly #host: FlushHost
@@ -86,12 +93,20 @@ export class OwnersFlush {
   }
 
   #write(snapshot: TableSnapshot, found: NextOwners, read: OwnersRead): void {
-    const written = read.owners.filter(({ count }) => count > 0)
-    this.#uncommitted = written.map(({ owner }) => ownerDirectory(snapshot.archive.folder, owner.name))
-    writeOwners(this.#host, { snapshot, read, lease: this.#lease }, (files, holders, error) => {
-      if (this.#lease.job === null) this.#done()
-      else if (error !== null) this.#fail(error.message)
-      else this.#commit(snapshot, found, files, holders)
+    const files = read.owners
+      .filter(({ count }) => count > 0)
+      .map(({ owner, chunks }) => ({ folder: ownerDirectory(snapshot.archive.folder, owner.name), chunks }))
+    this.#uncommitted = files.map(({ folder }) => folder)
+    this.#lease.store(snapshot, { files, size: read.size }, (error, stored) => {
+      if (this.#lease.job === null) return this.#done()
+      if (error !== null) return this.#fail(error.message)
+      let at = 0
+      const written = read.owners.map((one): WrittenOwner => {
+        const file = one.count === 0 ? undefined : stored.files[at++]
+        if (file !== undefined && 'failure' in file) return { read: one, file: null, failure: file.failure }
+        return { read: one, file: file ?? null, failure: null }
+      })
+      this.#commit(snapshot, found, written, stored.holders)
     })
   }
 

@@ -20,7 +20,6 @@ import type { Callback } from '../../../storage/disk.ts'
 import { eachInSeries } from '../../../storage/steps.ts'
 import { manifestText } from '../manifest.ts'
 import { ownerDirectory } from '../paths.ts'
-import { reconcileDirectory } from '../reconcile.ts'
 import type { ReconcilerOptions } from '../shared-reconciler.ts'
 import { findOwnerDirectories, isOwnerDirectory, ownerOfDirectory } from './owner-directories.ts'
 
@@ -76,7 +75,8 @@ export class OwnersReconciler {
   }
 
   hasFailed(folder: string): boolean {
-    return (this.#folders.get(folder)?.failed.size ?? 0) > 0
+    const folders = this.#folders.get(folder)
+    return folders !== undefined && (folders.failed.size > 0 || (!folders.isWhole && folders.retryAtMs > 0))
   }
 
   /** A file was added to an owner's directory and may have become an orphan. */
@@ -126,16 +126,17 @@ export class OwnersReconciler {
 
   #takeChanges(nowMs: number): void {
     const { parquet } = this.#options.tables
+    const { destination } = this.#options
     const { changedDirectories } = parquet
     if (this.#losses !== changedDirectories.losses) this.#folders.clear()
     this.#losses = changedDirectories.losses
-    const changes = changedDirectories.take()
+    const changes = changedDirectories.take((folder) => destination.has(folder))
     for (const folder of this.#folders.keys())
       if (parquet.directory(folder) === null) this.#folders.delete(folder)
     const isRetry = nowMs >= this.#retryMs
     if (isRetry) this.#retryMs = Number.POSITIVE_INFINITY
     for (const { folder, tableId } of parquet.directories) {
-      if (!isPerOwner(folder)) continue
+      if (!isPerOwner(folder) || !destination.has(folder)) continue
       let folders = this.#folders.get(folder)
       if (folders?.tableId !== tableId) {
         folders = {
@@ -185,7 +186,9 @@ export class OwnersReconciler {
     const { group, tables } = this.#options
     const { tableId, failed } = folders
     const path = ownerDirectory(folder, owner)
+    // These are taken before the reads, or a file that is committed meanwhile would look like an orphan.
     const former = tables.parquet.directory(folder)
+    const writing = tables.parquet.flushOf(tableId)?.file ?? -1
     const end = (problem: Error | null): void => {
       if (problem !== null) {
         failed.add(owner)
@@ -212,9 +215,8 @@ export class OwnersReconciler {
         const [user = owner] = owner.split('\x01')
         const text = held === null ? '' : manifestText({ table, user, ...held }, files)
         const manifest = held === null ? null : { version: held.version, text }
-        const writing = tables.parquet.flushOf(tableId)?.file ?? -1
-        const order = { folder: path, next: archive.next, writing, files, manifest }
-        reconcileDirectory(this.#options, order, (problem) => {
+        const order = { folder: path, next: former?.next ?? 0, writing, files, manifest }
+        this.#options.destination.reconcile(order, (problem) => {
           if (problem !== null || held !== null) end(problem)
           else this.#removeFolder(archive, path, done)
         })
@@ -224,7 +226,7 @@ export class OwnersReconciler {
 
   /** Reconciles the directories of all owners with files, and then clears the orphaned directories. */
   #reconcileAll(folder: string, folders: TableDirectories, done: Callback): void {
-    const { root, group, tables } = this.#options
+    const { destination, group, tables } = this.#options
     const { parquet, catalogue } = tables
     const { tableId } = folders
     const archive = parquet.directory(folder)
@@ -260,7 +262,7 @@ export class OwnersReconciler {
         done(problem)
       })
     }
-    findOwnerDirectories(root, folder, (error, paths) => {
+    findOwnerDirectories(destination, folder, (error, paths) => {
       if (error !== null) return done(error)
       for (const path of paths) left.add(path)
       if (catalogue.tableById(tableId) === null) clear()
@@ -281,7 +283,7 @@ export class OwnersReconciler {
       files: [],
       manifest: isShared ? 'any' : null,
     } as const
-    reconcileDirectory(this.#options, order, (error) => {
+    this.#options.destination.reconcile(order, (error) => {
       if (error !== null || isShared) done(error)
       else this.#removeFolder(archive, path, done)
     })
@@ -289,7 +291,7 @@ export class OwnersReconciler {
 
   /** Even an empty directory reveals a user name. It stays during a flush, which may be about to write to it. */
   #removeFolder({ tableId, folder }: ExportDirectory, path: string, done: Callback): void {
-    const { root, tables } = this.#options
+    const { destination, tables } = this.#options
     if (tableId !== 0 && tables.parquet.flushOf(tableId)?.state === 'running') {
       this.#dirty.add(path)
       return done(null)
@@ -298,6 +300,6 @@ export class OwnersReconciler {
     const named = parts.slice(folder.split('/').findIndex(isPerOwner))
     const paths = named.map((_, i) => parts.slice(0, parts.length - i).join('/'))
     // A directory that is not empty holds other data, and stays.
-    eachInSeries(paths, (each, next) => root.removeDirectory(each, () => next(null)), done)
+    eachInSeries(paths, (each, next) => destination.removeDirectory(each, () => next(null)), done)
   }
 }

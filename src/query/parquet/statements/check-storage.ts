@@ -32,32 +32,34 @@ const COLUMNS: readonly ResultColumn[] = (
 export const checkStorage: SchemaRunner<'check storage'> = (host, call, { storage: name, at }, done) => {
   const storage = host.group.state.tables.parquet.storage(name)
   if (storage === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name], at)
-  const { root } = filesOf(host)
   const { clock } = host
   const startedMs = clock.monotonicMs()
-  root.probeDirectory(storage.folder, ({ can, space, error }) => {
-    const { written, read, listed, removed } = can
-    const all = [written, read, listed, removed]
-    const status = all.every(Boolean) ? 'healthy' : all.some(Boolean) ? 'degraded' : 'unreachable'
-    const latencyMs = Math.round(clock.monotonicMs() - startedMs)
-    const total = space?.totalBytes ?? null
-    const used = space === null ? null : space.totalBytes - space.freeBytes
-    const testedAt = Math.floor(clock.wallMs()) * 1_000
-    const row: readonly Value[] = [
-      storage.name,
-      status,
-      read,
-      written,
-      listed,
-      removed,
-      latencyMs,
-      total,
-      used,
-      error?.message ?? null,
-      testedAt,
-    ]
-    const sink = call.rows(COLUMNS)
-    sink.add(row)
-    done({ kind: 'result', result: { kind: 'rows', columns: COLUMNS, sink, count: 1 } })
-  })
+  filesOf(host)
+    .destinationOf(storage.folder)
+    .probe(storage.folder, ({ can, space, error }) => {
+      const { written, read, listed, removed } = can
+      const all = [written, read, listed, removed]
+      const status =
+        all.every(Boolean) && error === null ? 'healthy' : all.some(Boolean) ? 'degraded' : 'unreachable'
+      const latencyMs = Math.round(clock.monotonicMs() - startedMs)
+      const total = space?.totalBytes ?? null
+      const used = space === null ? null : space.totalBytes - space.freeBytes
+      const testedAt = Math.floor(clock.wallMs()) * 1_000
+      const row: readonly Value[] = [
+        storage.name,
+        status,
+        read,
+        written,
+        listed,
+        removed,
+        latencyMs,
+        total,
+        used,
+        error?.message ?? null,
+        testedAt,
+      ]
+      const sink = call.rows(COLUMNS)
+      sink.add(row)
+      done({ kind: 'result', result: { kind: 'rows', columns: COLUMNS, sink, count: 1 } })
+    })
 }

@@ -46,7 +46,7 @@ describe('storages', () => {
         path,
       )
     }
-    assert.throws(() => run("CREATE STORAGE s TYPE 's3' BUCKET 'b'"), /type 's3' is not supported/)
+    assert.throws(() => run("CREATE STORAGE s TYPE 's3' BUCKET 'b'"), /started with --storage-s3/)
     assert.throws(
       () => run("CREATE STORAGE s PATH 'a' SHARED_TABLES_TEMPLATE '../{tableName}'"),
       /SHARED_TABLES_TEMPLATE/,

@@ -1,4 +1,4 @@
-/** CREATE, ALTER and DROP STORAGE. A storage is a directory under the storage root of each node. */
+/** CREATE, ALTER and DROP STORAGE. A storage is a directory under each node's storage root, or under its S3 prefix. */
 
 import { internalCommands } from '../../../engine/commands/command-table.ts'
 import { encodeStorageChange, type StorageChange, tablesIn } from '../../../engine/tables/parquet/commands.ts'
@@ -6,20 +6,23 @@ import type { StorageDefinition } from '../../../engine/tables/parquet/definitio
 import { LOCAL_STORAGE, SHARED_TEMPLATE, USER_TEMPLATE } from '../../../engine/tables/parquet/export-state.ts'
 import { must } from '../../../lib/assert.ts'
 import { limits } from '../../../protocol/limits.ts'
+import { MAINTENANCE_LEVEL } from '../../../sql/environment.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { OptionSyntax, StatementSyntax } from '../../../sql/parser/syntax.ts'
-import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../../host.ts'
+import { failed, type QueryHost, refusedWith, type StatementCall, type StatementOutcome } from '../../host.ts'
 import { confirmSchema, messageResult, type SchemaRunner, submit } from '../../schema/runner.ts'
 import type { ParquetExport } from '../parquet-export.ts'
-import { directoryProblem, relativeTo, templateProblem } from '../paths.ts'
+import { directoryProblem, isInBucket, relativeTo, templateProblem } from '../paths.ts'
 
 type Done = (outcome: StatementOutcome) => void
 type StorageSyntax = Extract<StatementSyntax, { readonly kind: 'create storage' | 'alter storage' }>
 
 const NAME = /^[A-Za-z0-9_-]{1,64}$/
 const TEXT_MAX = 1_000
-const FILESYSTEM_ONLY =
-  'a storage is a directory on each node: use TYPE filesystem with a PATH under --storage-root'
+const TYPES_HINT =
+  'use TYPE filesystem with a PATH under --storage-root, or TYPE s3 with a BUCKET under --storage-s3'
+const CONFIGURATION_HINT =
+  "omit it: the endpoint and credentials come from each node's AWS_* environment variables"
 
 export function createStorage(
   host: QueryHost,
@@ -46,13 +49,22 @@ export function createStorage(
   const defaults = { title: name.text, description: '', folder: '', createdMs: 0, updatedMs: 0 }
   const templates = { sharedTemplate: SHARED_TEMPLATE, userTemplate: USER_TEMPLATE }
   const first = { ...defaults, ...templates, name: name.text.toLowerCase() }
-  const { root } = filesOf(host)
-  const storage = options.reduce((made, option) => withOption(made, option, root.path), first)
-  if (!options.some((option) => isPathOption(option.name))) {
-    throw new SqlFailure('INVALID_STORAGE', [name.text, "PATH '…' is required"], at)
+  const files = filesOf(host)
+  const described = options.reduce(withOption, first)
+  const isS3 = options.findLast((option) => option.name === 'type')?.value.toLowerCase() === 's3'
+  if (isS3 && call.environment.clusterVersion < MAINTENANCE_LEVEL) return done(refusedWith('UPGRADING'))
+  const fail = (text: string, position: number): never => {
+    throw new SqlFailure('INVALID_STORAGE', [first.name, text], position)
   }
-  // The storage is accepted only if its directory can be created.
-  root.folder(storage.folder, (error) => {
+  const path =
+    options.findLast((option) => isPathOption(option.name)) ??
+    fail(`${isS3 ? 'BUCKET' : 'PATH'} '…' is required`, at)
+  const refuse = (text: string): never => fail(text, path.at)
+  const folder = isS3
+    ? bucketDirectory(path, files.bucket.location, refuse)
+    : localDirectory(path, files.root.path, refuse)
+  const storage = { ...described, folder }
+  files.destinationOf(folder).prepare(folder, (error) => {
     if (error === null) return change(host, call, { storage, isRemoved: false, replacedMs: 0 }, created, done)
     const failure = new SqlFailure('STORAGE_UNUSABLE', [name.text, error.message], at)
     done(failed(failure))
@@ -71,7 +83,12 @@ export function alterStorage(
   if (moved !== undefined) {
     throw new SqlFailure('INVALID_STORAGE', [name.text, 'the path cannot be changed'], moved.at)
   }
-  const storage = options.reduce((made, option) => withOption(made, option, ''), before)
+  const { type } = filesOf(host).destinationOf(before.folder)
+  const retyped = options.find((option) => option.name === 'type' && option.value.toLowerCase() !== type)
+  if (retyped !== undefined) {
+    throw new SqlFailure('INVALID_STORAGE', [name.text, 'the type cannot be changed'], retyped.at)
+  }
+  const storage = options.reduce(withOption, before)
   const altered = messageResult(`Storage '${name.text}' altered successfully`)
   change(host, call, { storage, isRemoved: false, replacedMs: before.updatedMs }, altered, done)
 }
@@ -111,48 +128,73 @@ function change(
 }
 
 function isPathOption(option: string): boolean {
-  return option === 'path' || option === 'base_directory'
+  return option === 'path' || option === 'base_directory' || option === 'bucket'
 }
 
 /** Absolute paths must begin with `root`. */
-function withOption(
-  storage: StorageDefinition,
-  { name, value, at }: OptionSyntax,
-  root: string,
-): StorageDefinition {
+function localDirectory({ name, value }: OptionSyntax, root: string, fail: (text: string) => never): string {
+  if (name === 'bucket' || isInBucket(value)) fail("a bucket requires TYPE 's3'")
+  const folder = relativeTo(root, value) ?? fail(`'${value}' is outside the storage root ${root}`)
+  const problem = directoryProblem(folder)
+  return problem === null ? folder : fail(`invalid path '${value}': ${problem}`)
+}
+
+/** The errors do not repeat the value, because a URL may contain a password. */
+function bucketDirectory(
+  { value }: OptionSyntax,
+  location: string | null,
+  fail: (text: string) => never,
+): string {
+  if (location === null) return fail('TYPE s3 requires that the nodes are started with --storage-s3')
+  const url = withoutTrailingSlashes(isInBucket(value) ? value : `s3://${value}`)
+  if (url === location) return url
+  if (url.startsWith(`${location}/`) && directoryProblem(url.slice(location.length + 1)) === null) return url
+  return fail(
+    `the bucket must be '${location}' (--storage-s3), or a directory below it whose name consists of letters, digits, '_', '-' and '.'`,
+  )
+}
+
+function withoutTrailingSlashes(path: string): string {
+  return path.replace(/\/+$/, '')
+}
+
+/** Validates an option, and applies it unless it is part of the storage's location. */
+function withOption(storage: StorageDefinition, { name, value, at }: OptionSyntax): StorageDefinition {
   const fail = (text: string): never => {
     throw new SqlFailure('INVALID_STORAGE', [storage.name, text], at)
   }
   if (value.length > TEXT_MAX) fail(`${name.toUpperCase()} is longer than ${TEXT_MAX} characters`)
   switch (name) {
     case 'type':
-      if (value.toLowerCase() === 'filesystem') return storage
-      throw new SqlFailure('NOT_SUPPORTED', [`storage type '${value}'`, FILESYSTEM_ONLY], at)
+      if (['filesystem', 's3'].includes(value.toLowerCase())) return storage
+      throw new SqlFailure('NOT_SUPPORTED', [`storage type '${value}'`, TYPES_HINT], at)
     case 'path':
-    case 'base_directory': {
-      const folder = relativeTo(root, value) ?? fail(`'${value}' is outside the storage root ${root}`)
-      const problem = directoryProblem(folder)
-      return problem === null ? { ...storage, folder } : fail(`invalid path '${value}': ${problem}`)
-    }
+    case 'base_directory':
+    case 'bucket':
+    // KalamDB ignores the region too.
+    case 'region':
+      return storage
     case 'name':
       return { ...storage, title: value }
     case 'description':
       return { ...storage, description: value }
     case 'shared_tables_template': {
-      const problem = templateProblem(value, '{tableName}')
+      const template = withoutTrailingSlashes(value)
+      const problem = templateProblem(template, '{tableName}')
       return problem === null
-        ? { ...storage, sharedTemplate: value }
+        ? { ...storage, sharedTemplate: template }
         : fail(`SHARED_TABLES_TEMPLATE: ${problem}`)
     }
     case 'user_tables_template': {
-      const problem = templateProblem(value, '{userId}')
-      return problem === null ? { ...storage, userTemplate: value } : fail(`USER_TABLES_TEMPLATE: ${problem}`)
+      const template = withoutTrailingSlashes(value)
+      const problem = templateProblem(template, '{userId}')
+      return problem === null
+        ? { ...storage, userTemplate: template }
+        : fail(`USER_TABLES_TEMPLATE: ${problem}`)
     }
-    case 'bucket':
-    case 'region':
     case 'credentials':
     case 'config':
-      throw new SqlFailure('NOT_SUPPORTED', [`storage option ${name.toUpperCase()}`, FILESYSTEM_ONLY], at)
+      throw new SqlFailure('NOT_SUPPORTED', [`storage option ${name.toUpperCase()}`, CONFIGURATION_HINT], at)
     default:
       return fail(`unknown option ${name.toUpperCase()}`)
   }

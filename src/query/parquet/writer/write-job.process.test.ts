@@ -22,7 +22,7 @@ import { COLUMN_TYPES, pick, randomValue } from '../../../testing/sql/random-val
 import { tableOf } from '../../../testing/sql/tables.ts'
 import { RowBatch } from './row-batch.ts'
 import { parquetJobs } from './write-job.ts'
-import { WRITE_EACH_JOB, WRITE_JOB, type WrittenFile } from './write-spec.ts'
+import { type EachWritten, WRITE_EACH_JOB, type WrittenFile } from './write-spec.ts'
 
 /** Adds a row. `values` are in the order of the column ids. */
 function addRow(batch: RowBatch, table: TableDefinition, values: readonly Value[], seq: number): void {
@@ -37,11 +37,15 @@ function write(
   disk = new SimDisk(new SimWorld(1), 'd'),
 ): WrittenFile {
   disk.folders.makeFolder('f')
-  const spec = structuredClone({ kind: WRITE_JOB, path: 'f/a.parquet', table, chunks: batch.chunks })
-  const job = parquetJobs[WRITE_JOB]?.(spec as never, disk.jobDisk()) as Generator<void, WrittenFile>
+  const files = [{ path: 'f/a.parquet', chunks: batch.chunks }]
+  const spec = structuredClone({ kind: WRITE_EACH_JOB, table, files })
+  const job = parquetJobs[WRITE_EACH_JOB]?.(spec as never, disk.jobDisk()) as Generator<void, [EachWritten]>
   for (;;) {
     const step = job.next()
-    if (step.done === true) return step.value
+    if (step.done !== true) continue
+    const [written] = step.value
+    if ('failure' in written) throw new Error(written.failure)
+    return written
   }
 }
 
@@ -124,7 +128,7 @@ describe('a Parquet file', () => {
         syncFolder: (folder) => jobs.syncFolder(folder),
       }
     }
-    assert.throws(() => write(table, batch, disk), { code: 'CORRUPT' })
+    assert.throws(() => write(table, batch, disk), /CORRUPT/)
     assert.ok(!disk.folders.paths().some((path) => path.endsWith('.parquet')))
   })
 

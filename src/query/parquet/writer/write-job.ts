@@ -22,11 +22,13 @@ import { checkFile, checkGroup } from './read-back.ts'
 import { type BatchChunk, rowsOf } from './row-batch.ts'
 import {
   type EachWritten,
+  ENCODE_EACH_JOB,
+  type EncodedFile,
+  type EncodeEachSpec,
+  type FileToWrite,
   TEMP_SUFFIX,
   WRITE_EACH_JOB,
-  WRITE_JOB,
   type WriteEachSpec,
-  type WriteSpec,
   type WrittenFile,
 } from './write-spec.ts'
 
@@ -42,14 +44,17 @@ const STATS_LENGTH_MAX = 8 * 1024 * 1024
 /** Rows column by column, in the order of the file's columns. */
 export type RowGroupValues = readonly PhysicalValue[][]
 
-function* writeFile(spec: WriteSpec, disk: JobDisk): JobGenerator<WrittenFile> {
-  const { path } = spec
+function* writeFile(
+  table: TableDefinition,
+  { path, chunks }: FileToWrite,
+  disk: JobDisk,
+): JobGenerator<WrittenFile> {
   const unfinished = `${path}${TEMP_SUFFIX}`
   removeIfPresent(disk, unfinished)
   const file = disk.open(unfinished, 'create')
   let written: WrittenFile
   try {
-    written = yield* fill(spec, file)
+    written = yield* fill(table, chunks, file)
   } finally {
     file.close()
   }
@@ -60,23 +65,42 @@ function* writeFile(spec: WriteSpec, disk: JobDisk): JobGenerator<WrittenFile> {
 
 function* writeEach({ table, files }: WriteEachSpec, disk: JobDisk): JobGenerator<readonly EachWritten[]> {
   const written: EachWritten[] = []
-  let length = 0
   for (const file of files) {
     try {
-      const one = yield* writeFile({ kind: WRITE_JOB, table, ...file }, disk)
-      length += one.stats.length
-      written.push(length <= STATS_LENGTH_MAX ? one : { ...one, stats: '{}' })
+      written.push(yield* writeFile(table, file, disk))
     } catch (error) {
       if (!(error instanceof Error) || isBug(error)) throw error
       written.push({ failure: error.message })
     }
     yield
   }
-  return written
+  return withBoundedStats(written)
+}
+
+function* encodeEach({ table, files }: EncodeEachSpec): JobGenerator<readonly EncodedFile[]> {
+  const encoded: EncodedFile[] = []
+  for (const chunks of files) {
+    const file = new MemoryFile(`the Parquet file of ${table.namespace}.${table.name}`)
+    const written = yield* fill(table, chunks, file)
+    encoded.push({ ...written, data: new Uint8Array(file.read(0, file.size())).buffer })
+  }
+  return withBoundedStats(encoded)
+}
+
+function withBoundedStats<Outcome extends EachWritten>(outcomes: readonly Outcome[]): Outcome[] {
+  let length = 0
+  return outcomes.map((one) => {
+    if ('stats' in one) length += one.stats.length
+    return length <= STATS_LENGTH_MAX ? one : { ...one, stats: '{}' }
+  })
 }
 
 /** Writes the file, syncs it and verifies it. */
-function* fill({ path, table, chunks }: WriteSpec, file: JobFile): JobGenerator<WrittenFile> {
+function* fill(
+  table: TableDefinition,
+  chunks: readonly BatchChunk[],
+  file: JobFile,
+): JobGenerator<WrittenFile> {
   const columns = columnsOf(table)
   const schema = schemaOf(columns)
   const out = new FileOutput(file)
@@ -95,7 +119,13 @@ function* fill({ path, table, chunks }: WriteSpec, file: JobFile): JobGenerator<
     const offset = out.size
     parquet.write({ columnData, rowGroupSize: seqs.length })
     const bytes = out.drain()
-    checkGroup(path, parquet.row_groups.at(-1) as RowGroup, { schema, columns }, { bytes, offset }, group)
+    checkGroup(
+      file.path,
+      parquet.row_groups.at(-1) as RowGroup,
+      { schema, columns },
+      { bytes, offset },
+      group,
+    )
     yield
   }
   parquet.finish()
@@ -107,7 +137,35 @@ function* fill({ path, table, chunks }: WriteSpec, file: JobFile): JobGenerator<
   return { bytes: out.size, checksum: out.checksum, rows, lowestSeq, highestSeq, stats }
 }
 
-export const parquetJobs: JobCatalog = { [WRITE_JOB]: writeFile, [WRITE_EACH_JOB]: writeEach }
+export const parquetJobs: JobCatalog = { [WRITE_EACH_JOB]: writeEach, [ENCODE_EACH_JOB]: encodeEach }
+
+/** A file in memory that is only appended to. */
+class MemoryFile implements JobFile {
+  readonly path: string
+  readonly #parts: Buffer[] = []
+
+  constructor(path: string) {
+    this.path = path
+  }
+
+  read(offset: number, length: number): Buffer {
+    return Buffer.concat(this.#parts).subarray(offset, offset + length)
+  }
+
+  write(_offset: number, bytes: Buffer): void {
+    this.#parts.push(bytes)
+  }
+
+  sync(): number {
+    return 0
+  }
+
+  size(): number {
+    return this.#parts.reduce((sum, { length }) => sum + length, 0)
+  }
+
+  close(): void {}
+}
 
 /** Buffers the output of the Parquet writer and appends it to the file. */
 class FileOutput {

@@ -6,21 +6,30 @@ import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import type { JobSpec } from '../../../storage/jobs.ts'
 import type { BatchChunk } from './row-batch.ts'
 
-export const WRITE_JOB = 'files.write'
 export const WRITE_EACH_JOB = 'files.writeEach'
+export const ENCODE_EACH_JOB = 'files.encodeEach'
 /** The suffix of a file's name until the file is complete. */
 export const TEMP_SUFFIX = '.tmp'
 
-export interface WriteSpec extends JobSpec {
+export interface FileToWrite {
   readonly path: string
-  readonly table: TableDefinition
   readonly chunks: readonly BatchChunk[]
 }
 
 /** Writes several files of one table, which fail independently. The job returns an EachWritten for each. */
 export interface WriteEachSpec extends JobSpec {
   readonly table: TableDefinition
-  readonly files: readonly Pick<WriteSpec, 'path' | 'chunks'>[]
+  readonly files: readonly FileToWrite[]
+}
+
+/** Makes several files of one table in memory. The job returns an EncodedFile for each. */
+export interface EncodeEachSpec extends JobSpec {
+  readonly table: TableDefinition
+  readonly files: readonly (readonly BatchChunk[])[]
+}
+
+export interface EncodedFile extends WrittenFile {
+  readonly data: ArrayBuffer
 }
 
 /** `failure` is the reason why the file was not written. */
