@@ -58,7 +58,8 @@ describe('scripts/cluster.sh --local', () => {
     assert.match((await script(['sql', '2'], 'SELECT 41 + 1;\n')).output, /42/)
   })
 
-  test('asks before it removes data, and keeps it when stopped', async () => {
+  test('case 127 of KalamDB: clean asks first and leaves an empty cluster, while stop keeps the data', async () => {
+    assert.match((await script(['sql', '1'], 'CREATE NAMESPACE old;\n')).output, /created successfully/)
     const refused = await script(['clean'], 'n\n')
     assert.deepEqual([refused.status, refused.output], [1, 'cluster.sh: nothing was removed\n'])
     assert.equal((await script(['stop'])).status, 0)
@@ -67,6 +68,8 @@ describe('scripts/cluster.sh --local', () => {
     const agreed = await script(['clean'], 'y\n')
     assert.equal(agreed.status, 0, agreed.output)
     assert.ok(!existsSync(join(folder, 'data', 'node1')))
+    assert.equal((await script(['start'])).status, 0)
+    assert.match((await script(['sql', '1'], 'USE old;\n')).output, /'old' (not found|does not exist)/)
   })
 
   test('says what it wanted when it is misused', async () => {

@@ -19,7 +19,7 @@ function todo(id: number, title: string): Record<string, unknown> {
   return { id: `${id}`, title, done: false }
 }
 
-test("a program made for KalamDB's client goes on at another node when its own dies", async () => {
+test("case 134: a program for KalamDB's client continues at another node when its own dies", async () => {
   await withCluster({}, async (cluster) => {
     const leader = await cluster.leader()
     const [own, other] = cluster.others(leader) as [NodeProcess, NodeProcess]
