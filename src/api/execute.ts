@@ -18,6 +18,7 @@ import type { Accounts, LiveAccount } from './accounts.ts'
 import type { Backends } from './backends.ts'
 import type { BackupMetrics } from './backup-metrics.ts'
 import type { BlockingApi } from './blocking.ts'
+import type { FileService } from './files.ts'
 import type { ListingDone, ListingOptions } from './listing.ts'
 import type { LiveQueries } from './live.ts'
 import type { MachineMetrics } from './machine-metrics.ts'
@@ -279,6 +280,7 @@ export interface Executor {
   execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void
   /** SQL. */
   readonly sql: SqlExecutor
+  readonly fileStore: FileService
   readonly accounts: Accounts
   readonly live: LiveQueries
   readonly backends: Backends

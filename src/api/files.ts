@@ -9,7 +9,7 @@ import type { StatementError } from './sql.ts'
 
 export interface FileService {
   /** Begins the upload of one request. The caller must close it. */
-  upload(options: Pick<ExecuteOptions, 'principal'>): Upload
+  upload(): Upload
   /** A linearizable read with the privileges of reading the file's row. */
   open(request: FileRequest, options: ExecuteOptions, done: (file: FileReader | StatementError) => void): void
 }

@@ -5,6 +5,7 @@ import type { Group } from '../api/group.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Random } from '../lib/random.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
+import { FileStore } from '../query/files/file-store.ts'
 import type { QueryHost } from '../query/host.ts'
 import { LiveHub } from '../query/live/live-hub.ts'
 import { HolderRegistry } from '../query/locks/holder-registry.ts'
@@ -25,7 +26,7 @@ export interface GroupServicesOptions {
   /** For the timeouts of blocked clients. Default: `clock`. */
   readonly blockingClock?: Clock
   readonly scheduler: Scheduler
-  /** For salts and token keys. */
+  /** For salts, token keys and the ids of files. */
   readonly random: Random
   readonly passwordWork: PasswordHasher
   readonly watchHistoryBytes: number
@@ -43,6 +44,7 @@ export class GroupServices {
   readonly listings: Listings
   readonly accounts: AccountService
   readonly sql: QueryService
+  readonly fileStore: FileStore
   readonly live: LiveHub
   readonly waiting: BlockedClients
   readonly holders: HolderRegistry
@@ -70,6 +72,7 @@ export class GroupServices {
       onBug,
     }
     this.sql = new QueryService(host)
+    this.fileStore = new FileStore(host, random)
     this.live = new LiveHub(host)
     this.waiting = new BlockedClients(blockingHost(group, blockingClock))
     for (const listener of [this.watches, this.accounts, this.live, this.waiting, holders])

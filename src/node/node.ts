@@ -17,6 +17,7 @@ import type {
   RandomKeyRange,
   Session,
 } from '../api/execute.ts'
+import type { FileService } from '../api/files.ts'
 import type { ListingDone, ListingOptions } from '../api/listing.ts'
 import type { LiveQueries } from '../api/live.ts'
 import type { SqlExecutor } from '../api/sql.ts'
@@ -66,6 +67,7 @@ export class Node implements Executor {
   readonly commands = commandTable
   readonly scheduler: Scheduler
   readonly sql: SqlExecutor
+  readonly fileStore: FileService
   readonly accounts: Accounts
   readonly live: LiveQueries
   readonly waiting: BlockingApi
@@ -132,6 +134,7 @@ export class Node implements Executor {
         }),
     })
     this.sql = this.#services.sql
+    this.fileStore = this.#services.fileStore
     this.accounts = this.#services.accounts
     this.live = this.#services.live
     this.waiting = this.#services.waiting

@@ -367,7 +367,8 @@ function authorizeObjectUse(
   throw new SqlFailure('NOT_PERMITTED', [what], at)
 }
 
-function authorizeTableUse(
+/** Throws SqlFailure. */
+export function authorizeTableUse(
   role: AccountRole,
   table: TableDefinition,
   use: TableUse['use'],

@@ -27,16 +27,15 @@ interface Impersonated {
 /** Keyed by user name. */
 export type ImpersonatedUsers = ReadonlyMap<string, Impersonated>
 
-/** Looks up every user that the statements name, provided that the caller may impersonate at all. */
+/** Looks up the users, provided that the caller may impersonate at all. */
 export function findImpersonatedUsers(
   accounts: Accounts,
-  statements: readonly ParsedStatement[],
+  named: readonly string[],
   caller: Actor | null,
   options: ExecuteOptions,
   done: (targets: ImpersonatedUsers, error: StatementError | null) => void,
 ): void {
   const targets = new Map<string, Impersonated>([['root', { owner: 'root', role: 'system', account: null }]])
-  const named = statements.filter(({ statement }) => statement.kind === 'execute as').map(impersonatedName)
   const names = caller === null || caller.role === 'user' ? [] : [...new Set(named)]
   const fail = (name: string, problem: string): void =>
     done(targets, { kind: 'sql', failure: new SqlFailure('INVALID_USER', [name, problem]) })
@@ -64,9 +63,8 @@ export function impersonatedName({ statement, literals }: ParsedStatement): stri
   return name?.kind === 'text' ? name.text : ''
 }
 
-/** The statement to execute, and the user that it runs as. */
-export interface EffectiveStatement {
-  readonly parsed: ParsedStatement
+/** The user that a statement or a download runs as. */
+export interface Impersonation {
   readonly actor: Actor
   /** Null if the caller runs it as themselves. */
   readonly note: AuditNote | null
@@ -74,7 +72,11 @@ export interface EffectiveStatement {
   readonly subject: Account | null
 }
 
-/** Throws SqlFailure if the caller may not impersonate that user. */
+export interface EffectiveStatement extends Impersonation {
+  readonly parsed: ParsedStatement
+}
+
+/** Throws SqlFailure if the caller may not impersonate the user that the statement names. */
 export function effectiveStatement(
   parsed: ParsedStatement,
   caller: Actor,
@@ -83,16 +85,24 @@ export function effectiveStatement(
 ): EffectiveStatement {
   const { statement } = parsed
   if (statement.kind !== 'execute as') return { parsed, actor: caller, note: null, subject: null }
-  const name = impersonatedName(parsed)
   const own = { ...parsed, statement: statement.statement }
-  if (name === caller.user)
-    return { parsed: own, actor: { ...caller, role: 'user' }, note: null, subject: null }
+  return { parsed: own, ...impersonation(impersonatedName(parsed), caller, targets, address, statement.at) }
+}
+
+/** Throws SqlFailure if the caller may not impersonate that user. */
+export function impersonation(
+  name: string,
+  caller: Actor,
+  targets: ImpersonatedUsers,
+  address: string,
+  at = -1,
+): Impersonation {
+  if (name === caller.user) return { actor: { ...caller, role: 'user' }, note: null, subject: null }
   const target = targets.get(name)
   if (target === undefined || !isAtLeast(caller.role, target.role)) {
-    throw new SqlFailure('CANNOT_ACT_AS', [caller.role, name], statement.at)
+    throw new SqlFailure('CANNOT_ACT_AS', [caller.role, name], at)
   }
   return {
-    parsed: own,
     actor: { user: name, owner: target.owner, role: 'user', revision: caller.revision },
     note: noteOf('EXECUTE_AS_USER', caller.user, name, address),
     subject: target.account,

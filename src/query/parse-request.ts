@@ -12,12 +12,15 @@ import { parse, parseCounted } from '../sql/parser/parse.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import { extentOf } from '../sql/types/value.ts'
 import { atStatement } from './effect.ts'
+import { type FileTarget, withFiles } from './files/placeholders.ts'
 import type { ResultType } from './session/result-type.ts'
 
 export interface RequestStatement extends ParsedStatement {
   /** The values of its $1, $2 and so on. */
   readonly values: readonly ParameterValue[]
   readonly resultType?: ResultType | undefined
+  /** The columns that it assigns uploaded files to. */
+  readonly fileTargets?: readonly FileTarget[]
 }
 
 export const ENDS: ReadonlySet<string> = new Set(['commit', 'rollback'])
@@ -34,8 +37,9 @@ const IN_BATCH: ReadonlySet<string> = new Set([
 /** Throws SqlFailure, or a TransactionFailure for a statement of a batch. */
 export function parseRequest(request: SqlRequest): readonly RequestStatement[] {
   checkSizes(request.batch ?? [request])
-  const { batch, dialect } = request
-  return batch === undefined ? parseText(request, dialect) : parseBatch(batch, dialect)
+  const { batch, dialect, files } = request
+  const statements = batch === undefined ? parseText(request, dialect) : parseBatch(batch, dialect)
+  return files === undefined ? statements : withFiles(statements, files, request.transaction !== undefined)
 }
 
 /** Parses the text of a PostgreSQL message. Throws SqlFailure. */

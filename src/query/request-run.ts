@@ -40,6 +40,7 @@ import {
   type ImpersonatedUsers,
   impersonatedName,
 } from './execute-as.ts'
+import { checkFileTargets } from './files/placeholders.ts'
 import {
   failed,
   type QueryHost,
@@ -192,7 +193,8 @@ export class RequestRun {
 
   #findImpersonated(statements: readonly ParsedStatement[], fail: OnOutcome, then: () => void): void {
     if (statements.every(({ statement }) => statement.kind !== 'execute as')) return then()
-    findImpersonatedUsers(this.#host.accounts, statements, this.#actor, this.#options, (targets, error) => {
+    const names = statements.filter(({ statement }) => statement.kind === 'execute as').map(impersonatedName)
+    findImpersonatedUsers(this.#host.accounts, names, this.#actor, this.#options, (targets, error) => {
       this.#impersonated = new Map([...this.#impersonated, ...targets])
       if (error === null) then()
       else fail({ kind: 'error', error })
@@ -484,7 +486,7 @@ export class RequestRun {
 
   #call(
     { parsed, actor, note: acting }: EffectiveStatement,
-    { values, resultType }: RequestStatement,
+    { values, resultType, fileTargets }: RequestStatement,
   ): StatementCall {
     const { session, control, describe } = this.#scope
     if (session.isReadOnly && describe === null && isChange(parsed))
@@ -493,6 +495,7 @@ export class RequestRun {
     const { address = '', isRootOpen = false, isSecure = false } = this.#request
     const environment = this.#environment()
     const about = { actor: actor.user, address, catalogue, environment, namespace: this.#namespace }
+    if (fileTargets !== undefined) checkFileTargets(fileTargets, about)
     const note = acting === null ? auditNoteOf(parsed.statement, about) : encodeNote(acting)
     return {
       parsed,

@@ -22,6 +22,7 @@ import { kinds, ownerAt, type StorageKeyRange, TableKeyspace } from '../../sql/r
 import { isOwned } from '../../sql/schema/definition.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { unlinkOwner } from '../files/file-links.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'
 import { cancelSweep } from '../owners/retention-queue.ts'
 import type { Rows } from '../state/rows.ts'
@@ -160,6 +161,8 @@ class UserPurge {
       // This comes first, because the command may reach its limit at the owner's last row.
       if (isInFiles) dropOwnerExports(this.#context, table, owner)
       cancelSweep(rows, keyspace)
+      this.left -= unlinkOwner(this.#context, table, keyspace, this.left)
+      if (this.left === 0) return false
       // Rows go last: a reader that follows the change log or an index must still find them.
       const own = keyspace.range(kinds.row)
       if (!this.#remove({ from: own.to, to: keyspace.all.to })) return false

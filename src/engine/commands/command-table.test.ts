@@ -328,6 +328,11 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     pfdebug: 353,
   },
   16: {
+    'internal|storechunk': 80,
+    'internal|renewfiles': 81,
+    'internal|discardfiles': 82,
+    'internal|removefiles': 83,
+    'internal|sweeplinks': 84,
     'internal|task': 88,
     'internal|compact': 89,
   },

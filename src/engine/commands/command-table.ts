@@ -15,6 +15,8 @@
  *
  *     50  reads key states      51  puts back popped elements   52  resolves XREAD's start ids
  *
+ *     80-84  stores, renews, discards and removes files, and sweeps their links
+ *
  *     53  puts keys under leases    54-58  grants, renews, revokes, reads and ends leases
  *
  *     62-64  takes and releases SQL locks, ends a node's holders   65  runs a write as a holder   66  ends a backfill
@@ -33,6 +35,7 @@ import { blockingCommands } from '../blocking/commands.ts'
 import { clusterCommands } from '../cluster/commands.ts'
 import { effectCommands } from '../effects/commands.ts'
 import { killLive } from '../effects/kill-live.ts'
+import { fileCommands } from '../files/commands.ts'
 import { functionCommands } from '../functions/commands.ts'
 import { kvCommands } from '../kv/commands.ts'
 import { leaseCommands } from '../leases/commands.ts'
@@ -70,6 +73,7 @@ export const internalCommands = {
   ...accountCommands,
   ...blockingCommands,
   ...leaseCommands,
+  ...fileCommands,
   ...lockCommands,
   joinLock,
   killLive,

@@ -9,6 +9,7 @@ import { namesClash } from '../../sql/schema/name-match.ts'
 import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, SchemaRefusal, TableReplacement } from '../../sql/schema/schema-change.ts'
 import type { CommandContext } from '../context.ts'
+import { scheduleLinkSweep } from '../files/file-links.ts'
 import { ATOMIC_SCHEMA_LEVEL } from '../level.ts'
 import type { ObjectLockMode } from '../locks/lock-request.ts'
 import { locksOfSchemaChange } from '../locks/schema-locks.ts'
@@ -88,6 +89,7 @@ export function replaceDefinitions(
     if (table !== null) parquet.release(table, context.stampMs, context.engineLevel)
   }
   for (const { id, after } of change.tables) parquet.alter(catalogue.tableById(id), after)
+  for (const { id } of change.tables) scheduleLinkSweep(context, catalogue.tableById(id))
   context.touch()
   context.effects.schema()
   return null

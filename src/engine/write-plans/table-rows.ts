@@ -16,6 +16,7 @@ import { isOwned, primaryKeyName } from '../../sql/schema/definition.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
+import { relinkFiles } from '../files/file-links.ts'
 import { objectLock, type RowLockMode, rowLock } from '../locks/lock-request.ts'
 import { removalMs, retentionMs, scheduleSweep } from '../owners/retention-queue.ts'
 import { countChanges } from '../tables/parquet/owner-records.ts'
@@ -251,6 +252,8 @@ export class TableRows {
       if (this.shape.table.kind === 'user') this.#countChanges(replicated, changes)
     }
     const changed = mapRows(steps, (step, at) => this.#writeNew(step) ?? (deleted[at] as ChangedRow))
+    if (replicated !== null && this.shape.hasFiles)
+      relinkFiles(replicated, this.shape.table, this.keyspace, changes)
     this.onChange?.(steps)
     return changed
   }

@@ -9,6 +9,7 @@ import {
   type StoredExpression,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
+import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { indexTypes } from '../../sql/schema/index-keys.ts'
 import { isUnvalidated, pendingView } from '../../sql/schema/pending-change.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
@@ -43,6 +44,7 @@ export interface TableShape {
   readonly required: readonly ColumnDefinition[]
   /** The columns with a maximum text length. */
   readonly bounded: readonly ColumnDefinition[]
+  readonly hasFiles: boolean
   /** The length of an array that is indexed by column id. */
   readonly size: number
   /** Whether the table has a primary key. Otherwise each row gets a hidden number as its key. */
@@ -99,6 +101,7 @@ function makeShape(table: TableDefinition): TableShape {
     columns,
     required: columns.filter(({ isNullable }) => !isNullable),
     bounded: columns.filter(({ maxLength }) => maxLength > 0),
+    hasFiles: fileColumnsOf(table).length > 0,
     size,
     hasKey: table.primaryKey.length > 0,
     keyTypes: keyTypesOf(table),

@@ -12,12 +12,13 @@ import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { NO_WRITES, type WriteSet } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import { hasLargeTransactions } from '../../sql/environment.ts'
+import { FILES_LEVEL, hasLargeTransactions } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { emptied } from '../../sql/schema/create-table.ts'
 import type { Catalogue, ForeignKeyDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { mayWrite } from '../authorization.ts'
 import { errorOf } from '../effect.ts'
@@ -38,6 +39,8 @@ export function mayBeLarge({ environment, actor }: Pick<StatementCall, 'environm
 
 /** Whether the caller may make the table private, whatever its size. */
 export function mayBePrivate({ call }: DdlRun, table: TableDefinition): boolean {
+  // Staged rows are stored without being read, so they would not link their files.
+  if (call.environment.clusterVersion >= FILES_LEVEL && fileColumnsOf(table).length > 0) return false
   const linked = linkedTables(call.transaction.schema.newest, table)
   return (
     mayBeLarge(call) && table.kind === 'shared' && linked.every((each) => mayWrite(call.actor.role, each))

@@ -1,6 +1,7 @@
 /** The list of leader jobs that every group runs. */
 import type { AppliedState, LeaderJob } from '../../api/group.ts'
 import { collectionGc } from './collection-gc.ts'
+import { fileGc } from './file-gc.ts'
 import { holderExpiry } from './holder-expiry.ts'
 import { IndexBackfill } from './index-backfill.ts'
 import { TombstoneGc } from './tombstone-gc.ts'
@@ -14,6 +15,7 @@ export function leaderJobs(state: AppliedState): LeaderJob[] {
     new IndexBackfill(state),
     new TombstoneGc(state),
     userPurge,
+    fileGc,
     holderExpiry(state),
   ]
 }

@@ -18,7 +18,6 @@ export function unsupportedExpression({ kind, at }: ExpressionSyntax): SqlFailur
 const RANKS = 'use COUNT(*) FILTER (WHERE x < $1) + 1 to compute the rank of a value'
 /** Functions that users of KalamDB and PostgreSQL may expect, with a hint for each. */
 const calls: ReadonlyMap<string, string> = new Map([
-  ['file', 'store the contents of the file in a BYTES column, or its path in a TEXT column'],
   ...['rank', 'dense_rank', 'percent_rank', 'cume_dist'].map((name) => [name, RANKS] as const),
   ...['json', 'jsonb']
     .flatMap((kind) => [`${kind}_populate_record`, `${kind}_populate_recordset`])
@@ -58,6 +57,13 @@ const POSTGRES_FAMILIES = [
 
 /** Throws if `name` is a known but unsupported function. */
 export function refuseUnsupportedFunction(name: string, at: number, dialect: Dialect = 'classic'): void {
+  // The placeholders of an upload never reach the binder.
+  if (name === 'file')
+    throw new SqlFailure(
+      'FILE_MISUSE',
+      ['FILE("part") requires an INSERT or UPDATE that is sent as multipart/form-data'],
+      at,
+    )
   const isMissing = dialect === 'postgres' && POSTGRES_FAMILIES.some((family) => family.test(name))
   const hint = calls.get(name) ?? (isMissing ? '' : undefined)
   if (hint !== undefined) throw new SqlFailure('NOT_SUPPORTED', [`${name.toUpperCase()}(…)`, hint], at)

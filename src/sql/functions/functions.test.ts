@@ -234,7 +234,7 @@ test('functions of texts take a UUID as its text', () => {
 })
 
 test('what KalamDB has and Kvorum has not is refused by its name', () => {
-  assert.throws(() => shown('FILE("photo")'), { code: 'NOT_SUPPORTED', message: 'FILE(…) is not supported' })
+  assert.throws(() => shown('FILE("photo")'), { code: 'FILE_MISUSE' })
   assert.throws(() => shown("VECTOR_SEARCH('t', 'v', '[1]', 3)"), { code: 'NOT_SUPPORTED' })
 })
 

@@ -10,6 +10,7 @@ import { printName } from '../expression/print.ts'
 import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
 import type { TableChange } from '../parser/syntax.ts'
 import { castValue } from '../types/cast.ts'
+import { storedFileIn } from '../types/file-ref.ts'
 import { typeText } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { isSameInKeys, isWidening } from '../types/widening.ts'
@@ -171,6 +172,9 @@ function addColumn(
     ddl.effects.newValues.set(made.id, null)
   }
   checkTextLength(value, made)
+  // Existing rows would get the reference without being written, so nothing would keep its file.
+  if (made.type.kind === 'file' && typeof value === 'string' && storedFileIn(value) !== null)
+    throw new SqlFailure('FILE_MISUSE', ['an uploaded file cannot be the DEFAULT of a new column'], at)
   const initial = ddl.hasRows ? value : null
   let altered = withGeneration({ ...table, columns: [...table.columns, { ...made, initial }] }, column, ddl)
   for (const constraint of columnConstraints(column)) altered = withConstraint(altered, constraint, ddl)

@@ -31,3 +31,14 @@ export function parseFileRef(text: string): FileRef {
 export function fileRefText({ id, sub, name, size, mime, sha256 }: FileRef): string {
   return JSON.stringify({ id, sub, name, size, mime, sha256 })
 }
+
+/** The reference in a FILE cell; null if it is an external one. */
+export function storedFileIn(text: string): FileRef | null {
+  try {
+    const ref = parseFileRef(text)
+    return typeof ref.id === 'string' && isStoredFileId(ref.id) ? ref : null
+  } catch {
+    // Replicas call this for whatever a row holds, and must not fail on it.
+    return null
+  }
+}

@@ -17,6 +17,7 @@ import type {
   Session,
 } from '../../api/execute.ts'
 import { type BackupApi, type RandomKeyRange, ROOT, rulesOf } from '../../api/execute.ts'
+import type { FileService } from '../../api/files.ts'
 import type { Group } from '../../api/group.ts'
 import type { ListingDone, ListingOptions } from '../../api/listing.ts'
 import type { WatchCursor, WatchRequest } from '../../api/watch.ts'
@@ -69,6 +70,7 @@ export class FakeExecutor implements Executor {
   readonly listings: Listings
   readonly sql: QueryService
   readonly live: LiveHub
+  readonly fileStore: FileService
   readonly accounts: AccountService
   readonly waiting: BlockedClients
   readonly backends = new BackendRegistry({
@@ -135,6 +137,7 @@ export class FakeExecutor implements Executor {
     this.listings = services.listings
     this.accounts = services.accounts
     this.sql = services.sql
+    this.fileStore = services.fileStore
     this.live = services.live
     this.waiting = services.waiting
   }
