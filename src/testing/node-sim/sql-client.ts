@@ -3,6 +3,7 @@ import type { ExecuteOptions } from '../../api/execute.ts'
 import type { SqlRunResult, StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { Node } from '../../node/node.ts'
+import type { KvIdempotency } from '../../protocol/kv.ts'
 import type { Dialect } from '../../sql/environment.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { Machine } from './machine.ts'
@@ -63,6 +64,7 @@ export function startSql(
   options: ExecuteOptions,
   done: SqlCallback,
   dialect: Dialect = 'classic',
+  idempotency: KvIdempotency | null = null,
 ): void {
   let last: Value[][] = []
   const rows = () => {
@@ -70,7 +72,7 @@ export function startSql(
     last = taken
     return { add: (row: readonly Value[]) => taken.push([...row]) }
   }
-  const request = { text, parameters: [], namespace, idempotency: null, rows, dialect }
+  const request = { text, parameters: [], namespace, idempotency, rows, dialect }
   node.sql.run(request, options, (answer) => done(answer, last))
 }
 
