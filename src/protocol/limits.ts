@@ -229,6 +229,10 @@ export const limits = {
   sqlTables: 10_000,
   /** Databases, views, sequences and enum types in a cluster. */
   sqlObjects: 20_000,
+  /** Partitions of a topic. */
+  topicPartitions: 256,
+  /** Topics that one table feeds with one kind of change. Each gets its own copy of a changed row. */
+  tableTopics: 16,
   /** Characters in the query of a view. */
   sqlViewLength: 100_000,
   /** Views in a chain in which each reads the next. */

@@ -91,6 +91,10 @@ const STATEMENTS: { readonly [K in Kind]: readonly [role: AccountRole, what: str
   'create view': ['service', 'create views'],
   'alter view': ['service', 'alter views'],
   'drop view': ['dba', 'DROP VIEW'],
+  'create topic': ['dba', 'CREATE TOPIC'],
+  'alter topic': ['dba', 'ALTER TOPIC'],
+  'clear topic': ['dba', 'CLEAR TOPIC'],
+  'drop topic': ['dba', 'DROP TOPIC'],
   comment: ['service', 'set comments'],
   owner: ['service', 'change owners'],
   'create extension': ['user', ''],
@@ -270,12 +274,15 @@ export function authorizeRowLocks({ role }: Actor, tables: readonly TableDefinit
 /** Authorizes what only the planned change shows. `committed` is null outside a transaction. Throws SqlFailure. */
 export function authorizeSchemaChange(
   { role }: Actor,
-  { tables = [] }: Partial<SchemaChange>,
+  { tables = [], objects = [] }: Partial<SchemaChange>,
   catalogue: Catalogue,
   committed: Catalogue | null,
   at: number,
 ): void {
   if (isAtLeast(role, 'dba')) return
+  // CASCADE drops the sources whose filters use a column.
+  if (objects.some(({ after }) => after?.kind === 'topic'))
+    throw new SqlFailure('ADMIN_ONLY', ['ALTER TOPIC'], at)
   for (const { id, after } of tables) {
     const table = catalogue.tableById(id)
     if (table === null) continue

@@ -7,8 +7,9 @@ import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import { effectsOf, type QueryEffects, writesInWith } from '../sql/parser/walk.ts'
 import type { QueryHost, StepOutcome } from './host.ts'
 
-const DDL = /^(create|alter|drop|truncate|comment|flush|kill)\b/
-const SCHEMA_CHANGE = /^((create|alter|drop) (database|schema|view|namespace|table|index)|truncate|comment)$/
+const DDL = /^(create|alter|drop|clear topic|truncate|comment|flush|kill)\b/
+const SCHEMA_CHANGE =
+  /^((create|alter|drop) (database|schema|view|namespace|table|index|topic)|clear topic|truncate|comment)$/
 
 /** Whether the statement changes something without a write plan: the schema, users, storages or jobs. */
 export function isDdl({ statement }: ParsedStatement): boolean {

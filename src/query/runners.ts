@@ -28,6 +28,7 @@ import { createTableRunner } from './schema/table-as.ts'
 import { dropTable, truncate } from './schema/tables.ts'
 import { alterView, createView, dropView } from './schema/views.ts'
 import { runSessionStatement } from './session/statements.ts'
+import { alterTopic, clearTopic, createTopic, dropTopic } from './topics/topic-ddl.ts'
 import { setConstraints } from './transactions/set-constraints.ts'
 import { SqlWrites } from './writes/writes.ts'
 
@@ -57,6 +58,10 @@ const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   'create type': createType,
   'alter type': alterType,
   'drop type': dropObjects,
+  'create topic': createTopic,
+  'alter topic': alterTopic,
+  'clear topic': clearTopic,
+  'drop topic': dropTopic,
   describe,
   show,
   set,

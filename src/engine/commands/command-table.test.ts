@@ -290,6 +290,7 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|commit': 61,
     'internal|held': 65,
     'internal|endbackfill': 66,
+    'internal|trimtopic': 71,
     'internal|reserveschemaids': 67,
     'internal|buildindex': 68,
   },

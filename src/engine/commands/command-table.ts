@@ -21,6 +21,8 @@
  *
  *     62-64  takes and releases SQL locks, ends a node's holders   65  runs a write as a holder   66  ends a backfill
  *
+ *     71  trims a topic
+ *
  *     30  changes rows          33  reserves ids for a node   36-38  Parquet flushes
  *     31  only deletes rows     34  index backfill            39     reads rows by key
  *     32  changes the schema    35  tombstone GC
@@ -29,6 +31,7 @@
  *     42  state of a stream     45  writes an audit row       48  reads changed rows
  *     43  counts a login        46  ends live queries         49  user purge
  */
+
 import { assert } from '../../lib/assert.ts'
 import { accountCommands } from '../accounts/commands.ts'
 import { blockingCommands } from '../blocking/commands.ts'
@@ -45,6 +48,7 @@ import { sweep } from '../owners/sweep.ts'
 import { scriptCommands } from '../scripts/commands.ts'
 import { schemaCommands } from '../tables/commands.ts'
 import { tooNew } from '../too-new.ts'
+import { trimTopic } from '../topics/trim.ts'
 import { transactionCommands } from '../transactions/commands.ts'
 import { anyCommands } from '../values/any/commands.ts'
 import { bitmapCommands } from '../values/bitmap/commands.ts'
@@ -78,6 +82,7 @@ export const internalCommands = {
   joinLock,
   killLive,
   sweep,
+  trimTopic,
 }
 
 const { kv, kvPut, kvLeased, kvRead, changeRows, deleteRows } = internalCommands

@@ -8,6 +8,7 @@ import type { ByteString } from '../../lib/bytes.ts'
 import { lowerBound } from '../../lib/lower-bound.ts'
 import { CostLimitExceeded, CostMeter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import { isHotRow } from '../keyspace/collections/hot-rows.ts'
 import { databaseRange } from '../keyspace/keys.ts'
 import { Overlay } from './overlay.ts'
@@ -50,8 +51,8 @@ export class Rows {
   readonly #meter: CostMeter
   readonly #overlay = new Overlay()
   readonly #stored: StoredRows
-  /** The physical databases whose rows are all dropped at commit. */
-  readonly #dropped: number[] = []
+  /** The ranges whose rows are all dropped at commit. */
+  readonly #dropped: StorageKeyRange[] = []
   /** What earlier commands of this entry added to the memtable, and what this command would add, in bytes. */
   #entryBytes = 0
   #stagedBytes = 0
@@ -247,8 +248,13 @@ export class Rows {
   }
 
   drop(physicalDatabase: number): void {
+    this.dropRange(databaseRange(physicalDatabase))
+  }
+
+  /** Leaves a range tombstone. No command may read or write these keys again. */
+  dropRange(range: StorageKeyRange): void {
     assert(this.#isWritable, 'Cannot drop rows: the command is a read')
-    this.#dropped.push(physicalDatabase)
+    this.#dropped.push(range)
   }
 
   commit(): void {
@@ -262,10 +268,7 @@ export class Rows {
     this.#legacyStagedBytes = 0
     // Setting an array's length is costly even if the length does not change.
     if (this.#dropped.length === 0) return
-    for (const id of this.#dropped) {
-      const range = databaseRange(id)
-      this.#store.dropRange(range.from, range.to)
-    }
+    for (const { from, to } of this.#dropped) this.#store.dropRange(from, to)
     this.#dropped.length = 0
   }
 

@@ -8,11 +8,14 @@ import type { Catalogue, IndexDefinition, TableDefinition } from '../../sql/sche
 import { namesClash } from '../../sql/schema/name-match.ts'
 import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, SchemaRefusal, TableReplacement } from '../../sql/schema/schema-change.ts'
+import { topicOf } from '../../sql/schema/topics.ts'
 import type { CommandContext } from '../context.ts'
 import { scheduleLinkSweep } from '../files/file-links.ts'
 import { ATOMIC_SCHEMA_LEVEL } from '../level.ts'
 import type { ObjectLockMode } from '../locks/lock-request.ts'
 import { locksOfSchemaChange } from '../locks/schema-locks.ts'
+import { clearPartitions } from '../topics/partitions.ts'
+import { topicRange } from '../topics/topic-keys.ts'
 import type { TableJob } from './parquet/definitions.ts'
 import type { EndState } from './parquet/job-steps.ts'
 
@@ -90,6 +93,12 @@ export function replaceDefinitions(
   }
   for (const { id, after } of change.tables) parquet.alter(catalogue.tableById(id), after)
   for (const { id } of change.tables) scheduleLinkSweep(context, catalogue.tableById(id))
+  for (const { oid, after } of change.objects ?? []) {
+    const topic = topicOf(catalogue, oid)
+    if (topic === null) continue
+    if (after?.kind !== 'topic') context.rows.dropRange(topicRange(oid))
+    else if (after.clears !== topic.clears) clearPartitions(context.rows, topic)
+  }
   context.touch()
   context.effects.schema()
   return null

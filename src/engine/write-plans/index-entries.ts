@@ -37,7 +37,7 @@ export function indexEntryOf(
   return { index, key: prefix + key, holder: null, value: keys === undefined ? '' : key }
 }
 
-function isSelected({ evaluate, values }: BoundExpression, row: Tuple, meter: Meter): boolean {
+export function isSelected({ evaluate, values }: BoundExpression, row: Tuple, meter: Meter): boolean {
   const held = meter.heldBytes
   meter.charge(COST.key)
   const result = evaluate(row, { values, context: immutableContext(meter) })

@@ -20,6 +20,7 @@ import { relinkFiles } from '../files/file-links.ts'
 import { objectLock, type RowLockMode, rowLock } from '../locks/lock-request.ts'
 import { removalMs, retentionMs, scheduleSweep } from '../owners/retention-queue.ts'
 import { countChanges } from '../tables/parquet/owner-records.ts'
+import type { TableFeed } from '../topics/table-feed.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import { removeExpired } from './expired.ts'
 import {
@@ -92,6 +93,8 @@ export class TableRows {
   clearedIndexes: readonly IndexShape[] = NO_INDEXES
   /** P12: set if the table has foreign keys, or is referenced by some. */
   onChange: ((changes: readonly KeyedChange[]) => void) | null = null
+  /** Q20: set at apply if the table is a source of topics. */
+  feed: TableFeed | null = null
 
   constructor(
     context: WriteContext,
@@ -254,6 +257,7 @@ export class TableRows {
     const changed = mapRows(steps, (step, at) => this.#writeNew(step) ?? (deleted[at] as ChangedRow))
     if (replicated !== null && this.shape.hasFiles)
       relinkFiles(replicated, this.shape.table, this.keyspace, changes)
+    this.feed?.flush()
     this.onChange?.(steps)
     return changed
   }
@@ -402,7 +406,7 @@ export class TableRows {
     rows.put(this.keyspace.row(before.key), null)
     replicated?.rows.putIndex(this.keyspace.deleted(before.key), encodeTombstone(seq, bornOf(before.bytes)))
     replicated?.rows.putIndex(this.keyspace.change(seq), encodeChange(true, before.key))
-    if (this.#isWatched) this.#emitRowEvent(before.key, before.bytes, null, seq)
+    this.#emitRowEvent(before.key, before.bytes, null, seq)
     tables.count(this.#id, -1)
     return { ...before, seq }
   }
@@ -430,21 +434,17 @@ export class TableRows {
     this.#budget.takeBytes(key.length + bytes.length)
     rows.put(this.keyspace.row(key), bytes)
     replicated?.rows.putIndex(this.keyspace.change(seq), encodeChange(false, key))
-    if (this.#isWatched) this.#emitRowEvent(key, stays && before !== null ? before.bytes : null, bytes, seq)
+    this.#emitRowEvent(key, stays && before !== null ? before.bytes : null, bytes, seq)
     tables.count(this.#id, stays ? 0 : 1)
     return { key, bytes, seq }
   }
 
   #emitRowEvent(key: ByteString, before: Buffer | null, after: Buffer | null, seq: number): void {
+    if (!this.#isWatched && this.feed === null) return
     const { prefix } = this.keyspace
-    this.#context.replicated?.effects.row({
-      table: this.#id,
-      prefix,
-      storageKey: this.keyspace.row(key),
-      before,
-      after,
-      seq,
-    })
+    const event = { table: this.#id, prefix, storageKey: this.keyspace.row(key), before, after, seq }
+    if (this.#isWatched) this.#context.replicated?.effects.row(event)
+    this.feed?.add(event)
   }
 
   /** A key that is deleted and inserted again keeps its creation `_seq`, since subscribers may still know its row. */

@@ -137,6 +137,6 @@ function isMaintained({ state }: IndexDefinition): boolean {
   return state === 'ready' || state === 'filling'
 }
 
-function boundOf({ expression, values }: StoredExpression): BoundExpression {
+export function boundOf({ expression, values }: StoredExpression): BoundExpression {
   return { evaluate: compileGuarded(expression), values }
 }

@@ -13,11 +13,13 @@ import { readChange } from '../../sql/rows/changes.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
+import { routesOf } from '../../sql/schema/topics.ts'
 import type { WritePlanHeader } from '../../sql/write-plan/codec.ts'
 import { PLAN_AGAIN, SEARCH_AGAIN } from '../../sql/write-plan/outcome.ts'
 import type { ReadBasis, SearchSnapshot, WriteInputs } from '../../sql/write-plan/write-plan.ts'
 import { accountKey, accountOf, isActiveIncarnation } from '../accounts/account.ts'
 import { CommandAborted } from '../state/abort.ts'
+import { TableFeed } from '../topics/table-feed.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
 import type { CompiledTarget } from './compiled.ts'
 import { ForeignKeys } from './foreign-keys.ts'
@@ -32,6 +34,7 @@ import type { WriteContext } from './write-context.ts'
 export class WritePlanTables {
   readonly #context: WriteContext
   readonly #owner: string
+  readonly #user: string
   readonly #isPostgres: boolean
   readonly #budget: WriteBudget
   readonly #rows = new Map<number, TableRows>()
@@ -42,12 +45,17 @@ export class WritePlanTables {
   /** Q12: in tables with owners, the plan reaches only the rows of `owner`. */
   constructor(
     context: WriteContext,
-    { owner, isPostgres = false }: Pick<WritePlanHeader, 'owner' | 'isPostgres'>,
+    {
+      owner,
+      user = '',
+      isPostgres = false,
+    }: Pick<WritePlanHeader, 'owner' | 'isPostgres'> & { readonly user?: string },
     budget: WriteBudget,
   ) {
     this.#isPostgres = isPostgres
     this.#context = context
     this.#owner = owner
+    this.#user = user
     this.#budget = budget
   }
 
@@ -77,6 +85,12 @@ export class WritePlanTables {
         this.open(other.id, other.version),
       )
       rows.onChange = (changes) => this.#keys?.note(rows, changes)
+    }
+    const { replicated } = this.#context
+    const routes = routesOf(tables.catalogue, table)
+    if (replicated !== null && routes.length > 0) {
+      const user = isOwned(table) ? accountOf(this.#owner).name : this.#user
+      rows.feed = new TableFeed(replicated, rows.shape, routes, user)
     }
     this.#rows.set(id, rows)
     this.#changes.set(id, tables.changesOf(id))

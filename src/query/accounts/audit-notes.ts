@@ -9,6 +9,7 @@ import type { Name, QualifiedName } from '../../sql/parser/query-syntax.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { lookUp, lookUpIndex, type NameResolution, searchedName } from '../../sql/schema/resolver.ts'
+import { lookUpTopic } from '../../sql/schema/topics.ts'
 
 const DETAILS_LENGTH = 1_000
 const HIDDEN = '[REDACTED]'
@@ -44,6 +45,10 @@ const TARGETS: { readonly [K in Kind]?: TargetsOf<K> } = {
   'create view': ({ view }) => [view],
   'alter view': ({ view }) => [view],
   'drop view': ({ views }) => views,
+  'create topic': ({ name }) => [name],
+  'alter topic': ({ name }) => [name],
+  'clear topic': ({ name }) => [name],
+  'drop topic': ({ name }) => [name],
   comment: ({ target }) => [target.name],
   'create storage': ({ name }) => [name],
   'alter storage': ({ name }) => [name],
@@ -84,12 +89,17 @@ function targetName(
   const isSchema = / (namespace|schema)$/.test(statement.kind)
   if (!('name' in target)) return isSchema ? [database, target.text].map(printName).join('.') : target.text
   const isNew = statement.kind.startsWith('create') && statement.kind !== 'create index'
-  const found = isNew ? null : (lookUp(resolution, target) ?? lookUpIndex(resolution, target)?.table)
+  const find = statement.kind.endsWith(' topic') ? lookUpTopic : lookUp
+  const found = isNew ? null : (find(resolution, target) ?? lookUpIndex(resolution, target)?.table)
   const schema = found ? schemaName(resolution.catalogue, found.namespace) : searchedName(resolution, target)
   return [database, schema, target.name].map(printName).join('.')
 }
 
 function detailsOf(statement: StatementSyntax): string {
+  if (statement.kind === 'alter topic') {
+    const { change } = statement
+    return 'op' in change ? `${change.kind} ${change.table.name} on ${change.op}` : change.kind
+  }
   if (statement.kind === 'drop user') return statement.isPurged ? 'purge' : ''
   if (statement.kind !== 'create user' && statement.kind !== 'alter user') return ''
   return statement.changes

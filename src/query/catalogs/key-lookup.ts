@@ -27,7 +27,7 @@ export function candidatesFor(
   const found = new Set<NamespaceMember>()
   const addOwner = (oid: number): void => {
     const owner = CATALOGS.get(oid) ?? catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
-    if (owner !== null && owner.kind !== 'database') found.add(owner)
+    if (owner !== null && owner.kind !== 'database' && owner.kind !== 'topic') found.add(owner)
   }
   for (const key of keys) {
     addOwner(Number(type.kind === 'oid' ? key : NOT_NULL.exec(key)?.[1]))

@@ -146,7 +146,9 @@ export class CatalogObjects {
   owner(oid: number): NamespaceMember | null {
     const { catalogue } = this.reader
     const found = CATALOGS.get(oid) ?? catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
-    return found !== null && found.kind !== 'database' && this.maySee(found) ? found : null
+    return found !== null && found.kind !== 'database' && found.kind !== 'topic' && this.maySee(found)
+      ? found
+      : null
   }
 
   *relations(): Generator<CatalogRelation> {

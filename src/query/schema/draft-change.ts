@@ -18,6 +18,7 @@ import {
 import { committed, isUnvalidated, unvalidatedOf } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, TableReplacement } from '../../sql/schema/schema-change.ts'
 import { type IdBlock, SchemaDraft } from '../../sql/schema/schema-draft.ts'
+import { topicRefusal } from '../../sql/schema/topics.ts'
 import { errorOf } from '../effect.ts'
 import type { FailedOutcome, QueryHost } from '../host.ts'
 import { holderOf } from '../transactions/holder.ts'
@@ -31,6 +32,9 @@ export interface PlannedChange extends SchemaChange {
   /** For a table whose rows must be converted. */
   readonly rewrite?: TableRewrite
 }
+
+const REWRITE_HINT =
+  'add a new column and fill it in batches, or drop the source until the table is rewritten'
 
 type DraftDone = (outcome: FailedOutcome | { readonly kind: 'again' } | null) => void
 
@@ -128,6 +132,19 @@ function adopt(run: DdlRun, planned: PlannedChange, draft: SchemaDraft): readonl
     if (table?.id !== id) writeSet = writeSet.withWrites(id, null)
     if (table === null || after === null) continue
     const own = rewrite?.table === before ? rewrite : undefined
+    // Q20: under a new id, the commit would take all rows for inserts, and would not know of the deleted ones.
+    if (table.id !== id && (isWritten || own?.effects.isRewritten)) {
+      const what = own?.effects.isRewritten
+        ? 'a table rewrite'
+        : 'this statement after writes in the same transaction'
+      const refusal = topicRefusal(
+        schema,
+        table,
+        what,
+        own?.effects.isRewritten ? REWRITE_HINT : 'commit the writes first',
+      )
+      if (refusal !== null) throw refusal
+    }
     if (own?.effects.narrowings.size) steps.push(checkNarrowings(run, own))
     if (own?.effects.isRewritten) steps.push(rewriteRows(run, own, table))
     else if (!isEmptied && !isEmpty) steps.push(...validationSteps(run, after, table))

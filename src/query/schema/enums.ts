@@ -4,7 +4,15 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import { tablesUsing, viewsUsing } from '../../sql/schema/dependencies.ts'
-import { changedLabels, enumTypeOf, newLabels, tableWithEnum, typeWithEnum } from '../../sql/schema/enums.ts'
+import {
+  changedLabels,
+  enumTypeOf,
+  newLabels,
+  tableWithEnum,
+  topicWithEnum,
+  typeWithEnum,
+} from '../../sql/schema/enums.ts'
+import { usersOf } from '../../sql/schema/object-users.ts'
 import type { EnumDefinition } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace } from '../../sql/schema/resolver.ts'
@@ -47,7 +55,10 @@ export const alterType: SchemaRunner<'alter type'> = (host, call, { name, change
     ...view,
     columns: view.columns.map((column) => ({ ...column, type: typeWithEnum(column.type, type) })),
   }))
-  const objects = [after, ...views].map((object) => ({ oid: object.oid, after: object }))
+  const topics = usersOf(catalogue, old.oid).flatMap((user) =>
+    user.kind === 'topic' ? topicWithEnum(user, type) : [],
+  )
+  const objects = [after, ...views, ...topics].map((object) => ({ oid: object.oid, after: object }))
   changeObjects(host, call, { tables, objects }, `Type ${old.name} altered`, done)
 }
 

@@ -4,7 +4,12 @@ import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import { schemaNamed } from '../../sql/schema/comments.ts'
-import { type Catalogue, isTable, type NamespaceDefinition } from '../../sql/schema/definition.ts'
+import {
+  type Catalogue,
+  isTable,
+  type NamespaceDefinition,
+  type NamespaceMember,
+} from '../../sql/schema/definition.ts'
 import { withDependents } from '../../sql/schema/dependencies.ts'
 import { namedIn, namesClash } from '../../sql/schema/name-match.ts'
 import { checkNamespaceName } from '../../sql/schema/names.ts'
@@ -15,11 +20,12 @@ import {
   PUBLIC_SCHEMA,
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
-import type { SchemaObject } from '../../sql/schema/objects.ts'
+import type { SchemaObject, TopicDefinition } from '../../sql/schema/objects.ts'
 import { namespaceOptions } from '../../sql/schema/options.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
+import { topicsOf } from '../../sql/schema/topics.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import {
   changeSchema,
@@ -59,7 +65,7 @@ export const renameNamespace: SchemaRunner<'alter schema'> = (host, call, { name
   const { catalogue } = call
   const known = schemaNamed(call, name)
   checkNewName(call, to)
-  const members = catalogue.membersOf(known.name)
+  const members = contentsOf(catalogue, known)
   const busy = members.filter(isTable).find(isBeingChanged)
   if (busy !== undefined) return waitForTable(host, call, busy, done)
   // `default` stays, and keeps its OID.
@@ -114,7 +120,7 @@ export function dropNamespaces(
 ): void {
   const { catalogue } = call
   const namespaces = dropped.map(removal)
-  const members = dropped.flatMap(({ name }) => catalogue.membersOf(name))
+  const members = dropped.flatMap((namespace) => contentsOf(catalogue, namespace))
   if (host.group.state.engineLevel < POSTGRES_LEVEL)
     return dropTables(host, call, members.filter(isTable), namespaces, done, then)
   const tables = members.filter(isTable).map((table) => replaced(table, null))
@@ -130,6 +136,13 @@ export function dropNamespaces(
   )
 }
 
+function contentsOf(
+  catalogue: Catalogue,
+  { name }: NamespaceDefinition,
+): readonly (NamespaceMember | TopicDefinition)[] {
+  return [...catalogue.membersOf(name), ...topicsOf(catalogue).filter(({ namespace }) => namespace === name)]
+}
+
 function droppable(call: StatementCall, name: Name, isCascade: boolean): NamespaceDefinition {
   const { catalogue, environment } = call
   const known = schemaNamed(call, name)
@@ -141,7 +154,7 @@ function droppable(call: StatementCall, name: Name, isCascade: boolean): Namespa
       name.at,
     )
   }
-  const { length } = catalogue.membersOf(known.name)
+  const { length } = contentsOf(catalogue, known)
   if (length > 0 && !isCascade) throw new SqlFailure('NAMESPACE_NOT_EMPTY', [shown, `${length}`], name.at)
   return known
 }

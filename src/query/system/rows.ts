@@ -8,6 +8,7 @@ import type { Actor } from '../actor.ts'
 import type { QueryHost } from '../host.ts'
 import { liveTables } from '../live/statements.ts'
 import { exportTables } from '../parquet/system-rows.ts'
+import { topicRows } from '../topics/topics-table.ts'
 import { informationSchemaTables } from './information-schema.ts'
 import { nodeTables } from './node-tables.ts'
 import { schemaTables } from './schema-tables.ts'
@@ -19,7 +20,7 @@ type Stored = 'users' | 'audit_log'
 const sources: {
   readonly [N in SystemNamespaceName]: Readonly<Record<Exclude<SystemTableName<N>, Stored>, SystemRows>>
 } = {
-  system: { ...schemaTables, ...nodeTables, ...exportTables, ...liveTables },
+  system: { ...schemaTables, ...nodeTables, ...exportTables, ...liveTables, topics: topicRows },
   information_schema: informationSchemaTables,
 }
 

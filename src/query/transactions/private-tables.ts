@@ -20,6 +20,7 @@ import { emptied } from '../../sql/schema/create-table.ts'
 import type { Catalogue, ForeignKeyDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { topicRefusal } from '../../sql/schema/topics.ts'
 import { mayWrite } from '../authorization.ts'
 import { errorOf } from '../effect.ts'
 import { failed, type StatementCall } from '../host.ts'
@@ -48,10 +49,19 @@ export function mayBePrivate({ call }: DdlRun, table: TableDefinition): boolean 
 }
 
 /** Why the table is not copied unasked; null if it is. */
-export function copyRefusal({ host, call }: DdlRun, { id, oid, name }: TableDefinition): SqlFailure | null {
+export function copyRefusal({ host, call }: DdlRun, table: TableDefinition): SqlFailure | null {
+  const { id, oid, name } = table
+  const refusal = sourceRefusal(call.transaction.schema.newest, table)
+  if (refusal !== null) return refusal
   if (host.group.state.tables.rowsOf(id) <= limits.sqlCopiedRows) return null
   if (holderOf(host, call.session).holds(objectLock(must(oid, 'OID of a table'), 'exclusive'))) return null
   return new SqlFailure('TOO_LARGE_TO_COPY', [name, `${limits.sqlCopiedRows}`])
+}
+
+/** Q20: replicas do not evaluate staged rows, so they could not publish them. */
+function sourceRefusal(catalogue: Catalogue, table: TableDefinition): SqlFailure | null {
+  const hint = `change at most ${limits.sqlChangedRows} rows and ${limits.sqlChangedBytes} bytes in one transaction`
+  return topicRefusal(catalogue, table, 'a large transaction', hint)
 }
 
 /**
@@ -155,6 +165,9 @@ function beginCopy(run: DdlRun, table: TableDefinition, id: number): DdlStep {
   const { snapshot } = transaction
   const { draft, writeSet } = transaction.state
   const applied = run.host.group.state.tables
+  // A source may have been added before the table was locked. From now on, ADD SOURCE waits for the lock.
+  const refusal = sourceRefusal(transaction.schema.newest, table)
+  if (refusal !== null) throw refusal
   // P17: the copy takes the place of the snapshot, so both must have the same rows.
   if (snapshot !== null && (snapshot.rowCounts.get(table.id) ?? 0) !== applied.rowsOf(table.id))
     throw new SqlFailure('CONCURRENT_UPDATE', ['update'])

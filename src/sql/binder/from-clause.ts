@@ -50,7 +50,6 @@ export interface BoundSource {
 const TOPICS = 'use Redis pub/sub channels'
 /** KalamDB system tables that do not exist here, with a hint for each. */
 const ABSENT: ReadonlyMap<string, string> = new Map([
-  ['topics', TOPICS],
   ['topic_offsets', TOPICS],
   ['server_logs', 'every node writes its log to standard output'],
   ['transactions', 'a transaction lasts for only one request'],

@@ -26,6 +26,7 @@ import { schemaErrors } from './schema-errors.ts'
 import { sessionErrors } from './session-errors.ts'
 import { syntaxErrors } from './syntax-errors.ts'
 import { tableErrors } from './table-errors.ts'
+import { topicErrors } from './topic-errors.ts'
 import { typeErrors } from './type-errors.ts'
 import { valueErrors } from './value-errors.ts'
 import { wireErrors } from './wire-errors.ts'
@@ -54,6 +55,7 @@ const forms = {
   ...connectionErrors,
   ...objectErrors,
   ...migrationErrors,
+  ...topicErrors,
   ...tableErrors,
   ...routineErrors,
   ...scalarErrors,

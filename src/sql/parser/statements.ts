@@ -20,6 +20,7 @@ import { parseDropStorage, parseFlush, parseKill, parseStorage, parseStorageWork
 import type { StatementSyntax } from './syntax.ts'
 import { parseCreateTable, parseDropIndex, parseDropTable, parseTruncate, selectInto } from './tables.ts'
 import type { Grammar, TokenReader } from './token-reader.ts'
+import { parseTopicStatement } from './topics.ts'
 import { parseUnsupported } from './unsupported.ts'
 import { parseViewStatement } from './views.ts'
 import { depthOfSyntax } from './walk.ts'
@@ -88,6 +89,7 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
       : (parseSetConstraints(reader) ??
         parseDatabaseStatement(reader) ??
         parseViewStatement(reader) ??
+        parseTopicStatement(reader) ??
         parseUnsupported(reader))) ??
     parseKnown(reader)
   if (!reader.isEnd()) reader.fail()

@@ -18,6 +18,7 @@ import type {
   WriteSyntax,
 } from './query-syntax.ts'
 import type { SessionSyntax, SettingChange } from './session-syntax.ts'
+import type { TopicStatementSyntax } from './topics.ts'
 
 /** An expression that a definition keeps, with its source text. */
 export interface WrittenExpression {
@@ -188,6 +189,7 @@ export type StatementSyntax = Positioned &
     | CreateTableSyntax
     | ObjectStatementSyntax
     | NameStatementSyntax
+    | TopicStatementSyntax
     | {
         readonly kind: 'drop table'
         readonly tableKind: CreateTableSyntax['tableKind']

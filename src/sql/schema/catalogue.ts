@@ -20,7 +20,7 @@ import { encodeTable } from './definition-codec.ts'
 import { NameMap } from './name-map.ts'
 import { foldName, matchName, type Named, namedIn } from './name-match.ts'
 import { encodeObject } from './object-codec.ts'
-import type { DatabaseDefinition, SchemaObject } from './objects.ts'
+import type { DatabaseDefinition, SchemaObject, TopicDefinition } from './objects.ts'
 import {
   DEFAULT_NAMESPACE_OID,
   FIRST_OID,
@@ -103,6 +103,8 @@ export class Schema implements Catalogue, SavedObjects {
   #namespaceCount: number
   readonly #namespaces: NameMap<NamespaceEntry>
   readonly #databases: SharedMap<string, DatabaseDefinition>
+  /** Keyed by indexKey(). */
+  readonly #topics: SharedMap<string, TopicDefinition>
   /** Keyed by table id. */
   readonly #versions: SharedMap<number, Versions>
   readonly #objectsByOid: SharedMap<number, SchemaObject>
@@ -127,6 +129,7 @@ export class Schema implements Catalogue, SavedObjects {
     this.#namespaceCount = from === null ? 0 : from.#namespaceCount
     this.#namespaces = new NameMap(from === null ? null : from.#namespaces)
     this.#databases = new SharedMap(from === null ? null : from.#databases)
+    this.#topics = new SharedMap(from === null ? null : from.#topics)
     this.#versions = new SharedMap(from === null ? null : from.#versions)
     this.#objectsByOid = new SharedMap(from === null ? null : from.#objectsByOid)
     this.#byOid = new SharedMap(from === null ? null : from.#byOid)
@@ -201,6 +204,14 @@ export class Schema implements Catalogue, SavedObjects {
 
   database(name: string): DatabaseDefinition | null {
     return this.#databases.get(name) ?? null
+  }
+
+  topic(namespace: string, name: string): TopicDefinition | null {
+    return this.#topics.get(indexKey(namespace, name)) ?? null
+  }
+
+  get hasTopics(): boolean {
+    return this.#topics.size > 0
   }
 
   membersOf(namespace: string): readonly NamespaceMember[] {
@@ -355,7 +366,8 @@ export class Schema implements Catalogue, SavedObjects {
 
   /** Whether it is a new object that refers to nothing that exists, so that no other change needs to know of it. */
   #isIndependent(object: SchemaObject | null): boolean {
-    if (object === null || object.kind === 'view' || this.objectByOid(object.oid) !== null) return false
+    if (object === null || this.objectByOid(object.oid) !== null) return false
+    if (object.kind === 'view' || object.kind === 'topic') return false
     // A database has an extension only once, in whichever schema.
     if (object.kind === 'extension') return false
     return object.kind !== 'sequence' || this.tableByOid(object.owner?.oid ?? 0) === null
@@ -426,6 +438,12 @@ export class Schema implements Catalogue, SavedObjects {
       this.#databases.set(definition.name, definition)
       return isFree
     }
+    if (definition.kind === 'topic') {
+      const { namespace, name } = definition
+      const isFree = this.topic(namespace, name) === null
+      this.#topics.set(indexKey(namespace, name), definition)
+      return isFree && this.#namespaces.get(namespace, 'postgres') !== null
+    }
     const members = this.#mutableMembers(definition.namespace)
     if (members === null || members.clashWith(definition) !== null) return false
     members.set(definition)
@@ -435,6 +453,7 @@ export class Schema implements Catalogue, SavedObjects {
   #forget(definition: TableDefinition | SchemaObject, oids: readonly number[]): void {
     for (const oid of oids) this.#byOid.delete(oid)
     if (definition.kind === 'database') this.#databases.delete(definition.name)
+    else if (definition.kind === 'topic') this.#topics.delete(indexKey(definition.namespace, definition.name))
     else this.#mutableMembers(definition.namespace)?.delete(definition.name)
   }
 

@@ -70,7 +70,7 @@ const STORED_FIELDS: TaggedFields<StoredExpression> = {
   dependsOn: [2, listOf(DEPENDENCY), 'note'],
   references: [3, listOf(REFERENCE), 'note'],
 }
-const STORED: FieldCodec<StoredExpression> = {
+export const STORED: FieldCodec<StoredExpression> = {
   write: (writer, stored) => {
     writeStored(writer, stored)
     writeFields(writer, stored, STORED_FIELDS)

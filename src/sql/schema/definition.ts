@@ -12,7 +12,7 @@ import type { KeyAction, KeyTiming } from '../parser/foreign-keys.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type { Named } from './name-match.ts'
-import type { DatabaseDefinition, Dependency, SchemaObject } from './objects.ts'
+import type { DatabaseDefinition, Dependency, SchemaObject, TopicDefinition } from './objects.ts'
 
 interface Described extends Named {
   readonly comment?: string
@@ -220,7 +220,7 @@ export interface NamedIndex {
 }
 
 /** Tables and the other objects of a namespace share one set of names. */
-export type NamespaceMember = TableDefinition | Exclude<SchemaObject, DatabaseDefinition>
+export type NamespaceMember = TableDefinition | Exclude<SchemaObject, DatabaseDefinition | TopicDefinition>
 
 /** A snapshot of the schema. Names match as in `dialect`, or else as in `classic` (name-match.ts). */
 export interface Catalogue {
@@ -248,7 +248,7 @@ export interface Catalogue {
   versionsOf(id: number): readonly TableDefinition[]
   /** The lowest OID that was never used; 0 before cluster version 12. */
   readonly nextOid: number
-  /** All databases, views, sequences and enums, sorted by OID. */
+  /** All databases, views, sequences, enums and topics, sorted by OID. */
   readonly objects: readonly SchemaObject[]
   /** Sorted by name. */
   membersOf(namespace: string): readonly NamespaceMember[]
@@ -257,6 +257,9 @@ export interface Catalogue {
   isTaken(namespace: string, named: Named): boolean
   /** Null for the default database, which has no definition. */
   database(name: string): DatabaseDefinition | null
+  /** `namespace` is the exact name. Topic names ignore case in both dialects. */
+  topic(namespace: string, name: string): TopicDefinition | null
+  readonly hasTopics: boolean
   /** The table that has this OID, or whose row type, index or constraint has it. */
   tableByOid(oid: number): TableDefinition | null
   /** The OID of an enum's array type gives the enum. */

@@ -20,10 +20,11 @@ import {
 } from './definition.ts'
 import { LISTED_DEPENDENTS, withKeyDependents } from './key-dependencies.ts'
 import { databaseOf } from './namespace-names.ts'
-import { dependenciesOf, reverseIndex, usersOf } from './object-users.ts'
-import type { Dependency, SchemaObject, ViewDefinition } from './objects.ts'
+import { dependenciesOf, reverseIndex, sourceDependencies, usersOf } from './object-users.ts'
+import type { Dependency, SchemaObject, TopicDefinition, ViewDefinition } from './objects.ts'
 import type { ObjectReplacement, SchemaChange, TableReplacement } from './schema-change.ts'
 import { typeDependency } from './stored-expression.ts'
+import { topicName } from './topics.ts'
 
 type Replacements = Required<Pick<SchemaChange, 'tables' | 'objects'>>
 
@@ -116,8 +117,10 @@ class Cascade {
         next !== column &&
         (next.maxLength !== column.maxLength || declaredType(next.type) !== declaredType(column.type))
       ) {
-        const view = viewsUsing(this.#catalogue, oid).find((each) => uses(each, dependency))
-        if (view !== undefined) throw new SqlFailure('USED_BY_VIEW', [view.name, column.name])
+        for (const user of usersOf(this.#catalogue, oid).filter((each) => uses(each, dependency))) {
+          if (user.kind === 'view') throw new SqlFailure('USED_BY_VIEW', [user.name, column.name])
+          if (user.kind === 'topic') throw new SqlFailure('USED_BY_TOPIC', [topicName(user), column.name])
+        }
       }
     }
   }
@@ -138,9 +141,18 @@ class Cascade {
     const replacement = this.#objects.get(oid)
     const current = replacement === undefined ? object : replacement.after
     if (current === null || !uses(current, gone)) return
+    if (current.kind === 'topic') return this.#dropSources(current, gone)
     if (current.kind === 'view') this.#blame(`view ${current.name}`, gone)
     this.#objects.set(oid, { oid, after: null })
     this.dropped.push({ oid, column: 0 })
+  }
+
+  /** The topic and its messages stay. Sources go with their table, but need CASCADE for what only a filter uses. */
+  #dropSources(topic: TopicDefinition, gone: Dependency): void {
+    const sources = topic.sources.filter((source) => !includes(sourceDependencies(source), gone))
+    if (gone.column !== 0 || this.#catalogue.tableByOid(gone.oid) === null)
+      this.#blame(`a filter of topic ${topicName(topic)}`, gone)
+    this.#objects.set(topic.oid, { oid: topic.oid, after: { ...topic, sources } })
   }
 
   /** Removes the columns, defaults, checks and indexes of a table that need a dropped type or sequence. */
@@ -197,8 +209,12 @@ function withoutKeylessColumn(table: TableDefinition, column: ColumnDefinition):
   throw new SqlFailure('COLUMN_IN_USE', ['drop', column.name, 'it is part of the primary key'])
 }
 
-function uses(object: SchemaObject, { oid, column }: Dependency): boolean {
-  return dependenciesOf(object).some((each) => each.oid === oid && (column === 0 || each.column === column))
+function uses(object: SchemaObject, needed: Dependency): boolean {
+  return includes(dependenciesOf(object), needed)
+}
+
+function includes(dependencies: readonly Dependency[], { oid, column }: Dependency): boolean {
+  return dependencies.some((each) => each.oid === oid && (column === 0 || each.column === column))
 }
 
 function keepsNames(before: SchemaObject, after: SchemaObject): boolean {

@@ -6,7 +6,7 @@ import type { EnumChange } from '../parser/object-syntax.ts'
 import type { EnumType, SqlType } from '../types/sql-type.ts'
 import type { StoredExpression, TableDefinition } from './definition.ts'
 import { NAME_BYTES } from './names.ts'
-import type { EnumDefinition } from './objects.ts'
+import type { EnumDefinition, TopicDefinition } from './objects.ts'
 
 type Labels = EnumDefinition['labels']
 
@@ -75,16 +75,24 @@ export function typeWithEnum(type: SqlType, changed: EnumType): SqlType {
   return type.kind === 'enum' && type.oid === changed.oid ? changed : type
 }
 
-/** The definition with every copy of the enum replaced. */
-export function tableWithEnum(table: TableDefinition, changed: EnumType): TableDefinition {
+function storedWithEnum(stored: StoredExpression, changed: EnumType): StoredExpression {
   const inExpression = (part: Expression): Expression => {
     const type = typeWithEnum(part.type, changed)
     return part.kind === 'call' ? { ...part, type, args: part.args.map(inExpression) } : { ...part, type }
   }
-  const inStored = (stored: StoredExpression): StoredExpression => ({
-    ...stored,
-    expression: inExpression(stored.expression),
-  })
+  return { ...stored, expression: inExpression(stored.expression) }
+}
+
+export function topicWithEnum(topic: TopicDefinition, changed: EnumType): TopicDefinition {
+  const sources = topic.sources.map((source) =>
+    source.filter ? { ...source, filter: storedWithEnum(source.filter, changed) } : source,
+  )
+  return { ...topic, sources }
+}
+
+/** The definition with every copy of the enum replaced. */
+export function tableWithEnum(table: TableDefinition, changed: EnumType): TableDefinition {
+  const inStored = (stored: StoredExpression): StoredExpression => storedWithEnum(stored, changed)
   return {
     ...table,
     columns: table.columns.map((column) => ({

@@ -24,6 +24,7 @@ export type TaggedFields<T> = {
 type AnyField = readonly [tag: number, codec: FieldCodec<unknown>, role?: 'note']
 
 export const U32: FieldCodec<number> = { write: (to, value) => to.u32(value), read: (from) => from.u32() }
+export const U64: FieldCodec<number> = { write: (to, value) => to.u64(value), read: (from) => from.u64() }
 export const STRING: FieldCodec<string> = {
   write: (to, value) => to.text(value),
   read: (from) => from.text(),

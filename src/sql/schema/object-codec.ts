@@ -2,6 +2,7 @@
 
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
+import { STORED } from './definition-codec.ts'
 import {
   BIGINT,
   BOOLEAN,
@@ -14,13 +15,23 @@ import {
   STRING,
   TYPE,
   U32,
+  U64,
 } from './field-codec.ts'
-import type { EnumDefinition, SchemaObject, SourceColumn, ViewColumn, ViewSource } from './objects.ts'
+import {
+  type EnumDefinition,
+  PAYLOAD_MODES,
+  type SchemaObject,
+  type SourceColumn,
+  TOPIC_OPERATIONS,
+  type TopicSource,
+  type ViewColumn,
+  type ViewSource,
+} from './objects.ts'
 
 type Kind = SchemaObject['kind']
 type Fields<K extends Kind> = Omit<Extract<SchemaObject, { kind: K }>, 'kind'>
 
-const KIND = oneOf<Kind>(['database', 'view', 'sequence', 'enum', 'extension'])
+const KIND = oneOf<Kind>(['database', 'view', 'sequence', 'enum', 'extension', 'topic'])
 
 /** Tags below 16 are reserved for fields that all objects have. */
 const COMMON = {
@@ -40,6 +51,12 @@ const VIEW_SOURCE = recordOf<ViewSource>({
   columns: [5, listOf(recordOf<SourceColumn>({ id: [1, U32], name: [2, STRING], dialect: [3, DIALECT] }))],
 })
 const LABEL = recordOf<EnumDefinition['labels'][number]>({ label: [1, STRING], value: [2, U32] })
+const TOPIC_SOURCE = recordOf<TopicSource>({
+  table: [1, U32],
+  op: [2, oneOf(TOPIC_OPERATIONS)],
+  payload: [3, oneOf(PAYLOAD_MODES)],
+  filter: [4, STORED],
+})
 
 const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
   database: recordOf<Fields<'database'>>(COMMON),
@@ -68,6 +85,16 @@ const CODECS: { readonly [K in Kind]: FieldCodec<Fields<K>> } = {
   }),
   enum: recordOf<Fields<'enum'>>({ ...COMMON, labels: [16, listOf(LABEL)] }),
   extension: recordOf<Fields<'extension'>>(COMMON),
+  topic: recordOf<Fields<'topic'>>({
+    ...COMMON,
+    partitions: [16, U32],
+    retentionSeconds: [17, U64],
+    retentionBytes: [18, U64],
+    sources: [19, listOf(TOPIC_SOURCE)],
+    clears: [20, U64],
+    createdMs: [21, U64],
+    updatedMs: [22, U64],
+  }),
 }
 
 /** A cache, which is safe because objects are immutable. */

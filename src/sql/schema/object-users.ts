@@ -1,11 +1,18 @@
-/** Reverse lookups: the views and sequences that depend on a table or object. */
+/** Reverse lookups: the views, sequences and topics that depend on a table or object. */
 
+import { columnsOf } from '../expression/conditions.ts'
 import type { Catalogue, TableDefinition } from './definition.ts'
-import type { Dependency, SchemaObject, SequenceDefinition } from './objects.ts'
+import type { Dependency, SchemaObject, SequenceDefinition, TopicSource } from './objects.ts'
 
 export function dependenciesOf(object: SchemaObject): readonly Dependency[] {
   if (object.kind === 'view') return object.dependsOn
+  if (object.kind === 'topic') return object.sources.flatMap(sourceDependencies)
   return object.kind === 'sequence' && object.owner !== undefined ? [object.owner] : []
+}
+
+export function sourceDependencies({ table: oid, filter }: TopicSource): readonly Dependency[] {
+  const columns = filter === undefined ? [] : columnsOf(filter.expression)
+  return [...[0, ...columns].map((column) => ({ oid, column })), ...(filter?.dependsOn ?? [])]
 }
 
 /** Returns a lookup of the items that need an OID. Its index is built once for each catalogue. */

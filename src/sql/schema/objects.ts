@@ -1,10 +1,11 @@
 /**
- * Schema objects other than tables: databases, views, sequences, enums and extensions. They exist from cluster version 12
- * on, are immutable like table definitions, and refer to other objects by OID (P3).
+ * Schema objects other than tables: databases, views, sequences, enums, extensions and topics. They exist from cluster
+ * version 12 on, are immutable like table definitions, and refer to other objects by OID (P3).
  */
 
 import type { Dialect } from '../environment.ts'
 import type { EnumType, SqlType } from '../types/sql-type.ts'
+import type { StoredExpression } from './definition.ts'
 import type { Named } from './name-match.ts'
 
 /** What a definition needs in order to stay valid. */
@@ -95,11 +96,43 @@ export interface ExtensionDefinition extends ObjectBase {
   readonly kind: 'extension'
 }
 
+/** Indexes into these lists are stored, so their order must never change. */
+export const TOPIC_OPERATIONS = ['insert', 'update', 'delete'] as const
+export const PAYLOAD_MODES = ['key', 'full', 'diff'] as const
+export type TopicOperation = (typeof TOPIC_OPERATIONS)[number]
+export type PayloadMode = (typeof PAYLOAD_MODES)[number]
+
+/** A topic has at most one for each table and operation. */
+export interface TopicSource {
+  /** The table's OID, which survives renames and TRUNCATE. */
+  readonly table: number
+  readonly op: TopicOperation
+  readonly payload: PayloadMode
+  /** Refers to columns by id. */
+  readonly filter?: StoredExpression
+}
+
+/** Q20. From cluster version 16 on. A topic may have the name of a table, so it is not a member of its namespace. */
+export interface TopicDefinition extends ObjectBase {
+  readonly kind: 'topic'
+  readonly partitions: number
+  /** Absent if there is no such limit. The size applies to each partition. */
+  readonly retentionSeconds?: number
+  readonly retentionBytes?: number
+  readonly sources: readonly TopicSource[]
+  /** A schema change that raises this count removes all messages. */
+  readonly clears: number
+  /** Wall-clock time of the gateway node. */
+  readonly createdMs: number
+  readonly updatedMs: number
+}
+
 export type SchemaObject =
   | DatabaseDefinition
   | ViewDefinition
   | SequenceDefinition
   | EnumDefinition
+  | TopicDefinition
   | ExtensionDefinition
 
 /** Whether a member of a namespace is a type, and not a relation. */

@@ -62,7 +62,7 @@ export function pathNamespaces(resolution: NameResolution): readonly NamespaceDe
 }
 
 /** The namespaces in which `name` is looked for, in order. Throws SqlFailure if it names another database. */
-function searchedFor(resolution: NameResolution, name: QualifiedName): readonly NamespaceDefinition[] {
+export function searchedFor(resolution: NameResolution, name: QualifiedName): readonly NamespaceDefinition[] {
   if (name.namespace !== '') {
     const named = lookUpNamespace(resolution, writtenSchema(resolution, name))
     return named === null ? [] : [named]

@@ -98,13 +98,16 @@ export function storedComputation(
   written: WrittenExpression,
   table: TableDefinition,
   ddl: DdlContext,
-  what: 'generation expression' | 'index expression' | 'index predicate',
+  what: 'generation expression' | 'index expression' | 'index predicate' | 'topic filter',
   type?: SqlType,
 ): StoredExpression {
   const { expression: syntax } = written
   const bindWith = (inputs: StatementInputs): Expression => {
     const scope = rowScope(table, inputs, what)
-    const bound = what === 'index predicate' ? bindCondition(syntax, scope, 'WHERE') : bind(syntax, scope)
+    const bound =
+      what === 'index predicate' || what === 'topic filter'
+        ? bindCondition(syntax, scope, 'WHERE')
+        : bind(syntax, scope)
     return type === undefined ? resolveUnknown(bound) : coerce(bound, type, 'assignment', syntax.at, inputs)
   }
   const typed = bindWith(ddl.inputs)

@@ -59,6 +59,8 @@ const COLUMNS = {
     cluster_groups: `group_id, cluster_id, node_id, group_type, current_term BIGINT?, vote JSON?,
       last_log_index BIGINT?, last_applied BIGINT?, snapshot BIGINT?, purged BIGINT?, committed BIGINT?, state?,
       current_leader?, millis_since_quorum_ack BIGINT?`,
+    topics: `topic_id, name, alias?, partitions INT, retention_seconds BIGINT?, retention_max_bytes BIGINT?,
+      routes JSON, created_at TIMESTAMP, updated_at TIMESTAMP`,
     live: LIVE,
     live_queries: LIVE,
     stats: 'metric_name, metric_value',

@@ -1,0 +1,77 @@
+/** Message payloads and keys. Their text is replicated state: it can change only with a new cluster version. */
+
+import type { CostMeter } from '../../protocol/cost-meter.ts'
+import { columnOf } from '../../sql/rows/layout.ts'
+import type { ColumnDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import type { PayloadMode } from '../../sql/schema/objects.ts'
+import { jsonCell } from '../../sql/types/kalam-json.ts'
+import { extentOf, type Tuple } from '../../sql/types/value.ts'
+import type { TableShape } from '../write-plans/table-shape.ts'
+
+/** Meter charges: for each column, and for each character of its JSON. Printing a number takes longest. */
+const [CELL_COST, TEXT_COST, NUMBER_COST] = [600, 6, 40]
+const TEXT_KINDS: ReadonlySet<string> = new Set(['text', 'json', 'file'])
+/** The memory of a cell's JSON for each byte of its value: an escape has six characters, of up to two bytes. */
+const CELL_BYTES = 12
+
+export interface PayloadRow {
+  /** For a deletion, the last version. */
+  readonly row: Tuple
+  /** If present, columns that have the same value in it are left out, except for the primary key. */
+  readonly old: Tuple | null
+  readonly seq: number
+  readonly isDeleted: boolean
+}
+
+/** A JSON object whose values are encoded like the cells of a query result. */
+export function payloadOf(
+  { table, columns }: TableShape,
+  mode: PayloadMode,
+  { row, old, seq, isDeleted }: PayloadRow,
+  meter: CostMeter,
+): Buffer {
+  const held = meter.heldBytes
+  const members: string[] = []
+  for (const column of mode === 'key' ? keyColumns(table) : columns) {
+    const cell = cellOf(table, column, row, meter)
+    const isLeftOut =
+      old !== null && !table.primaryKey.includes(column.id) && cell === cellOf(table, column, old, meter)
+    if (!isLeftOut) members.push(`${JSON.stringify(column.name)}:${cell}`)
+  }
+  const name = JSON.stringify(`${table.namespace}:${table.name}`)
+  members.push(`"_seq":"${seq}","_deleted":${isDeleted},"_table":${name}`)
+  const payload = Buffer.from(`{${members.join(',')}}`)
+  meter.release(meter.heldBytes - held)
+  meter.hold(payload.length)
+  return payload
+}
+
+/** The value of a primary key of one column, or a JSON object with the columns of a longer one, sorted by name. */
+export function messageKeyOf({ table }: TableShape, row: Tuple, meter: CostMeter): string | null {
+  const columns = keyColumns(table).sort((a, b) => (a.name < b.name ? -1 : 1))
+  const cells = columns.map((column) => cellOf(table, column, row, meter))
+  const [first] = cells
+  if (first === undefined) return null
+  if (cells.length === 1) return first.startsWith('"') ? (JSON.parse(first) as string) : first
+  return `{${columns.map(({ name }, at) => `${JSON.stringify(name)}:${cells[at]}`).join(',')}}`
+}
+
+function keyColumns(table: TableDefinition): ColumnDefinition[] {
+  return table.primaryKey.map((id) => columnOf(table, id))
+}
+
+function cellOf(
+  table: TableDefinition,
+  { id, type }: ColumnDefinition,
+  row: Tuple,
+  meter: CostMeter,
+): string {
+  const value = row.at(id)
+  const expected = CELL_BYTES * extentOf(value)
+  meter.hold(expected)
+  const cell = jsonCell(value, type, table.dialect)
+  meter.release(expected)
+  meter.hold(2 * cell.length)
+  meter.charge(CELL_COST + cell.length * (TEXT_KINDS.has(type.kind) ? TEXT_COST : NUMBER_COST))
+  return cell
+}

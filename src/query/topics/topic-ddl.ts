@@ -1,0 +1,193 @@
+/** CREATE, ALTER, CLEAR and DROP TOPIC. Each is one schema change, so it can also be part of a transaction. */
+
+import { limits } from '../../protocol/limits.ts'
+import { TOPICS_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { SourceName, TopicChange } from '../../sql/parser/topics.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { encodeObject } from '../../sql/schema/object-codec.ts'
+import type { TopicDefinition, TopicSource } from '../../sql/schema/objects.ts'
+import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { creationNamespace, searchedName } from '../../sql/schema/resolver.ts'
+import { storedComputation } from '../../sql/schema/stored-expression.ts'
+import { findTopic, lookUpTopic, routesOf, topicName } from '../../sql/schema/topics.ts'
+import { type QueryHost, refusedWith, type StatementCall } from '../host.ts'
+import { changeObjects, confirmUnchanged } from '../schema/objects.ts'
+import { ddlContext, type SchemaRunner, type StatementCallback, tableOf } from '../schema/runner.ts'
+import { waitForTable } from '../schema/table-wait.ts'
+import {
+  checkPartitions,
+  DEFAULT_RETENTION,
+  invalidOption,
+  payloadMode,
+  withRetention,
+} from './topic-options.ts'
+
+/** Only this statement needs the cluster version checked: the others need a topic. */
+export const createTopic: SchemaRunner<'create topic'> = (host, call, statement, done) => {
+  if (host.group.state.engineLevel < TOPICS_LEVEL) return done(refusedWith('UPGRADING'))
+  const { name, ifNotExists, partitions, options, at } = statement
+  const namespace = creationNamespace(call, name).name
+  const known = call.catalogue.topic(namespace, name.name)
+  if (known !== null) {
+    if (!ifNotExists) throw new SqlFailure('TOPIC_EXISTS', [topicName(known)], name.at)
+    return confirmUnchanged(host, call, `Topic ${topicName(known)} already exists (IF NOT EXISTS)`, done)
+  }
+  checkPartitions(partitions, at)
+  const createdMs = nowMs(host)
+  const topic: TopicDefinition = {
+    kind: 'topic',
+    oid: call.catalogue.nextOid,
+    namespace,
+    name: name.name,
+    dialect: call.environment.dialect,
+    partitions,
+    ...DEFAULT_RETENTION,
+    sources: [],
+    clears: 0,
+    createdMs,
+    updatedMs: createdMs,
+  }
+  const message = `Created topic '${topicName(topic)}' with ${partitions} partition(s)`
+  changeObjects(
+    host,
+    call,
+    { objects: [{ oid: topic.oid, after: withRetention(topic, options) }] },
+    message,
+    done,
+  )
+}
+
+export const alterTopic: SchemaRunner<'alter topic'> = (host, call, { name, change, at }, done) => {
+  const topic = findTopic(call, name)
+  switch (change.kind) {
+    case 'add source':
+      return addSource(host, call, topic, change, done)
+    case 'drop source': {
+      const table = sourceTable(call, topic, change)
+      const sources = topic.sources.filter((each) => each.table !== table.oid || each.op !== change.op)
+      const source = sourceText(table, change)
+      if (sources.length === topic.sources.length)
+        throw new SqlFailure('UNKNOWN_TOPIC_SOURCE', [topicName(topic), source], change.table.at)
+      const message = `Dropped source ${source} from topic '${topicName(topic)}'`
+      return replaceTopic(host, call, { ...topic, sources }, message, done)
+    }
+    case 'set retention': {
+      if (change.options.length === 0)
+        throw invalidOption('ALTER TOPIC SET RETENTION requires at least one retention option', at)
+      const after = withRetention(topic, change.options)
+      const [seconds, bytes] = [after.retentionSeconds, after.retentionBytes].map((limit) =>
+        limit === undefined ? 'None' : `Some(${limit})`,
+      )
+      const summary = `retention_seconds=${seconds}, retention_max_bytes=${bytes}`
+      return replaceTopic(
+        host,
+        call,
+        after,
+        `Updated retention for topic '${topicName(topic)}': ${summary}`,
+        done,
+      )
+    }
+    case 'clear retention': {
+      const { retentionSeconds: _seconds, retentionBytes: _bytes, ...after } = topic
+      return replaceTopic(host, call, after, `Cleared retention for topic '${topicName(topic)}'`, done)
+    }
+  }
+}
+
+export const clearTopic: SchemaRunner<'clear topic'> = (host, call, { name }, done) => {
+  const topic = findTopic(call, name)
+  replaceTopic(
+    host,
+    call,
+    { ...topic, clears: topic.clears + 1 },
+    `Cleared topic '${topicName(topic)}'`,
+    done,
+  )
+}
+
+export const dropTopic: SchemaRunner<'drop topic'> = (host, call, { name, ifExists }, done) => {
+  if (ifExists && lookUpTopic(call, name) === null) {
+    const message = `Topic '${searchedName(call, name)}.${name.name}' does not exist (skipped)`
+    return confirmUnchanged(host, call, message, done)
+  }
+  const topic = findTopic(call, name)
+  const objects = [{ oid: topic.oid, after: null }]
+  changeObjects(host, call, { objects }, `Dropped topic '${topicName(topic)}'`, done)
+}
+
+function addSource(
+  host: QueryHost,
+  call: StatementCall,
+  topic: TopicDefinition,
+  change: Extract<TopicChange, { readonly kind: 'add source' }>,
+  done: StatementCallback,
+): void {
+  const { op, filter, options } = change
+  const table = sourceTable(call, topic, change)
+  // A pending change may drop or retype a column of the filter.
+  if (isBeingChanged(table)) return waitForTable(host, call, table, done)
+  const ddl = ddlContext(host, call, table)
+  const source: TopicSource = {
+    table: table.oid ?? 0,
+    op,
+    payload: payloadMode(options),
+    ...(filter && { filter: storedComputation(filter, table, ddl, 'topic filter') }),
+  }
+  const [name, text] = [topicName(topic), sourceText(table, change)]
+  const known = topic.sources.find((each) => each.table === table.oid && each.op === op)
+  if (known !== undefined) {
+    if (!isSameSource(topic, known, source)) throw new SqlFailure('TOPIC_SOURCE_DIFFERS', [name, text])
+    return confirmUnchanged(host, call, `Route for ${text} already exists in topic '${name}'`, done)
+  }
+  // The commit would publish the earlier changes too, and cannot publish staged rows at all (P23).
+  if (call.transaction?.state.writeSet.has(table.id)) {
+    const hint = 'add the source first, or in a transaction of its own'
+    throw new SqlFailure('NOT_SUPPORTED', ['ADD SOURCE in a transaction that has changed the table', hint])
+  }
+  if (routesOf(call.catalogue, table).filter((route) => route.source.op === op).length >= limits.tableTopics)
+    throw new SqlFailure('SCHEMA_LIMIT', [
+      'topics for one operation on a table',
+      `${limits.tableTopics}`,
+      'tableTopics',
+    ])
+  const after = { ...topic, sources: [...topic.sources, source] }
+  replaceTopic(host, call, after, `Added source ${text} to topic '${name}'`, done)
+}
+
+/** As in KalamDB, `classic` looks for an unqualified table in the namespace of the topic. */
+function sourceTable(
+  call: StatementCall,
+  { namespace }: TopicDefinition,
+  { table }: SourceName,
+): TableDefinition {
+  return tableOf({ ...call, namespace }, table)
+}
+
+function sourceText({ namespace, name }: TableDefinition, { op }: SourceName): string {
+  return `${namespace}.${name} ON ${op.charAt(0).toUpperCase()}${op.slice(1)}`
+}
+
+/** Compares what the filters compute, not how they were written. */
+function isSameSource(topic: TopicDefinition, a: TopicSource, b: TopicSource): boolean {
+  const encode = ({ filter, ...source }: TopicSource): Buffer => {
+    const plain = filter && { filter: { expression: filter.expression, values: filter.values } }
+    return encodeObject({ ...topic, sources: [{ ...source, ...plain }] })
+  }
+  return encode(a).equals(encode(b))
+}
+
+function replaceTopic(
+  host: QueryHost,
+  call: StatementCall,
+  topic: TopicDefinition,
+  message: string,
+  done: StatementCallback,
+): void {
+  const after = { ...topic, updatedMs: nowMs(host) }
+  changeObjects(host, call, { objects: [{ oid: topic.oid, after }] }, message, done)
+}
+
+function nowMs({ group }: QueryHost): number {
+  return Math.floor(group.logTimeMs())
+}

@@ -1,0 +1,35 @@
+/** SQL errors about topics and their sources: numbers 1800 to 1839. */
+
+import type { SqlErrorSpecs } from './error-spec.ts'
+
+export const topicErrors = {
+  UNKNOWN_TOPIC: { number: 1800, state: '42704', text: "Topic '{0}' does not exist" },
+  TOPIC_EXISTS: { number: 1801, state: '42710', text: "Topic '{0}' already exists" },
+  INVALID_TOPIC_OPTION: { number: 1802, state: '22023', text: '{0}' },
+  UNKNOWN_TOPIC_SOURCE: { number: 1803, state: '42704', text: "Topic '{0}' has no source {1}" },
+  TOPIC_SOURCE_DIFFERS: {
+    number: 1804,
+    state: '42710',
+    text: "Route for {1} already exists in topic '{0}' with another filter or payload",
+    hint: 'use DROP SOURCE and ADD SOURCE in one transaction to replace it',
+  },
+  TOPIC_FILTER_FAILED: {
+    number: 1805,
+    state: '22000',
+    text: "the filter of topic '{0}' raised an error for a changed row",
+    hint: 'correct the row, or replace the source with a filter that accepts every value',
+  },
+  TABLE_HAS_TOPIC: {
+    number: 1806,
+    state: '0A000',
+    text: "{0} is not supported on table {1}, because it is a source of topic '{2}'",
+    hint: '{3}',
+    isStatementLevel: true,
+  },
+  USED_BY_TOPIC: {
+    number: 1807,
+    state: '0A000',
+    text: "cannot alter the type of column {1}, because a filter of topic '{0}' uses it",
+    hint: 'drop the source first, and add it again',
+  },
+} as const satisfies SqlErrorSpecs

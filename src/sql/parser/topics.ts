@@ -1,0 +1,75 @@
+/** Grammar and syntax tree of CREATE, ALTER, CLEAR and DROP TOPIC. */
+
+import { parseWritten } from './indexes.ts'
+import { parseOptions } from './options.ts'
+import type { QualifiedName } from './query-syntax.ts'
+import type { OptionSyntax, WrittenExpression } from './syntax.ts'
+import type { TokenReader } from './token-reader.ts'
+
+export interface SourceName {
+  readonly table: QualifiedName
+  readonly op: 'insert' | 'update' | 'delete'
+}
+
+export type TopicChange =
+  | (SourceName & {
+      readonly kind: 'add source'
+      readonly filter: WrittenExpression | null
+      readonly options: readonly OptionSyntax[]
+    })
+  | (SourceName & { readonly kind: 'drop source' })
+  | { readonly kind: 'set retention'; readonly options: readonly OptionSyntax[] }
+  | { readonly kind: 'clear retention' }
+
+export type TopicStatementSyntax = { readonly name: QualifiedName; readonly at: number } & (
+  | {
+      readonly kind: 'create topic'
+      readonly ifNotExists: boolean
+      readonly partitions: number
+      readonly options: readonly OptionSyntax[]
+    }
+  | { readonly kind: 'alter topic'; readonly change: TopicChange }
+  | { readonly kind: 'clear topic' }
+  | { readonly kind: 'drop topic'; readonly ifExists: boolean }
+)
+
+/** Returns null if another statement follows. */
+export function parseTopicStatement(reader: TokenReader): TopicStatementSyntax | null {
+  const { at } = reader
+  const readName = (): QualifiedName => reader.qualified('a topic name')
+  if (reader.takeAll('create topic')) {
+    const ifNotExists = reader.takeAll('if not exists')
+    const name = readName()
+    const partitions = reader.take('partitions') ? reader.integer('a number of partitions') : 1
+    return { kind: 'create topic', name, ifNotExists, partitions, options: parseWithOptions(reader), at }
+  }
+  if (reader.takeAll('alter topic'))
+    return { kind: 'alter topic', name: readName(), change: parseChange(reader), at }
+  if (reader.takeAll('clear topic')) return { kind: 'clear topic', name: readName(), at }
+  if (!reader.takeAll('drop topic')) return null
+  return { kind: 'drop topic', ifExists: reader.takeAll('if exists'), name: readName(), at }
+}
+
+function parseChange(reader: TokenReader): TopicChange {
+  if (reader.takeAll('add source')) {
+    const source = parseSourceName(reader)
+    const filter = reader.take('where') ? parseWritten(reader) : null
+    // The filter's literals are part of its text, so statements that differ in them must not share this tree.
+    reader.literalTokens.fill(-1)
+    return { kind: 'add source', ...source, filter, options: parseWithOptions(reader) }
+  }
+  if (reader.takeAll('drop source')) return { kind: 'drop source', ...parseSourceName(reader) }
+  if (reader.takeAll('set retention with')) return { kind: 'set retention', options: parseOptions(reader) }
+  if (reader.takeAll('clear retention')) return { kind: 'clear retention' }
+  return reader.fail('ADD SOURCE, DROP SOURCE, SET RETENTION WITH or CLEAR RETENTION is expected')
+}
+
+function parseSourceName(reader: TokenReader): SourceName {
+  const table = reader.qualified()
+  reader.expect('on')
+  return { table, op: reader.expectOne(['insert', 'update', 'delete']) as SourceName['op'] }
+}
+
+function parseWithOptions(reader: TokenReader): readonly OptionSyntax[] {
+  return reader.take('with') ? parseOptions(reader) : []
+}
