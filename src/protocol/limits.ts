@@ -233,6 +233,8 @@ export const limits = {
   topicPartitions: 256,
   /** Topics that one table feeds with one kind of change. Each gets its own copy of a changed row. */
   tableTopics: 16,
+  /** Size of the payload of a topic's message. */
+  topicPayloadBytes: 8 * MiB,
   /** Characters in the query of a view. */
   sqlViewLength: 100_000,
   /** Views in a chain in which each reads the next. */

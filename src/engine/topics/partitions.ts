@@ -59,6 +59,11 @@ export function writePartition(rows: Rows, key: ByteString, state: PartitionStat
   rows.put(key, value)
 }
 
+/** How many messages of average size fit into `maxBytes`, and at least 1. Reading a header loads its whole block. */
+export function countWithin({ first, next, bytes }: PartitionState, maxBytes: number): number {
+  return bytes === 0 ? 1 : Math.max(1, Math.floor((maxBytes * (next - first)) / bytes))
+}
+
 export function appendMessages(context: CommandContext, messages: readonly AddressedMessage[]): void {
   const { rows, stampMs, wallTime } = context
   const keys = messages.map(({ topic, partition }) => partitionKey(topic, partition))
@@ -93,9 +98,9 @@ export function readMessages(
   count: number,
   maxBytes: number,
 ): TopicMessage[] {
-  const { first, next } = readPartition(rows, topic, partition)
-  const start = Math.max(from, first)
-  const end = Math.min(next, start + count)
+  const state = readPartition(rows, topic, partition)
+  const start = Math.max(from, state.first)
+  const end = Math.min(state.next, start + count, start + countWithin(state, 2 * maxBytes))
   if (start >= end) return []
   const range = messageRange(topic, partition, start, end)
   const keys: ByteString[] = []

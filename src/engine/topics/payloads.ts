@@ -8,9 +8,8 @@ import { jsonCell } from '../../sql/types/kalam-json.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import type { TableShape } from '../write-plans/table-shape.ts'
 
-/** Meter charges: for each column, and for each character of its JSON. Printing a number takes longest. */
-const [CELL_COST, TEXT_COST, NUMBER_COST] = [600, 6, 40]
-const TEXT_KINDS: ReadonlySet<string> = new Set(['text', 'json', 'file'])
+/** Meter charges: for a column, for an element of an array or vector, and for a byte of JSON. */
+const [CELL_COST, ELEMENT_COST, BYTE_COST] = [1_500, 3_000, 10]
 /** The memory of a cell's JSON for each byte of its value: an escape has six characters, of up to two bytes. */
 const CELL_BYTES = 12
 
@@ -43,6 +42,7 @@ export function payloadOf(
   const payload = Buffer.from(`{${members.join(',')}}`)
   meter.release(meter.heldBytes - held)
   meter.hold(payload.length)
+  meter.charge(BYTE_COST * payload.length)
   return payload
 }
 
@@ -68,10 +68,12 @@ function cellOf(
 ): string {
   const value = row.at(id)
   const expected = CELL_BYTES * extentOf(value)
+  const elements = Array.isArray(value) || value instanceof Float32Array ? value.length : 0
+  meter.charge(CELL_COST + ELEMENT_COST * elements)
   meter.hold(expected)
   const cell = jsonCell(value, type, table.dialect)
   meter.release(expected)
   meter.hold(2 * cell.length)
-  meter.charge(CELL_COST + cell.length * (TEXT_KINDS.has(type.kind) ? TEXT_COST : NUMBER_COST))
+  meter.charge(BYTE_COST * cell.length)
   return cell
 }

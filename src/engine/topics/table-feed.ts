@@ -5,6 +5,7 @@
 
 import { type ByteString, fromByteString } from '../../lib/bytes.ts'
 import { crc32 } from '../../lib/crc32.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { stripTablePrefix } from '../../sql/rows/storage-keys.ts'
@@ -39,7 +40,7 @@ export class TableFeed {
     context.meter.charge(COST.key * routes.length)
   }
 
-  /** Builds the messages of one change. Throws SqlFailure if a filter does. */
+  /** Builds the messages of one change. Throws SqlFailure. */
   add({ storageKey, before, after, seq }: RowEvent): void {
     const { meter } = this.#context
     const shape = this.#shape
@@ -55,6 +56,12 @@ export class TableFeed {
       meter.charge(MESSAGE_COST + COST.keyByte * storageKey.length)
       const old = source.payload === 'diff' && op === 'update' ? read(before as Buffer) : null
       const payload = payloadOf(shape, source.payload, { row, old, seq, isDeleted: op === 'delete' }, meter)
+      if (payload.length > limits.topicPayloadBytes)
+        throw new SqlFailure('PAYLOAD_TOO_LARGE', [
+          topicName(topic),
+          `${payload.length}`,
+          `${limits.topicPayloadBytes}`,
+        ])
       const key = messageKeyOf(shape, row, meter)
       const partition = partitionOf(storageKey, topic.partitions)
       this.#messages.push({ topic: topic.oid, partition, op, user: this.#user, key, payload })

@@ -8,11 +8,11 @@ import { topicOf } from '../../sql/schema/topics.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { MESSAGE_HEADER_BYTES, readMessageHeader } from './messages.ts'
-import { decodePartition, type PartitionState, writePartition } from './partitions.ts'
+import { countWithin, decodePartition, type PartitionState, writePartition } from './partitions.ts'
 import { messageRange, partitionAt, topicAt } from './topic-keys.ts'
 
-/** The most messages that one command removes. */
-export const TRIM_BATCH = 500
+/** The most messages that one command removes, and their approximate total size. */
+const [BATCH_MESSAGES, BATCH_BYTES] = [500, 16 * 1024 * 1024]
 
 /** Whether the partition's first message is past a retention limit at `nowMs` (log time). */
 export function isTrimDue(
@@ -23,7 +23,7 @@ export function isTrimDue(
   return first < next && (bytes > retentionBytes || nowMs - firstMs >= retentionSeconds * 1000)
 }
 
-/** The argument is the key of the partition. Replies with the number of messages removed. */
+/** The argument is the key of the partition. Replies 1 if more messages are due, and otherwise 0. */
 function execute({ rows, tables, stampMs }: CommandContext, [arg]: readonly Buffer[]): Buffer {
   const key = toByteString(arg as Buffer)
   const topic = topicOf(tables.catalogue, topicAt(key))
@@ -32,17 +32,18 @@ function execute({ rows, tables, stampMs }: CommandContext, [arg]: readonly Buff
   if (!isTrimDue(topic, before, stampMs)) return integerReply(0)
   const { from, to } = messageRange(topic.oid, partitionAt(key), before.first, before.next)
   const state = { ...before }
+  const batch = Math.min(BATCH_MESSAGES, countWithin(before, BATCH_BYTES))
   // One more is read, because the state needs the time of the first message that stays.
-  for (const message of rows.range(from, to, TRIM_BATCH + 1, MESSAGE_HEADER_BYTES)) {
+  for (const message of rows.range(from, to, batch + 1, MESSAGE_HEADER_BYTES)) {
     const { size, logMs } = readMessageHeader(message.value)
     state.firstMs = logMs
-    if (state.first - before.first === TRIM_BATCH || !isTrimDue(topic, state, stampMs)) break
+    if (state.first - before.first === batch || !isTrimDue(topic, state, stampMs)) break
     rows.putIndex(message.key, null)
     state.first++
     state.bytes -= size
   }
   writePartition(rows, key, state)
-  return integerReply(state.first - before.first)
+  return integerReply(Number(isTrimDue(topic, state, stampMs)))
 }
 
 export const trimTopic = internalCommand(71, 'internal|trimtopic', {

@@ -206,6 +206,13 @@ test('Q20: an error in a filter fails the statement', async () => {
   assert.deepEqual([await session.node.rows('SELECT id FROM t'), changes(session.node)], [[], []])
 })
 
+test('a payload that no consumer could receive fails the statement', async () => {
+  const node = await classic(`CREATE TABLE t (id INT PRIMARY KEY, v TEXT); ${sources('t')}`)
+  const insert = `INSERT INTO t VALUES (1, REPEAT('"', ${limits.topicPayloadBytes / 2}))`
+  assert.match(await node.message(insert), /limit topicPayloadBytes/)
+  assert.deepEqual(changes(node), [])
+})
+
 test('a filter follows renames and new labels, and keeps its columns and types from changing', async () => {
   const session = await postgres(
     "CREATE TYPE mood AS ENUM ('sad', 'ok')",

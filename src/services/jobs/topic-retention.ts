@@ -7,12 +7,12 @@ import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { decodePartition } from '../../engine/topics/partitions.ts'
 import { partitionRange } from '../../engine/topics/topic-keys.ts'
-import { isTrimDue, TRIM_BATCH } from '../../engine/topics/trim.ts'
+import { isTrimDue } from '../../engine/topics/trim.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import { topicOf, topicsOf } from '../../sql/schema/topics.ts'
 
-const FULL_BATCH = integerReply(TRIM_BATCH)
+const MORE_DUE = integerReply(1)
 
 export function topicRetention({ tables }: Pick<AppliedState, 'tables'>): LeaderJob {
   return {
@@ -32,7 +32,7 @@ export function topicRetention({ tables }: Pick<AppliedState, 'tables'>): Leader
               code: internalCommands.trimTopic.code,
               args: [fromByteString(key)],
             })
-            hasMore ||= result.equals(FULL_BATCH)
+            hasMore ||= result.equals(MORE_DUE)
           }
           yield* pass.sleep(0)
         }

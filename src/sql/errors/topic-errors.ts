@@ -32,4 +32,10 @@ export const topicErrors = {
     text: "cannot alter the type of column {1}, because a filter of topic '{0}' uses it",
     hint: 'drop the source first, and add it again',
   },
+  PAYLOAD_TOO_LARGE: {
+    number: 1808,
+    state: '54000',
+    text: "the payload for topic '{0}' has {1} bytes; the limit is {2} (limit topicPayloadBytes)",
+    hint: "use payload = 'key' for a table with very large rows",
+  },
 } as const satisfies SqlErrorSpecs

@@ -51,7 +51,10 @@ export function kalamType(type: SqlType): string {
 /** Characters that JSON must escape, and lone surrogates. */
 const UNUSUAL = /["\\\p{Cc}\p{Surrogate}]/u
 
-/** P4: an array is a JSON array of its elements' cells, and the other types of PostgreSQL are text. */
+/**
+ * P4: an array is a JSON array of its elements' cells, and the other types of PostgreSQL are text. Replicas store these
+ * texts in the messages of topics (Q20), so they can change only with a new cluster version.
+ */
 export function jsonCell(value: Value, type: SqlType, dialect?: Dialect): string {
   if (value === null) return 'null'
   // CHAR(n) is stored without its padding.
