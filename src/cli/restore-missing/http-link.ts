@@ -32,15 +32,16 @@ export class HttpLink {
   }
 
   /** Any request may be repeated, so a write that would have an effect twice needs an idempotency key. */
-  async post(path: string, json: object, idempotencyKey = ''): Promise<Answered<JsonResponse>> {
-    const options = { body: Buffer.from(JSON.stringify(json)), timeout: RESPONSE_TIMEOUT_MS }
+  async post(path: string, content: object | FormData, idempotencyKey = ''): Promise<Answered<JsonResponse>> {
+    const { body, type } = await encoded(content)
+    const options = { body, timeout: RESPONSE_TIMEOUT_MS }
     const beforeRetry = this.#retryPolicy.begin()
     const pool = this.#pool ?? (await this.#discover(beforeRetry))
     const failures = new Failures()
     const value = await pool.failover.send<JsonResponse>(failures, {
       kind: idempotencyKey === '' ? 'harmless' : 'once',
       idempotencyKey,
-      attempt: (server, headers) => answerOf(server, pool.start(server, path, { ...options, headers })),
+      attempt: (server, headers) => answerOf(server, pool.start(server, path, { ...options, headers: { ...headers, 'content-type': type } })),
       beforeRetry,
     })
     this.#retryPolicy.answered()
@@ -65,6 +66,12 @@ export class HttpLink {
       }
     }
   }
+}
+
+async function encoded(content: object | FormData): Promise<{ readonly body: Buffer; readonly type: string }> {
+  if (!(content instanceof FormData)) return { body: Buffer.from(JSON.stringify(content)), type: 'application/json' }
+  const form = new Response(content)
+  return { type: form.headers.get('content-type') ?? '', body: Buffer.from(await form.arrayBuffer()) }
 }
 
 async function answerOf(server: SqlServer, exchange: HttpExchange): Promise<JsonResponse | KvorumError> {

@@ -6,8 +6,10 @@ import { type RowsTarget, targetFor } from '../sql/infinity.ts'
 import type { RestoreTableName } from './current-tables.ts'
 import { tableName } from './ddl.ts'
 import type { MatchedColumn } from './matched-table.ts'
+import { MissingFiles, type RowFiles } from './missing-files.ts'
 import type { TableTask } from './missing-tables.ts'
 import type { PostponedRows } from './restore-order.ts'
+import type { SqlLinkResult } from './sql-link.ts'
 
 /** The limits for one statement. */
 const BATCH_ROWS = 500
@@ -18,6 +20,9 @@ const BATCH_KEYS = 2_000
 
 /** Give up on a table that has accepted no row and refused this many, each sent on its own. */
 const REFUSED_MAX = 100
+
+/** The message of the error FOREIGN_FILE. */
+const NO_SUCH_FILE = /has no such file/
 
 /** Values in SQL text form, in column order. */
 export type RowTexts = readonly (string | null)[]
@@ -30,6 +35,7 @@ export class MissingRows {
   readonly #columns: readonly string[]
   /** The indexes of the primary key columns. */
   readonly #keys: readonly number[]
+  readonly #files: MissingFiles
   #accepted = 0
   #refused = 0
 
@@ -43,6 +49,7 @@ export class MissingRows {
   ) {
     this.#postponed = postponed
     this.#task = task
+    this.#files = new MissingFiles(columns, task.node)
     this.#table = tableName(table)
     const types = columns.map(({ column }) => column.type)
     this.#targetFor = (rows) => targetFor(table, types, rows)
@@ -101,29 +108,18 @@ export class MissingRows {
   }
 
   async #write(rows: readonly RowTexts[]): Promise<void> {
-    const { sql, counts } = this.#task
+    const { counts } = this.#task
     if (this.#accepted === 0 && this.#refused >= REFUSED_MAX)
       return counts.fail(
         `skipped, because the table rejected the first ${REFUSED_MAX} rows`,
         `a row of ${this.#table}`,
         rows.length,
       )
-    const width = this.#columns.length
-    const tuples = rows.map((_, row) => {
-      const placeholders = this.#columns.map((__, i) => `$${row * width + i + 1}`)
-      return `(${placeholders.join(', ')})`
-    })
-    const target = this.#targetFor(rows)
-    const head = `INSERT INTO ${target.table} (${this.#columns.join(', ')}) OVERRIDING SYSTEM VALUE VALUES `
-    // The idempotency key keeps a retry from duplicating rows that have no primary key.
-    const outcome = await sql.run(
-      `${head}${tuples.join(', ')} ON CONFLICT DO NOTHING`,
-      rows.flat(),
-      randomUUID(),
-      dialectOf(target),
-    )
+    let outcome = await this.#insert(rows)
+    if (outcome.kind === 'refused' && rows.length === 1 && NO_SUCH_FILE.test(outcome.reason))
+      outcome = await this.#insert(rows, await this.#files.of(rows[0] as RowTexts))
     if (outcome.kind === 'done') {
-      const inserted = outcome.results.find(({ message }) => message?.startsWith('Inserted'))?.row_count ?? 0
+      const inserted = outcome.results[0]?.row_count ?? 0
       this.#accepted += rows.length
       counts.brought += inserted
       counts.present += rows.length - inserted
@@ -137,5 +133,32 @@ export class MissingRows {
       await this.#write(rows.slice(0, half))
       await this.#write(rows.slice(half))
     }
+  }
+
+  /** `upload` has the files of a single row. */
+  async #insert(rows: readonly RowTexts[], upload?: RowFiles): Promise<SqlLinkResult> {
+    const params: (string | null)[] = []
+    const tuples = rows.map((row) => {
+      const values = this.#files.current(row).map((text, at) => {
+        const id = upload?.ids.get(at)
+        return id === undefined ? `$${params.push(text)}` : `FILE('${id}')`
+      })
+      return `(${values.join(', ')})`
+    })
+    const target = this.#targetFor(rows)
+    const head = `INSERT INTO ${target.table} (${this.#columns.join(', ')}) OVERRIDING SYSTEM VALUE VALUES `
+    const returned = [...(upload?.ids.keys() ?? [])].map((at) => `CAST(${this.#columns[at]} AS TEXT)`)
+    const tail = returned.length === 0 ? '' : ` RETURNING ${returned.join(', ')}`
+    // The idempotency key keeps a retry from duplicating rows that have no primary key.
+    const outcome = await this.#task.sql.run(
+      `${head}${tuples.join(', ')} ON CONFLICT DO NOTHING${tail}`,
+      params,
+      randomUUID(),
+      dialectOf(target),
+      upload?.files,
+    )
+    const refs = outcome.kind === 'done' ? outcome.results[0]?.rows?.[0] : undefined
+    if (upload !== undefined && refs !== undefined) this.#files.noteUploaded(upload, refs)
+    return outcome
   }
 }

@@ -10,9 +10,11 @@ import {
 } from '../../engine/accounts/account.ts'
 import { duePurgesRange } from '../../engine/accounts/user-purge.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
+import { CHUNK_BYTES, chunksOfFile } from '../../engine/files/file-records.ts'
 import { OwnerRecords, ownerOfRecord, readCounts } from '../../engine/tables/parquet/owner-records.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { parseFileRef } from '../../sql/types/file-ref.ts'
 import { printValue } from '../../sql/types/print.ts'
 import { type FrontendFixture, openFixture } from '../../testing/frontends/frontend-fixture.ts'
 import {
@@ -81,6 +83,10 @@ function nodeOf({ executor }: SqlNode): OfflineNode {
       const all = executor.store.range(from, to, ROWS)
       return { rows: all.map(({ key, value }) => read(new StoredRow().set(table, key, value))), next: null }
     },
+    chunks: async ({ id }) => {
+      const { from, to } = chunksOfFile(id)
+      return executor.store.range(from, to, ROWS).map(({ value }) => value)
+    },
     owners: async ({ id }) => {
       const { from, to } = new OwnerRecords(id).range('counts')
       const all = executor.store.range(from, to, ROWS)
@@ -124,6 +130,24 @@ test('rows of a table that was renamed since come back into it', async () => {
   const { made, counts } = await bring()
   assert.deepEqual([made, counts.brought, counts.failed], [[], 2, 0])
   assert.deepEqual(await running.rows('SELECT id FROM shop.wares ORDER BY id'), [[1], [2], [3]])
+})
+
+test('the files of a dropped table are uploaded again, and rows that shared one still do', async () => {
+  await backup.rows('CREATE USER TABLE shop.docs (id INT PRIMARY KEY, a FILE, b FILE)')
+  await backup.rows('INSERT INTO shop.docs (id) VALUES (1), (2), (3)')
+  const bytes = Buffer.alloc(CHUNK_BYTES + 1, 'abc')
+  const upload = backup.executor.fileStore.upload()
+  const writer = upload.add({ part: 'f', name: 'größe "1".txt', mime: 'text/plain' })
+  await new Promise((resolve) => writer.write(bytes, () => writer.end(resolve)))
+  await backup.answer('UPDATE shop.docs SET a = FILE("f"), b = FILE("f") WHERE id < 3', [], {}, { files: upload.files })
+  upload.close()
+  const { counts } = await bring()
+  assert.deepEqual([counts.brought, counts.failed], [3, 0])
+  const cells = (await running.rows('SELECT a, b FROM shop.docs ORDER BY id')).flat()
+  assert.deepEqual(cells, [cells[0], cells[0], cells[0], cells[0], null, null])
+  const ref = parseFileRef(cells[0] as string)
+  assert.deepEqual(ref, { ...upload.files.get('f'), id: ref.id })
+  assert.ok(Buffer.concat(await nodeOf(running).chunks(ref)).equals(bytes))
 })
 
 test('a table without a primary key whose run was interrupted is whole behind the next one', async () => {

@@ -8,6 +8,7 @@ import type { Listing } from '../../api/listing.ts'
 import { type Reply, ReplyParser } from '../../client/reply.ts'
 import type { Account } from '../../engine/accounts/account.ts'
 import type { StorageDefinition } from '../../engine/tables/parquet/definitions.ts'
+import { chunksOfFile } from '../../engine/files/file-records.ts'
 import { OwnerRecords, ownerOfRecord, readCounts } from '../../engine/tables/parquet/owner-records.ts'
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
@@ -30,6 +31,7 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
+import type { FileRef } from '../../sql/types/file-ref.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { Jobs } from '../../storage/jobs.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
@@ -243,6 +245,18 @@ export class OfflineNode {
           return false
         },
         (error) => (error === null ? resolve({ rows, next }) : reject(error)),
+      ),
+    )
+  }
+
+  /** The contents of a file in a FILE column, chunk by chunk. */
+  chunks({ id }: FileRef): Promise<readonly Buffer[]> {
+    const chunks: Buffer[] = []
+    return this.#request((resolve, reject) =>
+      this.#pinned.scan(
+        { ...chunksOfFile(id), reverse: false },
+        ({ value }) => chunks.push(Buffer.from(value)) > 0,
+        (error) => (error === null ? resolve(chunks) : reject(error)),
       ),
     )
   }

@@ -26,10 +26,11 @@ export class SqlLink {
     params: readonly (string | null)[] = [],
     idempotencyKey = '',
     choice: DialectChoice = {},
+    files?: ReadonlyMap<string, File>,
   ): Promise<SqlLinkResult> {
     const { value, isRepeated } = await this.#http.post(
       '/v1/api/sql',
-      { sql, params, ...choice },
+      files === undefined ? { sql, params, ...choice } : formOf({ sql, params: JSON.stringify(params), ...choice }, files),
       idempotencyKey,
     )
     const { results, error } = value.body as SqlApiResponse
@@ -48,4 +49,12 @@ export class SqlLink {
       throw new CliError(exitCodes.failed, `The cluster rejected a query: ${outcome.reason}`)
     return (outcome.results[0]?.rows ?? []) as readonly (readonly (string | null)[])[]
   }
+}
+
+function formOf(texts: Readonly<Record<string, string | undefined>>, files: ReadonlyMap<string, File>): FormData {
+  const form = new FormData()
+  // FormData would change the line breaks of a string.
+  for (const [name, text] of Object.entries(texts)) if (text !== undefined) form.append(name, new Blob([text]))
+  for (const [part, file] of files) form.append(`file:${part}`, file)
+  return form
 }

@@ -55,6 +55,10 @@ export function chunkKey(id: string, chunk: number): ByteString {
   return CHUNK + id + bigEndian32(chunk)
 }
 
+export function chunksOfFile(id: string): StorageKeyRange {
+  return { from: chunkKey(id, 0), to: chunkKey(id, 0xffff_ffff) }
+}
+
 export function fileKey(id: string): ByteString {
   return RECORD + id
 }
