@@ -21,7 +21,7 @@ export interface Upload {
   /** Begins a file. A repeated part, a name that is too long or too many files fail its first call. */
   add(file: UploadedFile): FileWriter
   /**
-   * Removes the files that no row has taken. It is safe at any time, even while the outcome of the statement is unknown:
+   * Removes the files that no row has taken. It is safe at any time, even if the outcome of the statement is unknown:
    * a statement whose file is gone fails. Callbacks that are pending are not called.
    */
   close(): void

@@ -41,7 +41,11 @@ export class HttpLink {
     const value = await pool.failover.send<JsonResponse>(failures, {
       kind: idempotencyKey === '' ? 'harmless' : 'once',
       idempotencyKey,
-      attempt: (server, headers) => answerOf(server, pool.start(server, path, { ...options, headers: { ...headers, 'content-type': type } })),
+      attempt: (server, headers) =>
+        answerOf(
+          server,
+          pool.start(server, path, { ...options, headers: { ...headers, 'content-type': type } }),
+        ),
       beforeRetry,
     })
     this.#retryPolicy.answered()
@@ -68,8 +72,11 @@ export class HttpLink {
   }
 }
 
-async function encoded(content: object | FormData): Promise<{ readonly body: Buffer; readonly type: string }> {
-  if (!(content instanceof FormData)) return { body: Buffer.from(JSON.stringify(content)), type: 'application/json' }
+async function encoded(
+  content: object | FormData,
+): Promise<{ readonly body: Buffer; readonly type: string }> {
+  if (!(content instanceof FormData))
+    return { body: Buffer.from(JSON.stringify(content)), type: 'application/json' }
   const form = new Response(content)
   return { type: form.headers.get('content-type') ?? '', body: Buffer.from(await form.arrayBuffer()) }
 }

@@ -42,7 +42,8 @@ export class MissingFiles {
     const [ids, files] = [new Map<number, string>(), new Map<string, File>()]
     for (const [at, ref] of this.#refsOf(row)) {
       if (this.#uploaded.has(ref.id)) continue
-      const file = files.get(ref.id) ?? new File([...(await this.#node.chunks(ref))], ref.name, { type: ref.mime })
+      const file =
+        files.get(ref.id) ?? new File([...(await this.#node.chunks(ref))], ref.name, { type: ref.mime })
       // A reference from before files were stored has no chunks.
       if (file.size !== ref.size) continue
       ids.set(at, ref.id)

@@ -139,7 +139,12 @@ test('the files of a dropped table are uploaded again, and rows that shared one 
   const upload = backup.executor.fileStore.upload()
   const writer = upload.add({ part: 'f', name: 'größe "1".txt', mime: 'text/plain' })
   await new Promise((resolve) => writer.write(bytes, () => writer.end(resolve)))
-  await backup.answer('UPDATE shop.docs SET a = FILE("f"), b = FILE("f") WHERE id < 3', [], {}, { files: upload.files })
+  await backup.answer(
+    'UPDATE shop.docs SET a = FILE("f"), b = FILE("f") WHERE id < 3',
+    [],
+    {},
+    { files: upload.files },
+  )
   upload.close()
   const { counts } = await bring()
   assert.deepEqual([counts.brought, counts.failed], [3, 0])

@@ -30,7 +30,9 @@ export class SqlLink {
   ): Promise<SqlLinkResult> {
     const { value, isRepeated } = await this.#http.post(
       '/v1/api/sql',
-      files === undefined ? { sql, params, ...choice } : formOf({ sql, params: JSON.stringify(params), ...choice }, files),
+      files === undefined
+        ? { sql, params, ...choice }
+        : formOf({ sql, params: JSON.stringify(params), ...choice }, files),
       idempotencyKey,
     )
     const { results, error } = value.body as SqlApiResponse
@@ -51,10 +53,14 @@ export class SqlLink {
   }
 }
 
-function formOf(texts: Readonly<Record<string, string | undefined>>, files: ReadonlyMap<string, File>): FormData {
+function formOf(
+  texts: Readonly<Record<string, string | undefined>>,
+  files: ReadonlyMap<string, File>,
+): FormData {
   const form = new FormData()
   // FormData would change the line breaks of a string.
-  for (const [name, text] of Object.entries(texts)) if (text !== undefined) form.append(name, new Blob([text]))
+  for (const [name, text] of Object.entries(texts))
+    if (text !== undefined) form.append(name, new Blob([text]))
   for (const [part, file] of files) form.append(`file:${part}`, file)
   return form
 }

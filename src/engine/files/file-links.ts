@@ -27,8 +27,10 @@ import {
   writeFileRecord,
 } from './file-records.ts'
 
-/** Meter charges for parsing a cell, and the memory of a reference until the statement ends. */
-const [CELL_COST, CELL_BYTE_COST, REFERENCE_BYTES] = [3_000, 20, 500]
+/** Meter charges for parsing a cell, and for decoding and encoding the record of its file. */
+const [CELL_COST, CELL_BYTE_COST, REFERENCE_COST] = [3_000, 20, 8_000]
+/** The memory of a reference until the statement ends, besides its text. */
+const REFERENCE_BYTES = 500
 
 /** A cell that has begun (1) or ceased (-1) to refer to a stored file. */
 interface ReferenceChange {
@@ -37,7 +39,7 @@ interface ReferenceChange {
   readonly step: 1 | -1
 }
 
-/** Attaches and releases the files of changed rows. Throws SqlFailure if a cell refers to a file that it may not have. */
+/** Attaches and releases the files of changed rows. Throws SqlFailure if a cell may not refer to its file. */
 export function relinkFiles(
   context: CommandContext,
   table: TableDefinition,
@@ -67,6 +69,7 @@ function changedReferences(
     meter.charge(CELL_COST + CELL_BYTE_COST * cell.length)
     const ref = storedFileIn(cell)
     if (ref === null) return
+    meter.charge(REFERENCE_COST)
     meter.hold(REFERENCE_BYTES + cell.length)
     references.push({ ref, column, step })
   }
@@ -154,7 +157,7 @@ export function scheduleLinkSweep(
   rows.put(sweepKey(before.id), fromByteString(linksOfTable(before.id).from))
 }
 
-/** P23: the rows of a private table have no links. Throws SqlFailure if it has got a FILE column since it was copied. */
+/** P23: the rows of a private table have no links. Throws SqlFailure if it has a FILE column by now. */
 export function checkWithoutFiles({ tables, engineLevel }: CommandContext, table: number): void {
   if (engineLevel >= FILES_LEVEL && fileColumnIds(tables.catalogue.tableById(table)).size > 0)
     throw new SqlFailure('FILE_MISUSE', ['a large transaction cannot write a table with a FILE column'])

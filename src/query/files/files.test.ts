@@ -1,4 +1,4 @@
-/** Tests of FILE columns below the frontends: uploads, privileges, and that a file lives exactly as long as its cells. */
+/** Tests of FILE columns below the frontends: uploads, privileges, and the lifetime of a file. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
@@ -51,8 +51,8 @@ test('a file of any size is read back on every node, also after a restart', () =
   const contents = [0, 1, CHUNK_BYTES, 3 * CHUNK_BYTES + 1].map((size) => random.bytes(size))
   for (const [id, a] of contents.entries())
     assert.equal(cluster.send(`INSERT INTO docs (id, a) VALUES (${id}, FILE("a"))`, { a }), 'ok')
-  for (const machine of cluster.machines) machine.kill()
-  cluster.startAll()
+  for (const machine of cluster.nodes.machines) machine.kill()
+  cluster.nodes.startAll()
   for (const [id, bytes] of contents.entries()) {
     const ref = cluster.ref(`SELECT a FROM docs WHERE id = ${id}`)
     const sha256 = createHash('sha256').update(bytes).digest('hex')
@@ -64,7 +64,7 @@ test('a file of any size is read back on every node, also after a restart', () =
       mime: 'text/plain',
       sha256,
     })
-    for (const machine of cluster.machines) {
+    for (const machine of cluster.nodes.machines) {
       cluster.gateway = machine
       assert.ok(cluster.download('docs', ref) === bytes.toString('latin1'))
     }
@@ -152,14 +152,14 @@ test('a staged file outlives its TTL and its leader while its gateway runs, and 
   const cluster = new FileCluster()
   cluster.rows(`CREATE TABLE docs ${COLUMNS}`)
   const upload = cluster.stage({ a: 'x' }) as Upload
-  cluster.leader.kill()
-  cluster.startAll()
+  cluster.nodes.leader.kill()
+  cluster.nodes.startAll()
   assert.equal(cluster.recordsAfter(STAGED_FILE_TTL_MS + 3_000), 'cfq')
   assert.equal(cluster.send(INSERT, undefined, { files: upload.files }), 'ok')
   cluster.stage({ lost: 'y' })
   cluster.gateway.kill()
   cluster.gateway = must(
-    cluster.machines.find((machine) => machine !== cluster.gateway),
+    cluster.nodes.machines.find((machine) => machine !== cluster.gateway),
     'survivor',
   )
   assert.equal(cluster.recordsAfter(STAGED_FILE_TTL_MS + 5_000), ONE_FILE)
@@ -188,14 +188,15 @@ test('cells of one table share a file, which goes with the last of them', () => 
   const reader = cluster.open('docs', ref)
   cluster.rows('DELETE FROM docs')
   assert.equal(cluster.download('docs', ref), 'FILE_NOT_FOUND')
-  cluster.pass(5)
+  cluster.nodes.pass(5)
   assert.equal(cluster.send(`INSERT INTO docs (id, a) VALUES (1, '${fileRefText(ref)}')`), 'FOREIGN_FILE')
   assert.deepEqual([cluster.recordsAfter(), cluster.read(reader)], ['', 'FILE_REMOVED'])
 })
 
 test('a copied or forged reference reaches no file of another table or user', () => {
   const cluster = fixture(`CREATE USER TABLE docs ${COLUMNS}; CREATE USER TABLE other ${COLUMNS};
-    CREATE STREAM TABLE events ${COLUMNS} WITH (TTL_SECONDS = 9); CREATE USER ann PASSWORD 'x'; CREATE USER bob PASSWORD 'x'`)
+    CREATE STREAM TABLE events ${COLUMNS} WITH (TTL_SECONDS = 9);
+    CREATE USER ann PASSWORD 'x'; CREATE USER bob PASSWORD 'x'`)
   cluster.logIn('ann')
   assert.equal(cluster.send(INSERT, { a: 'secret' }), 'ok')
   const ref = cluster.ref('SELECT a FROM docs')

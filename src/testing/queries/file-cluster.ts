@@ -10,16 +10,22 @@ import type { Node } from '../../node/node.ts'
 import { type FileRef, parseFileRef } from '../../sql/types/file-ref.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { Machine } from '../node-sim/machine.ts'
-import { optionsOf, SmallCluster } from '../node-sim/small-cluster.ts'
+import { optionsOf, SmallCluster, type SmallClusterOptions } from '../node-sim/small-cluster.ts'
 import { RowList } from './sql-node.ts'
 
 export type FileContents = Readonly<Record<string, string | Buffer>>
 
-export class FileCluster extends SmallCluster {
+export class FileCluster {
+  readonly nodes: SmallCluster
   /** The node, the user and the dialect of the following requests. */
-  gateway: Machine = this.machines.length > 1 ? this.follower : this.leader
+  gateway: Machine
   principal: Principal = ROOT
   dialect: SqlRequest['dialect'] = 'classic'
+
+  constructor(options: SmallClusterOptions = {}) {
+    this.nodes = new SmallCluster(options)
+    this.gateway = this.nodes.machines.length > 1 ? this.nodes.follower : this.nodes.leader
+  }
 
   /** '' is root. */
   logIn(name: string): void {
@@ -51,7 +57,7 @@ export class FileCluster extends SmallCluster {
   }
 
   close(upload: Upload): void {
-    this.ask(this.gateway, (_node, done) => done(upload.close() ?? true))
+    this.nodes.ask(this.gateway, (_node, done) => done(upload.close() ?? true))
   }
 
   /** Runs a request with these files, as a frontend does. Returns the code of its error, or 'ok'. */
@@ -112,8 +118,8 @@ export class FileCluster extends SmallCluster {
 
   /** The kind of each stored record (engine/files/file-records.ts) after `ms`, which lets the file GC run. */
   recordsAfter(ms = 2_500): string {
-    this.pass(ms)
-    const rows = this.ask<Row[]>(this.gateway, ({ group }, done) =>
+    this.nodes.pass(ms)
+    const rows = this.nodes.ask<Row[]>(this.gateway, ({ group }, done) =>
       group.readRange(FILES_RANGE, 10_000, (_error, found) => done(found), 0),
     )
     return rows.map(({ key }) => key[FILES_RANGE.from.length]).join('')
@@ -125,7 +131,7 @@ export class FileCluster extends SmallCluster {
 
   #call<T>(start: (node: Node, options: ExecuteOptions, done: (value: T) => void) => void): T {
     const { gateway, principal } = this
-    return this.ask<readonly [T]>(gateway, (node, done) =>
+    return this.nodes.ask<readonly [T]>(gateway, (node, done) =>
       start(node, { ...optionsOf(gateway, node), principal }, (value) => done([value])),
     )[0]
   }
