@@ -398,6 +398,12 @@ export const limits = {
   httpBodiesBytes: 512 * MiB,
   /** Size of a JSON request body for /v1/batch, /v1/txn and /v1/command. */
   jsonBodyBytes: 32 * MiB,
+  /** Size of the parts of a multipart SQL request that are not files. */
+  formTextBytes: MiB,
+  /** Memory that a multipart SQL request counts against httpBodiesBytes while it is streamed. */
+  uploadMemoryBytes: 4 * MiB,
+  /** Lowest average rate of a multipart SQL request, in bytes a second, after its first minute. */
+  uploadBytesPerSecond: 64 * KiB,
   /** Size of the keys and values in one page of an HTTP listing. A larger item gets its own page. */
   pageBytes: 4 * MiB,
   /** Read snapshots held open for listings on one node. */

@@ -11,6 +11,7 @@
  *   npm run bench -- --http             the HTTP API, compared with etcd (http-bench.ts)
  *   npm run bench -- --client           the package's client, including failover (client-bench.ts)
  *   npm run bench -- --embedded         the start of an embedded server (embedded-bench.ts)
+ *   npm run bench -- --files            uploads and downloads of files (files-bench.ts)
  *   npm run bench -- --sql              SQL, compared with PostgreSQL (sql-bench.ts)
  *   npm run bench -- --pgbench          the PostgreSQL port, compared with PostgreSQL (pgbench-bench.ts)
  *   npm run bench -- --tpcb             pgbench's TPC-B, compared with PostgreSQL and its standby (tpcb-bench.ts)
@@ -40,6 +41,7 @@ import { collectionsBench } from './bench/collections-bench.ts'
 import { commandsBench } from './bench/commands-bench.ts'
 import { copyBench } from './bench/copy-bench.ts'
 import { embeddedBench } from './bench/embedded-bench.ts'
+import { filesBench } from './bench/files-bench.ts'
 import { growthBench } from './bench/growth-bench.ts'
 import { httpBench } from './bench/http-bench.ts'
 import { interleavedBench } from './bench/interleaved-bench.ts'
@@ -71,6 +73,7 @@ const { values } = parseArgs({
     http: { type: 'boolean', default: false },
     client: { type: 'boolean', default: false },
     embedded: { type: 'boolean', default: false },
+    files: { type: 'boolean', default: false },
     sql: { type: 'boolean', default: false },
     pgbench: { type: 'boolean', default: false },
     copy: { type: 'boolean', default: false },
@@ -114,6 +117,7 @@ function bench(): Promise<readonly object[]> {
   if (http) return httpBench(rounds, 15_000 * share, print)
   if (values.client) return clientBench(1_000 * share, print)
   if (values.embedded) return embeddedBench(quick ? 1 : rounds, print)
+  if (values.files) return filesBench(quick ? 2 : 20, print)
   const sqlOptions = { rounds, statements: 12_800 * share, rows: MILLION * share }
   if (sql) return sqlBench(sqlOptions, print)
   if (values.tpcb) {

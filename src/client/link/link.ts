@@ -172,11 +172,11 @@ function failureOf(address: string, cause: unknown, call: Scope, isUnsent: boole
 function answerOf(
   address: string,
   { path, parse = JSON.parse }: LinkRequest,
-  { status, text }: RawResponse,
+  { status, text, download }: RawResponse,
 ): LinkResponse<unknown> | KvorumError {
   if (status < 200 || status > 299) return refusalIn(address + path, status, text)
   try {
-    return { json: text === '' ? null : parse(text), address }
+    return { json: download ?? (text === '' ? null : parse(text)), address }
   } catch {
     return new KvorumError('BAD_ANSWER', `The response from ${address} is not from a Kvorum node`, {
       outcome: 'unknown',

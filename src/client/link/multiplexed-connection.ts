@@ -29,6 +29,8 @@ const BATCH_CALLS = 32
 export interface RawResponse {
   readonly status: number
   readonly text: string
+  /** A successful download, whose body is unread. */
+  readonly download?: Response
 }
 
 export interface CallLine {

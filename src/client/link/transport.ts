@@ -17,14 +17,23 @@ export interface RawRequest {
   /** Defaults to GET, or to POST if there is a body. */
   readonly method?: 'DELETE' | 'POST'
   readonly path: string
-  /** JSON, without line breaks. */
-  readonly body?: string | (() => string)
+  /** JSON without line breaks, or a form with files. */
+  readonly body?: string | (() => string) | FormData
+  /** The result is the response itself, with its body unread. */
+  readonly isDownload?: boolean
   /** The same request as a short call, whose response has another shape. Returns undefined if there is none. */
   readonly short?: ((idempotencyKey: string) => string | undefined) | undefined
   /** It must not wait for other calls. */
   readonly isUrgent?: boolean
   /** Chooses the connection, in place of `usual`. Undefined means HTTP. */
   readonly route?: (usual: () => MultiplexedConnection | undefined) => MultiplexedConnection | undefined
+}
+
+interface HttpAttempt {
+  readonly method: string
+  readonly path: string
+  readonly body: string | FormData
+  readonly isDownload: boolean
 }
 
 export interface Credentials {
@@ -90,11 +99,13 @@ export class Transport {
     credentials: Credentials,
     scope: Scope,
   ): Promise<CallResult> {
-    const { path, body: given = '', method = given === '' ? 'GET' : 'POST' } = request
-    const body = typeof given === 'string' ? given : given()
-    const text = `${method} ${path} ${credentials.idempotencyKey ?? '-'} ${body}`
+    const { path, isDownload = false, body: given = '', method = given === '' ? 'GET' : 'POST' } = request
+    const body = typeof given === 'function' ? given() : given
+    // Files travel only over HTTP.
+    const isText = typeof body === 'string' && !isDownload
+    const text = isText ? `${method} ${path} ${credentials.idempotencyKey ?? '-'} ${body}` : undefined
     const overHttp = (): Promise<RawResponse> =>
-      this.#overHttp(address, { method, path, body }, credentials, scope)
+      this.#overHttp(address, { method, path, body, isDownload }, credentials, scope)
     return this.#call(address, text, request, credentials, scope, () =>
       path === READY_PATH ? overHttp() : limited(address, this.#requestLimit, scope, overHttp),
     )
@@ -130,17 +141,18 @@ export class Transport {
 
   async #overHttp(
     address: string,
-    { method, path, body }: Record<'method' | 'path' | 'body', string>,
+    { method, path, body, isDownload }: HttpAttempt,
     { authorization, idempotencyKey }: Credentials,
     { signal }: Scope,
   ): Promise<RawResponse> {
     const headers = {
-      ...(body && { 'content-type': 'application/json' }),
+      ...(body && typeof body === 'string' && { 'content-type': 'application/json' }),
       ...(idempotencyKey && { 'idempotency-key': idempotencyKey }),
       ...(authorization && { authorization }),
     }
     try {
       const response = await this.fetch(address + path, { method, headers, signal, ...(body && { body }) })
+      if (isDownload && response.ok) return { status: response.status, text: '', download: response }
       // The status of an error is informative even without its body.
       const text = response.ok ? response.text() : response.text().catch(() => '')
       return { status: response.status, text: await text }

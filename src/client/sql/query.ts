@@ -5,6 +5,7 @@ import type { RequestKind } from '../link/failover.ts'
 import type { Link, LinkRequest } from '../link/link.ts'
 import type { ReadOptions } from '../link/settings.ts'
 import { type Column, type ColumnJson, columnsOf, parseRows, rowOf } from './cells.ts'
+import { uploadOf } from './files.ts'
 import { contextOf, type StatementOptions, unsupported } from './options.ts'
 import { arrayLists, partsOf, type Query } from './statement.ts'
 
@@ -50,6 +51,18 @@ export function onlyReads(text: string): boolean {
 }
 
 export async function query<Row>(link: Link, given: Query, options: QueryOptions): Promise<Rows<Row>> {
+  const upload = uploadOf(given, options)
+  if (upload !== undefined) {
+    const request = {
+      ...requestOf('', 'once', options),
+      body: upload.form,
+      timeoutMs: TIMEOUT_MS + upload.sendMs,
+    }
+    return rowsOf(
+      (await link.ask<{ results: readonly ResultJson[] }>(request, options)).results,
+      options.bigint,
+    )
+  }
   const { text, params } = partsOf(given, options.dialect)
   const kind = onlyReads(text) ? 'read' : IN_STEPS.test(text) ? 'risky' : 'once'
   const lists = arrayLists(given)

@@ -1,6 +1,7 @@
 /** The client's SQL API. */
 import type { Link } from '../link/link.ts'
 import type { Subscriptions } from '../link/subscriptions.ts'
+import { type DownloadOptions, download, type FileReference } from './files.ts'
 import { type LiveEvent, type LiveOptions, live } from './live.ts'
 import { withDefaults } from './options.ts'
 import { type BatchRows, batch, type QueryOptions, query, type Rows } from './query.ts'
@@ -9,7 +10,7 @@ import { type TransactionCallback, type TransactionOptions, transaction } from '
 
 /** SQL and live queries. */
 export interface SqlClient {
-  /** Runs a tagged template. Its values are sent as parameters. */
+  /** Runs a tagged template. Its values are sent as parameters. A `Blob` or `File` is uploaded to a FILE column. */
   sql<Row = Record<string, unknown>>(
     template: TemplateStringsArray,
     ...values: readonly unknown[]
@@ -30,6 +31,8 @@ export interface SqlClient {
    * the commit is lost, the error's `outcome` is `unknown`.
    */
   sqlTransaction<T>(callback: TransactionCallback<T>, options?: TransactionOptions): Promise<T>
+  /** Streams a file. `file` is the value of a FILE column of `table`, as text or parsed. */
+  download(table: string, file: string | FileReference, options?: DownloadOptions): Promise<Response>
   /** Yields the rows of `SELECT … FROM table [WHERE …]`, then every change. Resumes after outages. */
   live<Row = Record<string, unknown>>(statement: Query, options?: LiveOptions): AsyncGenerator<LiveEvent<Row>>
 }
@@ -41,6 +44,7 @@ export function sqlClient(link: Link, subscriptions: Subscriptions): SqlClient {
     batch: (statements, options) =>
       batch(link, statements, withDefaults(link.settings, options)) as Promise<never>,
     sqlTransaction: (callback, options) => transaction(link, callback, withDefaults(link.settings, options)),
+    download: (table, file, options) => download(link, table, file, options),
     live: (statement, options) => live(subscriptions, statement, withDefaults(link.settings, options)),
   }
 }

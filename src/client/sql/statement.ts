@@ -134,6 +134,11 @@ export function arrayLists(query: Query): string[] {
   })
 }
 
+/** Replaces each `$n` outside of quotes and comments with the nth of `texts`. */
+export function replaceParameters(text: string, texts: readonly string[]): string {
+  return text.replace(TOKEN, (token) => (/^\$\d+$/.test(token) && texts[Number(token.slice(1)) - 1]) || token)
+}
+
 function isStructured(value: unknown): boolean {
   return typeof value === 'object' && value !== null && !('toJSON' in value) && bytesIn(value) === undefined
 }
@@ -164,7 +169,11 @@ function itemJson(value: unknown = null): string {
     )
   if (Array.isArray(value)) return `[${Array.from(value, itemJson).join(',')}]`
   const json = losslessJson(value)
-  // Iterators, Blobs and the like have no properties for JSON to keep.
+  if (value instanceof Blob)
+    throw new TypeError(
+      'Cannot use a Blob here: only a single statement outside a transaction can upload a file',
+    )
+  // Iterators and the like have no properties for JSON to keep.
   if (json === '{}' && tag !== 'Object') throw new TypeError(`Cannot use a ${tag} as a SQL parameter`)
   return json
 }

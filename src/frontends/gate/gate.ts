@@ -51,6 +51,9 @@ const READS_ONLY = /^[\s(]*(?:select|with|values|table|show|describe|desc|explai
 /** The sender of a command. */
 export type Requester = Pick<ConnectedClient, 'principal' | 'peer'>
 
+/** One call of the file service, which authorizes it. */
+export type FileStep<T> = (options: ExecuteOptions, done: (result: T) => void) => void
+
 export interface GateOptions {
   readonly executor: Executor
   readonly clock: Clock
@@ -198,6 +201,23 @@ export class Gate {
       this.#executor.sql.run(request, allowed, (answer) => {
         this.inFlight.remove(bytes)
         done(answer)
+      })
+    })
+  }
+
+  /** Runs a step of an upload or a download, which counts as a command of `bytes`. */
+  runFileStep<T>(
+    kind: 'read' | 'write',
+    bytes: number,
+    options: ExecuteOptions,
+    step: FileStep<T>,
+    done: (result: T) => void,
+  ): void {
+    this.inFlight.add(bytes)
+    this.whenAllowed(kind === 'read' ? internalCommands.kvRead : internalCommands.kv, options, (allowed) => {
+      step(allowed, (result) => {
+        this.inFlight.remove(bytes)
+        done(result)
       })
     })
   }

@@ -64,7 +64,7 @@ export class BodyBudget {
     this.#share.hold(holder, bytes)
   }
 
-  /** Reduces the charge to the actual size once the whole body has arrived. */
+  /** Reduces the charge to the actual size once the whole body has arrived, or to the buffers of a streamed one. */
   arrived(request: IncomingMessage, bytes: number): void {
     const body = this.#bodies.get(request)
     if (body !== undefined && bytes < body.held) this.#share.hold(body, bytes)
@@ -89,8 +89,10 @@ export class BodyBudget {
 }
 
 function cutWhenSilent(body: Upload): void {
-  const { socket, complete } = body.request
-  body.silentChecks = complete || socket.bytesRead > body.seen ? 0 : body.silentChecks + 1
+  const { socket, complete, readableLength } = body.request
+  // Unread input means that the client is waiting for this node.
+  body.silentChecks =
+    complete || readableLength > 0 || socket.bytesRead > body.seen ? 0 : body.silentChecks + 1
   body.seen = socket.bytesRead
   if (body.silentChecks >= SILENT_CHECKS) socket.destroy()
 }

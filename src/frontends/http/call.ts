@@ -13,6 +13,7 @@ import { hostOf } from '../../transport/address.ts'
 import { peerOf } from '../connection/addresses.ts'
 import type { FrontendContext } from '../context.ts'
 import type { KeyBounds } from '../gate/authorization.ts'
+import type { FileStep } from '../gate/gate.ts'
 import { AdmissionQueue } from './admission-queue.ts'
 import type { CallReply } from './exchange.ts'
 import { ProblemError } from './problem.ts'
@@ -215,6 +216,16 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
         // V8 is slow at a spread that is followed by new properties.
         const client = { address: hostOf(peerOf(socket)), isSecure, isRootOpen: !credentials.hasPassword }
         gate.runSql(Object.assign({}, request, client), { ...this.options(reading), deadlineMs }, resolve)
+      })
+    })
+  }
+
+  /** Runs a step of an upload or a download once the node admits it; see Gate.runFileStep(). */
+  runFileStep<T>(kind: 'read' | 'write', bytes: number, step: FileStep<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#calls.queue.enter(this.request.raw.socket, (isAdmitted) => {
+        if (!isAdmitted) return reject(new ProblemError('OVERLOADED', BUSY))
+        this.frontend.gate.runFileStep(kind, bytes, this.options(LINEARIZABLE), step, resolve)
       })
     })
   }

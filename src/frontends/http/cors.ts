@@ -6,11 +6,11 @@ import type { FastifyReply, FastifyRequest } from 'fastify'
 
 const METHODS = 'GET, HEAD, PUT, PATCH, POST, DELETE'
 const REQUEST_HEADERS =
-  'authorization, content-type, idempotency-key, if-match, if-modified-since, if-none-match, if-unmodified-since, ' +
-  'last-event-id, x-kvorum-min-revision'
+  'authorization, content-type, idempotency-key, if-match, if-modified-since, if-none-match, if-range, ' +
+  'if-unmodified-since, last-event-id, range, x-kvorum-min-revision'
 const REPLY_HEADERS =
   'etag, link, retry-after, idempotency-replayed, x-kvorum-revision, x-kvorum-node, x-kvorum-leader, x-kvorum-term, ' +
-  'x-kvorum-ttl-ms, x-kvorum-consistency'
+  'x-kvorum-ttl-ms, x-kvorum-consistency, content-disposition, content-range'
 /** How long a browser may remember the answer to a preflight, in seconds. */
 const MAX_AGE = 600
 

@@ -2,6 +2,7 @@
  * Long-running requests: suspends the idle timeout and detects disconnects. A client that half-closed may still be
  * reading, or be gone; interim responses find out which (RFC 9110, 15.2).
  */
+import type { Socket } from 'node:net'
 import type { Timer } from '../../lib/clock.ts'
 import type { HttpCall } from './call.ts'
 
@@ -26,4 +27,16 @@ export function beginLongRequest({ frontend: { clock }, request, reply }: HttpCa
     timer?.cancel()
     socket.setTimeout(idleMs)
   }
+}
+
+const selfTimed = new WeakSet<Socket>()
+
+/** Exempts a request from the server's limit on the time to receive it, until the result is called. */
+export function takeOverRequestTimeout(socket: Socket): () => void {
+  selfTimed.add(socket)
+  return () => selfTimed.delete(socket)
+}
+
+export function isSelfTimed(socket: Socket): boolean {
+  return selfTimed.has(socket)
 }

@@ -14,6 +14,7 @@ import type { FrontendContext } from '../context.ts'
 import type { MultiplexedRoutes } from '../multiplex/routes.ts'
 import { socketRoute } from '../websocket/route.ts'
 import type { HttpCalls } from './call.ts'
+import { downloadRoute } from './files/download.ts'
 import { healthRoutes, multiplexedProbe } from './health/health.ts'
 import { metricsRoutes } from './metrics/routes.ts'
 import { sqlRoutes } from './sql/routes.ts'
@@ -32,6 +33,7 @@ export const routePlugins: readonly RoutePlugin[] = [
   metricsRoutes,
   nativeRoutes,
   sqlRoutes,
+  downloadRoute,
   authRoutes,
   clusterHealthRoutes,
   missingRoutes,

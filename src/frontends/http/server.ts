@@ -20,7 +20,9 @@ import { WebSockets } from '../websocket/sockets.ts'
 import { BodyBudget } from './body-budget.ts'
 import { HttpCalls } from './call.ts'
 import { Cors } from './cors.ts'
+import { isForm } from './files/multipart.ts'
 import { HttpClient } from './http-client.ts'
+import { isSelfTimed } from './long-request.ts'
 import { malformedRequestResponse, type ParserError } from './malformed-request.ts'
 import { Pipeline, type RequestHandler } from './pipeline.ts'
 import {
@@ -70,6 +72,8 @@ declare module 'fastify' {
     isEventStream?: boolean
     /** The media types of patches that the path takes, for `Accept-Patch` (RFC 5789, 3.1). */
     patchTypes?: string
+    /** The size limit of a multipart body, which the route streams. Its parser passes the request on as the body. */
+    formBytes?: number
   }
 }
 
@@ -192,6 +196,7 @@ export class HttpFrontend {
     app.addHook('onRequest', (request, reply, next) => this.#check(request, reply, next))
     app.addHook('preHandler', ({ raw, body }, _reply, next) => {
       if (Buffer.isBuffer(body)) this.#bodies.arrived(raw, body.length)
+      else if (body === raw) this.#bodies.arrived(raw, limits.uploadMemoryBytes)
       next()
     })
     app.addHook('onSend', (_request, reply, payload, next) => {
@@ -263,6 +268,7 @@ export class HttpFrontend {
 
   /** Handles an unreadable request: too slow, headers too large, or not HTTP. */
   readonly #broken = (error: ParserError, socket: Duplex): void => {
+    if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT' && isSelfTimed(socket as Socket)) return
     // Input after 'Connection: close' is ignored. The connection ends with the response to that request.
     if (error.code !== 'HPE_CLOSED_CONNECTION')
       this.#breakOff(socket as Socket, malformedRequestResponse(error))
@@ -310,7 +316,7 @@ export class HttpFrontend {
   #admit(request: FastifyRequest, reply: FastifyReply, next: () => void): void {
     this.#bodies.admit(request.raw, reply.raw, (isAdmitted) => {
       const bytes = Number(request.headers['content-length'] ?? 0)
-      const isRefused = !isAdmitted || request.is404 || bytes > request.routeOptions.bodyLimit
+      const isRefused = !isAdmitted || request.is404 || bytes > bodyLimitOf(request)
       if (isRefused) this.#sendsNoBody(request, reply)
       else if (this.#expecting.has(request.raw)) reply.raw.writeContinue()
       if (isAdmitted) return next()
@@ -354,6 +360,11 @@ export class HttpFrontend {
 /** Replaces fastify's schema compilers, which are slow to load. Routes validate their own input. */
 function noSchemas(): never {
   throw new Error('A route must not have a fastify schema')
+}
+
+function bodyLimitOf({ headers, routeOptions }: FastifyRequest): number {
+  const { bodyLimit, config } = routeOptions
+  return config.formBytes !== undefined && isForm(headers) ? config.formBytes : bodyLimit
 }
 
 function codeOfStatus(status: number): ErrorCode {

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { connect } from '../../client/web.ts'
 import { httpRequest } from '../clients/http-client.ts'
+import { patternOf } from '../clients/multipart-form.ts'
 import { freePorts } from '../free-ports.ts'
 import { type TestCluster, withCluster } from '../processes/cluster.ts'
 import { lacksExecutables, runWithInput } from '../processes/executables.ts'
@@ -43,6 +45,7 @@ async function followLeader(cluster: TestCluster, haproxy: Haproxy): Promise<voi
     return status === 200 || status === 201
   })
   await answers(http, '/v1/kv/greeting', 'hello')
+  await passesFiles(http)
   const watches = await ProxiedWatches.open(http, 'watched')
   try {
     for (const key of ['watched-1', 'watched-2']) await watches.write(key)
@@ -56,6 +59,18 @@ async function followLeader(cluster: TestCluster, haproxy: Haproxy): Promise<voi
   await haproxy.settled(() => cluster.leader(survivors, leader), survivors)
   await answers(httpLeader, '/readyz/leader', 'leader\n')
   await answers(httpLeader, '/v1/kv/greeting', 'hello')
+}
+
+/** The file is far larger than the proxy's buffers. */
+async function passesFiles(port: number): Promise<void> {
+  const db = await connect(`127.0.0.1:${port}`, { timeoutMs: 100_000 })
+  const content = patternOf(4 * 1024 * 1024)
+  await db.sql`CREATE TABLE docs (id INT PRIMARY KEY, att FILE)`
+  const [row] = await db.sql<{
+    att: string
+  }>`INSERT INTO docs VALUES (1, ${new Blob([content])}) RETURNING att`
+  assert.ok(content.equals(Buffer.from(await (await db.download('docs', row?.att ?? '')).arrayBuffer())))
+  await db.close()
 }
 
 /** A request in flight when a node is lost gets 502 or 503, so it is retried. */

@@ -1,4 +1,4 @@
-/** Tests of the errors for KalamDB's file, export and topic routes. */
+/** Tests of the errors for KalamDB's export and topic routes. */
 import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
 import { openFixture } from '../../../testing/frontends/frontend-fixture.ts'
@@ -19,7 +19,6 @@ describe('routes of KalamDB that nothing serves', () => {
       const response = await fetch(`http://127.0.0.1:${fixture.frontends.httpPort}${path}`, options)
       return `${response.status} ${await response.text()}`
     }
-    assert.match(await ask('/v1/files/app/docs/f0001/1-a.txt?user_id=u'), envelope('Files in tables are'))
     assert.match(await ask('/v1/exports/root/1'), envelope('Exports are'))
     assert.match(await ask('/v1/api/topics/consume', 'POST'), envelope('Topics are'))
     assert.match(await ask('/v1/api/topics/ack', 'POST'), envelope('Topics are'))

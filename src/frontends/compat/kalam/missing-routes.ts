@@ -8,10 +8,6 @@ import { refuse, sendFailure } from '../../http/sql/failures.ts'
 
 /** The missing feature and its alternative, by path. */
 const MISSING: Readonly<Record<string, readonly [what: string, hint: string]>> = {
-  '/v1/files/*': [
-    'Files in tables are',
-    'store the file elsewhere and keep its URL in a TEXT column, or store small files in a BYTES column',
-  ],
   '/v1/exports/*': ['Exports are', 'use FLUSH TABLE to write Parquet files'],
   '/v1/api/topics/*': ['Topics are', 'use the Redis commands PUBLISH and SUBSCRIBE'],
 }

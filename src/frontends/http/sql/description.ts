@@ -1,6 +1,6 @@
-/** OpenAPI description of /v1/api/sql, for /openapi.json and /docs. */
+/** OpenAPI description of /v1/api/sql and /v1/files, for /openapi.json and /docs. */
 import { DIALECTS } from '../../../sql/environment.ts'
-import type { ApiContent, JsonSchema, RouteDoc } from '../v1/api.ts'
+import { type ApiContent, type ApiParameter, type JsonSchema, json, type RouteDoc } from '../v1/api.ts'
 import { consistency, idempotencyKey, minRevision } from '../v1/parameters.ts'
 
 const text: JsonSchema = { type: 'string' }
@@ -106,6 +106,28 @@ function answer(description: string): ApiContent {
   return { description, media: { 'application/json': { $ref: '#/components/schemas/SqlAnswer' } } }
 }
 
+const bytes: JsonSchema = { type: 'string', contentMediaType: 'application/octet-stream' }
+const content: ApiContent['media'] = { '*/*': bytes }
+const form: JsonSchema = {
+  ...object(
+    {
+      sql: text,
+      params: { ...text, description: 'A JSON array.' },
+      namespace_id: text,
+      dialect: text,
+      database: text,
+    },
+    ['sql'],
+  ),
+  patternProperties: {
+    '^file:': { ...bytes, description: 'The part file:NAME is the content of FILE("NAME").' },
+  },
+}
+
+function parameter(name: string, where: ApiParameter['in'], description: string): ApiParameter {
+  return { name, in: where, description, schema: text }
+}
+
 export const sqlOperations: readonly RouteDoc[] = [
   {
     method: 'POST',
@@ -117,8 +139,8 @@ export const sqlOperations: readonly RouteDoc[] = [
       'Statements run in order. Execution stops at the first error. A batch (statements) is atomic.',
     parameters: [consistency, minRevision, idempotencyKey],
     body: {
-      description: 'The statements.',
-      media: { 'application/json': { $ref: '#/components/schemas/SqlRequest' } },
+      description: 'The statements, or a form with one statement and its files.',
+      media: { 'application/json': { $ref: '#/components/schemas/SqlRequest' }, 'multipart/form-data': form },
       example: { sql: 'SELECT 1 AS n' },
     },
     replies: {
@@ -133,6 +155,40 @@ export const sqlOperations: readonly RouteDoc[] = [
       504: answer(
         'The outcome is unknown. Retry with the same Idempotency-Key, or check the data before you retry.',
       ),
+    },
+  },
+  {
+    method: 'GET',
+    path: '/v1/files/{namespace}/{table}/{subfolder}/{name}',
+    id: 'downloadFile',
+    tag: 'sql',
+    summary: 'Download a file',
+    description: 'Returns the content of a file in a FILE column. It requires the privilege to read its row.',
+    parameters: [
+      parameter('namespace', 'path', 'The namespace of the table.'),
+      parameter('table', 'path', 'The table.'),
+      parameter('subfolder', 'path', "The member sub of the column's value."),
+      parameter(
+        'name',
+        'path',
+        "The member id of the column's value, optionally followed by - or . and a name.",
+      ),
+      parameter('user_id', 'query', "The file's owner in a USER table, by the rules of EXECUTE AS USER."),
+      parameter('Range', 'header', 'One range of bytes.'),
+      parameter('If-None-Match', 'header', "The file's ETag, which is its quoted SHA-256."),
+    ],
+    body: null,
+    replies: {
+      200: { description: 'The content.', media: content },
+      206: { description: 'The requested range.', media: content },
+      304: { description: 'The ETag matches.', media: {} },
+      400: answer('The path is invalid, or user_id was given for a SHARED table.'),
+      401: answer('Credentials are missing or invalid.'),
+      403: answer('Permission denied.'),
+      404: json('There is no such file or table.', object({ error: text, code: text }, ['error', 'code'])),
+      416: { description: 'The range begins after the end of the file.', media: {} },
+      429: answer('The node is overloaded.'),
+      503: answer('There is no leader or no quorum.'),
     },
   },
 ]

@@ -6,8 +6,10 @@ import type { ParameterizedSql, RequestEffect, SqlRunResult, StatementError } fr
 import { type ErrorCode, errorMeaning, errors } from '../../../protocol/errors.ts'
 import type { SqlErrorName, SqlFailure } from '../../../sql/errors/failure.ts'
 import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
+import type { FrontendContext } from '../../context.ts'
 import type { RequestRejection } from '../../security/auth-failures.ts'
 import type { CallReply } from '../exchange.ts'
+import { logFailure, ProblemError } from '../problem.ts'
 import type { EnvelopeError } from './envelope.ts'
 import { errorEnvelope } from './envelope.ts'
 
@@ -17,6 +19,17 @@ export interface SqlHttpFailure {
   /** A retry may help and cannot apply anything twice. */
   readonly isRetryable: boolean
   readonly error: EnvelopeError
+}
+
+/** Thrown while handling a request. The route responds with this failure. */
+export class SqlHttpError extends Error {
+  override readonly name = 'SqlHttpError'
+  readonly failure: SqlHttpFailure
+
+  constructor(failure: SqlHttpFailure) {
+    super(failure.error.message)
+    this.failure = failure
+  }
 }
 
 const CODES: Readonly<Partial<Record<ErrorCode, string>>> = {
@@ -46,6 +59,11 @@ const SQL_CODES: Readonly<Partial<Record<SqlErrorName, string>>> = {
   SHARED_PARAMETERS: 'INVALID_PARAMETER',
   MISSING_PARAMETER: 'INVALID_PARAMETER',
   UNTERMINATED: 'BATCH_PARSE_ERROR',
+  FILE_TOO_LARGE: 'FILE_TOO_LARGE',
+  TOO_MANY_FILES: 'TOO_MANY_FILES',
+  MISSING_FILE: 'MISSING_FILE',
+  EXTRA_FILE: 'EXTRA_FILE',
+  FILE_MISUSE: 'INVALID_INPUT',
 }
 
 /** SQLSTATEs: permission denied; syntax error, unsupported feature, or limit exceeded. */
@@ -158,4 +176,20 @@ export function sendFailure(
 /** Sends a rejection from before the route, usually an authentication failure. */
 export function refuse(reply: CallReply, refusal: RequestRejection): void {
   sendFailure(reply, refusalFailure(refusal), 0)
+}
+
+/** Handles errors thrown by a route, or by fastify for a body that is too large or truncated. */
+export function sendThrown(
+  frontend: FrontendContext,
+  reply: CallReply,
+  error: Error & { statusCode?: number },
+): void {
+  if (error instanceof SqlHttpError) return sendFailure(reply, error.failure, 0)
+  if (error instanceof ProblemError) return sendFailure(reply, failureOf(error.code, error.message), 0)
+  const status = error.statusCode ?? 500
+  if (status < 500) {
+    return sendFailure(reply, { ...failureOf('BAD_REQUEST', error.message), status }, 0)
+  }
+  logFailure(frontend, error)
+  if (!reply.sent) sendFailure(reply, failureOf('INTERNAL'), 0)
 }

@@ -3,10 +3,8 @@
 import type { ParameterizedSql, ParameterValue, SqlRequest } from '../../../api/sql.ts'
 import { type Json, JsonNumber, writeJson } from '../../../lib/exact-json.ts'
 import { limits } from '../../../protocol/limits.ts'
-import type { ApiCall } from '../call.ts'
 import { ProblemError } from '../problem.ts'
 import { JsonFields } from '../v1/fields.ts'
-import { jsonBody } from '../v1/txn.ts'
 import { dialectChoiceOf } from './dialect.ts'
 
 const DEFAULT_NAMESPACE = 'default'
@@ -22,14 +20,7 @@ export type SqlBody = Pick<
 }
 
 /** Throws ProblemError. */
-export function sqlBodyOf(call: ApiCall): SqlBody {
-  if (/^\s*multipart\//i.test(call.header('content-type') ?? '')) {
-    throw new ProblemError(
-      'UNSUPPORTED_TYPE',
-      'file uploads (multipart/form-data) are not supported; send application/json',
-    )
-  }
-  const body = jsonBody(call)
+export function sqlBodyOf(body: Json): SqlBody {
   const fields = new JsonFields('the body', body, MEMBERS)
   const isGiven = (name: string): boolean => ((body as Record<string, unknown>)[name] ?? null) !== null
   const namespace = fields.text('namespace_id') || DEFAULT_NAMESPACE

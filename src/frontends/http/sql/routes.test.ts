@@ -275,7 +275,6 @@ describe('POST /v1/api/sql', () => {
     ['an unknown member', '{"sql":"x","param":[1]}', 'application/json', /param/],
     ['text that a web page could send', '{"sql":"x"}', 'text/plain', /application\/json/],
     ['a form', 'sql=x', 'application/x-www-form-urlencoded', /application\/json/],
-    ['uploaded files', '--x--', 'multipart/form-data; boundary=x', /file uploads .* are not supported/],
   ] as const
   for (const [what, body, type, message] of badBodies) {
     test(`R18: ${what} in the body is INVALID_INPUT`, async () => {

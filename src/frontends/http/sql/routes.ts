@@ -6,21 +6,23 @@ import { peerOf } from '../../connection/addresses.ts'
 import type { FrontendContext } from '../../context.ts'
 import type { MultiplexedRoutes } from '../../multiplex/routes.ts'
 import { type ApiCall, type HttpCall, type HttpCalls, takeRawBodies } from '../call.ts'
-import type { CallReply } from '../exchange.ts'
+import { FORM_TYPE } from '../files/multipart.ts'
+import { readSqlForm, type SqlForm } from '../files/upload.ts'
 import { beginLongRequest } from '../long-request.ts'
-import { logFailure, ProblemError } from '../problem.ts'
+import { ProblemError } from '../problem.ts'
 import { coalesce } from '../responses/json-chunks.ts'
 import { sendChunks } from '../responses/send-chunks.ts'
 import { parseQuery } from '../v1/query.ts'
 import { idempotencyOf, readConsistencyOf } from '../v1/request.ts'
+import { jsonBody } from '../v1/txn.ts'
 import { successChunks } from './envelope.ts'
 import {
   batchFailure,
-  failureOf,
   refuse,
   requestFailure,
   type SqlHttpFailure,
   sendFailure,
+  sendThrown,
   statementFailure,
 } from './failures.ts'
 import { JsonRows } from './json-rows.ts'
@@ -30,6 +32,8 @@ import { transactionClientOf } from './transaction-client.ts'
 
 const PATH = '/v1/api/sql'
 const PARAMETERS = new Set(['consistency'])
+/** The files and the text, and as much again as the text for the headers of the parts. */
+const FORM_BYTES = limits.requestFiles * limits.uploadedFileBytes + 2 * limits.formTextBytes
 /** Only request ids of this form are echoed. */
 const REQUEST_ID = /^[\x21-\x7e]{1,128}$/
 
@@ -40,10 +44,12 @@ export function sqlRoutes(
   multiplexed: MultiplexedRoutes,
 ): void {
   takeRawBodies(app)
-  app.setErrorHandler((error, _request, reply) => fail(frontend, reply, error as Error))
-  const failCall = ({ reply }: ApiCall, error: Error): void => fail(frontend, reply, error)
-  const config = { refuse, privilege: 'own' }
-  const overHttp = (call: HttpCall): Promise<void> => query(call, () => beginLongRequest(call))
+  app.addContentTypeParser(FORM_TYPE, (_request, stream, done) => done(null, stream))
+  app.setErrorHandler((error, _request, reply) => sendThrown(frontend, reply, error as Error))
+  const failCall = ({ reply }: ApiCall, error: Error): void => sendThrown(frontend, reply, error)
+  const config = { refuse, privilege: 'own', formBytes: FORM_BYTES }
+  const overHttp = (call: HttpCall): Promise<void> =>
+    call.request.body === call.request.raw ? queryWithFiles(call) : query(call, () => beginLongRequest(call))
   app.post(PATH, { bodyLimit: limits.jsonBodyBytes, config, handler: calls.handler(overHttp, failCall) })
   multiplexed.add({
     method: 'POST',
@@ -55,14 +61,36 @@ export function sqlRoutes(
   })
 }
 
+async function queryWithFiles(call: HttpCall): Promise<void> {
+  if (Number(call.header('content-length')) > FORM_BYTES) {
+    call.reply.header('connection', 'close')
+    throw new ProblemError('TOO_LARGE', `the body is larger than ${FORM_BYTES} bytes`)
+  }
+  const upload = call.frontend.executor.fileStore.upload()
+  try {
+    await query(
+      call,
+      () => beginLongRequest(call),
+      () => readSqlForm(call, upload),
+    )
+  } finally {
+    upload.close()
+  }
+}
+
 /** `beginWait` is called before the statements run, and its result after them. A multiplexed call has none. */
-async function query(call: ApiCall, beginWait: (() => () => void) | null): Promise<void> {
+async function query(
+  call: ApiCall,
+  beginWait: (() => () => void) | null,
+  readForm?: () => Promise<SqlForm>,
+): Promise<void> {
   const { frontend, reply } = call
   const sinceMs = frontend.clock.monotonicMs()
   const tookMs = (): number => frontend.clock.monotonicMs() - sinceMs
   keepRequestId(call)
   call.query = parseQuery(call.request.originalUrl, PARAMETERS)
-  const body = sqlBodyOf(call)
+  const form = readForm === undefined ? undefined : await readForm()
+  const body = sqlBodyOf(form?.members ?? jsonBody(call))
   const { text, batch, dialect } = body
   const budget = new ResultBudget(frontend.responseBudget, reply.raw, text)
   let last: JsonRows | null = null
@@ -70,7 +98,7 @@ async function query(call: ApiCall, beginWait: (() => () => void) | null): Promi
     last = last?.next(columns) ?? new JsonRows(columns, (bytes) => budget.grow(bytes), dialect)
     return last
   }
-  const idempotency = idempotencyOf(call)
+  const idempotency = idempotencyOf(call, form?.fingerprint)
   const transaction = transactionClientOf(call, body.transactionId, beginWait === null)
   if (transaction !== undefined && idempotency !== null)
     throw new ProblemError(
@@ -79,7 +107,7 @@ async function query(call: ApiCall, beginWait: (() => () => void) | null): Promi
     )
   const answered = beginWait?.()
   const answer = await call
-    .runSql({ ...body, idempotency, transaction, rows }, readConsistencyOf(call))
+    .runSql({ ...body, idempotency, transaction, rows, files: form?.files }, readConsistencyOf(call))
     .finally(answered)
   const user = call.principal.name
   // In a batch that did not parse, an open quote could hide the literals of later statements from redaction.
@@ -111,15 +139,4 @@ export function failureIn(
 function keepRequestId(call: ApiCall): void {
   const id = call.header('x-request-id')
   if (id !== null && REQUEST_ID.test(id)) call.reply.header('x-request-id', id)
-}
-
-/** Handles errors thrown by the route, or by fastify for a body that is too large or truncated. */
-function fail(frontend: FrontendContext, reply: CallReply, error: Error & { statusCode?: number }): void {
-  if (error instanceof ProblemError) return sendFailure(reply, failureOf(error.code, error.message), 0)
-  const status = error.statusCode ?? 500
-  if (status < 500) {
-    return sendFailure(reply, { ...failureOf('BAD_REQUEST', error.message), status }, 0)
-  }
-  logFailure(frontend, error)
-  if (!reply.sent) sendFailure(reply, failureOf('INTERNAL'), 0)
 }

@@ -42,8 +42,8 @@ export function readConsistencyOf(call: ApiCall): ReadConsistency {
   return { consistency, minRevision }
 }
 
-/** Parses Idempotency-Key, and binds it to a fingerprint of the request. */
-export function idempotencyOf(call: ApiCall): KvIdempotency | null {
+/** Parses Idempotency-Key, and binds it to a fingerprint of the request. `form` stands for a multipart body. */
+export function idempotencyOf(call: ApiCall, form?: string): KvIdempotency | null {
   const text = call.header('idempotency-key')
   if (text === null) return null
   const slot = slotOf(call.principal, text)
@@ -53,7 +53,7 @@ export function idempotencyOf(call: ApiCall): KvIdempotency | null {
     throw badRequest('Idempotency-Key', text, `1 to ${IDEMPOTENCY_KEY_BYTES} bytes`)
   }
   const { method, originalUrl, headers } = call.request
-  const conditions = [headers['if-match'], headers['if-none-match'], headers['content-type']]
+  const conditions = [headers['if-match'], headers['if-none-match'], form ?? headers['content-type']]
   const hash = createHash('sha256').update(JSON.stringify([method, originalUrl, ...conditions]))
   return { key: ownKey(call.principal, key), fingerprint: hash.update(call.body).digest() }
 }

@@ -1,0 +1,134 @@
+/**
+ * GET /v1/files/…: the content of a file, at KalamDB's URL. Only the id at the start of the last segment is used, as a
+ * key in the store; no part of the URL is a path. A response holds one chunk at a time (R20).
+ */
+import { Readable } from 'node:stream'
+import type { FastifyInstance, FastifyReply } from 'fastify'
+import type { FileReader } from '../../../api/files.ts'
+import type { StatementError } from '../../../api/sql.ts'
+import { CHUNK_BYTES } from '../../../engine/files/file-records.ts'
+import { FILE_SUBFOLDER } from '../../../sql/types/file-ref.ts'
+import { hostOf } from '../../../transport/address.ts'
+import { peerOf } from '../../connection/addresses.ts'
+import type { FrontendContext } from '../../context.ts'
+import type { HttpCall, HttpCalls } from '../call.ts'
+import { ProblemError } from '../problem.ts'
+import { refuse, SqlHttpError, sendThrown, statementFailure } from '../sql/failures.ts'
+import { parseQuery } from '../v1/query.ts'
+import { contentHeadersOf } from './content-headers.ts'
+
+const PARAMETERS = new Set(['user_id'])
+const SUBFOLDER = /^f\d{4}$/
+const NOT_A_NAME = /\.\.|[/\\\0]/
+const SINGLE_RANGE = /^bytes=(?:(\d+)-(\d*)|-(\d+))$/i
+/** The chunk that is being sent, and the one that is read ahead. */
+const MEMORY_BYTES = 2 * CHUNK_BYTES
+
+/** The bytes from `start` up to, but not including, `end`. */
+interface ByteRange {
+  readonly start: number
+  readonly end: number
+}
+
+export function downloadRoute(app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls): void {
+  app.setErrorHandler((error, _request, reply) => sendThrown(frontend, reply, error as Error))
+  app.route({
+    // Fastify's own HEAD route would read the whole file.
+    method: ['GET', 'HEAD'],
+    url: '/v1/files/:namespace/:table/:subfolder/:name',
+    config: { refuse, privilege: 'own' },
+    handler: calls.handler(download, ({ reply }, error) => sendThrown(frontend, reply, error)),
+  })
+}
+
+async function download(call: HttpCall): Promise<void> {
+  const { reply, request } = call
+  const file = await open(call)
+  if (file === null) return
+  const { size, sha256 } = file.ref
+  const etag = `"${sha256}"`
+  // A cache must ask again each time, because the file may have been removed or the privilege revoked.
+  const validators = { etag, 'cache-control': 'private, no-cache', 'accept-ranges': 'bytes' }
+  const known = call.header('if-none-match')
+  if (known === '*' || known?.includes(etag)) return void reply.code(304).headers(validators).send()
+  const isRanged = request.method === 'GET' && (call.header('if-range') ?? etag) === etag
+  const range = isRanged ? rangeOf(call.header('range'), size) : null
+  if (range !== null && range.start >= range.end)
+    return void reply.code(416).header('content-range', `bytes */${size}`).send()
+  const { start, end } = range ?? { start: 0, end: size }
+  const body =
+    request.method === 'HEAD' || size === 0 ? undefined : await streamOf(call, file, { start, end })
+  if (range !== null) reply.code(206).header('content-range', `bytes ${start}-${end - 1}/${size}`)
+  reply.headers({ ...validators, ...contentHeadersOf(file.ref), 'content-length': end - start }).send(body)
+}
+
+/** Returns null after it has answered that there is no such file or table. */
+async function open(call: HttpCall): Promise<FileReader | null> {
+  const { frontend, request, reply } = call
+  const { namespace, table, subfolder, name } = request.params as Record<
+    'namespace' | 'table' | 'subfolder' | 'name',
+    string
+  >
+  if (!SUBFOLDER.test(subfolder) || NOT_A_NAME.test(name))
+    throw new ProblemError('BAD_REQUEST', 'Invalid file path')
+  const wanted = {
+    namespace,
+    table,
+    id: subfolder === FILE_SUBFOLDER ? name.replace(/\D.*/s, '') : '',
+    user: parseQuery(request.originalUrl, PARAMETERS).text('user_id') ?? undefined,
+    address: hostOf(peerOf(request.raw.socket)),
+  }
+  const file = await call.runFileStep<FileReader | StatementError>('read', 0, (options, done) =>
+    frontend.executor.fileStore.open(wanted, options, done),
+  )
+  if ('ref' in file) return file
+  const code = file.kind === 'sql' ? file.failure.code : file.code
+  if (code === 'FILE_NOT_FOUND') return sendNotFound(reply, code, 'File not found')
+  if (code === 'TABLE_NOT_FOUND') return sendNotFound(reply, code, `Table '${namespace}.${table}' not found`)
+  if (code === 'SHARED_AS_USER')
+    throw new ProblemError('BAD_REQUEST', 'user_id is only valid for user tables')
+  throw new SqlHttpError(statementFailure(file, -1, '', 'none'))
+}
+
+/** KalamDB does not use its usual envelope for these. */
+function sendNotFound(reply: FastifyReply, code: string, error: string): null {
+  reply.code(404).header('content-type', 'application/json')
+  reply.send(Buffer.from(JSON.stringify({ error, code })))
+  return null
+}
+
+/** Returns null for anything but one well-formed range, which a server may ignore (RFC 9110, 14.2). */
+function rangeOf(header: string | null, size: number): ByteRange | null {
+  const [, first, last, suffix] = SINGLE_RANGE.exec(header ?? '') ?? []
+  if (suffix !== undefined) return { start: Math.max(0, size - Number(suffix)), end: size }
+  const [start, end] = [Number(first), last ? Number(last) + 1 : Number.POSITIVE_INFINITY]
+  return start < end ? { start, end: Math.min(end, size) } : null
+}
+
+/** A failure after the first chunk can only end the connection, which the client sees from the Content-Length. */
+async function streamOf(call: HttpCall, file: FileReader, { start, end }: ByteRange): Promise<Readable> {
+  const { scheduler } = call.frontend.responseBudget
+  const claim = await call.reserve(Math.min(MEMORY_BYTES, file.ref.size))
+  let offset = start
+  const read = async (): Promise<Buffer> => {
+    const chunk = await new Promise<Buffer | null | StatementError>((resolve) => file.read(offset, resolve))
+    if (chunk === null) throw new Error(`File ${file.ref.id} ends before its recorded size`)
+    if (!Buffer.isBuffer(chunk)) throw new SqlHttpError(statementFailure(chunk, -1, '', 'none'))
+    const wanted = chunk.subarray(0, end - offset)
+    offset += wanted.length
+    claim.sent()
+    return wanted
+  }
+  const next = (): void => {
+    if (stream.destroyed) return
+    if (offset === end) stream.push(null)
+    else
+      read().then(
+        (chunk) => stream.push(chunk),
+        (error: Error) => stream.destroy(error),
+      )
+  }
+  const stream = new Readable({ highWaterMark: 1, read: () => scheduler.enqueue(next) })
+  stream.push(await read())
+  return stream
+}

@@ -1,0 +1,112 @@
+/**
+ * Tests of uploads whose node dies, after each event of the simulation in turn. Afterwards the row has its whole file
+ * on every node, or there is neither a row nor a chunk.
+ */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { FileReader } from '../../api/files.ts'
+import type { RequestEffect, StatementError } from '../../api/sql.ts'
+import { CHUNK_BYTES, FILES_RANGE } from '../../engine/files/file-records.ts'
+import { must } from '../../lib/assert.ts'
+import { parseFileRef } from '../../sql/types/file-ref.ts'
+import type { Value } from '../../sql/types/value.ts'
+import type { Row } from '../../storage/lsm/types.ts'
+import { patternOf } from '../clients/multipart-form.ts'
+import type { Machine } from './machine.ts'
+import { optionsOf, SmallCluster } from './small-cluster.ts'
+import { runSql } from './sql-client.ts'
+
+const SIZE = CHUNK_BYTES + 100
+/** Longer than the TTL of a staged file and a pass of its GC. */
+const CLEANUP_MS = 45_000
+
+type Roles = (cluster: SmallCluster) => readonly [gateway: Machine, victim: Machine]
+
+const ROLES: Readonly<Record<string, Roles>> = {
+  'the gateway': ({ follower }) => [follower, follower],
+  'the leader': ({ follower, leader }) => [follower, leader],
+  'a gateway that leads': ({ leader }) => [leader, leader],
+}
+
+/** Does what the HTTP route does. `done` is not called if the gateway dies. */
+function upload(machine: Machine, id: number, done: (effect: RequestEffect) => void): void {
+  const node = must(machine.node, 'node')
+  const staged = node.fileStore.upload()
+  const end = (effect: RequestEffect): void => {
+    staged.close()
+    done(effect)
+  }
+  const insert = (): void => {
+    const text = `INSERT INTO docs VALUES (${id}, FILE("a"))`
+    const request = {
+      text,
+      parameters: [],
+      namespace: 'app',
+      idempotency: null,
+      rows: () => ({ add: () => 0 }),
+    }
+    node.sql.run({ ...request, files: staged.files }, optionsOf(machine, node), ({ error, effect }) =>
+      end(error === null ? 'applied' : effect),
+    )
+  }
+  const writer = staged.add({ part: 'a', name: 'a.bin', mime: 'application/octet-stream' })
+  writer.write(patternOf(SIZE, id), (error) =>
+    error === null ? writer.end((last) => (last === null ? insert() : end('none'))) : end('none'),
+  )
+}
+
+function contentOf(cluster: SmallCluster, machine: Machine, id: string): Buffer {
+  const file = cluster.ask<FileReader | StatementError>(machine, (node, answer) =>
+    node.fileStore.open({ namespace: 'app', table: 'docs', id }, optionsOf(machine, node), answer),
+  )
+  assert.ok('ref' in file, 'the row has no file')
+  const chunks = [0, CHUNK_BYTES].map((offset) =>
+    cluster.ask<unknown>(machine, (_node, answer) => file.read(offset, answer)),
+  )
+  return Buffer.concat(chunks as Buffer[])
+}
+
+function storedRecords(cluster: SmallCluster, machine: Machine): Row[] {
+  return cluster.ask<Row[]>(machine, (node, answer) =>
+    node.group.readRange(FILES_RANGE, 10_000, (_error, rows) => answer(rows)),
+  )
+}
+
+for (const [who, rolesIn] of Object.entries(ROLES)) {
+  test(`${who} dies at each step of an upload`, (t) => {
+    const cluster = new SmallCluster()
+    const { world, machines } = cluster
+    const run = (text: string): readonly Value[][] =>
+      runSql(cluster, cluster.leader, text) as readonly Value[][]
+    run('CREATE NAMESPACE app; CREATE TABLE app.docs (id INT PRIMARY KEY, att FILE)')
+    const outcomes = { stored: 0, lost: 0 }
+    for (let step = 0, wasAnswered = false; !wasAnswered; step++) {
+      const [gateway, victim] = rolesIn(cluster)
+      const effects: RequestEffect[] = []
+      const lastEvent = world.eventCount + step
+      gateway.sim.process.schedule(0, 'upload', () => upload(gateway, step, (effect) => effects.push(effect)))
+      cluster.until('the step', () => world.eventCount >= lastEvent || effects.length > 0)
+      wasAnswered = effects.length > 0
+      if (step % 2 === 0) victim.crash()
+      else victim.kill()
+      if (victim !== gateway) cluster.until('the answer', () => effects.length > 0)
+      cluster.startAll()
+
+      const [row] = run(`SELECT att FROM app.docs WHERE id = ${step}`)
+      const [effect = 'unknown'] = effects
+      if (effect !== 'unknown') assert.equal(row !== undefined, effect === 'applied', `step ${step}`)
+      outcomes[row === undefined ? 'lost' : 'stored']++
+      if (row === undefined) continue
+      const { id } = parseFileRef(row[0] as string)
+      for (const machine of machines) assert.ok(contentOf(cluster, machine, id).equals(patternOf(SIZE, step)))
+      run('DELETE FROM app.docs')
+    }
+    t.diagnostic(JSON.stringify(outcomes))
+    // A gateway that survives sends its chunks and its statement to the next leader.
+    assert.equal(outcomes.lost > 0, who !== 'the leader')
+    assert.ok(outcomes.stored > 1)
+    cluster.pass(CLEANUP_MS)
+    assert.deepEqual(run('SELECT id FROM app.docs'), [])
+    for (const machine of machines) assert.equal(storedRecords(cluster, machine).length, 0, machine.name)
+  })
+}
