@@ -18,17 +18,19 @@
  *   npm run bench -- --copy             COPY of five million rows, compared with PostgreSQL (copy-bench.ts)
  *   npm run bench -- --scans            only the three queries of --sql over a million rows
  *   npm run bench -- --tpch             22 queries derived from TPC-H, compared with PostgreSQL (tpch/tpch-bench.ts)
+ *   npm run bench -- --vectors          exact vector search, compared with pgvector (vector-bench.ts)
  *   npm run bench -- --live             live queries (live-bench.ts)
  *   npm run bench -- --backup           writes during backups (backup-bench.ts)
  *   npm run bench -- --restore          a restore of ten million keys (restore-bench.ts)
  *
  * All take --quick (a short, rough run) and --json FILE. --turns may be repeated. It, --caches, --http, --sql, --scans,
- * --pgbench, --copy, --bullmq and the default take --rounds N. --growth takes --folder DIR, where the data is kept, and
- * --minutes N, after which the next run resumes. --collections takes --members N,N…, --types list,set,hash,zset and
- * --seconds N, the length of one run.
+ * --pgbench, --copy, --vectors, --bullmq and the default take --rounds N. --growth takes --folder DIR, where the data
+ * is kept, and --minutes N, after which the next run resumes. --collections takes --members N,N…, --types
+ * list,set,hash,zset and --seconds N, the length of one run.
  * --tpch takes --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next
  * run. --tpcb takes --rounds N, --scale N and --protocol simple|extended|prepared.
  */
+import { vectorBench } from './bench/vector-bench.ts'
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -77,6 +79,7 @@ const { values } = parseArgs({
     sql: { type: 'boolean', default: false },
     pgbench: { type: 'boolean', default: false },
     copy: { type: 'boolean', default: false },
+    vectors: { type: 'boolean', default: false },
     tpcb: { type: 'boolean', default: false },
     protocol: { type: 'string', default: 'simple' },
     scans: { type: 'boolean', default: false },
@@ -126,6 +129,7 @@ function bench(): Promise<readonly object[]> {
   }
   if (values.pgbench) return pgbenchBench({ rounds, seconds: quick ? 1 : 3 }, print)
   if (values.copy) return copyBench({ rounds, rows: 5 * MILLION * share }, print)
+  if (values.vectors) return vectorBench({ rounds, rows: 100_000 * share }, print)
   if (values.scans) return scanBench(sqlOptions, print)
   if (values.tpch) {
     const scales = (values.scale ?? (quick ? '0.01' : '0.1')).split(',').map(Number)

@@ -3,6 +3,8 @@
  * lookup finds those that can have a matching row, and only their rows are built. The scan's filter drops the rest.
  */
 
+import { VECTOR_EXTENSION } from '../../sql/schema/extensions.ts'
+import { isVectorOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { Catalogue, ColumnDefinition, NamespaceMember } from '../../sql/schema/definition.ts'
 import { CATALOGS, constraintsOf, FIRST_DEFAULT_OID, relationsOf } from './objects.ts'
 
@@ -31,6 +33,8 @@ export function candidatesFor(
   }
   for (const key of keys) {
     addOwner(Number(type.kind === 'oid' ? key : NOT_NULL.exec(key)?.[1]))
+    if (type.kind === 'oid' && isVectorOid(Number(key)))
+      for (const extension of nameIndexOf(catalogue).get(VECTOR_EXTENSION) ?? []) found.add(extension)
     if (type.kind === 'oid') continue
     // The name of an array type is that of its elements with an underscore.
     for (const each of name === 'typname' ? [key, key.slice(1)] : [key])

@@ -25,11 +25,11 @@ import {
 } from '../../sql/schema/resolver.ts'
 import { namedType } from '../../sql/types/named-type.ts'
 import {
+  isVectorOid,
   modifierOf,
   oidOfType,
   postgresTypeText,
   typeOfOid,
-  VECTOR_TYPE,
   withModifier,
 } from '../../sql/types/postgres/builtin-types.ts'
 import type { TypeVariant } from '../../sql/types/sql-type.ts'
@@ -276,10 +276,6 @@ export class SchemaLookup implements CatalogLookup {
   size(oid: number, part: SizePart): number | null {
     return estimatedSize(this.#objects, oid, part)
   }
-}
-
-function isVectorOid(oid: number): boolean {
-  return oid === VECTOR_TYPE.oid || oid === VECTOR_TYPE.arrayOid
 }
 
 /** `columns` are those of the index: its keys, and then the included ones. */

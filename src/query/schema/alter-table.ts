@@ -2,6 +2,7 @@
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { assert } from '../../lib/assert.ts'
+import { VECTORS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
 import type { TableChange } from '../../sql/parser/syntax.ts'
@@ -15,6 +16,7 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import { checkUserQuota } from '../../sql/schema/user-quota.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
+import { refusedWith } from '../host.ts'
 import type { SqlReads } from '../reads/reads.ts'
 import { confirmUnchanged } from './objects.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
@@ -64,6 +66,8 @@ export function alterTable(
       { ...statement, kind: 'alter sequence', name, change: { kind: 'rename', to: first.to } },
       done,
     )
+  if (call.environment.clusterVersion < VECTORS_LEVEL && changes.some(({ kind }) => kind === 'vector index'))
+    return done(refusedWith('UPGRADING'))
   const table = tableOf(call, name)
   if (isBeingChanged(table)) return waitForTable(host, call, table, done)
   const ddl = ddlContext(host, call, table)
@@ -82,8 +86,22 @@ export function alterTable(
   const inTransaction = (): void =>
     inSchemaTransaction(host, reads, call, (own, end) => alterTable(host, reads, own, end), done)
   replaceTable(host, call, { ...ddl, table, after, isCascade, inTransaction }, done, (version) =>
-    done(messageResult(`${label} altered successfully: ${said} (version ${version})`)),
+    done(
+      messageResult(
+        vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`,
+      ),
+    ),
   )
+}
+
+/** KalamDB's message for a statement that only creates a vector index; null for any other. */
+function vectorIndexMessage(
+  { namespace, name }: TableDefinition,
+  [change, other]: readonly TableChange[],
+): string | null {
+  if (change?.kind !== 'vector index' || change.metric === null || other !== undefined) return null
+  const metric = change.metric.replace(/^./, (first) => first.toUpperCase())
+  return `Vector index enabled on ${namespace}.${name}.${change.column.text} (${metric})`
 }
 
 /** The CASCADE of one action does not extend to the others. Throws SqlFailure. */

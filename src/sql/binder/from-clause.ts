@@ -38,6 +38,7 @@ import {
 } from './source-names.ts'
 import type { Environment } from './statement.ts'
 import { COMPUTED, isPostgresCompatible } from './table-columns.ts'
+import { searchQuery } from './vector-search.ts'
 import { bindView } from './views.ts'
 
 type Of<Kind extends SourceSyntax['kind']> = Extract<SourceSyntax, { readonly kind: Kind }>
@@ -86,6 +87,7 @@ class FromBinder {
       throw new SqlFailure('TOO_MANY_JOINS', [`${limits.sqlJoinedTables}`], syntax.at)
     }
     if (syntax.kind === 'function') return this.#function(syntax, preceding)
+    if (syntax.kind === 'vector search') return this.#vectorSearch(syntax)
     return syntax.kind === 'table' ? this.#table(syntax) : this.#query(syntax, preceding)
   }
 
@@ -201,6 +203,22 @@ class FromBinder {
       { kind: 'query', relation, query },
       alias,
       relationNames(alias, renamed(columns, syntax)),
+    )
+  }
+
+  #vectorSearch(syntax: Of<'vector search'>): BoundSource {
+    const { catalogue, namespace, inputs, isInView } = this.#environment.statement.context
+    // A view could not follow a renamed table or column, because their names are strings.
+    if (isInView === true)
+      throw new SqlFailure('NOT_SUPPORTED', ['VECTOR_SEARCH(…) in a view', ''], syntax.at)
+    const query = searchQuery(
+      syntax,
+      findRelation({ catalogue, namespace, environment: inputs.environment }, syntax.table),
+    )
+    const { alias, columns, at } = syntax
+    return this.#query(
+      { kind: 'query', query, isLateral: false, alias: alias || 'vector_search', columns, at },
+      NO_NAMES,
     )
   }
 

@@ -2,7 +2,15 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { SqlType } from '../types/sql-type.ts'
-import { COSINE_DISTANCE, type DistanceEstimate, INNER_PRODUCT, L2_DISTANCE } from './distance-estimates.ts'
+import {
+  COSINE,
+  COSINE_DISTANCE,
+  type DistanceEstimate,
+  INNER_PRODUCT,
+  L2_DISTANCE,
+  negated,
+  SQUARED_DISTANCE,
+} from './distance-estimates.ts'
 import { define, nonStrict, type SqlFunction, signature, specialForm, strict } from './function.ts'
 import { FUNCTION } from './function-numbers.ts'
 
@@ -20,6 +28,9 @@ export const dot: Pair = (a, b) => {
 
 /** 1 minus the cosine of the angle: 0 for the same direction, 2 for the opposite, NaN for a zero vector. */
 const cosineDistance: Pair = (a, b) => 1 - dot(a, b) / Math.sqrt(dot(a, a) * dot(b, b))
+
+/** The cosine of the angle, or 0 for a zero vector. */
+const cosineScore: Pair = (a, b) => dot(a, b) / Math.sqrt(dot(a, a) * dot(b, b)) || 0
 
 const squaredDistance: Pair = (a, b) => {
   let sum = 0
@@ -55,4 +66,7 @@ export const embeddingFunctions: readonly SqlFunction[] = [
   distance(320, 'cosine_distance', cosineDistance, COSINE_DISTANCE),
   distance(321, 'l2_distance', (a, b) => Math.sqrt(squaredDistance(a, b)), L2_DISTANCE),
   distance(322, 'inner_product', dot, INNER_PRODUCT),
+  // The scores of vector_search().
+  distance(2320, 'cosine_score', cosineScore, COSINE, false),
+  distance(2321, 'l2_score', (a, b) => 0 - squaredDistance(a, b), negated(SQUARED_DISTANCE), false),
 ]

@@ -1,5 +1,6 @@
 /** Grammar of ALTER TABLE, in PostgreSQL's and KalamDB's syntax. */
 
+import { VECTOR_METRICS, type VectorMetric } from './query-syntax.ts'
 import {
   isConstraintNext,
   parseColumn,
@@ -68,7 +69,7 @@ function parseChange(reader: TokenReader): TableChange {
     case 'set':
       return parseSet(reader, at)
     case 'create':
-      return reader.unsupported('ALTER TABLE … CREATE INDEX', 'use CREATE INDEX name ON table (column)', at)
+      return parseVectorIndex(reader, at)
     case 'owner':
     case 'enable':
     case 'disable':
@@ -119,14 +120,26 @@ function parseAdd(reader: TokenReader, at: number): TableChange {
   return { kind: 'add column', column: parseColumn(reader), ifNotExists, at }
 }
 
+/** CREATE [VECTOR] INDEX column [USING metric], after CREATE. */
+function parseVectorIndex(reader: TokenReader, at: number): TableChange {
+  reader.take('vector')
+  if (reader.dialect === 'postgres' || !reader.take('index') || reader.is('(') || reader.peek() === '(')
+    reader.unsupported('ALTER TABLE … CREATE INDEX', 'use CREATE INDEX name ON table (column)', at)
+  const column = reader.name('a column name')
+  const metric = reader.take('using') ? (reader.expectOne(VECTOR_METRICS) as VectorMetric) : 'cosine'
+  return { kind: 'vector index', column, metric, at }
+}
+
 function parseDrop(reader: TokenReader, at: number): TableChange {
   if (reader.take('constraint')) {
     const ifExists = reader.takeAll('if exists')
     const name = reader.name('a constraint name')
     return { kind: 'drop constraint', name, ifExists, isCascade: parseCascade(reader), at }
   }
-  if (reader.word === 'index' && reader.kindAt() !== 0) {
-    reader.unsupported('ALTER TABLE … DROP INDEX', 'use DROP INDEX name', at)
+  if (reader.takeAll('vector index') || (reader.kindAt() !== 0 && reader.take('index'))) {
+    if (reader.dialect === 'postgres')
+      reader.unsupported('ALTER TABLE … DROP INDEX', 'use DROP INDEX name', at)
+    return { kind: 'vector index', column: reader.name('a column name'), metric: null, at }
   }
   reader.take('column')
   const ifExists = reader.takeAll('if exists')

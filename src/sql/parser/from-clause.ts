@@ -1,5 +1,6 @@
 /** Grammar of the FROM clause: tables, subqueries, functions, their aliases, and joins. */
 
+import { SqlFailure } from '../errors/failure.ts'
 import { isFunctionWord, STANDARD_FUNCTIONS } from './keywords.ts'
 import { skipInformationSchema } from './operands.ts'
 import type { ExpressionSyntax, Name, SourceSyntax, TypeSyntax } from './query-syntax.ts'
@@ -86,6 +87,7 @@ function parseSource(reader: TokenReader): SourceSyntax {
   skipInformationSchema(reader)
   if (reader.dialect === 'postgres' && reader.peek(3) === '(' && reader.takeAll('pg_temp .'))
     return parseFunction(reader, TEMPORARY_PREFIX)
+  if (reader.dialect === 'classic' && reader.takeAll('vector_search (')) return parseVectorSearch(reader, at)
   if (isCallNext(reader)) return parseFunction(reader)
   if (isLateral) reader.fail(AFTER_LATERAL)
   reader.take('only')
@@ -121,6 +123,27 @@ function parseFunction(reader: TokenReader, prefix = ''): SourceSyntax {
     reader.expect(')')
   }
   return { kind: 'function', name, args, hasOrdinality, alias, columns, types, at }
+}
+
+/** The table becomes a node of the syntax tree, because privileges are checked for those (walk.ts). */
+function parseVectorSearch(reader: TokenReader, at: number): SourceSyntax {
+  const tableAt = reader.at
+  const [namespace = '', name = '', ...rest] = reader.quoted("'namespace.table'").split('.')
+  if (namespace === '' || name === '' || rest.length > 0)
+    throw new SqlFailure(
+      'INVALID_ARGUMENT',
+      ["the table of vector_search must be given as 'namespace.table'"],
+      tableAt,
+    )
+  const table = { namespace, name, at: tableAt }
+  reader.expect(',')
+  const column = { at: reader.at, text: reader.quoted('a column name in single quotes') }
+  reader.expect(',')
+  const vector = reader.expression()
+  const count = reader.take(',') ? reader.expression() : null
+  reader.expect(')')
+  const source = { kind: 'table', table, ...NO_ALIAS, at } as const
+  return { kind: 'vector search', source, table, column, vector, count, ...parseAlias(reader), at }
 }
 
 /** A query or a join in parentheses, and its alias. */

@@ -37,6 +37,8 @@ function sourceOutline(source: SourceSyntax): string {
       return `${source.isLateral ? 'lateral' : ''}(${outline(source.query)})${alias}`
     case 'function':
       return `${source.name}(${source.types.map(({ name }) => name)})${source.hasOrdinality ? '#' : ''}${alias}`
+    case 'vector search':
+      return source.kind
     case 'join':
       return `{${sourceOutline(source.left)} ${source.join} ${sourceOutline(source.right)}}${alias}`
   }

@@ -34,6 +34,9 @@ export interface TypeSyntax {
   readonly at: number
 }
 
+export const VECTOR_METRICS = ['cosine', 'l2', 'dot'] as const
+export type VectorMetric = (typeof VECTOR_METRICS)[number]
+
 /** A literal value in the text. */
 export type Literal =
   | { readonly kind: 'null' }
@@ -236,6 +239,17 @@ export type SourceSyntax = Positioned &
         readonly columns: readonly Name[]
         /** The type of each of `columns` in a column definition list, AS alias (a INT, b TEXT); otherwise empty. */
         readonly types: readonly TypeSyntax[]
+      }
+    /** vector_search('namespace.table', 'column', vector, count). `source` reads that table. */
+    | {
+        readonly kind: 'vector search'
+        readonly source: SourceSyntax
+        readonly table: QualifiedName
+        readonly column: Name
+        readonly vector: ExpressionSyntax
+        readonly count: ExpressionSyntax | null
+        readonly alias: string
+        readonly columns: readonly Name[]
       }
     | {
         readonly kind: 'join'

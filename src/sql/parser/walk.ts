@@ -183,6 +183,7 @@ function featureName(node: QuerySyntax | QueryBody | SourceSyntax | ExpressionSy
     case 'join':
       return 'a join'
     case 'function':
+    case 'vector search':
       return 'a function in FROM'
     case 'call':
       if (node.window !== null) return 'a window function'

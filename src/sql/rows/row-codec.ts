@@ -324,6 +324,15 @@ export class StoredRow implements Tuple {
     return isLong ? this.#end(slot) - this.#begin(slot) : 0
   }
 
+  /** A view of the encoded numbers of a column, which is empty for NULL. Null unless the row stores it as a vector. */
+  vectorBytes(column: number): Uint8Array | null {
+    const slot = (this.#layout as RowLayout).slots[column]
+    if (slot?.form !== FORM.embedding) return null
+    const begin = this.#begin(slot)
+    // Buffer's subarray() takes several times as long.
+    return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset + begin, this.#end(slot) - begin)
+  }
+
   hasText(column: number, text: string, encoded: Buffer): boolean | null {
     const slot = (this.#layout as RowLayout).slots[column] as ColumnSlot
     if (slot.form !== FORM.text) {
@@ -427,7 +436,8 @@ export class StoredRow implements Tuple {
     }
     this.#charge(READ.number * (tail.length / 4), tail.length)
     const numbers = new Float32Array(tail.length / 4)
-    for (let i = 0; i < numbers.length; i++) numbers[i] = tail.readFloatLE(4 * i)
+    const view = new DataView(tail.buffer, tail.byteOffset, tail.length)
+    for (let i = 0; i < numbers.length; i++) numbers[i] = view.getFloat32(4 * i, true)
     return numbers
   }
 }

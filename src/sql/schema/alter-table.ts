@@ -22,6 +22,7 @@ import {
   clashingColumn,
   columnNamed,
   declaredType,
+  embeddingNamed,
   findColumn,
   newColumn,
   renamed,
@@ -136,10 +137,25 @@ function apply(table: TableDefinition, change: TableChange, ddl: TableDdlContext
     case 'drop identity':
     case 'drop expression':
       return { table: dropGeneration(table, change, ddl), said: `ALTER COLUMN ${change.column.text}` }
+    case 'vector index':
+      return changeMetric(table, change)
     case 'no effect':
       return { table, said: 'an option without effect' }
     case 'options':
       return changeOptions(table, change)
+  }
+}
+
+/** Searches are exact, so KalamDB's vector index is only the choice of a metric. */
+function changeMetric(table: TableDefinition, { column: name, metric }: Of<'vector index'>): Step {
+  const column = embeddingNamed(table, name, 'a vector index')
+  const changed = metric === null ? withoutField(column, 'metric') : { ...column, metric }
+  return {
+    table: { ...table, columns: table.columns.map((each) => (each === column ? changed : each)) },
+    said:
+      metric === null
+        ? `DROP INDEX ${column.name}`
+        : `CREATE INDEX ${column.name} USING ${metric.toUpperCase()}`,
   }
 }
 

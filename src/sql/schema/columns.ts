@@ -9,6 +9,7 @@ import { EXACT_SEARCH } from '../parser/indexes.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import type { ColumnSyntax } from '../parser/syntax.ts'
 import { namedType, type TypeScope } from '../types/named-type.ts'
+import { typeText } from '../types/print.ts'
 import type { SqlType, TypeKind } from '../types/sql-type.ts'
 import { textLength } from '../types/text-length.ts'
 import type { Value } from '../types/value.ts'
@@ -134,6 +135,13 @@ export function checkOrdered(
   if (dialect === 'postgres') throw new SqlFailure('NO_OPERATOR_CLASS', [kind], at)
   const why = 'values of this type cannot be ordered, so they cannot be part of a key or an index'
   throw new SqlFailure('INVALID_COLUMN_TYPE', [name, kind.toUpperCase(), why], at)
+}
+
+/** Throws SqlFailure unless the column is an embedding. `user` names what requires that. */
+export function embeddingNamed({ columns }: TableDefinition, name: Name, user: string): ColumnDefinition {
+  const column = columnNamed(columns, name, 'classic')
+  if (column.type.kind === 'embedding') return column
+  throw new SqlFailure('NOT_AN_EMBEDDING', [column.name, typeText(column.type), user], name.at)
 }
 
 /** In `postgres`, a length limit is part of the type. */

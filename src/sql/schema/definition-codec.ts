@@ -1,5 +1,6 @@
 /** Definition codec: encodes namespace and table definitions for commands and for the saved state. */
 
+import { VECTOR_METRICS } from '../parser/query-syntax.ts'
 import { assert, must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
@@ -112,6 +113,7 @@ const COLUMN_FIELDS: TaggedFields<ColumnDefinition> = {
   ...DESCRIBED,
   generated: [8, STORED],
   identity: [9, oneOf(['always', 'by default'])],
+  metric: [10, oneOf(VECTOR_METRICS)],
 }
 const INDEX_FIELDS: TaggedFields<IndexDefinition> = {
   ...NUMBERED,

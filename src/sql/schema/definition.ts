@@ -6,6 +6,7 @@
  * Optional fields other than `pending` exist from cluster version 12 on, and must not be set before.
  */
 
+import type { VectorMetric } from '../parser/query-syntax.ts'
 import type { Dialect } from '../environment.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { KeyAction, KeyTiming } from '../parser/foreign-keys.ts'
@@ -80,6 +81,8 @@ export interface ColumnDefinition extends Described {
   /** GENERATED ALWAYS AS (…) STORED. It refers to other columns by id. */
   readonly generated?: StoredExpression
   readonly identity?: 'always' | 'by default'
+  /** How vector_search() scores this embedding; the default is the cosine. From cluster version 16 on. */
+  readonly metric?: VectorMetric
 }
 
 export interface IndexDefinition extends Numbered {

@@ -127,7 +127,7 @@ export class SchemaDdl {
     const isExtended =
       dependsOn.length + ddl.comments().length > 0 ||
       table.primaryKeyName !== undefined ||
-      columns.some(({ generated }) => generated !== undefined) ||
+      columns.some(({ generated, metric }) => (generated ?? metric) !== undefined) ||
       indexes.some(
         ({ keys, predicate, included, isHash }) => (keys ?? predicate ?? included ?? isHash) !== undefined,
       )

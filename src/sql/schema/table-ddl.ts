@@ -70,6 +70,7 @@ export class TableDdl {
       this.#create(),
       ...others.map((index) => this.#index(index)),
       ...this.#owners(),
+      ...this.#metrics(),
       ...this.comments(),
     ]
   }
@@ -125,6 +126,15 @@ export class TableDdl {
         commentOn(constraint(name), constraintComment),
       ),
     ].flat()
+  }
+
+  /** Only `classic` has the statement. */
+  #metrics(): string[] {
+    return liveColumns(this.#table).flatMap(({ id, type, metric }) =>
+      metric === undefined || type.kind !== 'embedding' || this.#printer.dialect === 'postgres'
+        ? []
+        : `ALTER TABLE ${this.#name} CREATE INDEX ${this.#column(id)} USING ${metric.toUpperCase()}`,
+    )
   }
 
   #create(): string {

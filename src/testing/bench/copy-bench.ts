@@ -14,7 +14,7 @@ import { WireClient } from '../postgres/wire-client.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { interleave } from './interleave.ts'
 import { type Print, printTable, withCommas } from './markdown-table.ts'
-import { HOST, type PortTarget, withPortTargets } from './port-targets.ts'
+import { HOST, type PortTarget, untilIdle, withPortTargets } from './port-targets.ts'
 
 export interface CopyBenchOptions {
   readonly rounds: number
@@ -32,8 +32,6 @@ interface CopyStats {
 const TABLE = 'CREATE TABLE accounts (aid integer PRIMARY KEY, bid integer, abalance integer, name text)'
 const ROWS_PER_WRITE = 100_000
 const POLL_MS = 200
-/** A server is idle once it uses at most this share of one core for this long. */
-const [IDLE_CPU_SHARE, IDLE_MS] = [0.15, 500]
 
 export function copyBench({ rounds, rows }: CopyBenchOptions, print: Print): Promise<object[]> {
   return withTemporaryFolder('copy', (folder) =>
@@ -96,15 +94,6 @@ async function measure(target: PortTarget, command: string, rows: number): Promi
   const progressReports = await progress
   await untilIdle(target)
   return { perSecond, serverCpuNs: Math.round((1_000 * (target.cpuUs() - beganUs)) / rows), progressReports }
-}
-
-/** Compactions and vacuuming go on after a load. They count as its CPU time, and must not slow the next server. */
-async function untilIdle(target: PortTarget): Promise<void> {
-  for (let share = 1; share > IDLE_CPU_SHARE; ) {
-    const beforeUs = target.cpuUs()
-    await sleep(IDLE_MS)
-    share = (target.cpuUs() - beforeUs) / (1_000 * IDLE_MS)
-  }
 }
 
 /** Returns the number of different row counts that it saw. */

@@ -1,6 +1,7 @@
 /** The servers that benchmarks of the PostgreSQL port compare. All have default settings, and sync every write. */
 
 import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { freePorts } from '../free-ports.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { cpuUs, memoryBytes } from '../processes/statistics.ts'
@@ -32,10 +33,26 @@ export async function withPortTargets<T>(
   }
 }
 
-export async function withKvorum<T>(size: number, use: (target: PortTarget) => Promise<T>): Promise<T> {
+/** A server is idle once it uses at most this share of one core for this long. */
+const [IDLE_CPU_SHARE, IDLE_MS] = [0.15, 500]
+
+/** Compactions and vacuuming go on after a load. They count as its CPU time, and must not slow the next server. */
+export async function untilIdle(target: PortTarget): Promise<void> {
+  for (let share = 1; share > IDLE_CPU_SHARE; ) {
+    const beforeUs = target.cpuUs()
+    await sleep(IDLE_MS)
+    share = (target.cpuUs() - beforeUs) / (1_000 * IDLE_MS)
+  }
+}
+
+export async function withKvorum<T>(
+  size: number,
+  use: (target: PortTarget) => Promise<T>,
+  flags: Readonly<Record<string, string>> = {},
+): Promise<T> {
   const first = await freePorts(size)
   const nodeFlags = Array.from({ length: size }, (_, at) => ({ 'postgres-port': first + at }))
-  return withCluster({ size, nodeFlags }, async (cluster) => {
+  return withCluster({ size, flags, nodeFlags }, async (cluster) => {
     const port = first + cluster.nodes.indexOf(await cluster.leader())
     const pids = cluster.nodes.map(({ pid }) => pid)
     return use({

@@ -7,13 +7,14 @@ import { columnNumber } from '../../binder/column-numbers.ts'
 import type { Evaluate } from '../../expression/expression.ts'
 import { nodesOf } from '../../expression/plan-size.ts'
 import { type AggregateNode, expressionsOf, type SortNode } from '../../planner/plan.ts'
-import type { Value } from '../../types/value.ts'
+import type { Tuple, Value } from '../../types/value.ts'
 import { compileGrouping, HashAggregate, isPlainAggregate } from '../pipeline/hash-aggregate.ts'
 import type { ComputedRow, Operator } from '../pipeline/operator.ts'
 import { FullSort } from '../pipeline/sort.ts'
 import { TopN } from '../pipeline/top-n.ts'
 import { rowOrder } from '../row-order.ts'
 import { type Batch, BatchBuilder, type Column } from './batch.ts'
+import { DistanceFilter, distanceKeyOf } from './distance-filter.ts'
 import { GroupingSetsRun } from './grouping-sets.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
 import {
@@ -140,13 +141,24 @@ export function compileSort(node: SortNode, needed: Needed, compile: CompileNode
   const spec = { keys: keys.map(layout.compile), directions: node.keys, order: rowOrder(node.keys), values }
   const counts = node.top && compileCounts(node.top)
   const [first] = node.keys
-  const addTop = first && topRows(layout.positionOf(first.expression.column), first.isDescending)
+  const distance = node.top && distanceKeyOf(node)
+  const query = distance && layout.compile(distance.query)
+  const minuend = distance?.minuend && layout.compile(distance.minuend)
   return {
     node,
     columns,
     *run(operator) {
       const { limit = Number.POSITIVE_INFINITY, offset = 0 } = counts === null ? {} : yield* counts(operator)
-      const rows = operator.open(input)
+      const nearest = distance && limit < Number.POSITIVE_INFINITY ? new DistanceFilter(distance) : undefined
+      const rows = operator.open(input, undefined, nearest && { nearest })
+      // A bound that is a number has been computed from these expressions, so they are not NULL and do not fail.
+      const onBound: OnBound = (bound, row) => {
+        if (nearest === undefined || !query) return
+        if (!nearest.isStarted)
+          nearest.start(query(row, operator.frame) as Float32Array, minuend?.(row, operator.frame) ?? null)
+        nearest.bound = bound
+      }
+      const addTop = first && topRows(layout.positionOf(first.expression.column), first.isDescending, onBound)
       yield* limit === Number.POSITIVE_INFINITY
         ? throughSink(operator, rows, columns.length, (next) => new FullSort(spec, operator, next))
         : throughSink(
@@ -160,12 +172,15 @@ export function compileSort(node: SortNode, needed: Needed, compile: CompileNode
   }
 }
 
+type OnBound = (bound: number, row: Tuple) => void
+
 /** Feeds a top-N sort, but skips the rows whose first key is a number beyond its bound. */
-function topRows(position: number, isDescending: boolean): Feed<TopN> {
+function topRows(position: number, isDescending: boolean, onBound: OnBound): Feed<TopN> {
   return (operator, sink, input) =>
     eachRow(operator, input, null, (row) => {
       const { bound } = sink
       if (typeof bound === 'number') {
+        onBound(bound, row)
         const values = row.columns[position] as Column
         let { index } = row
         for (; index < row.count - 1; index++) {

@@ -18,6 +18,7 @@ import { extentOf, type Tuple, type Value } from '../../types/value.ts'
 import type { AccessRange } from '../key-ranges.ts'
 import type { MemoryAccount, RunContext } from '../pipeline/operator.ts'
 import { type Batch, type BatchBuilder, type Column, emptyBatch, ROW_BY_ROW } from './batch.ts'
+import type { DistanceFilter } from './distance-filter.ts'
 import { filtersBelow, type KeyFilter } from './key-filter.ts'
 import type { RowSources } from './row-source.ts'
 import type { RowWriter } from './row-writer.ts'
@@ -36,12 +37,13 @@ export interface CompiledNode {
   readonly run: (operator: OperatorRun) => Steps
 }
 
-/** How a join narrows an input. Only a scan can be given an access path and ranges. */
+/** How a join or a sort narrows an input. Only a scan can be given an access path and ranges. */
 export interface InputOptions {
   /** Replaces that of the node. */
   readonly access?: AccessPath | undefined
   readonly ranges?: readonly AccessRange[]
   readonly filters?: readonly KeyFilter[]
+  readonly nearest?: DistanceFilter | undefined
 }
 
 export type RunSubquery = (execution: Execution, args: readonly Value[]) => Pauses<Value>
@@ -103,7 +105,7 @@ export class OperatorRun implements IterableIterator<Batch | PauseReason>, RunCo
   readonly frame: Execution['frame']
   /** How many rows the consumer expects to need. It is only a hint. */
   readonly wanted: number
-  /** Set only below a join. */
+  /** Set only below a join or a sort. */
   readonly scanned: InputOptions | undefined
   readonly counts: NodeCounts | null = null
   readonly #node: PlanNode | null

@@ -16,6 +16,7 @@ import type { TableDefinition } from '../../schema/definition.ts'
 import { extentOf, type Tuple, type Value } from '../../types/value.ts'
 import { retainValue } from '../retained-values.ts'
 import { BatchBuilder } from './batch.ts'
+import type { DistanceFilter } from './distance-filter.ts'
 import { type KeyFilter, narrowedAccess } from './key-filter.ts'
 import type { Needed } from './layout.ts'
 import type { CompiledNode, OperatorRun, Steps } from './operator-run.ts'
@@ -75,6 +76,7 @@ class Scan {
   readonly #ids: readonly number[]
   readonly #conjuncts: readonly Conjunct[]
   readonly #keyFilters: readonly KeyFilter[]
+  readonly #nearest: DistanceFilter | undefined
   /** Made for the first span, because a read by key has none. */
   #split: SplitFilter | null = null
 
@@ -91,6 +93,7 @@ class Scan {
     this.#ids = ids
     this.#conjuncts = conjuncts
     this.#keyFilters = keyFilters
+    this.#nearest = operator.scanned?.nearest
   }
 
   visit(row: Tuple): void {
@@ -124,7 +127,7 @@ class Scan {
     frame.context.beginRow?.()
     for (let i = 0; i < conjuncts.length; i++)
       if ((conjuncts[i] as Conjunct).holds(row, frame) !== true) return false
-    return true
+    return this.#nearest === undefined || !(row instanceof StoredRow) || this.#nearest.mayPass(row)
   }
 
   /**
@@ -134,7 +137,7 @@ class Scan {
   #select(rows: SpanReader, conjuncts: readonly Conjunct[], stored: StoredRow): number | null {
     const { selected, count } = rows
     const { room } = this.out
-    if (conjuncts.length === 0) {
+    if (conjuncts.length === 0 && this.#nearest === undefined) {
       rows.count = Math.min(count, room)
       return count < room ? null : (selected[room - 1] as number) + 1
     }

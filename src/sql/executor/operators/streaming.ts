@@ -112,7 +112,8 @@ export function compileProject(node: NodeOf<'project'>, needed: Needed, compile:
   const run = (operator: OperatorRun): Steps => {
     const { frame, wanted } = operator
     const out = new BatchBuilder(all.length, wanted)
-    return eachRow(operator, operator.open(input, wanted), out, (row) => {
+    const nearest = operator.scanned?.nearest
+    return eachRow(operator, operator.open(input, wanted, nearest && { nearest }), out, (row) => {
       for (let i = 0; i < closures.length; i++)
         out.set(positions.length + i, (closures[i] as Evaluate)(row, frame))
       out.copy(0, row.columns, positions, row.index)

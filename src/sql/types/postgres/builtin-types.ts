@@ -83,6 +83,10 @@ export const VECTOR_TYPE: BuiltinType = {
   type: plain('vector'),
 }
 
+export function isVectorOid(oid: number): boolean {
+  return oid === VECTOR_TYPE.oid || oid === VECTOR_TYPE.arrayOid
+}
+
 const knownTypes = [...builtinTypes, VECTOR_TYPE]
 
 function keyOf(type: SqlType): string {
