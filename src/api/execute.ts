@@ -23,6 +23,7 @@ import type { ListingDone, ListingOptions } from './listing.ts'
 import type { LiveQueries } from './live.ts'
 import type { MachineMetrics } from './machine-metrics.ts'
 import type { SqlExecutor } from './sql.ts'
+import type { TopicApi } from './topics.ts'
 import type { WatchCursor, WatchRequest } from './watch.ts'
 
 /**
@@ -283,6 +284,7 @@ export interface Executor {
   readonly fileStore: FileService
   readonly accounts: Accounts
   readonly live: LiveQueries
+  readonly topics: TopicApi
   readonly backends: Backends
   /** Runs the long work of the whole node, including that of the frontends. */
   readonly scheduler: Scheduler

@@ -1,13 +1,14 @@
-/** The full client that connect() returns: keys, leases, locks and SQL over a cluster's HTTP ports. */
+/** The full client that connect() returns: keys, leases, locks, SQL and topics over a cluster's HTTP ports. */
 import { type Coordination, coordination } from './coordination/coordination.ts'
 import { type KeyClient, keyClient } from './keys/key-client.ts'
 import { openLink } from './link/open-link.ts'
 import type { Addresses, ClientOptions } from './link/settings.ts'
 import { Subscriptions } from './link/subscriptions.ts'
 import { type SqlClient, sqlClient } from './sql/sql-client.ts'
+import { type TopicClient, topicClient } from './topics/consumer.ts'
 
 /** A client to share across an application. It can use any node, fails over, and never applies a write twice. */
-export interface Client extends KeyClient, Coordination, SqlClient {}
+export interface Client extends KeyClient, Coordination, SqlClient, TopicClient {}
 
 /**
  * Connects to a cluster. Resolves once one of the nodes has authenticated the client. Without addresses, it uses
@@ -26,5 +27,6 @@ export async function connect(
     ...keyClient(link, subscriptions),
     ...coordination(link, subscriptions),
     ...sqlClient(link, subscriptions),
+    ...topicClient(link),
   }
 }

@@ -1,4 +1,5 @@
 /** The services that a node runs on top of one group. They know the group only through its interface. */
+
 import type { Backends } from '../api/backends.ts'
 import type { NodeStatus } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
@@ -11,6 +12,7 @@ import { LiveHub } from '../query/live/live-hub.ts'
 import { HolderRegistry } from '../query/locks/holder-registry.ts'
 import type { ParquetExport } from '../query/parquet/parquet-export.ts'
 import { QueryService } from '../query/query-service.ts'
+import { TopicService } from '../query/topics/topic-service.ts'
 import { TransactionMemory } from '../query/transactions/transaction-memory.ts'
 import { AccountService } from '../services/accounts/account-service.ts'
 import type { PasswordHasher } from '../services/accounts/passwords.ts'
@@ -46,6 +48,7 @@ export class GroupServices {
   readonly sql: QueryService
   readonly fileStore: FileStore
   readonly live: LiveHub
+  readonly topics: TopicService
   readonly waiting: BlockedClients
   readonly holders: HolderRegistry
 
@@ -74,6 +77,7 @@ export class GroupServices {
     this.sql = new QueryService(host)
     this.fileStore = new FileStore(host, random)
     this.live = new LiveHub(host)
+    this.topics = new TopicService(host)
     this.waiting = new BlockedClients(blockingHost(group, blockingClock))
     for (const listener of [this.watches, this.accounts, this.live, this.waiting, holders])
       group.listen(listener)

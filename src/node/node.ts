@@ -2,6 +2,7 @@
  * Node: the wiring of one process. It takes part in bootstrap (R8), starts its Raft group when the cluster exists, and
  * implements the Executor that frontends call. Commands that arrive before the cluster exists wait for it.
  */
+
 import type { Accounts } from '../api/accounts.ts'
 import { NO_BACKUPS } from '../api/backup-metrics.ts'
 import type { BlockingApi } from '../api/blocking.ts'
@@ -21,6 +22,7 @@ import type { FileService } from '../api/files.ts'
 import type { ListingDone, ListingOptions } from '../api/listing.ts'
 import type { LiveQueries } from '../api/live.ts'
 import type { SqlExecutor } from '../api/sql.ts'
+import type { TopicApi } from '../api/topics.ts'
 import type { WatchCursor, WatchRequest } from '../api/watch.ts'
 import { BackupSchedule } from '../backup/schedule.ts'
 import { BackupSources } from '../backup/source.ts'
@@ -70,6 +72,7 @@ export class Node implements Executor {
   readonly fileStore: FileService
   readonly accounts: Accounts
   readonly live: LiveQueries
+  readonly topics: TopicApi
   readonly waiting: BlockingApi
   readonly backends: BackendRegistry
   readonly backups: BackupSources
@@ -137,6 +140,7 @@ export class Node implements Executor {
     this.fileStore = this.#services.fileStore
     this.accounts = this.#services.accounts
     this.live = this.#services.live
+    this.topics = this.#services.topics
     this.waiting = this.#services.waiting
     this.backups = new BackupSources({
       clock,

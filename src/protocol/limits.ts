@@ -428,6 +428,22 @@ export const limits = {
   waitingKeys: 1_024,
   /** Memory for all blocked clients on one node. */
   waitingBytes: 64 * MiB,
+  /** Messages that one CONSUME returns. A larger limit is lowered to this. */
+  topicBatchMessages: 1_000,
+  /** Size of the messages that one CONSUME returns. A larger message is returned by itself. */
+  topicBatchBytes: 1 * MiB,
+  /** Consumer groups in one partition of a topic. */
+  topicGroups: 1_000,
+  /** Size of the name of a consumer group. */
+  topicGroupNameBytes: 255,
+  /** Unacknowledged batches of one consumer group in one partition. */
+  topicClaims: 500,
+  /** The longest timeout of a consumer's claim on a batch. */
+  topicClaimSeconds: 86_400,
+  /** How long a consumer waits for messages in one request. A longer timeout is lowered to this. */
+  topicPollMs: 20_000,
+  /** Consumers that wait for messages on one node. */
+  topicPolls: 10_000,
   /** Open watches on one node. */
   watchers: 10_000,
   /** Size of a WebSocket message from a client. */

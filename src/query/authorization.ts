@@ -103,6 +103,11 @@ const STATEMENTS: { readonly [K in Kind]: readonly [role: AccountRole, what: str
   'alter storage': ['dba', 'storage operations'],
   'drop storage': ['dba', 'storage operations'],
   'check storage': ['dba', 'storage operations'],
+  // A topic has the rows of all users.
+  consume: ['service', 'consume topics'],
+  ack: ['service', 'consume topics'],
+  'reset consumer group': ['dba', 'RESET CONSUMER GROUP'],
+  'drop consumer group': ['dba', 'DROP CONSUMER GROUP'],
   'kill job': ['dba', 'KILL commands'],
   'kill live': ['dba', 'KILL commands'],
   'create user': ['dba', 'user operations'],

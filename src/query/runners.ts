@@ -28,6 +28,7 @@ import { createTableRunner } from './schema/table-as.ts'
 import { dropTable, truncate } from './schema/tables.ts'
 import { alterView, createView, dropView } from './schema/views.ts'
 import { runSessionStatement } from './session/statements.ts'
+import { consumerRunners } from './topics/consumer-statements.ts'
 import { alterTopic, clearTopic, createTopic, dropTopic } from './topics/topic-ddl.ts'
 import { setConstraints } from './transactions/set-constraints.ts'
 import { SqlWrites } from './writes/writes.ts'
@@ -103,6 +104,7 @@ export function makeRunners(host: QueryHost): Runners {
       ...bindRunners(host, schemaRunners),
       ...accountRunners(host),
       ...bindRunners(host, liveRunners),
+      ...bindRunners(host, consumerRunners),
     ]),
     transaction: writes.transaction,
     reads,

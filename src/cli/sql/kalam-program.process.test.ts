@@ -41,10 +41,7 @@ describe('kalam-cli', () => {
       (await refused('--save-credentials')).stderr,
       /--save-credentials is not supported.*\n {2}try: use KVORUM_PASS/,
     )
-    assert.match(
-      (await refused('--topic', 'a.t', '--consume')).stderr,
-      /--consume is not supported: Kvorum has no topics/,
-    )
+    assert.match((await refused('--topic', 'a.t')).stderr, /requires both --consume and --topic/)
     assert.match((await refused('--instance', 'prod')).stderr, /Unknown instance 'prod'/)
     assert.match((await refused('--fast-timeouts', '--relaxed-timeouts')).stderr, /cannot be used with/)
   })

@@ -4,6 +4,7 @@ import { Command, Option } from 'commander'
 import { note, usageError } from '../exit.ts'
 import { wholeNumber, withExamples } from '../subcommand.ts'
 import { clientPassword } from '../target.ts'
+import type { ConsumeFlags } from './consume.ts'
 import { type KalamConfig, readKalamConfig } from './kalam-config.ts'
 import { unsupportedKalamFeatures } from './kalam-unsupported.ts'
 import { runSql } from './run-sql.ts'
@@ -28,6 +29,13 @@ interface KalamOptions extends SqlOptions {
   readonly listSubscriptions?: boolean
   /** A live_id. */
   readonly unsubscribe?: string
+  readonly consume?: boolean
+  readonly topic?: string
+  readonly group?: string
+  readonly from?: string
+  readonly partition?: string
+  readonly consumeLimit?: string
+  readonly consumeTimeout?: string
 }
 
 const INSTANCE = 'local'
@@ -82,6 +90,7 @@ export function buildKalamProgram(version: string): Command {
       ]),
     )
     .addOption(new Option('--unsubscribe <live_id>', 'End a live query.').conflicts(['command', 'file']))
+  withConsumeOptions(program)
   // Scripts use all of them, so the help hides none.
   for (const option of program.options) option.hideHelp(false)
   // These only applied to live queries, whose start needs no timeouts here.
@@ -97,6 +106,26 @@ export function buildKalamProgram(version: string): Command {
     'kalam-cli -u http://localhost:8081 -c "SELECT 1" --json  run one statement',
     'kalam-cli -H localhost -p 8081 -f schema.sql             run a file, stopping at the first error',
   ])
+}
+
+function withConsumeOptions(program: Command): Command {
+  return program
+    .addOption(
+      new Option('--consume', 'Print the messages of --topic until Ctrl-C.').conflicts([
+        'command',
+        'file',
+        'subscribe',
+      ]),
+    )
+    .option('--topic <name>', 'The topic to consume.')
+    .option('--group <name>', 'Consume as a member of this group, and acknowledge the printed messages.')
+    .option(
+      '--from <position>',
+      'Start at earliest, latest (the default) or an offset, unless the group has a position.',
+    )
+    .option('--partition <number>', 'Consume only this partition.')
+    .option('--consume-limit <count>', 'End after this many messages.')
+    .option('--consume-timeout <seconds>', 'End after this long without a message.')
 }
 
 function withTimeoutOptions(program: Command): Command {
@@ -153,9 +182,18 @@ async function runKalam(options: KalamOptions): Promise<void> {
       ...(options.subscribe === undefined
         ? {}
         : { subscription: { text: options.subscribe, seconds: options.subscriptionTimeout ?? 0 } }),
+      ...consumeFlagsIn(options),
       ...(options.loadingThresholdMs === undefined ? {} : { progressAfterMs: options.loadingThresholdMs }),
     },
   )
+}
+
+function consumeFlagsIn(options: KalamOptions): { readonly consume?: ConsumeFlags } {
+  const { consume, topic, group, from, partition, consumeLimit: limit, consumeTimeout: timeout } = options
+  const flags = { group, from, partition, limit, timeout }
+  if (consume === true && topic !== undefined) return { consume: { topic, ...flags } }
+  if ([consume, topic, ...Object.values(flags)].every((flag) => flag === undefined)) return {}
+  throw usageError('Consuming a topic requires both --consume and --topic')
 }
 
 /** Translates the live query flags to SQL. */

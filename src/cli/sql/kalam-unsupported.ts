@@ -29,12 +29,6 @@ export const unsupportedKalamFeatures: readonly UnsupportedKalamFeature[] = [
     commands: ['unsubscribe', 'unwatch', 'pause', 'continue'],
   },
   {
-    why: 'Kvorum has no topics',
-    instead: 'use Redis pub/sub channels',
-    flags: ['--consume', '--topic', '--group', '--from', '--consume-limit', '--consume-timeout'],
-    commands: ['consume'],
-  },
-  {
     why: 'the shell cannot switch users',
     instead: "use EXECUTE AS USER 'name' (statement)",
     flags: [],

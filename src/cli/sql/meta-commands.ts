@@ -7,6 +7,7 @@ import { DIALECTS } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { QUOTED_NAME, SqlTokens, WORD } from '../../sql/parser/lexer.ts'
 import { type CliError, exitCodes, print, usageError } from '../exit.ts'
+import { consumeFlagsOf, consumeTopic } from './consume.ts'
 import { databaseNameIn } from './database-name.ts'
 import { FORMATS } from './formats.ts'
 import { unsupportedKalamFeatures } from './kalam-unsupported.ts'
@@ -131,6 +132,15 @@ const commands: readonly MetaCommand[] = [
     run: async ({ session, output }, text) => {
       const show = output.format === 'json' ? showJson : showRows()
       await new LiveQueryFollower(session, await resolveLiveQuery(session, text), show, print).run()
+      return exitCodes.ok
+    },
+  },
+  {
+    names: ['consume'],
+    argument: 'topic [options]',
+    help: 'print messages; options: --group --from --partition --limit --timeout',
+    run: async ({ session, output }, argument) => {
+      await consumeTopic(session, consumeFlagsOf(argument), output.format === 'json')
       return exitCodes.ok
     },
   },

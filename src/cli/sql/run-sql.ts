@@ -7,6 +7,7 @@ import { formatHostPort } from '../../lib/host-port.ts'
 import { CliError, exitCodeOf, exitCodes, note, usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { SqlConsole } from './console.ts'
+import { type ConsumeFlags, consumeTopic } from './consume.ts'
 import type { OutputFormat } from './formats.ts'
 import { followAsKalam, type KalamSubscription } from './kalam-live.ts'
 import { ResultPrinter } from './output.ts'
@@ -28,12 +29,14 @@ interface RunSqlSettings {
   readonly progressAfterMs?: number
   /** Runs a live query instead of a request, a file or a shell. */
   readonly subscription?: KalamSubscription
+  /** Prints the messages of a topic instead. */
+  readonly consume?: ConsumeFlags
 }
 
 export async function runSql(
   options: SqlOptions,
   target: TargetOptions,
-  { timeouts, isDetailed, log, progressAfterMs, subscription }: RunSqlSettings,
+  { timeouts, isDetailed, log, progressAfterMs, subscription, consume }: RunSqlSettings,
 ): Promise<void> {
   if (options.command !== undefined && options.file !== undefined) {
     throw usageError('Specify either a statement or --file, not both')
@@ -56,7 +59,8 @@ export async function runSql(
   )
   try {
     if (isShell) await logIn(session)
-    if (subscription !== undefined) await followAsKalam(session, subscription, output.format === 'json')
+    if (consume !== undefined) await consumeTopic(session, consume, output.format === 'json')
+    else if (subscription !== undefined) await followAsKalam(session, subscription, output.format === 'json')
     else if (isShell) await runSqlShell(console)
     else if (options.command !== undefined) process.exitCode = await console.runCommand(options.command)
     else process.exitCode = await console.runFile(options.file ?? '-')

@@ -8,7 +8,7 @@ import { readJson } from '../../lib/exact-json.ts'
 import { DEFAULT_DATABASE, type Dialect } from '../../sql/environment.ts'
 import { CliError, exitCodes } from '../exit.ts'
 import type { HttpExchange, TextResponse } from '../http-exchange.ts'
-import { retryableFailure, ServerPool } from '../server-pool.ts'
+import { RETRYABLE_STATUSES, retryableFailure, ServerPool } from '../server-pool.ts'
 import { outcomeOf, type SqlApiResponse } from './response.ts'
 import type { SqlServer } from './servers.ts'
 import { endsTransaction } from './statements.ts'
@@ -166,6 +166,21 @@ export class SqlSession {
     this.#pool.failover.leave(server)
   }
 
+  /** Posts a request that is safe to repeat and may wait for `waitMs`. Throws KvorumError if it is worth repeating. */
+  async poll(path: string, body: string, waitMs: number): Promise<TextResponse> {
+    const { failover } = this.#pool
+    try {
+      const response = await this.#send(path, body, waitMs)
+      if (RETRYABLE_STATUSES.has(response.status)) failover.leave(failover.current)
+      return response
+    } catch (error) {
+      if (!(error instanceof CliError) || error.exitCode !== exitCodes.unknownOutcome) throw error
+      const server = failover.current
+      failover.leave(server)
+      throw retryableFailure(server, error.message, true)
+    }
+  }
+
   /** The readiness report of the current node. */
   async health(): Promise<{ readonly isReady: boolean; readonly text: string }> {
     const { status, text } = await this.#send('/readyz?verbose')
@@ -199,12 +214,12 @@ export class SqlSession {
   }
 
   /** Tries each node once, until one accepts the connection. */
-  #send(path: string, body?: string): Promise<TextResponse> {
+  #send(path: string, body?: string, waitMs = 0): Promise<TextResponse> {
     const failures = new Failures()
     let first: KvorumError | undefined
     return this.#pool.failover.send<TextResponse>(failures, {
       kind: 'risky',
-      attempt: (server) => this.#attempt(server, path, body),
+      attempt: (server) => this.#attempt(server, path, body, waitMs),
       beforeRetry: (failure) => {
         first ??= failure
         if (failures.count < this.#pool.failover.all.length) return
@@ -213,13 +228,18 @@ export class SqlSession {
     })
   }
 
-  async #attempt(server: SqlServer, path: string, body?: string): Promise<TextResponse | KvorumError> {
+  async #attempt(
+    server: SqlServer,
+    path: string,
+    body?: string,
+    waitMs = 0,
+  ): Promise<TextResponse | KvorumError> {
     const { answerMs, silenceMs } = this.timeouts
     const startMs = performance.now()
     const exchange = this.#start(server, path, body)
     const expire = (ms: number): void => exchange.abort(this.#timeoutError(ms, exchange.isSent))
-    if (answerMs > 0) exchange.after(answerMs, () => expire(answerMs))
-    if (silenceMs > 0) exchange.afterIdle(silenceMs, () => expire(silenceMs))
+    if (answerMs > 0) exchange.after(answerMs + waitMs, () => expire(answerMs))
+    if (silenceMs > 0) exchange.afterIdle(silenceMs + waitMs, () => expire(silenceMs))
     const result = await exchange.text().catch((error: NodeJS.ErrnoException) => error)
     this.#running = null
     const summary = result instanceof Error ? result.message : `status ${result.status}`

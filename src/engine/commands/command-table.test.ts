@@ -329,6 +329,10 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     pfdebug: 353,
   },
   16: {
+    'internal|fetchmessages': 76,
+    'internal|pollgroup': 77,
+    'internal|claimmessages': 78,
+    'internal|changegroup': 79,
     'internal|storechunk': 80,
     'internal|renewfiles': 81,
     'internal|discardfiles': 82,

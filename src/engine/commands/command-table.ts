@@ -23,6 +23,8 @@
  *
  *     71  trims a topic
  *
+ *     76-79  reads a topic, and polls, claims for and changes a consumer group
+ *
  *     30  changes rows          33  reserves ids for a node   36-38  Parquet flushes
  *     31  only deletes rows     34  index backfill            39     reads rows by key
  *     32  changes the schema    35  tombstone GC
@@ -48,6 +50,7 @@ import { sweep } from '../owners/sweep.ts'
 import { scriptCommands } from '../scripts/commands.ts'
 import { schemaCommands } from '../tables/commands.ts'
 import { tooNew } from '../too-new.ts'
+import { consumerCommands } from '../topics/consumer-commands.ts'
 import { trimTopic } from '../topics/trim.ts'
 import { transactionCommands } from '../transactions/commands.ts'
 import { anyCommands } from '../values/any/commands.ts'
@@ -79,6 +82,7 @@ export const internalCommands = {
   ...leaseCommands,
   ...fileCommands,
   ...lockCommands,
+  ...consumerCommands,
   joinLock,
   killLive,
   sweep,

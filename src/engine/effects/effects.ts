@@ -97,6 +97,8 @@ export interface Effects {
   readonly accounts: readonly AccountEvent[]
   /** The lock holders of any node that have ended, or whose waiting request was granted. */
   readonly holders: readonly HolderId[]
+  /** The ids of the topics that have got messages, or in which a consumer group has given some back. */
+  readonly topics: readonly number[]
   /** What a SQL transaction has sent with NOTIFY. Subscribers of pub/sub do not see it. */
   readonly notified: CommittedNotifications | null
   /** A replicated setting (settings.ts) was set. */
@@ -152,6 +154,7 @@ export class EffectsStage {
     rows: NOTHING,
     accounts: NOTHING,
     holders: NOTHING,
+    topics: NOTHING,
     notified: null,
     settingsChanged: false,
     schemaChanged: false,
@@ -163,6 +166,7 @@ export class EffectsStage {
   #rows: RowEvent[] = []
   #accounts: AccountEvent[] = []
   #holders: HolderId[] = []
+  #topics: number[] = []
   #notified: CommittedNotifications | null = null
   #settingsChanged = false
   #schemaChanged = false
@@ -274,6 +278,12 @@ export class EffectsStage {
     this.#holders.push(holder)
   }
 
+  topic(id: number): void {
+    if (!this.isOn || this.#topics.includes(id)) return
+    this.#isEmpty = false
+    this.#topics.push(id)
+  }
+
   notified(notifications: CommittedNotifications): void {
     if (!this.isOn) return
     this.#isEmpty = false
@@ -310,6 +320,7 @@ export class EffectsStage {
     emitted.rows = this.#rows.length === 0 ? NOTHING : this.#rows
     emitted.accounts = this.#accounts.length === 0 ? NOTHING : this.#accounts
     emitted.holders = this.#holders.length === 0 ? NOTHING : this.#holders
+    emitted.topics = this.#topics.length === 0 ? NOTHING : this.#topics
     emitted.notified = this.#notified
     emitted.settingsChanged = this.#settingsChanged
     emitted.schemaChanged = this.#schemaChanged
@@ -331,6 +342,7 @@ export class EffectsStage {
     if (this.#rows.length > 0) this.#rows = []
     if (this.#accounts.length > 0) this.#accounts = []
     if (this.#holders.length > 0) this.#holders = []
+    if (this.#topics.length > 0) this.#topics = []
     this.#notified = null
     this.#settingsChanged = false
     this.#schemaChanged = false

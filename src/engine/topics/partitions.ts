@@ -76,6 +76,7 @@ export function appendMessages(context: CommandContext, messages: readonly Addre
     const { first, next, bytes, firstMs } = must(states.get(key), 'partition')
     const value = encodeMessage(message, stampMs, timestampMs)
     rows.put(messageKey(message.topic, message.partition, next), value)
+    context.effects.topic(message.topic)
     states.set(key, {
       first,
       next: next + 1,

@@ -2,10 +2,12 @@
  * The list of a node's HTTP route plugins. Each registers its routes in its own fastify scope, so that its body parsers
  * and hooks affect no other.
  */
+
 import type { FastifyInstance } from 'fastify'
 import { authRoutes } from '../compat/kalam/authentication.ts'
 import { clusterHealthRoutes } from '../compat/kalam/cluster-health.ts'
 import { missingRoutes } from '../compat/kalam/missing-routes.ts'
+import { topicRoutes } from '../compat/kalam/topics.ts'
 import { kvStoreRoutes } from '../compat/kv-store/routes.ts'
 import { vikRoutes } from '../compat/vik/routes.ts'
 import { clusterStatusRoutes } from '../compat/vik/status.ts'
@@ -36,6 +38,7 @@ export const routePlugins: readonly RoutePlugin[] = [
   downloadRoute,
   authRoutes,
   clusterHealthRoutes,
+  topicRoutes,
   missingRoutes,
   socketRoute,
   kvStoreRoutes,

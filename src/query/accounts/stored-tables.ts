@@ -1,4 +1,4 @@
-/** System tables whose rows are read from the store and can be many: users and the audit log. */
+/** System tables whose rows are read from the store and can be many: users, the audit log and consumer groups. */
 
 import { ACCOUNTS_RANGE, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
 import { AUDIT_RANGE, decodeRecord } from '../../engine/accounts/audit.ts'
@@ -7,9 +7,10 @@ import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { SystemTableName } from '../../sql/schema/system-tables.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, timestampOf } from '../system/system-row.ts'
+import { topicOffsets } from '../topics/topic-offsets.ts'
 
 export interface StoredSystemTable {
-  readonly range: StorageKeyRange
+  readonly ranges: (host: QueryHost) => readonly StorageKeyRange[]
   /** Rows that precede the stored ones. */
   readonly first: (host: QueryHost) => readonly SystemRow[]
   /** Null skips the row. */
@@ -17,8 +18,9 @@ export interface StoredSystemTable {
 }
 
 export const storedTables: { readonly [N in SystemTableName<'system'>]?: StoredSystemTable } = {
-  users: { range: ACCOUNTS_RANGE, first: (host) => [root(host)], rowOf: user },
-  audit_log: { range: AUDIT_RANGE, first: () => [], rowOf: auditRecord },
+  users: { ranges: () => [ACCOUNTS_RANGE], first: (host) => [root(host)], rowOf: user },
+  audit_log: { ranges: () => [AUDIT_RANGE], first: () => [], rowOf: auditRecord },
+  topic_offsets: topicOffsets,
 }
 
 /** The row of root, whose creation time is that of the default namespace. */

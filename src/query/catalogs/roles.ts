@@ -55,7 +55,7 @@ export function rolesTable(reader: Actor, table: string): StoredSystemTable | un
   if (rowOf === undefined) return undefined
   const isOfLogins = table === 'pg_user'
   return {
-    range: ACCOUNTS_RANGE,
+    ranges: () => [ACCOUNTS_RANGE],
     first: () => [
       rowOf(ROOT_OID, 'root', 'system', true),
       ...(isOfLogins ? [] : [rowOf(DATABASE_OWNER.oid, DATABASE_OWNER.name, 'user', false)]),

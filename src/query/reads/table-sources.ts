@@ -102,6 +102,7 @@ export function systemSource(
     return { rowCount: 0, read: (request, visit) => new InMemoryRows(tuples(request), visit) }
   }
   const toTuple = isCatalog ? catalogTuple : tupleOf
+  const ranges = stored.ranges(host).map((range) => ({ ...range, reverse: false }))
   const first = stored.first(host).map((row) => toTuple(table, row))
   const read = (visit: (row: Tuple) => void): RowReader => {
     const visitStored: VisitBorrowedRow = (row) => {
@@ -110,7 +111,7 @@ export function systemSource(
       return true
     }
     const before = new InMemoryRows(first, visit)
-    const rest = new RangeScan(pinned.state, [{ ...stored.range, reverse: false }], visitStored, pinned.ready)
+    const rest = new RangeScan(pinned.state, ranges, visitStored, pinned.ready)
     let isAtRest = false
     return {
       step: (slice) => {

@@ -20,6 +20,7 @@ import type { StatementCall, StatementOutcome } from '../host.ts'
 import { POSTGRES_PLAN_COLUMN } from '../reads/explain.ts'
 import type { Runners } from '../runners.ts'
 import { messageResult } from '../schema/runner.ts'
+import { consumerColumnsOf } from '../topics/consumer-statements.ts'
 import { planWrite } from '../writes/write-plans.ts'
 
 export interface Description {
@@ -65,7 +66,9 @@ export class Describer {
     const isListing = statement.kind === 'session' ? statement.tag === 'SHOW' : LISTINGS.has(statement.kind)
     const onOutcome = (outcome: StatementOutcome): void => {
       const columns =
-        outcome.kind === 'result' && outcome.result.kind === 'rows' ? outcome.result.columns : null
+        outcome.kind === 'result' && outcome.result.kind === 'rows'
+          ? outcome.result.columns
+          : consumerColumnsOf(statement.kind)
       found({ parameters, columns, catalogue, environment })
       done(outcome)
     }

@@ -54,7 +54,8 @@ const OUTSIDE_TRANSACTION: ReadonlySet<string> = new Set([
   ],
 ])
 const IN_TRANSACTION: ReadonlySet<string> = new Set(['notify', 'do', 'call function', 'copy from'])
-const IMMEDIATE = /^((create|alter|drop) (user|storage|database)|flush|kill .*)$/
+const IMMEDIATE =
+  /^((create|alter|drop) (user|storage|database)|flush|kill .*|consume|ack|.* consumer group)$/
 
 export function isOutsideTransaction(statement: StatementSyntax): boolean {
   return statement.kind === 'session'

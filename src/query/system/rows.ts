@@ -14,7 +14,7 @@ import { nodeTables } from './node-tables.ts'
 import { schemaTables } from './schema-tables.ts'
 import type { SystemRow, SystemRows } from './system-row.ts'
 
-type Stored = 'users' | 'audit_log'
+type Stored = 'users' | 'audit_log' | 'topic_offsets'
 
 /** All system tables except those in accounts/stored-tables.ts. */
 const sources: {

@@ -13,11 +13,14 @@ export function answerOf(
   columns: ColumnSpec,
   rows: Iterable<readonly Value[]>,
 ): StatementOutcome {
-  const described = Object.entries(columns).map(([name, type]) => {
+  return answerRows(call, columnsOf(columns), rows)
+}
+
+export function columnsOf(columns: ColumnSpec): ResultColumn[] {
+  return Object.entries(columns).map(([name, type]) => {
     const kind = type.replace('?', '') as 'text'
     return resultColumn(name, { kind }, kind === type)
   })
-  return answerRows(call, described, rows)
 }
 
 export function resultColumn(name: string, type: SqlType, isRequired: boolean): ResultColumn {

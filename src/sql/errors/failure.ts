@@ -7,6 +7,7 @@ import { assert, must } from '../../lib/assert.ts'
 import { accountErrors } from './account-errors.ts'
 import { catalogErrors } from './catalog-errors.ts'
 import { connectionErrors } from './connection-errors.ts'
+import { consumerErrors } from './consumer-errors.ts'
 import { containerErrors } from './container-errors.ts'
 import type { ErrorFields, SqlErrorSpec } from './error-spec.ts'
 import { expressionErrors } from './expression-errors.ts'
@@ -47,6 +48,7 @@ const forms = {
   ...relationErrors,
   ...lockingErrors,
   ...jobErrors,
+  ...consumerErrors,
   ...fileErrors,
   ...keyErrors,
   ...accountErrors,

@@ -4,6 +4,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { parseAlterUser, parseCreateUser, parseDropUser } from './accounts.ts'
 import { parseAlterTable } from './alter-table.ts'
+import { parseConsumerStatement } from './consumers.ts'
 import { parseDatabaseStatement } from './databases.ts'
 import { parseInnerWrite, parseWrite } from './dml.ts'
 import { parseExpression } from './expressions.ts'
@@ -89,6 +90,7 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
       : (parseSetConstraints(reader) ??
         parseDatabaseStatement(reader) ??
         parseViewStatement(reader) ??
+        parseConsumerStatement(reader) ??
         parseTopicStatement(reader) ??
         parseUnsupported(reader))) ??
     parseKnown(reader)

@@ -3,6 +3,7 @@
  * query-syntax.ts for `at`, names and literals.
  */
 
+import type { ConsumerSyntax } from './consumers.ts'
 import type { KeyTiming, ReferenceSyntax, SetConstraintsSyntax } from './foreign-keys.ts'
 import type { NameStatementSyntax } from './name-syntax.ts'
 import type { ObjectStatementSyntax, SequenceOptions } from './object-syntax.ts'
@@ -277,6 +278,7 @@ export type StatementSyntax = Positioned &
         readonly options: readonly OptionSyntax[]
       }
     | { readonly kind: 'drop storage'; readonly name: Name; readonly ifExists: boolean }
+    | ConsumerSyntax
     | { readonly kind: 'kill job'; readonly job: string }
     | { readonly kind: 'kill live'; readonly query: string }
     /** SUBSCRIBE TO: `sql` is the equivalent SELECT. */

@@ -61,6 +61,8 @@ const COLUMNS = {
       current_leader?, millis_since_quorum_ack BIGINT?`,
     topics: `topic_id, name, alias?, partitions INT, retention_seconds BIGINT?, retention_max_bytes BIGINT?,
       routes JSON, created_at TIMESTAMP, updated_at TIMESTAMP`,
+    topic_offsets: `topic_id, group_id, partition_id INT, last_acked_offset BIGINT, updated_at TIMESTAMP,
+      next_offset BIGINT, pending_messages BIGINT, skipped_messages BIGINT`,
     live: LIVE,
     live_queries: LIVE,
     stats: 'metric_name, metric_value',

@@ -20,6 +20,7 @@ import { type BackupApi, type RandomKeyRange, ROOT, rulesOf } from '../../api/ex
 import type { FileService } from '../../api/files.ts'
 import type { Group } from '../../api/group.ts'
 import type { ListingDone, ListingOptions } from '../../api/listing.ts'
+import type { TopicApi } from '../../api/topics.ts'
 import type { WatchCursor, WatchRequest } from '../../api/watch.ts'
 import { expireCommand } from '../../engine/cluster/housekeeping.ts'
 import type { SettingName } from '../../engine/cluster/settings.ts'
@@ -70,6 +71,7 @@ export class FakeExecutor implements Executor {
   readonly listings: Listings
   readonly sql: QueryService
   readonly live: LiveHub
+  readonly topics: TopicApi
   readonly fileStore: FileService
   readonly accounts: AccountService
   readonly waiting: BlockedClients
@@ -139,6 +141,7 @@ export class FakeExecutor implements Executor {
     this.sql = services.sql
     this.fileStore = services.fileStore
     this.live = services.live
+    this.topics = services.topics
     this.waiting = services.waiting
   }
 

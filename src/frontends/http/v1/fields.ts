@@ -57,12 +57,20 @@ export class JsonFields {
     return value
   }
 
-  /** A non-negative integer. */
   revision(name: string): number {
+    return this.#wholeNumber(name, 'a revision')
+  }
+
+  /** A non-negative integer. Returns null if the member is absent or null. */
+  count(name: string): number | null {
+    return (this.#members[name] ?? null) === null ? null : this.#wholeNumber(name, 'a non-negative integer')
+  }
+
+  #wholeNumber(name: string, expected: string): number {
     const given = this.#members[name]
     const value = exactNumber(given) ?? Number.NaN
     if (Number.isSafeInteger(value) && value >= 0) return value
-    throw badRequest(this.#name(name), shown(given), 'a revision')
+    throw badRequest(this.#name(name), shown(given), expected)
   }
 
   /** The elements of an array, at most `most`. An absent or null member counts as empty. */

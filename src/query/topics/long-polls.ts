@@ -1,0 +1,67 @@
+/**
+ * LongPolls: this node's consumers that wait for messages. Waiting is local and writes nothing. The members of a group
+ * form one queue, in which only the first is woken; when it leaves, the next one looks for what is left.
+ */
+
+import type { EffectsListener } from '../../api/execute.ts'
+import type { Effects } from '../../engine/effects/effects.ts'
+import type { Clock } from '../../lib/clock.ts'
+
+type Wake = () => void
+type QueueName = string | symbol
+
+export class LongPolls implements EffectsListener {
+  readonly #clock: Clock
+  /** By topic id, then by the name of the queue. */
+  readonly #topics = new Map<number, Map<QueueName, Set<Wake>>>()
+  readonly #due = new Set<Set<Wake>>()
+  #count = 0
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  get count(): number {
+    return this.#count
+  }
+
+  /** `wake` is called asynchronously when there may be messages. Call the result once, to leave the queue. */
+  join(topic: number, name: QueueName, wake: Wake): () => void {
+    const queues = this.#topics.get(topic) ?? new Map<QueueName, Set<Wake>>()
+    const queue = queues.get(name) ?? new Set()
+    this.#topics.set(topic, queues.set(name, queue.add(wake)))
+    this.#count++
+    return () => {
+      const [first] = queue
+      queue.delete(wake)
+      this.#count--
+      if (queue.size === 0) queues.delete(name)
+      else if (first === wake) this.#touch(queue)
+      if (queues.size === 0) this.#topics.delete(topic)
+    }
+  }
+
+  effects({ topics, schemaChanged }: Effects): void {
+    if (this.#count === 0) return
+    // A topic may have been dropped.
+    if (schemaChanged) return this.reset()
+    for (const topic of topics)
+      for (const queue of this.#topics.get(topic)?.values() ?? []) this.#touch(queue)
+  }
+
+  reset(): void {
+    for (const queues of this.#topics.values()) for (const queue of queues.values()) this.#touch(queue)
+  }
+
+  /** Effects arrive while entries are being applied, so acting on them is deferred. */
+  #touch(queue: Set<Wake>): void {
+    if (this.#due.size === 0) this.#clock.defer(() => this.#wakeDue())
+    this.#due.add(queue)
+  }
+
+  #wakeDue(): void {
+    const due = [...this.#due]
+    this.#due.clear()
+    for (const [first] of due) first?.()
+  }
+}
