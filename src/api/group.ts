@@ -16,7 +16,14 @@ import type { ErrorCode } from '../protocol/errors.ts'
 import type { Member, PeerId } from '../protocol/members.ts'
 import type { Callback } from '../storage/disk.ts'
 import type { PinnedState, Store, StoreSnapshot } from '../storage/lsm/types.ts'
-import type { Consistency, EffectsListener, ExecuteDone, ExecuteOptions, Session } from './execute.ts'
+import type {
+  AdminRequest,
+  Consistency,
+  EffectsListener,
+  ExecuteDone,
+  ExecuteOptions,
+  Session,
+} from './execute.ts'
 
 export interface Group {
   readonly id: number
@@ -51,6 +58,13 @@ export interface Group {
   readRange(range: RowBounds, limit: number, done: Callback<Row[]>, valueBytes?: number): void
   /** Writes everything applied so far to SSTables and retains them; null if the disk does not take them in time. */
   checkpoint(done: (checkpoint: Checkpoint | null) => void): void
+  /**
+   * Discards this node's log up to `index`, as far as a checkpoint covers it and no Raft snapshot transfer or log
+   * archive needs it (R9). Returns the index of the last entry that is gone.
+   */
+  discardLog(index: number): number
+  /** Changes the members or the leader. `done` gets null or an error message. */
+  admin(request: AdminRequest, done: (error: string | null) => void): void
 
   /** Reports the effects of every applied command, in log order. The returned function removes the listener. */
   listen(listener: EffectsListener): () => void

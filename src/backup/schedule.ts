@@ -12,8 +12,9 @@ import { codedError } from '../lib/coded-error.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
 import { errorMeaning } from '../protocol/errors.ts'
-import type { Callback, Disk } from '../storage/disk.ts'
+import type { Callback } from '../storage/disk.ts'
 import type { Log } from '../storage/wal/types.ts'
+import { checkRoom, type DataDisk } from './free-space.ts'
 import { BackupPlanRunner } from './plan-runner.ts'
 
 const POLL_MS = 250
@@ -21,21 +22,14 @@ const POLL_MS = 250
 const IDLE_MS = 2_000
 /** No new destination is opened while this many destinations of earlier plans hang. */
 const HANGING_MAX = 2
-/** Backups must leave this multiple of the node's reserve free on its disk. */
-const RESERVES = 2
 
-export interface BackupScheduleOptions {
+export interface BackupScheduleOptions extends DataDisk {
   readonly plan: () => BackupPlan | null
   readonly clusterId: string
   readonly group: Group
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  readonly disk: Disk
-  /** The data directory. */
-  readonly folder: string
-  /** R6: the node's reserve on its disk. */
-  readonly lowSpaceBytes: number
   readonly log: Log
   readonly sources: BackupApi
 }
@@ -134,7 +128,7 @@ export class BackupSchedule {
       openSource: (done) => sources.open(group.ownReadOptions('linearizable'), done),
       confirm: (done) => this.#confirm(done),
       mayOpen: () => this.#refusal(),
-      hasRoom: (done) => this.#hasRoom(plan, done),
+      hasRoom: (done) => (plan.folder === null ? done(null) : checkRoom(this.#options, plan.folder, done)),
     })
   }
 
@@ -151,23 +145,5 @@ export class BackupSchedule {
     group.readBarrier(group.ownReadOptions('linearizable'), (error) =>
       done(error === null ? null : codedError(error, errorMeaning(error))),
     )
-  }
-
-  /** A destination on the data disk may fill it, except for the space that the node itself may need. */
-  #hasRoom({ folder, destination }: BackupPlan, done: Callback): void {
-    const { disk, folder: dataFolder, lowSpaceBytes } = this.#options
-    const reserveBytes = RESERVES * lowSpaceBytes
-    if (folder === null) return done(null)
-    disk.space(folder, (error, there) => {
-      // Any problem with the destination is reported when it is used.
-      if (error !== null || there.freeBytes >= reserveBytes) return done(null)
-      disk.space(dataFolder, (failure, here) => {
-        const isSame =
-          failure === null && here.totalBytes === there.totalBytes && here.freeBytes < 2 * reserveBytes
-        const need = `the remaining ${reserveBytes} bytes are reserved for the node`
-        const what = `${destination} is on the same disk as the data directory, and ${need}`
-        done(isSame ? codedError('ENOSPC', what) : null)
-      })
-    })
   }
 }

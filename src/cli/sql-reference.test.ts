@@ -47,6 +47,9 @@ const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported'>,
   session: 'DISCARD ALL',
   explain: 'EXPLAIN select 1',
   flush: 'FLUSH TABLE t',
+  compact: 'STORAGE COMPACT TABLE t',
+  'backup database': "BACKUP DATABASE TO 'd'",
+  cluster: 'CLUSTER SNAPSHOT',
   'check storage': 'STORAGE CHECK s',
   'create storage': "CREATE STORAGE s PATH 'p'",
   'alter storage': "ALTER STORAGE s SET name 'n'",
@@ -78,7 +81,10 @@ test('every kind of statement has a synopsis', () => {
     .filter(({ language }) => language === 'text')
     .flatMap(({ text }) => text.split('\n').filter((line) => /^\S/.test(line)))
   for (const [kind, example] of Object.entries(EXAMPLES)) {
-    assert.equal(parse(example, kind === 'set' ? 'classic' : 'postgres')[0]?.statement.kind, kind)
+    assert.equal(
+      parse(example, kind === 'set' || kind === 'cluster' ? 'classic' : 'postgres')[0]?.statement.kind,
+      kind,
+    )
     const keywords = example.match(/\b[A-Z]+\b/g) ?? []
     // Only a brace or one optional clause may come before the first keyword.
     const pattern = new RegExp(`^(?:\\{ |\\[[\\w .]+\\] )?${keywords.join('\\b.*\\b')}\\b`)

@@ -15,6 +15,7 @@ import { QueryService } from '../query/query-service.ts'
 import { TopicService } from '../query/topics/topic-service.ts'
 import { TransactionMemory } from '../query/transactions/transaction-memory.ts'
 import { AccountService } from '../services/accounts/account-service.ts'
+import type { PasswordRules } from '../services/accounts/password-rules.ts'
 import type { PasswordHasher } from '../services/accounts/passwords.ts'
 import { BlockedClients } from '../services/blocking/blocked-clients.ts'
 import { blockingHost } from '../services/blocking/host.ts'
@@ -37,6 +38,8 @@ export interface GroupServicesOptions {
   readonly status: () => NodeStatus
   /** The Parquet export; null until the cluster is bootstrapped. */
   readonly files: () => ParquetExport | null
+  readonly backupRoot?: QueryHost['backupRoot']
+  readonly passwordRules?: (() => PasswordRules) | undefined
   /** Reports an internal error of a SQL statement. */
   readonly onBug: (error: Error) => void
 }
@@ -57,7 +60,8 @@ export class GroupServices {
     const history = new WatchHistory(options.watchHistoryBytes)
     this.watches = new WatchHub({ scheduler, history, engine: group.state })
     this.listings = new Listings(group, scheduler)
-    this.accounts = new AccountService({ group, clock, scheduler, random, work: options.passwordWork })
+    const { passwordWork: work, passwordRules, backupRoot = () => null } = options
+    this.accounts = new AccountService({ group, clock, scheduler, random, work, passwordRules })
     const live = (): ReturnType<LiveHub['list']> => this.live.list()
     this.holders = new HolderRegistry(group, clock)
     const { accounts, holders } = this
@@ -71,6 +75,7 @@ export class GroupServices {
       backends,
       status,
       files,
+      backupRoot,
       live,
       onBug,
     }

@@ -1,6 +1,7 @@
 /** The options of a node: its seams, its settings and its callbacks. */
 
 import type { BackupPlan } from '../api/backup-plan.ts'
+import type { BackupRoot } from '../api/backup-root.ts'
 import type { MachineMetrics } from '../api/machine-metrics.ts'
 import type { CollectionShape } from '../engine/keyspace/collections/collection-ids.ts'
 import type { Clock } from '../lib/clock.ts'
@@ -9,6 +10,7 @@ import type { Random } from '../lib/random.ts'
 import type { ExportFileLimits } from '../query/parquet/changed-rows.ts'
 import type { CoreLimits } from '../raft/state.ts'
 import type { Timing } from '../replica/timing.ts'
+import type { PasswordRules } from '../services/accounts/password-rules.ts'
 import type { PasswordHasher } from '../services/accounts/passwords.ts'
 import type { Disk } from '../storage/disk.ts'
 import type { Jobs } from '../storage/jobs.ts'
@@ -79,6 +81,10 @@ export interface NodeSettings {
   readonly confirmOutageUntil?: number
   /** Returns the current plan for scheduled backups; null or absent if there is none. */
   readonly backups?: () => BackupPlan | null
+  /** Returns the current directory for BACKUP DATABASE; null or absent if there is none. */
+  readonly requestedBackups?: () => BackupRoot | null
+  /** Returns the current rules for new passwords; absent if there are none. */
+  readonly passwordRules?: () => PasswordRules
   /** Limits on the data in flight to one member; default: protocol/limits.ts. */
   readonly coreLimits?: Partial<CoreLimits>
   /** Limits of one Parquet file; default: protocol/limits.ts. */

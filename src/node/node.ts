@@ -24,6 +24,7 @@ import type { LiveQueries } from '../api/live.ts'
 import type { SqlExecutor } from '../api/sql.ts'
 import type { TopicApi } from '../api/topics.ts'
 import type { WatchCursor, WatchRequest } from '../api/watch.ts'
+import { RequestedBackups } from '../backup/requested-backups.ts'
 import { BackupSchedule } from '../backup/schedule.ts'
 import { BackupSources } from '../backup/source.ts'
 import type { SettingName } from '../engine/cluster/settings.ts'
@@ -91,6 +92,8 @@ export class Node implements Executor {
   readonly #bootstrap: BootstrapDriver
   /** Null until the group has started, and if backups cannot be configured. */
   #schedule: BackupSchedule | null = null
+  /** The job of BACKUP DATABASE; null until the group has started. */
+  #requestedBackups: RequestedBackups | null = null
   #bootstrapped: BootstrapResult | null = null
   /** Where clients reach the frontends. */
   #addresses: { readonly redisAddress: string; readonly httpAddress: string }
@@ -130,6 +133,8 @@ export class Node implements Executor {
       backends: this.backends,
       status: () => this.status(),
       files: () => this.files,
+      backupRoot: () => settings.requestedBackups?.()?.path ?? null,
+      passwordRules: settings.passwordRules,
       onBug: (error) =>
         logger.error('Internal error while executing a SQL statement', {
           event: 'sql_internal_error',
@@ -307,7 +312,7 @@ export class Node implements Executor {
 
   /** A backup destination does not answer, and an ordinary exit of the process would wait for it. */
   get isExitBlocked(): boolean {
-    return this.#schedule?.isHanging === true
+    return this.#schedule?.isHanging === true || this.#requestedBackups?.isHanging === true
   }
 
   takeExecutedMs(): number {
@@ -338,6 +343,7 @@ export class Node implements Executor {
     const close = (): void => {
       this.#stopped = true
       this.#bootstrap.stop()
+      this.#requestedBackups?.stop()
       this.group.stop()
       this.#transport.close(() => this.storage.close(done))
     }
@@ -455,15 +461,30 @@ export class Node implements Executor {
       reserveBytes: this.#lowSpaceBytes,
       fileLimits: settings.fileLimits,
     })
-    if (settings.backups === undefined) return
-    this.#schedule = new BackupSchedule({
+    const backups = {
       ...shared,
-      plan: settings.backups,
-      random: seams.random.fork('backups'),
       folder: settings.folder,
       lowSpaceBytes: this.#lowSpaceBytes,
-      log: this.storage.log,
       sources: this.backups,
+    }
+    this.#requestedBackups = new RequestedBackups({
+      ...backups,
+      node: this.#resources.self.name,
+      random: seams.random,
+      root: () => settings.requestedBackups?.() ?? null,
+      reserved: () => [
+        settings.folder,
+        settings.storageRoot,
+        settings.backups?.()?.folder ?? settings.folder,
+      ],
+    })
+    this.group.addLeaderJob(this.#requestedBackups)
+    if (settings.backups === undefined) return
+    this.#schedule = new BackupSchedule({
+      ...backups,
+      plan: settings.backups,
+      random: seams.random.fork('backups'),
+      log: this.storage.log,
     })
     this.#schedule.start()
   }

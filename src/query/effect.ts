@@ -7,7 +7,7 @@ import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import { effectsOf, type QueryEffects, writesInWith } from '../sql/parser/walk.ts'
 import type { QueryHost, StepOutcome } from './host.ts'
 
-const DDL = /^(create|alter|drop|clear topic|truncate|comment|flush|kill)\b/
+const DDL = /^(create|alter|drop|clear topic|truncate|comment|flush|compact|backup|kill)\b/
 const SCHEMA_CHANGE =
   /^((create|alter|drop) (database|schema|view|namespace|table|index|topic)|clear topic|truncate|comment)$/
 

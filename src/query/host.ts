@@ -43,6 +43,8 @@ export interface QueryHost {
   readonly onBug: (error: Error) => void
   /** Null until the node has bootstrapped. */
   readonly files: () => ParquetExport | null
+  /** The directory below which BACKUP DATABASE may write; null if there is none. */
+  readonly backupRoot: () => string | null
   /** The live queries on this node. */
   readonly live: () => readonly LiveQueryStatus[]
 }

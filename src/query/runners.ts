@@ -6,8 +6,10 @@ import { accountRunners } from './accounts/users.ts'
 import type { QueryHost, RunStatement, RunTransaction } from './host.ts'
 import { liveRunners } from './live/statements.ts'
 import { lockTable } from './locks/lock-statement.ts'
+import { backupDatabase } from './maintenance/backup-database.ts'
+import { cluster } from './maintenance/cluster.ts'
 import { checkStorage } from './parquet/statements/check-storage.ts'
-import { flush, killJob } from './parquet/statements/flush.ts'
+import { compact, flush, killJob } from './parquet/statements/flush.ts'
 import { alterStorage, createStorage, dropStorage } from './parquet/statements/storages.ts'
 import { explainRunner } from './reads/explain.ts'
 import { SqlReads } from './reads/reads.ts'
@@ -74,6 +76,9 @@ const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   'drop storage': dropStorage,
   'check storage': checkStorage,
   flush,
+  compact,
+  'backup database': backupDatabase,
+  cluster,
   'kill job': killJob,
 }
 

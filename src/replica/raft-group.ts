@@ -196,6 +196,11 @@ export class RaftGroup implements Group {
     )
   }
 
+  discardLog(index: number): number {
+    this.#started.replica.discardLog(index)
+    return this.#options.log.group(this.id).firstIndex() - 1
+  }
+
   listen(listener: EffectsListener): () => void {
     return this.#effects.listen(listener)
   }

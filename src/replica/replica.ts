@@ -121,6 +121,11 @@ export class Replica {
     return false
   }
 
+  /** Discards the log up to `index` if nothing needs it, without the trailing window for followers. */
+  discardLog(index: number): void {
+    this.#retention.compact(Math.min(index, this.#options.store.manifestIndex), 0)
+  }
+
   get #maySeal(): boolean {
     return this.applier.atBoundary && !this.installer.isInstalling
   }

@@ -1,6 +1,7 @@
-/** The plan for a node's scheduled backups, derived from the current configuration. */
+/** The plan for a node's scheduled backups and its backup root, derived from the current configuration. */
 import { resolve } from 'node:path'
 import type { BackupPlan } from '../api/backup-plan.ts'
+import type { BackupRoot } from '../api/backup-root.ts'
 import type { NodeSeams } from '../node/node-options.ts'
 import type { BackupTarget } from '../storage/backup/types.ts'
 import type { Callback } from '../storage/disk.ts'
@@ -35,4 +36,14 @@ export function backupPlans(
     plan = backupTo === '' ? null : next
     return plan
   }
+}
+
+/** Null if BACKUP DATABASE is disabled. */
+export function backupRootOf(
+  { backupRoot, backupKeyFile }: NodeConfig,
+  seams: Pick<NodeSeams, 'disk' | 'clock' | 'random'>,
+): BackupRoot | null {
+  if (backupRoot === '') return null
+  const options = { ...seams, keyFile: backupKeyFile || null, mustExist: true }
+  return { path: resolve(backupRoot), open: (folder, done) => openDestination(folder, options, done) }
 }

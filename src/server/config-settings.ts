@@ -34,6 +34,7 @@ function hidden<T>(flag: string, kind: ValueKind<T>, fallback: T, help: string):
   return { flag, kind, fallback, help, secret: false, hidden: true }
 }
 
+const PASSWORD_LENGTH = 4_096
 const KiB = 1024
 const TiB = 1024 ** 4
 
@@ -163,6 +164,24 @@ export const settings = {
     'previous-cluster-secret',
     'Old cluster secret that is still accepted during a secret rotation.',
   ),
+  minPasswordLength: visible(
+    'min-password-length',
+    values.countOrNone(PASSWORD_LENGTH),
+    0,
+    "Minimum number of characters in a user's new password. Use the same password rules on every node.",
+  ),
+  maxPasswordLength: visible(
+    'max-password-length',
+    values.countOrNone(PASSWORD_LENGTH),
+    0,
+    "Maximum number of characters in a user's new password.",
+  ),
+  enforcePasswordComplexity: visible(
+    'enforce-password-complexity',
+    values.flag,
+    false,
+    "Require an uppercase letter, a lowercase letter, a digit and another character in a user's new password.",
+  ),
   tlsCert: visible(
     'tls-cert',
     values.file,
@@ -288,6 +307,13 @@ export const settings = {
     values.file,
     '',
     'File with the key that encrypts backups. Encrypted backups cannot be restored without it.',
+  ),
+  backupRoot: visible(
+    'backup-root',
+    values.optionalDirectory,
+    '',
+    'Directory below which the SQL statement BACKUP DATABASE may write. It must already exist and be outside the ' +
+      'data directory. If empty, the statement is refused.',
   ),
   confirmOutageUntil: visible(
     'confirm-outage-until',

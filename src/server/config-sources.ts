@@ -172,9 +172,14 @@ function readKalam(
   warnings: string[],
 ): void {
   const theirs = Object.entries(values).filter(([key]) => !isOwnTable(key))
-  const { settings, ignored } = readKalamFile(Object.fromEntries(theirs))
+  const { settings, ignored, oidc } = readKalamFile(Object.fromEntries(theirs))
   for (const { key, text, path: name } of settings) {
     found.set(key, { text, name: `${name} (${path})`, from: `${path}: ${name}` })
+  }
+  for (const table of oidc) {
+    warnings.push(
+      `${path} enables [${table}], but OIDC is not supported and its tokens are refused. Create users WITH PASSWORD`,
+    )
   }
   if (ignored.length > 0) {
     warnings.push(

@@ -76,6 +76,13 @@ export const file: ValueKind<string> = {
   format: String,
 }
 
+/** The path of a directory, or '' for none. */
+export const optionalDirectory: ValueKind<string> = {
+  ...file,
+  placeholder: 'DIR',
+  wanted: 'a directory path',
+}
+
 /** The time at which a calendar date starts in UTC, or 0 for none. */
 export const date: ValueKind<number> = {
   placeholder: 'DATE',

@@ -198,8 +198,12 @@ function checkTogether(config: NodeConfig, problems: string[]): void {
         `expected at least twice --heartbeat-ms, which is ${config.heartbeatMs}ms`,
     )
   }
-  checkBackups(config, problems)
   checkExportPrefix(config, problems)
+  if (!isS3Url(config.backupTo)) checkBackupDirectory('--backup-to', config.backupTo, config, problems)
+  checkBackupDirectory('--backup-root', config.backupRoot, config, problems)
+  const { minPasswordLength: min, maxPasswordLength: max } = config
+  if (max > 0 && min > max)
+    problems.push(`--min-password-length ${min} is above --max-password-length ${max}`)
   checkTls(config, problems)
   checkExposure(config, problems)
 }
@@ -312,12 +316,12 @@ function checkExportPrefix({ storageS3, backupTo }: NodeConfig, problems: string
   )
 }
 
-function checkBackups({ backupTo, data }: NodeConfig, problems: string[]): void {
-  if (backupTo === '' || isS3Url(backupTo)) return
-  const way = relative(resolve(data), resolve(backupTo))
+function checkBackupDirectory(flag: string, path: string, { data }: NodeConfig, problems: string[]): void {
+  if (path === '') return
+  const way = relative(resolve(data), resolve(path))
   if (way === '..' || way.startsWith(`..${sep}`)) return
   problems.push(
-    `Invalid value '${backupTo}' for --backup-to: it is inside the data directory ${data}, so the backups would ` +
+    `Invalid value '${path}' for ${flag}: it is inside the data directory ${data}, so the backups would ` +
       'be lost with the data. Use a directory on another disk or machine',
   )
 }
@@ -328,7 +332,8 @@ function unusedBackupSettings(
   nameOf: (name: (typeof BACKUP_OPTIONS)[number]) => string | undefined,
 ): string[] {
   if (config.backupTo !== '') return []
-  const unused = BACKUP_OPTIONS.flatMap((name) => nameOf(name) ?? [])
+  const options = BACKUP_OPTIONS.filter((name) => name !== 'backupKeyFile' || config.backupRoot === '')
+  const unused = options.flatMap((name) => nameOf(name) ?? [])
   return unused.length === 0
     ? []
     : [`Scheduled backups are off because --backup-to is not set. Ignoring ${unused.join(', ')}`]

@@ -136,3 +136,32 @@ test('RUST_LOG sets the log level, behind a setting of ours and before the file'
   assert.equal(resolve(FILE, { RUST_LOG: 'warn', KVORUM_LOG_LEVEL: 'error' }).config.logLevel, 'error')
   assert.equal(resolve(FILE, { RUST_LOG: 'my_crate=debug' }).config.logLevel, 'debug')
 })
+
+describe("authentication in KalamDB's server.toml", () => {
+  const rulesOf = (lines: string): unknown[] => {
+    const { config } = resolve(`[server]\n${lines}`)
+    return [config.minPasswordLength, config.maxPasswordLength, config.enforcePasswordComplexity]
+  }
+
+  test('has password rules only with enforce_password_complexity', () => {
+    const lengths = '[authentication]\nmin_password_length = 10\nmax_password_length = 20\n'
+    assert.deepEqual(rulesOf(lengths), [0, 0, false])
+    assert.deepEqual(rulesOf(`${lengths}enforce_password_complexity = false`), [0, 0, false])
+    assert.deepEqual(rulesOf(`${lengths}enforce_password_complexity = true`), [10, 20, true])
+    assert.deepEqual(rulesOf('[auth.local]\nenforce_password_complexity = true'), [8, 72, true])
+    assert.throws(
+      () => rulesOf('[auth]\nenforce_password_complexity = true\nmin_password_length = 80'),
+      /is above/,
+    )
+  })
+
+  test('names OIDC if it is enabled', () => {
+    const warningsOf = (lines: string): string => resolve(`[server]\n${lines}`).warnings.join()
+    assert.match(
+      warningsOf('[auth.oidc]\nenabled = true'),
+      /enables \[auth\.oidc\], but OIDC is not supported/,
+    )
+    assert.match(warningsOf('[oauth]\nenabled = true'), /enables \[oauth\]/)
+    assert.doesNotMatch(warningsOf('[oauth]\nenabled = false'), /OIDC/)
+  })
+})

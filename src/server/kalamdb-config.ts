@@ -21,6 +21,8 @@ export interface KalamFile {
   readonly settings: readonly KalamSetting[]
   /** Keys without an equivalent, by table: `[stream] default_ttl_seconds`. */
   readonly ignored: readonly string[]
+  /** The tables that enable an external identity provider. */
+  readonly oidc: readonly string[]
 }
 
 export function isKalamFile(values: Table): boolean {
@@ -57,25 +59,53 @@ const KEY_MAPPINGS: Readonly<
 /** These are read together, in clusterSettings(). */
 const CLUSTER = ['server.node_id', 'cluster.node_id', 'cluster.rpc_addr', 'cluster.api_addr', 'cluster.peers']
 
+/** KalamDB has kept its password rules in each of these tables. */
+const PASSWORD_TABLES = ['authentication', 'auth', 'auth.local']
+/** The rules, which have the same names here, with their defaults in KalamDB. */
+const PASSWORD_RULES = { enforce_password_complexity: true, min_password_length: 8, max_password_length: 72 }
+const OIDC_TABLE = /^(oauth|auth\.oidc)$/
+
 export function readKalamFile(values: Table): KalamFile {
-  const settings: KalamSetting[] = []
+  const leaves = leavesOf(values)
+  const settings = passwordSettings(leaves)
+  const taken = [...CLUSTER, ...settings.map(({ path }) => path)]
   const ignored = new Map<string, string[]>()
-  for (const [table, key, value] of leavesOf(values)) {
+  for (const [table, key, value] of leaves) {
     const path = `${table}.${key}`
     const [ours, textOf] = KEY_MAPPINGS[path] ?? []
     const text = textOf?.(value) ?? null
     if (ours !== undefined && text !== null) settings.push({ key: ours, text, path })
-    else if (!CLUSTER.includes(path)) ignored.set(table, [...(ignored.get(table) ?? []), key])
+    else if (!taken.includes(path)) ignored.set(table, [...(ignored.get(table) ?? []), key])
   }
   settings.push(...clusterSettings(values))
   return {
     settings,
     ignored: [...ignored].map(([table, keys]) => `${table === '' ? '' : `[${table}] `}${keys.join(' ')}`),
+    oidc: leaves.flatMap(([table, key, value]) =>
+      OIDC_TABLE.test(table) && key === 'enabled' && value === true ? table : [],
+    ),
   }
 }
 
+type Leaf = readonly [table: string, key: string, value: unknown]
+
+/**
+ * KalamDB checks even the length of a password only if enforce_password_complexity is true. Its stock files set the
+ * lengths without that, and the applications that run with those files rely on short passwords being accepted.
+ */
+function passwordSettings(leaves: readonly Leaf[]): KalamSetting[] {
+  const find = (name: string): Leaf | undefined =>
+    leaves.findLast(([table, key]) => key === name && PASSWORD_TABLES.includes(table))
+  const enforced = find('enforce_password_complexity')
+  if (enforced === undefined || enforced[2] === false) return []
+  return Object.entries(PASSWORD_RULES).map(([key, fallback]) => {
+    const [table, , value] = find(key) ?? [enforced[0], key, fallback]
+    return { key, text: String(value), path: `${table}.${key}` }
+  })
+}
+
 /** Returns every key that is not a table, with the name of its table. Arrays of tables count as keys. */
-function leavesOf(values: Table, name = ''): (readonly [table: string, key: string, value: unknown])[] {
+function leavesOf(values: Table, name = ''): Leaf[] {
   return Object.entries(values).flatMap(([key, value]) => {
     if (isTable(value)) return leavesOf(value, name === '' ? key : `${name}.${key}`)
     return name === '' && !isOfKalam(key, value) ? [] : [[name, key, value] as const]

@@ -1,6 +1,6 @@
 /**
- * Configuration reload (SIGHUP) of secrets, certificates, backup settings and the log level. All sources are read
- * again, and any error leaves everything unchanged. Changed settings that need a restart are logged.
+ * Configuration reload (SIGHUP) of secrets, certificates, password rules, backup settings and the log level. All
+ * sources are read again, and any error leaves everything unchanged. Changed settings that need a restart are logged.
  */
 import type { Credentials } from '../frontends/security/credentials.ts'
 import type { Logger } from '../lib/logger.ts'
@@ -10,7 +10,8 @@ import type { NodeLogLevel } from './logging.ts'
 import type { NodeTls } from './tls/node-tls.ts'
 
 const SECRETS = ['password', 'previousPassword', 'clusterSecret', 'previousClusterSecret'] as const
-const BACKUPS = ['backupTo', 'backupEvery', 'backupKeep', 'backupLog', 'backupKeyFile'] as const
+const BACKUPS = ['backupTo', 'backupEvery', 'backupKeep', 'backupLog', 'backupKeyFile', 'backupRoot'] as const
+const PASSWORD_RULES = ['minPasswordLength', 'maxPasswordLength', 'enforcePasswordComplexity'] as const
 const TLS_FILES = ['tlsCert', 'tlsKey', 'tlsKeyPassphrase', 'tlsCa', 'tlsCrl'] as const
 
 export interface LiveParts {
@@ -69,6 +70,7 @@ export class LiveConfig {
     const names: readonly NodeSettingName[] = [
       ...SECRETS,
       ...BACKUPS,
+      ...PASSWORD_RULES,
       'logLevel',
       ...(canRenew ? TLS_FILES : []),
     ]

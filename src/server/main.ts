@@ -19,7 +19,7 @@ import type { Node } from '../node/node.ts'
 import type { NodeSettings } from '../node/node-options.ts'
 import { openNode } from '../node/open-node.ts'
 import type { Timing } from '../replica/timing.ts'
-import { backupPlans } from './backup-plan.ts'
+import { backupPlans, backupRootOf } from './backup-plan.ts'
 import type { NodeConfig } from './config.ts'
 import { ownPeerAddress } from './config-compat.ts'
 import { ConfigFile } from './config-rewrite.ts'
@@ -151,6 +151,8 @@ class NodeProcess {
           ...nodeSettings(config),
           clusterSecrets: live.clusterSecrets,
           backups: backupPlan,
+          requestedBackups: () => backupRootOf(live.config, seams),
+          passwordRules: () => live.config,
         },
         seams,
         logger: this.#log.logger,

@@ -37,8 +37,8 @@ export function startProblems(config: NodeConfig): StartProblems {
 }
 
 /** These are only warnings: the node still runs, and keeps retrying its backups. */
-function backupWarnings({ backupTo, backupKeyFile }: NodeConfig): string[] {
-  if (backupTo === '') return []
+function backupWarnings({ backupTo, backupRoot, backupKeyFile }: NodeConfig): string[] {
+  if (backupTo === '' && backupRoot === '') return []
   const found: string[] = []
   const check = (probe: () => void): void => {
     try {
@@ -49,7 +49,8 @@ function backupWarnings({ backupTo, backupKeyFile }: NodeConfig): string[] {
   }
   if (backupKeyFile !== '') check(() => accessSync(backupKeyFile, constants.R_OK))
   if (isS3Url(backupTo)) check(() => s3Settings(backupTo, process.env))
-  else check(() => checkBackupDirectory(resolve(backupTo)))
+  else if (backupTo !== '') check(() => checkBackupDirectory(resolve(backupTo)))
+  if (backupRoot !== '') check(() => checkBackupDirectory(resolve(backupRoot)))
   return found
 }
 

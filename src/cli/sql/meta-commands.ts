@@ -99,9 +99,14 @@ const commands: readonly MetaCommand[] = [
   },
   {
     names: ['cluster'],
-    argument: '',
-    help: 'list the nodes and their roles',
-    run: ask(() => 'SELECT * FROM system.cluster ORDER BY node_id', NODES),
+    argument: '[action]',
+    help: 'list the nodes, or run a CLUSTER statement such as snapshot or stepdown',
+    run: (host, action) => {
+      if (/^(list|ls|status|)$/i.test(action))
+        return host.run('SELECT * FROM system.cluster ORDER BY node_id', NODES)
+      if (!/^[\w .:/-]+$/.test(action)) throw usageFailure(`'${action}' is not an action of \\cluster`)
+      return host.run(`CLUSTER ${action}`)
+    },
   },
   {
     names: ['health'],

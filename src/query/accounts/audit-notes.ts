@@ -53,6 +53,7 @@ const TARGETS: { readonly [K in Kind]?: TargetsOf<K> } = {
   'create storage': ({ name }) => [name],
   'alter storage': ({ name }) => [name],
   'drop storage': ({ name }) => [name],
+  'backup database': ({ path, at }) => [{ text: path, at }],
   'create user': ({ name }) => [name],
   'alter user': ({ name }) => [name],
   'drop user': ({ name }) => [name],

@@ -53,6 +53,8 @@ const LISTS: ReadonlyMap<string, string> = new Map([
   ['manifest', 'manifest'],
   ['stats', 'stats'],
   ['all', 'settings'],
+  ['cluster nodes', 'cluster'],
+  ['cluster groups', 'cluster_groups'],
 ])
 
 export const describe: SchemaRunner<'describe'> = (host, call, { table: name, isHistory }, done) =>

@@ -17,6 +17,7 @@ import { typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import { hasKind } from '../../sql/types/sql-type.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
+import { clusterColumns } from '../maintenance/cluster.ts'
 import { POSTGRES_PLAN_COLUMN } from '../reads/explain.ts'
 import type { Runners } from '../runners.ts'
 import { messageResult } from '../schema/runner.ts'
@@ -63,6 +64,10 @@ export class Describer {
       return done(messageResult(''))
     }
     const parameters = declaredTypes(call, oids).map((type) => type ?? TEXT)
+    if (statement.kind === 'cluster') {
+      found({ parameters, columns: clusterColumns(statement.action), catalogue, environment })
+      return done(messageResult(''))
+    }
     const isListing = statement.kind === 'session' ? statement.tag === 'SHOW' : LISTINGS.has(statement.kind)
     const onOutcome = (outcome: StatementOutcome): void => {
       const columns =

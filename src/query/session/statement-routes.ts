@@ -55,7 +55,7 @@ const OUTSIDE_TRANSACTION: ReadonlySet<string> = new Set([
 ])
 const IN_TRANSACTION: ReadonlySet<string> = new Set(['notify', 'do', 'call function', 'copy from'])
 const IMMEDIATE =
-  /^((create|alter|drop) (user|storage|database)|flush|kill .*|consume|ack|.* consumer group)$/
+  /^((create|alter|drop) (user|storage|database)|flush|compact|backup database|cluster|kill .*|consume|ack|.* consumer group)$/
 
 export function isOutsideTransaction(statement: StatementSyntax): boolean {
   return statement.kind === 'session'

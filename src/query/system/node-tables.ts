@@ -24,6 +24,7 @@ export const nodeTables = {
 
 /** There is one Raft group. */
 const GROUPS = 1
+export const GROUP_NAME = 'data'
 
 function cluster(host: QueryHost): readonly SystemRow[] {
   const status = host.status()
@@ -59,7 +60,7 @@ function groups(host: QueryHost): readonly SystemRow[] {
     host.status()
   return [
     {
-      group_id: 'data',
+      group_id: GROUP_NAME,
       cluster_id: clusterId,
       node_id: name,
       group_type: 'shared_data',

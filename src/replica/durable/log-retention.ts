@@ -58,8 +58,8 @@ export class LogRetention {
   }
 
   /** Discards log that nobody needs, after a manifest has become durable or a transfer has ended. */
-  compact(manifestIndex: number): void {
-    const { log, group, store, trailingBytes, neededIndex } = this.#options
+  compact(manifestIndex: number, trailingBytes = this.#options.trailingBytes): void {
+    const { log, group, store, neededIndex } = this.#options
     assert(
       manifestIndex <= store.manifestIndex,
       () => `Cannot compact the log to ${manifestIndex}: the manifest is at ${store.manifestIndex}`,

@@ -49,6 +49,7 @@ import { limits } from '../../protocol/limits.ts'
 import { isErrorReply } from '../../protocol/reply.ts'
 import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { AccountCache } from './account-cache.ts'
+import { type PasswordRules, passwordProblem } from './password-rules.ts'
 import { Passwords, type PasswordsOptions } from './passwords.ts'
 
 /** Gets the changed verifiers, an error text, or null if the hashing queue is full. */
@@ -77,6 +78,8 @@ const CHANGED = ':1\r\n'
 export interface AccountServiceOptions extends PasswordsOptions {
   readonly scheduler: Scheduler
   readonly group: Group
+  /** The node's current rules. Every frontend sets passwords through change(), which enforces them. */
+  readonly passwordRules?: (() => PasswordRules) | undefined
 }
 
 export class AccountService implements Accounts, EffectsListener {
@@ -167,6 +170,9 @@ export class AccountService implements Accounts, EffectsListener {
         if (++edits > EDITS_MAX) return done({ code: 'CONTENDED' })
         const draft = edit(before)
         if (typeof draft === 'string') return done({ text: draft })
+        const rules = this.#options.passwordRules?.()
+        const broken = rules === undefined ? null : passwordProblem(rules, before, draft)
+        if (broken !== null) return done({ text: broken })
         this.#withPasswords(draft, (account, failure) => {
           if (account === null) return done(failure)
           const args = accountChange(before?.revision ?? 0, account)

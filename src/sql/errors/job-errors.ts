@@ -1,4 +1,4 @@
-/** SQL errors about storages, flushes and other jobs: numbers 600 to 699. */
+/** SQL errors about storages, flushes and other jobs: numbers 600 to 699 and 1950 to 1979. */
 
 import type { SqlErrorSpecs } from './error-spec.ts'
 
@@ -43,4 +43,28 @@ export const jobErrors = {
     hint: 'backups include these rows',
   },
   CANNOT_FLUSH: { number: 609, state: '42809', text: "Cannot flush system table '{0}'" },
+  CANNOT_COMPACT: {
+    number: 1950,
+    state: '42809',
+    text: "Cannot compact {1} table '{0}': it has no Parquet files",
+  },
+  FLUSHES_WAITING: {
+    number: 1951,
+    state: '55006',
+    text: "Cannot compact table '{0}' now: one flush is running and another is queued",
+    hint: 'retry when system.jobs shows that the first one has ended',
+  },
+  NO_BACKUP_ROOT: {
+    number: 1952,
+    state: '55000',
+    text: 'BACKUP DATABASE is disabled: this node has no backup root',
+    hint: 'start every node with --backup-root DIR, or use the command kvorum backup',
+  },
+  INVALID_BACKUP_PATH: { number: 1953, state: '22023', text: 'Invalid backup path: {0}' },
+  TOO_MANY_BACKUPS: {
+    number: 1954,
+    state: '54000',
+    text: '{0} backup jobs are already unfinished (limit sqlTasks)',
+    hint: 'wait for them, or cancel one with KILL JOB',
+  },
 } as const satisfies SqlErrorSpecs

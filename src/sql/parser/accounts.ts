@@ -58,7 +58,8 @@ function parseChanges(reader: TokenReader): UserChange[] {
     const { at } = reader
     reader.take('set')
     reader.take('encrypted')
-    switch (reader.expectOne(['password', 'role', 'email', 'restore', 'oauth', 'internal'])) {
+    const option = reader.expectOne(['password', 'role', 'email', 'restore', 'oauth', 'oidc', 'internal'])
+    switch (option) {
       case 'password':
         changes.push({ kind: 'password', value: reader.quoted('a password in single quotes'), at })
         break
@@ -71,10 +72,8 @@ function parseChanges(reader: TokenReader): UserChange[] {
       case 'restore':
         changes.push({ kind: 'restore', value: '', at })
         break
-      case 'oauth':
-        return reader.unsupported('WITH OAUTH', FOREIGN, at)
       default:
-        return reader.unsupported('WITH INTERNAL', FOREIGN, at)
+        return reader.unsupported(`WITH ${option.toUpperCase()}`, FOREIGN, at)
     }
   }
   return changes

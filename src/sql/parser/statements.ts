@@ -11,6 +11,7 @@ import { parseExpression } from './expressions.ts'
 import { parseSetConstraints } from './foreign-keys.ts'
 import { parseCreateIndex } from './indexes.ts'
 import { parseLockTable } from './lock-table.ts'
+import { parseMaintenance } from './maintenance.ts'
 import { parseAlterNamespace, parseCreateNamespace, parseDropNamespace } from './namespaces.ts'
 import { parseOptions } from './options.ts'
 import { parseSessionStatement } from './postgres-sessions.ts'
@@ -88,6 +89,7 @@ export function parseStatement(reader: TokenReader): StatementSyntax {
     (isKnown
       ? null
       : (parseSetConstraints(reader) ??
+        parseMaintenance(reader) ??
         parseDatabaseStatement(reader) ??
         parseViewStatement(reader) ??
         parseConsumerStatement(reader) ??

@@ -2,7 +2,7 @@
 
 import { TEXT, WORD } from './lexer.ts'
 import { parseValue } from './options.ts'
-import type { Name } from './query-syntax.ts'
+import type { Name, QualifiedName } from './query-syntax.ts'
 import type { OptionSyntax, StatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
@@ -45,9 +45,8 @@ export function parseStorageWork(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('storage')
   const work = reader.expectOne(['flush', 'check', 'compact'])
-  if (work === 'flush') return parseFlushed(reader, false, at)
-  if (work === 'compact')
-    reader.unsupported('STORAGE COMPACT', 'use STORAGE FLUSH to export the changed rows', at)
+  if (work === 'flush') return { kind: 'flush', ...parseTables(reader), isOld: false, at }
+  if (work === 'compact') return { kind: 'compact', ...parseTables(reader), at }
   const storage = parseId(reader).text
   return { kind: 'check storage', storage, isExtended: reader.take('extended'), at }
 }
@@ -56,15 +55,17 @@ export function parseStorageWork(reader: TokenReader): StatementSyntax {
 export function parseFlush(reader: TokenReader): StatementSyntax {
   const { at } = reader
   reader.expect('flush')
-  return parseFlushed(reader, true, at)
+  return { kind: 'flush', ...parseTables(reader), isOld: true, at }
 }
 
-function parseFlushed(reader: TokenReader, isOld: boolean, at: number): StatementSyntax {
-  if (reader.expectOne(['table', 'all']) === 'table') {
-    return { kind: 'flush', table: reader.qualified(), namespace: '', isOld, at }
-  }
+/** TABLE t, or ALL [TABLES] [IN n] */
+function parseTables(reader: TokenReader): {
+  readonly table: QualifiedName | null
+  readonly namespace: string
+} {
+  if (reader.expectOne(['table', 'all']) === 'table') return { table: reader.qualified(), namespace: '' }
   reader.take('tables')
-  return { kind: 'flush', table: null, namespace: parseIn(reader), isOld, at }
+  return { table: null, namespace: parseIn(reader) }
 }
 
 /** [IN [NAMESPACE] n] */

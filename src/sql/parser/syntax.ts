@@ -5,6 +5,7 @@
 
 import type { ConsumerSyntax } from './consumers.ts'
 import type { KeyTiming, ReferenceSyntax, SetConstraintsSyntax } from './foreign-keys.ts'
+import type { ClusterAction } from './maintenance.ts'
 import type { NameStatementSyntax } from './name-syntax.ts'
 import type { ObjectStatementSyntax, SequenceOptions } from './object-syntax.ts'
 import type {
@@ -270,6 +271,10 @@ export type StatementSyntax = Positioned &
         readonly namespace: string
         readonly isOld: boolean
       }
+    /** STORAGE COMPACT. A null `table` compacts a namespace or everything. */
+    | { readonly kind: 'compact'; readonly table: QualifiedName | null; readonly namespace: string }
+    | { readonly kind: 'backup database'; readonly path: string }
+    | { readonly kind: 'cluster'; readonly action: ClusterAction }
     | { readonly kind: 'check storage'; readonly storage: string; readonly isExtended: boolean }
     | {
         readonly kind: 'create storage' | 'alter storage'

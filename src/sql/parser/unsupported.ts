@@ -14,7 +14,8 @@ const TOPICS = 'use Redis pub/sub channels'
 const PLANS = 'plans are cached automatically; send the statement with parameters ($1, $2 …)'
 const TWO_PHASES = 'use COMMIT or ROLLBACK'
 const HOUSEKEEPING = 'the storage engine needs no manual maintenance'
-const BACKUPS = 'use the commands kvorum backup and kvorum restore'
+export const PG_KALAM = "connect to Kvorum's PostgreSQL port instead of going through another server"
+const FOREIGN = `there are no foreign tables; to replace pg_kalam, ${PG_KALAM}`
 const EXPORTS = 'use the command kvorum export'
 const CURSORS = 'run the SELECT directly, and use LIMIT to read it in pages'
 const LISTS = 'use a CHECK constraint to restrict a column to a list of values'
@@ -47,11 +48,11 @@ const OBJECTS: Hints = {
   local: '',
   global: '',
   unlogged: 'all tables are logged and replicated',
-  'foreign table': '',
-  'foreign data wrapper': '',
+  'foreign table': FOREIGN,
+  'foreign data wrapper': FOREIGN,
   'large object': '',
-  'user mapping for': '',
-  'user mapping if': '',
+  'user mapping for': FOREIGN,
+  'user mapping if': FOREIGN,
   'access method': '',
   cast: '',
   collation: 'strings are always sorted by their bytes',
@@ -62,7 +63,7 @@ const OBJECTS: Hints = {
   large: '',
   operator: '',
   publication: '',
-  server: '',
+  server: FOREIGN,
   subscription: '',
   system: '',
   'text search': '',
@@ -85,8 +86,7 @@ const STATEMENTS: Hints = {
   listen: TOPICS,
   notify: TOPICS,
   unlisten: TOPICS,
-  'backup database': BACKUPS,
-  'restore database': BACKUPS,
+  'restore database': 'use the command kvorum restore, which restores a backup into a new data directory',
   prepare: PLANS,
   execute: PLANS,
   deallocate: PLANS,
@@ -109,6 +109,7 @@ const STATEMENTS: Hints = {
   comment: '',
   'security label': '',
   load: '',
+  'import foreign schema': FOREIGN,
   import: '',
 }
 

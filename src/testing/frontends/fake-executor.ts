@@ -171,6 +171,8 @@ export class FakeExecutor implements Executor {
         this.execute(options.barrier ?? stateCommand(0), options, ({ error }) => done(error ?? store.pin())),
       readRange: ({ from, to }, limit, done) => done(null, store.range(from, to, limit)),
       checkpoint: (done) => done(null),
+      discardLog: () => 0,
+      admin: (request, done) => this.admin(request, done),
       listen: (listener) => this.listen(listener),
       wantRows: (tables) => engine.wantRows(tables),
       addLeaderJob: () => {},

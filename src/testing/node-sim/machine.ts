@@ -15,6 +15,7 @@ import type { NodeSettings } from '../../node/node-options.ts'
 import { openNode } from '../../node/open-node.ts'
 import { parquetJobs } from '../../query/parquet/writer/write-job.ts'
 import { DEFAULT_TIMING, type Timing } from '../../replica/timing.ts'
+import { directoryTarget } from '../../storage/backup/directory-target.ts'
 import type { JobCatalog } from '../../storage/jobs.ts'
 import { storeJobs } from '../../storage/lsm/compaction.ts'
 import type { ObjectStore } from '../../storage/object-store.ts'
@@ -74,6 +75,9 @@ export class ProcessEnded {
     this.machine = machine
   }
 }
+
+/** The directory for BACKUP DATABASE on each machine's disk. A test must create it. */
+export const BACKUP_ROOT = '/requested'
 
 export interface MachineOptions {
   readonly network: SimNetwork
@@ -306,6 +310,10 @@ export class Machine {
     const plan = backups?.(seams)
     return {
       ...(plan === undefined ? {} : { backups: () => plan }),
+      requestedBackups: () => ({
+        path: BACKUP_ROOT,
+        open: (folder, done) => done(null, directoryTarget({ ...seams, folder })),
+      }),
       name: this.name,
       folder: DATA_DIRECTORY,
       storageRoot: `${DATA_DIRECTORY}/storage`,

@@ -28,6 +28,7 @@ const SINCE = "SELECT created_at FROM system.users WHERE user_id = 'root'"
 const SINCE_WAIT_MS = 1_000
 const ROOT_FIELDS = { id: ROOT_USER.name, username: ROOT_USER.name, role: ROOT_USER.role, email: null }
 const CONFIGURED = 'the root password is set in the node configuration (--password)'
+const NO_OIDC = `OIDC is not supported: log in with a user and password at ${PREFIX}/login`
 /** Root's creation time from system.users, cached per node. */
 const sinceMs = new WeakMap<FrontendContext, number>()
 /** The pending query for it, shared by all logins on the node. */
@@ -56,6 +57,7 @@ export function authRoutes(app: FastifyInstance, frontend: FrontendContext, call
     withIdentity(call, 'access', async (who) => send(call.reply, 200, await userOf(call, who))),
   )
   route('POST', '/setup', ({ reply }) => sendError(reply, 409, 'already_configured', CONFIGURED))
+  route('POST', '/oidc/*', ({ reply }) => sendError(reply, 501, 'not_supported', NO_OIDC))
   route('GET', '/status', ({ reply }) => send(reply, 200, { needs_setup: false, message: CONFIGURED }))
 }
 

@@ -1,4 +1,4 @@
-/** FLUSH TABLE, STORAGE FLUSH TABLE and their ALL forms, which start export jobs, and KILL JOB. */
+/** FLUSH, STORAGE FLUSH and STORAGE COMPACT, which start export jobs, and KILL JOB. */
 
 import { internalCommands } from '../../../engine/commands/command-table.ts'
 import { isUnfinished, jobId, jobNumber } from '../../../engine/tables/parquet/definitions.ts'
@@ -10,45 +10,93 @@ import type { TableDefinition } from '../../../sql/schema/definition.ts'
 import { findTable } from '../../../sql/schema/find-table.ts'
 import { lookUpNamespace } from '../../../sql/schema/resolver.ts'
 import { errorOfResult } from '../../command-error.ts'
-import type { StatementCall } from '../../host.ts'
-import { messageResult, type SchemaRunner, submit } from '../../schema/runner.ts'
+import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../../host.ts'
+import { messageResult, type SchemaRunner, type StatementCallback, submit } from '../../schema/runner.ts'
 import { flushCommand } from '../export-job.ts'
 
-type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' }>
+type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' | 'compact' }>
 
-export const flush: SchemaRunner<'flush'> = (host, call, statement, done) => {
-  const { table, namespace, isOld } = statement
+export const flush: SchemaRunner<'flush'> = (host, call, statement, done) =>
+  beginJobs(host, call, statement, done, (jobs, scope) => {
+    const ids = jobs.flatMap(({ id }) => id ?? [])
+    if (ids.length === 0) return messageResult(`Storage flush skipped: no pending writes${scope}`)
+    return started(statement.isOld ? 'Flush' : 'Storage flush', statement, scope, ids)
+  })
+
+export const compact: SchemaRunner<'compact'> = (host, call, statement, done) =>
+  beginJobs(host, call, statement, done, (jobs, scope) => {
+    const ids = jobs.flatMap(({ id }) => id ?? [])
+    const busy = jobs.flatMap(({ id, table }) => (id === null ? `${table.namespace}.${table.name}` : []))
+    if (ids.length === 0 && busy.length > 0)
+      return failed(new SqlFailure('FLUSHES_WAITING', busy, statement.at))
+    const skipped = busy.length === 0 ? '' : ` (skipped while flushes are queued: ${busy.join(', ')})`
+    return started('Storage compaction', statement, scope + skipped, ids)
+  })
+
+/** `id` is null if the table got no job. */
+interface BegunJob {
+  readonly table: TableDefinition
+  readonly id: string | null
+}
+
+/** `answer` also gets the statement's scope, as a part of its message. */
+function beginJobs(
+  { group }: QueryHost,
+  call: StatementCall,
+  statement: FlushSyntax,
+  done: StatementCallback,
+  answer: (jobs: readonly BegunJob[], scope: string) => StatementOutcome,
+): void {
+  const { kind, table, namespace } = statement
   const tables = tablesOf(call, statement)
   const { args } = flushCommand(tables.map(({ id }) => id))
-  host.group.execute({ spec: internalCommands.beginFlushes, database: 0, args }, call.options, (result) => {
+  const spec = kind === 'flush' ? internalCommands.beginFlushes : internalCommands.beginCompactions
+  group.execute({ spec, database: 0, args }, call.options, (result) => {
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
-    const { catalogue } = host.group.state.tables
+    const { catalogue, parquet } = group.state.tables
     if (tables.some(({ id }) => catalogue.tableById(id) === null)) return done({ kind: 'again' })
-    const jobs = numbersOf(result.reply).filter((number) => number > 0)
-    const ids = jobs.map((number) => jobId({ kind: 'flush', number }))
+    const jobs = numbersOf(result.reply).map((number, at) => ({
+      table: tables[at] as TableDefinition,
+      // A flush may be left to a compaction that is already queued.
+      id: number === 0 ? null : jobId(parquet.job(number) ?? { kind, number }),
+    }))
     const [only] = tables
     const isOne = table !== null && only !== undefined
-    const scope = isOne
-      ? ` for table '${only.namespace}.${only.name}'`
-      : namespace && ` in namespace '${namespace}'`
-    const started = `${isOld ? 'Flush' : 'Storage flush'} started`
-    if (ids.length === 0) done(messageResult(`Storage flush skipped: no pending writes${scope}`))
-    else if (isOne) done(messageResult(`${started}${scope}. Job ID: ${ids[0]}`))
-    else done(messageResult(`${started} for ${ids.length} table(s)${scope}. Job IDs: [${ids.join(', ')}]`))
+    done(
+      answer(
+        jobs,
+        isOne ? ` for table '${only.namespace}.${only.name}'` : namespace && ` in namespace '${namespace}'`,
+      ),
+    )
   })
 }
 
+function started(
+  what: string,
+  { table }: FlushSyntax,
+  scope: string,
+  ids: readonly string[],
+): StatementOutcome {
+  if (table !== null) return messageResult(`${what} started${scope}. Job ID: ${ids[0]}`)
+  return messageResult(`${what} started for ${ids.length} table(s)${scope}. Job IDs: [${ids.join(', ')}]`)
+}
+
 /** The named table, or all tables of one namespace or of all namespaces. */
-function tablesOf(call: StatementCall, { table, namespace, at }: FlushSyntax): readonly TableDefinition[] {
+function tablesOf(
+  call: StatementCall,
+  { kind, table, namespace, at }: FlushSyntax,
+): readonly TableDefinition[] {
   const { catalogue } = call
   if (table === null) {
     const named = namespace === '' ? null : lookUpNamespace(call, namespace)
     if (namespace !== '' && named === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [namespace], at)
     const all = named === null ? catalogue.tables : catalogue.tablesOf(named.name)
-    return all.filter(({ kind }) => kind !== 'stream')
+    return all.filter((each) => each.kind !== 'stream')
   }
   const found = findTable(catalogue, call.namespace, { ...table, at }, [], call.environment)
+  if (kind === 'compact' && (found.kind === 'system' || found.kind === 'stream'))
+    throw new SqlFailure('CANNOT_COMPACT', [`${found.namespace}.${found.name}`, found.kind.toUpperCase()], at)
   if (found.kind === 'system') throw new SqlFailure('CANNOT_FLUSH', [`${found.namespace}.${found.name}`], at)
   if (found.kind === 'stream') {
     throw new SqlFailure('NO_FILES', [`${found.namespace}.${found.name}`, found.kind.toUpperCase()], at)
@@ -73,7 +121,7 @@ export const killJob: SchemaRunner<'kill job'> = (host, call, { job: id, at }, d
   submit(host, call, command, messageResult(`Job ${id} killed: cancelled`), done)
 }
 
-/** Decodes the reply of `beginFlushes`, a string of u64. */
+/** Decodes the reply of `beginFlushes` or `beginCompactions`, a string of u64. */
 function numbersOf(reply: Buffer): readonly number[] {
   const from = reply.indexOf(0x0a) + 1
   const count = (reply.length - 2 - from) / 8

@@ -1,0 +1,26 @@
+/** BACKUP DATABASE: queues a job, which the leader runs (backup/requested-backups.ts). */
+
+import { type BackupParameters, namesBelow } from '../../api/backup-root.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import { jobId } from '../../engine/tables/parquet/definitions.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { errorOfResult } from '../command-error.ts'
+import { failed } from '../host.ts'
+import { messageResult, type SchemaRunner } from '../schema/runner.ts'
+
+export const backupDatabase: SchemaRunner<'backup database'> = (host, call, { path, at }, done) => {
+  const root = host.backupRoot()
+  if (root === null) throw new SqlFailure('NO_BACKUP_ROOT', [], at)
+  const names = namesBelow(root, path)
+  if (typeof names === 'string') throw new SqlFailure('INVALID_BACKUP_PATH', [names], at)
+  const parameters: BackupParameters = { backup_path: path }
+  const args = [Buffer.from('backup'), Buffer.from(JSON.stringify(parameters))]
+  host.group.execute({ spec: internalCommands.beginTask, database: 0, args }, call.options, (result) => {
+    const error = errorOfResult(result)
+    if (error !== null) return done({ kind: 'error', error })
+    const number = Number(result.reply.toString('latin1', 1))
+    if (number === 0) return done(failed(new SqlFailure('TOO_MANY_BACKUPS', [`${limits.sqlTasks}`], at)))
+    done(messageResult(`Database backup started to '${path}'. Job ID: ${jobId({ kind: 'backup', number })}`))
+  })
+}

@@ -1,0 +1,115 @@
+/**
+ * KalamDB's CLUSTER statements. Each returns one row per Raft group, whose `success` tells whether the action took
+ * effect. Snapshots and the log belong to the node that receives the statement.
+ */
+
+import type { ResultColumn } from '../../api/sql.ts'
+import { errorMeaning } from '../../protocol/errors.ts'
+import type { ClusterAction } from '../../sql/parser/maintenance.ts'
+import { type QueryHost, refusedWith } from '../host.ts'
+import type { SchemaRunner } from '../schema/runner.ts'
+import { GROUP_NAME } from '../system/node-tables.ts'
+import { answerRows, columnsOf } from '../system/small-answer.ts'
+
+const COLUMNS = columnsOf({
+  action: 'text',
+  group_id: 'text',
+  success: 'boolean',
+  error: 'text?',
+  snapshot_index: 'bigint?',
+  target_node_id: 'bigint?',
+  upto: 'bigint?',
+  snapshots_dir: 'text?',
+})
+const CLEAR_COLUMNS = [
+  ...COLUMNS,
+  ...columnsOf({
+    snapshots_dir_exists: 'boolean',
+    total_snapshots_found: 'bigint',
+    total_size_bytes: 'bigint',
+    snapshots_cleared: 'bigint',
+    cleared_size_bytes: 'bigint',
+    error_count: 'bigint',
+  }),
+]
+/** A Raft snapshot is the store's current SSTables, so no old snapshot is ever kept. */
+const NOTHING_TO_CLEAR = [false, 0, 0, 0, 0, 0]
+
+/** `error` is null if the action took effect. */
+type ActionDone = (error: string | null, snapshotIndex?: number) => void
+
+export function clusterColumns({ name }: ClusterAction): readonly ResultColumn[] {
+  return name === 'clear' ? CLEAR_COLUMNS : COLUMNS
+}
+
+export const cluster: SchemaRunner<'cluster'> = (host, call, { action }, done) => {
+  const { group } = host
+  if (group.cluster.members.length === 0) return done(refusedWith('NOT_READY', host.status().reasons[0]))
+  const target = 'node' in action && typeof action.node === 'number' ? action.node : null
+  const upto = 'upto' in action ? action.upto : null
+  const answer: ActionDone = (error, snapshotIndex) => {
+    const row = [action.name, GROUP_NAME, error === null, error, snapshotIndex ?? null, target, upto, null]
+    done(
+      answerRows(call, clusterColumns(action), [
+        action.name === 'clear' ? [...row, ...NOTHING_TO_CLEAR] : row,
+      ]),
+    )
+  }
+  const { name: self, leader } = host.status()
+  switch (action.name) {
+    case 'snapshot':
+      return snapshot(host, answer)
+    case 'purge':
+      return purge(host, action.upto, answer)
+    case 'transfer-leader':
+      return transferLeader(host, action.node, answer)
+    case 'trigger-election':
+      // A follower cannot win against a working leader (PreVote), so the leader must hand over.
+      if (leader === self) return answer(`${self} is already the leader`)
+      return group.admin({ kind: 'transferLeader', to: self }, answer)
+    case 'stepdown':
+      // Forwarded to the leader, this could make a leader of the very node that is meant to step down.
+      if (leader !== self) return answer(`${self} is not the leader${leader && `; ${leader} is`}`)
+      if (group.cluster.voters.length === 1) return answer(`${self} is the only voter`)
+      return group.admin({ kind: 'transferLeader', to: null }, answer)
+    case 'rebalance':
+      // A single group is balanced whenever it has a leader.
+      return group.readBarrier({ ...call.options, consistency: 'linearizable' }, (code) =>
+        answer(code && errorMeaning(code)),
+      )
+    case 'clear':
+      return answer(null)
+  }
+}
+
+function snapshot({ group }: QueryHost, done: ActionDone): void {
+  group.checkpoint((checkpoint) => {
+    if (checkpoint === null) return done('the state could not be flushed to disk in time')
+    checkpoint.snapshot.release()
+    done(null, checkpoint.snapshot.index)
+  })
+}
+
+/** Only log that a snapshot covers can be discarded, so this takes one first. */
+function purge(host: QueryHost, upto: number, done: ActionDone): void {
+  const { appliedIndex } = host.group.cluster
+  if (upto > appliedIndex) return done(`this node has applied the log only up to ${appliedIndex}`)
+  snapshot(host, (error, index) => {
+    if (error !== null) return done(error)
+    const purged = host.group.discardLog(upto)
+    const needed = `a snapshot transfer or the log archive still needs the entries after ${purged}`
+    done(purged >= upto ? null : needed, index)
+  })
+}
+
+/** KalamDB's node 2 is node2 here. Any other name that ends in the number counts too, unless that is ambiguous. */
+function transferLeader({ group }: QueryHost, node: number | string, done: ActionDone): void {
+  const names = group.cluster.members.map(({ name }) => name)
+  const exact = typeof node === 'string' ? node : names.find((name) => name === `node${node}`)
+  const matches =
+    exact === undefined ? names.filter((name) => Number(/\d+$/.exec(name)?.[0]) === node) : [exact]
+  const [to] = matches
+  if (to !== undefined && matches.length === 1) return group.admin({ kind: 'transferLeader', to }, done)
+  const which = to === undefined ? 'no member has' : 'several members have'
+  done(`${which} the number ${node}; give one of the names ${names.join(', ')}`)
+}
