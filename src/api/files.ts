@@ -12,6 +12,12 @@ export interface FileService {
   upload(): Upload
   /** A linearizable read with the privileges of reading the file's row. */
   open(request: FileRequest, options: ExecuteOptions, done: (file: FileReader | StatementError) => void): void
+  /** Opens an archive of EXPORT USER DATA, which only its owner can do. */
+  openExport(
+    request: ExportRequest,
+    options: ExecuteOptions,
+    done: (file: FileReader | StatementError) => void,
+  ): void
 }
 
 /** The files of one request. They are staged until a statement stores them in a row (SqlRequest.files). */
@@ -50,6 +56,13 @@ export interface FileRequest {
   readonly user?: string | undefined
   /** The client's address without the port, for the audit log. */
   readonly address?: string | undefined
+}
+
+/** Any text is accepted. */
+export interface ExportRequest {
+  readonly user: string
+  /** The id of the export's job. */
+  readonly id: string
 }
 
 /** It holds no resources, so it need not be closed. */

@@ -267,8 +267,20 @@ export const limits = {
   sqlNameLength: 64,
   /** Finished jobs shown in system.jobs. The oldest are evicted. */
   sqlJobs: 1_000,
-  /** Unfinished BACKUP DATABASE jobs in a cluster, and unfinished EXPORT USER DATA jobs. */
+  /** Unfinished BACKUP DATABASE jobs in a cluster. */
   sqlTasks: 16,
+  /** How long the job and the archive of EXPORT USER DATA are kept after the job has ended. */
+  userExportMs: 24 * 60 * 60 * 1_000,
+  /** Jobs of EXPORT USER DATA that have not expired, for one user. Only the newest completed one keeps its archive. */
+  userExports: 5,
+  /** Jobs of EXPORT USER DATA that have not expired, in a cluster. */
+  clusterExports: 1_000,
+  /** The size of one archive of EXPORT USER DATA. */
+  userExportBytes: 1024 * MiB,
+  /** Parquet files and uploaded files in one archive of EXPORT USER DATA. */
+  userExportEntries: 100_000,
+  /** The total size of the archives of EXPORT USER DATA. Every node stores all of them. */
+  clusterExportBytes: 8 * 1024 * MiB,
   /** Parquet export destinations (CREATE STORAGE) in a cluster. */
   storages: 1_000,
   /**

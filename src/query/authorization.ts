@@ -111,6 +111,8 @@ const STATEMENTS: { readonly [K in Kind]: readonly [role: AccountRole, what: str
   ack: ['service', 'consume topics'],
   'reset consumer group': ['dba', 'RESET CONSUMER GROUP'],
   'drop consumer group': ['dba', 'DROP CONSUMER GROUP'],
+  'export user data': ['user', ''],
+  'show export': ['user', ''],
   'kill job': ['dba', 'KILL commands'],
   'kill live': ['dba', 'KILL commands'],
   'create user': ['dba', 'user operations'],

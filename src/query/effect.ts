@@ -7,7 +7,7 @@ import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import { effectsOf, type QueryEffects, writesInWith } from '../sql/parser/walk.ts'
 import type { QueryHost, StepOutcome } from './host.ts'
 
-const DDL = /^(create|alter|drop|clear topic|truncate|comment|flush|compact|backup|kill)\b/
+const DDL = /^(create|alter|drop|clear topic|truncate|comment|flush|compact|backup|export|kill)\b/
 const SCHEMA_CHANGE =
   /^((create|alter|drop) (database|schema|view|namespace|table|index|topic)|clear topic|truncate|comment)$/
 
@@ -30,7 +30,7 @@ export function writeOf({
 }
 
 const UNCHANGING: ReadonlySet<string> = new Set([
-  ...['select', 'explain', 'show', 'describe', 'subscribe', 'check storage', 'unsupported'],
+  ...['select', 'explain', 'show', 'show export', 'describe', 'subscribe', 'check storage', 'unsupported'],
   ...['set', 'set constraints', 'session', 'use namespace', 'lock table', 'begin', 'commit', 'rollback'],
 ])
 

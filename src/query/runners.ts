@@ -11,6 +11,7 @@ import { cluster } from './maintenance/cluster.ts'
 import { checkStorage } from './parquet/statements/check-storage.ts'
 import { compact, flush, killJob } from './parquet/statements/flush.ts'
 import { alterStorage, createStorage, dropStorage } from './parquet/statements/storages.ts'
+import { exportUserData, showExport } from './parquet/user-exports/statements.ts'
 import { explainRunner } from './reads/explain.ts'
 import { SqlReads } from './reads/reads.ts'
 import { selectPlans, selectRunner } from './reads/select.ts'
@@ -80,6 +81,8 @@ const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   'backup database': backupDatabase,
   cluster,
   'kill job': killJob,
+  'export user data': exportUserData,
+  'show export': showExport,
 }
 
 export interface Runners {

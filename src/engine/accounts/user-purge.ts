@@ -27,6 +27,7 @@ import { ACCOUNTS_LEVEL } from '../level.ts'
 import { cancelSweep } from '../owners/retention-queue.ts'
 import type { Rows } from '../state/rows.ts'
 import { dropOwnerExports } from '../tables/parquet/owner-records.ts'
+import { removeUserExports } from '../tables/parquet/user-exports.ts'
 import { type Account, accountKey, accountOf, decodeAccount, encodeAccount, ownerOf } from './account.ts'
 
 /** How long a dropped user can be restored. */
@@ -84,6 +85,9 @@ function execute(context: CommandContext, [arg]: readonly Buffer[]): Buffer {
     const after = { ...account, isErased: true, revision: context.revision, updatedMs: stampMs }
     rows.put(accountKey(name), encodeAccount(after))
   }
+  removeUserExports(context.tables.parquet, (job) =>
+    isNewest ? accountOf(job.owner).name === name : job.owner === owner,
+  )
   const purge = new UserPurge(context, owner, isNewest)
   const doneId = progress.length === FLUSH_SIZE ? null : purge.run(readU32(progress, 0))
   rows.putIndex(entry, doneId === null ? null : encodeId(doneId))

@@ -339,6 +339,9 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|removefiles': 83,
     'internal|sweeplinks': 84,
     'internal|task': 88,
+    'internal|export': 91,
+    'internal|export-done': 92,
+    'internal|export-expire': 93,
     'internal|compact': 89,
   },
 }

@@ -76,6 +76,8 @@ export interface TablesView
     | 'jobs'
     | 'flushOf'
     | 'lastFlushOf'
+    | 'lastJob'
+    | 'userExports'
     | 'flushes'
     | 'nextFlush'
     | 'schemaJobOf'

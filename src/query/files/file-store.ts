@@ -1,7 +1,7 @@
 /** FileStore: the node's implementation of FileService. It paces the chunks of all uploads and authorizes downloads. */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
-import type { FileReader, FileRequest, FileService, Upload } from '../../api/files.ts'
+import type { ExportRequest, FileReader, FileRequest, FileService, Upload } from '../../api/files.ts'
 import type { OwnCommand } from '../../api/group.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import type { Random } from '../../lib/random.ts'
@@ -17,6 +17,7 @@ import { authorizeTableUse, redactFailure } from '../authorization.ts'
 import { errorOf } from '../effect.ts'
 import { denialNoteOf, findImpersonatedUsers, type Impersonation, impersonation } from '../execute-as.ts'
 import type { QueryHost } from '../host.ts'
+import { openExport } from '../parquet/user-exports/open-export.ts'
 import { errorOfReply } from '../writes/send.ts'
 import { openStoredFile } from './file-reader.ts'
 import { StagedUpload, type UploadHost, type WriteDone } from './upload.ts'
@@ -123,6 +124,10 @@ export class FileStore implements FileService {
         })
       })
     })
+  }
+
+  openExport(request: ExportRequest, options: ExecuteOptions, done: OpenDone): void {
+    openExport(this.#host, request, options, done)
   }
 
   /** Throws SqlFailure. */

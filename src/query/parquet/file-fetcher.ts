@@ -4,7 +4,6 @@
  * final name only after it is complete and synced.
  */
 
-import type { ExportFileInfo } from '../../engine/tables/parquet/job-steps.ts'
 import { must } from '../../lib/assert.ts'
 import type { Clock } from '../../lib/clock.ts'
 import { codedError } from '../../lib/coded-error.ts'
@@ -16,8 +15,8 @@ import { steps } from '../../storage/steps.ts'
 import { ChunkSizer } from '../../transport/chunk-sizer.ts'
 import { answerMs } from '../../transport/timing.ts'
 import type { Transport } from '../../transport/types.ts'
-import { type ExportFileRef, type FileMessage, fileKey } from './file-frames.ts'
-import { fileName } from './paths.ts'
+import { type ExportFileRef, type FileDigest, type FileMessage, fileKey } from './file-frames.ts'
+import { nameOfFile } from './paths.ts'
 import type { StorageRoot } from './storage-root.ts'
 import { TEMP_SUFFIX } from './writer/write-spec.ts'
 
@@ -39,7 +38,7 @@ export interface FileFetcherOptions {
 
 interface FetchRequest {
   readonly ref: ExportFileRef
-  readonly file: ExportFileInfo
+  readonly file: FileDigest
   readonly done: Callback[]
   sources: PeerId[]
 }
@@ -67,7 +66,7 @@ export class FileFetcher {
   }
 
   /** `from` is the peer that offers the file, or 0 if there is none. */
-  fetch(ref: ExportFileRef, file: ExportFileInfo, from: PeerId, done: Callback): void {
+  fetch(ref: ExportFileRef, file: FileDigest, from: PeerId, done: Callback): void {
     const name = fileKey(ref)
     const request = this.#requests.get(name)
     if (request !== undefined) {
@@ -124,7 +123,7 @@ export class FileFetcher {
     const { ref, file } = this.#first
     root.folder(ref.folder, (error, folder) => {
       if (error !== null) return this.#end(error)
-      const path = `${folder}/${fileName(ref.number)}`
+      const path = `${folder}/${nameOfFile(ref)}`
       this.#isPresent(path, file, (isPresent) => {
         if (isPresent) return this.#end(null)
         const unfinished = `${path}${TEMP_SUFFIX}`
@@ -152,7 +151,7 @@ export class FileFetcher {
     })
   }
 
-  #isPresent(path: string, { bytes, checksum }: ExportFileInfo, done: (isPresent: boolean) => void): void {
+  #isPresent(path: string, { bytes, checksum }: FileDigest, done: (isPresent: boolean) => void): void {
     this.#options.disk.open(path, 'read', (error, file) => {
       if (error !== null) return done(false)
       const finish = (isPresent: boolean): void => file.close(() => done(isPresent))
@@ -268,7 +267,7 @@ export function readChunk(
   done: (chunk: Buffer) => void,
 ): void {
   const nothing = Buffer.alloc(0)
-  disk.open(`${root.path}/${folder}/${fileName(number)}`, 'read', (error, file) => {
+  disk.open(`${root.path}/${folder}/${nameOfFile({ folder, number })}`, 'read', (error, file) => {
     if (error !== null) return done(nothing)
     file.read(offset, Math.min(bytes, maxBytes), (failure, chunk) =>
       file.close(() => done(failure === null ? chunk : nothing)),

@@ -12,8 +12,11 @@ export interface ExportFileRef {
   readonly number: number
 }
 
+/** What a node needs in order to verify its copy. */
+export type FileDigest = Pick<ExportFileInfo, 'bytes' | 'checksum'>
+
 export type FileMessage =
-  | ({ readonly kind: 'offer'; readonly file: ExportFileInfo } & ExportFileRef)
+  | ({ readonly kind: 'offer'; readonly file: FileDigest } & ExportFileRef)
   | ({ readonly kind: 'held'; readonly checksum: number } & ExportFileRef)
   | ({ readonly kind: 'read'; readonly offset: number; readonly bytes: number } & ExportFileRef)
   /** The bytes follow the message. There are none if the file is missing or cannot be read. */

@@ -3,16 +3,16 @@
  * voters has each one (Q17). It then waits briefly for the rest, so that in a healthy cluster every node has the files
  * when the job ends.
  */
-import type { ExportFileInfo } from '../../engine/tables/parquet/job-steps.ts'
 import { must } from '../../lib/assert.ts'
 import { codedError } from '../../lib/coded-error.ts'
 import type { PeerId } from '../../protocol/members.ts'
-import { type FileMessage, fileKey } from './file-frames.ts'
+import { type FileDigest, type FileMessage, fileKey } from './file-frames.ts'
 
 const REPEAT_MS = 1_000
 const GRACE_MS = 1_000
-/** An offer fails after this long without progress. */
+/** An offer fails after this long without progress, plus the time that its largest file takes at the slowest rate. */
 const GIVE_UP_MS = 60_000
+const SLOWEST_BYTES_PER_MS = 1_000
 /** The most unacknowledged offers to one member. */
 const IN_FLIGHT_MAX = 64
 
@@ -24,7 +24,7 @@ export interface FileOffersOptions {
 
 export interface OfferedFile {
   readonly folder: string
-  readonly file: ExportFileInfo
+  readonly file: FileDigest & { readonly number: number }
 }
 
 /** `holders`, including this node, have every file that reached a majority. `missing` has the others' keys. */
@@ -42,6 +42,7 @@ interface Offer {
   readonly files: ReadonlyMap<string, OfferedFile>
   readonly members: Map<PeerId, Missing>
   readonly done: Done
+  readonly timeoutMs: number
   progressMs: number
 }
 
@@ -57,7 +58,8 @@ export class FileOffers {
 
   offer(files: readonly OfferedFile[], nowMs: number, done: Done): void {
     const entries = files.map((one): [string, OfferedFile] => [keyOf(one), one])
-    this.#offer = { files: new Map(entries), members: new Map(), done, progressMs: nowMs }
+    const timeoutMs = GIVE_UP_MS + Math.max(...files.map(({ file }) => file.bytes)) / SLOWEST_BYTES_PER_MS
+    this.#offer = { files: new Map(entries), members: new Map(), done, timeoutMs, progressMs: nowMs }
     this.#hasProgress = true
     this.tick(nowMs)
   }
@@ -88,7 +90,7 @@ export class FileOffers {
     const isLate = others.some((peer) => missingAt(offer, peer).length > 0)
     if (isLate && sinceMs < GRACE_MS) return
     const missing = withoutMajority(offer, others)
-    if (missing.size > 0 && sinceMs < GIVE_UP_MS) return
+    if (missing.size > 0 && sinceMs < offer.timeoutMs) return
     this.#offer = null
     const error =
       missing.size === 0 ? null : codedError('UNAVAILABLE', 'no majority of the nodes could store the file')

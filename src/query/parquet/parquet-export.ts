@@ -20,13 +20,14 @@ import { BucketDestination } from './destinations/bucket-destination.ts'
 import type { ExportDestination } from './destinations/destination.ts'
 import { DiskDestination } from './destinations/disk-destination.ts'
 import { isStepDone, ParquetExportJob, stepCommand } from './export-job.ts'
-import { FetchLanes, readChunk } from './file-fetcher.ts'
+import { FetchLanes, FileFetcher, readChunk } from './file-fetcher.ts'
 import type { FileMessage } from './file-frames.ts'
 import { FileOffers } from './file-offers.ts'
 import { OwnersReconciler } from './owners/owners-reconciler.ts'
-import { isInside } from './paths.ts'
+import { ARCHIVES_FOLDER, isInside } from './paths.ts'
 import { SharedReconciler } from './shared-reconciler.ts'
 import { StorageRoot } from './storage-root.ts'
+import { UserArchives, type UserArchivesOptions } from './user-exports/user-archives.ts'
 
 export interface ParquetExportOptions {
   readonly group: Group
@@ -64,6 +65,7 @@ export class ParquetExport {
   readonly #fetcher: FetchLanes
   readonly #offers: FileOffers
   readonly bucket: BucketDestination
+  readonly archives: UserArchives
   readonly #lanes: readonly ExportLane[]
 
   constructor(options: ParquetExportOptions) {
@@ -77,8 +79,10 @@ export class ParquetExport {
     })
     const send = (to: PeerId, message: FileMessage): void => this.#send(to, message)
     const sources = (): readonly PeerId[] => this.#sources()
-    const fetcher = new FetchLanes({ clock, disk, transport, root, send, sources })
-    const offers = new FileOffers({ self: self.peerId, voters: () => group.cluster.voters, send })
+    const fetching = { clock, disk, transport, root, send, sources }
+    const offering = { self: self.peerId, voters: () => group.cluster.voters, send }
+    const fetcher = new FetchLanes(fetching)
+    const offers = new FileOffers(offering)
     this.#options = options
     this.root = root
     this.#fetcher = fetcher
@@ -86,19 +90,29 @@ export class ParquetExport {
     this.bucket = new BucketDestination({ objects, clusterId, node: self.name })
     const local = new DiskDestination({ clock, disk, root, fetcher, offers })
     this.#lanes = [local, this.bucket].map((destination) => this.#startLane(destination))
+    this.archives = new UserArchives({
+      ...this.#jobHost,
+      disk,
+      root,
+      fetcher: new FileFetcher(fetching),
+      offers: new FileOffers(offering),
+    })
+  }
+
+  /** What all leader jobs of the export need. */
+  get #jobHost(): Omit<UserArchivesOptions, 'disk' | 'root' | 'fetcher' | 'offers'> {
+    const { group, self, clock, logger, fileJobs, fileLimits = FILE_LIMITS } = this.#options
+    const nameOf = (peer: PeerId): string =>
+      group.cluster.members.find(({ peerId }) => peerId === peer)?.name ?? String(peer)
+    return { group, clock, logger, fileLimits, nameOf, self: self.name, jobs: fileJobs }
   }
 
   #startLane(destination: ExportDestination): ExportLane {
-    const options = this.#options
-    const { group, self, clock, logger } = options
-    const host = { group, tables: group.state.tables, clock, logger, destination }
+    const { group } = this.#options
+    const host = { ...this.#jobHost, tables: group.state.tables, destination }
     const exportJob = new ParquetExportJob({
       ...host,
-      self: self.name,
-      jobs: options.fileJobs,
-      fileLimits: options.fileLimits ?? FILE_LIMITS,
       stampMs: () => group.leaderTimeMs() ?? group.logTimeMs(),
-      nameOf: (peer) => group.cluster.members.find(({ peerId }) => peerId === peer)?.name ?? String(peer),
       submit: (step, done) =>
         group.submit(stepCommand(step), ({ error, reply }) => done(error === null && isStepDone(reply))),
       isReconciled: (folder) => this.isReconciled(folder),
@@ -112,6 +126,7 @@ export class ParquetExport {
   tick(nowMs: number): void {
     this.#fetcher.tick(nowMs)
     this.#offers.tick(nowMs)
+    this.archives.tick(nowMs)
     for (const { shared, owners } of this.#lanes) {
       shared.tick(nowMs)
       owners.tick(nowMs)
@@ -125,18 +140,20 @@ export class ParquetExport {
     // Names from a peer become local paths, so they are validated.
     if (!Number.isSafeInteger(message.number) || !isInside(message.folder)) return
     const { clock } = this.#options
+    const { fetcher, offers } =
+      message.folder === ARCHIVES_FOLDER ? this.archives : { fetcher: this.#fetcher, offers: this.#offers }
     switch (message.kind) {
       case 'offer': {
         const { folder, number, file } = message
-        return this.#fetcher.fetch({ folder, number }, file, from, (error) => {
+        return fetcher.fetch({ folder, number }, file, from, (error) => {
           this.markDirty(folder)
           if (error === null) this.#send(from, { kind: 'held', folder, number, checksum: file.checksum })
         })
       }
       case 'held':
-        return this.#offers.held(from, message, clock.monotonicMs())
+        return offers.held(from, message, clock.monotonicMs())
       case 'chunk':
-        return this.#fetcher.chunk(from, message, bytes)
+        return fetcher.chunk(from, message, bytes)
       case 'read': {
         const { folder, number, offset, bytes: length } = message
         if (!(offset >= 0 && length > 0)) return
@@ -180,6 +197,7 @@ export class ParquetExport {
 
   /** Reports that the directory may contain orphaned files. */
   markDirty(folder: string): void {
+    if (folder === ARCHIVES_FOLDER) return this.archives.markDirty()
     const { shared, owners } = this.#laneOf(folder)
     if (this.#options.group.state.tables.parquet.directory(folder) === null) owners.markDirty(folder)
     else shared.markDirty(folder)

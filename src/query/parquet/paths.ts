@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto'
 import type { StorageDefinition } from '../../engine/tables/parquet/definitions.ts'
 import { OWNER } from '../../engine/tables/parquet/directories.ts'
 import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { ExportFileRef } from './file-frames.ts'
 
 /** A valid segment of a directory that an operator names. */
 const PART = /^[A-Za-z0-9_-][A-Za-z0-9_.-]*$/
@@ -16,6 +17,8 @@ const PATH_LENGTH_MAX = 4_000
 const PLACEHOLDERS: readonly string[] = ['{namespace}', '{tableName}', OWNER]
 const FILE = /^batch-(\d{1,15})\.parquet(\.tmp)?$/
 export const MANIFEST = 'manifest.json'
+/** The directory of users' archives. Neither a storage's path nor an encoded name can begin like this. */
+export const ARCHIVES_FOLDER = '%exports'
 
 /**
  * Encodes a name as one path segment. Lowercase letters, digits, _ and - are kept, and every other byte becomes %XX. A
@@ -67,6 +70,11 @@ export function isInside(folder: unknown): folder is string {
 
 export function fileName(number: number): string {
   return `batch-${number}.parquet`
+}
+
+/** The name of a file that nodes replicate. */
+export function nameOfFile({ folder, number }: ExportFileRef): string {
+  return folder === ARCHIVES_FOLDER ? `${number}.zip` : fileName(number)
 }
 
 /** The number in the name of an exported file, finished or temporary; -1 for any other name. */

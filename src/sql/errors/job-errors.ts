@@ -67,4 +67,12 @@ export const jobErrors = {
     text: '{0} backup jobs are already unfinished (limit sqlTasks)',
     hint: 'wait for them, or cancel one with KILL JOB',
   },
+  TOO_MANY_EXPORTS: {
+    number: 1980,
+    state: '54000',
+    text: '{0} {1} exports of user data already (limit {2})',
+    hint: 'an export expires after 24 hours; SHOW EXPORT lists yours',
+  },
+  EXPORT_NOT_FOUND: { number: 1981, state: '58P01', text: 'Export not found' },
+  FOREIGN_EXPORT: { number: 1982, state: '42501', text: 'You can only download your own exports' },
 } as const satisfies SqlErrorSpecs

@@ -130,6 +130,7 @@ export function parseShow(reader: TokenReader): StatementSyntax {
     const namespace = word === 'tables' ? parseIn(reader) : ''
     return { kind: 'show', what: SHOWN[word] ?? word, table: null, namespace, at }
   }
+  if (reader.take('export')) return { kind: 'show export', at }
   if (word === 'create') reader.unsupported('SHOW CREATE', 'use DESCRIBE TABLE', at)
   const what = reader.takeAll('time zone')
     ? 'timezone'

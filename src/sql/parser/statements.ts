@@ -18,7 +18,7 @@ import { parseSessionStatement } from './postgres-sessions.ts'
 import { isWriteNext, parseOrder, parseQuery, parseQueryAfter, parseQueryRest, parseWith } from './queries.ts'
 import { parseObjectStatement } from './schema-objects.ts'
 import { parseActor, parseDescribe, parseSet, parseShow, parseTransaction, parseUse } from './sessions.ts'
-import { parseDropStorage, parseFlush, parseKill, parseStorage, parseStorageWork } from './storages.ts'
+import { parseDropStorage, parseExport, parseFlush, parseKill, parseStorage, parseStorageWork } from './storages.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseCreateTable, parseDropIndex, parseDropTable, parseTruncate, selectInto } from './tables.ts'
 import type { Grammar, TokenReader } from './token-reader.ts'
@@ -67,6 +67,7 @@ const STATEMENTS: ReadonlyMap<string, Read> = new Map<string, Read>([
   ['flush', parseFlush],
   ['storage', parseStorageWork],
   ['kill', parseKill],
+  ['export', parseExport],
   ['subscribe', parseSubscribe],
   ['execute', parseExecuteAs],
 ])

@@ -75,6 +75,13 @@ export function parseIn(reader: TokenReader): string {
   return reader.namespace().text
 }
 
+/** EXPORT USER DATA */
+export function parseExport(reader: TokenReader): StatementSyntax {
+  const { at } = reader
+  for (const word of ['export', 'user', 'data']) reader.expect(word)
+  return { kind: 'export user data', at }
+}
+
 /** KILL JOB 'id', KILL LIVE QUERY 'id' */
 export function parseKill(reader: TokenReader): StatementSyntax {
   const { at } = reader

@@ -284,6 +284,8 @@ export type StatementSyntax = Positioned &
       }
     | { readonly kind: 'drop storage'; readonly name: Name; readonly ifExists: boolean }
     | ConsumerSyntax
+    | { readonly kind: 'export user data' }
+    | { readonly kind: 'show export' }
     | { readonly kind: 'kill job'; readonly job: string }
     | { readonly kind: 'kill live'; readonly query: string }
     /** SUBSCRIBE TO: `sql` is the equivalent SELECT. */

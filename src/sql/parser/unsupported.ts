@@ -16,7 +16,6 @@ const TWO_PHASES = 'use COMMIT or ROLLBACK'
 const HOUSEKEEPING = 'the storage engine needs no manual maintenance'
 export const PG_KALAM = "connect to Kvorum's PostgreSQL port instead of going through another server"
 const FOREIGN = `there are no foreign tables; to replace pg_kalam, ${PG_KALAM}`
-const EXPORTS = 'use the command kvorum export'
 const CURSORS = 'run the SELECT directly, and use LIMIT to read it in pages'
 const LISTS = 'use a CHECK constraint to restrict a column to a list of values'
 
@@ -71,8 +70,6 @@ const OBJECTS: Hints = {
 }
 /** Other statements, by their first words. */
 const STATEMENTS: Hints = {
-  'export user data': EXPORTS,
-  'show export': EXPORTS,
   reassign: ACCOUNTS,
   grant: ACCOUNTS,
   revoke: ACCOUNTS,

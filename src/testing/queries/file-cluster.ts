@@ -101,6 +101,13 @@ export class FileCluster {
     return 'kind' in file ? codeOf(file) : file
   }
 
+  openExport(user: string, id: string): FileReader | string {
+    const file = this.#call<FileReader | StatementError>((node, options, done) =>
+      node.fileStore.openExport({ user, id }, options, done),
+    )
+    return 'kind' in file ? codeOf(file) : file
+  }
+
   /** The contents from `offset` on as Latin-1 text, or the code of an error. */
   read(file: FileReader | string, offset = 0): string {
     if (typeof file === 'string') return file

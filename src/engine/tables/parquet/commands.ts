@@ -15,6 +15,7 @@ import { readStorage, writeStorage } from './export-codec.ts'
 import { decodeStep } from './job-steps.ts'
 import { OwnerRecords } from './owner-records.ts'
 import { beginTask } from './tasks.ts'
+import { userExportCommands } from './user-exports.ts'
 
 /** Replaces or removes the storage of that name. */
 export interface StorageChange {
@@ -167,4 +168,11 @@ const stepJob = internalCommand(38, 'internal|job', {
   execute: (context, args) => integerReply(applyStep(context, decodeStep(args[0] as Buffer)) ? 1 : 0),
 })
 
-export const exportCommands = { changeStorage, beginFlushes, beginCompactions, beginTask, stepJob }
+export const exportCommands = {
+  changeStorage,
+  beginFlushes,
+  beginCompactions,
+  beginTask,
+  stepJob,
+  ...userExportCommands,
+}

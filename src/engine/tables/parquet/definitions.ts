@@ -22,6 +22,13 @@ export type TableJobState = 'queued' | 'running' | 'completed' | 'failed' | 'can
 /** Jobs that belong to no table. A leader job runs them from their `parameters`. */
 export type TaskKind = 'backup' | 'user_export'
 
+/** The ZIP file of a completed export of user data. */
+export interface UserArchive {
+  readonly bytes: number
+  /** CRC-32. */
+  readonly checksum: number
+}
+
 export interface TableJob {
   /** Increases from job to job. jobId() derives the job's name from it. */
   readonly number: number
@@ -37,6 +44,9 @@ export interface TableJob {
   readonly table: string
   /** What a task is to do, as a JSON object; '' for other jobs. */
   readonly parameters: string
+  /** For user_export: whose data it exports, and its archive for as long as that exists. Otherwise '' and null. */
+  readonly owner: string
+  readonly archive: UserArchive | null
   /** The directory that it writes or cleans, relative to the storage root; '' until that is known. */
   readonly folder: string
   /** The number of the file that it is writing, or of a task's attempt; -1 = none. */

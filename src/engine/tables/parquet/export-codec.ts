@@ -48,6 +48,10 @@ export function writeJob(writer: ByteWriter, job: TableJob): void {
   // The two share one field, because only an unfinished job has a target count of changes.
   writer.u64(isUnfinished(job) ? job.changes : job.finishedMs)
   if (isTask(job)) writer.text(job.parameters)
+  if (job.kind !== 'user_export') return
+  writer.text(job.owner)
+  writer.u64(job.archive?.bytes ?? 0)
+  writer.u32(job.archive?.checksum ?? 0)
 }
 
 export function readJob(reader: ByteReader): TableJob {
@@ -71,9 +75,13 @@ export function readJob(reader: ByteReader): TableJob {
   }
   const last = reader.u64()
   const parameters = isTask(job) ? reader.text() : ''
+  const isExport = job.kind === 'user_export'
+  const owner = isExport ? reader.text() : ''
+  const [bytes, checksum] = isExport ? [reader.u64(), reader.u32()] : [0, 0]
+  const task = { parameters, owner, archive: bytes === 0 ? null : { bytes, checksum } }
   return isUnfinished(job)
-    ? { ...job, parameters, changes: last, finishedMs: 0 }
-    : { ...job, parameters, changes: 0, finishedMs: last }
+    ? { ...job, ...task, changes: last, finishedMs: 0 }
+    : { ...job, ...task, changes: 0, finishedMs: last }
 }
 
 export function writeExportDirectory(writer: ByteWriter, directory: ExportDirectory): void {

@@ -46,7 +46,7 @@ const JOB_EVICTION_BATCH = 100
 
 /** The fields that the creator of a job supplies. */
 export type NewJob = Pick<TableJob, 'kind' | 'state' | 'tableId' | 'namespace' | 'table' | 'folder'> &
-  Partial<Pick<TableJob, 'parameters'>>
+  Partial<Pick<TableJob, 'parameters' | 'owner'>>
 
 export class ExportState {
   readonly changedDirectories = new ChangedDirectories()
@@ -62,6 +62,8 @@ export class ExportState {
   readonly #schemaJobs = new UndoMap<number, number>()
   /** The unfinished tasks, by job number. */
   readonly #tasks = new UndoMap<number, TableJob>()
+  /** The result of `userExports`; null once that is outdated. */
+  #userExports: readonly TableJob[] | null = null
   #lastJob = 0
   #committedLastJob = 0
   /** Increases with every change, so that the export service can detect new work. */
@@ -99,6 +101,24 @@ export class ExportState {
   /** Oldest first. */
   get jobs(): TableJob[] {
     return [...this.#jobs.values()].sort((a, b) => a.number - b.number)
+  }
+
+  /** No job has ever had a higher number. */
+  get lastJob(): number {
+    return this.#lastJob
+  }
+
+  /** The exports of user data that have not expired, oldest first. It is the same array until one of them changes. */
+  get userExports(): readonly TableJob[] {
+    this.#userExports ??= this.jobs.filter(({ kind }) => kind === 'user_export')
+    return this.#userExports
+  }
+
+  removeUserExport(number: number): void {
+    this.#jobs.delete(number)
+    this.#tasks.delete(number)
+    this.#userExports = null
+    this.#epoch++
   }
 
   /** The current flush of a table. */
@@ -140,7 +160,15 @@ export class ExportState {
   addJob(job: NewJob, stampMs: number): TableJob {
     const times = { createdMs: stampMs, startedMs: 0, updatedMs: stampMs, finishedMs: 0 }
     const nothing = { file: -1, files: 0, rows: 0, changes: 0, message: '', node: '', holders: [] }
-    const added: TableJob = { parameters: '', ...job, ...nothing, ...times, number: this.#nextJob(stampMs) }
+    const added: TableJob = {
+      parameters: '',
+      owner: '',
+      archive: null,
+      ...job,
+      ...nothing,
+      ...times,
+      number: this.#nextJob(stampMs),
+    }
     this.putJob(added, stampMs)
     this.#evictOldJobs()
     return added
@@ -154,6 +182,7 @@ export class ExportState {
     const changes = isFinished ? 0 : job.changes
     const stored = { ...job, changes, startedMs, updatedMs: stampMs, finishedMs }
     this.#jobs.set(job.number, stored)
+    if (job.kind === 'user_export') this.#userExports = null
     if (isFlush(job)) this.#updateQueue(job, isFinished)
     if (isTask(job) && isFinished) this.#tasks.delete(job.number)
     else if (isTask(job)) this.#tasks.set(job.number, stored)
@@ -276,6 +305,7 @@ export class ExportState {
       this.#tasks,
     ])
       map.clear()
+    this.#userExports = null
     for (const job of running) this.#jobs.set(job.number, job)
     this.#epoch++
     this.commit()
@@ -292,6 +322,7 @@ export class ExportState {
     if (this.#committedEpoch === this.#epoch) return
     this.#lastJob = this.#committedLastJob
     for (const map of this.#maps) map.rollBack()
+    this.#userExports = null
     this.#committedEpoch = ++this.#epoch
   }
 
@@ -307,6 +338,7 @@ export class ExportState {
   load(reader: ByteReader | null): void {
     for (const map of this.#maps) map.clear()
     this.changedDirectories.lose()
+    this.#userExports = null
     this.#lastJob = 0
     this.#epoch++
     if (reader !== null) this.#load(reader)
@@ -364,9 +396,12 @@ export class ExportState {
   /** Evicts old jobs in batches. Unfinished ones stay, except for cleanups; each table has at most three. */
   #evictOldJobs(): void {
     const unfinished = this.#flushes.size + this.#waiting.size + this.#schemaJobs.size + this.#tasks.size
-    const others = this.#jobs.size - unfinished
+    // Exports of user data stay until they expire.
+    const others = this.#jobs.size - unfinished - this.userExports.filter((job) => !isUnfinished(job)).length
     if (others <= limits.sqlJobs) return
-    const old = this.jobs.filter((job) => job.kind === 'cleanup' || !isUnfinished(job))
+    const old = this.jobs.filter(
+      (job) => job.kind === 'cleanup' || (!isUnfinished(job) && job.kind !== 'user_export'),
+    )
     for (const { number } of old.slice(0, others - limits.sqlJobs + JOB_EVICTION_BATCH))
       this.#jobs.delete(number)
   }

@@ -1,33 +1,24 @@
 /** STORAGE CHECK: tests which operations the gateway node can perform in a storage's directory. */
 
-import type { ResultColumn } from '../../../api/sql.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import type { SchemaRunner } from '../../schema/runner.ts'
+import { columnsOf } from './result-columns.ts'
 import { filesOf } from './storages.ts'
 
-const COLUMNS: readonly ResultColumn[] = (
-  [
-    ['storage_id', 'text'],
-    ['status', 'text'],
-    ['readable', 'boolean'],
-    ['writable', 'boolean'],
-    ['listable', 'boolean'],
-    ['deletable', 'boolean'],
-    ['latency_ms', 'bigint'],
-    ['total_bytes', 'bigint'],
-    ['used_bytes', 'bigint'],
-    ['error', 'text'],
-    ['tested_at', 'timestamp'],
-  ] as const
-).map(([name, kind]) => ({
-  name,
-  type: { kind } satisfies SqlType,
-  isKey: false,
-  isRequired: false,
-  isUnique: false,
-}))
+const COLUMNS = columnsOf([
+  ['storage_id', 'text'],
+  ['status', 'text'],
+  ['readable', 'boolean'],
+  ['writable', 'boolean'],
+  ['listable', 'boolean'],
+  ['deletable', 'boolean'],
+  ['latency_ms', 'bigint'],
+  ['total_bytes', 'bigint'],
+  ['used_bytes', 'bigint'],
+  ['error', 'text'],
+  ['tested_at', 'timestamp'],
+])
 
 export const checkStorage: SchemaRunner<'check storage'> = (host, call, { storage: name, at }, done) => {
   const storage = host.group.state.tables.parquet.storage(name)

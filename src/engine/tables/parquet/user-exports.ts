@@ -1,0 +1,111 @@
+/**
+ * User exports: the replicated state of EXPORT USER DATA. An export is a task whose record also describes its ZIP
+ * archive. Nodes keep exactly the archives that these records describe, so removing a record removes the file.
+ */
+
+import { ByteReader } from '../../../lib/byte-reader.ts'
+import { ByteWriter } from '../../../lib/byte-writer.ts'
+import { limits } from '../../../protocol/limits.ts'
+import { integerReply } from '../../../protocol/reply.ts'
+import { MAINTENANCE_LEVEL } from '../../../sql/environment.ts'
+import { accountOf } from '../../accounts/account.ts'
+import { internalCommand } from '../../commands/command.ts'
+import { isUnfinished, jobId, type TableJob, type UserArchive } from './definitions.ts'
+import type { ExportState } from './export-state.ts'
+
+/** The replies of beginUserExport that are not a job's number. */
+export const USER_LIMIT_REPLY = -1
+export const CLUSTER_LIMIT_REPLY = -2
+
+/** An archive that is on a majority of the nodes, namely `holders`. */
+export interface FinishedExport {
+  readonly job: number
+  readonly attempt: number
+  readonly archive: UserArchive
+  readonly message: string
+  readonly holders: readonly string[]
+}
+
+/** A queued export of the same owner is reused, because it will read the state when it starts. */
+const beginUserExport = internalCommand(91, 'internal|export', {
+  syntax: 'owner:string',
+  does: 'write',
+  level: MAINTENANCE_LEVEL,
+  summary: "Queues an export of one user's data.",
+  execute: ({ tables: { parquet }, stampMs }, args) => {
+    const owner = String(args[0])
+    const all = parquet.userExports
+    const own = all.filter((job) => job.owner === owner)
+    const queued = own.find(({ state }) => state === 'queued')
+    if (queued !== undefined) return integerReply(queued.number)
+    if (own.length >= limits.userExports) return integerReply(USER_LIMIT_REPLY)
+    if (all.length >= limits.clusterExports) return integerReply(CLUSTER_LIMIT_REPLY)
+    const noTable = { tableId: 0, namespace: '', table: '', folder: '' }
+    const job = parquet.addJob({ ...noTable, kind: 'user_export', state: 'queued', owner }, stampMs)
+    const parameters = JSON.stringify({ user_id: accountOf(owner).name, export_id: jobId(job) })
+    parquet.putJob({ ...job, parameters }, stampMs)
+    return integerReply(job.number)
+  },
+})
+
+/** Replies 1, or 0 if the attempt has lost its job. The archive replaces the owner's previous one. */
+const finishUserExport = internalCommand(92, 'internal|export-done', {
+  syntax: 'export:string',
+  does: 'write',
+  isNeverRefused: true,
+  level: MAINTENANCE_LEVEL,
+  summary: "Completes an export of one user's data.",
+  execute: ({ tables: { parquet }, stampMs }, args) => {
+    const { job: number, attempt, ...outcome } = decodeFinishedExport(args[0] as Buffer)
+    const job = parquet.job(number)
+    if (job?.state !== 'running' || job.file !== attempt) return integerReply(0)
+    for (const older of parquet.userExports) {
+      if (older.owner === job.owner && older.archive !== null)
+        parquet.putJob({ ...older, archive: null, message: `Replaced by ${jobId(job)}` }, stampMs)
+    }
+    parquet.putJob({ ...job, ...outcome, state: 'completed' }, stampMs)
+    return integerReply(1)
+  },
+})
+
+const expireUserExports = internalCommand(93, 'internal|export-expire', {
+  syntax: '',
+  does: 'write',
+  isNeverRefused: true,
+  level: MAINTENANCE_LEVEL,
+  summary: 'Removes the exports of user data that have expired.',
+  execute: ({ tables: { parquet }, stampMs }) =>
+    integerReply(removeUserExports(parquet, (job) => isExpired(job, stampMs))),
+})
+
+export const userExportCommands = { beginUserExport, finishUserExport, expireUserExports }
+
+export function isExpired(job: TableJob, nowMs: number): boolean {
+  return !isUnfinished(job) && job.finishedMs + limits.userExportMs <= nowMs
+}
+
+/** Returns how many it has removed. An attempt that is running finds its job gone. */
+export function removeUserExports(parquet: ExportState, isDue: (job: TableJob) => boolean): number {
+  const due = parquet.userExports.filter(isDue)
+  for (const { number } of due) parquet.removeUserExport(number)
+  return due.length
+}
+
+export function encodeFinishedExport({ job, attempt, archive, message, holders }: FinishedExport): Buffer {
+  const writer = new ByteWriter()
+  for (const number of [job, attempt, archive.bytes, archive.checksum]) writer.u64(number)
+  writer.text(message)
+  writer.list(holders, (holder) => writer.text(holder))
+  return writer.finish()
+}
+
+function decodeFinishedExport(bytes: Buffer): FinishedExport {
+  const reader = new ByteReader(bytes)
+  return {
+    job: reader.u64(),
+    attempt: reader.u64(),
+    archive: { bytes: reader.u64(), checksum: reader.u64() },
+    message: reader.text(),
+    holders: reader.list(() => reader.text()),
+  }
+}
