@@ -28,3 +28,4 @@ export type {
   TransactionOptions,
   TransactionQueryOptions,
 } from './sql/transaction.ts'
+export type { ConsumeOptions, TopicClient, TopicMessage } from './topics/consumer.ts'

@@ -30,7 +30,7 @@
  * --tpch takes --rounds N, --scale S,S…, --queries N,N… and --folder DIR, where the loaded data is kept for the next
  * run. --tpcb takes --rounds N, --scale N and --protocol simple|extended|prepared.
  */
-import { vectorBench } from './bench/vector-bench.ts'
+
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -53,6 +53,7 @@ import { restoreBench } from './bench/restore-bench.ts'
 import { scanBench, sqlBench } from './bench/sql-bench.ts'
 import { tpcbBench } from './bench/tpcb-bench.ts'
 import { tpchBench } from './bench/tpch/tpch-bench.ts'
+import { vectorBench } from './bench/vector-bench.ts'
 
 const MILLION = 1_000_000
 

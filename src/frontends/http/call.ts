@@ -230,6 +230,17 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
     })
   }
 
+  /** Waits for admission and for the end of CLIENT PAUSE, for a request that may then wait without using resources. */
+  admit(isWrite: boolean): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#calls.queue.enter(this.request.raw.socket, (isAdmitted) => {
+        if (isAdmitted)
+          this.frontend.gate.whenSqlAllowed(isWrite, this.options(LINEARIZABLE).session, resolve)
+        else reject(new ProblemError('OVERLOADED', BUSY))
+      })
+    })
+  }
+
   /** Opens a snapshot of a database for reading the keys in `range`. */
   snapshot(database: number, range: KeyBounds, reading: ReadConsistency): Promise<SnapshotResult> {
     return new Promise((resolve) => {

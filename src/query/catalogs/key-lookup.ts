@@ -3,9 +3,9 @@
  * lookup finds those that can have a matching row, and only their rows are built. The scan's filter drops the rest.
  */
 
+import type { Catalogue, ColumnDefinition, NamespaceMember } from '../../sql/schema/definition.ts'
 import { VECTOR_EXTENSION } from '../../sql/schema/extensions.ts'
 import { isVectorOid } from '../../sql/types/postgres/builtin-types.ts'
-import type { Catalogue, ColumnDefinition, NamespaceMember } from '../../sql/schema/definition.ts'
 import { CATALOGS, constraintsOf, FIRST_DEFAULT_OID, relationsOf } from './objects.ts'
 
 type NameIndex = ReadonlyMap<string, readonly NamespaceMember[]>

@@ -12,7 +12,9 @@ import { pick } from '../../testing/sql/random-values.ts'
 /** Returns the rows as text, or the SQLSTATE and the message. */
 async function run(session: LocalSession, text: string): Promise<string> {
   const answer = await session.query(text)
-  return 'error' in answer ? `${answer.error.C} ${answer.error.M}` : answer.rows.map((row) => row.join('|')).join('\n')
+  return 'error' in answer
+    ? `${answer.error.C} ${answer.error.M}`
+    : answer.rows.map((row) => row.join('|')).join('\n')
 }
 
 async function documents(): Promise<SqlNode> {
@@ -28,9 +30,14 @@ test('vector_search scores rows by the metric of their column, as KalamDB does',
   const search = async (): Promise<string> =>
     (await node.rows("SELECT * FROM vector_search('app.docs', 'v', '[1,0]')")).join(' ')
   assert.equal(await search(), '2,1 1,0.6 3,0 5,-1')
-  assert.equal(await node.message('ALTER TABLE app.docs CREATE VECTOR INDEX v USING L2'), 'Vector index enabled on app.docs.v (L2)')
+  assert.equal(
+    await node.message('ALTER TABLE app.docs CREATE VECTOR INDEX v USING L2'),
+    'Vector index enabled on app.docs.v (L2)',
+  )
   assert.equal(await search(), '2,0 3,-1 5,-9 1,-20')
-  const [[statements] = []] = await node.rows("SELECT CAST(statements AS TEXT) FROM system.definitions WHERE object_name = 'docs'")
+  const [[statements] = []] = await node.rows(
+    "SELECT CAST(statements AS TEXT) FROM system.definitions WHERE object_name = 'docs'",
+  )
   assert.match(String(statements), /ALTER TABLE app.docs CREATE INDEX v USING L2/)
   await node.rows('ALTER TABLE app.docs CREATE INDEX v USING DOT')
   assert.equal(await search(), '1,3 2,1 3,0 5,-2')
@@ -45,8 +52,12 @@ test('vector_search scores rows by the metric of their column, as KalamDB does',
     ),
     [['b'], ['a']],
   )
-  await node.rows(`INSERT INTO app.docs (id, v) SELECT value, ARRAY[value, 1] FROM generate_series(10, 30) g (value)`)
-  assert.deepEqual(await node.rows("SELECT count(*) FROM vector_search('app.docs', 'v', ARRAY[1, 0])"), [[10]])
+  await node.rows(
+    `INSERT INTO app.docs (id, v) SELECT value, ARRAY[value, 1] FROM generate_series(10, 30) g (value)`,
+  )
+  assert.deepEqual(await node.rows("SELECT count(*) FROM vector_search('app.docs', 'v', ARRAY[1, 0])"), [
+    [10],
+  ])
 })
 
 test('vector_search refuses what it cannot search', async () => {
@@ -61,7 +72,10 @@ test('vector_search refuses what it cannot search', async () => {
     ["'app.pairs', 'v', '[1]'", /primary key of one column/],
   ] as const)
     assert.match(await node.message(`SELECT * FROM vector_search(${args})`), message)
-  assert.match(await node.message("CREATE VIEW app.near AS SELECT * FROM vector_search('app.docs', 'v', '[1,0]')"), /in a view/)
+  assert.match(
+    await node.message("CREATE VIEW app.near AS SELECT * FROM vector_search('app.docs', 'v', '[1,0]')"),
+    /in a view/,
+  )
   assert.match(await node.message('ALTER TABLE app.docs CREATE INDEX title'), /requires an EMBEDDING/)
 })
 
@@ -72,12 +86,18 @@ test('Q12: a search reaches only the rows that its caller may read', async () =>
   const [ann, bob] = [await node.principalOf('ann'), await node.principalOf('bob')]
   await node.rowsAs(ann, "INSERT INTO app.notes VALUES ('of ann', '[1,0]')")
   await node.rowsAs(bob, "INSERT INTO app.notes VALUES ('of bob', '[0,1]')")
-  const search = (table: string, column = 'v'): string => `SELECT * FROM vector_search('app.${table}', '${column}', '[1,0]')`
+  const search = (table: string, column = 'v'): string =>
+    `SELECT * FROM vector_search('app.${table}', '${column}', '[1,0]')`
   assert.deepEqual(await node.rowsAs(bob, search('notes')), [['of bob', 0]])
   assert.deepEqual(await node.rowsAs(ann, search('notes')), [['of ann', 1]])
   const hidden = await node.message('SELECT * FROM app.docs', ann)
   assert.notEqual(hidden, 'rows')
-  for (const text of [search('docs'), search('docs', 'title'), search('nothing'), `SELECT EXISTS (${search('docs')})`])
+  for (const text of [
+    search('docs'),
+    search('docs', 'title'),
+    search('nothing'),
+    `SELECT EXISTS (${search('docs')})`,
+  ])
     assert.equal(await node.message(text, ann), hidden)
   assert.match(await node.message('ALTER TABLE app.notes CREATE INDEX v USING L2', ann), /alter table/)
   assert.match(await run(new LocalSession(node, { principal: ann }), 'CREATE EXTENSION vector'), /^42501/)
@@ -86,7 +106,10 @@ test('Q12: a search reaches only the rows that its caller may read', async () =>
 test('a search with LIMIT returns the first rows of the full sort, and decodes few others', async () => {
   const random = new SeededRandom(1)
   const session = new LocalSession()
-  await run(session, 'CREATE EXTENSION vector; CREATE TABLE t (id int PRIMARY KEY, v vector(7), e embedding(7))')
+  await run(
+    session,
+    'CREATE EXTENSION vector; CREATE TABLE t (id int PRIMARY KEY, v vector(7), e embedding(7))',
+  )
   const spread = (): number[] => Array.from({ length: 7 }, () => 2 * random.float() - 1)
   const shapes = [
     spread,
@@ -105,7 +128,10 @@ test('a search with LIMIT returns the first rows of the full sort, and decodes f
     assert.equal(await run(session, `TRUNCATE t; INSERT INTO t VALUES ${rows}`), '')
     const keys = [
       ...['<->', '<=>', '<#>', '<+>'].map((operator) => `v ${operator} ?`),
-      ...['l2_distance', 'cosine_distance', 'inner_product'].flatMap((name) => [`${name}(?, v)`, `${name}(e, ?)`]),
+      ...['l2_distance', 'cosine_distance', 'inner_product'].flatMap((name) => [
+        `${name}(?, v)`,
+        `${name}(e, ?)`,
+      ]),
       ...['cosine_score(e, ?)', 'l2_score(e, ?)', '1 - (v <=> ?)', '1e9 - (v <-> ?)', 'e <=> ?'],
       'v <-> (SELECT v FROM t WHERE id = 7)',
     ]
@@ -118,7 +144,10 @@ test('a search with LIMIT returns the first rows of the full sort, and decodes f
       }
     }
   }
-  await run(session, `TRUNCATE t; INSERT INTO t (id, v) VALUES ${Array.from({ length: 4_000 }, (_, id) => `(${id}, '[${spread()}]')`)}`)
+  await run(
+    session,
+    `TRUNCATE t; INSERT INTO t (id, v) VALUES ${Array.from({ length: 4_000 }, (_, id) => `(${id}, '[${spread()}]')`)}`,
+  )
   const plan = await run(session, `EXPLAIN ANALYZE SELECT id FROM t ORDER BY v <=> '[${spread()}]' LIMIT 3`)
   assert.match(plan, /XXX/)
 })
@@ -132,7 +161,10 @@ test('the extension changes no call on embeddings, and belongs to one database',
   await run(session, 'CREATE EXTENSION vector; CREATE TABLE t (v vector(2))')
   assert.equal(await run(session, calls), before)
   assert.equal(await run(session, "SELECT v <-> '[0,0]', v::vector FROM app.docs WHERE id = 1"), '5|[3,4]')
-  assert.equal(await run(session, "UPDATE app.docs SET v = v + '[1,1]'::vector WHERE id = 1 RETURNING v"), '{4,5}')
+  assert.equal(
+    await run(session, "UPDATE app.docs SET v = v + '[1,1]'::vector WHERE id = 1 RETURNING v"),
+    '{4,5}',
+  )
 
   await run(session, 'CREATE DATABASE other')
   const other = new LocalSession(node, { database: 'other' })

@@ -34,7 +34,13 @@ export interface Description {
 
 const PLANNED: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete', 'explain'])
 /** These change nothing and are cheap, so running them is the simplest way to learn their columns. */
-const LISTINGS: ReadonlySet<string> = new Set(['show', 'show export', 'describe', 'subscribe', 'check storage'])
+const LISTINGS: ReadonlySet<string> = new Set([
+  'show',
+  'show export',
+  'describe',
+  'subscribe',
+  'check storage',
+])
 const UNKNOWN_OID = 705
 /** The most parameters and columns in the cache. */
 const CACHED_TYPES = 100_000

@@ -79,7 +79,7 @@ const drop: SchemaRunner<'drop consumer group'> = (host, call, { topic, group, i
 
 export const consumerRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   consume,
-  ack: move,
-  'reset consumer group': move,
+  ack: (...args) => move(...args),
+  'reset consumer group': (...args) => move(...args),
   'drop consumer group': drop,
 }

@@ -61,7 +61,7 @@ test('Q20: messages survive a power loss, a Raft snapshot, FLUSHALL and a restor
   for (const machine of cluster.machines) assert.deepEqual(messagesOn(cluster, machine), expected)
 
   const backup = new InMemoryBackup(cluster, cluster.leader)
-  const before = ([machine]: readonly Machine[]): void => restoreOn(must(machine, 'machine'), backup)
+  const before = ([machine]: readonly Machine[]) => restoreOn(must(machine, 'machine'), backup)
   const restored = new SmallCluster({ names: ['new'], before, seed: 1 })
   copyRows(restored, 400, 10)
   assert.deepEqual(keysOf(messagesOn(restored, restored.leader)), numbers(100, 310))

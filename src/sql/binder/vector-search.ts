@@ -4,11 +4,10 @@ import { assert } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { plainCall } from '../parser/calls.ts'
 import { parse } from '../parser/parse.ts'
-import type { ExpressionSyntax, QuerySyntax, SourceSyntax } from '../parser/query-syntax.ts'
+import type { ExpressionSyntax, QuerySyntax, SourceSyntax, VectorMetric } from '../parser/query-syntax.ts'
 import { columnOf } from '../rows/layout.ts'
 import { embeddingNamed } from '../schema/columns.ts'
 import { isTable, type NamespaceMember } from '../schema/definition.ts'
-import type { VectorMetric } from '../parser/query-syntax.ts'
 
 type SearchSyntax = Extract<SourceSyntax, { readonly kind: 'vector search' }>
 

@@ -40,7 +40,7 @@ const calls: ReadonlyMap<string, string> = new Map([
     (name) => [name, 'there is no type bit'] as const,
   ),
   ['setseed', 'random() cannot be seeded'],
-  ['vector_search', "call it in FROM in the classic dialect, or use ORDER BY with a distance and LIMIT"],
+  ['vector_search', 'call it in FROM in the classic dialect, or use ORDER BY with a distance and LIMIT'],
 ])
 
 /** The families of PostgreSQL's functions that are missing, apart from those above. */

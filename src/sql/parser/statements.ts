@@ -18,7 +18,14 @@ import { parseSessionStatement } from './postgres-sessions.ts'
 import { isWriteNext, parseOrder, parseQuery, parseQueryAfter, parseQueryRest, parseWith } from './queries.ts'
 import { parseObjectStatement } from './schema-objects.ts'
 import { parseActor, parseDescribe, parseSet, parseShow, parseTransaction, parseUse } from './sessions.ts'
-import { parseDropStorage, parseExport, parseFlush, parseKill, parseStorage, parseStorageWork } from './storages.ts'
+import {
+  parseDropStorage,
+  parseExport,
+  parseFlush,
+  parseKill,
+  parseStorage,
+  parseStorageWork,
+} from './storages.ts'
 import type { StatementSyntax } from './syntax.ts'
 import { parseCreateTable, parseDropIndex, parseDropTable, parseTruncate, selectInto } from './tables.ts'
 import type { Grammar, TokenReader } from './token-reader.ts'

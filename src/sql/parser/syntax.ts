@@ -17,6 +17,7 @@ import type {
   QualifiedName,
   QuerySyntax,
   TypeSyntax,
+  VectorMetric,
   WriteSyntax,
 } from './query-syntax.ts'
 import type { SessionSyntax, SettingChange } from './session-syntax.ts'
@@ -158,6 +159,8 @@ export type TableChange = Positioned &
         readonly column: Name
         readonly ifExists: boolean
       }
+    /** KalamDB's CREATE INDEX column USING metric. DROP INDEX column has no metric. */
+    | { readonly kind: 'vector index'; readonly column: Name; readonly metric: VectorMetric | null }
     /** P26: OWNER TO and storage options. */
     | { readonly kind: 'no effect' }
     /** SET TBLPROPERTIES (…), SET ACCESS LEVEL …, SET (…). */

@@ -1,11 +1,11 @@
 /** Definition codec: encodes namespace and table definitions for commands and for the saved state. */
 
-import { VECTOR_METRICS } from '../parser/query-syntax.ts'
 import { assert, must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { readExpression, writeExpression } from '../expression/codec.ts'
 import { KEY_ACTIONS, KEY_TIMINGS } from '../parser/foreign-keys.ts'
+import { VECTOR_METRICS } from '../parser/query-syntax.ts'
 import { readType, writeType } from '../types/type-codec.ts'
 import { readValue, writeValue } from '../types/value-codec.ts'
 import {

@@ -6,10 +6,10 @@
  * Optional fields other than `pending` exist from cluster version 12 on, and must not be set before.
  */
 
-import type { VectorMetric } from '../parser/query-syntax.ts'
 import type { Dialect } from '../environment.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { KeyAction, KeyTiming } from '../parser/foreign-keys.ts'
+import type { VectorMetric } from '../parser/query-syntax.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
 import type { Named } from './name-match.ts'

@@ -178,18 +178,20 @@ export function refuse(reply: CallReply, refusal: RequestRejection): void {
   sendFailure(reply, refusalFailure(refusal), 0)
 }
 
-/** Handles errors thrown by a route, or by fastify for a body that is too large or truncated. */
-export function sendThrown(
+/** Maps an error thrown by a route, or by fastify for a body that is too large or truncated. A bug is logged. */
+export function failureOfThrown(
   frontend: FrontendContext,
-  reply: CallReply,
   error: Error & { statusCode?: number },
-): void {
-  if (error instanceof SqlHttpError) return sendFailure(reply, error.failure, 0)
-  if (error instanceof ProblemError) return sendFailure(reply, failureOf(error.code, error.message), 0)
+): SqlHttpFailure {
+  if (error instanceof SqlHttpError) return error.failure
+  if (error instanceof ProblemError) return failureOf(error.code, error.message)
   const status = error.statusCode ?? 500
-  if (status < 500) {
-    return sendFailure(reply, { ...failureOf('BAD_REQUEST', error.message), status }, 0)
-  }
+  if (status < 500) return { ...failureOf('BAD_REQUEST', error.message), status }
   logFailure(frontend, error)
-  if (!reply.sent) sendFailure(reply, failureOf('INTERNAL'), 0)
+  return failureOf('INTERNAL')
+}
+
+export function sendThrown(frontend: FrontendContext, reply: CallReply, error: Error): void {
+  const failure = failureOfThrown(frontend, error)
+  if (!reply.sent) sendFailure(reply, failure, 0)
 }

@@ -37,7 +37,7 @@ class ExportCluster extends FileCluster {
 
   /** Waits for the newest export, and returns its status, message and URL. */
   outcome(): unknown[] {
-    this.until(
+    this.nodes.until(
       'the export to end',
       () => this.gateway.node?.engine.tables.parquet.tasks('user_export').length === 0,
     )
@@ -50,8 +50,8 @@ class ExportCluster extends FileCluster {
   }
 
   untilArchives(count: number): void {
-    this.until(`${count} archive(s) on each node`, () =>
-      this.machines.every((machine) => exportFilesIn(machine, ARCHIVES_FOLDER).length === count),
+    this.nodes.until(`${count} archive(s) on each node`, () =>
+      this.nodes.machines.every((machine) => exportFilesIn(machine, ARCHIVES_FOLDER).length === count),
     )
   }
 }
@@ -66,7 +66,7 @@ test("an archive has the caller's live rows and files as of the export, at every
   const summary = 'Exported 19 row(s) of 1 table(s), and 1 uploaded file(s)'
   assert.deepEqual(cluster.outcome(), ['completed', summary, `/v1/exports/ann/${id}`])
   cluster.rows('DELETE FROM notes')
-  for (const machine of cluster.machines) {
+  for (const machine of cluster.nodes.machines) {
     cluster.gateway = machine
     cluster.logIn('ann')
     const entries = cluster.unzip('ann', id)
@@ -116,14 +116,14 @@ test('only its user can list or download an export, and it goes with that user',
 
 test('an export survives the death of the leader while it runs, and a restart of all nodes', () => {
   const cluster = ExportCluster.withNotes()
-  const { leader } = cluster
+  const { leader } = cluster.nodes
   const id = cluster.start()
-  cluster.until('the first attempt', () => exportFilesIn(leader, ARCHIVES_FOLDER).length > 0)
+  cluster.nodes.until('the first attempt', () => exportFilesIn(leader, ARCHIVES_FOLDER).length > 0)
   leader.kill()
   assert.equal(cluster.outcome()[0], 'completed')
   const entries = cluster.unzip('ann', id)
-  for (const machine of cluster.machines) if (machine !== leader) machine.kill()
-  cluster.startAll()
+  for (const machine of cluster.nodes.machines) if (machine !== leader) machine.kill()
+  cluster.nodes.startAll()
   cluster.gateway = leader
   cluster.logIn('ann')
   assert.deepEqual(cluster.unzip('ann', id), entries)

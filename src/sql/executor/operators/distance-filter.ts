@@ -31,7 +31,8 @@ export interface DistanceKey {
 
 /** Null unless the sort reads one table, and nothing would miss the rows that a filter drops. */
 export function distanceKeyOf({ input, keys: [first] }: SortNode): DistanceKey | null {
-  if (!HAS_ROW_BYTE_ORDER || first === undefined || input.kind !== 'project' || input.input.kind !== 'scan') return null
+  if (!HAS_ROW_BYTE_ORDER || first === undefined || input.kind !== 'project' || input.input.kind !== 'scan')
+    return null
   if (input.items.some(({ expression }) => isVolatile(expression))) return null
   const key = input.items.find(({ column }) => column === first.expression.column)?.expression
   if (key?.kind !== 'call') return null
@@ -112,7 +113,10 @@ export class DistanceFilter {
       const b = stored[i + 1] as number
       const c = stored[i + 2] as number
       const d = stored[i + 3] as number
-      product += a * (loaded[i] as number) + b * (loaded[i + 1] as number) + (c * (loaded[i + 2] as number) + d * (loaded[i + 3] as number))
+      product +=
+        a * (loaded[i] as number) +
+        b * (loaded[i + 1] as number) +
+        (c * (loaded[i + 2] as number) + d * (loaded[i + 3] as number))
       square += a * a + b * b + (c * c + d * d)
     }
     for (; i < length; i++) {
