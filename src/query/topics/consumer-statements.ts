@@ -57,15 +57,21 @@ const consume: SchemaRunner<'consume'> = (host, call, statement, done) =>
     }),
   )
 
-const move: SchemaRunner<'ack' | 'reset consumer group'> = (host, call, statement, done) => {
-  const { kind, group, partition, offset } = statement
+const acknowledge: SchemaRunner<'ack'> = (host, call, statement, done) => {
   const consumption = open(host, call, statement.topic)
   const onMoved = answering(done, (committed: number) =>
-    answerOf(call, COLUMNS[kind], [
-      [consumption.name, group, partition, kind === 'ack' ? committed : offset],
-    ]),
+    answerOf(call, COLUMNS.ack, [[consumption.name, statement.group, statement.partition, committed]]),
   )
-  consumption.move(kind === 'ack' ? 'ack' : 'reset', statement, onMoved)
+  consumption.move('ack', statement, onMoved)
+}
+
+const reset: SchemaRunner<'reset consumer group'> = (host, call, statement, done) => {
+  const { kind, topic, group, partition, offset } = statement
+  const consumption = open(host, call, topic)
+  const onMoved = answering(done, () =>
+    answerOf(call, COLUMNS[kind], [[consumption.name, group, partition, offset]]),
+  )
+  consumption.move('reset', statement, onMoved)
 }
 
 const drop: SchemaRunner<'drop consumer group'> = (host, call, { topic, group, ifExists }, done) => {
@@ -79,7 +85,7 @@ const drop: SchemaRunner<'drop consumer group'> = (host, call, { topic, group, i
 
 export const consumerRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
   consume,
-  ack: (...args) => move(...args),
-  'reset consumer group': (...args) => move(...args),
+  ack: acknowledge,
+  'reset consumer group': reset,
   'drop consumer group': drop,
 }

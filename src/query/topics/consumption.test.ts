@@ -28,7 +28,7 @@ function setUp(seed = 1) {
     const node = must(machine.node, 'node')
     const call = { topic: 'x', options: () => optionsOf(machine, node) }
     const results: TopicResult<MessageBatch>[] = []
-    machine.sim.process.schedule(0, 'poll', () =>
+    machine.sim.process.defer(() =>
       node.topics.consume(call, { ...REQUEST, ...request }, waitMs, (result) => results.push(result)),
     )
     return () => {

@@ -53,7 +53,7 @@ test('Q20: messages survive a power loss, a Raft snapshot, FLUSHALL and a restor
   cluster.follower.crash()
   run(cluster, cluster.leader, 'CLEAR TOPIC feed')
   for (let first = 100; first < 400; first += 50) copyRows(cluster, first, 50)
-  cluster.run(cluster.leader, ['FLUSHALL'])
+  cluster.run(cluster.leader, ['flushall'])
   const expected = messagesOn(cluster, cluster.leader)
   assert.deepEqual(keysOf(expected), numbers(100, 300))
   for (const machine of cluster.machines) if (machine.node !== null) machine.crash()

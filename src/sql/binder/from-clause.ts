@@ -48,10 +48,8 @@ export interface BoundSource {
   readonly names: SourceNames
 }
 
-const TOPICS = 'use Redis pub/sub channels'
 /** KalamDB system tables that do not exist here, with a hint for each. */
 const ABSENT: ReadonlyMap<string, string> = new Map([
-  ['topic_offsets', TOPICS],
   ['server_logs', 'every node writes its log to standard output'],
   ['transactions', 'a transaction lasts for only one request'],
 ])

@@ -10,7 +10,7 @@ const ACCOUNTS =
   'set roles with CREATE USER or ALTER USER … SET ROLE, and grant access to keys with ACL SETUSER'
 const VIEWS = 'use CREATE VIEW, or fill a table with INSERT … SELECT'
 const CODE = 'implement the logic in your application'
-const TOPICS = 'use Redis pub/sub channels'
+const CHANNELS = 'use Redis pub/sub channels'
 const PLANS = 'plans are cached automatically; send the statement with parameters ($1, $2 …)'
 const TWO_PHASES = 'use COMMIT or ROLLBACK'
 const HOUSEKEEPING = 'the storage engine needs no manual maintenance'
@@ -80,9 +80,9 @@ const STATEMENTS: Hints = {
   call: CODE,
   do: CODE,
   'show consumer': 'query system.topic_offsets',
-  listen: TOPICS,
-  notify: TOPICS,
-  unlisten: TOPICS,
+  listen: CHANNELS,
+  notify: CHANNELS,
+  unlisten: CHANNELS,
   'restore database': 'use the command kvorum restore, which restores a backup into a new data directory',
   prepare: PLANS,
   execute: PLANS,
