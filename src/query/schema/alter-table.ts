@@ -94,14 +94,16 @@ export function alterTable(
   )
 }
 
-/** KalamDB's message for a statement that only creates a vector index; null for any other. */
+/** KalamDB's message for a statement that only creates or drops a vector index; null for any other. */
 function vectorIndexMessage(
   { namespace, name }: TableDefinition,
   [change, other]: readonly TableChange[],
 ): string | null {
-  if (change?.kind !== 'vector index' || change.metric === null || other !== undefined) return null
+  if (change?.kind !== 'vector index' || other !== undefined) return null
+  const column = `${namespace}.${name}.${change.column.text}`
+  if (change.metric === null) return `Vector index disabled on ${column}`
   const metric = change.metric.replace(/^./, (first) => first.toUpperCase())
-  return `Vector index enabled on ${namespace}.${name}.${change.column.text} (${metric})`
+  return `Vector index enabled on ${column} (${metric})`
 }
 
 /** The CASCADE of one action does not extend to the others. Throws SqlFailure. */

@@ -44,8 +44,14 @@ export function searchQuery(syntax: SearchSyntax, table: NamespaceMember): Query
     column(columnOf(table, key).name),
     plainCall(SCORES[metric], [column(name), vector], at),
   ])
-  const query = { ...nearest, limit: count ?? { kind: 'symbol', text: DEFAULT_COUNT, at } } as const
+  const query = { ...nearest, limit: count ?? defaultCount(at) }
   return fromTemplate(RESULT, { kind: 'query', query, isLateral: false, alias: 'nearest', columns: [], at })
+}
+
+/** Not a literal, because those are numbered within the caller's text. */
+function defaultCount(at: number): ExpressionSyntax {
+  const type = { name: 'bigint', parameters: [], isArray: false, at }
+  return { kind: 'cast', operand: { kind: 'symbol', text: DEFAULT_COUNT, at }, type, isTry: false, at }
 }
 
 /** Replaces the FROM clause of a query, and the first expressions of its select list. */

@@ -150,7 +150,8 @@ export function compileSort(node: SortNode, needed: Needed, compile: CompileNode
     *run(operator) {
       const { limit = Number.POSITIVE_INFINITY, offset = 0 } = counts === null ? {} : yield* counts(operator)
       const nearest = distance && limit < Number.POSITIVE_INFINITY ? new DistanceFilter(distance) : undefined
-      const rows = operator.open(input, undefined, nearest && { nearest })
+      // A small first batch gives the filter its bound early.
+      const rows = nearest ? operator.open(input, offset + limit + 1, { nearest }) : operator.open(input)
       // A bound that is a number has been computed from these expressions, so they are not NULL and do not fail.
       const onBound: OnBound = (bound, row) => {
         if (nearest === undefined || !query) return

@@ -7,7 +7,7 @@ import type { SqlType } from '../sql-type.ts'
 import { ELEMENT_EXTENT, type Value } from '../value.ts'
 import { labelOf } from './scalar-text.ts'
 
-/** Whether the type has a padded `character`, or a container or vector in a container. One level of quoting is cheap. */
+/** Whether the type has a padded `character`, or a nested container or vector. One level of quoting is cheap. */
 export function canGrow(type: SqlType, isNested = false): boolean {
   if (type.kind === 'array') return isNested || canGrow(type.element, true)
   if (type.kind === 'record') return isNested || type.fields.some((field) => canGrow(field.type, true))
