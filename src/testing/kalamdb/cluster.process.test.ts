@@ -134,6 +134,28 @@ kalamCase(125, 'a node catches up on schema changes, three times in a row', asyn
   }
 })
 
+kalamCase(132, 'each group consumes every message of a topic once', async (client) => {
+  await client.run(
+    CREATE,
+    ["CREATE TOPIC n.x; ALTER TOPIC n.x ADD SOURCE n.t ON INSERT WITH (payload = 'full')"],
+    insert(0, [0]),
+  )
+  await client.run(
+    ['CONSUME FROM n.x FROM EARLIEST LIMIT 1', /"insert"\]\],"row_count":1/],
+    insert(1, range(1, 19)),
+  )
+  const offsets = async (group: string, node: number, limit: number) => {
+    const rows = await client.rows(`CONSUME FROM n.x GROUP '${group}' FROM EARLIEST LIMIT ${limit}`, { node })
+    return rows.map((row) => Number(row[2]))
+  }
+  const shared = await Promise.all([offsets('one', 1, 10), offsets('one', 2, 10)])
+  assert.deepEqual(
+    shared.flat().sort((a, b) => a - b),
+    range(0, 19),
+  )
+  assert.deepEqual(await offsets('two', 0, 100), range(0, 19))
+})
+
 test('case 126: two nodes keep writing while the third is cut off, and it catches up', async (t) => {
   if (!(await hasNamespaces())) return t.skip('network namespaces need Linux, iproute2 and root')
   return withClusterOnHosts({}, async (cluster, hosts) => {

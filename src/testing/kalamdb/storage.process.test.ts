@@ -1,12 +1,16 @@
 /** KalamDB's cases for flushes, storages and backups. Each has its own table name, and so its own directory. */
 import assert from 'node:assert/strict'
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { after } from 'node:test'
 import { askDuckDb } from '../duckdb.ts'
+import { makeTemporaryFolder } from '../processes/temporary-folder.ts'
 import { until } from '../processes/wait.ts'
 import { type CaseClient, type CaseStep, casesOn, DENIED, OK, range } from './case-runner.ts'
 
-const kalamCase = casesOn({ size: 1 })
+const backups = await makeTemporaryFolder('backups')
+const kalamCase = casesOn({ size: 1, flags: { 'backup-root': backups } })
+after(() => rmSync(backups, { recursive: true }))
 
 const create = (table: string, options = ''): CaseStep => [
   `CREATE TABLE n.${table} (id INT PRIMARY KEY, v INT) ${options}`,
@@ -183,4 +187,13 @@ kalamCase(130, 'storages are listed, created and dropped', async (client) => {
     create('t130', "WITH (STORAGE_ID = 's130')"),
     ['DROP STORAGE s130', /^400 .*still using it/],
   )
+})
+kalamCase(133, 'an administrator backs up the database to a directory', async (client) => {
+  const directory = join(backups, 'monday')
+  await client.run(
+    ["KILL JOB 'x'", DENIED, { as: 'alice' }],
+    [`BACKUP DATABASE TO '${backups}/../monday'`, /^400 .*Invalid backup path/],
+  )
+  assert.match(await client.job(`BACKUP DATABASE TO '${directory}'`), /^BK-/)
+  assert.notDeepEqual(readdirSync(directory), [])
 })
