@@ -32,6 +32,7 @@ import { pubSubThroughKills } from './scenarios/pubsub.ts'
 import { leaving } from './scenarios/shutdown.ts'
 import { sqlMajority } from './scenarios/sql-cluster.ts'
 import { stalls } from './scenarios/stall.ts'
+import { topicFailover } from './scenarios/topic-failover.ts'
 import { upgrade } from './scenarios/upgrade.ts'
 import { watches } from './scenarios/watches.ts'
 
@@ -79,6 +80,7 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   disasters: ({ clients }) => disasters({ writers: Math.ceil(clients / 4), everySeconds: 10 }),
   members: ({ clients }) => members({ writes: 100_000, clients }),
   pubsub: ({ rounds }) => pubSubThroughKills({ rounds, messages: 50 }),
+  topics: ({ rounds }) => topicFailover({ kills: rounds, changes: 2_000, seed: Date.now() % 1e6 }),
   leaving: ({ rounds }) => leaving({ rounds, pipeline: 1_000, connections: 16 }),
   watches: ({ rounds }) => withCluster({}, (cluster) => watches(cluster, { rounds, writesPerRound: 1_000 })),
   connections: () => connections({ idle: 10_000, deaf: 10, slow: 10 }),
