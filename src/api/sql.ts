@@ -1,6 +1,6 @@
 /** The SQL API for frontends: requests, results and errors. It is frozen, like execute.ts. */
 
-import type { ErrorCode } from '../protocol/errors.ts'
+import { type ErrorCode, errors } from '../protocol/errors.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'
 import type { Dialect } from '../sql/environment.ts'
 import type { ErrorReport } from '../sql/errors/error-report.ts'
@@ -121,6 +121,10 @@ export function clusterError(code: ErrorCode, detail = ''): StatementError {
 
 /** What a failed request left behind. `partial`: some changes are committed, and the rest took no effect. */
 export type RequestEffect = 'none' | 'unknown' | 'applied' | 'partial'
+
+export function effectOfError(error: StatementError): RequestEffect {
+  return error.effect ?? (error.kind === 'sql' ? 'none' : errors[error.code].effect)
+}
 
 export interface SqlRunResult {
   /** The results of the executed statements, in order. */

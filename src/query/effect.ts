@@ -1,7 +1,6 @@
 /** Statement effects: whether a statement, or a request that failed, has changed anything (R16). */
 
 import type { RequestEffect, StatementError, StatementResult } from '../api/sql.ts'
-import { errors } from '../protocol/errors.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import { effectsOf, type QueryEffects, writesInWith } from '../sql/parser/walk.ts'
@@ -63,10 +62,6 @@ export function hasChanged(step: readonly ParsedStatement[], results: readonly S
   if (!mayChange(step)) return false
   if (results.some((result) => result.kind === 'changed' && result.count > 0)) return true
   return step.some(isDdl) || step.some(hasWritingWith)
-}
-
-export function effectOfError(error: StatementError): RequestEffect {
-  return error.effect ?? (error.kind === 'sql' ? 'none' : errors[error.code].effect)
 }
 
 /** The effect of a request whose last executed step had the effect `own`. */

@@ -5,8 +5,15 @@
  */
 
 import type { ExecuteOptions } from '../api/execute.ts'
-import type { RequestEffect, SqlRequest, SqlRunResult, StatementError, StatementResult } from '../api/sql.ts'
-import { clusterError } from '../api/sql.ts'
+import {
+  clusterError,
+  effectOfError,
+  type RequestEffect,
+  type SqlRequest,
+  type SqlRunResult,
+  type StatementError,
+  type StatementResult,
+} from '../api/sql.ts'
 import { encodeNote } from '../engine/accounts/audit.ts'
 import type { TablesView } from '../engine/tables/tables.ts'
 import { assert } from '../lib/assert.ts'
@@ -21,7 +28,6 @@ import { type Actor, actorOf, isUnchanged } from './actor.ts'
 import { authorizeStatement, checkOwned, redactFailure } from './authorization.ts'
 import {
   atStatement,
-  effectOfError,
   effectOfRequest,
   hasChanged,
   hasWritingWith,

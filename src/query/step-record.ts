@@ -13,7 +13,13 @@
  */
 
 import type { ExecuteOptions } from '../api/execute.ts'
-import type { ResultColumn, RowSink, SqlRequest, StatementError } from '../api/sql.ts'
+import {
+  effectOfError,
+  type ResultColumn,
+  type RowSink,
+  type SqlRequest,
+  type StatementError,
+} from '../api/sql.ts'
 import { recallCommand, rememberCommand } from '../engine/kv/once-command.ts'
 import { RESULTS_LEVEL } from '../engine/level.ts'
 import type { Command } from '../protocol/commands.ts'
@@ -25,7 +31,7 @@ import { errorCodeReply, isErrorReply, OK_REPLY } from '../protocol/reply.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import { encodeResultsReply, wholeResultsReply } from '../sql/write-plan/results-reply.ts'
-import { effectOfError, isDdl, isSchemaChange } from './effect.ts'
+import { isDdl, isSchemaChange } from './effect.ts'
 import { type QueryHost, refusedWith, type StepOutcome } from './host.ts'
 import { encodeMemo, type MemoEntry } from './memo.ts'
 import { jobOf } from './schema/runner.ts'

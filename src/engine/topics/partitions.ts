@@ -1,5 +1,5 @@
 /**
- * Topic partitions: append-only logs of messages. Offsets start at 0, have no gaps and are never reused, so the
+ * Topic partitions (Q20): append-only logs of messages. Offsets start at 0, have no gaps and are never reused, so the
  * messages of a partition are exactly those from `first` to `next - 1`.
  */
 

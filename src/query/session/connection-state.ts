@@ -1,7 +1,7 @@
 /** ConnectionState: what the runs of one PostgreSQL connection share. */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
-import type { SqlRequest } from '../../api/sql.ts'
+import { effectOfError, type SqlRequest } from '../../api/sql.ts'
 import type { RunOutput, SqlConnectionOptions } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import { type SqlEnvironment, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
@@ -9,7 +9,7 @@ import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
-import { effectOfError, errorOf } from '../effect.ts'
+import { errorOf } from '../effect.ts'
 import type { QueryHost, RunStatement } from '../host.ts'
 import { ENDS, parseMessage, type RequestStatement } from '../parse-request.ts'
 import { type AnswerCallback, RequestRun } from '../request-run.ts'

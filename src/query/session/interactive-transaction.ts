@@ -5,12 +5,13 @@
 
 import type { BackendActivity, BackendKey } from '../../api/backends.ts'
 import type { ExecuteOptions, Session } from '../../api/execute.ts'
-import type {
-  InteractiveClient,
-  SqlRequest,
-  SqlRunResult,
-  StatementError,
-  StatementResult,
+import {
+  effectOfError,
+  type InteractiveClient,
+  type SqlRequest,
+  type SqlRunResult,
+  type StatementError,
+  type StatementResult,
 } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import { TRANSACTION_LEASE_MS } from '../../protocol/transaction-lease.ts'
@@ -18,7 +19,7 @@ import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import { actorOf } from '../actor.ts'
-import { effectOfError, errorOf } from '../effect.ts'
+import { errorOf } from '../effect.ts'
 import type { RunStatement } from '../host.ts'
 import { ENDS, type RequestStatement } from '../parse-request.ts'
 import { type AnswerCallback, RequestRun } from '../request-run.ts'

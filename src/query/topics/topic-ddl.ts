@@ -3,7 +3,7 @@
 import { limits } from '../../protocol/limits.ts'
 import { TOPICS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { SourceName, TopicChange } from '../../sql/parser/topics.ts'
+import type { TopicChange, TopicSourceName } from '../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
 import type { TopicDefinition, TopicSource } from '../../sql/schema/objects.ts'
@@ -159,12 +159,12 @@ function addSource(
 function sourceTable(
   call: StatementCall,
   { namespace }: TopicDefinition,
-  { table }: SourceName,
+  { table }: TopicSourceName,
 ): TableDefinition {
   return tableOf({ ...call, namespace }, table)
 }
 
-function sourceText({ namespace, name }: TableDefinition, { op }: SourceName): string {
+function sourceText({ namespace, name }: TableDefinition, { op }: TopicSourceName): string {
   return `${namespace}.${name} ON ${op.charAt(0).toUpperCase()}${op.slice(1)}`
 }
 

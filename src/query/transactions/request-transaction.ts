@@ -7,7 +7,7 @@
  */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
-import type { RowSink, StatementError, StatementResult } from '../../api/sql.ts'
+import { effectOfError, type RowSink, type StatementError, type StatementResult } from '../../api/sql.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -15,7 +15,7 @@ import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
 import { type Actor, actorOf, isUnchanged } from '../actor.ts'
 import { mayWrite } from '../authorization.ts'
-import { atStatement, effectOfError, isDdl, outcomeOfThrown } from '../effect.ts'
+import { atStatement, isDdl, outcomeOfThrown } from '../effect.ts'
 import { failed, type QueryHost, refusedWith, type StatementCall, type StepOutcome } from '../host.ts'
 import type { RequestStatement } from '../parse-request.ts'
 import type { SqlReads } from '../reads/reads.ts'

@@ -3,9 +3,9 @@
  * batch by batch, in their order. It needs no table lock and no copy. An error says how many rows were committed.
  */
 
+import { effectOfError } from '../../api/sql.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { WritePlan } from '../../sql/write-plan/write-plan.ts'
-import { effectOfError } from '../effect.ts'
 import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
 import { isSizeError } from './large-write.ts'
 import { sendWritePlans } from './send.ts'

@@ -21,7 +21,6 @@ import type {
   WriteSyntax,
 } from './query-syntax.ts'
 import type { SessionSyntax, SettingChange } from './session-syntax.ts'
-import type { TopicStatementSyntax } from './topics.ts'
 
 /** An expression that a definition keeps, with its source text. */
 export interface WrittenExpression {
@@ -38,6 +37,33 @@ export interface OptionSyntax extends Positioned {
   readonly name: string
   readonly value: string
 }
+
+export interface TopicSourceName {
+  readonly table: QualifiedName
+  readonly op: 'insert' | 'update' | 'delete'
+}
+
+export type TopicChange =
+  | (TopicSourceName & {
+      readonly kind: 'add source'
+      readonly filter: WrittenExpression | null
+      readonly options: readonly OptionSyntax[]
+    })
+  | (TopicSourceName & { readonly kind: 'drop source' })
+  | { readonly kind: 'set retention'; readonly options: readonly OptionSyntax[] }
+  | { readonly kind: 'clear retention' }
+
+export type TopicStatementSyntax = { readonly name: QualifiedName; readonly at: number } & (
+  | {
+      readonly kind: 'create topic'
+      readonly ifNotExists: boolean
+      readonly partitions: number
+      readonly options: readonly OptionSyntax[]
+    }
+  | { readonly kind: 'alter topic'; readonly change: TopicChange }
+  | { readonly kind: 'clear topic' }
+  | { readonly kind: 'drop topic'; readonly ifExists: boolean }
+)
 
 export interface ColumnSyntax extends Positioned {
   readonly name: Name

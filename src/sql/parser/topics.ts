@@ -1,37 +1,10 @@
-/** Grammar and syntax tree of CREATE, ALTER, CLEAR and DROP TOPIC. */
+/** Grammar of CREATE, ALTER, CLEAR and DROP TOPIC. */
 
 import { parseWritten } from './indexes.ts'
 import { parseOptions } from './options.ts'
 import type { QualifiedName } from './query-syntax.ts'
-import type { OptionSyntax, WrittenExpression } from './syntax.ts'
+import type { OptionSyntax, TopicChange, TopicSourceName, TopicStatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
-
-export interface SourceName {
-  readonly table: QualifiedName
-  readonly op: 'insert' | 'update' | 'delete'
-}
-
-export type TopicChange =
-  | (SourceName & {
-      readonly kind: 'add source'
-      readonly filter: WrittenExpression | null
-      readonly options: readonly OptionSyntax[]
-    })
-  | (SourceName & { readonly kind: 'drop source' })
-  | { readonly kind: 'set retention'; readonly options: readonly OptionSyntax[] }
-  | { readonly kind: 'clear retention' }
-
-export type TopicStatementSyntax = { readonly name: QualifiedName; readonly at: number } & (
-  | {
-      readonly kind: 'create topic'
-      readonly ifNotExists: boolean
-      readonly partitions: number
-      readonly options: readonly OptionSyntax[]
-    }
-  | { readonly kind: 'alter topic'; readonly change: TopicChange }
-  | { readonly kind: 'clear topic' }
-  | { readonly kind: 'drop topic'; readonly ifExists: boolean }
-)
 
 /** Returns null if another statement follows. */
 export function parseTopicStatement(reader: TokenReader): TopicStatementSyntax | null {
@@ -64,10 +37,10 @@ function parseChange(reader: TokenReader): TopicChange {
   return reader.fail('ADD SOURCE, DROP SOURCE, SET RETENTION WITH or CLEAR RETENTION is expected')
 }
 
-function parseSourceName(reader: TokenReader): SourceName {
+function parseSourceName(reader: TokenReader): TopicSourceName {
   const table = reader.qualified()
   reader.expect('on')
-  return { table, op: reader.expectOne(['insert', 'update', 'delete']) as SourceName['op'] }
+  return { table, op: reader.expectOne(['insert', 'update', 'delete']) as TopicSourceName['op'] }
 }
 
 function parseWithOptions(reader: TokenReader): readonly OptionSyntax[] {

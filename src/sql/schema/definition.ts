@@ -7,13 +7,15 @@
  */
 
 import type { Dialect } from '../environment.ts'
-import type { Expression } from '../expression/expression.ts'
 import type { KeyAction, KeyTiming } from '../parser/foreign-keys.ts'
 import type { VectorMetric } from '../parser/query-syntax.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
+import type { SourceReference, StoredExpression } from './definition-parts.ts'
 import type { Named } from './name-match.ts'
-import type { DatabaseDefinition, Dependency, SchemaObject, TopicDefinition } from './objects.ts'
+import type { DatabaseDefinition, SchemaObject, TopicDefinition } from './objects.ts'
+
+export type { SourceReference, StoredExpression }
 
 interface Described extends Named {
   readonly comment?: string
@@ -37,27 +39,6 @@ export interface NamespaceDefinition extends Numbered {
   readonly isPlain: boolean
   /** For `default`, which always exists: DROP SCHEMA public has emptied it, and it no longer stands for `public`. */
   readonly isDropped?: boolean
-}
-
-/** An expression in a definition, with the values that it refers to. */
-export interface StoredExpression {
-  readonly expression: Expression
-  readonly values: readonly Value[]
-  /** The expression as SQL text, for the catalogs. */
-  readonly source?: string
-  /** What the names in `source` meant when it was written (source-text.ts). From cluster version 13 on. */
-  readonly references?: readonly SourceReference[]
-  /** The sequences and enums that it refers to. */
-  readonly dependsOn?: readonly Dependency[]
-}
-
-/** A token that names a column, or names an enum or a sequence, or is a string with labels of an enum. */
-export interface SourceReference {
-  readonly at: number
-  readonly column?: number
-  readonly oid?: number
-  /** The type of the string, with only the labels that it contains. */
-  readonly type?: SqlType
 }
 
 export interface ColumnDefinition extends Described {

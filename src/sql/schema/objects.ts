@@ -5,15 +5,10 @@
 
 import type { Dialect } from '../environment.ts'
 import type { EnumType, SqlType } from '../types/sql-type.ts'
-import type { StoredExpression } from './definition.ts'
+import type { Dependency, StoredExpression } from './definition-parts.ts'
 import type { Named } from './name-match.ts'
 
-/** What a definition needs in order to stay valid. */
-export interface Dependency {
-  readonly oid: number
-  /** The id of a column of that table, or 0 for the object as a whole. */
-  readonly column: number
-}
+export type { Dependency }
 
 interface ObjectBase {
   /** The gateway node takes it from `Catalogue.nextOid`. */

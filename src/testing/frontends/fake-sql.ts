@@ -1,14 +1,14 @@
 /** Fake SQL executor for frontend tests: records requests and returns the responses that the test supplies. */
 import type { ExecuteOptions } from '../../api/execute.ts'
-import type {
-  ResultColumn,
-  RowSink,
-  SqlExecutor,
-  SqlRequest,
-  SqlRunResult,
-  StatementResult,
+import {
+  effectOfError,
+  type ResultColumn,
+  type RowSink,
+  type SqlExecutor,
+  type SqlRequest,
+  type SqlRunResult,
+  type StatementResult,
 } from '../../api/sql.ts'
-import { effectOfError } from '../../query/effect.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 

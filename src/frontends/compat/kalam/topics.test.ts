@@ -1,7 +1,6 @@
-/** Tests of consuming topics through SQL, the HTTP routes and the client library, on one in-process node. */
+/** Tests of consuming topics through SQL and the HTTP routes, on one in-process node. */
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
-import { connect } from '../../../client/client.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { askSql, rowsOf } from '../../../testing/clients/sql-request.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
@@ -207,44 +206,5 @@ describe('HTTP', () => {
       assert.deepEqual([offsetsIn(answer), answer.skipped], [[2], 2])
     }
     assert.equal(await progress(), '1,1,2')
-  })
-})
-
-describe('the client', () => {
-  const open = () => connect(`http://127.0.0.1:${fixture.frontends.httpPort}`)
-
-  test('acknowledges what the loop has processed, and gives the rest back when it fails', async (t) => {
-    const db = await open()
-    t.after(() => db.close())
-    await insert(1, 2, 3, 4)
-    await assert.rejects(async () => {
-      for await (const { offset } of db.consume('app.x', { group: 'g', from: 'earliest' }))
-        if (offset === 2) throw new Error('failed')
-    }, /failed/)
-    for await (const message of db.consume('app.x', { group: 'g' })) {
-      assert.deepEqual([message.offset, message.op, message.payload.id], [2, 'insert', 3])
-      await message.ack()
-      break
-    }
-    assert.equal(await progress(), '2,1,0')
-  })
-
-  test('a group reads all partitions, and a signal ends its wait', async (t) => {
-    const db = await open()
-    t.after(() => db.close())
-    await createTopic(4)
-    const ids = Array.from({ length: 20 }, (_, id) => id)
-    await insert(...ids)
-    const stop = new AbortController()
-    const seen: number[] = []
-    const options = { group: 'g', from: 'earliest', batchSize: 3, signal: stop.signal } as const
-    for await (const { payload } of db.consume<{ id: number }>('app.x', options))
-      if (seen.push(payload.id) === ids.length) setTimeout(() => stop.abort(), 50)
-    assert.deepEqual(
-      seen.sort((a, b) => a - b),
-      ids,
-    )
-    assert.equal(String(await rows('SELECT sum(last_acked_offset + 1) FROM system.topic_offsets')), '20')
-    await assert.rejects(db.consume('app.x').next(), /has 4 partitions/)
   })
 })

@@ -1,9 +1,10 @@
 /** POST /v1/api/topics/*: the routes that consume topics, in KalamDB's protocol. */
+
 import type { FastifyInstance } from 'fastify'
+import { effectOfError } from '../../../api/sql.ts'
 import type { ConsumeRequest, LongPoll, MessageBatch, TopicCall, TopicDone } from '../../../api/topics.ts'
 import { exactNumber, isJsonObject } from '../../../lib/exact-json.ts'
 import { limits } from '../../../protocol/limits.ts'
-import { effectOfError } from '../../../query/effect.ts'
 import type { FrontendContext } from '../../context.ts'
 import { type HttpCall, type HttpCalls, takeRawBodies } from '../../http/call.ts'
 import type { CallReply } from '../../http/exchange.ts'

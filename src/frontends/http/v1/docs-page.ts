@@ -1,5 +1,7 @@
 /** /docs: a self-contained page of the routes and errors. It has no script, and its policy allows none. */
+
 import { type ErrorCode, errorMeaning, errors } from '../../../protocol/errors.ts'
+import { topicOperations } from '../../compat/kalam/topics-description.ts'
 import { sqlOperations } from '../sql/description.ts'
 import type { ApiRoute, RouteDoc } from './api.ts'
 
@@ -18,7 +20,7 @@ export function docsPage(routes: readonly ApiRoute[]): string {
     'Kvorum HTTP API',
     `<p>You can send any request to any node. The OpenAPI document is at <a href="/openapi.json">/openapi.json</a>.</p>
 ${routeSections(routes, (route) => `<p>Errors: ${refusals(route)}.</p>`)}
-${routeSections(sqlOperations)}
+${routeSections([...sqlOperations, ...topicOperations])}
 <h2 id="errors">Errors</h2>
 <p>Errors are returned as <code>application/problem+json</code> (RFC 9457).
 <em>Effect</em> shows whether the request took effect.</p>

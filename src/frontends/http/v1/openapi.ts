@@ -1,5 +1,7 @@
 /** Generates the OpenAPI 3.1 document of the native API from the route table and the error table. */
+
 import { type ErrorCode, errors } from '../../../protocol/errors.ts'
+import { topicOperations } from '../../compat/kalam/topics-description.ts'
 import { PROBLEM_TYPE } from '../problem.ts'
 import { sqlOperations, sqlSchemas } from '../sql/description.ts'
 import type { ApiContent, ApiParameter, ApiRoute, JsonSchema, RouteDoc } from './api.ts'
@@ -27,8 +29,9 @@ const EXECUTED: readonly ErrorCode[] = ['NO_LEADER', 'NO_QUORUM', 'NOT_READY', '
 const READ: readonly ErrorCode[] = [...EXECUTED, 'BEHIND']
 const CHANGED: readonly ErrorCode[] = [...EXECUTED, 'CROSS_SITE', 'UNKNOWN_OUTCOME']
 
-/** Builds the document. It includes the SQL route, which has its own error format. */
+/** Builds the document. It includes the routes of SQL and topics, which have their own error formats. */
 export function openApiOf(routes: readonly ApiRoute[], version: string): Record<string, unknown> {
+  const others = [...sqlOperations, ...topicOperations]
   return {
     openapi: '3.1.0',
     info: {
@@ -39,8 +42,8 @@ export function openApiOf(routes: readonly ApiRoute[], version: string): Record<
     },
     servers: [{ url: '/', description: 'This node.' }],
     security: [{}, { bearer: [] }, { basic: [] }],
-    tags: [...new Set([...routes, ...sqlOperations].map((route) => route.tag))].map((name) => ({ name })),
-    paths: { ...pathsOf(routes, (route) => problems(codesOf(route))), ...pathsOf(sqlOperations) },
+    tags: [...new Set([...routes, ...others].map((route) => route.tag))].map((name) => ({ name })),
+    paths: { ...pathsOf(routes, (route) => problems(codesOf(route))), ...pathsOf(others) },
     components: { schemas: { ...schemas, ...sqlSchemas }, securitySchemes },
   }
 }

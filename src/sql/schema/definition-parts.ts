@@ -1,0 +1,33 @@
+/** The parts that the definitions of tables and of other schema objects have in common. */
+
+import type { Expression } from '../expression/expression.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import type { Value } from '../types/value.ts'
+
+/** What a definition needs in order to stay valid. */
+export interface Dependency {
+  readonly oid: number
+  /** The id of a column of that table, or 0 for the object as a whole. */
+  readonly column: number
+}
+
+/** An expression in a definition, with the values that it refers to. */
+export interface StoredExpression {
+  readonly expression: Expression
+  readonly values: readonly Value[]
+  /** The expression as SQL text, for the catalogs. */
+  readonly source?: string
+  /** What the names in `source` meant when it was written (source-text.ts). From cluster version 13 on. */
+  readonly references?: readonly SourceReference[]
+  /** The sequences and enums that it refers to. */
+  readonly dependsOn?: readonly Dependency[]
+}
+
+/** A token that names a column, or names an enum or a sequence, or is a string with labels of an enum. */
+export interface SourceReference {
+  readonly at: number
+  readonly column?: number
+  readonly oid?: number
+  /** The type of the string, with only the labels that it contains. */
+  readonly type?: SqlType
+}
