@@ -38,7 +38,7 @@ describe('BACKUP DATABASE', () => {
         machine.sim.disk.mount(machine.sim.process).makeFolder(BACKUP_ROOT, () => answer(true)),
       )
     for (let i = 0; i < 40; i++)
-      cluster.run(cluster.leader, ['SET', `key ${i}`, cluster.world.random.bytes(20_000).toString('hex')])
+      cluster.run(cluster.leader, ['set', `key ${i}`, cluster.world.random.bytes(20_000).toString('hex')])
     const { state, message } = ended(begin(`${BACKUP_ROOT}/a/b/`))
     const { leader } = cluster
     const where = `Wrote backup ${backupsIn(leader, 'a/b')} to ${BACKUP_ROOT}/a/b on ${leader.name}`

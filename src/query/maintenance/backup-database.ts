@@ -4,6 +4,7 @@ import { type BackupParameters, namesBelow } from '../../api/backup-root.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { jobId } from '../../engine/tables/parquet/definitions.ts'
 import { limits } from '../../protocol/limits.ts'
+import { integerOf } from '../../protocol/reply-elements.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { errorOfResult } from '../command-error.ts'
 import { failed } from '../host.ts'
@@ -19,7 +20,7 @@ export const backupDatabase: SchemaRunner<'backup database'> = (host, call, { pa
   host.group.execute({ spec: internalCommands.beginTask, database: 0, args }, call.options, (result) => {
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
-    const number = Number(result.reply.toString('latin1', 1))
+    const number = integerOf(result.reply)
     if (number === 0) return done(failed(new SqlFailure('TOO_MANY_BACKUPS', [`${limits.sqlTasks}`], at)))
     done(messageResult(`Database backup started to '${path}'. Job ID: ${jobId({ kind: 'backup', number })}`))
   })

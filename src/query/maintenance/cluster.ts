@@ -5,7 +5,7 @@
 
 import type { ResultColumn } from '../../api/sql.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
-import type { ClusterAction } from '../../sql/parser/maintenance.ts'
+import type { ClusterAction } from '../../sql/parser/cluster-syntax.ts'
 import { type QueryHost, refusedWith } from '../host.ts'
 import type { SchemaRunner } from '../schema/runner.ts'
 import { GROUP_NAME } from '../system/node-tables.ts'

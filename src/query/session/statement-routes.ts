@@ -55,7 +55,7 @@ const OUTSIDE_TRANSACTION: ReadonlySet<string> = new Set([
 ])
 const IN_TRANSACTION: ReadonlySet<string> = new Set(['notify', 'do', 'call function', 'copy from'])
 const IMMEDIATE =
-  /^((create|alter|drop) (user|storage|database)|flush|compact|backup database|cluster|kill .*|consume|ack|.* consumer group)$/
+  /^((create|alter|drop) (user|storage|database)|flush|compact|backup database|export user data|cluster|kill .*|consume|ack|.* consumer group)$/
 
 export function isOutsideTransaction(statement: StatementSyntax): boolean {
   return statement.kind === 'session'
@@ -82,7 +82,7 @@ export function checkUndoable(parsed: ParsedStatement): void {
   if ('isConcurrent' in parsed.statement)
     throw new SqlFailure('BLOCK_FORBIDDEN', [`${commandOf(parsed)} CONCURRENTLY`])
   if (!IMMEDIATE.test(kind)) return
-  if (kind.endsWith('database')) throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
+  if (/^(create|alter|drop) database$/.test(kind)) throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
   throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} inside a transaction`, 'send it by itself'])
 }
 

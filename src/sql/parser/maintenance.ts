@@ -1,15 +1,10 @@
 /** Grammar of KalamDB's BACKUP DATABASE and CLUSTER statements. */
 
+import type { ClusterAction } from './cluster-syntax.ts'
 import { INTEGER, TEXT } from './lexer.ts'
 import type { StatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 import { PG_KALAM } from './unsupported.ts'
-
-export type ClusterAction =
-  | { readonly name: 'snapshot' | 'trigger-election' | 'stepdown' | 'rebalance' | 'clear' }
-  | { readonly name: 'purge'; readonly upto: number }
-  /** KalamDB's numeric node id, or a member's name. */
-  | { readonly name: 'transfer-leader'; readonly node: number | string }
 
 /** Unsupported CLUSTER statements, each with a hint. */
 const REFUSED: ReadonlyMap<string, string> = new Map([

@@ -70,8 +70,8 @@ test('password rules hold on every path, from the start of the node that has the
       'enforce-password-complexity': 'true',
     }
     Object.assign(node.options.flags, rules)
+    await node.kill()
     await node.restart()
-    await node.ready()
 
     for (const [password, problem] of [
       ['Ab1!ééé', /at least 8 characters/],

@@ -19,7 +19,7 @@ export const beginTask = internalCommand(88, 'internal|task', {
   syntax: 'kind:string parameters:string',
   does: 'write',
   level: MAINTENANCE_LEVEL,
-  summary: 'Queues a backup or an export of user data.',
+  summary: 'Queues a job that belongs to no table, such as a backup.',
   execute: ({ tables: { parquet }, stampMs }, args) => {
     const [kind, parameters] = args.map(String) as [TaskKind, string]
     const unfinished = parquet.tasks(kind)

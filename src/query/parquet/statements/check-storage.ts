@@ -3,22 +3,22 @@
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { Value } from '../../../sql/types/value.ts'
 import type { SchemaRunner } from '../../schema/runner.ts'
-import { columnsOf } from './result-columns.ts'
+import { answerRows, columnsOf } from '../../system/small-answer.ts'
 import { filesOf } from './storages.ts'
 
-const COLUMNS = columnsOf([
-  ['storage_id', 'text'],
-  ['status', 'text'],
-  ['readable', 'boolean'],
-  ['writable', 'boolean'],
-  ['listable', 'boolean'],
-  ['deletable', 'boolean'],
-  ['latency_ms', 'bigint'],
-  ['total_bytes', 'bigint'],
-  ['used_bytes', 'bigint'],
-  ['error', 'text'],
-  ['tested_at', 'timestamp'],
-])
+const COLUMNS = columnsOf({
+  storage_id: 'text?',
+  status: 'text?',
+  readable: 'boolean?',
+  writable: 'boolean?',
+  listable: 'boolean?',
+  deletable: 'boolean?',
+  latency_ms: 'bigint?',
+  total_bytes: 'bigint?',
+  used_bytes: 'bigint?',
+  error: 'text?',
+  tested_at: 'timestamp?',
+})
 
 export const checkStorage: SchemaRunner<'check storage'> = (host, call, { storage: name, at }, done) => {
   const storage = host.group.state.tables.parquet.storage(name)
@@ -49,8 +49,6 @@ export const checkStorage: SchemaRunner<'check storage'> = (host, call, { storag
         error?.message ?? null,
         testedAt,
       ]
-      const sink = call.rows(COLUMNS)
-      sink.add(row)
-      done({ kind: 'result', result: { kind: 'rows', columns: COLUMNS, sink, count: 1 } })
+      done(answerRows(call, COLUMNS, [row]))
     })
 }

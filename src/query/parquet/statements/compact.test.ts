@@ -37,7 +37,9 @@ describe('STORAGE COMPACT', () => {
     cluster.until('the job to run', () => leader.node?.engine.tables.parquet.nextFlush?.state === 'running')
     leader.crash()
     cluster.startAll()
-    assert.deepEqual(outcomeOf(merging), completed('Wrote 2 row(s) to 1 file(s)'))
+    // The two deletions that no flush had exported remain as markers, until the next compaction.
+    assert.deepEqual(outcomeOf(merging), completed('Wrote 4 row(s) to 1 file(s)'))
+    assert.deepEqual(outcomeOf(run('STORAGE COMPACT TABLE items')), completed('Wrote 2 row(s) to 1 file(s)'))
     const merged = filesIn('app/items')
     assert.equal(merged.length, 1)
     for (const machine of cluster.machines)

@@ -11,15 +11,15 @@ import { errorOfResult } from '../../command-error.ts'
 import { failed, refusedWith } from '../../host.ts'
 import { messageResult, type SchemaRunner } from '../../schema/runner.ts'
 import { timestampOf } from '../../system/system-row.ts'
-import { columnsOf } from '../statements/result-columns.ts'
+import { answerRows, columnsOf } from '../../system/small-answer.ts'
 
-const EXPORT_COLUMNS = columnsOf([
-  ['job_id', 'text'],
-  ['status', 'text'],
-  ['created_at', 'timestamp'],
-  ['message', 'text'],
-  ['download_url', 'text'],
-])
+const EXPORT_COLUMNS = columnsOf({
+  job_id: 'text',
+  status: 'text',
+  created_at: 'timestamp',
+  message: 'text',
+  download_url: 'text',
+})
 
 export const exportUserData: SchemaRunner<'export user data'> = (host, call, { at }, done) => {
   if (call.environment.clusterVersion < MAINTENANCE_LEVEL) return done(refusedWith('UPGRADING'))
@@ -46,11 +46,10 @@ export const showExport: SchemaRunner<'show export'> = (host, call, _statement, 
   host.group.readBarrier(call.options, (code) => {
     if (code !== null) return done(refusedWith(code))
     const own = host.group.state.tables.parquet.userExports.filter((job) => job.owner === owner).reverse()
-    const sink = call.rows(EXPORT_COLUMNS)
-    for (const job of own) {
+    const rows = own.map((job) => {
       const url = job.archive === null ? '' : `/v1/exports/${encodeURIComponent(user)}/${jobId(job)}`
-      sink.add([jobId(job), job.state, timestampOf(host, job.createdMs), job.message, url])
-    }
-    done({ kind: 'result', result: { kind: 'rows', columns: EXPORT_COLUMNS, sink, count: own.length } })
+      return [jobId(job), job.state, timestampOf(host, job.createdMs), job.message, url]
+    })
+    done(answerRows(call, EXPORT_COLUMNS, rows))
   })
 }

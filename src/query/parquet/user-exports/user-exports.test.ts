@@ -107,7 +107,7 @@ test('only its user can list or download an export, and it goes with that user',
   assert.deepEqual([cluster.rows('SHOW EXPORT'), cluster.openExport('ann', id)], [[], 'EXPORT_NOT_FOUND'])
   const empty = cluster.start()
   cluster.outcome()
-  assert.deepEqual(cluster.unzip('ann', empty), {})
+  assert.deepEqual(Object.keys(cluster.unzip('ann', empty)), [])
   cluster.untilArchives(2)
   cluster.logIn('')
   cluster.rows('DROP USER ann PURGE')
