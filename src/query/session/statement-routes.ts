@@ -82,7 +82,8 @@ export function checkUndoable(parsed: ParsedStatement): void {
   if ('isConcurrent' in parsed.statement)
     throw new SqlFailure('BLOCK_FORBIDDEN', [`${commandOf(parsed)} CONCURRENTLY`])
   if (!IMMEDIATE.test(kind)) return
-  if (/^(create|alter|drop) database$/.test(kind)) throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
+  if (/^(create|alter|drop) database$/.test(kind))
+    throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
   throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} inside a transaction`, 'send it by itself'])
 }
 

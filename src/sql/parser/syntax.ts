@@ -3,9 +3,9 @@
  * query-syntax.ts for `at`, names and literals.
  */
 
+import type { ClusterAction } from './cluster-syntax.ts'
 import type { ConsumerSyntax } from './consumers.ts'
 import type { KeyTiming, ReferenceSyntax, SetConstraintsSyntax } from './foreign-keys.ts'
-import type { ClusterAction } from './maintenance.ts'
 import type { NameStatementSyntax } from './name-syntax.ts'
 import type { ObjectStatementSyntax, SequenceOptions } from './object-syntax.ts'
 import type {

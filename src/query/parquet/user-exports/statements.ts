@@ -10,8 +10,8 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { errorOfResult } from '../../command-error.ts'
 import { failed, refusedWith } from '../../host.ts'
 import { messageResult, type SchemaRunner } from '../../schema/runner.ts'
-import { timestampOf } from '../../system/system-row.ts'
 import { answerRows, columnsOf } from '../../system/small-answer.ts'
+import { timestampOf } from '../../system/system-row.ts'
 
 const EXPORT_COLUMNS = columnsOf({
   job_id: 'text',
