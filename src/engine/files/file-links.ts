@@ -14,7 +14,7 @@ import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { type FileRef, fileRefText, storedFileIn } from '../../sql/types/file-ref.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
-import type { RowChange } from '../write-plans/table-rows.ts'
+import type { RowChange } from '../write-plans/returned-rows.ts'
 import {
   type FileRecord,
   fileKey,

@@ -19,7 +19,8 @@ import { CommandAborted } from '../state/abort.ts'
 import { DEFINITION_BYTE_COST, replaceDefinitions } from '../tables/change-schema.ts'
 import { processRows } from './backfill.ts'
 import { type IndexEntry, indexEntryOf, isHeld } from './index-entries.ts'
-import type { RowChange, TableRows } from './table-rows.ts'
+import type { RowChange } from './returned-rows.ts'
+import type { TableRows } from './table-rows.ts'
 import type { IndexShape } from './table-shape.ts'
 
 /** `keys` are as in encodeBackfill(). A command without keys begins the build. */

@@ -33,7 +33,7 @@ import { COST, OBJECT_BYTES, WriteBudget } from './budget.ts'
 import { clearBuiltEntries } from './build-index.ts'
 import { checkRow } from './constraints.ts'
 import { checkReads } from './read-validation.ts'
-import type { RowChange } from './table-rows.ts'
+import type { RowChange } from './returned-rows.ts'
 import { WritePlanTables } from './targets.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')

@@ -24,8 +24,8 @@ import { checkRow } from './constraints.ts'
 import { type KeyLink, linksOf } from './key-link.ts'
 import { KeyLookups, type ReferencingRow } from './key-lookups.ts'
 import { isSame, NewRow } from './new-row.ts'
-import type { ReturnedRow } from './returned-rows.ts'
-import type { KeyedChange, RowChange, TableRows } from './table-rows.ts'
+import type { ReturnedRow, RowChange } from './returned-rows.ts'
+import type { KeyedChange, TableRows } from './table-rows.ts'
 import type { WriteContext } from './write-context.ts'
 
 /** A parent row that was deleted, or whose referenced columns have changed. */

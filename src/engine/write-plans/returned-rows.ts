@@ -4,13 +4,19 @@
  */
 
 import type { ByteString } from '../../lib/bytes.ts'
-import type { Integer } from '../../sql/types/value.ts'
+import type { Integer, Tuple } from '../../sql/types/value.ts'
 import type { ResultRows } from '../../sql/write-plan/results-reply.ts'
 
 /** A stored row. For a deleted row, its last version. */
 export interface ReturnedRow {
   readonly key: ByteString
   readonly bytes: Buffer
+}
+
+/** A change of one row: an insert has no `before`, and a delete has no `after`. */
+export interface RowChange {
+  readonly before: ReturnedRow | null
+  readonly after: Tuple | null
 }
 
 export type Returned = {

@@ -21,8 +21,8 @@ import { checkRow } from './constraints.ts'
 import { insertRows } from './insert.ts'
 import { isSame, NewRow } from './new-row.ts'
 import { Results } from './results.ts'
-import type { Returned, ReturnedRow } from './returned-rows.ts'
-import type { ChangedRow, RowChange, StatementEffect, TableRows } from './table-rows.ts'
+import type { Returned, ReturnedRow, RowChange } from './returned-rows.ts'
+import type { ChangedRow, StatementEffect, TableRows } from './table-rows.ts'
 import { WritePlanTables } from './targets.ts'
 
 export function runWritePlans(context: CommandContext, args: readonly Buffer[]): Buffer {

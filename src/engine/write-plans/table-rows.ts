@@ -32,17 +32,11 @@ import {
   keyValuesOf,
 } from './index-entries.ts'
 import { chargedColumns } from './new-row.ts'
-import type { ReturnedRow } from './returned-rows.ts'
+import type { ReturnedRow, RowChange } from './returned-rows.ts'
 import { FIRST_ROWS, sampleOf } from './sample.ts'
 import type { IndexShape, TableShape } from './table-shape.ts'
 import { keyNames, uniqueViolation } from './violations.ts'
 import type { WriteContext } from './write-context.ts'
-
-/** A change of one row: an insert has no `before`, and a delete has no `after`. */
-export interface RowChange {
-  readonly before: ReturnedRow | null
-  readonly after: Tuple | null
-}
 
 export interface KeyedChange extends RowChange {
   /** The primary key of `after`. */

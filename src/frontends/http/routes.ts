@@ -6,7 +6,6 @@
 import type { FastifyInstance } from 'fastify'
 import { authRoutes } from '../compat/kalam/authentication.ts'
 import { clusterHealthRoutes } from '../compat/kalam/cluster-health.ts'
-import { missingRoutes } from '../compat/kalam/missing-routes.ts'
 import { topicRoutes } from '../compat/kalam/topics.ts'
 import { kvStoreRoutes } from '../compat/kv-store/routes.ts'
 import { vikRoutes } from '../compat/vik/routes.ts'
@@ -16,7 +15,7 @@ import type { FrontendContext } from '../context.ts'
 import type { MultiplexedRoutes } from '../multiplex/routes.ts'
 import { socketRoute } from '../websocket/route.ts'
 import type { HttpCalls } from './call.ts'
-import { downloadRoute } from './files/download.ts'
+import { downloadRoutes } from './files/download.ts'
 import { healthRoutes, multiplexedProbe } from './health/health.ts'
 import { metricsRoutes } from './metrics/routes.ts'
 import { sqlRoutes } from './sql/routes.ts'
@@ -35,11 +34,10 @@ export const routePlugins: readonly RoutePlugin[] = [
   metricsRoutes,
   nativeRoutes,
   sqlRoutes,
-  downloadRoute,
+  downloadRoutes,
   authRoutes,
   clusterHealthRoutes,
   topicRoutes,
-  missingRoutes,
   socketRoute,
   kvStoreRoutes,
   vikRoutes,

@@ -1,9 +1,11 @@
-/** Tests of files with real nodes: the client, kills during an upload, a restored backup, and a browser. */
+/** Tests of files with real nodes: the client, kills during an upload, a restored backup, exports, and a browser. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import { unzipSync } from 'fflate'
 import { type Client, connect, type FileReference, sql } from '../../client/web.ts'
 import { must } from '../../lib/assert.ts'
+import { httpRequest } from '../clients/http-client.ts'
 import { formHead, formOf, patternOf } from '../clients/multipart-form.ts'
 import { openBrowser, originOf, skipWithoutBrowser } from '../console/console-driver.ts'
 import { RawClient } from '../frontends/frontend-fixture.ts'
@@ -130,6 +132,38 @@ test('a backup is restored with its files', async (t) => {
   assert.ok((await contentOf(client, 30))?.equals(content))
   await client.sql`UPDATE docs SET att = ${new Blob(['new'])} WHERE id = 30`
   assert.equal(String(await contentOf(client, 30)), 'new')
+})
+
+test("every node serves a user's export with its files, to that user only", async (t) => {
+  await db.query(`CREATE USER TABLE scans (id INT PRIMARY KEY, att FILE);
+    CREATE USER ann WITH PASSWORD 'secret of ann'; CREATE USER bob WITH PASSWORD 'secret of bob'`)
+  const ann = await connect(cluster.nodes.map(originOf), {
+    ...OPTIONS,
+    user: 'ann',
+    password: 'secret of ann',
+  })
+  t.after(() => ann.close())
+  const content = patternOf(MiB)
+  await ann.sql`INSERT INTO scans VALUES (1, ${new Blob([content])})`
+  await ann.sql`EXPORT USER DATA`
+  let path = ''
+  await until('the export', async () => {
+    path = (await ann.sql<{ download_url: string }>`SHOW EXPORT`)[0]?.download_url ?? ''
+    return path !== ''
+  })
+  const get = (node: NodeProcess, user: string, url: string): ReturnType<typeof httpRequest> =>
+    httpRequest(node.options.httpPort, url, {
+      headers: { authorization: `Basic ${btoa(`${user}:secret of ${user}`)}` },
+    })
+  for (const node of cluster.nodes) {
+    const { headers, body } = await get(node, 'ann', path)
+    assert.equal(headers['content-type'], 'application/zip')
+    assert.match(headers['content-disposition'] ?? '', /^attachment; filename="UE-\w+\.zip"$/)
+    assert.ok(Object.values(unzipSync(body)).some((entry) => content.equals(entry)))
+  }
+  assert.equal((await get(cluster.node(0), 'bob', path)).status, 403)
+  const { status, text } = await get(cluster.node(0), 'bob', path.replace('ann', 'bob'))
+  assert.deepEqual([status, text], [404, '{"error":"Export not found","code":"EXPORT_NOT_FOUND"}'])
 })
 
 test('R18: in a browser no file runs, and no other site uploads one', {

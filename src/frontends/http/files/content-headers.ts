@@ -16,9 +16,10 @@ const POLICY = "sandbox; default-src 'none'; frame-ancestors 'none'"
 
 export function contentHeadersOf({ name, mime }: Pick<FileRef, 'name' | 'mime'>): Record<string, string> {
   const isPassive = PASSIVE_TYPES.some((type) => type.test(mime))
+  const isShown = isPassive && mime !== 'application/zip'
   return {
     'content-type': isPassive ? mime : 'application/octet-stream',
-    'content-disposition': `${isPassive ? 'inline' : 'attachment'}; ${filenameParameters(name)}`,
+    'content-disposition': `${isShown ? 'inline' : 'attachment'}; ${filenameParameters(name)}`,
     'content-security-policy': POLICY,
   }
 }

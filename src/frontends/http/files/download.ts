@@ -1,10 +1,10 @@
 /**
- * GET /v1/files/…: the content of a file, at KalamDB's URL. Only the id at the start of the last segment is used, as a
- * key in the store; no part of the URL is a path. A response holds one chunk at a time (R20).
+ * GET /v1/files/… and /v1/exports/…: the content of a file or of a user's export, at KalamDB's URLs. Only ids are taken
+ * from a URL, as keys in the store; no part of it is a path. A response holds one chunk at a time (R20).
  */
 import { Readable } from 'node:stream'
 import type { FastifyInstance, FastifyReply } from 'fastify'
-import type { FileReader } from '../../../api/files.ts'
+import type { ExportRequest, FileReader } from '../../../api/files.ts'
 import type { StatementError } from '../../../api/sql.ts'
 import { CHUNK_BYTES } from '../../../engine/files/file-records.ts'
 import { FILE_SUBFOLDER } from '../../../sql/types/file-ref.ts'
@@ -17,7 +17,8 @@ import { refuse, SqlHttpError, sendThrown, statementFailure } from '../sql/failu
 import { parseQuery } from '../v1/query.ts'
 import { contentHeadersOf } from './content-headers.ts'
 
-const PARAMETERS = new Set(['user_id'])
+const FILE_PARAMETERS = new Set(['user_id'])
+const NO_PARAMETERS = new Set<string>()
 const SUBFOLDER = /^f\d{4}$/
 const NOT_A_NAME = /\.\.|[/\\\0]/
 const SINGLE_RANGE = /^bytes=(?:(\d+)-(\d*)|-(\d+))$/i
@@ -30,18 +31,28 @@ interface ByteRange {
   readonly end: number
 }
 
-export function downloadRoute(app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls): void {
+/** Returns null after it has answered that there is no such file. */
+type OpenFile = (call: HttpCall) => Promise<FileReader | null>
+
+export function downloadRoutes(app: FastifyInstance, frontend: FrontendContext, calls: HttpCalls): void {
   app.setErrorHandler((error, _request, reply) => sendThrown(frontend, reply, error as Error))
-  app.route({
-    // Fastify's own HEAD route would read the whole file.
-    method: ['GET', 'HEAD'],
-    url: '/v1/files/:namespace/:table/:subfolder/:name',
-    config: { refuse, privilege: 'own' },
-    handler: calls.handler(download, ({ reply }, error) => sendThrown(frontend, reply, error)),
-  })
+  const add = (url: string, open: OpenFile): void => {
+    app.route({
+      // Fastify's own HEAD route would read the whole file.
+      method: ['GET', 'HEAD'],
+      url,
+      config: { refuse, privilege: 'own' },
+      handler: calls.handler(
+        (call) => download(call, open),
+        ({ reply }, error) => sendThrown(frontend, reply, error),
+      ),
+    })
+  }
+  add('/v1/files/:namespace/:table/:subfolder/:name', openStoredFile)
+  add('/v1/exports/:user/:id', openExport)
 }
 
-async function download(call: HttpCall): Promise<void> {
+async function download(call: HttpCall, open: OpenFile): Promise<void> {
   const { reply, request } = call
   const file = await open(call)
   if (file === null) return
@@ -62,8 +73,7 @@ async function download(call: HttpCall): Promise<void> {
   reply.headers({ ...validators, ...contentHeadersOf(file.ref), 'content-length': end - start }).send(body)
 }
 
-/** Returns null after it has answered that there is no such file or table. */
-async function open(call: HttpCall): Promise<FileReader | null> {
+async function openStoredFile(call: HttpCall): Promise<FileReader | null> {
   const { frontend, request, reply } = call
   const { namespace, table, subfolder, name } = request.params as Record<
     'namespace' | 'table' | 'subfolder' | 'name',
@@ -75,7 +85,7 @@ async function open(call: HttpCall): Promise<FileReader | null> {
     namespace,
     table,
     id: subfolder === FILE_SUBFOLDER ? name.replace(/\D.*/s, '') : '',
-    user: parseQuery(request.originalUrl, PARAMETERS).text('user_id') ?? undefined,
+    user: parseQuery(request.originalUrl, FILE_PARAMETERS).text('user_id') ?? undefined,
     address: hostOf(peerOf(request.raw.socket)),
   }
   const file = await call.runFileStep<FileReader | StatementError>('read', 0, (options, done) =>
@@ -87,6 +97,18 @@ async function open(call: HttpCall): Promise<FileReader | null> {
   if (code === 'TABLE_NOT_FOUND') return sendNotFound(reply, code, `Table '${namespace}.${table}' not found`)
   if (code === 'SHARED_AS_USER')
     throw new ProblemError('BAD_REQUEST', 'user_id is only valid for user tables')
+  throw new SqlHttpError(statementFailure(file, -1, '', 'none'))
+}
+
+async function openExport(call: HttpCall): Promise<FileReader | null> {
+  const { frontend, request, reply } = call
+  parseQuery(request.originalUrl, NO_PARAMETERS)
+  const file = await call.runFileStep<FileReader | StatementError>('read', 0, (options, done) =>
+    frontend.executor.fileStore.openExport(request.params as ExportRequest, options, done),
+  )
+  if ('ref' in file) return file
+  if (file.kind === 'sql' && file.failure.code === 'EXPORT_NOT_FOUND')
+    return sendNotFound(reply, 'EXPORT_NOT_FOUND', 'Export not found')
   throw new SqlHttpError(statementFailure(file, -1, '', 'none'))
 }
 

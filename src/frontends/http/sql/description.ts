@@ -1,4 +1,4 @@
-/** OpenAPI description of /v1/api/sql and /v1/files, for /openapi.json and /docs. */
+/** OpenAPI description of /v1/api/sql, /v1/files and /v1/exports, for /openapi.json and /docs. */
 import { DIALECTS } from '../../../sql/environment.ts'
 import { type ApiContent, type ApiParameter, type JsonSchema, json, type RouteDoc } from '../v1/api.ts'
 import { consistency, idempotencyKey, minRevision } from '../v1/parameters.ts'
@@ -128,6 +128,22 @@ function parameter(name: string, where: ApiParameter['in'], description: string)
   return { name, in: where, description, schema: text }
 }
 
+const notFound = object({ error: text, code: text }, ['error', 'code'])
+const downloadHeaders = [
+  parameter('Range', 'header', 'One range of bytes.'),
+  parameter('If-None-Match', 'header', 'The ETag of an earlier response.'),
+]
+const downloadReplies: RouteDoc['replies'] = {
+  200: { description: 'The content.', media: content },
+  206: { description: 'The requested range.', media: content },
+  304: { description: 'The ETag matches.', media: {} },
+  401: answer('Credentials are missing or invalid.'),
+  403: answer('Permission denied.'),
+  416: { description: 'The range begins after the end of the file.', media: {} },
+  429: answer('The node is overloaded.'),
+  503: answer('There is no leader or no quorum.'),
+}
+
 export const sqlOperations: readonly RouteDoc[] = [
   {
     method: 'POST',
@@ -174,21 +190,28 @@ export const sqlOperations: readonly RouteDoc[] = [
         "The member id of the column's value, optionally followed by - or . and a name.",
       ),
       parameter('user_id', 'query', "The file's owner in a USER table, by the rules of EXECUTE AS USER."),
-      parameter('Range', 'header', 'One range of bytes.'),
-      parameter('If-None-Match', 'header', "The file's ETag, which is its quoted SHA-256."),
+      ...downloadHeaders,
     ],
     body: null,
     replies: {
-      200: { description: 'The content.', media: content },
-      206: { description: 'The requested range.', media: content },
-      304: { description: 'The ETag matches.', media: {} },
+      ...downloadReplies,
       400: answer('The path is invalid, or user_id was given for a SHARED table.'),
-      401: answer('Credentials are missing or invalid.'),
-      403: answer('Permission denied.'),
-      404: json('There is no such file or table.', object({ error: text, code: text }, ['error', 'code'])),
-      416: { description: 'The range begins after the end of the file.', media: {} },
-      429: answer('The node is overloaded.'),
-      503: answer('There is no leader or no quorum.'),
+      404: json('There is no such file or table.', notFound),
     },
+  },
+  {
+    method: 'GET',
+    path: '/v1/exports/{user}/{id}',
+    id: 'downloadExport',
+    tag: 'sql',
+    summary: 'Download an export',
+    description: 'Returns the ZIP archive of EXPORT USER DATA, to its owner only. SHOW EXPORT has the URL.',
+    parameters: [
+      parameter('user', 'path', "The caller's name."),
+      parameter('id', 'path', "The id of the export's job."),
+      ...downloadHeaders,
+    ],
+    body: null,
+    replies: { ...downloadReplies, 404: json('There is no such export, or it has expired.', notFound) },
   },
 ]
