@@ -52,6 +52,8 @@ const changeStorage = internalCommand(36, 'internal|storage', {
     const updatedMs = Math.max(context.stampMs, replacedMs + 1)
     if (isRemoved) parquet.removeStorage(storage.name)
     else parquet.putStorage({ ...storage, createdMs: before?.createdMs ?? updatedMs, updatedMs })
+    // Only a command that takes a revision is audited.
+    if (context.engineLevel >= MAINTENANCE_LEVEL) context.touch()
     return integerReply(1)
   },
 })

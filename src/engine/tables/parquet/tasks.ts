@@ -20,12 +20,16 @@ export const beginTask = internalCommand(88, 'internal|task', {
   does: 'write',
   level: MAINTENANCE_LEVEL,
   summary: 'Queues a job that belongs to no table, such as a backup.',
-  execute: ({ tables: { parquet }, stampMs }, args) => {
+  execute: (context, args) => {
+    const { tables, stampMs } = context
+    const { parquet } = tables
     const [kind, parameters] = args.map(String) as [TaskKind, string]
     const unfinished = parquet.tasks(kind)
     const same = unfinished.find((job) => job.state === 'queued' && job.parameters === parameters)
     if (same !== undefined) return integerReply(same.number)
     if (unfinished.length >= limits.sqlTasks) return integerReply(0)
+    // Only a command that takes a revision is audited.
+    context.touch()
     const noTable = { tableId: 0, namespace: '', table: '', folder: '' }
     return integerReply(parquet.addJob({ ...noTable, kind, state: 'queued', parameters }, stampMs).number)
   },

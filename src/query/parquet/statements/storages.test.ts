@@ -25,6 +25,10 @@ describe('storages', () => {
     assert.equal(run('DROP STORAGE IF EXISTS cold'), "Storage 'cold' does not exist")
     assert.throws(() => run('DROP STORAGE cold'), { code: 'STORAGE_NOT_FOUND' })
     assert.throws(() => run('DROP STORAGE local'), { code: 'INVALID_STORAGE' })
+    assert.equal(
+      String(run("SELECT action FROM system.audit_log WHERE target = 'cold' ORDER BY action")),
+      'ALTER_STORAGE,CREATE_STORAGE,DROP_STORAGE',
+    )
   })
 
   test('lie below the root, whatever is named', () => {

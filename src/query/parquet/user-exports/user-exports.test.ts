@@ -167,7 +167,11 @@ test('a user keeps one archive and a few jobs, which expire', (context) => {
   }
 })
 
-test('exports wait for the upgrade of the cluster', () => {
+test('exports, backups and compactions wait for the upgrade of the cluster', () => {
   const cluster = new ExportCluster({ versions: { n3: MAINTENANCE_LEVEL - 1 } })
-  assert.equal(cluster.send('EXPORT USER DATA'), 'UPGRADING')
+  cluster.rows('CREATE TABLE t (id INT PRIMARY KEY)')
+  for (const text of ['EXPORT USER DATA', "BACKUP DATABASE TO 'a'", 'STORAGE COMPACT TABLE t'])
+    assert.equal(cluster.send(text), 'UPGRADING', text)
+  assert.deepEqual(cluster.rows('SHOW EXPORT'), [])
+  assert.equal(cluster.rows('CLUSTER SNAPSHOT')[0]?.[2], true)
 })
