@@ -16,7 +16,7 @@ import { rm } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL } from '../engine/level.ts'
-import { TRANSACTIONS_LEVEL } from '../sql/environment.ts'
+import { TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../sql/environment.ts'
 import type * as clients from './engine/engine-client.ts'
 import type * as engines from './engine/sql-engine.ts'
 import { freePorts } from './free-ports.ts'
@@ -31,11 +31,12 @@ import { fillOrderedCollections } from './released/ordered-collections.ts'
 import { play } from './released/replies.ts'
 import { fillSlotsAndLocks } from './released/slots-and-locks.ts'
 import { fillTables } from './released/tables.ts'
+import { fillTopicsAndFiles } from './released/topics-and-files.ts'
 import { fillTransactions, holdLocks, playTransactions } from './released/transactions.ts'
 import { playSql, type RecordedSqlSession } from './released/write-plans.ts'
 
 /** The memtable is large enough for everything that must stay in the log. */
-const FOLDER_FLAGS = { ...SMALL_FILES, 'memtable-bytes': 1024 * 1024, 'memtable-log-bytes': 1024 * 1024 }
+const FOLDER_FLAGS = { ...SMALL_FILES, 'memtable-bytes': 2 ** 21, 'memtable-log-bytes': 2 ** 21 }
 
 const [dist = '', writtenBy = '', levelText = '', ...selected] = process.argv.slice(2)
 const level = Number(levelText)
@@ -75,9 +76,11 @@ const kinds: Readonly<Record<string, () => Promise<void>>> = {
       if (level >= LEASES_LEVEL) await fillLeases(node, 'table')
       if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'table')
       if (hasTransactions) await fillTransactions(node, 'early', level)
+      if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(node, 'early')
       const holder = hasTransactions ? await holdLocks(port, level) : null
       await fill(node, level)
       if (hasTransactions) await fillTransactions(node, 'late', level)
+      if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(node, 'late')
       await fillTables(node, level)
       if (level >= ORDERS_LEVEL) await fillOrderedCollections(node, level, 'log', 'table')
       if (level >= LEASES_LEVEL) await fillLeases(node, 'log')

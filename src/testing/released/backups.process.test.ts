@@ -7,7 +7,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { FUNCTIONS_LEVEL, LEASES_LEVEL, SLOTS_LEVEL } from '../../engine/level.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { runOrThrow } from '../processes/executables.ts'
 import { WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
@@ -18,6 +18,7 @@ import { LAST_STORED_LEVEL, readFixture, unpack } from './fixtures.ts'
 import { useFunctions } from './functions.ts'
 import { renewAndRevoke } from './leases.ts'
 import { useSlotsAndLocks } from './slots-and-locks.ts'
+import { useTopicsAndFiles } from './topics-and-files.ts'
 import { useTransactions } from './transactions.ts'
 
 const HOUR_MS = 3_600_000
@@ -51,6 +52,7 @@ async function restored(kind: 'backup' | 'encrypted', level: number): Promise<vo
       if (level >= FUNCTIONS_LEVEL) await useFunctions(cluster.node(0), ['table', 'later'])
       if (level >= SLOTS_LEVEL) await useSlotsAndLocks(cluster.node(0), ['table', 'later'])
       if (level >= TRANSACTIONS_LEVEL) await useTransactions(cluster.node(0), level)
+      if (level >= TOPICS_LEVEL) await useTopicsAndFiles(cluster.node(0))
     })
   })
 }

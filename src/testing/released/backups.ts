@@ -2,7 +2,7 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { LEASES_LEVEL, ORDERS_LEVEL, SLOTS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
@@ -13,6 +13,7 @@ import { fillLeases, leasesOf } from './leases.ts'
 import { fillOrderedCollections, orderedCollectionsOf } from './ordered-collections.ts'
 import { fillSlotsAndLocks } from './slots-and-locks.ts'
 import { fillTables, tablesOf } from './tables.ts'
+import { fillTopicsAndFiles, topicsAndFilesOf } from './topics-and-files.ts'
 import { fillTransactions, transactionsOf } from './transactions.ts'
 
 const KEY = 'a key that everybody may know: it encrypts nothing of value'
@@ -47,6 +48,7 @@ export async function makeBackup(
       await fill(cluster.node(0), level)
       if (level >= SQL_LEVEL) await fillTables(cluster.node(0), level)
       if (level >= TRANSACTIONS_LEVEL) await fillTransactions(cluster.node(0), 'early', level)
+      if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(cluster.node(0), 'early')
     })
     const held = await withCluster({ ...node, flags: { ...SMALL_FILES, ...backups } }, (cluster) =>
       awaitBackupAndLog(cluster.node(0), level, destination),
@@ -74,6 +76,7 @@ async function awaitBackupAndLog(
   if (level >= LEASES_LEVEL) await fillLeases(node, 'later')
   if (level >= SLOTS_LEVEL) await fillSlotsAndLocks(node, 'later')
   if (level >= TRANSACTIONS_LEVEL) await fillTransactions(node, 'late', level)
+  if (level >= TOPICS_LEVEL) await fillTopicsAndFiles(node, 'late')
   const { commitIndex } = await node.status()
   await until('the log to be there', async (saw) => {
     const names = await filesIn(destination)
@@ -94,6 +97,7 @@ export async function readNodeContents(node: NodeProcess, level: number): Promis
     tables: {
       ...(level >= SQL_LEVEL && (await tablesOf(node, level))),
       ...(level >= TRANSACTIONS_LEVEL && (await transactionsOf(node, level))),
+      ...(level >= TOPICS_LEVEL && (await topicsAndFilesOf(node))),
     },
     orders: level >= ORDERS_LEVEL ? await orderedCollectionsOf(node) : {},
     leases: await leasesOf(node),

@@ -12,7 +12,7 @@ import {
   LEASES_LEVEL,
   SLOTS_LEVEL,
 } from '../../engine/level.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
@@ -25,6 +25,7 @@ import { useFunctions } from './functions.ts'
 import { leasedKeys, leasesOf, renewAndRevoke } from './leases.ts'
 import { RELEASED } from './released-build.ts'
 import { useSlotsAndLocks } from './slots-and-locks.ts'
+import { hasExport, useTopicsAndFiles } from './topics-and-files.ts'
 import { useTransactions } from './transactions.ts'
 import { verifyReturningUser } from './users.ts'
 
@@ -52,6 +53,8 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
       if (level >= FUNCTIONS_LEVEL) await useFunctions(node, ['table', 'log'])
       if (level >= SLOTS_LEVEL) await useSlotsAndLocks(node, ['table', 'log'])
       if (level >= TRANSACTIONS_LEVEL) await useTransactions(node, level)
+      if (level >= TOPICS_LEVEL) assert.ok(await hasExport(node))
+      if (level >= TOPICS_LEVEL) await useTopicsAndFiles(node)
     })
   })
 

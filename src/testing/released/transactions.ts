@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import type { DecodedCommand } from '../../protocol/commands.ts'
-import { BULK_LOAD_LEVEL } from '../../sql/environment.ts'
+import { BULK_LOAD_LEVEL, TOPICS_LEVEL } from '../../sql/environment.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import type { FakeExecutor } from '../frontends/fake-executor.ts'
 import type { LocalSession } from '../postgres/local-session.ts'
@@ -12,6 +12,7 @@ import type { ScriptSession } from '../postgres/scripts.ts'
 import { WireClient } from '../postgres/wire-client.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { digestOf } from './replies.ts'
+import { topicStatements } from './topics-and-files.ts'
 import type { RecordedSqlSession } from './write-plans.ts'
 
 /** The schemas. `early` is in SSTables and the saved state, and `late` only in the log. */
@@ -114,6 +115,7 @@ export async function playTransactions(
     return execute(command, ...rest)
   }
   for (const sql of transactions('early', level)) await succeed(session, sql)
+  if (level >= TOPICS_LEVEL) for (const sql of topicStatements('early')) await succeed(session, sql)
   await succeed(
     session,
     `BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE early.orders; NOTIFY news, 'text';
