@@ -277,8 +277,8 @@ export const limits = {
   clusterExports: 1_000,
   /** The size of one archive of EXPORT USER DATA. */
   userExportBytes: 1024 * MiB,
-  /** Parquet files and uploaded files in one archive of EXPORT USER DATA. */
-  userExportEntries: 100_000,
+  /** Parquet files and uploaded files in one archive of EXPORT USER DATA. Each takes 1.3 KB of the leader's memory. */
+  userExportEntries: 20_000,
   /** The total size of the archives of EXPORT USER DATA. Every node stores all of them. */
   clusterExportBytes: 8 * 1024 * MiB,
   /** Parquet export destinations (CREATE STORAGE) in a cluster. */

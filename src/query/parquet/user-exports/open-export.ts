@@ -36,7 +36,7 @@ export function openExport(
       timer.cancel()
       const busy = clusterError(
         'OVERLOADED',
-        'this node is still fetching the export: try again, or at another node',
+        'this node could not get a copy of the export in time: try again, or start a new export if this persists',
       )
       answer(isReady ? readerOf(archives, job) : busy)
     }

@@ -79,6 +79,8 @@ export class UserArchives {
     if (this.#verified.has(job.number)) return done(null)
     this.fetcher.fetch(archiveOf(job), job.archive, 0, (error) => {
       if (error === null) this.#verified.add(job.number)
+      // The export may have been removed during the fetch.
+      this.markDirty()
       done(error)
     })
   }

@@ -88,6 +88,15 @@ test("an archive has the caller's live rows and files as of the export, at every
   }
 })
 
+test('entries are private Unix files, so that unzip keeps their UTF-8 names', () => {
+  const cluster = ExportCluster.withNotes()
+  const id = cluster.start()
+  cluster.outcome()
+  const archive = Buffer.from(cluster.read(cluster.openExport('ann', id)), 'latin1')
+  const entry = archive.subarray(archive.lastIndexOf('PK\x01\x02'))
+  assert.deepEqual([entry[5], entry.readUInt16LE(40)], [3, 0o100600])
+})
+
 test('only its user can list or download an export, and it goes with that user', () => {
   const cluster = ExportCluster.withNotes()
   const id = cluster.start()

@@ -12,6 +12,8 @@ import { eachInSeries, steps } from '../../../storage/steps.ts'
 
 /** Checksums are computed on the main thread, so the archive grows in slices of this size. */
 const SLICE_BYTES = 256 * 1024
+/** Entries are Unix files that only their owner can read. unzip garbles the UTF-8 names of entries from MS-DOS. */
+const ATTRIBUTES = { os: 3, attrs: 0o100600 * 2 ** 16 }
 
 export interface ZipFileOptions {
   readonly file: DiskFile
@@ -51,7 +53,7 @@ export class ZipFile {
       this.#failure ??= new Error(
         `the export has more than ${limits.userExportEntries} files (limit userExportEntries)`,
       )
-    this.#entry = Object.assign(new ZipPassThrough(name), { mtime: this.#options.timeMs })
+    this.#entry = Object.assign(new ZipPassThrough(name), ATTRIBUTES, { mtime: this.#options.timeMs })
     this.#zip.add(this.#entry)
   }
 
