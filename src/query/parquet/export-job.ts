@@ -96,8 +96,8 @@ export class ParquetExportJob implements LeaderJob {
   }
 
   /**
-   * Everything is written. Waiting ensures that manifest.json is up to date when the job shows as completed. This node's
-   * disk is only one of several copies, so the job completes without it. A bucket is the only copy.
+   * Everything is written. Waiting ensures that manifest.json is up to date when the job shows as completed. This
+   * node's disk is only one of several copies, so the job completes without it. A bucket is the only copy.
    */
   *#end(pass: JobPass, job: TableJob): JobSteps {
     const { destination, isReconciled, hasFailed } = this.#options

@@ -1,7 +1,7 @@
 /**
  * SharedFlush: one Parquet export of a shared table, run on the leader (Q17). Each file is read from its own pinned
- * state, written and verified by a worker job, made durable at its destination, and only then committed to the replicated
- * state. If the flush is interrupted, uncommitted files are ignored and the rows in the store are unaffected.
+ * state, written and verified by a worker job, made durable at its destination, and only then committed to the
+ * replicated state. If the flush is interrupted, uncommitted files are ignored and the stored rows are unaffected.
  */
 
 import type { Group } from '../../api/group.ts'

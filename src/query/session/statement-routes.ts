@@ -54,8 +54,13 @@ const OUTSIDE_TRANSACTION: ReadonlySet<string> = new Set([
   ],
 ])
 const IN_TRANSACTION: ReadonlySet<string> = new Set(['notify', 'do', 'call function', 'copy from'])
-const IMMEDIATE =
-  /^((create|alter|drop) (user|storage|database)|flush|compact|backup database|export user data|cluster|kill .*|consume|ack|.* consumer group)$/
+/** These take effect at once, so no transaction can undo them. */
+const IMMEDIATE: ReadonlySet<string> = new Set<StatementSyntax['kind']>([
+  ...(['create user', 'alter user', 'drop user', 'create database', 'drop database'] as const),
+  ...(['create storage', 'alter storage', 'drop storage', 'flush', 'compact', 'export user data'] as const),
+  ...(['backup database', 'cluster', 'kill job', 'kill live'] as const),
+  ...(['consume', 'ack', 'reset consumer group', 'drop consumer group'] as const),
+])
 
 export function isOutsideTransaction(statement: StatementSyntax): boolean {
   return statement.kind === 'session'
@@ -81,8 +86,8 @@ export function checkUndoable(parsed: ParsedStatement): void {
   const { kind } = parsed.statement
   if ('isConcurrent' in parsed.statement)
     throw new SqlFailure('BLOCK_FORBIDDEN', [`${commandOf(parsed)} CONCURRENTLY`])
-  if (!IMMEDIATE.test(kind)) return
-  if (/^(create|alter|drop) database$/.test(kind))
+  if (!IMMEDIATE.has(kind)) return
+  if (kind === 'create database' || kind === 'drop database')
     throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
   throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} inside a transaction`, 'send it by itself'])
 }
@@ -98,9 +103,7 @@ function isRead(parsed: ParsedStatement): boolean {
 /** Whether `session.transaction` would refuse the statement, or show it a provisional `_seq`. */
 function avoidsWriteSet({ statement, text }: ParsedStatement): boolean {
   const { kind } = statement
-  return (
-    kind === 'execute as' || 'isConcurrent' in statement || IMMEDIATE.test(kind) || ROW_VERSION.test(text)
-  )
+  return kind === 'execute as' || 'isConcurrent' in statement || IMMEDIATE.has(kind) || ROW_VERSION.test(text)
 }
 
 export function routeOf(

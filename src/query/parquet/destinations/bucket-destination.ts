@@ -1,8 +1,8 @@
 /**
  * BucketDestination: exports to S3, which all nodes treat as a directory that they share. A file is durable once its
- * upload is acknowledged. Its name is never reused, and manifest.json is replaced only by compare-and-swap with a higher
- * version, so a deposed leader or a lagging node cannot overwrite newer data. Every request is checked against the
- * prefix in this node's own configuration, whatever the replicated state names.
+ * upload is acknowledged. Its name is never reused, and manifest.json is replaced only by compare-and-swap with a
+ * higher version, so a deposed leader or a lagging node cannot overwrite newer data. Every request is checked against
+ * the prefix in this node's own configuration, whatever the replicated state names.
  */
 
 import { must } from '../../../lib/assert.ts'

@@ -1,4 +1,4 @@
-/** Finds the owners' directories at the destination, including those of owners that the replicated state no longer has. */
+/** Finds the owners' directories at the destination, including those that the replicated state no longer has. */
 
 import { OWNER } from '../../../engine/tables/parquet/directories.ts'
 import { fromByteString } from '../../../lib/bytes.ts'

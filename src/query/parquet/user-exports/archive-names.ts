@@ -1,4 +1,4 @@
-/** Names of users' archives. Each attempt of a job has its own, so a deposed leader never overwrites a valid archive. */
+/** Names of users' archives. Each attempt has its own, so a deposed leader never overwrites a valid archive. */
 
 import type { TableJob } from '../../../engine/tables/parquet/definitions.ts'
 import type { ExportFileRef } from '../file-frames.ts'

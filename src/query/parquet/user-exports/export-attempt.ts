@@ -1,6 +1,6 @@
 /**
- * ExportAttempt: one attempt of the leader to build a user's archive. Like a Parquet file (Q17), the archive is synced on
- * a majority before a command commits it, so a completed job can be downloaded after the loss of any node.
+ * ExportAttempt: one attempt of the leader to build a user's archive. Like a Parquet file (Q17), the archive is synced
+ * on a majority before a command commits it, so a completed job can be downloaded after the loss of any node.
  */
 
 import type { Group, OwnCommand } from '../../../api/group.ts'

@@ -1,6 +1,6 @@
 /**
- * ZipFile: a ZIP archive that is written to disk entry by entry, with bounded memory. Entries are not compressed, because
- * Parquet and most uploaded files already are. Calls must not overlap.
+ * ZipFile: a ZIP archive that is written to disk entry by entry, with bounded memory. Entries are not compressed,
+ * because Parquet and most uploaded files already are. Calls must not overlap.
  */
 import { Zip, ZipPassThrough } from 'fflate'
 import type { UserArchive } from '../../../engine/tables/parquet/definitions.ts'
