@@ -147,7 +147,8 @@ function physicalTypeOf(type: SqlType): PhysicalType {
       return fits ? decimalType({ kind: 'decimal', precision, scale }) : printedType(type)
     }
     case 'array':
-      return listType(physicalTypeOf(type.element))
+      // Lists do not nest.
+      return listType(type.element.kind === 'vector' ? printedType(type.element) : physicalTypeOf(type.element))
     case 'jsonb':
     case 'interval':
     case 'inet':
