@@ -5,6 +5,7 @@ import type { CatalogLookup, PrivilegeQuestion, SizePart } from '../../sql/expre
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { parseTypeName } from '../../sql/parser/name-text.ts'
 import { parseObjectName } from '../../sql/parser/object-name.ts'
+import { isVectorName } from '../../sql/functions/postgres/vectors.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import {
@@ -32,7 +33,7 @@ import {
   typeOfOid,
   withModifier,
 } from '../../sql/types/postgres/builtin-types.ts'
-import type { TypeVariant } from '../../sql/types/sql-type.ts'
+import type { SqlType, TypeVariant } from '../../sql/types/sql-type.ts'
 import { direction } from './deparse/calls.ts'
 import { printStored } from './deparse/stored-text.ts'
 import { printView, type ViewStyle } from './deparse/view-text.ts'
@@ -41,7 +42,7 @@ import { extensionNamespace, UUID_FUNCTION } from './extensions.ts'
 import { type CatalogIndex, type CatalogObjects, DATABASE_OWNER, indexesOf, ROOT_OID } from './objects.ts'
 import { hasPrivilege } from './privileges.ts'
 import { databaseSize, estimatedSize } from './sizes.ts'
-import { procedureName, procedureOid } from './type-rows.ts'
+import { BIT_TYPE, procedureName, procedureOid } from './type-rows.ts'
 
 type Placed = Pick<NamespaceMember, 'namespace' | 'name'>
 
@@ -84,6 +85,7 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   #typeNamed(text: string): number {
+    if (text === BIT_TYPE.name) return BIT_TYPE.oid
     try {
       return oidOfType(namedType(parseTypeName(text), this.#objects.reader))
     } catch (error) {
@@ -127,6 +129,7 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   typeText(oid: number, modifier: number | null): string | null {
+    if (oid === BIT_TYPE.oid) return BIT_TYPE.name
     const builtin = typeOfOid(oid)
     if (builtin !== null) {
       const text = postgresTypeText(withModifier(builtin, modifier ?? -1))
@@ -151,7 +154,8 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   isVisible(variant: 'regclass' | 'regtype', oid: number): boolean | null {
-    if (variant === 'regtype' && typeOfOid(oid) !== null && !isVectorOid(oid)) return true
+    const isBuiltin = oid === BIT_TYPE.oid || (typeOfOid(oid) !== null && !isVectorOid(oid))
+    if (variant === 'regtype' && isBuiltin) return true
     const found = variant === 'regclass' ? this.#objects.relation(oid) : this.#typeOwner(oid)
     return found === undefined || found === null ? null : isVisible(this.#objects.reader, found)
   }
@@ -199,11 +203,21 @@ export class SchemaLookup implements CatalogLookup {
       type: (type) => this.typeText(oidOfType(type), modifierOf(type)) ?? postgresTypeText(type),
       relation: (oid) => this.nameOf('regclass', oid) ?? `${oid}`,
       input: (input) => this.#qualified(input),
-      function: (name) =>
+      function: (name, type) =>
         name === UUID_FUNCTION
           ? this.#qualified({ namespace: extensionNamespace(this.#objects), name })
-          : quoteIdentifier(name),
+          : this.#vectorQualifier(name, type) + quoteIdentifier(name),
+      operator: (symbol, type) => {
+        const qualifier = this.#vectorQualifier(symbol, type)
+        return qualifier === '' ? symbol : `OPERATOR(${qualifier}${symbol})`
+      },
     }
+  }
+
+  /** A schema and a dot if `name` is one of pgvector's and the search path would not find it; otherwise empty. */
+  #vectorQualifier(name: string, operand: SqlType | undefined): string {
+    const extension = operand?.kind === 'vector' && isVectorName(name) ? this.#typeOwner(oidOfType(operand)) : null
+    return extension === null ? '' : this.#qualified(extension).slice(0, -extension.name.length)
   }
 
   storedText(stored: StoredExpression, table: TableDefinition, isPretty: boolean): string {

@@ -100,7 +100,20 @@ function* withArray(type: SqlType, row: SystemRow): Generator<SystemRow> {
   yield { ...array, oid, typname: `_${row.typname}`, typnamespace, typtype, typelem, typcollation }
 }
 
+/** No value can have the type `bit`, but pgvector's adapter for psycopg fails unless the catalog lists it. */
+export const BIT_TYPE = { oid: 1560, name: 'bit' } as const
+
 export function* typeRows(objects: CatalogObjects): Generator<SystemRow> {
+  yield* withArray(
+    { kind: 'bytes' },
+    {
+      oid: BIT_TYPE.oid,
+      typname: BIT_TYPE.name,
+      typnamespace: objects.namespaceOid(PG_CATALOG),
+      typtype: 'b',
+      typcategory: 'V',
+    },
+  )
   for (const { oid, arrayOid, name, category, type } of builtinTypes) {
     yield* withArray(type, {
       oid,

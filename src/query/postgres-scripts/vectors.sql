@@ -211,6 +211,27 @@ CREATE VIEW near AS SELECT id, embedding <=> '[1,0]' AS distance FROM items;
 SELECT pg_get_viewdef('near') ~ 'embedding <=> ''\[1,0\]''::vector\)';
 --> ?column? boolean
 --> t
+CREATE TABLE dumped (a vector(1) DEFAULT '[1]'::vector(1) CHECK (vector_norm(a) > 0 AND a <> '[2]'::vector), b vector[] DEFAULT ARRAY['[1]'::vector]);
+CREATE VIEW mean AS SELECT avg(a) <-> '[1]' AS distance, count(a) AS n FROM dumped;
+SET search_path = '';
+SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'public.dumped'::regclass ORDER BY adnum;
+--> pg_get_expr text
+--> ''[1]'::public.vector(1)'
+--> ARRAY['[1]'::public.vector]
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'public.dumped'::regclass;
+--> pg_get_constraintdef text
+--> CHECK (((public.vector_norm(a) > (0)::double precision) AND (a OPERATOR(public.<>) '[2]'::public.vector)))
+SELECT substring(pg_get_viewdef('public.mean') FROM 'public.avg|$'), substring(pg_get_viewdef('public.mean') FROM 'OPERATOR[^ ]*');
+--> substring text | substring text
+--> public.avg | OPERATOR(public.<->)
+SELECT public.avg(a) OPERATOR(public.=) '[1]' AS same FROM public.dumped;
+--> same boolean
+--> NULL
+RESET search_path;
+DROP TABLE dumped CASCADE;
+SELECT typname, oid, oid::regtype::text, typdelim FROM pg_type WHERE oid = to_regtype('bit');
+--> typname name | oid oid | oid text | typdelim "char"
+--> bit | 1560 | bit | ,
 CREATE INDEX ON items USING hnsw (embedding vector_l2_ops);
 --> refused
 CREATE INDEX ON items USING ivfflat (embedding vector_cosine_ops) WITH (lists = 100);

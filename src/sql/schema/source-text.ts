@@ -26,6 +26,7 @@ import {
   type TableDefinition,
 } from './definition.ts'
 import { DdlPrinter } from './expression-ddl.ts'
+import { vectorExtension } from './extensions.ts'
 import { matchName } from './name-match.ts'
 import { sequenceNamed } from './sequence-names.ts'
 
@@ -80,7 +81,9 @@ function namesIn(
       if (column !== undefined) found.push({ at: syntax.at, column })
     } else if (syntax.kind === 'cast') {
       const type = elementOf(namedType(syntax.type, inputs))
-      if (type.kind === 'enum') found.push({ at: syntax.type.at, oid: type.oid })
+      const owner = type.kind === 'vector' && catalogue ? vectorExtension(catalogue, environment.database) : null
+      const oid = type.kind === 'enum' ? type.oid : owner?.oid
+      if (oid !== undefined) found.push({ at: syntax.type.at, oid })
     } else if (syntax.kind === 'call' && syntax.name === 'nextval' && catalogue !== null) {
       let [name] = syntax.args
       while (name?.kind === 'cast') name = name.operand

@@ -54,7 +54,7 @@ export function callTerm(printer: TermPrinter, syntax: CallSyntax): PrintedTerm 
   const terms = argumentsOf(printer, syntax)
   return call(
     specialSpelling(printer, syntax, terms) ?? [
-      build.style.function(name),
+      build.style.function(name, terms[0]?.type),
       '(',
       argumentList(printer, syntax, terms),
       ')',

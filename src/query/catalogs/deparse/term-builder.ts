@@ -15,7 +15,9 @@ export interface PrintStyle {
   readonly isPretty: boolean
   type(type: SqlType): string
   relation(oid: number): string
-  function(name: string): string
+  /** `type` is that of the first operand, which tells whether the function or operator belongs to an extension. */
+  function(name: string, type?: SqlType): string
+  operator(symbol: string, type?: SqlType): string
 }
 
 function baseOf(type: SqlType): SqlType {
@@ -105,10 +107,10 @@ export class TermBuilder {
   }
 
   infix(symbol: string, left: PrintedTerm, right: PrintedTerm, type = BOOLEAN): PrintedTerm {
-    const texts = this.operands(symbol, [left, right]).map((term, at) =>
-      this.operand(term, { kind: 'operator', symbol, isFirst: at === 0 }),
-    )
-    return { kind: 'operator', type, symbol, text: this.enclosed(separated(texts, ` ${symbol} `)) }
+    const operands = this.operands(symbol, [left, right])
+    const texts = operands.map((term, at) => this.operand(term, { kind: 'operator', symbol, isFirst: at === 0 }))
+    const name = this.style.operator(symbol, operands[0]?.type)
+    return { kind: 'operator', type, symbol, text: this.enclosed(separated(texts, ` ${name} `)) }
   }
 
   /** An operation whose operands are already cast. */
