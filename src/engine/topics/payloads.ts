@@ -5,7 +5,7 @@ import { columnOf } from '../../sql/rows/layout.ts'
 import type { ColumnDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import type { PayloadMode } from '../../sql/schema/objects.ts'
 import { jsonCell } from '../../sql/types/kalam-json.ts'
-import { extentOf, type Tuple } from '../../sql/types/value.ts'
+import { extentOf, isList, type Tuple, type Value } from '../../sql/types/value.ts'
 import type { TableShape } from '../write-plans/table-shape.ts'
 
 /** Meter charges: for a column, for an element of an array or vector, and for a byte of JSON. */
@@ -68,12 +68,17 @@ function cellOf(
 ): string {
   const value = row.at(id)
   const expected = CELL_BYTES * extentOf(value)
-  const elements = Array.isArray(value) || value instanceof Float32Array ? value.length : 0
-  meter.charge(CELL_COST + ELEMENT_COST * elements)
+  meter.charge(CELL_COST + ELEMENT_COST * elementsOf(value))
   meter.hold(expected)
   const cell = jsonCell(value, type, table.dialect)
   meter.release(expected)
   meter.hold(2 * cell.length)
   meter.charge(BYTE_COST * cell.length)
   return cell
+}
+
+/** The elements of an array or a vector, including those of the vectors in an array. */
+function elementsOf(value: Value): number {
+  if (value instanceof Float32Array) return value.length
+  return isList(value) ? value.reduce((sum: number, item) => sum + 1 + elementsOf(item), 0) : 0
 }

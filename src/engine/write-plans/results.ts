@@ -16,6 +16,7 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { Jsonb } from '../../sql/types/jsonb.ts'
 import { escapeBytes } from '../../sql/types/kalam-json.ts'
 import { canGrow, growthOf } from '../../sql/types/postgres/text-growth.ts'
+import { isVectorKind } from '../../sql/types/sql-type.ts'
 import { extentOf, isList, type Value } from '../../sql/types/value.ts'
 import { decodeResultQuery, type ResultQuery } from '../../sql/write-plan/result-query.ts'
 import { lengthOf, type ResultRows } from '../../sql/write-plan/results-reply.ts'
@@ -32,7 +33,7 @@ interface Rate {
 const PROJECTED: Rate = { value: 300, length: 12 }
 /** Sorting compares a value about 13 times, and aggregates may convert it to JSON. */
 const ARRANGED: Rate = { value: 1_200, length: 50 }
-/** DISTINCT and aggregates print each number of an embedding. */
+/** DISTINCT and aggregates print each number of an embedding or a vector. */
 const PRINTED: Rate = { ...ARRANGED, length: outputCost('embedding') }
 const QUERY_COST = 25_000
 const QUERY_BYTE_COST = 100
@@ -82,7 +83,7 @@ export class Results {
     const compile = (expression: Expression): Evaluate =>
       this.#compile(
         expression,
-        !isArranged ? PROJECTED : expression.type.kind === 'embedding' ? PRINTED : ARRANGED,
+        !isArranged ? PROJECTED : isVectorKind(expression.type.kind) ? PRINTED : ARRANGED,
       )
     const frame = { values, context: this.#context }
     const input = new QueryPipeline(plan, compile).open({ frame, memory }, output)

@@ -3,9 +3,9 @@
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup, PrivilegeQuestion, SizePart } from '../../sql/expression/catalog-lookup.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
+import { isVectorName } from '../../sql/functions/postgres/vectors.ts'
 import { parseTypeName } from '../../sql/parser/name-text.ts'
 import { parseObjectName } from '../../sql/parser/object-name.ts'
-import { isVectorName } from '../../sql/functions/postgres/vectors.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import {
@@ -216,7 +216,8 @@ export class SchemaLookup implements CatalogLookup {
 
   /** A schema and a dot if `name` is one of pgvector's and the search path would not find it; otherwise empty. */
   #vectorQualifier(name: string, operand: SqlType | undefined): string {
-    const extension = operand?.kind === 'vector' && isVectorName(name) ? this.#typeOwner(oidOfType(operand)) : null
+    const extension =
+      operand?.kind === 'vector' && isVectorName(name) ? this.#typeOwner(oidOfType(operand)) : null
     return extension === null ? '' : this.#qualified(extension).slice(0, -extension.name.length)
   }
 

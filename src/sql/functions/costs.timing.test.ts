@@ -7,7 +7,7 @@ import { runInNewContext } from 'node:vm'
 import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { boundExpression, fixedStatementContext } from '../../testing/sql/expressions.ts'
-import { measureCall, type WorstCall, WorstCalls } from '../../testing/sql/worst-calls.ts'
+import { measureCall, VECTOR_TYPES, type WorstCall, WorstCalls } from '../../testing/sql/worst-calls.ts'
 import { CLASSIC, POSTGRES, type SqlEnvironment } from '../environment.ts'
 import { compile } from '../expression/compile.ts'
 import { callSteps, characterSteps } from './costs.ts'
@@ -119,11 +119,22 @@ test('Q8: no function of the table takes much more time or memory than it is cha
   assert.deepEqual(faultsOf(allFunctions, CLASSIC), [])
 })
 
+// The signatures of the other special forms do not say which constants they need.
+const callable = postgresFunctions.filter(
+  ({ isFrozen, name, names }) => isFrozen && (names.length > 0 || name === 'cast'),
+)
+
 test('Q8: nor does a function of the postgres dialect that replicas evaluate', () => {
   // All calls of a function take too long for each run. COST_CALLS says how many are measured.
-  // The signatures of its other special forms do not say which constants they need.
-  const callable = postgresFunctions.filter(
-    ({ isFrozen, name, names }) => isFrozen && (names.length > 0 || name === 'cast'),
-  )
   assert.deepEqual(faultsOf(callable, POSTGRES, Number(process.env.COST_CALLS ?? 8)), [])
+})
+
+test('Q8: nor does a call that takes or returns vectors', () => {
+  const worst = new WorstCalls(new SeededRandom(1), POSTGRES, VECTOR_TYPES)
+  const calls = callable.flatMap((callee) => [...worst.of(callee)]).filter(({ name }) => /VECTOR/.test(name))
+  assert.ok(calls.length > 100)
+  assert.deepEqual(
+    calls.filter(takesTooLong).map(({ name }) => name),
+    [],
+  )
 })

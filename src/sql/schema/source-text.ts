@@ -81,7 +81,8 @@ function namesIn(
       if (column !== undefined) found.push({ at: syntax.at, column })
     } else if (syntax.kind === 'cast') {
       const type = elementOf(namedType(syntax.type, inputs))
-      const owner = type.kind === 'vector' && catalogue ? vectorExtension(catalogue, environment.database) : null
+      const owner =
+        type.kind === 'vector' && catalogue ? vectorExtension(catalogue, environment.database) : null
       const oid = type.kind === 'enum' ? type.oid : owner?.oid
       if (oid !== undefined) found.push({ at: syntax.type.at, oid })
     } else if (syntax.kind === 'call' && syntax.name === 'nextval' && catalogue !== null) {

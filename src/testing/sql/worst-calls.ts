@@ -18,6 +18,7 @@ import { isCastable } from '../../sql/types/cast.ts'
 import { readJsonb } from '../../sql/types/jsonb.ts'
 import { readNumeric } from '../../sql/types/numeric.ts'
 import { canCast } from '../../sql/types/postgres/cast-rules.ts'
+import { VECTOR_DIMENSIONS_MAX } from '../../sql/types/postgres/vector.ts'
 import { typeText } from '../../sql/types/print.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import { ELEMENT_EXTENT, type Value } from '../../sql/types/value.ts'
@@ -55,6 +56,8 @@ const POSTGRES_TARGETS = [
   ...POSTGRES_TYPES,
   ...'json real inet interval int[] numeric[]'.split(' ').map(declaredType),
 ]
+/** The types from and to which a vector can be cast. */
+export const VECTOR_TYPES = 'vector vector[] real[] numeric[] text'.split(' ').map(declaredType)
 const LONG_NUMERICS = [`0.${'7'.repeat(990)}`, '7'.repeat(490), `1.${'0'.repeat(490)}7`].map(readNumeric)
 
 /** Long values as a beginning, a repeated part and an end. `#` stands for a counter. */
@@ -114,9 +117,12 @@ type Make = (length: number) => Value
 export class WorstCalls {
   readonly #random: Random
   readonly #environment: SqlEnvironment
+  readonly #types: readonly SqlType[] | undefined
   readonly #texts = new Map<string, string>()
 
-  constructor(random: Random, environment = CLASSIC) {
+  /** `types` replaces the types of generic parameters, and the targets of casts. */
+  constructor(random: Random, environment = CLASSIC, types?: readonly SqlType[]) {
+    this.#types = types
     this.#environment = environment
     this.#random = random
   }
@@ -125,9 +131,9 @@ export class WorstCalls {
   *of(callee: SqlFunction): Generator<WorstCall> {
     for (const signature of callee.signatures) {
       const isGeneric = signature.parameters.some((one) => one.startsWith('any') || one === 'same')
-      const types = this.#environment === CLASSIC ? ANY_TYPES : POSTGRES_TYPES
+      const types = this.#types ?? (this.#environment === CLASSIC ? ANY_TYPES : POSTGRES_TYPES)
       for (const any of isGeneric ? types : types.slice(0, 1)) {
-        for (const expression of expressionsOf(callee, signature, any, this.#environment))
+        for (const expression of expressionsOf(callee, signature, any, this.#environment, this.#types))
           yield* this.#calls(callee, expression)
       }
     }
@@ -148,7 +154,8 @@ export class WorstCalls {
     if (types.length >= VARIADIC_ARGUMENTS) return
     for (const [at, type] of types.entries()) {
       for (const long of this.#long(type)) {
-        const isRepeated = this.#random.below(3) === 0
+        // Vectors of different lengths are refused at once.
+        const isRepeated = this.#random.below(3) === 0 || type.kind === 'vector'
         const other = (one: SqlType): Make => (isRepeated && one.kind === type.kind ? long : this.#short(one))
         yield call(types.map((one, i) => (i === at ? long : other(one))))
       }
@@ -166,6 +173,8 @@ export class WorstCalls {
         return text
       }
     if (kind === 'bytes') return [(length) => Buffer.alloc(length, 'fe00', 'hex')]
+    if (kind === 'vector') return [(length) => this.#vector(length)]
+    if (type.kind === 'array' && type.element.kind === 'vector') return [(length) => [this.#vector(length)]]
     if (kind === 'json') return JSON_SHAPES.map(shaped)
     if (kind === 'jsonb')
       return JSON_SHAPES.map((shape) => (length) => readJsonb(shaped(shape)(length) as string))
@@ -178,6 +187,11 @@ export class WorstCalls {
     return kind === 'text' ? [...TEXT_SHAPES.map(shaped), ...PARSED_TEXTS.map((text) => () => text)] : []
   }
 
+  #vector(length: number): Float32Array {
+    const dimensions = Math.min(Math.ceil(length / 4), VECTOR_DIMENSIONS_MAX)
+    return Float32Array.from({ length: dimensions }, () => this.#random.float() / 10)
+  }
+
   #short(type: SqlType): Make {
     const random = this.#random
     if (type.kind === 'int') {
@@ -188,6 +202,8 @@ export class WorstCalls {
     if (type.kind === 'text') value = SHORT_TEXTS[random.below(SHORT_TEXTS.length)] as string
     else if (type.kind === 'embedding')
       value = Float32Array.from({ length: type.dimensions }, () => random.float())
+    else if (type.kind === 'vector') value = this.#vector(12)
+    else if (type.kind === 'array' && type.element.kind === 'vector') value = [this.#vector(12)]
     else value = randomValue(random, type)
     return () => value
   }
@@ -199,6 +215,7 @@ function expressionsOf(
   signature: FunctionSignature,
   any: SqlType,
   environment: SqlEnvironment,
+  castTargets: readonly SqlType[] = POSTGRES_TARGETS,
 ): readonly Expression[] {
   const argsOf = (length: number): Expression[] =>
     Array.from({ length }, (_none, column) => ({
@@ -216,7 +233,7 @@ function expressionsOf(
       .map((type) => ({ kind: 'call', type, function: callee.number, args: argsOf(1) }))
   }
   if (POSTGRES_CASTS.includes(callee.number)) {
-    const targets = POSTGRES_TARGETS.filter((type) => canCast(any, type, 'explicit'))
+    const targets = castTargets.filter((type) => canCast(any, type, 'explicit'))
     return targets.map((type) => ({ kind: 'call', type, function: callee.number, args: argsOf(1) }))
   }
   const { length } = signature.parameters

@@ -108,7 +108,9 @@ export class TermBuilder {
 
   infix(symbol: string, left: PrintedTerm, right: PrintedTerm, type = BOOLEAN): PrintedTerm {
     const operands = this.operands(symbol, [left, right])
-    const texts = operands.map((term, at) => this.operand(term, { kind: 'operator', symbol, isFirst: at === 0 }))
+    const texts = operands.map((term, at) =>
+      this.operand(term, { kind: 'operator', symbol, isFirst: at === 0 }),
+    )
     const name = this.style.operator(symbol, operands[0]?.type)
     return { kind: 'operator', type, symbol, text: this.enclosed(separated(texts, ` ${name} `)) }
   }

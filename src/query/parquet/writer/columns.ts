@@ -148,7 +148,9 @@ function physicalTypeOf(type: SqlType): PhysicalType {
     }
     case 'array':
       // Lists do not nest.
-      return listType(type.element.kind === 'vector' ? printedType(type.element) : physicalTypeOf(type.element))
+      return listType(
+        type.element.kind === 'vector' ? printedType(type.element) : physicalTypeOf(type.element),
+      )
     case 'jsonb':
     case 'interval':
     case 'inet':

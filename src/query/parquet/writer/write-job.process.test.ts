@@ -195,7 +195,13 @@ describe('a Parquet file', () => {
       ],
       ['tags', { kind: 'array', element: { kind: 'text' } }, [null, 'a', ''], 'VARCHAR[]', "[NULL, a, '']"],
       ['point', { kind: 'vector' }, Float32Array.of(0.5, 1), 'FLOAT[]', '[0.5, 1.0]'],
-      ['points', { kind: 'array', element: { kind: 'vector' } }, [Float32Array.of(1), null], 'VARCHAR[]', "['[1]', NULL]"],
+      [
+        'points',
+        { kind: 'array', element: { kind: 'vector' } },
+        [Float32Array.of(1), null],
+        'VARCHAR[]',
+        "['[1]', NULL]",
+      ],
       ['none', { kind: 'array', element: { kind: 'bigint' } }, [], 'BIGINT[]', '[]'],
       ['days', { kind: 'array', element: { kind: 'date' } }, [20_520], 'DATE[]', '[2026-03-08]'],
     ]
