@@ -6,7 +6,7 @@ import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import { effectsOf, type QueryEffects, writesInWith } from '../sql/parser/walk.ts'
 import type { QueryHost, StepOutcome } from './host.ts'
 
-const DDL = /^(create|alter|drop|clear topic|truncate|comment|flush|compact|backup|export|kill)\b/
+const DDL = /^(create|alter|drop|reset|clear topic|truncate|comment|flush|compact|backup|export|kill)\b/
 const SCHEMA_CHANGE =
   /^((create|alter|drop) (database|schema|view|namespace|table|index|topic)|clear topic|truncate|comment)$/
 
@@ -61,7 +61,11 @@ export function mayChange(step: readonly ParsedStatement[]): boolean {
 export function hasChanged(step: readonly ParsedStatement[], results: readonly StatementResult[]): boolean {
   if (!mayChange(step)) return false
   if (results.some((result) => result.kind === 'changed' && result.count > 0)) return true
-  return step.some(isDdl) || step.some(hasWritingWith)
+  return step.some(isDdl) || step.some(hasWritingWith) || step.some(movesConsumerGroup)
+}
+
+function movesConsumerGroup({ statement }: ParsedStatement): boolean {
+  return statement.kind === 'ack' || (statement.kind === 'consume' && statement.group !== null)
 }
 
 /** The effect of a request whose last executed step had the effect `own`. */

@@ -290,7 +290,6 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|commit': 61,
     'internal|held': 65,
     'internal|endbackfill': 66,
-    'internal|trimtopic': 71,
     'internal|reserveschemaids': 67,
     'internal|buildindex': 68,
   },
@@ -329,6 +328,7 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     pfdebug: 353,
   },
   16: {
+    'internal|trimtopic': 71,
     'internal|fetchmessages': 76,
     'internal|pollgroup': 77,
     'internal|claimmessages': 78,

@@ -1,10 +1,9 @@
 /**
  * The internal commands that read topics and change consumer groups. Their arguments begin with the topic's id and a
- * partition, and numbers are in decimal. A group has one row in each partition that it reads:
- *
- *   groupRange(topic).from | partition u32 BE | name      a GroupCursor
+ * partition, and numbers are in decimal. A group has one row, a GroupCursor, in each partition that it reads.
  */
-import { bigEndian32, readBigEndian32 } from '../../lib/big-endian.ts'
+import { must } from '../../lib/assert.ts'
+import { bigEndian32 } from '../../lib/big-endian.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, fromByteString, toByteString } from '../../lib/bytes.ts'
@@ -21,7 +20,7 @@ import type { CommandContext } from '../context.ts'
 import { GroupCursor } from './group-cursor.ts'
 import { decodeMessage, encodeMessage, type TopicMessage } from './messages.ts'
 import { type PartitionState, readMessages, readPartition } from './partitions.ts'
-import { groupRange, messageKey, partitionAt } from './topic-keys.ts'
+import { groupCountKey, groupKey, messageKey } from './topic-keys.ts'
 
 /** In place of a partition: all of them, or whichever has messages. */
 export const ANY_PARTITION = -1
@@ -81,35 +80,44 @@ export function decodeFetched(reply: Buffer): FetchedMessages {
 /**
  * Finds out whether a claim would do anything. The reply is: 1 or 0, the partition, the group's position there, and
  * the time until a claim expires, or 0. The consumer's own batch comes first, and then the longest-neglected partition.
+ * The partition is ANY_PARTITION if the command is about several, and the group is missing in some.
  */
 function poll(scope: GroupScope, [name, consumerArgument]: readonly Buffer[]): Buffer {
-  const { rows, nowMs } = scope.context
+  const { nowMs } = scope.context
   const consumer = Number(String(consumerArgument))
-  const found: { partition: number; cursor: GroupCursor | null; end: number }[] = []
-  rows.needEach(scope.partitions, (partition) => {
-    const end = readPartition(rows, scope.topic, partition).next
-    found.push({ partition, cursor: new StoredGroup(scope, partition, name as Buffer).cursor, end })
-  })
+  const found = groupsOf(scope, name as Buffer).flatMap(({ group: { partition, cursor }, state }) =>
+    cursor === null ? [] : { partition, cursor, end: state.next },
+  )
+  const [partition = 0, ...others] = scope.partitions
+  if (found.length <= others.length)
+    return numbersReply([1, others.length > 0 ? ANY_PARTITION : partition, 0, 0])
   const due =
-    found.find(({ cursor }) => cursor === null || cursor.holds(consumer)) ??
+    found.find(({ cursor }) => cursor.holds(consumer)) ??
     found
-      .filter(({ cursor, end }) => cursor?.hasAvailable(end, nowMs))
-      .sort((a, b) => (a.cursor?.updatedMs ?? 0) - (b.cursor?.updatedMs ?? 0))[0]
+      .filter(({ cursor, end }) => cursor.hasAvailable(end, nowMs))
+      .sort((a, b) => a.cursor.updatedMs - b.cursor.updatedMs)[0]
   if (due !== undefined) return numbersReply([1, due.partition, 0, 0])
-  const expiresMs = Math.min(...found.map(({ cursor }) => (cursor as GroupCursor).firstExpiryMs))
+  const expiresMs = Math.min(...found.map(({ cursor }) => cursor.firstExpiryMs))
   const waitMs = Number.isFinite(expiresMs) ? Math.ceil(expiresMs - nowMs) : 0
-  return numbersReply([0, found[0]?.partition ?? 0, found[0]?.cursor?.next ?? 0, waitMs])
+  return numbersReply([0, partition, found[0]?.cursor.next ?? 0, waitMs])
 }
 
-/** Creates the group if necessary. The reply is: from, to, the number of skipped messages, and 1 if there are more. */
+/**
+ * Creates the group if necessary. The reply is: from, to, the number of skipped messages, and 1 if there are more.
+ * For several partitions it only creates the group, so that `latest` means the same instant in all of them.
+ */
 function claim(scope: GroupScope, [name, ...args]: readonly Buffer[]): Buffer {
-  const { rows, nowMs } = scope.context
+  const { nowMs } = scope.context
   const [consumer = 0, start = 0, count = 0, timeoutMs = 0] = numbersOf(args)
-  const [partition = 0] = scope.partitions
-  const state = readPartition(rows, scope.topic, partition)
-  const group = new StoredGroup(scope, partition, name as Buffer)
-  const cursor = group.cursor ?? group.create(startOffset(start, state))
-  const skipped = cursor.skipTo(state.first, nowMs)
+  const found = groupsOf(scope, name as Buffer).map(({ group, state }) => {
+    return { group, state, cursor: group.cursor ?? group.create(startOffset(start, state)) }
+  })
+  if (found.length > 1) {
+    for (const { group, cursor } of found) if (group.cursor === null) group.save(cursor)
+    return numbersReply([0, 0, 0, 0])
+  }
+  const { group, state, cursor } = must(found[0], 'partition')
+  const skipped = cursor.skipTo(state.first, nowMs, consumer)
   const range = cursor.claim({ consumer, count, timeoutMs }, state.next, nowMs)
   if (range === null) throw new SqlFailure('TOO_MANY_CLAIMS', [String(name), `${limits.topicClaims}`])
   group.save(cursor)
@@ -118,69 +126,74 @@ function claim(scope: GroupScope, [name, ...args]: readonly Buffer[]): Buffer {
 
 /** The reply is the committed offset after `ack` and `reset`, and otherwise the number of the group's partitions. */
 function change(scope: GroupScope, [name, actionArgument, ...args]: readonly Buffer[]): Buffer {
-  const { rows, effects } = scope.context
   const action = String(actionArgument) as GroupAction
   const [offset = 0, consumer = 0] = numbersOf(args)
-  const groups: StoredGroup[] = []
-  rows.needEach(scope.partitions, (partition) =>
-    groups.push(new StoredGroup(scope, partition, name as Buffer)),
-  )
-  if (action !== 'ack') effects.topic(scope.topic)
+  const found = groupsOf(scope, name as Buffer)
+  if (action !== 'ack') scope.context.effects.topic(scope.topic)
   if (action === 'release' || action === 'drop') {
-    const existing = groups.filter(({ cursor }) => cursor !== null)
-    for (const group of existing) {
+    const existing = found.filter(({ group }) => group.cursor !== null)
+    for (const { group } of existing) {
       if (action === 'drop') group.save(null)
       else if (group.cursor?.release(consumer, offset)) group.save(group.cursor)
     }
     return numbersReply([existing.length])
   }
-  const group = groups[0] as StoredGroup
+  const { group, state } = must(found[0], 'partition')
   const cursor = group.cursor ?? group.create(0)
   if (action === 'reset') cursor.reset(offset)
-  else {
-    const { next } = readPartition(rows, scope.topic, scope.partitions[0] ?? 0)
-    if (offset >= next) throw new SqlFailure('OFFSET_NOT_WRITTEN', [`${offset}`, `${next}`])
-    cursor.acknowledge(offset)
-  }
+  else if (offset < state.next) cursor.acknowledge(offset)
+  else throw new SqlFailure('OFFSET_NOT_WRITTEN', [`${offset}`, `${state.next}`])
   group.save(cursor)
   return numbersReply([cursor.committed])
 }
 
 /** The row of one group in one partition. */
 class StoredGroup {
+  readonly partition: number
   /** Null if the group has not read this partition. */
   readonly cursor: GroupCursor | null
   readonly #context: CommandContext
-  readonly #prefix: ByteString
   readonly #key: ByteString
+  readonly #countKey: ByteString
+  /** The number of groups in the partition. */
+  readonly #count: number
 
   constructor({ context, topic }: GroupScope, partition: number, name: Buffer) {
+    this.partition = partition
     this.#context = context
-    this.#prefix = groupRange(topic).from + bigEndian32(partition)
-    this.#key = this.#prefix + toByteString(name)
+    this.#key = groupKey(topic, partition, toByteString(name))
+    this.#countKey = groupCountKey(topic, partition)
+    context.rows.need([this.#key, this.#countKey])
     const row = context.rows.get(this.#key)
     this.cursor = row && GroupCursor.decode(row)
+    this.#count = context.rows.get(this.#countKey)?.readUInt32BE() ?? 0
   }
 
-  /** Throws SqlFailure if the partition has too many groups. Names are UTF-8, so none starts with 0xff. */
+  /** Throws SqlFailure if the partition has too many groups. */
   create(offset: number): GroupCursor {
-    const others = this.#context.rows.range(this.#prefix, `${this.#prefix}\xff`, limits.topicGroups, 0)
-    if (others.length >= limits.topicGroups)
-      throw new SqlFailure('TOO_MANY_GROUPS', [`${limits.topicGroups}`])
+    if (this.#count >= limits.topicGroups) throw new SqlFailure('TOO_MANY_GROUPS', [`${limits.topicGroups}`])
     return new GroupCursor(offset)
   }
 
+  /** Null removes the group. Call it at most once. */
   save(cursor: GroupCursor | null): void {
-    if (cursor !== null) cursor.updatedMs = this.#context.nowMs
-    this.#context.rows.put(this.#key, cursor?.encode() ?? null)
+    const { rows, nowMs } = this.#context
+    if (cursor !== null) cursor.updatedMs = nowMs
+    rows.put(this.#key, cursor?.encode() ?? null)
+    const added = Number(cursor !== null) - Number(this.cursor !== null)
+    if (added !== 0) rows.put(this.#countKey, fromByteString(bigEndian32(this.#count + added)))
   }
 }
 
-/** The inverse of a group's storage key. */
-export function parseGroupKey(key: ByteString): { topic: number; partition: number; group: string } {
-  const at = groupRange(0).from.length
-  const group = fromByteString(key.slice(at + 4)).toString()
-  return { topic: readBigEndian32(key, at - 5), partition: partitionAt(key), group }
+/** The group and the state of each partition of a command. */
+function groupsOf(scope: GroupScope, name: Buffer): { group: StoredGroup; state: PartitionState }[] {
+  const { rows } = scope.context
+  const found: { group: StoredGroup; state: PartitionState }[] = []
+  rows.needEach(scope.partitions, (partition) => {
+    const state = readPartition(rows, scope.topic, partition)
+    found.push({ group: new StoredGroup(scope, partition, name), state })
+  })
+  return found
 }
 
 function numbersOf(args: readonly Buffer[]): number[] {

@@ -86,12 +86,13 @@ export class GroupCursor {
 
   /**
    * Gives up the offsets below `first`, which the partition no longer has, and returns how many were outstanding. A
-   * claim that has not expired stays, because its consumer has the messages.
+   * claim that has not expired stays, because its consumer has the messages, unless `consumer` asks for it again.
    */
-  skipTo(first: number, nowMs: number): number {
+  skipTo(first: number, nowMs: number, consumer = 0): number {
     const { pending } = this
-    this.#claims = this.#claims.flatMap((claim) => {
-      if (claim.expiresMs > nowMs || claim.from >= first) return claim
+    const own = this.#indexOf(consumer)
+    this.#claims = this.#claims.flatMap((claim, at) => {
+      if ((claim.expiresMs > nowMs && at !== own) || claim.from >= first) return claim
       return claim.to > first ? { ...claim, from: first } : []
     })
     const skipped = pending - this.pending + Math.max(0, first - this.next)

@@ -1,7 +1,8 @@
 /**
  * Storage keys of topics. They are system rows, so no Redis command or flush reaches them.
  *
- *   0 u32 | 0x14 | topic OID u32 BE | 'g' | …                                 consumer groups
+ *   0 u32 | 0x14 | topic OID u32 BE | 'c' | partition u32 BE                  the number of its groups, u32 BE
+ *                                   | 'g' | partition u32 BE | name           a consumer group
  *                                   | 'm' | partition u32 BE | offset u64 BE  a message
  *                                   | 'p' | partition u32 BE                  the state of a partition
  *
@@ -28,6 +29,18 @@ export function groupRange(topic: number): StorageKeyRange {
   return { from: `${topicPrefix(topic)}g`, to: `${topicPrefix(topic)}h` }
 }
 
+export function groupCountKey(topic: number, partition: number): ByteString {
+  return `${topicPrefix(topic)}c${bigEndian32(partition)}`
+}
+
+export function groupKey(topic: number, partition: number, name: ByteString): ByteString {
+  return groupRange(topic).from + bigEndian32(partition) + name
+}
+
+export function groupNameAt(key: ByteString): ByteString {
+  return key.slice(PARTITION_AT + 4)
+}
+
 export function partitionKey(topic: number, partition: number): ByteString {
   return `${topicPrefix(topic)}p${bigEndian32(partition)}`
 }
@@ -49,7 +62,7 @@ export function topicAt(key: ByteString): number {
   return readBigEndian32(key, TOPICS.length)
 }
 
-/** The partition in the key of a message or a partition. */
+/** The partition in the key of a message, a group or a partition. */
 export function partitionAt(key: ByteString): number {
   return readBigEndian32(key, PARTITION_AT)
 }

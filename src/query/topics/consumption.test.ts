@@ -6,6 +6,7 @@ import { must } from '../../lib/assert.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { optionsOf, SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
+import { WOKEN_AT_ONCE } from './long-polls.ts'
 
 const REQUEST: ConsumeRequest = {
   group: 'g',
@@ -23,13 +24,17 @@ function setUp(seed = 1) {
   sql.run('CREATE TABLE t (id int PRIMARY KEY)')
   sql.run('CREATE TOPIC x')
   sql.run('ALTER TOPIC x ADD SOURCE t ON INSERT')
+  let answers = 0
   /** Starts a poll. The result waits for its offsets. */
   const poll = (machine: Machine, request: Partial<ConsumeRequest> = {}, waitMs = 0): (() => number[]) => {
     const node = must(machine.node, 'node')
     const call = { topic: 'x', options: () => optionsOf(machine, node) }
     const results: TopicResult<MessageBatch>[] = []
     machine.sim.process.defer(() =>
-      node.topics.consume(call, { ...REQUEST, ...request }, waitMs, (result) => results.push(result)),
+      node.topics.consume(call, { ...REQUEST, ...request }, waitMs, (result) => {
+        answers++
+        results.push(result)
+      }),
     )
     return () => {
       cluster.until('the poll ends', () => results.length > 0)
@@ -40,7 +45,7 @@ function setUp(seed = 1) {
   }
   const insert = (from: number, to: number) => sql.run(`INSERT INTO t SELECT generate_series(${from}, ${to})`)
   const logIndex = (): number => must(cluster.leader.node, 'node').status().lastIndex
-  return { cluster, a, b, sql, poll, insert, logIndex }
+  return { cluster, a, b, sql, poll, insert, logIndex, answers: () => answers }
 }
 
 test('consumers on two nodes get each message once, whenever the leader dies', () => {
@@ -106,4 +111,40 @@ test('empty polls write nothing, and a message wakes one waiting member of a gro
     waits.slice(3).flatMap((wait) => wait()),
     [],
   )
+})
+
+test('a consumer with an id moves on when the batch that it holds has been removed', () => {
+  const { a, sql, poll, insert } = setUp()
+  insert(0, 1)
+  assert.deepEqual(poll(a, { consumer: 7 })(), [0, 1])
+  sql.run('CLEAR TOPIC x')
+  insert(2, 2)
+  assert.deepEqual(poll(a, { consumer: 7 })(), [2])
+  assert.equal(sql.run('SELECT skipped_messages FROM system.topic_offsets'), '2')
+})
+
+test('a group joins all partitions with one write', () => {
+  const { a, sql, poll, logIndex } = setUp()
+  sql.run('DROP TOPIC x; CREATE TOPIC x PARTITIONS 256')
+  const before = logIndex()
+  assert.deepEqual(poll(a, { partition: 'any', start: 'latest' })(), [])
+  assert.ok(logIndex() - before <= 2, 'and at most a clock entry')
+  assert.equal(sql.run('SELECT count(*) FROM system.topic_offsets'), '256')
+})
+
+test('a message reaches all waiting consumers, but only a few in one event', () => {
+  const { cluster, b, sql, answers, poll } = setUp()
+  const waits = Array.from({ length: 5 * WOKEN_AT_ONCE }, () => poll(b, { group: null }, 10_000))
+  cluster.pass(100)
+  const sinceMs = cluster.world.nowMs
+  sql.send('INSERT INTO t VALUES (0)')
+  let [seen, most] = [0, 0]
+  cluster.until('all have their answer', () => {
+    most = Math.max(most, answers() - seen)
+    seen = answers()
+    return seen === waits.length
+  })
+  assert.ok(most <= WOKEN_AT_ONCE, `${most} in one event`)
+  assert.ok(cluster.world.nowMs - sinceMs < 1_000)
+  for (const wait of waits) assert.deepEqual(wait(), [0])
 })

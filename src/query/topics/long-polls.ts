@@ -7,8 +7,12 @@ import type { EffectsListener } from '../../api/execute.ts'
 import type { Effects } from '../../engine/effects/effects.ts'
 import type { Clock } from '../../lib/clock.ts'
 
-type Wake = () => void
+/** It must call `done` once, when the consumer has looked for messages. */
+type Wake = (done: () => void) => void
 type QueueName = string | symbol
+
+/** How many woken consumers may be looking at once. Each may load and encode a whole batch. */
+export const WOKEN_AT_ONCE = 16
 
 export class LongPolls implements EffectsListener {
   readonly #clock: Clock
@@ -16,6 +20,8 @@ export class LongPolls implements EffectsListener {
   readonly #topics = new Map<number, Map<QueueName, Set<Wake>>>()
   readonly #due = new Set<Set<Wake>>()
   #count = 0
+  #woken = 0
+  #isScheduled = false
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -53,15 +59,33 @@ export class LongPolls implements EffectsListener {
     for (const queues of this.#topics.values()) for (const queue of queues.values()) this.#touch(queue)
   }
 
-  /** Effects arrive while entries are being applied, so acting on them is deferred. */
   #touch(queue: Set<Wake>): void {
-    if (this.#due.size === 0) this.#clock.defer(() => this.#wakeDue())
     this.#due.add(queue)
+    this.#schedule()
+  }
+
+  /** Effects arrive while entries are being applied, so acting on them is deferred. */
+  #schedule(): void {
+    if (this.#isScheduled || this.#due.size === 0) return
+    this.#isScheduled = true
+    this.#clock.defer(() => this.#wakeDue())
   }
 
   #wakeDue(): void {
-    const due = [...this.#due]
-    this.#due.clear()
-    for (const [first] of due) first?.()
+    this.#isScheduled = false
+    const wakes: Wake[] = []
+    for (const queue of this.#due) {
+      if (this.#woken + wakes.length === WOKEN_AT_ONCE) break
+      this.#due.delete(queue)
+      const [first] = queue
+      if (first !== undefined) wakes.push(first)
+    }
+    this.#woken += wakes.length
+    for (const wake of wakes) wake(this.#onLooked)
+  }
+
+  readonly #onLooked = (): void => {
+    this.#woken--
+    this.#schedule()
   }
 }

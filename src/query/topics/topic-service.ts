@@ -59,16 +59,25 @@ export class TopicService implements TopicApi {
     let waiting: { readonly batch: PolledBatch; readonly timer: Timer } | null = null
     let wasWoken = false
     let leave: (() => void) | null = null
+    /** Set during an attempt that LongPolls has started. */
+    let onLooked: (() => void) | null = null
 
+    const endAttempt = (): void => {
+      onLooked?.()
+      onLooked = null
+    }
     const finish = (result: TopicResult<MessageBatch>): void => {
+      endAttempt()
       waiting?.timer.cancel()
       waiting = null
       leave?.()
       done(result)
     }
-    const wake = (): void => {
-      if (waiting === null) wasWoken = true
-      else attempt()
+    const wake = (looked: () => void): void => {
+      wasWoken = true
+      if (waiting === null) return looked()
+      onLooked = looked
+      attempt()
     }
     const attempt = (): void => {
       waiting?.timer.cancel()
@@ -89,15 +98,12 @@ export class TopicService implements TopicApi {
       })
     }
     const onBatch = (batch: PolledBatch, consumption: Consumption): void => {
-      const { group, consumer } = request
-      const [first] = batch.messages
-      // A consumer with an id may be asking another node for the same batch by now.
-      if (isGone && first !== undefined && group !== null && consumer === 0)
-        consumption.giveBack({ group, partition: batch.partition, offset: first.offset }, 0, () => {})
+      if (isGone) abandon(consumption, request, batch)
       const leftMs = endMs - clock.monotonicMs()
-      if (first !== undefined || batch.skipped > 0 || leftMs <= 0)
+      if (batch.messages.length > 0 || batch.skipped > 0 || leftMs <= 0)
         return finish({ error: null, value: batch })
-      if (group === null) request = { ...request, start: batch.nextOffset }
+      if (request.group === null) request = { ...request, start: batch.nextOffset }
+      endAttempt()
       if (wasWoken) return attempt()
       waiting = {
         batch,
@@ -137,6 +143,13 @@ export class TopicService implements TopicApi {
       )
     }
   }
+}
+
+/** Gives back the batch of a client that has gone, unless it has an id and may be asking another node for it by now. */
+function abandon(consumption: Consumption, { group, consumer }: ConsumeRequest, batch: MessageBatch): void {
+  const [first] = batch.messages
+  if (first === undefined || group === null || consumer !== 0) return
+  consumption.giveBack({ group, partition: batch.partition, offset: first.offset }, 0, () => {})
 }
 
 /** `text` is a name as system.topics shows it. Without a namespace, it is in `default`. */

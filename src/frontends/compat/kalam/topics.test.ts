@@ -96,6 +96,38 @@ describe('SQL', () => {
     }
     assert.match(await failure("CONSUME FROM app.x GROUP 'g'"), /limit topicGroups/)
     assert.equal(await failure("CONSUME FROM app.x GROUP 'g1'"), '')
+    assert.equal(await failure("DROP CONSUMER GROUP 'g1' ON app.x; CONSUME FROM app.x GROUP 'g'"), '')
+  })
+
+  test('a request that fails after it has moved a group reports a partial effect', async () => {
+    await insert(1)
+    const cases = [
+      ['CONSUME FROM app.x FROM 0', 'none'],
+      ["CONSUME FROM app.x GROUP 'g' FROM 0", 'partial'],
+      ["ACK app.x GROUP 'g' UPTO OFFSET 0", 'partial'],
+      ["RESET CONSUMER GROUP 'g' ON app.x TO 0", 'partial'],
+    ]
+    for (const [sql, effect] of cases)
+      assert.match(
+        JSON.stringify(await askSql(endpoint(), `${sql}; SELECT 1 / 0`)),
+        RegExp(`"effect":"${effect}"`),
+      )
+  })
+
+  test('R13: a retry with an idempotency key does not reset a group again', async () => {
+    await insert(1, 2)
+    for (const expected of [0, 1]) {
+      const body = { sql: "RESET CONSUMER GROUP 'g' ON app.x TO 0" }
+      const response = await fixture.http('/v1/api/sql', {
+        method: 'POST',
+        body,
+        headers: { 'idempotency-key': 'k' },
+      })
+      assert.deepEqual(response.json<{ results: { rows: unknown }[] }>().results[0]?.rows, [
+        ['app.x', 'g', 0, '0'],
+      ])
+      assert.deepEqual(await offsets("CONSUME FROM app.x GROUP 'g' LIMIT 1"), [expected])
+    }
   })
 })
 
