@@ -3,6 +3,7 @@
  * Callbacks are called once, asynchronously.
  */
 
+import type { DialectChoice } from '../sql/environment.ts'
 import type { FileRef } from '../sql/types/file-ref.ts'
 import type { ExecuteOptions } from './execute.ts'
 import type { StatementError } from './sql.ts'
@@ -47,7 +48,8 @@ export interface FileWriter {
   end(done: (error: StatementError | null) => void): void
 }
 
-export interface FileRequest {
+/** Its table is found as in a SQL request with the same namespace, dialect and database. */
+export interface FileRequest extends DialectChoice {
   readonly namespace: string
   readonly table: string
   /** FileRef.id. Any text is accepted. */

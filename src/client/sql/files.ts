@@ -19,9 +19,7 @@ export interface FileReference {
 }
 
 /** Options for a download. The timeout ends when the content begins to arrive. */
-export interface DownloadOptions extends CallOptions {
-  /** The table's namespace. Default `default`. */
-  readonly namespace?: string | undefined
+export interface DownloadOptions extends CallOptions, Omit<StatementOptions, 'bigint'> {
   /** Reads another user's file in a USER table, by the rules of `EXECUTE AS USER`. */
   readonly user?: string | undefined
 }
@@ -63,7 +61,7 @@ export async function download(
   link: Link,
   table: string,
   file: string | FileReference,
-  options: DownloadOptions = {},
+  options: DownloadOptions,
 ): Promise<Response> {
   const { namespace = 'default', user, signal } = options
   const { id, sub } = (typeof file === 'string' ? JSON.parse(file) : file) as FileReference
@@ -71,7 +69,9 @@ export async function download(
   const segments = [namespace, table, sub, id]
   if (segments.some((segment) => typeof segment !== 'string' || /^\.{0,2}$/.test(segment)))
     throw new TypeError('download() takes the name of a table and the value of a FILE column')
-  const path = `/v1/files/${segments.map(encodeURIComponent).join('/')}?${queryOf({ user_id: user })}`
+  const { dialect, database } = contextOf(options)
+  const query = queryOf({ user_id: user, dialect, database })
+  const path = `/v1/files/${segments.map(encodeURIComponent).join('/')}?${query}`
   const request: LinkRequest = { path, kind: 'read', isDownload: true }
   const response = await link.ask<Response>(request, options)
   if (signal === undefined || response.body === null) return response

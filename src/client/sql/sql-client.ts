@@ -44,7 +44,7 @@ export function sqlClient(link: Link, subscriptions: Subscriptions): SqlClient {
     batch: (statements, options) =>
       batch(link, statements, withDefaults(link.settings, options)) as Promise<never>,
     sqlTransaction: (callback, options) => transaction(link, callback, withDefaults(link.settings, options)),
-    download: (table, file, options) => download(link, table, file, options),
+    download: (table, file, options) => download(link, table, file, withDefaults(link.settings, options)),
     live: (statement, options) => live(subscriptions, statement, withDefaults(link.settings, options)),
   }
 }

@@ -7,7 +7,7 @@ import { clusterError, type StatementError } from '../../api/sql.ts'
 import type { Random } from '../../lib/random.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
-import { FILES_LEVEL } from '../../sql/environment.ts'
+import { FILES_LEVEL, requestEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { findTable } from '../../sql/schema/find-table.ts'
@@ -131,8 +131,11 @@ export class FileStore implements FileService {
   }
 
   /** Throws SqlFailure. */
-  #readableTable({ namespace, table: name, user }: FileRequest, { role }: Actor): TableDefinition {
-    const table = findTable(this.#host.group.state.tables.catalogue, namespace, { namespace, name, at: -1 })
+  #readableTable(request: FileRequest, { role }: Actor): TableDefinition {
+    const { namespace, table: name, user } = request
+    const { tables, engineLevel } = this.#host.group.state
+    const environment = requestEnvironment(request, namespace, engineLevel)
+    const table = findTable(tables.catalogue, namespace, { namespace: '', name, at: -1 }, [], environment)
     authorizeTableUse(role, table, 'read', -1)
     if (user !== undefined && table.kind === 'shared')
       throw new SqlFailure('SHARED_AS_USER', [`${table.namespace}:${table.name}`])

@@ -270,6 +270,13 @@ for (const [dialect, text] of [
   ['postgres', 'ALTER TABLE docs ALTER COLUMN a TYPE text'],
   ['postgres', 'ALTER TABLE docs DROP COLUMN a, ADD CHECK (id > 0)'],
   ['postgres', 'BEGIN; ALTER TABLE docs DROP COLUMN a; DELETE FROM docs; COMMIT'],
+  [
+    'postgres',
+    'BEGIN; ALTER TABLE docs ALTER a TYPE text; DELETE FROM docs; ALTER TABLE docs ALTER a TYPE file USING a::file; COMMIT',
+  ],
+  ['postgres', 'ALTER TABLE docs ALTER a TYPE file USING NULL'],
+  ['postgres', 'BEGIN; DROP TABLE docs; CREATE TABLE docs (id INT PRIMARY KEY, a FILE); COMMIT'],
+  ['classic', "SET wide_statements = 'batches'; DELETE FROM docs"],
   ['postgres', 'BEGIN; SELECT * FROM docs FOR UPDATE; TRUNCATE docs; COMMIT'],
   ['postgres', 'WITH gone AS (DELETE FROM docs RETURNING id) SELECT count(*) FROM gone'],
   ['postgres', 'DELETE FROM parents'],
@@ -287,6 +294,14 @@ for (const [dialect, text] of [
     assert.equal(cluster.recordsAfter(), '')
   })
 }
+
+test('a column that becomes FILE again before the sweep does not keep the files of its deleted rows', () => {
+  const cluster = fixture(undefined, 'postgres')
+  assert.equal(cluster.send(INSERT, { a: 'x' }), 'ok')
+  for (const text of ['ALTER TABLE docs ALTER a TYPE text', 'DELETE FROM docs', 'ALTER TABLE docs ALTER a TYPE file USING a::file'])
+    cluster.rows(text)
+  assert.equal(cluster.recordsAfter(), '')
+})
 
 test('a rewrite keeps the files of its table, and a copy of the table is refused', () => {
   const cluster = fixture(undefined, 'postgres')

@@ -67,6 +67,15 @@ test('the client uploads a Blob among its parameters, and downloads it', async (
   await assert.rejects(db.download('docs', file), { code: 'FILE_NOT_FOUND', outcome: 'none' })
 })
 
+test('a client downloads from the database that its statements use', async (t) => {
+  await db.query('CREATE DATABASE shop', { dialect: 'postgres' })
+  const shop = await connect(originOf(cluster.node(0)), { ...OPTIONS, dialect: 'postgres', sqlDatabase: 'shop' })
+  t.after(() => shop.close())
+  await shop.sql`CREATE TABLE docs (id INT PRIMARY KEY, att FILE)`
+  await shop.sql`INSERT INTO docs VALUES (1, ${new Blob(['of the shop'])})`
+  assert.equal(String(await contentOf(shop, 1)), 'of the shop')
+})
+
 test('the gateway or the leader is killed in the middle of a file, and after its last byte', async () => {
   let id = 10
   for (const isGateway of [true, false]) {

@@ -13,11 +13,12 @@ import { peerOf } from '../../connection/addresses.ts'
 import type { FrontendContext } from '../../context.ts'
 import type { HttpCall, HttpCalls } from '../call.ts'
 import { ProblemError } from '../problem.ts'
+import { dialectChoiceOf } from '../sql/dialect.ts'
 import { refuse, SqlHttpError, sendThrown, statementFailure } from '../sql/failures.ts'
 import { parseQuery } from '../v1/query.ts'
 import { contentHeadersOf } from './content-headers.ts'
 
-const FILE_PARAMETERS = new Set(['user_id'])
+const FILE_PARAMETERS = new Set(['user_id', 'dialect', 'database'])
 const NO_PARAMETERS = new Set<string>()
 const SUBFOLDER = /^f\d{4}$/
 const NOT_A_NAME = /\.\.|[/\\\0]/
@@ -81,11 +82,13 @@ async function openStoredFile(call: HttpCall): Promise<FileReader | null> {
   >
   if (!SUBFOLDER.test(subfolder) || NOT_A_NAME.test(name))
     throw new ProblemError('BAD_REQUEST', 'Invalid file path')
+  const query = parseQuery(request.originalUrl, FILE_PARAMETERS)
   const wanted = {
+    ...dialectChoiceOf((option) => query.text(option)),
     namespace,
     table,
     id: subfolder === FILE_SUBFOLDER ? name.replace(/\D.*/s, '') : '',
-    user: parseQuery(request.originalUrl, FILE_PARAMETERS).text('user_id') ?? undefined,
+    user: query.text('user_id') ?? undefined,
     address: hostOf(peerOf(request.raw.socket)),
   }
   const file = await call.runFileStep<FileReader | StatementError>('read', 0, (options, done) =>

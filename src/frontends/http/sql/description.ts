@@ -190,6 +190,8 @@ export const sqlOperations: readonly RouteDoc[] = [
         "The member id of the column's value, optionally followed by - or . and a name.",
       ),
       parameter('user_id', 'query', "The file's owner in a USER table, by the rules of EXECUTE AS USER."),
+      parameter('dialect', 'query', 'The dialect in which the namespace and the table are named.'),
+      parameter('database', 'query', 'The database of the table. It requires the dialect postgres.'),
       ...downloadHeaders,
     ],
     body: null,
