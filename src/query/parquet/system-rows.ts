@@ -6,17 +6,16 @@ import type { Value } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, type SystemRows, timestampOf } from '../system/system-row.ts'
 import { MANIFEST } from './paths.ts'
-import { filesOf } from './statements/storages.ts'
 
 export const exportTables = {
   storages: (host) => {
-    const files = filesOf(host)
+    const files = host.files()
     return host.group.state.tables.parquet.storages.map((storage) => ({
       storage_id: storage.name,
       storage_name: storage.title,
       description: storage.description === '' ? null : storage.description,
-      storage_type: files.destinationOf(storage.folder).type,
-      base_directory: files.destinationOf(storage.folder).pathOf(storage.folder),
+      storage_type: files?.destinationOf(storage.folder).type ?? 'filesystem',
+      base_directory: files?.destinationOf(storage.folder).pathOf(storage.folder) ?? storage.folder,
       shared_tables_template: storage.sharedTemplate,
       user_tables_template: storage.userTemplate,
       created_at: timestampOrNull(host, storage.createdMs),
