@@ -298,7 +298,11 @@ for (const [dialect, text] of [
 test('a column that becomes FILE again before the sweep does not keep the files of its deleted rows', () => {
   const cluster = fixture(undefined, 'postgres')
   assert.equal(cluster.send(INSERT, { a: 'x' }), 'ok')
-  for (const text of ['ALTER TABLE docs ALTER a TYPE text', 'DELETE FROM docs', 'ALTER TABLE docs ALTER a TYPE file USING a::file'])
+  for (const text of [
+    'ALTER TABLE docs ALTER a TYPE text',
+    'DELETE FROM docs',
+    'ALTER TABLE docs ALTER a TYPE file USING a::file',
+  ])
     cluster.rows(text)
   assert.equal(cluster.recordsAfter(), '')
 })

@@ -69,7 +69,11 @@ test('the client uploads a Blob among its parameters, and downloads it', async (
 
 test('a client downloads from the database that its statements use', async (t) => {
   await db.query('CREATE DATABASE shop', { dialect: 'postgres' })
-  const shop = await connect(originOf(cluster.node(0)), { ...OPTIONS, dialect: 'postgres', sqlDatabase: 'shop' })
+  const shop = await connect(originOf(cluster.node(0)), {
+    ...OPTIONS,
+    dialect: 'postgres',
+    sqlDatabase: 'shop',
+  })
   t.after(() => shop.close())
   await shop.sql`CREATE TABLE docs (id INT PRIMARY KEY, att FILE)`
   await shop.sql`INSERT INTO docs VALUES (1, ${new Blob(['of the shop'])})`
