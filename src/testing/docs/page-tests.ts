@@ -43,6 +43,7 @@ export const TOGETHER: readonly (readonly string[])[] = [
     'docs/operations/deployment.md',
     'docs/guides/sql.md',
     'docs/guides/live-queries.md',
+    'docs/guides/topics.md',
     'docs/guides/files.md',
     'docs/guides/import-export.md',
     'docs/operations/users.md',

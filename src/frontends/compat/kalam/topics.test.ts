@@ -1,11 +1,23 @@
-/** Tests of consuming topics through SQL and the HTTP routes, on one in-process node. */
+/** Tests of consuming topics through SQL, the PostgreSQL port and the HTTP routes, on one in-process node. */
 import assert from 'node:assert/strict'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
+import { TOPICS_LEVEL } from '../../../sql/environment.ts'
 import { askSql, rowsOf } from '../../../testing/clients/sql-request.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
 import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../../testing/frontends/real-clock.ts'
+import {
+  bind,
+  describe as describeMessage,
+  exchange,
+  execute,
+  parse,
+  query,
+  run,
+  SYNC,
+} from '../../../testing/postgres/messages.ts'
+import { postgresFixtureFor } from '../../../testing/postgres/port-fixture.ts'
 
 interface Answer {
   readonly status: number
@@ -129,6 +141,52 @@ describe('SQL', () => {
       assert.deepEqual(await offsets("CONSUME FROM app.x GROUP 'g' LIMIT 1"), [expected])
     }
   })
+})
+
+test('on the PostgreSQL port, describing CONSUME claims nothing, and each Execute claims a batch', async (t) => {
+  const client = await (await postgresFixtureFor(t)).root()
+  await client.query(
+    'CREATE TABLE t (id int PRIMARY KEY); CREATE TOPIC x; ALTER TOPIC x ADD SOURCE t ON INSERT',
+  )
+  await client.query('INSERT INTO t VALUES (7), (8)')
+  const prepared = parse('s', "CONSUME FROM x GROUP 'g' FROM EARLIEST LIMIT 1")
+  assert.equal(
+    await exchange(client, prepared, describeMessage('S', 's'), SYNC),
+    '1 t T(topic_id:25,partition_id:23,offset:20,key:25,payload:17,timestamp_ms:20,user_id:25,op:25) Z',
+  )
+  assert.match(
+    await exchange(client, bind('s'), execute(), SYNC),
+    /^2 D\(default.x,0,0,7,[^)]*,root,insert\) C/,
+  )
+  assert.match(await exchange(client, bind('s'), execute(), SYNC), /^2 D\(default.x,0,1,8,/)
+  assert.equal(
+    await exchange(client, run("ACK x GROUP 'g' UPTO OFFSET 0"), SYNC),
+    '1 2 D(default.x,g,0,0) C(ACK) Z',
+  )
+  assert.equal(
+    await exchange(client, query("BEGIN; ACK x GROUP 'g' UPTO OFFSET 1")),
+    'C(BEGIN) E(0A000) Z(E)',
+  )
+})
+
+test('below their cluster version, consumers find no topic', async (t) => {
+  const old = await postgresFixtureFor(
+    t,
+    {},
+    new FakeExecutor({ clock: realClock, engineLevel: TOPICS_LEVEL - 1 }),
+  )
+  const client = await old.root()
+  for (const sql of [
+    "CONSUME FROM x GROUP 'g'",
+    "ACK x GROUP 'g' UPTO OFFSET 0",
+    "RESET CONSUMER GROUP 'g' ON x TO 0",
+  ])
+    assert.equal(await exchange(client, query(sql)), 'E(42704) Z', sql)
+  assert.equal(
+    await exchange(client, query('SELECT group_id FROM system.topic_offsets')),
+    'T(group_id:25) C(SELECT 0) Z',
+  )
+  assert.equal((await old.http('/v1/api/topics/consume', { method: 'POST', body: GROUP })).status, 404)
 })
 
 test('a regular user reaches neither messages nor groups, and only an admin moves a group', async () => {
