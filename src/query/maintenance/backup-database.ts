@@ -8,7 +8,7 @@ import { integerOf } from '../../protocol/reply-elements.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { errorOfResult } from '../command-error.ts'
 import { failed } from '../host.ts'
-import { messageResult, type SchemaRunner } from '../schema/runner.ts'
+import { type SchemaRunner, startedResult } from '../schema/runner.ts'
 
 export const backupDatabase: SchemaRunner<'backup database'> = (host, call, { path, at }, done) => {
   const root = host.backupRoot()
@@ -22,6 +22,6 @@ export const backupDatabase: SchemaRunner<'backup database'> = (host, call, { pa
     if (error !== null) return done({ kind: 'error', error })
     const number = integerOf(result.reply)
     if (number === 0) return done(failed(new SqlFailure('TOO_MANY_BACKUPS', [`${limits.sqlTasks}`], at)))
-    done(messageResult(`Database backup started to '${path}'. Job ID: ${jobId({ kind: 'backup', number })}`))
+    done(startedResult(`Database backup started to '${path}'. Job ID: ${jobId({ kind: 'backup', number })}`))
   })
 }

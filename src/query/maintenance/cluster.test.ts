@@ -110,7 +110,7 @@ describe('CLUSTER', () => {
     refused('BEGIN; CLUSTER SNAPSHOT; COMMIT', /^CLUSTER inside a transaction/)
     refused("BEGIN; BACKUP DATABASE TO 'a'; COMMIT", /^BACKUP DATABASE inside a transaction/)
     refused('BEGIN; EXPORT USER DATA; COMMIT', /^EXPORT USER DATA inside a transaction/)
-    refused('BEGIN; STORAGE COMPACT ALL; COMMIT', /^COMPACT inside a transaction/)
+    refused('BEGIN; STORAGE COMPACT ALL; COMMIT', /^STORAGE COMPACT inside a transaction/)
     for (const type of ['gcs', 'azure'])
       refused(`CREATE STORAGE s TYPE '${type}' BASE_DIRECTORY 'b'`, new RegExp(`^storage type '${type}': `))
     refused("BACKUP DATABASE app TO 'a'", /^BACKUP DATABASE of one namespace: omit/)

@@ -259,3 +259,8 @@ export function unknownOutcome(detail: string): FailedOutcome {
 export function messageResult(message: string, notice?: ErrorReport): StatementOutcome {
   return { kind: 'result', result: { kind: 'done', message, count: 0, ...(notice && { notice }) } }
 }
+
+/** The outcome of a statement that starts jobs. PostgreSQL clients get no message, so a notice carries the ids. */
+export function startedResult(message: string): StatementOutcome {
+  return messageResult(message, { severity: 'NOTICE', code: '00000', message })
+}

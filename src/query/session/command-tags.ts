@@ -13,6 +13,7 @@ const TAGS: ReadonlyMap<string, string> = new Map([
   ['drop user', 'DROP ROLE'],
   ['use namespace', 'SET'],
   ['truncate', 'TRUNCATE TABLE'],
+  ['compact', 'STORAGE COMPACT'],
 ])
 
 export function commandOf({ statement, text }: ParsedStatement): string {

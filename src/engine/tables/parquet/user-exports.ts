@@ -17,6 +17,8 @@ import type { ExportState } from './export-state.ts'
 export const USER_LIMIT_REPLY = -1
 export const CLUSTER_LIMIT_REPLY = -2
 
+const EVICTED = 'Removed early to make room for a smaller export: export again'
+
 /** An archive that is on a majority of the nodes, namely `holders`. */
 export interface FinishedExport {
   readonly job: number
@@ -39,7 +41,12 @@ const beginUserExport = internalCommand(91, 'internal|export', {
     const queued = own.find(({ state }) => state === 'queued')
     if (queued !== undefined) return integerReply(queued.number)
     if (own.length >= limits.userExports) return integerReply(USER_LIMIT_REPLY)
-    if (all.length >= limits.clusterExports) return integerReply(CLUSTER_LIMIT_REPLY)
+    if (all.length >= limits.clusterExports) {
+      // Otherwise a few users could fill the list with jobs that have failed or were replaced.
+      const spent = all.find((job) => !isUnfinished(job) && job.archive === null)
+      if (spent === undefined) return integerReply(CLUSTER_LIMIT_REPLY)
+      parquet.removeUserExport(spent.number)
+    }
     const noTable = { tableId: 0, namespace: '', table: '', folder: '' }
     const job = parquet.addJob({ ...noTable, kind: 'user_export', state: 'queued', owner }, stampMs)
     const parameters = JSON.stringify({ user_id: accountOf(owner).name, export_id: jobId(job) })
@@ -48,7 +55,10 @@ const beginUserExport = internalCommand(91, 'internal|export', {
   },
 })
 
-/** Replies 1, or 0 if the attempt has lost its job. The archive replaces the owner's previous one. */
+/**
+ * Replies 1, or 0 if the attempt has lost its job. The archive replaces the owner's previous one, and must be no larger
+ * than `roomFor` allowed during the attempt.
+ */
 const finishUserExport = internalCommand(92, 'internal|export-done', {
   syntax: 'export:string',
   does: 'write',
@@ -63,6 +73,9 @@ const finishUserExport = internalCommand(92, 'internal|export-done', {
       if (older.owner === job.owner && older.archive !== null)
         parquet.putJob({ ...older, archive: null, message: `Replaced by ${jobId(job)}` }, stampMs)
     }
+    const { freeBytes, largest } = spaceOfOthers(parquet, job.owner)
+    if (outcome.archive.bytes > freeBytes && largest !== undefined)
+      parquet.putJob({ ...largest, archive: null, message: EVICTED }, stampMs)
     parquet.putJob({ ...job, ...outcome, state: 'completed' }, stampMs)
     return integerReply(1)
   },
@@ -79,6 +92,29 @@ const expireUserExports = internalCommand(93, 'internal|export-expire', {
 })
 
 export const userExportCommands = { beginUserExport, finishUserExport, expireUserExports }
+
+/**
+ * The most bytes that a new archive of this owner may have. When space runs out, it evicts the largest archive, but
+ * never a smaller one than itself. Large exports therefore can neither block nor remove small ones.
+ */
+export function roomFor(parquet: Pick<ExportState, 'userExports'>, owner: string): number {
+  const { freeBytes, largest } = spaceOfOthers(parquet, owner)
+  return Math.max(freeBytes, bytesOf(largest) - 1)
+}
+
+/** The space that the archives of other owners leave, and the oldest among the largest of them. */
+function spaceOfOthers(
+  { userExports }: Pick<ExportState, 'userExports'>,
+  owner: string,
+): { readonly freeBytes: number; readonly largest: TableJob | undefined } {
+  const others = userExports.filter((job) => job.owner !== owner && job.archive !== null)
+  const [largest] = others.toSorted((a, b) => bytesOf(b) - bytesOf(a))
+  return { freeBytes: others.reduce((left, job) => left - bytesOf(job), limits.clusterExportBytes), largest }
+}
+
+function bytesOf(job: TableJob | undefined): number {
+  return job?.archive?.bytes ?? 0
+}
 
 export function isExpired(job: TableJob, nowMs: number): boolean {
   return !isUnfinished(job) && job.finishedMs + limits.userExportMs <= nowMs

@@ -11,7 +11,7 @@ import { findTable } from '../../../sql/schema/find-table.ts'
 import { lookUpNamespace } from '../../../sql/schema/resolver.ts'
 import { errorOfResult } from '../../command-error.ts'
 import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../../host.ts'
-import { messageResult, type SchemaRunner, type StatementCallback, submit } from '../../schema/runner.ts'
+import { messageResult, type SchemaRunner, type StatementCallback, startedResult, submit } from '../../schema/runner.ts'
 import { flushCommand } from '../export-job.ts'
 
 type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' | 'compact' }>
@@ -78,8 +78,8 @@ function started(
   scope: string,
   ids: readonly string[],
 ): StatementOutcome {
-  if (table !== null) return messageResult(`${what} started${scope}. Job ID: ${ids[0]}`)
-  return messageResult(`${what} started for ${ids.length} table(s)${scope}. Job IDs: [${ids.join(', ')}]`)
+  if (table !== null) return startedResult(`${what} started${scope}. Job ID: ${ids[0]}`)
+  return startedResult(`${what} started for ${ids.length} table(s)${scope}. Job IDs: [${ids.join(', ')}]`)
 }
 
 /** The named table, or all tables of one namespace or of all namespaces. */

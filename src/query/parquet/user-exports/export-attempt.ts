@@ -6,7 +6,7 @@
 import type { Group, OwnCommand } from '../../../api/group.ts'
 import { internalCommands } from '../../../engine/commands/command-table.ts'
 import { jobId, type TableJob, type UserArchive } from '../../../engine/tables/parquet/definitions.ts'
-import { encodeFinishedExport } from '../../../engine/tables/parquet/user-exports.ts'
+import { encodeFinishedExport, roomFor } from '../../../engine/tables/parquet/user-exports.ts'
 import type { Clock } from '../../../lib/clock.ts'
 import { codedError, errorCode } from '../../../lib/coded-error.ts'
 import type { Logger } from '../../../lib/logger.ts'
@@ -114,16 +114,12 @@ export class ExportAttempt {
   /** Exports run one at a time, so the space of the others can only shrink meanwhile. */
   #growthCheck(): (bytes: number, total: number, done: Callback) => void {
     const { group, root } = this.#host
-    const others = group.state.tables.parquet.userExports.filter(({ owner }) => owner !== this.#job.owner)
-    const freeBytes = others.reduce(
-      (left, { archive }) => left - (archive?.bytes ?? 0),
-      limits.clusterExportBytes,
-    )
+    const roomBytes = roomFor(group.state.tables.parquet, this.#job.owner)
     return (bytes, total, done) => {
       if (this.#isStopped) done(this.#cancellation)
       else if (total > limits.userExportBytes)
         done(new Error(`the export is larger than ${limits.userExportBytes} bytes (limit userExportBytes)`))
-      else if (total > freeBytes)
+      else if (total > roomBytes)
         done(
           new Error(
             'the space for exports is used up (limit clusterExportBytes): try again when older ones have expired',

@@ -9,7 +9,7 @@ import { MAINTENANCE_LEVEL } from '../../../sql/environment.ts'
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { errorOfResult } from '../../command-error.ts'
 import { failed, refusedWith } from '../../host.ts'
-import { messageResult, type SchemaRunner } from '../../schema/runner.ts'
+import { type SchemaRunner, startedResult } from '../../schema/runner.ts'
 import { answerRows, columnsOf } from '../../system/small-answer.ts'
 import { timestampOf } from '../../system/system-row.ts'
 
@@ -36,7 +36,7 @@ export const exportUserData: SchemaRunner<'export user data'> = (host, call, { a
     if (number === USER_LIMIT_REPLY) refuse('you have', `${limits.userExports}`, 'userExports')
     else if (number === CLUSTER_LIMIT_REPLY)
       refuse('the cluster has', `${limits.clusterExports}`, 'clusterExports')
-    else done(messageResult(`User data export started. Job ID: ${jobId({ kind: 'user_export', number })}`))
+    else done(startedResult(`User data export started. Job ID: ${jobId({ kind: 'user_export', number })}`))
   })
 }
 

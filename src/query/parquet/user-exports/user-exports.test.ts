@@ -8,15 +8,17 @@ import { must } from '../../../lib/assert.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { MAINTENANCE_LEVEL } from '../../../sql/environment.ts'
 import { exportFilesIn, STORAGE } from '../../../testing/node-sim/export-files.ts'
+import type { SmallClusterOptions } from '../../../testing/node-sim/small-cluster.ts'
 import { FileCluster } from '../../../testing/queries/file-cluster.ts'
 import { ARCHIVES_FOLDER } from '../paths.ts'
 
 const PASSWORD = "WITH PASSWORD 'a long password'"
+const ONE_NODE: SmallClusterOptions = { names: ['n1'] }
 
 class ExportCluster extends FileCluster {
   /** Ann has more notes than fit into one file, and is logged in. */
-  static withNotes(): ExportCluster {
-    const cluster = new ExportCluster()
+  static withNotes(options: SmallClusterOptions = {}): ExportCluster {
+    const cluster = new ExportCluster(options)
     cluster.rows(`CREATE USER TABLE notes (id INT PRIMARY KEY, text TEXT, scan FILE);
       CREATE TABLE common (id INT PRIMARY KEY); INSERT INTO common VALUES (1);
       CREATE USER ann ${PASSWORD}; CREATE USER bob ${PASSWORD}`)
@@ -89,7 +91,7 @@ test("an archive has the caller's live rows and files as of the export, at every
 })
 
 test('entries are private Unix files, so that unzip keeps their UTF-8 names', () => {
-  const cluster = ExportCluster.withNotes()
+  const cluster = ExportCluster.withNotes(ONE_NODE)
   const id = cluster.start()
   cluster.outcome()
   const archive = Buffer.from(cluster.read(cluster.openExport('ann', id)), 'latin1')
@@ -153,7 +155,7 @@ test('a damaged copy is fetched again before it is served', () => {
 })
 
 test('a user keeps one archive and a few jobs, which expire', (context) => {
-  const cluster = ExportCluster.withNotes()
+  const cluster = ExportCluster.withNotes(ONE_NODE)
   const ids = Array.from({ length: limits.userExports }, () => {
     const id = cluster.start()
     cluster.outcome()
@@ -173,6 +175,49 @@ test('a user keeps one archive and a few jobs, which expire', (context) => {
     cluster.start()
     assert.match(cluster.outcome().join(), new RegExp(`^failed,.*limit ${limit}.*,$`))
     cluster.untilArchives(0)
+  }
+})
+
+test('when space runs out, a small export evicts a large one, and never the reverse', (context) => {
+  const cluster = ExportCluster.withNotes(ONE_NODE)
+  const before = { ...limits }
+  context.after(() => Object.assign(limits, before))
+  const large = cluster.start()
+  cluster.outcome()
+  Object.assign(limits, { clusterExportBytes: cluster.read(cluster.openExport('ann', large)).length })
+  cluster.logIn('bob')
+  const small = cluster.start()
+  assert.equal(cluster.outcome()[0], 'completed')
+  cluster.untilArchives(1)
+  cluster.logIn('ann')
+  assert.match(cluster.outcome().join(), /^completed,Removed early .*,$/)
+  cluster.start()
+  assert.match(cluster.outcome().join(), /^failed,.*limit clusterExportBytes/)
+  cluster.logIn('bob')
+  assert.equal(Object.keys(cluster.unzip('bob', small)).length, 2)
+})
+
+test('jobs without an archive do not keep other users from exporting', (context) => {
+  const cluster = ExportCluster.withNotes(ONE_NODE)
+  const before = { ...limits }
+  context.after(() => Object.assign(limits, before))
+  Object.assign(limits, { clusterExports: 2 })
+  for (const user of ['ann', 'ann', 'bob']) {
+    cluster.logIn(user)
+    cluster.start()
+    assert.equal(cluster.outcome()[0], 'completed')
+  }
+  cluster.untilArchives(2)
+  cluster.logIn('')
+  assert.equal(cluster.send('EXPORT USER DATA'), 'TOO_MANY_EXPORTS')
+})
+
+test('a notice tells PostgreSQL clients the id of a job', () => {
+  const cluster = new ExportCluster(ONE_NODE)
+  cluster.rows('CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)')
+  for (const text of ['EXPORT USER DATA', "BACKUP DATABASE TO 'a'", 'FLUSH TABLE t', 'STORAGE COMPACT ALL']) {
+    const [result] = cluster.answer(text).results
+    assert.match(result?.kind === 'done' ? `${result.notice?.message}` : '', /Job IDs?: \[?[A-Z]{2}-/, text)
   }
 })
 
