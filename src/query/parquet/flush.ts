@@ -56,6 +56,8 @@ export interface TableSnapshot {
   readonly changes: number
   /** The job is to merge the files, even if a flush would leave them. */
   readonly isCompaction: boolean
+  /** The job is to rewrite even a compact directory. A bucket has the only copy, so this repairs a lost object. */
+  readonly rewritesAll: boolean
 }
 
 /** A flush's hold on the job that it has taken. Flushes of shared tables and of USER tables both use it. */
@@ -86,7 +88,7 @@ export class FlushLease {
 
   /** Pins the table. Calls `giveUp` instead if the job or the table is gone, or no state can be pinned. */
   snapshot(giveUp: () => void, then: (snapshot: TableSnapshot, job: TableJob) => void): void {
-    const { group, tables } = this.#host
+    const { group, tables, destination } = this.#host
     group.snapshot(group.ownReadOptions('stale'), (pin) => {
       // The export job will take this flush again.
       if (typeof pin === 'string') return giveUp()
@@ -99,7 +101,8 @@ export class FlushLease {
       }
       const changes = tables.changesOf(table.id)
       const isCompaction = job.kind === 'compact'
-      then({ pin, table, archive, file: job.file, seq: tables.lastSeq, changes, isCompaction }, job)
+      const rewritesAll = isCompaction && destination.type === 's3'
+      then({ pin, table, archive, file: job.file, seq: tables.lastSeq, changes, isCompaction, rewritesAll }, job)
     })
   }
 
@@ -176,13 +179,13 @@ export class SharedFlush {
    * Files are rewritten when their columns differ from the table's, when there are too many of them, or when they hold
    * too many superseded row versions.
    */
-  #planRewrite({ table, archive, file, changes, isCompaction }: TableSnapshot): Rewrite | null {
+  #planRewrite({ table, archive, file, changes, isCompaction, rewritesAll }: TableSnapshot): Rewrite | null {
     const { tables, fileLimits: limits } = this.#host
     const liveRows = tables.rowsOf(table.id)
     const isSparse = archive.rows > 2 * liveRows + limits.rows
     const areMany = archive.files >= limits.files + (2 * liveRows) / limits.rows
     const isCompact = archive.files <= 1 && archive.rows === liveRows && archive.changes === changes
-    const needsRewrite = archive.changes === OUTDATED || isSparse || areMany || (isCompaction && !isCompact)
+    const needsRewrite = rewritesAll || archive.changes === OUTDATED || isSparse || areMany || (isCompaction && !isCompact)
     return needsRewrite ? { first: file, files: 0, rows: 0, seq: 0, forgottenSeq: archive.seq } : null
   }
 

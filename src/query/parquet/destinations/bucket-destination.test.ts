@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { isUnfinished, jobNumber } from '../../../engine/tables/parquet/definitions.ts'
 import { must } from '../../../lib/assert.ts'
 import { MAINTENANCE_LEVEL } from '../../../sql/environment.ts'
 import type { Value } from '../../../sql/types/value.ts'
@@ -12,6 +13,7 @@ import { SimBucket } from '../../../testing/sim/bucket.ts'
 
 const LOCATION = 's3://lake/exports'
 const ITEMS = 'cold/app/items'
+const ONE_NODE: SmallClusterOptions = { names: ['n1'] }
 
 class Exporting {
   readonly bucket = new SimBucket()
@@ -24,11 +26,11 @@ class Exporting {
       ...options,
       objects: ({ process }, name) => this.bucket.connect(process, name, this.location),
     })
-    this.gateway = this.cluster.follower
+    this.gateway = this.cluster.machines.length > 1 ? this.cluster.follower : this.cluster.leader
   }
 
-  static withItems(): Exporting {
-    const exporting = new Exporting()
+  static withItems(options: SmallClusterOptions = {}): Exporting {
+    const exporting = new Exporting(options)
     exporting.run(`CREATE STORAGE cold TYPE 's3' BUCKET 'lake/exports/cold' REGION 'us-west-2'; CREATE NAMESPACE app;
       CREATE TABLE items (id BIGINT PRIMARY KEY) WITH (STORAGE_ID = 'cold'); INSERT INTO items VALUES (1)`)
     return exporting
@@ -50,7 +52,9 @@ class Exporting {
   }
 
   outcomeOf(id: string): string {
-    for (let i = 0; i < 200 && /^(queued|running)/.test(this.statusOf(id)); i++) this.cluster.pass(250)
+    const { parquet } = must(this.gateway.node, 'node').engine.tables
+    const hasEnded = (): boolean => !isUnfinished(must(parquet.job(jobNumber(id)), id))
+    this.cluster.world.runUntil(hasEnded, `${id} to end`, { timeoutMs: 50_000 })
     return this.statusOf(id)
   }
 
@@ -72,7 +76,7 @@ class Exporting {
 }
 
 test('SQL cannot name an endpoint, credentials or anything outside the configured prefix', () => {
-  const exporting = new Exporting()
+  const exporting = new Exporting(ONE_NODE)
   const create = (options: string) => () => exporting.run(`CREATE STORAGE s ${options}`)
   const outside = [
     'other',
@@ -117,7 +121,7 @@ test('S3 storages wait for the upgrade of the cluster', () => {
 })
 
 test('a node with another prefix does not follow the stored definition', () => {
-  const exporting = Exporting.withItems()
+  const exporting = Exporting.withItems(ONE_NODE)
   exporting.location = 's3://lake/other'
   for (const machine of exporting.cluster.machines) machine.kill()
   exporting.cluster.startAll()
@@ -129,13 +133,13 @@ test('a node with another prefix does not follow the stored definition', () => {
 })
 
 test('a prefix that belongs to another cluster is refused', () => {
-  const exporting = new Exporting()
+  const exporting = new Exporting(ONE_NODE)
   exporting.bucket.objects.set('kvorum-storage.json', { bytes: Buffer.from('{"cluster_id":"x"}'), tag: 'a' })
   assert.throws(() => exporting.run(`CREATE STORAGE s TYPE s3 BUCKET '${LOCATION}'`), /belongs to cluster x/)
 })
 
 test('a bucket that does not answer delays no table on disk, and its failures fail the job', () => {
-  const exporting = Exporting.withItems()
+  const exporting = Exporting.withItems(ONE_NODE)
   const { bucket } = exporting
   exporting.outcomeOf(exporting.start('FLUSH TABLE items'))
   bucket.fault = () => 'hold'
@@ -162,6 +166,22 @@ test('a bucket that does not answer delays no table on disk, and its failures fa
   assert.equal(exporting.segments.length, 2)
   bucket.heal()
   exporting.cluster.until('the manifest', () => exporting.segments.length === 3)
+})
+
+test('STORAGE COMPACT rewrites a directory whose only object is lost', () => {
+  const exporting = Exporting.withItems(ONE_NODE)
+  const { bucket } = exporting
+  exporting.run("CREATE USER TABLE notes (id INT PRIMARY KEY) WITH (STORAGE_ID = 'cold'); INSERT INTO notes VALUES (1)")
+  for (const [table, folder] of [
+    ['items', ITEMS],
+    ['notes', 'cold/app/notes/root'],
+  ] as const) {
+    exporting.outcomeOf(exporting.start(`FLUSH TABLE ${table}`))
+    assert.ok(bucket.objects.delete(`${folder}/batch-0.parquet`))
+    const outcome = exporting.outcomeOf(exporting.start(`STORAGE COMPACT TABLE ${table}`))
+    assert.equal(outcome, 'completed: Wrote 1 row(s) to 1 file(s)')
+    assert.match(bucket.namesIn(folder).join(), /^batch-\d.parquet,manifest.json$/)
+  }
 })
 
 test("a deposed leader's late manifest does not replace a newer one", () => {

@@ -43,10 +43,11 @@ export interface OwnerSearch {
   readonly from: ByteString
   readonly limit: number
   readonly isCompaction: boolean
+  readonly rewritesAll: boolean
 }
 
-function needsRewrite({ archive, isCompaction }: OwnerSearch, folder: OwnerDirectory | null): boolean {
-  return folder !== null && (folder.first < archive.first || (isCompaction && folder.files > 1))
+function needsRewrite({ archive, isCompaction, rewritesAll }: OwnerSearch, folder: OwnerDirectory | null): boolean {
+  return folder !== null && (rewritesAll || folder.first < archive.first || (isCompaction && folder.files > 1))
 }
 
 export function findOwners(search: OwnerSearch, done: Callback<NextOwners>): void {

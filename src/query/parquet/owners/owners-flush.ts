@@ -70,7 +70,7 @@ export class OwnersFlush {
 
   #next(): void {
     this.#lease.snapshot(this.#done, (snapshot, job) => {
-      const { pin, archive, isCompaction } = snapshot
+      const { pin, archive, isCompaction, rewritesAll } = snapshot
       if (this.#target === null) {
         this.#target = snapshot
         const list = job.changes === ONLY_DUE ? 'due' : 'unwritten'
@@ -79,7 +79,7 @@ export class OwnersFlush {
       const { seq: targetSeq } = this.#target
       const [list = 'unwritten'] = this.#lists
       const limit = this.#host.fileLimits.owners
-      findOwners({ pin, archive, list, from: this.#cursor, limit, isCompaction }, (error, found) => {
+      findOwners({ pin, archive, list, from: this.#cursor, limit, isCompaction, rewritesAll }, (error, found) => {
         const end = (failure: Error | null, read: OwnersRead): void => {
           pin.release()
           if (this.#lease.shouldRetry(failure)) this.#next()
