@@ -51,7 +51,7 @@ export const jobErrors = {
   FLUSHES_WAITING: {
     number: 1951,
     state: '55006',
-    text: "Cannot compact table '{0}' now: one flush is running and another is queued",
+    text: "Cannot compact table '{0}' now: one job is writing its files and a flush is queued",
     hint: 'retry when system.jobs shows that the first one has ended',
   },
   NO_BACKUP_ROOT: {

@@ -146,8 +146,10 @@ function beginCompaction({ tables, stampMs }: CommandContext, tableId: number): 
   if (table === null) return 0
   const current = parquet.flushOf(tableId)
   const last = parquet.lastFlushOf(tableId)
-  if (last?.kind === 'compact') return last.number
-  if (last !== current) return current?.kind === 'compact' ? current.number : 0
+  // A running job may leave out the changes that were made after it began.
+  if (last?.kind === 'compact' && (last.state === 'queued' || last.changes === tables.changesOf(tableId)))
+    return last.number
+  if (last !== current) return 0
   const { namespace, name } = table
   const job = parquet.addJob(
     { kind: 'compact', state: 'queued', tableId, namespace, table: name, folder: '' },
