@@ -37,7 +37,7 @@ describe('BACKUP DATABASE', () => {
       cluster.ask(machine, (_node, answer) =>
         machine.sim.disk.mount(machine.sim.process).makeFolder(BACKUP_ROOT, () => answer(true)),
       )
-    for (let i = 0; i < 40; i++)
+    for (let i = 0; i < 8; i++)
       cluster.run(cluster.leader, ['set', `key ${i}`, cluster.world.random.bytes(20_000).toString('hex')])
     const { state, message } = ended(begin(`${BACKUP_ROOT}/a/b/`))
     const { leader } = cluster

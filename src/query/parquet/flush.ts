@@ -102,7 +102,10 @@ export class FlushLease {
       const changes = tables.changesOf(table.id)
       const isCompaction = job.kind === 'compact'
       const rewritesAll = isCompaction && destination.type === 's3'
-      then({ pin, table, archive, file: job.file, seq: tables.lastSeq, changes, isCompaction, rewritesAll }, job)
+      then(
+        { pin, table, archive, file: job.file, seq: tables.lastSeq, changes, isCompaction, rewritesAll },
+        job,
+      )
     })
   }
 
@@ -185,7 +188,8 @@ export class SharedFlush {
     const isSparse = archive.rows > 2 * liveRows + limits.rows
     const areMany = archive.files >= limits.files + (2 * liveRows) / limits.rows
     const isCompact = archive.files <= 1 && archive.rows === liveRows && archive.changes === changes
-    const needsRewrite = rewritesAll || archive.changes === OUTDATED || isSparse || areMany || (isCompaction && !isCompact)
+    const needsRewrite =
+      rewritesAll || archive.changes === OUTDATED || isSparse || areMany || (isCompaction && !isCompact)
     return needsRewrite ? { first: file, files: 0, rows: 0, seq: 0, forgottenSeq: archive.seq } : null
   }
 

@@ -28,9 +28,10 @@ test('tables are exported to S3, and their files go with their user and table', 
   const read = async (path: string): Promise<Buffer> =>
     (await client.call({ method: 'GET', key: `exports/cold/app/${path}`, timeouts })).body
   const prefix = ['env', ...Object.entries(server.environment).map((pair) => pair.join('='))]
-  const hosts = [0, 1, 2].map(() => ({ host: '127.0.0.1', prefix }))
+  // Two nodes are enough to race for each manifest.
+  const hosts = [0, 1].map(() => ({ host: '127.0.0.1', prefix }))
 
-  await withCluster({ flags: { 'storage-s3': LOCATION }, hosts }, async (cluster) => {
+  await withCluster({ size: hosts.length, flags: { 'storage-s3': LOCATION }, hosts }, async (cluster) => {
     const node = cluster.node(1)
     const runJobs = async (text: string): Promise<void> => {
       await runSql(node, text)
@@ -62,7 +63,7 @@ test('tables are exported to S3, and their files go with their user and table', 
        CREATE USER TABLE app.notes (id INT PRIMARY KEY, text TEXT) WITH (STORAGE_ID = 'cold');
        CREATE USER 'Zoë' WITH PASSWORD 'a long password'`,
     )
-    const [check] = await rowsOf(cluster.node(2), 'STORAGE CHECK cold')
+    const [check] = await rowsOf(cluster.node(0), 'STORAGE CHECK cold')
     assert.deepEqual(check?.slice(0, 6), ['cold', 'healthy', true, true, true, true])
 
     await runSql(node, "INSERT INTO app.items VALUES (1, 'a'), (2, 'b'), (3, 'c')")

@@ -171,7 +171,9 @@ test('a bucket that does not answer delays no table on disk, and its failures fa
 test('STORAGE COMPACT rewrites a directory whose only object is lost', () => {
   const exporting = Exporting.withItems(ONE_NODE)
   const { bucket } = exporting
-  exporting.run("CREATE USER TABLE notes (id INT PRIMARY KEY) WITH (STORAGE_ID = 'cold'); INSERT INTO notes VALUES (1)")
+  exporting.run(
+    "CREATE USER TABLE notes (id INT PRIMARY KEY) WITH (STORAGE_ID = 'cold'); INSERT INTO notes VALUES (1)",
+  )
   for (const [table, folder] of [
     ['items', ITEMS],
     ['notes', 'cold/app/notes/root'],

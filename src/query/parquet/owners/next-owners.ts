@@ -46,8 +46,13 @@ export interface OwnerSearch {
   readonly rewritesAll: boolean
 }
 
-function needsRewrite({ archive, isCompaction, rewritesAll }: OwnerSearch, folder: OwnerDirectory | null): boolean {
-  return folder !== null && (rewritesAll || folder.first < archive.first || (isCompaction && folder.files > 1))
+function needsRewrite(
+  { archive, isCompaction, rewritesAll }: OwnerSearch,
+  folder: OwnerDirectory | null,
+): boolean {
+  return (
+    folder !== null && (rewritesAll || folder.first < archive.first || (isCompaction && folder.files > 1))
+  )
 }
 
 export function findOwners(search: OwnerSearch, done: Callback<NextOwners>): void {

@@ -79,16 +79,19 @@ export class OwnersFlush {
       const { seq: targetSeq } = this.#target
       const [list = 'unwritten'] = this.#lists
       const limit = this.#host.fileLimits.owners
-      findOwners({ pin, archive, list, from: this.#cursor, limit, isCompaction, rewritesAll }, (error, found) => {
-        const end = (failure: Error | null, read: OwnersRead): void => {
-          pin.release()
-          if (this.#lease.shouldRetry(failure)) this.#next()
-          else if (failure === null) this.#write(snapshot, found, read)
-          else this.#fail(failure.message)
-        }
-        if (error === null) this.#reader.read({ pin, snapshot, targetSeq, owners: found.owners }, end)
-        else end(error, { owners: [], size: 0 })
-      })
+      findOwners(
+        { pin, archive, list, from: this.#cursor, limit, isCompaction, rewritesAll },
+        (error, found) => {
+          const end = (failure: Error | null, read: OwnersRead): void => {
+            pin.release()
+            if (this.#lease.shouldRetry(failure)) this.#next()
+            else if (failure === null) this.#write(snapshot, found, read)
+            else this.#fail(failure.message)
+          }
+          if (error === null) this.#reader.read({ pin, snapshot, targetSeq, owners: found.owners }, end)
+          else end(error, { owners: [], size: 0 })
+        },
+      )
     })
   }
 

@@ -90,7 +90,10 @@ describe('STORAGE COMPACT', () => {
     const { leader } = cluster
     const first = run("INSERT INTO items VALUES (5, 'x'); STORAGE COMPACT TABLE items")
     cluster.until('the job to run', () => leader.node?.engine.tables.parquet.nextFlush?.state === 'running')
-    assert.notEqual(runSql(cluster, leader, 'DELETE FROM items WHERE id < 5; STORAGE COMPACT TABLE items'), first)
+    assert.notEqual(
+      runSql(cluster, leader, 'DELETE FROM items WHERE id < 5; STORAGE COMPACT TABLE items'),
+      first,
+    )
     settle()
     assert.deepEqual(await exportedRows(leader, 'app/items', 'name'), [[5, 'x']])
   })

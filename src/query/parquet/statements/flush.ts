@@ -11,7 +11,13 @@ import { findTable } from '../../../sql/schema/find-table.ts'
 import { lookUpNamespace } from '../../../sql/schema/resolver.ts'
 import { errorOfResult } from '../../command-error.ts'
 import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../../host.ts'
-import { messageResult, type SchemaRunner, type StatementCallback, startedResult, submit } from '../../schema/runner.ts'
+import {
+  messageResult,
+  type SchemaRunner,
+  type StatementCallback,
+  startedResult,
+  submit,
+} from '../../schema/runner.ts'
 import { flushCommand } from '../export-job.ts'
 
 type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' | 'compact' }>
