@@ -351,3 +351,17 @@ test('below its cluster version an upload is refused, and any reference is plain
   cluster.rows('DROP TABLE docs')
   assert.equal(cluster.recordsAfter(0), '')
 })
+
+test('references that an earlier version stored can be read, copied, rewritten and replaced after the upgrade', () => {
+  const cluster = new FileCluster({ names: ['n1'], versions: { n1: FILES_LEVEL - 1 } })
+  cluster.dialect = 'postgres'
+  cluster.rows(`CREATE TABLE docs ${COLUMNS}; INSERT INTO docs (id, a) VALUES (1, '${EXTERNAL}')`)
+  cluster.gateway.kill()
+  cluster.gateway.version = FILES_LEVEL
+  cluster.nodes.startAll()
+  cluster.nodes.until('the upgrade', () => cluster.gateway.node?.group.state.engineLevel === FILES_LEVEL)
+  cluster.rows('UPDATE docs SET b = a; ALTER TABLE docs ALTER id TYPE text')
+  assert.equal(cluster.download('docs', cluster.ref('SELECT a FROM docs')), 'FILE_NOT_FOUND')
+  assert.equal(cluster.send('UPDATE docs SET a = FILE("a")', { a: 'x' }), 'ok')
+  assert.deepEqual([cluster.rows('SELECT b FROM docs'), cluster.recordsAfter()], [[[EXTERNAL]], ONE_FILE])
+})

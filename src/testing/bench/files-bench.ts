@@ -3,7 +3,7 @@
  * that node's memory and the latency of small writes to it.
  */
 import assert from 'node:assert/strict'
-import { createHash, randomBytes } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { get, type IncomingMessage } from 'node:http'
 import { limits } from '../../protocol/limits.ts'
 import { type FileRef, parseFileRef } from '../../sql/types/file-ref.ts'
@@ -70,14 +70,15 @@ async function atOnce(count: number, transfer: (at: number) => Promise<void>): P
   return (await Promise.all(Array.from({ length: count }, (_, at) => transfer(at)))).length
 }
 
-async function download(port: number, { sub, id, sha256 }: FileRef, pauseMs: number): Promise<void> {
+async function download(port: number, { sub, id, size }: FileRef, pauseMs: number): Promise<void> {
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     get(`http://127.0.0.1:${port}/v1/files/default/docs/${sub}/${id}`, resolve).on('error', reject)
   })
   await pause(pauseMs)
-  const hash = createHash('sha256')
-  for await (const chunk of response) hash.update(chunk)
-  assert.equal(hash.digest('hex'), sha256)
+  // Hashing the content would stall this process, which also times the writes.
+  let received = 0
+  for await (const chunk of response) received += chunk.length
+  assert.equal(received, size)
 }
 
 async function measure(node: NodeProcess, load: string, run: () => Promise<number>): Promise<FilesRow> {

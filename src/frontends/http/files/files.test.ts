@@ -57,16 +57,19 @@ class FilesNode {
     return this.fixture.http('/v1/api/sql', options)
   }
 
-  /** Returns the first cell of the answer. */
   async upload(parts: readonly TestPart[], headers: Headers = {}): Promise<FileRef> {
-    const answer = await this.post(formOf(...parts), headers)
-    assert.equal(answer.status, 200, answer.text)
-    return parseFileRef(answer.json<{ results: [{ rows: [[string]] }] }>().results[0].rows[0][0])
+    return refIn(await this.post(formOf(...parts), headers))
   }
 
   get({ sub, id }: FileRef, headers: Headers = {}, table = 'docs', query = ''): Promise<TestHttpResponse> {
     return this.fixture.http(`/v1/files/app/${table}/${sub}/${id}-name.ext${query}`, { headers })
   }
+}
+
+/** The first cell of the answer. */
+function refIn(answer: TestHttpResponse): FileRef {
+  assert.equal(answer.status, 200, answer.text)
+  return parseFileRef(answer.json<{ results: [{ rows: [[string]] }] }>().results[0].rows[0][0])
 }
 
 function codeOf({ status, text }: TestHttpResponse): string {
@@ -93,6 +96,25 @@ test('a file comes back as it was sent, whatever its size and the order of the p
     )
     assert.ok(body.equals(content))
   }
+})
+
+test("the requests of KalamDB's SDK work: queryWithFiles(), and both forms of getDownloadUrl()", async (t) => {
+  const node = await FilesNode.open(t)
+  const origin = `http://127.0.0.1:${node.fixture.frontends.httpPort}`
+  const body = new FormData()
+  body.append(
+    'sql',
+    'insert into app.docs (id, att) values ($1, FILE("up")) on conflict (id) do update set att = FILE("up")',
+  )
+  body.append('params', '[7]')
+  body.append('file:up', new Blob(['# Read'], { type: 'text/markdown' }), 'Read Me.md')
+  for (let round = 0; round < 2; round++)
+    assert.equal((await fetch(`${origin}/v1/api/sql`, { method: 'POST', body })).status, 200)
+  const read = await node.fixture.http('/v1/api/sql', { method: 'POST', body: { sql: 'SELECT att FROM app.docs' } })
+  const { id, sub, name, mime } = refIn(read)
+  assert.deepEqual([name, mime], ['Read Me.md', 'text/markdown'])
+  for (const stored of [`${id}-read-me.md`, `${id}.md`])
+    assert.equal(await (await fetch(`${origin}/v1/files/app/docs/${sub}/${stored}`)).text(), '# Read')
 })
 
 test('a refused request says why, and leaves nothing', async (t) => {
