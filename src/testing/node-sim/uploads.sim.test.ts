@@ -29,7 +29,7 @@ const ROLES: Readonly<Record<string, Roles>> = {
 }
 
 /** Does what the HTTP route does. `done` is not called if the gateway dies. */
-function upload(machine: Machine, id: number, done: (effect: RequestEffect) => void): void {
+function upload(machine: Machine, id: number, content: Buffer, done: (effect: RequestEffect) => void): void {
   const node = must(machine.node, 'node')
   const staged = node.fileStore.upload()
   const end = (effect: RequestEffect): void => {
@@ -50,7 +50,7 @@ function upload(machine: Machine, id: number, done: (effect: RequestEffect) => v
     )
   }
   const writer = staged.add({ part: 'a', name: 'a.bin', mime: 'application/octet-stream' })
-  writer.write(patternOf(SIZE, id), (error) =>
+  writer.write(content, (error) =>
     error === null ? writer.end((last) => (last === null ? insert() : end('none'))) : end('none'),
   )
 }
@@ -83,8 +83,9 @@ for (const [who, rolesIn] of Object.entries(ROLES)) {
     for (let step = 0, wasAnswered = false; !wasAnswered; step++) {
       const [gateway, victim] = rolesIn(cluster)
       const effects: RequestEffect[] = []
+      const content = patternOf(SIZE, step)
       const lastEvent = world.eventCount + step
-      gateway.sim.process.schedule(0, 'upload', () => upload(gateway, step, (effect) => effects.push(effect)))
+      gateway.sim.process.schedule(0, 'upload', () => upload(gateway, step, content, (effect) => effects.push(effect)))
       cluster.until('the step', () => world.eventCount >= lastEvent || effects.length > 0)
       wasAnswered = effects.length > 0
       if (step % 2 === 0) victim.crash()
@@ -98,7 +99,7 @@ for (const [who, rolesIn] of Object.entries(ROLES)) {
       outcomes[row === undefined ? 'lost' : 'stored']++
       if (row === undefined) continue
       const { id } = parseFileRef(row[0] as string)
-      for (const machine of machines) assert.ok(contentOf(cluster, machine, id).equals(patternOf(SIZE, step)))
+      for (const machine of machines) assert.ok(contentOf(cluster, machine, id).equals(content))
       run('DELETE FROM app.docs')
     }
     t.diagnostic(JSON.stringify(outcomes))
