@@ -85,7 +85,9 @@ for (const [who, rolesIn] of Object.entries(ROLES)) {
       const effects: RequestEffect[] = []
       const content = patternOf(SIZE, step)
       const lastEvent = world.eventCount + step
-      gateway.sim.process.schedule(0, 'upload', () => upload(gateway, step, content, (effect) => effects.push(effect)))
+      gateway.sim.process.schedule(0, 'upload', () =>
+        upload(gateway, step, content, (effect) => effects.push(effect)),
+      )
       cluster.until('the step', () => world.eventCount >= lastEvent || effects.length > 0)
       wasAnswered = effects.length > 0
       if (step % 2 === 0) victim.crash()

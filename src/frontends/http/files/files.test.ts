@@ -110,7 +110,10 @@ test("the requests of KalamDB's SDK work: queryWithFiles(), and both forms of ge
   body.append('file:up', new Blob(['# Read'], { type: 'text/markdown' }), 'Read Me.md')
   for (let round = 0; round < 2; round++)
     assert.equal((await fetch(`${origin}/v1/api/sql`, { method: 'POST', body })).status, 200)
-  const read = await node.fixture.http('/v1/api/sql', { method: 'POST', body: { sql: 'SELECT att FROM app.docs' } })
+  const read = await node.fixture.http('/v1/api/sql', {
+    method: 'POST',
+    body: { sql: 'SELECT att FROM app.docs' },
+  })
   const { id, sub, name, mime } = refIn(read)
   assert.deepEqual([name, mime], ['Read Me.md', 'text/markdown'])
   for (const stored of [`${id}-read-me.md`, `${id}.md`])
