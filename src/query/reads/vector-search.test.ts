@@ -58,6 +58,17 @@ test('vector_search scores rows by the metric of their column, as KalamDB does',
   ])
 })
 
+test("a name in the vector of a search is the caller's, not a column of the searched table", async () => {
+  const node = await documents()
+  await node.rows('ALTER TABLE app.docs DROP COLUMN title')
+  for (const name of ['v', 'docs.v'])
+    assert.deepEqual(
+      await node.rows(`SELECT (SELECT row_id FROM vector_search('app.docs', 'v', ${name}, 1))
+        FROM app.docs WHERE id IN (1, 2, 5) ORDER BY id`),
+      [['1'], ['2'], ['5']],
+    )
+})
+
 test('vector_search refuses what it cannot search', async () => {
   const node = await documents()
   await node.rows('CREATE TABLE app.pairs (a INT, b INT, v EMBEDDING(1), PRIMARY KEY (a, b))')
@@ -75,6 +86,7 @@ test('vector_search refuses what it cannot search', async () => {
     /in a view/,
   )
   assert.match(await node.message('ALTER TABLE app.docs CREATE INDEX title'), /requires an EMBEDDING/)
+  assert.match(await node.message('ALTER TABLE app.docs CREATE INDEX v USING hnsw'), /HNSW is not supported/)
 })
 
 test('Q12: a search reaches only the rows that its caller may read', async () => {

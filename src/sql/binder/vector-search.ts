@@ -5,9 +5,8 @@ import { SqlFailure } from '../errors/failure.ts'
 import { plainCall } from '../parser/calls.ts'
 import { parse } from '../parser/parse.ts'
 import type { ExpressionSyntax, QuerySyntax, SourceSyntax, VectorMetric } from '../parser/query-syntax.ts'
-import { columnOf } from '../rows/layout.ts'
 import { embeddingNamed } from '../schema/columns.ts'
-import { isTable, type NamespaceMember } from '../schema/definition.ts'
+import { isTable, liveColumns, type NamespaceMember } from '../schema/definition.ts'
 
 type SearchSyntax = Extract<SourceSyntax, { readonly kind: 'vector search' }>
 
@@ -27,22 +26,19 @@ const RESULT =
 /** `table` is what the name in `syntax` refers to. */
 export function searchQuery(syntax: SearchSyntax, table: NamespaceMember): QuerySyntax {
   const { source, vector, count, at } = syntax
+  assert(source.kind === 'table', 'The parser gives a table')
   const [key, ...others] = isTable(table) ? table.primaryKey : []
   if (!isTable(table) || key === undefined || others.length > 0) {
     const what = 'VECTOR_SEARCH(…) without a primary key of one column'
     throw new SqlFailure('NOT_SUPPORTED', [what, "use ORDER BY COSINE_DISTANCE(column, '[…]') LIMIT n"], at)
   }
-  const { name, metric = 'cosine' } = embeddingNamed(table, syntax.column, 'vector_search')
-  const column = (of: string): ExpressionSyntax => ({
-    kind: 'column',
-    table: '',
-    name: of,
-    isQuoted: false,
-    at,
-  })
-  const nearest = fromTemplate(NEAREST, source, [
-    column(columnOf(table, key).name),
-    plainCall(SCORES[metric], [column(name), vector], at),
+  const { id, metric = 'cosine' } = embeddingNamed(table, syntax.column, 'vector_search')
+  // The table and its columns get aliases, so that a name in `vector` keeps the meaning that it has for the caller.
+  const columns = liveColumns(table).map((each) => ({ text: `#${each.id}`, at }))
+  const column = (of: number): ExpressionSyntax => ({ kind: 'column', table: '', name: `#${of}`, isQuoted: true, at })
+  const nearest = fromTemplate(NEAREST, { ...source, alias: '#table', columns }, [
+    column(key),
+    plainCall(SCORES[metric], [column(id), vector], at),
   ])
   const query = { ...nearest, limit: count ?? defaultCount(at) }
   return fromTemplate(RESULT, { kind: 'query', query, isLateral: false, alias: 'nearest', columns: [], at })

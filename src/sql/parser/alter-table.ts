@@ -11,6 +11,7 @@ import {
 import { parseTiming } from './foreign-keys.ts'
 import { parseOptions, parseTableSettings, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
+import { EXACT_SEARCH } from './indexes.ts'
 import { VECTOR_METRICS, type VectorMetric } from './query-syntax.ts'
 import { takeOwner } from './schema-objects.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
@@ -126,8 +127,10 @@ function parseVectorIndex(reader: TokenReader, at: number): TableChange {
   if (reader.dialect === 'postgres' || !reader.take('index') || reader.is('(') || reader.peek() === '(')
     reader.unsupported('ALTER TABLE … CREATE INDEX', 'use CREATE INDEX name ON table (column)', at)
   const column = reader.name('a column name')
-  const metric = reader.take('using') ? (reader.expectOne(VECTOR_METRICS) as VectorMetric) : 'cosine'
-  return { kind: 'vector index', column, metric, at }
+  if (!reader.take('using')) return { kind: 'vector index', column, metric: 'cosine', at }
+  if (reader.is('hnsw') || reader.is('ivfflat'))
+    reader.unsupported(`index method ${reader.word.toUpperCase()}`, EXACT_SEARCH)
+  return { kind: 'vector index', column, metric: reader.expectOne(VECTOR_METRICS) as VectorMetric, at }
 }
 
 function parseDrop(reader: TokenReader, at: number): TableChange {

@@ -1,7 +1,8 @@
 /**
- * Benchmark of exact vector search (`npm run bench -- --vectors`): the ten nearest of 100,000 vectors with 384
+ * Benchmark of exact vector search (`npm run bench:vectors`): the ten nearest of 100,000 vectors with 384
  * dimensions, through the PostgreSQL port. One Kvorum node and pgvector without an index are interleaved, first with
- * default settings and then with caches that hold the table. Both must return the same rows.
+ * default settings, and then with caches that hold the table and without PostgreSQL's parallel workers. Both must
+ * return the same rows. POSTGRES_BIN names the programs of a PostgreSQL that has pgvector.
  */
 
 import assert from 'node:assert/strict'
@@ -31,9 +32,9 @@ const LARGE_CACHE_MB = 512
 export async function vectorBench(options: VectorBenchOptions, print: Print): Promise<object[]> {
   const results = [...(await compare(options, null)), ...(await compare(options, LARGE_CACHE_MB))]
   printTable(
-    ['Caches', 'Operator', 'Server', 'ms', 'CPU ms'],
-    results.map(({ caches, operator, target, ms, cpuMs }) => [
-      caches,
+    ['Settings', 'Operator', 'Server', 'ms', 'CPU ms'],
+    results.map(({ settings, operator, target, ms, cpuMs }) => [
+      settings,
       `\`${operator}\``,
       target,
       ms.toFixed(0),
@@ -45,7 +46,7 @@ export async function vectorBench(options: VectorBenchOptions, print: Print): Pr
 }
 
 interface VectorResult {
-  readonly caches: string
+  readonly settings: string
   readonly operator: string
   readonly target: string
   readonly ms: number
@@ -57,7 +58,7 @@ async function compare(
   cacheMb: number | null,
 ): Promise<VectorResult[]> {
   const postgres = must(
-    await startPostgres(cacheMb === null ? [] : [`shared_buffers=${cacheMb}MB`]),
+    await startPostgres(cacheMb === null ? [] : [`shared_buffers=${cacheMb}MB`, 'max_parallel_workers_per_gather=0']),
     'PostgreSQL installation',
   )
   const run = async (kvorum: PortTarget): Promise<VectorResult[]> => {
@@ -83,7 +84,7 @@ async function compare(
         measure(server, queries, answers),
       ))
         results.push({
-          caches: cacheMb === null ? 'default' : `${cacheMb} MB`,
+          settings: cacheMb === null ? 'default' : `${cacheMb} MB, no workers`,
           operator,
           target: name,
           ...stats,
