@@ -6,6 +6,7 @@ import { SeededRandom } from '../../lib/random.ts'
 import { DistanceFilter } from '../../sql/executor/operators/distance-filter.ts'
 import type { StoredRow } from '../../sql/rows/row-codec.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { pick } from '../../testing/sql/random-values.ts'
 
 type Shape = (random: SeededRandom) => number[]
@@ -131,4 +132,13 @@ test('filters keep the result in larger queries, in transactions and after ALTER
     searches.run("SELECT id FROM t ORDER BY w <-> '[0,0,0,0,0,0,0]' LIMIT 1"),
     /different vector/,
   )
+})
+
+test('vector_search() uses a filter', async (t) => {
+  const searches = new Searches(t)
+  const node = new SqlNode()
+  await node.rows(`CREATE TABLE t (id INT PRIMARY KEY, v EMBEDDING(7), e EMBEDDING(7));
+    INSERT INTO t VALUES ${searches.rows(spread, 300)}`)
+  await node.rows("SELECT * FROM vector_search('default.t', 'e', '[1,2,3,4,5,6,7]')")
+  assert.ok(searches.dropped > 100, `${searches.dropped}`)
 })

@@ -19,7 +19,8 @@ async function documents(): Promise<SqlNode> {
   const node = new SqlNode()
   await node.rows(`CREATE NAMESPACE app;
     CREATE SHARED TABLE app.docs (id BIGINT PRIMARY KEY, title TEXT, v EMBEDDING(2));
-    INSERT INTO app.docs VALUES (1, 'a', '[3,4]'), (2, 'b', '[1,0]'), (3, 'c', '[0,0]'), (4, 'd', NULL), (5, 'e', '[-2,0]')`)
+    INSERT INTO app.docs VALUES (1, 'a', '[3,4]'), (2, 'b', '[1,0]'), (3, 'c', '[0,0]'),
+      (4, 'd', NULL), (5, 'e', '[-2,0]')`)
   return node
 }
 

@@ -35,7 +35,13 @@ export function searchQuery(syntax: SearchSyntax, table: NamespaceMember): Query
   const { id, metric = 'cosine' } = embeddingNamed(table, syntax.column, 'vector_search')
   // The table and its columns get aliases, so that a name in `vector` keeps the meaning that it has for the caller.
   const columns = liveColumns(table).map((each) => ({ text: `#${each.id}`, at }))
-  const column = (of: number): ExpressionSyntax => ({ kind: 'column', table: '', name: `#${of}`, isQuoted: true, at })
+  const column = (of: number): ExpressionSyntax => ({
+    kind: 'column',
+    table: '',
+    name: `#${of}`,
+    isQuoted: true,
+    at,
+  })
   const nearest = fromTemplate(NEAREST, { ...source, alias: '#table', columns }, [
     column(key),
     plainCall(SCORES[metric], [column(id), vector], at),

@@ -9,9 +9,9 @@ import {
   parseWrittenDefault,
 } from './columns.ts'
 import { parseTiming } from './foreign-keys.ts'
+import { EXACT_SEARCH } from './indexes.ts'
 import { parseOptions, parseTableSettings, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
-import { EXACT_SEARCH } from './indexes.ts'
 import { VECTOR_METRICS, type VectorMetric } from './query-syntax.ts'
 import { takeOwner } from './schema-objects.ts'
 import { parseSequenceOptions } from './sequence-options.ts'

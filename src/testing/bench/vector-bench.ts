@@ -58,7 +58,9 @@ async function compare(
   cacheMb: number | null,
 ): Promise<VectorResult[]> {
   const postgres = must(
-    await startPostgres(cacheMb === null ? [] : [`shared_buffers=${cacheMb}MB`, 'max_parallel_workers_per_gather=0']),
+    await startPostgres(
+      cacheMb === null ? [] : [`shared_buffers=${cacheMb}MB`, 'max_parallel_workers_per_gather=0'],
+    ),
     'PostgreSQL installation',
   )
   const run = async (kvorum: PortTarget): Promise<VectorResult[]> => {

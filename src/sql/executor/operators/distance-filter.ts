@@ -1,5 +1,5 @@
 /**
- * Distance filters: a top-N sort by the distance to one vector tells the scan below it how near a row must be to matter.
+ * Distance filters: a top-N sort by the distance to one vector tells the scan how near a row must be to matter.
  * The scan estimates the distance from the stored bytes, and decodes only the few rows that may be that near. A filter
  * is only a hint: it allows for rounding, and every row that passes gets its distance from the function itself.
  */
