@@ -106,7 +106,7 @@ describe('CLUSTER', () => {
     refused('CLUSTER JOIN 4 10.0.0.4:9090 http://10.0.0.4:8080', /^CLUSTER JOIN: .*kvorum node add/)
     refused('CLUSTER LEAVE', /^CLUSTER LEAVE: .*kvorum node remove/)
     refused('CLUSTER t USING i', /^CLUSTER: /)
-    refused('CLUSTER stepdown', /^CLUSTER: /, 'postgres')
+    refused('CLUSTER stepdown', /^CLUSTER: .*only in the classic dialect/, 'postgres')
     refused('BEGIN; CLUSTER SNAPSHOT; COMMIT', /^CLUSTER inside a transaction/)
     refused("BEGIN; BACKUP DATABASE TO 'a'; COMMIT", /^BACKUP DATABASE inside a transaction/)
     refused('BEGIN; EXPORT USER DATA; COMMIT', /^EXPORT USER DATA inside a transaction/)

@@ -96,7 +96,7 @@ const STATEMENTS: Hints = {
   vacuum: HOUSEKEEPING,
   reindex: HOUSEKEEPING,
   checkpoint: HOUSEKEEPING,
-  cluster: 'use the command kvorum node to change the cluster, and query system.cluster to inspect it',
+  cluster: 'CLUSTER LIST, SNAPSHOT and the like exist only in the classic dialect; change members with kvorum node',
   declare: CURSORS,
   fetch: CURSORS,
   move: CURSORS,
