@@ -96,7 +96,8 @@ const STATEMENTS: Hints = {
   vacuum: HOUSEKEEPING,
   reindex: HOUSEKEEPING,
   checkpoint: HOUSEKEEPING,
-  cluster: 'CLUSTER LIST, SNAPSHOT and the like exist only in the classic dialect; change members with kvorum node',
+  cluster:
+    'CLUSTER LIST, SNAPSHOT and the like exist only in the classic dialect; change members with kvorum node',
   declare: CURSORS,
   fetch: CURSORS,
   move: CURSORS,
