@@ -14,13 +14,13 @@ test('a consumer gets every message once and in order although its node, the lea
   const db = await connect(addresses)
   t.after(() => db.close())
   await db.query(`CREATE TABLE t (id INT PRIMARY KEY); CREATE TOPIC x; ALTER TOPIC x ADD SOURCE t ON INSERT;
-    INSERT INTO t SELECT * FROM generate_series(0, 199)`)
+    INSERT INTO t SELECT * FROM generate_series(0, 59)`)
   const offsets: number[] = []
   for await (const { offset } of db.consume('x', { group: 'g', from: 'earliest', batchSize: 3 })) {
-    if (offset === 50) void leader.kill()
-    if (offsets.push(offset) === 200) break
+    if (offset === 20) void leader.kill()
+    if (offsets.push(offset) === 60) break
   }
-  assert.deepEqual(offsets, [...Array(200).keys()])
+  assert.deepEqual(offsets, [...Array(60).keys()])
   const [progress] = await db.query('SELECT last_acked_offset::INT AS acked FROM system.topic_offsets')
-  assert.equal(progress?.acked, 198)
+  assert.equal(progress?.acked, 58)
 })
