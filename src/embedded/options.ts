@@ -75,6 +75,10 @@ export interface StartSettings {
   latencyMonitorThreshold: number
   /** The flag `--sql-timeout`. */
   sqlTimeoutMs: Milliseconds
+  minPasswordLength: number
+  maxPasswordLength: number
+  enforcePasswordComplexity: boolean
+  backupRoot: string
   backupTo: string
   /** A duration with a unit, such as '15m'. */
   backupEvery: string

@@ -172,7 +172,7 @@ describe('parsing of SQL', () => {
       'USE NAMESPACE n': 'use namespace',
       "CREATE USER 'u' WITH PASSWORD 'p'": 'create user',
       "EXECUTE AS 'bob' (SELECT 1)": 'execute as',
-      "RESET CONSUMER GROUP 'g' ON n.x": 'unsupported',
+      "RESET CONSUMER GROUP 'g' ON n.x TO 0": 'reset consumer group',
       'CREATE USER TABLE t (id INT)': 'create table',
       'SELECT default.t.a FROM default.t WHERE t.a = 1': 'select',
       'INSERT INTO default.t (a) VALUES (DEFAULT)': 'insert',
