@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { readSources } from '../source-tree.ts'
-import { range } from './case-runner.ts'
 
 test('every case of KalamDB has a test', () => {
   const numbers = readSources(join(fileURLToPath(import.meta.url), '../../../..'))
@@ -13,6 +12,6 @@ test('every case of KalamDB has a test', () => {
     .map(([, number]) => Number(number))
   assert.deepEqual(
     numbers.sort((a, b) => a - b),
-    range(1, 134),
+    Array.from({ length: 134 }, (_, at) => at + 1),
   )
 })
