@@ -2,6 +2,9 @@
  * Memory budget for a node's HTTP request bodies (R20). A body counts by its Content-Length, or by the maximum size,
  * from before it is read until its response is sent. A body that does not fit waits unread. A client that is admitted
  * but sends nothing is disconnected if others wait.
+ *
+ * A streamed body (a file upload) counts only by its buffers, but may keep them for minutes. Such bodies therefore have
+ * their own queue, and together take about half of the room at most.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock, Timer } from '../../lib/clock.ts'
@@ -31,20 +34,26 @@ interface Upload {
 export class BodyBudget {
   readonly #clock: Clock
   readonly #queue: WaitQueue
+  readonly #streamQueue: WaitQueue
   readonly #share: BudgetShare<BodyHolder>
   readonly #bodies = new WeakMap<IncomingMessage, BodyHolder>()
+  #streamedBytes = 0
   #checkTimer: Timer | null = null
 
   constructor(clock: Clock, waitMs: number, budget: ByteBudget) {
     this.#clock = clock
     this.#queue = new WaitQueue(clock, waitMs)
+    this.#streamQueue = new WaitQueue(clock, waitMs)
     this.#share = budget.open('bodies', limits.httpBodiesBytes)
-    this.#share.onRoom = () => this.#queue.advance()
+    this.#share.onRoom = () => {
+      this.#queue.advance()
+      this.#streamQueue.advance()
+    }
   }
 
   /** Calls `go` once, when the body may be read, or with false when there was no room for it in time. */
   admit(request: IncomingMessage, response: ServerResponse, go: (isAdmitted: boolean) => void): void {
-    const bytes = announced(request.headers['content-length'], request.headers['transfer-encoding'])
+    const bytes = announced(request)
     if (bytes === 0) return go(true)
     const enter = (isAdmitted: boolean): void => {
       if (isAdmitted) this.#add(request, response, bytes)
@@ -52,6 +61,25 @@ export class BodyBudget {
     }
     if (bytes <= SMALL_BYTES) return enter(true)
     this.#queue.enter(request.socket, () => bytes <= this.#share.room, enter)
+    this.#watch()
+  }
+
+  /** Like admit(), for a body that its route streams. */
+  admitStream(request: IncomingMessage, response: ServerResponse, go: (isAdmitted: boolean) => void): void {
+    const bytes = Math.min(announced(request), limits.uploadMemoryBytes)
+    if (bytes <= SMALL_BYTES) return this.admit(request, response, go)
+    const enter = (isAdmitted: boolean): void => {
+      if (isAdmitted) {
+        this.#streamedBytes += bytes
+        // This comes before the release in #add(), which admits the next body.
+        onResponseEnd(response, () => {
+          this.#streamedBytes -= bytes
+        })
+        this.#add(request, response, bytes)
+      }
+      go(isAdmitted)
+    }
+    this.#streamQueue.enter(request.socket, () => this.#streamedBytes + bytes <= this.#share.room, enter)
     this.#watch()
   }
 
@@ -64,7 +92,7 @@ export class BodyBudget {
     this.#share.hold(holder, bytes)
   }
 
-  /** Reduces the charge to the actual size once the whole body has arrived, or to the buffers of a streamed one. */
+  /** Reduces the charge to the actual size once the whole body has arrived. */
   arrived(request: IncomingMessage, bytes: number): void {
     const body = this.#bodies.get(request)
     if (body !== undefined && bytes < body.held) this.#share.hold(body, bytes)
@@ -79,7 +107,7 @@ export class BodyBudget {
 
   /** Checks for silent senders while any request waits. */
   #watch(): void {
-    if (this.#checkTimer !== null || this.#queue.isEmpty) return
+    if (this.#checkTimer !== null || (this.#queue.isEmpty && this.#streamQueue.isEmpty)) return
     this.#checkTimer = this.#clock.setTimer(CHECK_MS, () => {
       this.#checkTimer = null
       for (const { upload } of this.#share.holders) if (upload !== undefined) cutWhenSilent(upload)
@@ -98,7 +126,8 @@ function cutWhenSilent(body: Upload): void {
 }
 
 /** An oversized body is rejected unread, so it counts only as the maximum. */
-function announced(length: string | undefined, encoding: string | undefined): number {
+function announced({ headers }: IncomingMessage): number {
+  const { 'content-length': length, 'transfer-encoding': encoding } = headers
   if (encoding !== undefined) return limits.jsonBodyBytes
   return length === undefined ? 0 : Math.min(Number(length), limits.jsonBodyBytes)
 }

@@ -196,7 +196,6 @@ export class HttpFrontend {
     app.addHook('onRequest', (request, reply, next) => this.#check(request, reply, next))
     app.addHook('preHandler', ({ raw, body }, _reply, next) => {
       if (Buffer.isBuffer(body)) this.#bodies.arrived(raw, body.length)
-      else if (body === raw) this.#bodies.arrived(raw, limits.uploadMemoryBytes)
       next()
     })
     app.addHook('onSend', (_request, reply, payload, next) => {
@@ -314,9 +313,11 @@ export class HttpFrontend {
   }
 
   #admit(request: FastifyRequest, reply: FastifyReply, next: () => void): void {
-    this.#bodies.admit(request.raw, reply.raw, (isAdmitted) => {
+    const { bodyLimit, config } = request.routeOptions
+    const formLimit = isForm(request.headers) ? config.formBytes : undefined
+    this.#bodies[formLimit === undefined ? 'admit' : 'admitStream'](request.raw, reply.raw, (isAdmitted) => {
       const bytes = Number(request.headers['content-length'] ?? 0)
-      const isRefused = !isAdmitted || request.is404 || bytes > bodyLimitOf(request)
+      const isRefused = !isAdmitted || request.is404 || bytes > (formLimit ?? bodyLimit)
       if (isRefused) this.#sendsNoBody(request, reply)
       else if (this.#expecting.has(request.raw)) reply.raw.writeContinue()
       if (isAdmitted) return next()
@@ -360,11 +361,6 @@ export class HttpFrontend {
 /** Replaces fastify's schema compilers, which are slow to load. Routes validate their own input. */
 function noSchemas(): never {
   throw new Error('A route must not have a fastify schema')
-}
-
-function bodyLimitOf({ headers, routeOptions }: FastifyRequest): number {
-  const { bodyLimit, config } = routeOptions
-  return config.formBytes !== undefined && isForm(headers) ? config.formBytes : bodyLimit
 }
 
 function codeOfStatus(status: number): ErrorCode {

@@ -189,6 +189,20 @@ test('the limit of a form, not that of JSON, decides whether the client is asked
   }
 })
 
+test('R20: slow uploads leave room for other requests, and for each other once they end', async (t) => {
+  const node = await FilesNode.open(t, { clientBytes: 64 * MiB })
+  const clients = await Promise.all(Array.from({ length: 20 }, () => node.fixture.webClient()))
+  for (const client of clients) client.send(formHead(25 * MiB, 'Expect: 100-continue\r\n'))
+  assert.equal(await clients[0]?.take(12), 'HTTP/1.1 100')
+  const body = { sql: 'SELECT length($1)', params: ['x'.repeat(50_000)] }
+  assert.equal((await node.fixture.http('/v1/api/sql', { method: 'POST', body })).status, 200)
+  assert.ok(clients.every(({ socket }) => !socket.readableEnded && !socket.destroyed))
+  for (const client of clients) client.destroy()
+  // The budget and the body parser must agree on what is a form.
+  const type = FORM_HEADERS['content-type'].replace('multipart/form-data;', 'Multipart/Form-Data ;')
+  await node.upload([INSERT, ['file:a', patternOf(MiB)]], { 'content-type': type })
+})
+
 test('a repeated request with an Idempotency-Key stores its file once', async (t) => {
   const node = await FilesNode.open(t)
   const key = { 'idempotency-key': 'k' }

@@ -13,6 +13,7 @@ import { ProblemError } from '../problem.ts'
 
 export const FORM_TYPE = 'multipart/form-data'
 
+const FORM_CONTENT_TYPE = /^multipart\/form-data\s*(?:;|$)/i
 /** A boundary has at most 70 characters (RFC 2046, 5.1.1). The search for a longer one could be made slow. */
 const CONTENT_TYPE_LENGTH = 160
 /** More than any valid request has, so that the consumer reports what is wrong with the parts before. */
@@ -39,7 +40,7 @@ type PartEvent = [
 ]
 
 export function isForm(headers: IncomingHttpHeaders): boolean {
-  return headers['content-type']?.toLowerCase().startsWith(FORM_TYPE) === true
+  return FORM_CONTENT_TYPE.test(headers['content-type'] ?? '')
 }
 
 /**
