@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { must } from '../../../lib/assert.ts'
+import { isBug } from '../../../lib/coded-error.ts'
 import { SeededRandom } from '../../../lib/random.ts'
 import { encodeTombstone } from '../../../sql/rows/changes.ts'
 import { encodeKey } from '../../../sql/rows/key-codec.ts'
@@ -18,11 +19,11 @@ import type { Value } from '../../../sql/types/value.ts'
 import { askDuckDb, skipWithoutDuckDb } from '../../../testing/duckdb.ts'
 import { SimDisk } from '../../../testing/sim/disk.ts'
 import { SimWorld } from '../../../testing/sim/world.ts'
-import { COLUMN_TYPES, pick, randomValue } from '../../../testing/sql/random-values.ts'
+import { COLUMN_TYPES, POSTGRES_COLUMN_TYPES, pick, randomValue } from '../../../testing/sql/random-values.ts'
 import { tableOf } from '../../../testing/sql/tables.ts'
 import { RowBatch } from './row-batch.ts'
 import { parquetJobs } from './write-job.ts'
-import { type EachWritten, WRITE_EACH_JOB, type WrittenFile } from './write-spec.ts'
+import { type EachWritten, ENCODE_EACH_JOB, WRITE_EACH_JOB, type WrittenFile } from './write-spec.ts'
 
 /** Adds a row. `values` are in the order of the column ids. */
 function addRow(batch: RowBatch, table: TableDefinition, values: readonly Value[], seq: number): void {
@@ -75,7 +76,9 @@ describe('a Parquet file', () => {
 
   test('P4: holds arrays of every type as lists, which may be empty or contain NULL', () => {
     const random = new SeededRandom(9)
-    for (const element of COLUMN_TYPES.filter(({ kind }) => !['embedding', 'array', 'file'].includes(kind))) {
+    for (const element of [...COLUMN_TYPES, ...POSTGRES_COLUMN_TYPES].filter(
+      ({ kind }) => !['embedding', 'array', 'file'].includes(kind),
+    )) {
       const table = tableOf([{ type: { kind: 'int' } }, { name: '_seq', type: { kind: 'array', element } }])
       const batch = new RowBatch()
       const item = (): Value => (random.below(4) === 0 ? null : randomValue(random, element))
@@ -83,6 +86,35 @@ describe('a Parquet file', () => {
         addRow(batch, table, [seq, seq % 5 === 0 ? null : Array.from({ length: random.below(4) }, item)], seq)
       assert.equal(write(table, batch).rows, 40, element.kind)
     }
+  })
+
+  test('keeps the sign of zero among repeated numbers', () => {
+    const real: SqlType = { kind: 'real' }
+    const types: SqlType[] = [
+      { kind: 'int' },
+      { kind: 'double' },
+      { kind: 'array', element: real },
+      { kind: 'vector' },
+    ]
+    const table = tableOf(types.map((type) => ({ type })))
+    const batch = new RowBatch()
+    for (let seq = 1; seq <= 100; seq++)
+      addRow(batch, table, [seq, seq % 2 === 0 ? 0 : -0, [-0, 0], Float32Array.of(0, -0)], seq)
+    assert.equal(write(table, batch).rows, 100)
+  })
+
+  test('fails without ending the process if the writer has a bug', () => {
+    const listsOf = (element: SqlType): TableDefinition =>
+      tableOf([{ type: { kind: 'int' } }, { type: { kind: 'array', element } }])
+    const batch = new RowBatch()
+    addRow(batch, listsOf({ kind: 'int' }), [1, [1]], 1)
+    const table = listsOf({ kind: 'uuid' })
+    const isFailure = (error: Error): boolean =>
+      !isBug(error) && /^internal error .* TypeError/.test(error.message)
+    assert.throws(() => write(table, batch), isFailure)
+    const encode = must(parquetJobs[ENCODE_EACH_JOB] ?? null, 'job')
+    const disk = new SimDisk(new SimWorld(1), 'd').jobDisk()
+    assert.throws(() => [...encode({ table, files: [batch.chunks] } as never, disk)], isFailure)
   })
 
   test('beside many others is told of with so little that one command holds all', () => {

@@ -3,7 +3,7 @@
  * been read back and verified. The jobs run in their own thread, which is the only one that loads the Parquet packages.
  */
 import type { DecodedArray, RowGroup } from 'hyparquet'
-import { ByteWriter, ParquetWriter } from 'hyparquet-writer'
+import { ByteWriter, type ColumnSource, ParquetWriter } from 'hyparquet-writer'
 import type { ByteString } from '../../../lib/bytes.ts'
 import { errorCode, isBug } from '../../../lib/coded-error.ts'
 import { crc32 } from '../../../lib/crc32.ts'
@@ -95,8 +95,24 @@ function withBoundedStats<Outcome extends EachWritten>(outcomes: readonly Outcom
   })
 }
 
-/** Writes the file, syncs it and verifies it. */
+/**
+ * Elsewhere a bug ends the process. Here it only fails the file: the job has changed no state, and since a user's values
+ * can provoke it, every later leader would retry the job and end too.
+ */
 function* fill(
+  table: TableDefinition,
+  chunks: readonly BatchChunk[],
+  file: JobFile,
+): JobGenerator<WrittenFile> {
+  try {
+    return yield* writeAndVerify(table, chunks, file)
+  } catch (error) {
+    if (!isBug(error)) throw error
+    throw new Error(`internal error while writing ${table.namespace}.${table.name} as Parquet: ${error}`)
+  }
+}
+
+function* writeAndVerify(
   table: TableDefinition,
   chunks: readonly BatchChunk[],
   file: JobFile,
@@ -115,7 +131,7 @@ function* fill(
     lowestSeq = Math.min(lowestSeq, Number(seqs[0]))
     highestSeq = Number(seqs.at(-1))
     rows += seqs.length
-    const columnData = columns.map(({ name }, i) => ({ name, data: group[i] as DecodedArray }))
+    const columnData = columns.map(({ name }, i) => columnSource(name, group[i] as PhysicalValue[]))
     const offset = out.size
     parquet.write({ columnData, rowGroupSize: seqs.length })
     const bytes = out.drain()
@@ -135,6 +151,16 @@ function* fill(
   checkFile(file, out.checksum, parquet.row_groups)
   const stats = columnStats(parquet.row_groups, columns)
   return { bytes: out.size, checksum: out.checksum, rows, lowestSeq, highestSeq, stats }
+}
+
+/** The library's dictionary encoding would turn -0 into 0, or the reverse. */
+function columnSource(name: string, values: readonly PhysicalValue[]): ColumnSource {
+  const data = values as DecodedArray
+  return hasNegativeZero(values) ? { name, data, encoding: 'PLAIN' } : { name, data }
+}
+
+function hasNegativeZero(value: PhysicalValue): boolean {
+  return Array.isArray(value) ? value.some(hasNegativeZero) : Object.is(value, -0)
 }
 
 export const parquetJobs: JobCatalog = { [WRITE_EACH_JOB]: writeEach, [ENCODE_EACH_JOB]: encodeEach }
