@@ -1,4 +1,4 @@
-/** Fixtures of cluster version 16: topics with consumer groups, files, vectors and a user's export. */
+/** Fixtures of cluster version 16: topics with consumer groups, files, vectors, and jobs that compact and export. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { httpRequest } from '../clients/http-client.ts'
@@ -21,17 +21,19 @@ export function topicStatements(part: Part): readonly string[] {
   const [table, topic] = [`${part}_feed.items`, `${part}_feed.changes`]
   return [
     `CREATE EXTENSION IF NOT EXISTS vector; CREATE SCHEMA ${part}_feed`,
-    `CREATE TABLE ${table} (id int PRIMARY KEY, price numeric, tags text[], at date, v vector(2));
+    `CREATE TABLE ${table} (id int PRIMARY KEY, price numeric, tags text[], at date,
+      v vector(2) DEFAULT '[1,1]'::vector CHECK (vector_norm(v) > 0), others vector[]);
+    CREATE VIEW ${part}_feed.nearest AS SELECT * FROM ${table} ORDER BY v <=> '[1,1]', id LIMIT 3;
     CREATE TOPIC ${topic} WITH (retention_seconds = NULL, retention_max_bytes = 100000);
     CREATE TOPIC ${part}_feed.spread PARTITIONS 3;
     ALTER TOPIC ${topic} ADD SOURCE ${table} ON INSERT WHERE price > 0;
     ALTER TOPIC ${topic} ADD SOURCE ${table} ON UPDATE WITH (payload = 'diff');
     ALTER TOPIC ${topic} ADD SOURCE ${table} ON DELETE WITH (payload = 'key');
     ALTER TOPIC ${part}_feed.spread ADD SOURCE ${table} ON INSERT`,
-    `INSERT INTO ${table} VALUES (1, 1, NULL, NULL, '[1,0]')`,
+    `INSERT INTO ${table} VALUES (1, 1, NULL, NULL, '[1,0]', ARRAY['[1]', '[2,3]']::vector[])`,
     `CLEAR TOPIC ${topic}`,
     `INSERT INTO ${table} SELECT n, n - 2.5, ARRAY['a', 'ß"'], '2024-02-29', '[0.1,-2]' FROM generate_series(2, 6) n`,
-    `BEGIN; UPDATE ${table} SET v = '[3,4]' WHERE id = 2 AND v <-> '[0,0]' < 9; COMMIT`,
+    `BEGIN; UPDATE ${table} SET v = v + '[3,4]' WHERE id = 2 AND v <-> '[0,0]' < 9; COMMIT`,
     `DELETE FROM ${table} WHERE id = 6`,
     `CONSUME FROM ${topic} GROUP 'slow' FROM EARLIEST LIMIT 3`,
     `ACK ${topic} GROUP 'slow' UPTO OFFSET 1`,
@@ -55,7 +57,7 @@ export async function fillTopicsAndFiles(node: NodeProcess, part: Part): Promise
   assert.equal(status, 200, text)
   await runSql(node, `INSERT INTO ${docs} (id, att) SELECT 2, att FROM ${docs}`)
   if (part === 'late') return
-  await runSql(node, 'EXPORT USER DATA')
+  await runSql(node, `STORAGE COMPACT TABLE ${docs}; EXPORT USER DATA`)
   await until('the export', () => hasExport(node))
 }
 
@@ -80,7 +82,7 @@ export async function topicsAndFilesOf(node: NodeProcess): Promise<Readonly<Reco
   ])
     found[sql] = await rowsOf(node, sql, STALE)
   for (const part of PARTS) {
-    const nearest = `SELECT * FROM ${part}_feed.items ORDER BY v <=> '[1,1]', id LIMIT 3`
+    const nearest = `SELECT * FROM ${part}_feed.nearest`
     found[nearest] = await rowsOf(node, nearest, { ...POSTGRES, ...STALE })
     found[`${part} file`] = createHash('sha256')
       .update(await download(node, part))
