@@ -34,6 +34,8 @@ export interface TopicPosition {
   readonly group: string
   readonly partition: number
   readonly offset: number
+  /** As in ConsumeRequest. An anonymous acknowledgment also covers the earlier anonymous batches. */
+  readonly consumer: number
 }
 
 export type TopicResult<T> = { readonly error: null; readonly value: T } | { readonly error: StatementError }
@@ -43,6 +45,16 @@ export type TopicDone<T> = (result: TopicResult<T>) => void
 export interface TopicCall {
   readonly topic: string
   readonly options: () => ExecuteOptions
+  /** Without it, the caller must account for a batch as soon as it gets one. */
+  readonly memory?: ResponseMemory
+}
+
+/** The memory of a response (R20). `bytes` is the size of its messages. */
+export interface ResponseMemory {
+  /** Returns false if there is no room now. */
+  claim(bytes: number): boolean
+  /** After `done(true)`, claim() succeeds for that many bytes. */
+  wait(bytes: number, done: (isGranted: boolean) => void): void
 }
 
 export interface LongPoll {

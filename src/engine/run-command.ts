@@ -30,12 +30,13 @@ export function liftMeterIfExempt({ meter }: CommandContext, row: CommandRow, ar
 /** Runs one command of a transaction. Its failure does not affect the others. */
 export function runInner(context: CommandContext, command: DecodedCommand): Buffer {
   const row = commandRow(command.code)
-  // SQL writes and the lock command can run under an idempotency key, just as client commands can.
+  // SQL writes, the lock command and CONSUME can run under an idempotency key, just as client commands can.
   const isClients =
     row.code > INTERNAL_CODE_MAX ||
     WRITE_PLAN_CODES.includes(row.code) ||
     row === internalCommands.commit ||
-    row === internalCommands.joinLock
+    row === internalCommands.joinLock ||
+    row === internalCommands.claimMessages
   // `held` wraps whatever a SQL session writes.
   if (!isClients && context.spec !== internalCommands.held) return NOT_IN_TRANSACTION
   if (context.spec === internalCommands.once) liftMeterIfExempt(context, row, command.args)

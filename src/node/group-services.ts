@@ -6,6 +6,7 @@ import type { Group } from '../api/group.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Random } from '../lib/random.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
+import { SerialQueue } from '../lib/serial-queue.ts'
 import { FileStore } from '../query/files/file-store.ts'
 import type { QueryHost } from '../query/host.ts'
 import { LiveHub } from '../query/live/live-hub.ts'
@@ -72,6 +73,7 @@ export class GroupServices {
       accounts,
       holders,
       transactionMemory: new TransactionMemory(options.clientBytes),
+      topicLoads: new SerialQueue((run) => scheduler.enqueue(run)),
       backends,
       status,
       files,

@@ -64,8 +64,12 @@ export function hasChanged(step: readonly ParsedStatement[], results: readonly S
   return step.some(isDdl) || step.some(hasWritingWith) || step.some(movesConsumerGroup)
 }
 
-function movesConsumerGroup({ statement }: ParsedStatement): boolean {
-  return statement.kind === 'ack' || (statement.kind === 'consume' && statement.group !== null)
+function movesConsumerGroup(parsed: ParsedStatement): boolean {
+  return parsed.statement.kind === 'ack' || claimsMessages(parsed)
+}
+
+export function claimsMessages({ statement }: ParsedStatement): boolean {
+  return statement.kind === 'consume' && statement.group !== null
 }
 
 /** The effect of a request whose last executed step had the effect `own`. */

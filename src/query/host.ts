@@ -15,6 +15,7 @@ import {
 import type { TablesView } from '../engine/tables/tables.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
+import type { SerialQueue } from '../lib/serial-queue.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'
 import type { SqlEnvironment } from '../sql/environment.ts'
@@ -37,6 +38,8 @@ export interface QueryHost {
   readonly accounts: Accounts
   readonly holders: HolderRegistry
   readonly transactionMemory: TransactionMemory
+  /** Consumers load their batches one at a time, so that the response budgets see each before the next exists. */
+  readonly topicLoads: SerialQueue
   readonly backends: Backends
   readonly status: () => NodeStatus
   /** Logs an unexpected error. The statement fails with INTERNAL. */
@@ -85,6 +88,8 @@ export interface WriteRecord {
   readonly idempotency: KvIdempotency
   /** To be set once the write has looked its key up at apply. */
   isChecked: boolean
+  /** The answer is that of an earlier request. */
+  isReplay: boolean
   /** The outcome of the earlier request that stored `reply`. */
   replay(reply: Buffer): StepOutcome
   readonly isStoredBySchemaChange: boolean

@@ -28,6 +28,7 @@ import { type Actor, actorOf, isUnchanged } from './actor.ts'
 import { authorizeStatement, checkOwned, redactFailure } from './authorization.ts'
 import {
   atStatement,
+  claimsMessages,
   effectOfRequest,
   hasChanged,
   hasWritingWith,
@@ -158,6 +159,7 @@ export class RequestRun {
       hasWritingWith(parsed) ||
       parsed.statement.kind === 'begin' ||
       isDdl(parsed) ||
+      claimsMessages(parsed) ||
       needsTransaction(parsed, true)
     this.#idempotency = request.idempotency !== null && statements.some(usesKey) ? request.idempotency : null
   }

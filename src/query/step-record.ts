@@ -148,7 +148,10 @@ export class StepRecord {
    * request has had no effect and a retry may succeed.
    */
   end(outcome: StepOutcome, isFirst: boolean, done: (outcome: StepOutcome) => void): void {
-    if (this.isReplay) return done(outcome)
+    if (this.isReplay)
+      return done(
+        outcome.kind === 'results' ? { ...outcome, results: outcome.results.map(unwrapped) } : outcome,
+      )
     const canStore = this.#host.group.state.engineLevel >= RESULTS_LEVEL
     if (this.isStoredBySchemaChange && this.isChecked) return this.#storeMessage(outcome, done)
     if (outcome.kind === 'results') {

@@ -50,9 +50,13 @@ export class RecordingSink implements RowSink {
 
 /** The result with the sink that the frontend opened. */
 export function unwrapped(result: StatementResult): StatementResult {
-  if (result.kind === 'rows') return { ...result, sink: (result.sink as RecordingSink).inner }
+  if (result.kind === 'rows') return { ...result, sink: innerOf(result.sink) }
   if (result.kind === 'done' || result.returned === null) return result
-  return { ...result, returned: { ...result.returned, sink: (result.returned.sink as RecordingSink).inner } }
+  return { ...result, returned: { ...result.returned, sink: innerOf(result.returned.sink) } }
+}
+
+function innerOf(sink: RowSink): RowSink {
+  return sink instanceof RecordingSink ? sink.inner : sink
 }
 
 /** The memo for results that the gateway computed; null if they are too large. */

@@ -202,7 +202,12 @@ export class TopicConsumer<Payload> {
 
   async #acknowledge(message: TopicMessage<Payload> | null, signal?: AbortSignal): Promise<void> {
     if (message === null || this.#options.group === undefined) return
-    const body = { ...this.#target, partition_id: message.partition, upto_offset: message.offset }
+    const body = {
+      ...this.#target,
+      consumer_id: this.#id,
+      partition_id: message.partition,
+      upto_offset: message.offset,
+    }
     await this.#post('ack', body, 0, signal)
     if (this.#processed === message) this.#processed = null
   }

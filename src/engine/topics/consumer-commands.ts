@@ -19,7 +19,7 @@ import { type CommandDescription, type CommandRow, internalCommand } from '../co
 import type { CommandContext } from '../context.ts'
 import { GroupCursor } from './group-cursor.ts'
 import { decodeMessage, encodeMessage, type TopicMessage } from './messages.ts'
-import { type PartitionState, readMessages, readPartition } from './partitions.ts'
+import { countWithin, type PartitionState, readMessages, readPartition } from './partitions.ts'
 import { groupCountKey, groupKey, messageKey } from './topic-keys.ts'
 
 /** In place of a partition: all of them, or whichever has messages. */
@@ -108,7 +108,7 @@ function poll(scope: GroupScope, [name, consumerArgument]: readonly Buffer[]): B
  */
 function claim(scope: GroupScope, [name, ...args]: readonly Buffer[]): Buffer {
   const { nowMs } = scope.context
-  const [consumer = 0, start = 0, count = 0, timeoutMs = 0] = numbersOf(args)
+  const [consumer = 0, start = 0, limit = 0, timeoutMs = 0] = numbersOf(args)
   const found = groupsOf(scope, name as Buffer).map(({ group, state }) => {
     return { group, state, cursor: group.cursor ?? group.create(startOffset(start, state)) }
   })
@@ -118,6 +118,7 @@ function claim(scope: GroupScope, [name, ...args]: readonly Buffer[]): Buffer {
   }
   const { group, state, cursor } = must(found[0], 'partition')
   const skipped = cursor.skipTo(state.first, nowMs, consumer)
+  const count = Math.min(limit, countWithin(state, limits.topicBatchBytes))
   const range = cursor.claim({ consumer, count, timeoutMs }, state.next, nowMs)
   if (range === null) throw new SqlFailure('TOO_MANY_CLAIMS', [String(name), `${limits.topicClaims}`])
   group.save(cursor)
@@ -127,21 +128,26 @@ function claim(scope: GroupScope, [name, ...args]: readonly Buffer[]): Buffer {
 /** The reply is the committed offset after `ack` and `reset`, and otherwise the number of the group's partitions. */
 function change(scope: GroupScope, [name, actionArgument, ...args]: readonly Buffer[]): Buffer {
   const action = String(actionArgument) as GroupAction
-  const [offset = 0, consumer = 0] = numbersOf(args)
+  const [consumer = 0, offset = 0, end = 0] = numbersOf(args)
   const found = groupsOf(scope, name as Buffer)
   if (action !== 'ack') scope.context.effects.topic(scope.topic)
   if (action === 'release' || action === 'drop') {
     const existing = found.filter(({ group }) => group.cursor !== null)
     for (const { group } of existing) {
       if (action === 'drop') group.save(null)
-      else if (group.cursor?.release(consumer, offset)) group.save(group.cursor)
+      else if (
+        consumer === 0
+          ? group.cursor?.restore({ from: offset, to: end })
+          : group.cursor?.release(consumer, offset)
+      )
+        group.save(group.cursor)
     }
     return numbersReply([existing.length])
   }
   const { group, state } = must(found[0], 'partition')
   const cursor = group.cursor ?? group.create(0)
   if (action === 'reset') cursor.reset(offset)
-  else if (offset < state.next) cursor.acknowledge(offset)
+  else if (offset < state.next) cursor.acknowledge(offset, consumer)
   else throw new SqlFailure('OFFSET_NOT_WRITTEN', [`${offset}`, `${state.next}`])
   group.save(cursor)
   return numbersReply([cursor.committed])
@@ -267,7 +273,7 @@ export const consumerCommands = {
     79,
     'changegroup',
     {
-      syntax: 'group:string action:string offset:string consumer:string',
+      syntax: 'group:string action:string consumer:string offset:string end:string',
       does: 'write',
       summary: 'Acknowledges or releases messages, or resets or drops a consumer group.',
     },

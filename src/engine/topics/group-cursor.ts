@@ -6,8 +6,8 @@
  *
  * Invariants:
  * - Claims are ordered and disjoint, and lie below `next`. Every other offset below `next` is acknowledged or skipped.
- * - Claims are split but never merged. Whoever has received an offset has therefore also received all lower offsets of
- *   its claim, so an acknowledgment needs no consumer identity to leave other consumers' messages alone.
+ * - Whoever has received an offset has also received all lower offsets of its claim, unless the claim is anonymous. A
+ *   late acknowledgment therefore leaves the other messages of a consumer with an id alone.
  */
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
@@ -128,33 +128,58 @@ export class GroupCursor {
     }
     const from = this.next
     if (from >= end) return { from, to: from }
-    if (claims.length >= limits.topicClaims) return null
+    let start = from
+    if (claims.length >= limits.topicClaims) {
+      // An anonymous consumer may poll any number of batches before it acknowledges the last, so they share a claim.
+      const last = claims.at(-1) as BatchClaim
+      if (consumer !== 0 || last.consumer !== 0 || last.to !== from) return null
+      start = last.from
+      claims.pop()
+    }
     this.next = Math.min(end, from + count)
-    claims.push({ from, to: this.next, ...lease })
+    claims.push({ from: start, to: this.next, ...lease })
     return { from, to: this.next }
   }
 
   /**
    * Acknowledges `offset` and the messages before it in its batch. If it was never delivered, the caller means to skip
-   * the undelivered messages up to it. Other batches stay claimed in both cases.
+   * the undelivered messages up to it. An anonymous caller also acknowledges the earlier anonymous batches, as in
+   * KalamDB. Released ones may have reached nobody, so only a skip covers them.
    */
-  acknowledge(offset: number): void {
+  acknowledge(offset: number, consumer: number): void {
+    const isSkip = offset >= this.next
     this.next = Math.max(this.next, offset + 1)
     this.#claims = this.#claims.flatMap((claim) => {
-      if (offset < claim.from || offset >= claim.to) return claim
-      return offset + 1 < claim.to ? { ...claim, from: offset + 1 } : []
+      if (offset < claim.from) return claim
+      if (offset < claim.to) return offset + 1 < claim.to ? { ...claim, from: offset + 1 } : []
+      return consumer === 0 && claim.consumer === 0 && (claim.expiresMs > 0 || isSkip) ? [] : claim
     })
   }
 
-  /**
-   * Makes a consumer's batch available again, from the offset `from` on. An anonymous batch must contain that offset.
-   * Returns false if nothing has changed.
-   */
+  /** Makes the batch of a consumer with an id available again, from the offset `from` on. False if it has none. */
   release(consumer: number, from: number): boolean {
-    const at = this.#claims.findIndex(
-      (claim) => claim.consumer === consumer && from < claim.to && (consumer !== 0 || from >= claim.from),
-    )
-    return at >= 0 && this.#releaseFrom(at, from)
+    const at = this.#indexOf(consumer)
+    return from < (this.#claims[at]?.to ?? 0) && this.#releaseFrom(at, from)
+  }
+
+  /**
+   * Makes messages available again that an anonymous consumer has claimed and not received, even if the acknowledgment
+   * of a later batch has covered them meanwhile. Returns false if nothing has changed.
+   */
+  restore({ from, to }: OffsetRange): boolean {
+    const claims = this.#claims
+    const isTaken = claims.some((claim) => claim.consumer !== 0 && claim.from < to && from < claim.to)
+    if (from >= to || to > this.next || isTaken || claims.length >= 2 * limits.topicClaims) return false
+    this.#claims = [
+      ...claims
+        .filter((claim) => claim.from < from)
+        .map((claim) => ({ ...claim, to: Math.min(claim.to, from) })),
+      { from, to, expiresMs: 0, consumer: 0 },
+      ...claims
+        .filter((claim) => claim.to > to)
+        .map((claim) => ({ ...claim, from: Math.max(claim.from, to) })),
+    ]
+    return true
   }
 
   reset(next: number): void {

@@ -13,7 +13,7 @@ import {
   type StatementKind,
 } from '../schema/runner.ts'
 import { answerOf, type ColumnSpec, columnsOf } from '../system/small-answer.ts'
-import { Consumption } from './consumption.ts'
+import { Consumption, NO_ROOM, rangeOf } from './consumption.ts'
 
 const POSITION = { topic: 'text', group_id: 'text', partition: 'int' } as const
 
@@ -37,8 +37,8 @@ export function consumerColumnsOf(kind: StatementKind): ResultColumn[] | null {
   return kind in COLUMNS ? columnsOf(COLUMNS[kind as keyof typeof COLUMNS]) : null
 }
 
-function open({ group }: QueryHost, call: StatementCall, name: QualifiedName): Consumption {
-  return new Consumption(group, findTopic(call, name), call.options)
+function open(host: QueryHost, call: StatementCall, name: QualifiedName): Consumption {
+  return new Consumption(host, findTopic(call, name), call)
 }
 
 function answering<T>(done: StatementCallback, outcomeOf: (value: T) => StatementOutcome): TopicDone<T> {
@@ -46,23 +46,30 @@ function answering<T>(done: StatementCallback, outcomeOf: (value: T) => Statemen
     done(result.error === null ? outcomeOf(result.value) : { kind: 'error', error: result.error })
 }
 
-const consume: SchemaRunner<'consume'> = (host, call, statement, done) =>
-  open(host, call, statement.topic).consume(
-    { ...statement, consumer: 0 },
-    answering(done, ({ topic, partition, messages }) => {
-      const rows = messages.map(({ offset, key, payload, timestampMs, user, op }) => {
-        return [topic, partition, offset, key, payload, timestampMs, user, op]
-      })
-      return answerOf(call, COLUMNS.consume, rows)
-    }),
-  )
+const consume: SchemaRunner<'consume'> = (host, call, statement, done) => {
+  const consumption = open(host, call, statement.topic)
+  const request = { ...statement, consumer: 0 }
+  consumption.consume(request, (result) => {
+    if (result.error !== null) return done({ kind: 'error', error: result.error })
+    const { topic, partition, messages } = result.value
+    const columns = columnsOf(COLUMNS.consume)
+    const sink = call.rows(columns)
+    const fits = messages.every(({ offset, key, payload, timestampMs, user, op }) =>
+      Number.isFinite(sink.add([topic, partition, offset, key, payload, timestampMs, user, op])),
+    )
+    if (fits) return done({ kind: 'result', result: { kind: 'rows', columns, sink, count: messages.length } })
+    consumption.abandon(request, partition, rangeOf(result.value), () =>
+      done({ kind: 'error', error: NO_ROOM }),
+    )
+  })
+}
 
 const acknowledge: SchemaRunner<'ack'> = (host, call, statement, done) => {
   const consumption = open(host, call, statement.topic)
   const onMoved = answering(done, (committed: number) =>
     answerOf(call, COLUMNS.ack, [[consumption.name, statement.group, statement.partition, committed]]),
   )
-  consumption.move('ack', statement, onMoved)
+  consumption.move('ack', { ...statement, consumer: 0 }, onMoved)
 }
 
 const reset: SchemaRunner<'reset consumer group'> = (host, call, statement, done) => {
@@ -71,7 +78,7 @@ const reset: SchemaRunner<'reset consumer group'> = (host, call, statement, done
   const onMoved = answering(done, () =>
     answerOf(call, COLUMNS[kind], [[consumption.name, group, partition, offset]]),
   )
-  consumption.move('reset', statement, onMoved)
+  consumption.move('reset', { ...statement, consumer: 0 }, onMoved)
 }
 
 const drop: SchemaRunner<'drop consumer group'> = (host, call, { topic, group, ifExists }, done) => {

@@ -6,7 +6,6 @@ import { must } from '../../lib/assert.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
 import { optionsOf, SmallCluster } from '../../testing/node-sim/small-cluster.ts'
 import { SimSqlConnection } from '../../testing/postgres/sim-connection.ts'
-import { WOKEN_AT_ONCE } from './long-polls.ts'
 
 const REQUEST: ConsumeRequest = {
   group: 'g',
@@ -68,11 +67,11 @@ test('a consumer with an id gets its batch again when its node dies, and others 
   assert.deepEqual(poll(b, { consumer: 7 })(), [0, 1])
 })
 
-test("an ACK leaves another consumer's batch alone, which a waiting consumer gets when its claim expires", () => {
+test('an ACK leaves the batch of a consumer with an id alone, which a waiting consumer gets when its claim expires', () => {
   const { cluster, a, b, sql, poll, insert } = setUp()
   insert(0, 3)
   assert.deepEqual(
-    [poll(a, { claimSeconds: 3 })(), poll(b)()],
+    [poll(a, { claimSeconds: 3, consumer: 7 })(), poll(b)()],
     [
       [0, 1],
       [2, 3],
@@ -132,9 +131,9 @@ test('a group joins all partitions with one write', () => {
   assert.equal(sql.run('SELECT count(*) FROM system.topic_offsets'), '256')
 })
 
-test('a message reaches all waiting consumers, but only a few in one event', () => {
+test('a message reaches all waiting consumers, but only one in each event', () => {
   const { cluster, b, sql, answers, poll } = setUp()
-  const waits = Array.from({ length: 5 * WOKEN_AT_ONCE }, () => poll(b, { group: null }, 10_000))
+  const waits = Array.from({ length: 80 }, () => poll(b, { group: null }, 10_000))
   cluster.pass(100)
   const sinceMs = cluster.world.nowMs
   sql.send('INSERT INTO t VALUES (0)')
@@ -144,7 +143,7 @@ test('a message reaches all waiting consumers, but only a few in one event', () 
     seen = answers()
     return seen === waits.length
   })
-  assert.ok(most <= WOKEN_AT_ONCE, `${most} in one event`)
+  assert.equal(most, 1)
   assert.ok(cluster.world.nowMs - sinceMs < 1_000)
   for (const wait of waits) assert.deepEqual(wait(), [0])
 })

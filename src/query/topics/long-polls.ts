@@ -7,12 +7,11 @@ import type { EffectsListener } from '../../api/execute.ts'
 import type { Effects } from '../../engine/effects/effects.ts'
 import type { Clock } from '../../lib/clock.ts'
 
-/** It must call `done` once, when the consumer has looked for messages. */
-type Wake = (done: () => void) => void
+type Wake = () => void
 type QueueName = string | symbol
 
-/** How many woken consumers may be looking at once. Each may load and encode a whole batch. */
-export const WOKEN_AT_ONCE = 16
+/** How many consumers are woken in one event-loop iteration. */
+const WOKEN_AT_ONCE = 16
 
 export class LongPolls implements EffectsListener {
   readonly #clock: Clock
@@ -20,7 +19,6 @@ export class LongPolls implements EffectsListener {
   readonly #topics = new Map<number, Map<QueueName, Set<Wake>>>()
   readonly #due = new Set<Set<Wake>>()
   #count = 0
-  #woken = 0
   #isScheduled = false
 
   constructor(clock: Clock) {
@@ -75,17 +73,12 @@ export class LongPolls implements EffectsListener {
     this.#isScheduled = false
     const wakes: Wake[] = []
     for (const queue of this.#due) {
-      if (this.#woken + wakes.length === WOKEN_AT_ONCE) break
+      if (wakes.length === WOKEN_AT_ONCE) break
       this.#due.delete(queue)
       const [first] = queue
       if (first !== undefined) wakes.push(first)
     }
-    this.#woken += wakes.length
-    for (const wake of wakes) wake(this.#onLooked)
-  }
-
-  readonly #onLooked = (): void => {
-    this.#woken--
     this.#schedule()
+    for (const wake of wakes) wake()
   }
 }

@@ -18,11 +18,11 @@ import { CLASSIC } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import type { TopicDefinition } from '../../sql/schema/objects.ts'
-import { findTopic, topicName, topicsOf } from '../../sql/schema/topics.ts'
+import { findTopic } from '../../sql/schema/topics.ts'
 import { actorOf } from '../actor.ts'
 import { errorOf } from '../effect.ts'
 import type { QueryHost } from '../host.ts'
-import { Consumption, type PolledBatch } from './consumption.ts'
+import { Consumption, type PolledBatch, rangeOf } from './consumption.ts'
 import { LongPolls } from './long-polls.ts'
 
 /** Log time follows the leader's clock, so a claim may expire a little later than this node expects. */
@@ -59,25 +59,16 @@ export class TopicService implements TopicApi {
     let waiting: { readonly batch: PolledBatch; readonly timer: Timer } | null = null
     let wasWoken = false
     let leave: (() => void) | null = null
-    /** Set during an attempt that LongPolls has started. */
-    let onLooked: (() => void) | null = null
 
-    const endAttempt = (): void => {
-      onLooked?.()
-      onLooked = null
-    }
     const finish = (result: TopicResult<MessageBatch>): void => {
-      endAttempt()
       waiting?.timer.cancel()
       waiting = null
       leave?.()
       done(result)
     }
-    const wake = (looked: () => void): void => {
+    const wake = (): void => {
       wasWoken = true
-      if (waiting === null) return looked()
-      onLooked = looked
-      attempt()
+      if (waiting !== null) attempt()
     }
     const attempt = (): void => {
       waiting?.timer.cancel()
@@ -98,12 +89,11 @@ export class TopicService implements TopicApi {
       })
     }
     const onBatch = (batch: PolledBatch, consumption: Consumption): void => {
-      if (isGone) abandon(consumption, request, batch)
+      if (isGone) consumption.abandon(request, batch.partition, rangeOf(batch), () => {})
       const leftMs = endMs - clock.monotonicMs()
       if (batch.messages.length > 0 || batch.skipped > 0 || leftMs <= 0)
         return finish({ error: null, value: batch })
       if (request.group === null) request = { ...request, start: batch.nextOffset }
-      endAttempt()
       if (wasWoken) return attempt()
       waiting = {
         batch,
@@ -135,7 +125,7 @@ export class TopicService implements TopicApi {
     try {
       if (!isAtLeast(actor.role, 'service')) throw new SqlFailure('NOT_PERMITTED', ['consume topics'])
       const topic = topicNamed(group.state.tables.catalogue, call.topic)
-      run(new Consumption(group, topic, options), topic)
+      run(new Consumption(this.#host, topic, { options, memory: call.memory }), topic)
     } catch (error) {
       if (isConfirmed || !(error instanceof SqlFailure)) return fail({ error: errorOf(this.#host, error) })
       group.readBarrier(options, (code) =>
@@ -145,17 +135,17 @@ export class TopicService implements TopicApi {
   }
 }
 
-/** Gives back the batch of a client that has gone, unless it has an id and may be asking another node for it by now. */
-function abandon(consumption: Consumption, { group, consumer }: ConsumeRequest, batch: MessageBatch): void {
-  const [first] = batch.messages
-  if (first === undefined || group === null || consumer !== 0) return
-  consumption.giveBack({ group, partition: batch.partition, offset: first.offset }, 0, () => {})
-}
-
 /** `text` is a name as system.topics shows it. Without a namespace, it is in `default`. */
 function topicNamed(catalogue: Catalogue, text: string): TopicDefinition {
-  const exact = topicsOf(catalogue).find((topic) => topicName(topic) === text)
-  if (exact !== undefined) return exact
+  // A quoted name or namespace may contain dots.
+  for (
+    let dot = text.indexOf('.');
+    dot >= 0 && dot <= limits.sqlNameLength;
+    dot = text.indexOf('.', dot + 1)
+  ) {
+    const exact = catalogue.topic(text.slice(0, dot), text.slice(dot + 1))
+    if (exact !== null) return exact
+  }
   const dot = text.lastIndexOf('.')
   const name = { namespace: text.slice(0, Math.max(0, dot)), name: text.slice(dot + 1), at: -1 }
   return findTopic({ catalogue, namespace: 'default', environment: CLASSIC }, name)

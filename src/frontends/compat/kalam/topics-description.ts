@@ -104,9 +104,13 @@ export const topicOperations: readonly RouteDoc[] = [
     {
       id: 'acknowledgeMessages',
       summary: 'Acknowledge messages',
-      description: 'Acknowledges a message and the earlier messages of its batch.',
+      description:
+        'Acknowledges a message and the earlier ones. With consumer_id, that covers only its batch.',
     },
-    object({ topic_id: text, group_id: text, upto_offset: count }, { partition_id: count }),
+    object(
+      { topic_id: text, group_id: text, upto_offset: count },
+      { partition_id: count, consumer_id: count },
+    ),
     object({ success: flag, acknowledged_offset: count, committed_offset: { ...count, minimum: -1 } }),
   ),
   operation(

@@ -1,11 +1,12 @@
 /** Tests of consuming topics through SQL, the PostgreSQL port and the HTTP routes, on one in-process node. */
 import assert from 'node:assert/strict'
+import { Socket } from 'node:net'
 import { after, before, beforeEach, describe, test } from 'node:test'
 import { limits } from '../../../protocol/limits.ts'
 import { TOPICS_LEVEL } from '../../../sql/environment.ts'
 import { askSql, rowsOf } from '../../../testing/clients/sql-request.ts'
 import { FakeExecutor } from '../../../testing/frontends/fake-executor.ts'
-import { type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
+import { eventually, type FrontendFixture, openFixture } from '../../../testing/frontends/frontend-fixture.ts'
 import { realClock } from '../../../testing/frontends/real-clock.ts'
 import {
   bind,
@@ -124,6 +125,26 @@ describe('SQL', () => {
         JSON.stringify(await askSql(endpoint(), `${sql}; SELECT 1 / 0`)),
         RegExp(`"effect":"${effect}"`),
       )
+  })
+
+  test('R13: a retry with an idempotency key gets the same batch, however large it is', async () => {
+    await fixture.sql(`INSERT INTO app.t VALUES (1, repeat('x', ${2 * limits.keptReplyBytes})), (2, '')`)
+    const consume = async (key: string, before = '') => {
+      const body = { sql: `${before}CONSUME FROM app.x GROUP 'g' FROM EARLIEST LIMIT 1` }
+      const response = await fixture.http('/v1/api/sql', {
+        method: 'POST',
+        body,
+        headers: { 'idempotency-key': key },
+      })
+      const { results } = response.json<{ results: { rows: string[][] }[] }>()
+      return `${results[0]?.rows.map((row) => row[2])} ${response.headers['idempotency-replayed']}`
+    }
+    const write = "INSERT INTO app.t VALUES (3, ''); "
+    assert.deepEqual(
+      [await consume('a'), await consume('b', write), await consume('a'), await consume('b', write)],
+      ['0 undefined', '1 undefined', '0 true', '1 true'],
+    )
+    assert.equal(await progress(), '-1,2,0')
   })
 
   test('R13: a retry with an idempotency key does not reset a group again', async () => {
@@ -281,9 +302,30 @@ describe('HTTP', () => {
         `INSERT INTO app.t VALUES (${id}, repeat('x', ${(0.4 * limits.topicBatchBytes) | 0}))`,
       )
     }
+    // They lower the average size, by which the claim is limited.
+    await insert(4, 5)
     const first = await post('consume', { ...GROUP, start: 'Earliest' })
     assert.deepEqual([offsetsIn(first), first.has_more], [[0, 1], true])
-    assert.deepEqual(offsetsIn(await post('consume', GROUP)), [2])
+    assert.deepEqual(offsetsIn(await post('consume', GROUP)), [2, 3])
+  })
+
+  test('an acknowledgment covers earlier batches, unless it has a consumer id', async () => {
+    await insert(1, 2, 3)
+    for (let count = 0; count < 3; count++) await post('consume', { ...GROUP, start: 'Earliest', limit: 1 })
+    assert.equal((await post('ack', { ...GROUP, upto_offset: 1, consumer_id: 7 })).committed_offset, -1)
+    assert.equal((await post('ack', { ...GROUP, upto_offset: 2 })).committed_offset, 2)
+  })
+
+  test('R20: without memory for a batch, a poll waits, and CONSUME fails and leaves it in its group', async () => {
+    await fixture.sql(`INSERT INTO app.t VALUES (1, repeat('x', ${limits.topicBatchBytes / 2}))`)
+    const { large } = fixture.frontends.frontend.responseBudget
+    const others = large.openFor(new Socket())
+    others.resize(limits.httpReplyBytes)
+    const refused = await askSql(endpoint(), "CONSUME FROM app.x GROUP 'g' FROM EARLIEST")
+    const polls = [GROUP, { topic_id: 'app.x', start: 'Earliest' }].map((body) => post('consume', body))
+    await eventually(() => large.waiting === 2).finally(() => others.release())
+    assert.equal(refused.status, 429)
+    assert.deepEqual((await Promise.all(polls)).map(offsetsIn), [[0], [0]])
   })
 
   test('reports the messages that were removed before they were read', async () => {

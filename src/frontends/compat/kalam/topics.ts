@@ -2,7 +2,14 @@
 
 import type { FastifyInstance } from 'fastify'
 import { effectOfError } from '../../../api/sql.ts'
-import type { ConsumeRequest, LongPoll, MessageBatch, TopicCall, TopicDone } from '../../../api/topics.ts'
+import type {
+  ConsumeRequest,
+  LongPoll,
+  MessageBatch,
+  ResponseMemory,
+  TopicCall,
+  TopicDone,
+} from '../../../api/topics.ts'
 import { exactNumber, isJsonObject } from '../../../lib/exact-json.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { FrontendContext } from '../../context.ts'
@@ -55,7 +62,8 @@ export function topicRoutes(app: FastifyInstance, frontend: FrontendContext, cal
     const handler = calls.handler(
       async (call) => {
         const body = Buffer.from(JSON.stringify(await handle(call)))
-        call.count(body, name === 'consume')
+        // A batch has claimed its memory before it was encoded.
+        if (name !== 'consume') call.count(body, false)
         sendBytes(frontend.responseBudget, call.reply.type('application/json'), body)
       },
       ({ reply }, error) => fail(frontend, reply, error),
@@ -85,7 +93,7 @@ async function consume(call: HttpCall, polls: Set<LongPoll>): Promise<object> {
   const answered = beginLongRequest(call)
   const batch = await ask<MessageBatch>(call, fields, true, (topic, done) => {
     const waitMs = frontend.isClosing ? 0 : Math.min(1_000 * seconds, limits.topicPollMs)
-    const poll = frontend.executor.topics.consume(topic, request, waitMs, done)
+    const poll = frontend.executor.topics.consume({ ...topic, memory: memoryOf(call) }, request, waitMs, done)
     polls.add(poll)
     onResponseEnd(reply.raw, () => {
       polls.delete(poll)
@@ -113,6 +121,25 @@ async function consume(call: HttpCall, polls: Set<LongPoll>): Promise<object> {
   }
 }
 
+function memoryOf(call: HttpCall): ResponseMemory {
+  let granted = 0
+  return {
+    claim: (bytes) => bytes <= granted || call.frontend.responseBudget.admit(call.reply.raw, heldFor(bytes)),
+    wait: (bytes, done) => {
+      granted = bytes
+      call.reserve(heldFor(bytes)).then(
+        () => done(true),
+        () => done(false),
+      )
+    },
+  }
+}
+
+/** A response holds its messages, and their text in base64. */
+function heldFor(bytes: number): number {
+  return bytes + Math.ceil((4 * bytes) / 3)
+}
+
 function startOf(start: unknown): ConsumeRequest['start'] {
   const word = typeof start === 'string' ? start.toLowerCase() : ''
   if (word === 'earliest' || word === 'latest') return word
@@ -123,11 +150,17 @@ function startOf(start: unknown): ConsumeRequest['start'] {
 }
 
 async function acknowledge(call: HttpCall): Promise<object> {
-  const fields = new JsonFields('the body', jsonBody(call), [...TARGET, 'partition_id', 'upto_offset'])
+  const fields = new JsonFields('the body', jsonBody(call), [
+    ...TARGET,
+    'partition_id',
+    'upto_offset',
+    'consumer_id',
+  ])
   const position = {
     group: required('group_id', fields.text('group_id')),
     partition: fields.count('partition_id') ?? 0,
     offset: required('upto_offset', fields.count('upto_offset')),
+    consumer: fields.count('consumer_id') ?? 0,
   }
   const committed = await ask<number>(call, fields, true, (topic, done) =>
     call.frontend.executor.topics.acknowledge(topic, position, done),

@@ -4,11 +4,11 @@
  */
 import type { Clock } from '../../../lib/clock.ts'
 import type { Scheduler } from '../../../lib/scheduler.ts'
+import { SerialQueue } from '../../../lib/serial-queue.ts'
 import type { ByteBudget } from '../../gate/byte-budget.ts'
 import type { FrontendConfig } from '../../settings/config.ts'
 import type { PendingResponse } from './response-end.ts'
 import { type MemoryClaim, ResponseShare } from './response-share.ts'
-import { SerialQueue } from './serial-queue.ts'
 
 /** Responses below this size are not counted. */
 const COUNTED_BYTES = 16 * 1024

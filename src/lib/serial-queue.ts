@@ -1,5 +1,5 @@
 /**
- * Serial queue for the commands of one node that read many values. If they were started together, they would all
+ * Serial queue for the commands of one node that read much data. If they were started together, they would all
  * execute in the same event-loop iteration, and every other request would wait for all of them.
  */
 
