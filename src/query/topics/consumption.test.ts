@@ -147,3 +147,12 @@ test('a message reaches all waiting consumers, but only one in each event', () =
   assert.ok(cluster.world.nowMs - sinceMs < 1_000)
   for (const wait of waits) assert.deepEqual(wait(), [0])
 })
+
+test('idle topics do not slow down the retention of a busy one', () => {
+  const { cluster, sql, insert } = setUp()
+  sql.run(Array.from({ length: 200 }, (_, at) => `CREATE TOPIC idle${at}`).join(';'))
+  insert(1, 4_000)
+  sql.run('ALTER TOPIC x SET RETENTION WITH (retention_seconds = 1)')
+  cluster.pass(7_000)
+  assert.equal(sql.run('CONSUME FROM x FROM EARLIEST LIMIT 1'), 'CONSUME')
+})
