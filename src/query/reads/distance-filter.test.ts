@@ -11,7 +11,11 @@ import { pick } from '../../testing/sql/random-values.ts'
 
 type Shape = (random: SeededRandom) => number[]
 
-const spread: Shape = (random) => Array.from({ length: 7 }, () => 2 * random.float() - 1)
+/** One step of the filter's unrolled loop, and a remainder. */
+const DIMENSIONS = 11
+const ONES = `'[${Array(DIMENSIONS).fill(1)}]'`
+
+const spread: Shape = (random) => Array.from({ length: DIMENSIONS }, () => 2 * random.float() - 1)
 const SHAPES: readonly Shape[] = [
   spread,
   // Ties, and distances that differ only by rounding.
@@ -20,7 +24,8 @@ const SHAPES: readonly Shape[] = [
   // Squares that overflow or underflow in single precision.
   (random) => spread(random).map((x, _at, [first = 0]) => x * 10 ** Math.round(30 * first)),
 ]
-const mixed: Shape = (random) => (random.below(20) === 0 ? Array(7).fill(0) : pick(random, SHAPES)(random))
+const mixed: Shape = (random) =>
+  random.below(20) === 0 ? Array(DIMENSIONS).fill(0) : pick(random, SHAPES)(random)
 
 class Searches {
   readonly random = new SeededRandom(1)
@@ -67,7 +72,8 @@ class Searches {
   }
 }
 
-const CREATE = 'CREATE EXTENSION vector; CREATE TABLE t (id int PRIMARY KEY, v vector(7), e embedding(7))'
+const CREATE = `CREATE EXTENSION vector;
+  CREATE TABLE t (id int PRIMARY KEY, v vector(${DIMENSIONS}), e embedding(${DIMENSIONS}))`
 
 test('filters keep the result for every distance, with ties, NULLs, zeros and extreme values', async (t) => {
   const searches = new Searches(t)
@@ -122,23 +128,20 @@ test('filters keep the result in larger queries, in transactions and after ALTER
   await searches.run(`BEGIN; DELETE FROM t WHERE id % 4 = 0; UPDATE t SET v = v * v WHERE id % 4 = 1;
     INSERT INTO t VALUES ${searches.rows(spread, 50, 150)}`)
   await filtered(nearest)
-  await searches.run(`COMMIT; ALTER TABLE t DROP e, ADD note text DEFAULT 'a', ADD w vector DEFAULT '[1,0,0,0,0,0,0]';
+  await searches.run(`COMMIT; ALTER TABLE t DROP e, ADD note text DEFAULT 'a', ADD w vector DEFAULT ${ONES};
     INSERT INTO t (id, v, w) VALUES ${searches.rows(spread, 150, 200)}`)
   await filtered(nearest)
   await filtered('SELECT * FROM t ORDER BY w <-> ?, id LIMIT 3')
 
   await searches.run("INSERT INTO t (id, w) VALUES (999, '[100]')")
-  await assert.rejects(
-    searches.run("SELECT id FROM t ORDER BY w <-> '[0,0,0,0,0,0,0]' LIMIT 1"),
-    /different vector/,
-  )
+  await assert.rejects(searches.run(`SELECT id FROM t ORDER BY w <-> ${ONES} LIMIT 1`), /different vector/)
 })
 
 test('vector_search() uses a filter', async (t) => {
   const searches = new Searches(t)
   const node = new SqlNode()
-  await node.rows(`CREATE TABLE t (id INT PRIMARY KEY, v EMBEDDING(7), e EMBEDDING(7));
+  await node.rows(`CREATE TABLE t (id INT PRIMARY KEY, v EMBEDDING(${DIMENSIONS}), e EMBEDDING(${DIMENSIONS}));
     INSERT INTO t VALUES ${searches.rows(spread, 300)}`)
-  await node.rows("SELECT * FROM vector_search('default.t', 'e', '[1,2,3,4,5,6,7]')")
+  await node.rows(`SELECT * FROM vector_search('default.t', 'e', ${ONES})`)
   assert.ok(searches.dropped > 100, `${searches.dropped}`)
 })

@@ -324,13 +324,17 @@ export class StoredRow implements Tuple {
     return isLong ? this.#end(slot) - this.#begin(slot) : 0
   }
 
-  /** A view of the encoded numbers of a column, which is empty for NULL. Null unless the row stores it as a vector. */
-  vectorBytes(column: number): Uint8Array | null {
+  /** The buffer that contains the row. */
+  get bytes(): Buffer {
+    return this.#bytes
+  }
+
+  /** The offset of a column's numbers in `bytes`, or -1 unless the row stores a vector of this length for it. */
+  vectorAt(column: number, length: number): number {
     const slot = (this.#layout as RowLayout).slots[column]
-    if (slot?.form !== FORM.embedding) return null
+    if (slot?.form !== FORM.embedding) return -1
     const begin = this.#begin(slot)
-    // Buffer's subarray() takes several times as long.
-    return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset + begin, this.#end(slot) - begin)
+    return this.#end(slot) - begin === 4 * length ? begin : -1
   }
 
   hasText(column: number, text: string, encoded: Buffer): boolean | null {

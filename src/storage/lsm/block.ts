@@ -23,6 +23,8 @@ export const BLOCK_BYTES = 4 * 1024
 export const LARGE_BYTES = 2 * BLOCK_BYTES
 const TRAILER_SIZE = 8
 const CACHE_LINE = 64
+/** A scan often needs only the start of a record of this size. If it reads on, the CPU prefetches the rest. */
+const WIDE_RECORD_BYTES = 512
 
 export class BlockBuilder {
   readonly #writer = new VarintWriter(2 * BLOCK_BYTES)
@@ -134,12 +136,21 @@ export class SSTableBlock implements SortedKeys {
     return size !== 0
   }
 
-  /** Reads a byte of each cache line. The CPU overlaps these memory accesses, which it cannot do while it parses. */
+  /**
+   * Reads a byte of each cache line, or of the first two of each wide record. The CPU overlaps these memory accesses,
+   * which it cannot do while it parses.
+   */
   touch(): void {
-    const { bytes } = this
-    const end = Math.min(bytes.length, LARGE_BYTES)
+    const { bytes, count } = this
     let bits = 0
-    for (let at = 0; at < end; at += CACHE_LINE) bits |= bytes[at] as number
+    if (bytes.length > count * WIDE_RECORD_BYTES) {
+      for (let position = 0; position < count; position++) {
+        const at = this.#offset(position)
+        bits |= (bytes[at] as number) | (bytes[at + CACHE_LINE] ?? 0)
+      }
+    } else {
+      for (let at = 0; at < bytes.length; at += CACHE_LINE) bits |= bytes[at] as number
+    }
     // Reads whose result is unused would be optimized away.
     this.#at = bits
   }

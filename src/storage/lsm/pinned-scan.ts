@@ -209,7 +209,7 @@ export class PinnedScan {
       let staysAlone = false
       try {
         if (!top.moveTo(at)) sources.splice(sources.indexOf(top), 1)
-        else staysAlone = at === count && (limit === null || top.key < limit) && slice.shouldContinue()
+        else staysAlone = at === count && (limit === null || isBelow(top, limit)) && slice.shouldContinue()
       } finally {
         // The next block moves the cursor anyway, so its key is created only at the end or after a miss.
         if (!staysAlone)
@@ -327,6 +327,10 @@ export class PinnedScan {
     const last = table.lastAhead(block, LONG_READ_AHEAD - 1, this.#isReverse ? -1 : 1)
     return { table, block, from: Math.min(block, last), to: Math.max(block, last) + 1 }
   }
+}
+
+function isBelow(source: AnySource, key: ByteString): boolean {
+  return source instanceof RunSource ? source.isBelow(key) : source.key < key
 }
 
 /** Advances the sources in `moving`, and removes exhausted ones from `sources`. */

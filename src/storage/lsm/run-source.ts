@@ -24,12 +24,13 @@ export interface RunPart {
 
 export class RunSource implements MergeSource {
   readonly age: number
-  key: ByteString = ''
   readonly #parts: readonly RunPart[]
   #part = 0
   #blockIndex = 0
   #block: SSTableBlock | null = null
   #position = 0
+  /** Null until it is needed, because a scan of whole blocks compares keys in place. */
+  #key: ByteString | null = ''
 
   constructor(age: number, parts: readonly RunPart[]) {
     this.age = age
@@ -46,14 +47,14 @@ export class RunSource implements MergeSource {
       this.#blockIndex = 0
       this.#block = null
       this.#position = 0
-      this.key = part.smallest
+      this.#key = part.smallest
       return true
     }
     this.#blockIndex = part.findBlock(target)
     this.#block = part.block(this.#blockIndex)
     this.#position = this.#block.seek(target)
     if (this.#position < this.#block.count) {
-      this.key = this.#block.key(this.#position)
+      this.#key = null
       return true
     }
     return this.#nextBlock(from)
@@ -62,10 +63,20 @@ export class RunSource implements MergeSource {
   next(): boolean {
     const { block } = this
     if (++this.#position < block.count) {
-      this.key = block.key(this.#position)
+      this.#key = null
       return true
     }
     return this.#nextBlock('')
+  }
+
+  get key(): ByteString {
+    this.#key ??= this.block.key(this.#position)
+    return this.#key
+  }
+
+  /** The same as `this.key < key`, without creating a string. */
+  isBelow(key: ByteString): boolean {
+    return this.#key === null ? this.block.compareKey(this.#position, key, 0) < 0 : this.#key < key
   }
 
   /** The current block. */
@@ -102,7 +113,7 @@ export class RunSource implements MergeSource {
     }
     this.#block = part.block(this.#blockIndex)
     this.#position = 0
-    this.key = this.#block.key(0)
+    this.#key = null
     return true
   }
 }

@@ -31,8 +31,7 @@ export interface DistanceKey {
 
 /** Null unless the sort reads one table, and nothing would miss the rows that a filter drops. */
 export function distanceKeyOf({ input, keys: [first] }: SortNode): DistanceKey | null {
-  if (!HAS_ROW_BYTE_ORDER || first === undefined || input.kind !== 'project' || input.input.kind !== 'scan')
-    return null
+  if (first === undefined || input.kind !== 'project' || input.input.kind !== 'scan') return null
   if (input.items.some(({ expression }) => isVolatile(expression))) return null
   const key = input.items.find(({ column }) => column === first.expression.column)?.expression
   if (key?.kind !== 'call') return null
@@ -54,18 +53,12 @@ function isFixed(expression: Expression): boolean {
 }
 
 /**
- * All filters share these. A loop over arrays that are constants of the module is a third faster, because the compiler
- * knows their addresses and lengths. That pays for copying each row's numbers, which are not aligned where they lie.
+ * The query vector of the filter with the number `loadedFilter`. All filters share it, because a loop is faster over a
+ * constant of the module, whose address and length the compiler knows.
  */
-const stored = new Float32Array(VECTOR_DIMENSIONS_MAX)
-const storedBytes = new Uint8Array(stored.buffer)
-/** The query vector of the filter with the number `loadedFilter`. */
 const loaded = new Float64Array(VECTOR_DIMENSIONS_MAX)
 let loadedFilter = 0
 let filters = 0
-
-/** Rows are little-endian. */
-const HAS_ROW_BYTE_ORDER = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1
 
 export class DistanceFilter {
   /** The sort key of the last row that the sort keeps. No row is dropped while it is NaN. */
@@ -75,6 +68,9 @@ export class DistanceFilter {
   #estimate: DistanceEstimate
   #query: Float32Array | null = null
   #querySquare = 0
+  /** The buffer of the last row, which usually holds the next one too, and a view of it. */
+  #bytes: Buffer | null = null
+  #view: DataView = new DataView(new ArrayBuffer(0))
 
   constructor(key: DistanceKey) {
     this.#key = key
@@ -96,31 +92,43 @@ export class DistanceFilter {
   mayPass(row: StoredRow): boolean {
     const query = this.#query
     if (query === null || !isInRange(this.#querySquare)) return true
-    const bytes = row.vectorBytes(this.#key.column)
-    if (bytes?.length !== query.byteLength) return true
-    storedBytes.set(bytes)
+    const at = row.vectorAt(this.#key.column, query.length)
+    if (at < 0) return true
+    const { bytes } = row
+    if (bytes !== this.#bytes) this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+    this.#bytes = bytes
     if (loadedFilter !== this.#number) loaded.set(query)
     loadedFilter = this.#number
-    return this.#isNear(query.length)
+    return this.#isNear(this.#view, at, query.length)
   }
 
-  #isNear(length: number): boolean {
+  /**
+   * Reads the numbers in place, through a DataView because they are not aligned. Unrolling saves a quarter of the time,
+   * and `| 0`, which removes overflow checks, a fifth.
+   */
+  #isNear(view: DataView, start: number, length: number): boolean {
     let product = 0
     let square = 0
+    let at = start
     let i = 0
-    for (; i < length - 3; i += 4) {
-      const a = stored[i] as number
-      const b = stored[i + 1] as number
-      const c = stored[i + 2] as number
-      const d = stored[i + 3] as number
-      product +=
-        a * (loaded[i] as number) +
-        b * (loaded[i + 1] as number) +
-        (c * (loaded[i + 2] as number) + d * (loaded[i + 3] as number))
-      square += a * a + b * b + (c * c + d * d)
+    for (; i < length - 7; i += 8, at += 32) {
+      const a = view.getFloat32(at, true)
+      const b = view.getFloat32((at + 4) | 0, true)
+      const c = view.getFloat32((at + 8) | 0, true)
+      const d = view.getFloat32((at + 12) | 0, true)
+      const e = view.getFloat32((at + 16) | 0, true)
+      const f = view.getFloat32((at + 20) | 0, true)
+      const g = view.getFloat32((at + 24) | 0, true)
+      const h = view.getFloat32((at + 28) | 0, true)
+      const ab = a * (loaded[i] as number) + b * (loaded[(i + 1) | 0] as number)
+      const cd = c * (loaded[(i + 2) | 0] as number) + d * (loaded[(i + 3) | 0] as number)
+      const ef = e * (loaded[(i + 4) | 0] as number) + f * (loaded[(i + 5) | 0] as number)
+      const gh = g * (loaded[(i + 6) | 0] as number) + h * (loaded[(i + 7) | 0] as number)
+      product += ab + cd + (ef + gh)
+      square += a * a + b * b + (c * c + d * d) + (e * e + f * f + (g * g + h * h))
     }
-    for (; i < length; i++) {
-      const a = stored[i] as number
+    for (; i < length; i++, at += 4) {
+      const a = view.getFloat32(at, true)
       product += a * (loaded[i] as number)
       square += a * a
     }
