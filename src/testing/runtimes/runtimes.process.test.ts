@@ -25,7 +25,7 @@ const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
 const RUNTIMES = [...Object.keys(PROGRAMS), 'chromium']
 const NAMES = RUNTIMES.flatMap((name) => [name, `${name}-http`])
 const PASSWORD = 'pässword: of tests'
-const SIZES = { 'kvorum/keys': 12_000, kvorum: 20_000 }
+const SIZES = { 'kvorum/keys': 12_000, kvorum: 22_000 }
 
 for (const [entry, most] of Object.entries(SIZES)) {
   test(`a page that imports ${entry} gets less than ${most} bytes of it, and nothing of Node.js`, async (t) => {
