@@ -5,6 +5,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { type ByteString, fromByteString } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
 import { FILES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -12,7 +13,7 @@ import { stripTablePrefix, type TableKeyspace } from '../../sql/rows/storage-key
 import type { ColumnDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { type FileRef, fileRefText, storedFileIn } from '../../sql/types/file-ref.ts'
-import type { Value } from '../../sql/types/value.ts'
+import type { Tuple, Value } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
 import type { RowChange } from '../write-plans/returned-rows.ts'
 import {
@@ -157,10 +158,13 @@ export function scheduleLinkSweep(
   rows.put(sweepKey(before.id), fromByteString(linksOfTable(before.id).from))
 }
 
-/** P23: the rows of a private table have no links. Throws SqlFailure if it has a FILE column by now. */
-export function checkWithoutFiles({ tables, engineLevel }: CommandContext, table: number): void {
-  if (engineLevel >= FILES_LEVEL && fileColumnIds(tables.catalogue.tableById(table)).size > 0)
-    throw new SqlFailure('FILE_MISUSE', ['a large transaction cannot write a table with a FILE column'])
+/** P23: replicas store the rows of a private table unread, so nothing would link their files. Throws SqlFailure. */
+export function checkWithoutStoredFiles(table: TableDefinition, row: Tuple): void {
+  for (const { id, name } of fileColumnsOf(table)) {
+    const cell = row.at(id)
+    if (typeof cell === 'string' && storedFileIn(cell) !== null)
+      throw new SqlFailure('FILE_IN_LARGE_TRANSACTION', [name, table.name, `${limits.sqlChangedRows}`])
+  }
 }
 
 /** The columns whose links count. Those of other columns, or of a table that is gone, await a sweep. */

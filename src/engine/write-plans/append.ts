@@ -57,6 +57,7 @@ export function encodeAppended(
   const rules = { shape, isPostgres: true }
   const keys = mapRows(rows, (row) => {
     checkRow(row, rules, statement)
+    if (shape.hasFiles) context.checkFiles(table, row)
     const values = shape.hasKey ? keyValuesOf(row, table.primaryKey, meter) : [context.hiddenKeyIn(table.id)]
     return encodeKey(keyTypes, values)
   })

@@ -23,7 +23,6 @@ import {
 import { readNotifications } from '../../sql/write-plan/committed-notifications.ts'
 import { failedReply } from '../../sql/write-plan/outcome.ts'
 import type { CommandContext } from '../context.ts'
-import { checkWithoutFiles } from '../files/file-links.ts'
 import { replyToRepeat } from '../kv/once.ts'
 import { privateTableLock } from '../locks/lock-request.ts'
 import { CommandAborted } from '../state/abort.ts'
@@ -60,7 +59,6 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
           const { table, rows } = readPrivateTable(reader)
           if (!context.locks.holds(privateTableLock(table)))
             throw new SqlFailure('COMMIT_OUTDATED', [`${table}`])
-          checkWithoutFiles(context, table)
           context.tables.count(table, rows, rows)
           break
         }

@@ -6,14 +6,16 @@
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { FILES_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { keyTypesOf } from '../../sql/rows/layout.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kindAt, kinds, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Tuple } from '../../sql/types/value.ts'
 import { type CommandRow, internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { checkWithoutStoredFiles } from '../files/file-links.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
 import { Rows } from '../state/rows.ts'
 import type { EngineStore, Row } from '../state/store.ts'
@@ -74,6 +76,7 @@ export class PrivateContext implements WriteContext {
   readonly #store: LayeredStore
   readonly #writeSet: WriteSet
   readonly #hasChangedSchema: boolean
+  readonly #engineLevel: number
 
   constructor(
     base: CommandContext,
@@ -85,6 +88,7 @@ export class PrivateContext implements WriteContext {
     this.rows.begin(true)
     this.#writeSet = writeSet
     this.#hasChangedSchema = hasChangedSchema
+    this.#engineLevel = base.engineLevel
     this.meter = base.meter
     this.work = base.work
     this.locks = locks
@@ -126,6 +130,11 @@ export class PrivateContext implements WriteContext {
   /** Staged keys are final. A private table has no others, and those that the cluster assigns later are all higher. */
   hiddenKeyIn(table: number): number {
     return this.tables.takeIds(this.stampMs, 1) - (this.#writeSet.isPrivate(table) ? PROVISIONAL_SEQ : 0)
+  }
+
+  checkFiles(table: TableDefinition, row: Tuple): void {
+    if (this.#engineLevel >= FILES_LEVEL && this.#writeSet.isPrivate(table.id))
+      checkWithoutStoredFiles(table, row)
   }
 
   /** Ends the run, and returns its changes. */

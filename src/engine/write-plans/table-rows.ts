@@ -249,11 +249,17 @@ export class TableRows {
       if (this.shape.table.kind === 'user') this.#countChanges(replicated, changes)
     }
     const changed = mapRows(steps, (step, at) => this.#writeNew(step) ?? (deleted[at] as ChangedRow))
-    if (replicated !== null && this.shape.hasFiles)
-      relinkFiles(replicated, this.shape.table, this.keyspace, changes)
+    if (this.shape.hasFiles) this.#changeFiles(changes)
     this.feed?.flush()
     this.onChange?.(steps)
     return changed
+  }
+
+  #changeFiles(changes: readonly RowChange[]): void {
+    const { replicated } = this.#context
+    const { table } = this.shape
+    if (replicated !== null) return relinkFiles(replicated, table, this.keyspace, changes)
+    for (const { after } of changes) if (after !== null) this.#context.checkFiles?.(table, after)
   }
 
   /** Schedules the expiry of stream rows, or the GC of an owner's tombstones. */

@@ -2,7 +2,8 @@
 
 import type { ByteString } from '../../lib/bytes.ts'
 import type { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import type { ForeignKeyDefinition } from '../../sql/schema/definition.ts'
+import type { ForeignKeyDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Tuple } from '../../sql/types/value.ts'
 import type { CommandContext } from '../context.ts'
 import type { LockCheck } from '../locks/lock-request.ts'
 import type { Tables } from '../tables/tables.ts'
@@ -21,6 +22,8 @@ export interface WriteContext
   noteLost?(keyspace: TableKeyspace, row: ReturnedRow): void
   /** P23: the key of a new row in a table without a primary key, if it is not to come from takeIds(). */
   hiddenKeyIn?(table: number): number
+  /** P23: throws SqlFailure if the table is private and the new row refers to an uploaded file. */
+  checkFiles?(table: TableDefinition, row: Tuple): void
   /** Null in a local run, which keeps no change log, tombstones or export counters, and emits no events. */
   readonly replicated: CommandContext | null
   /** Set under repeatable read and serializable. */

@@ -12,7 +12,7 @@ import { shapeOf } from '../../engine/write-plans/table-shape.ts'
 import { NO_WRITES, type WriteSet } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import { FILES_LEVEL, hasLargeTransactions } from '../../sql/environment.ts'
+import { hasLargeTransactions } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
@@ -40,8 +40,6 @@ export function mayBeLarge({ environment, actor }: Pick<StatementCall, 'environm
 
 /** Whether the caller may make the table private, whatever its size. */
 export function mayBePrivate({ call }: DdlRun, table: TableDefinition): boolean {
-  // Staged rows are stored without being read, so they would not link their files.
-  if (call.environment.clusterVersion >= FILES_LEVEL && fileColumnsOf(table).length > 0) return false
   const linked = linkedTables(call.transaction.schema.newest, table)
   return (
     mayBeLarge(call) && table.kind === 'shared' && linked.every((each) => mayWrite(call.actor.role, each))
@@ -78,7 +76,9 @@ export function makeRoom(run: DdlRun): DdlStep {
       .flatMap((id) => (writeSet.isPrivate(id) ? [] : (transaction.schema.newest.tableById(id) ?? [])))
       .filter((table) => mayBePrivate(run, table))
       .sort((a, b) => writeSet.writesOf(b.id).heldBytes - writeSet.writesOf(a.id).heldBytes)
-    const chosen = candidates.find((table) => copyRefusal(run, table) === null)
+    const copyable = candidates.filter((table) => copyRefusal(run, table) === null)
+    // The copy of a table fails if it has uploaded files.
+    const chosen = copyable.find((table) => fileColumnsOf(table).length === 0) ?? copyable[0]
     if (chosen !== undefined)
       return inSequence([makePrivate(run, must(chosen.oid, 'OID of a table')), step])(done)
     if (excess === null) return stageIfDue(run)(done)

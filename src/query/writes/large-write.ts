@@ -10,6 +10,7 @@ import type { BoundWrite } from '../../sql/binder/bound-write.ts'
 import type { SqlErrorName } from '../../sql/errors/failure.ts'
 import { WRITE_OPERATOR } from '../../sql/executor/operators/write-rows.ts'
 import { type Catalogue, keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
+import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { failed } from '../host.ts'
 import { isHolderLimit } from '../locks/lock-failures.ts'
 import { type DdlRun, type DdlStep, inSequence } from '../schema/table-walk.ts'
@@ -72,7 +73,11 @@ export function beginLargeWrite(
   if (refusal !== null) return (done) => done(failed(refusal))
   const others = cascades.filter(
     (other) =>
-      transaction.tables.rowsOf(other.id) > 0 && mayBePrivate(run, other) && copyRefusal(run, other) === null,
+      transaction.tables.rowsOf(other.id) > 0 &&
+      // Its copy fails if it has uploaded files, so that is left until the cascade turns out to need it.
+      fileColumnsOf(other).length === 0 &&
+      mayBePrivate(run, other) &&
+      copyRefusal(run, other) === null,
   )
   const oids = [table, ...others].map(({ oid }) => must(oid, 'OID of a table'))
   const changed = new Set([table, ...cascades].map(({ oid }) => oid))

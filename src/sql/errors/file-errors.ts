@@ -38,6 +38,12 @@ export const fileErrors = {
     number: 1878,
     state: '23503',
     text: "Column '{0}' cannot refer to file {1}: table '{2}' has no such file",
-    hint: 'a reference can be copied only among the rows of one table and owner; upload the file again, or store NULL',
+    hint: 'a reference can be copied only among the rows of one table and owner, and a dump has no files; upload the file again, or store NULL',
+  },
+  FILE_IN_LARGE_TRANSACTION: {
+    number: 1879,
+    state: '54000',
+    text: "Column '{0}' refers to uploaded files, so table '{1}' cannot be part of a large transaction",
+    hint: 'change at most {2} rows in one transaction, COPY or table rewrite; TRUNCATE empties a table of any size',
   },
 } as const satisfies SqlErrorSpecs
