@@ -128,6 +128,7 @@ test('a refused request says why, and leaves nothing', async (t) => {
     ['400 TOO_MANY_FILES', formOf(INSERT, ...many)],
     ['400 MISSING_FILE', formOf(INSERT)],
     ['400 EXTRA_FILE', formOf(INSERT, FILE, ['file:b', 'x'])],
+    ['400 TABLE_NOT_FOUND', formOf(FILE, ['sql', 'INSERT INTO app.nowhere VALUES (1, FILE("a"))'])],
     ['400 EMPTY_SQL', formOf(FILE)],
     ['400 INVALID_PARAMETER', formOf(FILE, INSERT, ['params', '{}'])],
     ['400 INVALID_PARAMETER', formOf(FILE, INSERT, ['params', '['])],
@@ -331,7 +332,7 @@ test("one user never reaches another's files", async (t) => {
   }
 })
 
-test('a download whose file is removed is cut off, and never looks complete', async (t) => {
+test('a file may have the largest size, and its download is cut off if it is removed', async (t) => {
   const node = await FilesNode.open(t)
   const ref = await node.upload([INSERT, ['file:a', Buffer.alloc(limits.uploadedFileBytes)]])
   const response = await fetch(

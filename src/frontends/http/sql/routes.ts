@@ -118,7 +118,12 @@ async function query(
   if (answer.isReplay) reply.header('idempotency-replayed', 'true')
   const failure =
     budget.failure(answer) ?? (batch === undefined ? failureIn(answer, text) : batchFailure(answer, batch))
-  if (failure !== null) return sendFailure(reply, failure, tookMs(), answer.transaction)
+  if (failure !== null) {
+    // KalamDB has this code only for uploads.
+    const isTableMissing = answer.error?.kind === 'sql' && answer.error.failure.code === 'TABLE_NOT_FOUND'
+    const code = isTableMissing && form?.files.size ? 'TABLE_NOT_FOUND' : failure.error.code
+    return sendFailure(reply, { ...failure, error: { ...failure.error, code } }, tookMs(), answer.transaction)
+  }
   reply.code(200).header('content-type', 'application/json')
   sendChunks(frontend.responseBudget, reply, coalesce(successChunks(answer, tookMs(), batch !== undefined)))
 }
