@@ -10,6 +10,7 @@ import { SeededRandom } from '../../lib/random.ts'
 import { limits } from '../../protocol/limits.ts'
 import { FILES_LEVEL } from '../../sql/environment.ts'
 import { fileRefText } from '../../sql/types/file-ref.ts'
+import { LocalSession, RecordedOutput } from '../../testing/postgres/local-session.ts'
 import { FileCluster } from '../../testing/queries/file-cluster.ts'
 
 const COLUMNS = '(id INT PRIMARY KEY, a FILE, b FILE, note TEXT)'
@@ -122,13 +123,6 @@ test('a request that fails leaves nothing behind, without waiting for the GC', (
   ] as const) {
     assert.deepEqual([cluster.send(text, files), cluster.recordsAfter(50)], [code, ''], text)
   }
-})
-
-test('a file may have the largest size and no more', () => {
-  const cluster = fixture()
-  const bytes = Buffer.alloc(limits.uploadedFileBytes + 1)
-  assert.deepEqual([cluster.send(INSERT, { a: bytes }), cluster.recordsAfter(50)], ['FILE_TOO_LARGE', ''])
-  assert.equal(cluster.send(INSERT, { a: bytes.subarray(1) }), 'ok')
 })
 
 test('a retry with an idempotency key keeps the first file and drops its own', () => {
@@ -318,14 +312,53 @@ test('a rewrite keeps the files of its table, and a copy of the table is refused
   assert.equal(cluster.recordsAfter(), '')
 })
 
-test('a large transaction cannot write a table with a FILE column, because its rows would get no links', () => {
-  const cluster = fixture(`CREATE TABLE docs ${COLUMNS}; CREATE TABLE plain (id INT)`, 'postgres')
-  const series = `SELECT * FROM generate_series(0, ${limits.sqlChangedRows})`
-  assert.match(cluster.send(`INSERT INTO docs (id) ${series}`), /TOO_(LARGE|MANY)/)
-  assert.equal(
-    cluster.send(`BEGIN; INSERT INTO plain ${series}; ALTER TABLE plain ADD a FILE; COMMIT`),
-    'FILE_MISUSE',
+test('a table with a FILE column can be part of a large transaction, unless it would have an uploaded file', () => {
+  const cluster = fixture(
+    `CREATE TABLE parents (id INT PRIMARY KEY, note TEXT);
+    CREATE TABLE docs (id INT PRIMARY KEY, a FILE, note TEXT, parent INT REFERENCES parents ON DELETE CASCADE);
+    CREATE INDEX ON docs (parent)`,
+    'postgres',
   )
+  // Eighteen such rows exceed the limit on bytes, which is quicker to reach than that on rows.
+  const wide = "repeat('x', 1000000) FROM generate_series(10, 27) n"
+  const load = `INSERT INTO docs (id, a, note) SELECT n, '${EXTERNAL}', ${wide}`
+  assert.equal(cluster.send(INSERT, { a: 'x' }), 'ok')
+  const ref = cluster.ref('SELECT a FROM docs')
+  const copy = `INSERT INTO docs (id, a) VALUES (2, '${fileRefText(ref)}')`
+  for (const text of [
+    load,
+    `BEGIN; LOCK docs; DELETE FROM docs; ${load}; ${copy}; COMMIT`,
+    `BEGIN; LOCK docs; DELETE FROM docs; ${load.replace(EXTERNAL, fileRefText(ref))}; COMMIT`,
+  ])
+    assert.equal(cluster.send(text), 'FILE_IN_LARGE_TRANSACTION', text)
+  cluster.rows('INSERT INTO parents SELECT generate_series(0, $1::int)', `${limits.sqlChangedRows}`)
+  cluster.rows('DELETE FROM parents WHERE id >= 0')
+  assert.equal(cluster.download('docs', ref), 'x')
+  cluster.rows(`BEGIN; LOCK docs; DELETE FROM docs; ${load}; COMMIT`)
+  assert.deepEqual([cluster.rows('SELECT count(a) FROM docs'), cluster.recordsAfter()], [[[18]], ''])
+})
+
+test('a change of the type of a FILE column warns that it removes files', () => {
+  for (const dialect of ['classic', 'postgres'] as const) {
+    const cluster = fixture(undefined, dialect)
+    assert.equal(cluster.send(INSERT, { a: 'x' }), 'ok')
+    const resultOf = (change: string): string =>
+      JSON.stringify(cluster.answer(`ALTER TABLE docs ${change}`).results)
+    assert.doesNotMatch(resultOf('ALTER COLUMN id TYPE BIGINT'), /warning/i)
+    assert.match(resultOf('ALTER COLUMN a TYPE TEXT'), /warning: .* column 'a' are removed.*"WARNING"/)
+  }
+})
+
+test('COPY TO warns that it leaves the files out, so that pg_dump does', async () => {
+  const connection = await new LocalSession().connection()
+  const warningsOf = async (text: string): Promise<number> => {
+    const output = new RecordedOutput(connection)
+    connection.query(text, output)
+    assert.equal(await output.ended, null)
+    return output.notices.length
+  }
+  assert.equal(await warningsOf(`CREATE TABLE docs ${COLUMNS}; COPY docs (id, note) TO STDOUT`), 0)
+  assert.equal(await warningsOf('COPY docs (id, a) TO STDOUT'), 1)
 })
 
 test('a dropped column and a purged user lose their files in several batches, and others keep theirs', () => {

@@ -37,7 +37,15 @@ function* queryOf(
   action: CopyAction,
 ): Routine<[query: ConnectionStatement, tableOid: number]> {
   if (action.query === null) {
-    const { columns, oid } = yield* targetOf(run, action, innerStatement(`TABLE ${action.table}`, []))
+    const { name, columns, oid } = yield* targetOf(run, action, innerStatement(`TABLE ${action.table}`, []))
+    // pg_dump takes a FILE column for json, so its dump would be restored without an error. It prints this warning.
+    if (columns.some(({ type }) => type.kind === 'file'))
+      run.notice({
+        severity: 'WARNING',
+        code: '01000',
+        message: `COPY of table "${name}" includes the references of its files, but not their contents`,
+        hint: 'Use kvorum backup to keep the files.',
+      })
     return [innerStatement(`SELECT ${listOf(columns)} FROM ${action.table}`, []), oid]
   }
   const query = innerStatement(action.query, [])

@@ -2,7 +2,7 @@
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { assert } from '../../lib/assert.ts'
-import { VECTORS_LEVEL } from '../../sql/environment.ts'
+import { FILES_LEVEL, VECTORS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
 import type { TableChange } from '../../sql/parser/syntax.ts'
@@ -10,8 +10,14 @@ import { renameIndex } from '../../sql/schema/alter-constraints.ts'
 import { alteredTable, withoutIndex } from '../../sql/schema/alter-table.ts'
 import { withIndex } from '../../sql/schema/constraints.ts'
 import { isRelationName } from '../../sql/schema/default-names.ts'
-import type { Catalogue, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import {
+  type Catalogue,
+  type IndexDefinition,
+  liveColumns,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
 import { withDependents } from '../../sql/schema/dependencies.ts'
+import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import { checkUserQuota } from '../../sql/schema/user-quota.ts'
@@ -85,13 +91,22 @@ export function alterTable(
   if (isCascade) checkRestrictedDrops(host, call, table, changes)
   const inTransaction = (): void =>
     inSchemaTransaction(host, reads, call, (own, end) => alterTable(host, reads, own, end), done)
-  replaceTable(host, call, { ...ddl, table, after, isCascade, inTransaction }, done, (version) =>
-    done(
-      messageResult(
-        vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`,
-      ),
-    ),
+  replaceTable(host, call, { ...ddl, table, after, isCascade, inTransaction }, done, (version) => {
+    const message =
+      vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`
+    const loss = ddl.hasRows && call.environment.clusterVersion >= FILES_LEVEL ? fileLoss(table, after) : null
+    if (loss === null) return done(messageResult(message))
+    done(messageResult(`${message}; warning: ${loss}`, { severity: 'WARNING', code: '01000', message: loss }))
+  })
+}
+
+/** A FILE column that gets another type keeps the text of its references, so nothing else shows the loss. */
+function fileLoss(before: TableDefinition, after: TableDefinition): string | null {
+  const retyped = fileColumnsOf(before).filter((column) =>
+    liveColumns(after).some(({ id, type }) => id === column.id && type.kind !== 'file'),
   )
+  const names = retyped.map(({ name }) => `column '${name}'`).join(' and ')
+  return names === '' ? null : `the files that were uploaded to ${names} are removed`
 }
 
 /** KalamDB's message for a statement that only creates or drops a vector index; null for any other. */

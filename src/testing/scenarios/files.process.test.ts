@@ -11,7 +11,7 @@ import { openBrowser, originOf, skipWithoutBrowser } from '../console/console-dr
 import { RawClient } from '../frontends/frontend-fixture.ts'
 import { BrowserPage } from '../processes/browser.ts'
 import { NO_REFUSALS, openCluster, type TestCluster } from '../processes/cluster.ts'
-import { runKvorumOrThrow, urlOf } from '../processes/kvorum.ts'
+import { runKvorum, runKvorumOrThrow, urlOf } from '../processes/kvorum.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 
@@ -125,6 +125,19 @@ test('the client repeats an upload at another node when its own is killed', asyn
   await client.close()
   gateway.start()
   await cluster.ready()
+})
+
+test('kvorum export warns that it leaves the files out', async () => {
+  await db.sql`INSERT INTO docs (id, att) VALUES (25, ${new Blob(['x'])})`
+  const command = [
+    '-u',
+    urlOf(cluster.node(1)),
+    'export',
+    join(cluster.folder, 'docs.csv'),
+    '--table',
+    'docs',
+  ]
+  assert.match((await runKvorum(command)).stderr, /warning: Uploaded files are not exported.*docs/)
 })
 
 test('a backup is restored with its files', async (t) => {

@@ -4,6 +4,7 @@ import { type Json, writeJson } from '../../../lib/exact-json.ts'
 import { printName } from '../../../sql/expression/print.ts'
 import { parse } from '../../../sql/parser/parse.ts'
 import { dialectOf } from '../../../sql/schema/object-ddl.ts'
+import { storedFileIn } from '../../../sql/types/file-ref.ts'
 import { integerOf } from '../../../sql/types/integer.ts'
 import { printValue } from '../../../sql/types/print.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
@@ -21,6 +22,8 @@ const FIRST_PAGE_ROWS = 100
 const PAGES = { keyed: { rows: 20_000, bytes: 2e6 }, keyless: { rows: 100_000, bytes: 8e6 } } as const
 const READS = new Set(['select', 'show', 'describe'])
 const TIME_KINDS = new Set(['timestamp', 'datetime', 'date', 'time'])
+const FILES_WARNING =
+  'Uploaded files are not exported, and rows that refer to them cannot be imported elsewhere (use kvorum backup)'
 
 export interface ExportRows {
   readonly columns: readonly TransferColumn[]
@@ -69,6 +72,7 @@ async function* pagesOf({ link, tally, listener }: TransferTask, table: Transfer
     const rows = (results[0]?.rows ?? []) as readonly (readonly SqlText[])[]
     tally.written += rows.length
     seen += rows.length
+    if (hasUploadedFiles(columns, rows)) tally.warn(`${FILES_WARNING}: ${tableText(table)}`)
     listener.progress(`Exporting ${table.name}`, seen, total, (count) => amount(count, 'row'))
     yield items.length > columns.length ? rows.map((row) => row.slice(0, columns.length)) : rows
     if (rows.length < limit && last.length <= 1) return
@@ -88,6 +92,7 @@ export async function queryRows({ link, tally }: TransferTask, sql: string): Pro
     return plainColumn(isRepeated ? `${name}_${at + 1}` : name, typeIn(reported))
   })
   tally.written += rows.length
+  if (hasUploadedFiles(columns, rows)) tally.warn(FILES_WARNING)
   async function* pages(): ExportRows['pages'] {
     for (let at = 0; at < rows.length; at += PAGES.keyed.rows) {
       const page = rows.slice(at, at + PAGES.keyed.rows)
@@ -95,6 +100,12 @@ export async function queryRows({ link, tally }: TransferTask, sql: string): Pro
     }
   }
   return { columns, primaryKey: [], pages: pages() }
+}
+
+function hasUploadedFiles(columns: readonly TransferColumn[], rows: readonly (readonly Json[])[]): boolean {
+  const isUploaded = (cell: Json | undefined): boolean =>
+    typeof cell === 'string' && storedFileIn(cell) !== null
+  return columns.some(({ type }, at) => type.kind === 'file' && rows.some((row) => isUploaded(row[at])))
 }
 
 /** The query must be read-only, so that it is safe to retry. */
