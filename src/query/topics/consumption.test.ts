@@ -67,7 +67,7 @@ test('a consumer with an id gets its batch again when its node dies, and others 
   assert.deepEqual(poll(b, { consumer: 7 })(), [0, 1])
 })
 
-test('an ACK leaves the batch of a consumer with an id alone, which a waiting consumer gets when its claim expires', () => {
+test('an ACK leaves the batch of a consumer with an id alone, which a waiting consumer gets once it expires', () => {
   const { cluster, a, b, sql, poll, insert } = setUp()
   insert(0, 3)
   assert.deepEqual(

@@ -130,7 +130,7 @@ export class Consumption {
     this.#change([ANY_PARTITION, checkedGroup(group), action, consumer, 0, 0], this.#caller.options, done)
   }
 
-  /** Gives back a batch that will not reach its consumer, unless that has an id and may be asking another node for it. */
+  /** Gives back a batch that will not reach its consumer, unless that has an id and may be asking another node. */
   abandon(request: ConsumeRequest, partition: number, range: OffsetRange, done: () => void): void {
     if (request.consumer === 0) this.#giveBack(request, partition, range, done)
     else done()
