@@ -190,6 +190,13 @@ SELECT data_type, udt_schema, udt_name, column_default FROM information_schema.c
 --> data_type character varying | udt_schema name | udt_name name | column_default character varying
 --> USER-DEFINED | public | vector | NULL
 --> USER-DEFINED | public | vector | ''[1]'::vector'
+SELECT * FROM jsonb_to_recordset('[{"v": [1, 2.5], "c": "a "}]') t (v vector(2), c varchar(1));
+--> v user-defined | c character varying(1)
+--> [1,2.5] | a
+SELECT * FROM json_to_record('{"v": "[1]"}') t (v vector(2));
+--> error 22000
+SELECT * FROM json_to_record('{"c": "ab"}') t (c varchar(1));
+--> error 22001
 PREPARE nearest (vector) AS SELECT id FROM items ORDER BY embedding <-> $1, id LIMIT 1;
 EXECUTE nearest ('[5,5,5]');
 --> id integer
@@ -243,6 +250,8 @@ SELECT '[1]'::halfvec;
 SELECT '{1:1}/2'::sparsevec;
 --> refused
 SELECT binary_quantize(embedding) FROM items;
+--> refused
+SELECT vector_l2_squared_distance(embedding, embedding) FROM items;
 --> refused
 
 -- The type belongs to the extension, and to its schema.

@@ -70,7 +70,9 @@ export function valuesCall(name: string, values: readonly Expression[], at: numb
 }
 
 export function declaredColumn(name: string, type: TypeSyntax, inputs?: StatementInputs): SetColumn {
-  return { name, type: namedType(type, inputs), length: textLength(type) }
+  // In `postgres`, the length is a modifier of the type.
+  const length = inputs?.environment.dialect === 'postgres' ? 0 : textLength(type)
+  return { name, type: namedType(type, inputs), length }
 }
 
 /** `classic` has no array type, so UNNEST recognizes ARRAY[…] and casts such as $1::INT[] by their syntax. */

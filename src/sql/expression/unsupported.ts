@@ -53,6 +53,9 @@ const POSTGRES_FAMILIES = [
   /^(int4|int8|num|date|ts|tstz)(multi)?range$|^range_(agg|intersect_agg|merge)$|^(isempty|(lower|upper)_in[cf])$/,
   // XML, JSON paths, networks and geometry.
   /^(xml|xpath|jsonb_path_)|_to_xml|^(inet_merge|point|line|lseg|box|path|polygon|circle|area|center|radius)$/,
+  // The functions behind pgvector's operators and casts.
+  /^vector_(add|sub|mul|concat|cmp|eq|ne|[lg][te]|send|out|to_\w+|\w+_(distance|product))$/,
+  /^array_to_(vector|halfvec|sparsevec)$/,
 ]
 
 /** Throws if `name` is a known but unsupported function. */
