@@ -96,8 +96,8 @@ function withBoundedStats<Outcome extends EachWritten>(outcomes: readonly Outcom
 }
 
 /**
- * Elsewhere a bug ends the process. Here it only fails the file: the job has changed no state, and since a user's values
- * can provoke it, every later leader would retry the job and end too.
+ * Elsewhere a bug ends the process. Here it only fails the file: the job has changed no state, and since a user's
+ * values can provoke it, every later leader would retry the job and end too.
  */
 function* fill(
   table: TableDefinition,
