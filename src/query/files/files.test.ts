@@ -312,30 +312,30 @@ test('a rewrite keeps the files of its table, and a copy of the table is refused
   assert.equal(cluster.recordsAfter(), '')
 })
 
-test('a table with a FILE column can be part of a large transaction, unless it would have an uploaded file', () => {
-  const cluster = fixture(
-    `CREATE TABLE parents (id INT PRIMARY KEY, note TEXT);
-    CREATE TABLE docs (id INT PRIMARY KEY, a FILE, note TEXT, parent INT REFERENCES parents ON DELETE CASCADE);
-    CREATE INDEX ON docs (parent)`,
-    'postgres',
-  )
-  // Eighteen such rows exceed the limit on bytes, which is quicker to reach than that on rows.
-  const wide = "repeat('x', 1000000) FROM generate_series(10, 27) n"
-  const load = `INSERT INTO docs (id, a, note) SELECT n, '${EXTERNAL}', ${wide}`
+const SERIES = `generate_series(2, ${limits.sqlChangedRows + 2})`
+
+test('a table that has an uploaded file is not copied for a large transaction', () => {
+  const cluster = fixture(undefined, 'postgres')
   assert.equal(cluster.send(INSERT, { a: 'x' }), 'ok')
-  const ref = cluster.ref('SELECT a FROM docs')
-  const copy = `INSERT INTO docs (id, a) VALUES (2, '${fileRefText(ref)}')`
+  assert.equal(cluster.send(`INSERT INTO docs (id) SELECT ${SERIES}`), 'FILE_IN_LARGE_TRANSACTION')
+  assert.equal(cluster.download('docs', cluster.ref('SELECT a FROM docs')), 'x')
+})
+
+test('a large transaction can write any reference but that of an uploaded file', async () => {
+  const session = new LocalSession()
+  const run = async (text: string): Promise<string | undefined> => {
+    const answer = await session.query(text)
+    return 'error' in answer ? answer.error.M : answer.tag
+  }
+  const uploaded = EXTERNAL.replace('123', '1'.repeat(30))
+  await run(`CREATE TABLE docs ${COLUMNS}; BEGIN`)
+  assert.equal(await run(`INSERT INTO docs (id, a) SELECT ${SERIES}, '${EXTERNAL}'`), 'INSERT 0 5001')
+  assert.equal(await run('COMMIT'), 'COMMIT')
   for (const text of [
-    load,
-    `BEGIN; LOCK docs; DELETE FROM docs; ${load}; ${copy}; COMMIT`,
-    `BEGIN; LOCK docs; DELETE FROM docs; ${load.replace(EXTERNAL, fileRefText(ref))}; COMMIT`,
+    `UPDATE docs SET a = '${uploaded}'`,
+    `ALTER TABLE docs ALTER a TYPE file USING '${uploaded}'`,
   ])
-    assert.equal(cluster.send(text), 'FILE_IN_LARGE_TRANSACTION', text)
-  cluster.rows('INSERT INTO parents SELECT generate_series(0, $1::int)', `${limits.sqlChangedRows}`)
-  cluster.rows('DELETE FROM parents WHERE id >= 0')
-  assert.equal(cluster.download('docs', ref), 'x')
-  cluster.rows(`BEGIN; LOCK docs; DELETE FROM docs; ${load}; COMMIT`)
-  assert.deepEqual([cluster.rows('SELECT count(a) FROM docs'), cluster.recordsAfter()], [[[18]], ''])
+    assert.match((await run(text)) ?? '', /cannot be part of a large transaction/, text)
 })
 
 test('a change of the type of a FILE column warns that it removes files', () => {
