@@ -315,9 +315,14 @@ test('a rewrite keeps the files of its table, and a copy of the table is refused
 const SERIES = `generate_series(2, ${limits.sqlChangedRows + 2})`
 
 test('a table that has an uploaded file is not copied for a large transaction', () => {
-  const cluster = fixture(undefined, 'postgres')
+  const cluster = fixture(
+    `CREATE TABLE parents (id INT PRIMARY KEY); INSERT INTO parents SELECT ${SERIES};
+    CREATE TABLE docs (id INT PRIMARY KEY, a FILE, parent INT REFERENCES parents ON DELETE CASCADE)`,
+    'postgres',
+  )
   assert.equal(cluster.send(INSERT, { a: 'x' }), 'ok')
   assert.equal(cluster.send(`INSERT INTO docs (id) SELECT ${SERIES}`), 'FILE_IN_LARGE_TRANSACTION')
+  assert.equal(cluster.send('DELETE FROM parents WHERE id > 0'), 'ok')
   assert.equal(cluster.download('docs', cluster.ref('SELECT a FROM docs')), 'x')
 })
 
@@ -328,14 +333,15 @@ test('a large transaction can write any reference but that of an uploaded file',
     return 'error' in answer ? answer.error.M : answer.tag
   }
   const uploaded = EXTERNAL.replace('123', '1'.repeat(30))
-  await run(`CREATE TABLE docs ${COLUMNS}; BEGIN`)
+  await run(`CREATE TABLE parents (id INT PRIMARY KEY); INSERT INTO parents SELECT ${SERIES};
+    CREATE TABLE docs (id INT PRIMARY KEY REFERENCES parents ON DELETE CASCADE, a FILE)`)
   assert.equal(await run(`INSERT INTO docs (id, a) SELECT ${SERIES}, '${EXTERNAL}'`), 'INSERT 0 5001')
-  assert.equal(await run('COMMIT'), 'COMMIT')
   for (const text of [
     `UPDATE docs SET a = '${uploaded}'`,
     `ALTER TABLE docs ALTER a TYPE file USING '${uploaded}'`,
   ])
     assert.match((await run(text)) ?? '', /cannot be part of a large transaction/, text)
+  assert.equal(await run('DELETE FROM parents WHERE id > 0'), 'DELETE 5001')
 })
 
 test('a change of the type of a FILE column warns that it removes files', () => {
@@ -349,7 +355,7 @@ test('a change of the type of a FILE column warns that it removes files', () => 
   }
 })
 
-test('COPY TO warns that it leaves the files out, so that pg_dump does', async () => {
+test('COPY TO warns that it leaves the files out', async () => {
   const connection = await new LocalSession().connection()
   const warningsOf = async (text: string): Promise<number> => {
     const output = new RecordedOutput(connection)

@@ -38,7 +38,7 @@ function* queryOf(
 ): Routine<[query: ConnectionStatement, tableOid: number]> {
   if (action.query === null) {
     const { name, columns, oid } = yield* targetOf(run, action, innerStatement(`TABLE ${action.table}`, []))
-    // pg_dump takes a FILE column for json, so its dump would be restored without an error. It prints this warning.
+    // pg_dump takes a FILE column for json, so its dump would be restored without an error.
     if (columns.some(({ type }) => type.kind === 'file'))
       run.notice({
         severity: 'WARNING',

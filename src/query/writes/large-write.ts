@@ -4,6 +4,7 @@
  */
 
 import type { StatementError } from '../../api/sql.ts'
+import { linksOfTable } from '../../engine/files/file-records.ts'
 import { type KeyLink, linksOf } from '../../engine/write-plans/key-link.ts'
 import { must } from '../../lib/assert.ts'
 import type { BoundWrite } from '../../sql/binder/bound-write.ts'
@@ -73,27 +74,41 @@ export function beginLargeWrite(
   if (refusal !== null) return (done) => done(failed(refusal))
   const others = cascades.filter(
     (other) =>
-      transaction.tables.rowsOf(other.id) > 0 &&
-      // Its copy fails if it has uploaded files, so that is left until the cascade turns out to need it.
-      fileColumnsOf(other).length === 0 &&
-      mayBePrivate(run, other) &&
-      copyRefusal(run, other) === null,
+      transaction.tables.rowsOf(other.id) > 0 && mayBePrivate(run, other) && copyRefusal(run, other) === null,
   )
-  const oids = [table, ...others].map(({ oid }) => must(oid, 'OID of a table'))
   const changed = new Set([table, ...cascades].map(({ oid }) => oid))
   const postpone: DdlStep = (done) => {
     const { constraints } = transaction.state
     // A later batch may add the parent of a row, or remove a row that has lost its parent.
-    const keys = oids.flatMap((oid) =>
-      keysOf(must(transaction.schema.newest.tableByOid(oid), 'private table')).filter(
-        ({ parent, onDelete }) => parent === oid || (changed.has(parent) && onDelete === 'no action'),
-      ),
-    )
+    const keys = [table, ...others]
+      .map(({ oid = 0 }) => must(transaction.schema.newest.tableByOid(oid), 'locked table'))
+      .filter(({ id }) => transaction.state.writeSet.isPrivate(id))
+      .flatMap((own) =>
+        keysOf(own).filter(
+          ({ parent, onDelete }) => parent === own.oid || (changed.has(parent) && onDelete === 'no action'),
+        ),
+      )
     const postponed = new Set(keys.filter((key) => !isDeferredIn(constraints, key)).map(({ oid }) => oid))
     transaction.restore({ ...transaction.state, constraints: { ...constraints, postponed } })
     done(null)
   }
-  return inSequence([...oids.map((oid) => makePrivate(run, oid)), stageAll(run), postpone])
+  return inSequence([
+    makePrivate(run, must(table.oid, 'OID of a table')),
+    ...others.map((other) => makePrivateUnlessLinked(run, other)),
+    stageAll(run),
+    postpone,
+  ])
+}
+
+/** The copy of a table with uploaded files would fail, whereas a small cascade into it succeeds. */
+function makePrivateUnlessLinked(run: DdlRun, table: TableDefinition): DdlStep {
+  const step = makePrivate(run, must(table.oid, 'OID of a table'))
+  if (fileColumnsOf(table).length === 0) return step
+  const { group, clock } = run.host
+  return (done) =>
+    group.readRange(linksOfTable(table.id), 1, (error, links) =>
+      clock.defer(() => (error === null && links.length > 0 ? done(null) : step(done))),
+    )
 }
 
 /** Must follow the last batch. */
