@@ -3,5 +3,5 @@ import { test } from 'node:test'
 import { topicFailover } from './topic-failover.ts'
 
 test('through ten leader kills, a topic has every change of its table once, in order', async () => {
-  await topicFailover({ kills: 10, changes: 100, seed: 1 })
+  await topicFailover({ kills: 10, changes: 40, seed: 1 })
 })

@@ -7,7 +7,8 @@ import type { NodeProcess } from '../processes/node-process.ts'
 import { pause, until } from '../processes/wait.ts'
 import { pick } from '../random-choice.ts'
 
-const RETRY_MS = 20
+/** The mean pause before a request. It leaves the restarting node some CPU time. */
+const PAUSE_MS = 20
 
 interface TopicFailoverOptions {
   readonly kills: number
@@ -24,7 +25,8 @@ export function topicFailover({ kills, changes, seed }: TopicFailoverOptions): P
     let failure: unknown = null
     const history = new TopicHistory(random, (sql, key, done) => {
       if (isOver) return
-      attempt(pick(random, cluster.nodes), sql, key)
+      pause(random.below(2 * PAUSE_MS))
+        .then(() => attempt(pick(random, cluster.nodes), sql, key))
         .then(done)
         .catch((error) => {
           failure ??= error
@@ -59,7 +61,7 @@ export function topicFailover({ kills, changes, seed }: TopicFailoverOptions): P
 
 async function attempt(node: NodeProcess, sql: string, key: string | null): Promise<TopicAnswer> {
   const reply = await askSql(node, sql, key === null ? {} : { idempotencyKey: key }).catch(() => null)
-  if (reply === null || reply.status >= 500) return pause(RETRY_MS).then(() => null)
+  if (reply === null || reply.status >= 500) return null
   if (reply.error !== null) return reply.error.sqlstate ?? reply.error.message
   return reply.results.findLast(({ rows }) => rows !== undefined)?.rows ?? []
 }
