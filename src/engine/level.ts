@@ -28,12 +28,13 @@
  *  15  consumer groups, functions and HyperLogLog; scripts have the alias `server` for `redis`; ZSCAN takes NOSCORES;
  *      a password can be set by its hash; streams have larger nodes
  *  16  topics, files in tables, the type `vector`, and maintenance jobs (TOPICS_LEVEL and others in sql/environment.ts)
+ *  17  open: its formats and behavior may still change
  */
 
 /** The version of a new cluster, and of a node that reports none. */
 export const FIRST_LEVEL = 1
 /** The highest version that this binary can execute. */
-export const ENGINE_LEVEL = 16
+export const ENGINE_LEVEL = 17
 /** Adds scripts. */
 export const SCRIPTS_LEVEL = 2
 /** Adds the tracking of key creations. */
