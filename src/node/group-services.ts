@@ -73,6 +73,7 @@ export class GroupServices {
       accounts,
       holders,
       transactionMemory: new TransactionMemory(options.clientBytes),
+      checks: new Set(),
       topicLoads: new SerialQueue((run) => scheduler.enqueue(run)),
       backends,
       status,

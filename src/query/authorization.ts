@@ -82,6 +82,7 @@ const STATEMENTS: { readonly [K in Kind]: readonly [role: AccountRole, what: str
   flush: ['service', 'flush tables'],
   compact: ['service', 'compact tables'],
   'backup database': ['dba', 'backup operations'],
+  check: ['dba', 'CHECK commands'],
   cluster: ['dba', 'cluster operations'],
   'drop table': ['dba', 'DROP TABLE'],
   truncate: ['dba', 'TRUNCATE'],

@@ -29,7 +29,8 @@ export function writeOf({
 }
 
 const UNCHANGING: ReadonlySet<string> = new Set([
-  ...['select', 'explain', 'show', 'show export', 'describe', 'subscribe', 'check storage', 'unsupported'],
+  ...['select', 'explain', 'show', 'show export', 'describe', 'subscribe', 'check', 'check storage'],
+  'unsupported',
   ...['set', 'set constraints', 'session', 'use namespace', 'lock table', 'begin', 'commit', 'rollback'],
 ])
 

@@ -50,6 +50,17 @@ export interface QueryHost {
   readonly backupRoot: () => string | null
   /** The live queries on this node. */
   readonly live: () => readonly LiveQueryStatus[]
+  /** The database checks that are running on this node. */
+  readonly checks: Set<CheckProgress>
+}
+
+export interface CheckProgress {
+  /** The table or view that is being checked. */
+  readonly object: string
+  readonly checkedRows: number
+  /** As of the start. */
+  readonly totalRows: number
+  readonly problems: number
 }
 
 /** A statement being executed, with the schema that it was planned against. */

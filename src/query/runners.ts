@@ -3,6 +3,7 @@
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import { accountRunners } from './accounts/users.ts'
+import { checkRunner } from './check/database-check.ts'
 import type { QueryHost, RunStatement, RunTransaction } from './host.ts'
 import { liveRunners } from './live/statements.ts'
 import { lockTable } from './locks/lock-statement.ts'
@@ -107,6 +108,7 @@ export function makeRunners(host: QueryHost): Runners {
       ['update', writes.run],
       ['delete', writes.run],
       ['explain', writes.explain(explainRunner(host, reads, selects))],
+      ['check', checkRunner(host, reads)],
       ['create table', createTableRunner({ host, reads, selects })],
       ['alter table', (call, done) => alterTable(host, reads, withNewestSchema(call), done)],
       ...bindRunners(host, schemaRunners),

@@ -1,4 +1,4 @@
-/** Definitions of `kvorum top` and `kvorum doctor`, which query all members at once. */
+/** Definitions of `kvorum top`, `kvorum doctor` and `kvorum check`, which examine a running cluster. */
 import type { Command } from 'commander'
 import { isTimeoutGiven, targetOf, wholeNumber, withExamples, withJson } from '../subcommand.ts'
 import type { TargetOptions } from '../target.ts'
@@ -33,6 +33,19 @@ export function addObserveCommands(program: Command): void {
   withExamples(withJson(doctor, 'Print a JSON object with the fields ok and findings.'), [
     'kvorum doctor',
     'kvorum -u redis://10.0.0.1 doctor --json',
+  ])
+  const check = program
+    .command('check')
+    .description(
+      'Check the indexes, row counts, constraints and views of all SQL tables on a running node, and suggest fixes. Changes no data. Exits with status 1 if it finds a problem.',
+    )
+    .action(async (_options: object, command: Command) => {
+      const { runDatabaseCheck } = await import('./database-check.ts')
+      await runDatabaseCheck(withDefaultTimeout(command, 0))
+    })
+  withExamples(withJson(check, 'Print a JSON object with the fields ok and problems.'), [
+    'kvorum check',
+    'kvorum -n node2 check --json',
   ])
 }
 

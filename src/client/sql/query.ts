@@ -36,7 +36,7 @@ const TIMEOUT_MS = 60_000
 const TYPE_MISMATCH = '42804'
 const CHANGED = /^(Inserted|Updated|Deleted) /
 /** Matches a single read-only statement: there is no semicolon, except at the end. */
-const ONLY_READS = /^[\s(]*(select|with|values|table|show|describe)\b[^;]*(;\s*)?$/i
+const ONLY_READS = /^[\s(]*(select|with|values|table|show|describe|check)\b[^;]*(;\s*)?$/i
 /** In PostgreSQL, a statement that starts with WITH can also write. */
 const WRITES_AFTER_WITH = /^[\s(]*with\b.*\b(insert|update|delete|merge)\b/is
 /** A change that is applied in several steps cannot have an idempotency key. */

@@ -16,6 +16,7 @@ import { vectorExtension } from '../../sql/schema/extensions.ts'
 import { typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import { hasKind } from '../../sql/types/sql-type.ts'
+import { CHECK_COLUMNS } from '../check/database-check.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 import { clusterColumns } from '../maintenance/cluster.ts'
 import { POSTGRES_PLAN_COLUMN } from '../reads/explain.ts'
@@ -70,8 +71,9 @@ export class Describer {
       return done(messageResult(''))
     }
     const parameters = declaredTypes(call, oids).map((type) => type ?? TEXT)
-    if (statement.kind === 'cluster') {
-      found({ parameters, columns: clusterColumns(statement.action), catalogue, environment })
+    if (statement.kind === 'cluster' || statement.kind === 'check') {
+      const columns = statement.kind === 'check' ? CHECK_COLUMNS : clusterColumns(statement.action)
+      found({ parameters, columns, catalogue, environment })
       return done(messageResult(''))
     }
     const isListing = statement.kind === 'session' ? statement.tag === 'SHOW' : LISTINGS.has(statement.kind)

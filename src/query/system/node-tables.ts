@@ -17,6 +17,7 @@ import type { SystemRow } from './system-row.ts'
 export const nodeTables = {
   cluster,
   cluster_groups: groups,
+  check_progress: checkProgress,
   stats,
   settings,
   datatypes,
@@ -73,6 +74,15 @@ function groups(host: QueryHost): readonly SystemRow[] {
       current_leader: leader === '' ? null : leader,
     },
   ]
+}
+
+function checkProgress({ checks }: QueryHost): readonly SystemRow[] {
+  return [...checks].map(({ object, checkedRows, totalRows, problems }) => ({
+    object,
+    checked_rows: checkedRows,
+    total_rows: totalRows,
+    problems,
+  }))
 }
 
 function* stats(host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {

@@ -303,6 +303,8 @@ export type StatementSyntax = Positioned &
     /** STORAGE COMPACT. A null `table` compacts a namespace or everything. */
     | { readonly kind: 'compact'; readonly table: QualifiedName | null; readonly namespace: string }
     | { readonly kind: 'backup database'; readonly path: string }
+    /** CHECK TABLE, or CHECK DATABASE if `table` is null. */
+    | { readonly kind: 'check'; readonly table: QualifiedName | null }
     | { readonly kind: 'cluster'; readonly action: ClusterAction }
     | { readonly kind: 'check storage'; readonly storage: string; readonly isExtended: boolean }
     | {

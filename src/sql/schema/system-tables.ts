@@ -65,6 +65,7 @@ const COLUMNS = {
       next_offset BIGINT, pending_messages BIGINT, skipped_messages BIGINT`,
     live: LIVE,
     live_queries: LIVE,
+    check_progress: 'object, checked_rows BIGINT, total_rows BIGINT, problems BIGINT',
     stats: 'metric_name, metric_value',
     settings: 'name, value, description, category',
     datatypes: 'arrow_type, kalam_type, sql_name, description',

@@ -1,0 +1,144 @@
+/**
+ * CHECK DATABASE and CHECK TABLE: verify this node's copy of the committed data, and return a row for each problem.
+ * They take no locks and write nothing. Each table is read from a snapshot of its own, as it is defined at that time.
+ */
+
+import type { RowSink } from '../../api/sql.ts'
+import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { ViewDefinition } from '../../sql/schema/objects.ts'
+import { errorOf } from '../effect.ts'
+import type { CheckProgress, QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
+import type { QueryMemory } from '../reads/query-memory.ts'
+import { FINISHED } from '../reads/query-task.ts'
+import type { SqlReadOutcome, SqlReads } from '../reads/reads.ts'
+import { type StatementCallback, tableOf } from '../schema/runner.ts'
+import { columnsOf } from '../system/small-answer.ts'
+import { GatewayContext } from '../writes/gateway-context.ts'
+import { type DatabaseProblem, objectName } from './problems.ts'
+import { TableCheck } from './table-check.ts'
+import { checkView } from './view-check.ts'
+
+export const CHECK_COLUMNS = columnsOf({ kind: 'text', object: 'text', problem: 'text', remedy: 'text' })
+
+export function checkRunner(host: QueryHost, reads: SqlReads): RunStatement {
+  return (call, done) => {
+    const { table } = call.parsed.statement as Extract<StatementSyntax, { readonly kind: 'check' }>
+    reads.confirm(call.options, (error) =>
+      error === null
+        ? new DatabaseCheck(host, reads, call, done).start(table)
+        : done({ kind: 'error', error }),
+    )
+  }
+}
+
+class DatabaseCheck implements CheckProgress {
+  object = ''
+  totalRows = 0
+  problems = 0
+  readonly #host: QueryHost
+  readonly #reads: SqlReads
+  readonly #call: StatementCall
+  readonly #done: StatementCallback
+  readonly #sink: RowSink
+  readonly #memory: QueryMemory
+  /** The next one is last. */
+  #left: (TableDefinition | ViewDefinition)[] = []
+  #table: TableCheck | null = null
+  #earlierRows = 0
+
+  constructor(host: QueryHost, reads: SqlReads, call: StatementCall, done: StatementCallback) {
+    this.#host = host
+    this.#reads = reads
+    // The time limit of a request would make a large table impossible to check.
+    const options = { ...call.options, deadlineMs: Number.POSITIVE_INFINITY }
+    this.#call = { ...call, options, transaction: null, catalogue: host.group.state.tables.catalogue }
+    this.#done = done
+    this.#sink = call.rows(CHECK_COLUMNS)
+    this.#memory = reads.memory.open()
+  }
+
+  get checkedRows(): number {
+    return this.#earlierRows + (this.#table?.rows ?? 0)
+  }
+
+  /** A null `name` stands for all tables and views. */
+  start(name: QualifiedName | null): void {
+    this.#continueAfter(() => {
+      const { catalogue } = this.#call
+      const tables = name === null ? catalogue.tables : [tableOf(this.#call, name)]
+      const views = name === null ? catalogue.objects.filter((object) => object.kind === 'view') : []
+      this.#left = [...tables, ...views].reverse()
+      for (const { id } of tables) this.totalRows += this.#host.group.state.tables.rowsOf(id)
+      this.#host.checks.add(this)
+    })
+  }
+
+  #continueAfter(work: () => void): void {
+    try {
+      work()
+    } catch (error) {
+      return this.#end({ kind: 'error', error: errorOf(this.#host, error) })
+    }
+    const next = this.#left.pop()
+    if (next === undefined) {
+      const result = { kind: 'rows', columns: CHECK_COLUMNS, sink: this.#sink, count: this.problems } as const
+      return this.#end({ kind: 'result', result })
+    }
+    this.object = objectName(next)
+    if (isTable(next)) this.#checkTable(next)
+    else this.#checkView(next)
+  }
+
+  #checkTable({ id, oid }: TableDefinition): void {
+    this.#reads.pinned(
+      this.#call,
+      null,
+      (state, ready) => {
+        const { tables, stampMs } = this.#host.group.state
+        // A rewrite changes the id, but tables have an OID only from cluster version 12 on.
+        const table = oid === undefined ? tables.catalogue.tableById(id) : tables.catalogue.tableByOid(oid)
+        const context = new GatewayContext(this.#host, this.#call)
+        this.#table = table && new TableCheck(table, { state, ready, tables, stampMs }, context)
+        return this.#table ?? FINISHED
+      },
+      (outcome) => {
+        const found = this.#table?.problems ?? []
+        this.#earlierRows = this.checkedRows
+        this.#table = null
+        this.#report(outcome, found)
+      },
+    )
+  }
+
+  #checkView({ oid }: ViewDefinition): void {
+    let found: DatabaseProblem | null = null
+    const step = (): 'done' => {
+      const { catalogue } = this.#host.group.state.tables
+      const view = catalogue.objectByOid(oid)
+      if (view?.kind === 'view') found = checkView(view, catalogue, this.#call.environment)
+      return 'done'
+    }
+    this.#reads.run(
+      this.#call,
+      () => ({ step }),
+      (outcome) => this.#report(outcome, found === null ? [] : [found]),
+    )
+  }
+
+  #report(outcome: SqlReadOutcome, found: readonly DatabaseProblem[]): void {
+    if (outcome.kind !== 'done') return this.#end(outcome)
+    this.problems += found.length
+    this.#continueAfter(() => {
+      for (const { kind, problem, remedy } of found)
+        this.#memory.take(this.#sink.add([kind, this.object, problem, remedy]), 'The list of problems')
+    })
+  }
+
+  #end(outcome: StatementOutcome): void {
+    this.#host.checks.delete(this)
+    this.#memory.release()
+    this.#done(outcome)
+  }
+}

@@ -1,0 +1,120 @@
+/** The problems that the database check reports, each with its description and remedy. */
+
+import { printName } from '../../sql/expression/print.ts'
+import { type IndexDefinition, keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
+import { servesKey } from '../../sql/schema/key-indexes.ts'
+
+export interface DatabaseProblem {
+  /** Tools match on these names. */
+  readonly kind:
+    | 'missing_index_entry'
+    | 'extra_index_entry'
+    | 'duplicate_key'
+    | 'foreign_key'
+    | 'check'
+    | 'not_null'
+    | 'row_count'
+    | 'view'
+  readonly problem: string
+  readonly remedy: string
+}
+
+export function missingEntries(table: TableDefinition, index: IndexDefinition): DatabaseProblem {
+  return {
+    kind: 'missing_index_entry',
+    problem: `Rows are missing from ${indexText(table, index)}`,
+    remedy: `Rebuild the index: ${rebuildText(table, index)}.`,
+  }
+}
+
+export function extraEntries(table: TableDefinition, index: IndexDefinition, count: number): DatabaseProblem {
+  return {
+    ...missingEntries(table, index),
+    kind: 'extra_index_entry',
+    problem: `Entries of ${indexText(table, index)} match no row: ${count}`,
+  }
+}
+
+export function duplicateKeys(table: TableDefinition, index: IndexDefinition): DatabaseProblem {
+  const dropped = `${index.isConstraint === true ? 'constraint' : 'index'} ${printName(index.name)}`
+  return {
+    kind: 'duplicate_key',
+    problem: `Rows repeat the unique key of another row in ${indexText(table, index)}`,
+    remedy: `Drop the ${dropped}, change or delete the duplicates, and create it again.`,
+  }
+}
+
+export function orphans(key: string, parent: TableDefinition): DatabaseProblem {
+  return {
+    kind: 'foreign_key',
+    problem: `Rows violate the foreign key ${printName(key)}`,
+    remedy: `Insert the missing rows into ${objectName(parent)}, or change or delete the rows that reference them.`,
+  }
+}
+
+export function danglingKey(key: string): DatabaseProblem {
+  return {
+    kind: 'foreign_key',
+    problem: `The foreign key ${printName(key)} references a table or unique key that no longer exists`,
+    remedy: 'Drop the constraint.',
+  }
+}
+
+export function failedCheck(check: string): DatabaseProblem {
+  return {
+    kind: 'check',
+    problem: `Rows violate the check constraint ${printName(check)}`,
+    remedy: 'Change or delete these rows, or drop the constraint.',
+  }
+}
+
+export function nulls(column: string): DatabaseProblem {
+  return {
+    kind: 'not_null',
+    problem: `Rows have NULL in the NOT NULL column ${printName(column)}`,
+    remedy: 'Set a value in these rows, or drop NOT NULL from the column.',
+  }
+}
+
+export function wrongCount(counted: number, stored: number): DatabaseProblem {
+  return {
+    kind: 'row_count',
+    problem: `The row count that COUNT(*) uses is ${stored}, but should be ${counted}`,
+    remedy: 'Copy the rows into a new table, and replace this table with it.',
+  }
+}
+
+export function brokenView(reason: string): DatabaseProblem {
+  return {
+    kind: 'view',
+    problem: `The view no longer works: ${reason}`,
+    remedy: 'Drop the view, or give it a valid query with CREATE OR REPLACE VIEW.',
+  }
+}
+
+export function objectName({ namespace, name }: Pick<TableDefinition, 'namespace' | 'name'>): string {
+  return `${namespace}.${name}`
+}
+
+function indexText(table: TableDefinition, index: IndexDefinition): string {
+  return index.isHidden === true
+    ? `the index of the foreign key ${keysServedBy(table, index)}`
+    : `the index ${printName(index.name)}`
+}
+
+/** P12: a foreign key would keep the damaged entries of a dropped index as its hidden one. */
+function rebuildText(table: TableDefinition, index: IndexDefinition): string {
+  const keys = keysServedBy(table, index)
+  if (index.isHidden === true) return `drop the constraint ${keys}, and add it again in another statement`
+  const own = `the ${index.isConstraint === true ? 'constraint' : 'index'} ${printName(index.name)}`
+  return keys === ''
+    ? `drop ${own}, and create it again`
+    : `drop the foreign key ${keys} and then ${own}, and create both again`
+}
+
+function keysServedBy(table: TableDefinition, index: IndexDefinition): string {
+  return keysOf(table)
+    .filter((key) => servesKey(index, key))
+    .map(({ name }) => printName(name))
+    .join(' and ')
+}

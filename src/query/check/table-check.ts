@@ -1,0 +1,331 @@
+/**
+ * TableCheck: verifies one table in one snapshot. It scans the table's records in batches, and looks up the index
+ * entries and parents that each row must have. Entries that belong to no row are found by counting, so its memory does
+ * not depend on the size of the table. Only what has been validated is checked, and nothing of a pending change (Q18).
+ */
+
+import { accountKey, accountOf, decodeAccount, ownerOf } from '../../engine/accounts/account.ts'
+import type { TablesView } from '../../engine/tables/tables.ts'
+import { passesCheck } from '../../engine/write-plans/constraints.ts'
+import { type IndexEntry, indexEntryOf } from '../../engine/write-plans/index-entries.ts'
+import { KeyLink } from '../../engine/write-plans/key-link.ts'
+import { type IndexShape, shapeOf, type TableShape } from '../../engine/write-plans/table-shape.ts'
+import { keyNames, valueText } from '../../engine/write-plans/violations.ts'
+import { must } from '../../lib/assert.ts'
+import { type ByteString, toByteString } from '../../lib/bytes.ts'
+import type { Slice } from '../../lib/slice.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Pauses } from '../../sql/executor/operators/operator-run.ts'
+import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
+import {
+  indexAt,
+  keySuffix,
+  kindAt,
+  kinds,
+  ownerAt,
+  TableKeyspace,
+  tableRange,
+} from '../../sql/rows/storage-keys.ts'
+import {
+  type ForeignKeyDefinition,
+  isOwned,
+  keysOf,
+  type TableDefinition,
+  withoutPending,
+} from '../../sql/schema/definition.ts'
+import type { BorrowedRow, SlicedRead } from '../../storage/lsm/types.ts'
+import type { ReadableState } from '../reads/keyspace-guard.ts'
+import type { QueryExecution } from '../reads/query-task.ts'
+import { RangeScan } from '../reads/range-scan.ts'
+import type { GatewayContext } from '../writes/gateway-context.ts'
+import * as problems from './problems.ts'
+
+/** A batch ends at this many lookups and violations. Their keys have a few KiB at most. */
+const BATCH_ITEMS = 1_000
+/** The most rows that a problem names, and the most characters of each of their values. */
+const EXAMPLES = 5
+const SHOWN_LENGTH = 64
+
+/** A record that the row with the storage key `row` requires. */
+type Lookup = { readonly row: ByteString; readonly key: ByteString } & (
+  | { readonly link: KeyLink }
+  | { readonly entry: IndexEntry; readonly isExpired: boolean }
+)
+
+interface Violation {
+  readonly row: ByteString
+  readonly problem: problems.DatabaseProblem
+}
+
+interface Tally {
+  readonly problem: problems.DatabaseProblem
+  readonly examples: Set<string>
+  rows: number
+}
+
+export interface CheckedSnapshot {
+  readonly state: ReadableState
+  readonly ready: () => void
+  /** They match `state` only until the constructor returns. */
+  readonly tables: TablesView
+  readonly stampMs: number
+}
+
+export class TableCheck implements QueryExecution {
+  /** The rows that have been scanned. */
+  rows = 0
+  /** It is complete once step() has returned 'done'. */
+  readonly problems: problems.DatabaseProblem[] = []
+  readonly #state: ReadableState
+  readonly #ready: () => void
+  readonly #context: GatewayContext
+  readonly #shape: TableShape
+  readonly #links: KeyLink[] = []
+  readonly #storedCount: number
+  readonly #expiredSeq: number
+  readonly #row: StoredRow
+  /** By index id: the entries that were scanned, minus those that a row has claimed. */
+  readonly #unclaimed = new Map<number, number>()
+  /** By the text of the problem. */
+  readonly #tallies = new Map<string, Tally>()
+  readonly #steps = this.#run()
+  #lookups: Lookup[] = []
+  #violations: Violation[] = []
+  #slice: Slice | null = null
+
+  constructor(
+    definition: TableDefinition,
+    { state, ready, tables, stampMs }: CheckedSnapshot,
+    context: GatewayContext,
+  ) {
+    const { indexes, checks } = definition
+    const table = {
+      ...withoutPending(definition),
+      indexes: indexes.filter(isReady),
+      checks: checks.filter(isReady),
+    }
+    this.#state = state
+    this.#ready = ready
+    this.#context = context
+    this.#shape = shapeOf(table)
+    this.#storedCount = tables.rowsOf(table.id)
+    this.#expiredSeq = tables.expiredSeq(table, stampMs)
+    this.#row = new StoredRow(context.meter)
+    for (const key of keysOf(table)) {
+      const parent = tables.catalogue.tableByOid(key.parent)
+      if (parent === null || !hasReferencedKey(parent, key))
+        this.problems.push(problems.danglingKey(key.name))
+      else if (isReady(key)) this.#links.push(new KeyLink(table, key, parent))
+    }
+  }
+
+  step(slice: Slice): 'again' | 'waiting' | 'done' {
+    this.#slice = slice
+    this.#context.beginSlice(slice)
+    return this.#steps.next().value ?? 'done'
+  }
+
+  *#run(): Pauses {
+    const { table } = this.#shape
+    let from: ByteString | null = tableRange(table.id).from
+    while (from !== null) {
+      from = yield* this.#scanBatch(from)
+      yield* this.#lookUp()
+      for (const violation of this.#violations.splice(0)) yield* this.#tally(violation)
+    }
+    for (const { problem, rows, examples } of this.#tallies.values())
+      this.problems.push({
+        ...problem,
+        problem: `${problem.problem}: ${rows}, such as ${[...examples].join(', ')}`,
+      })
+    for (const index of table.indexes) {
+      const count = this.#unclaimed.get(index.id) ?? 0
+      if (count > 0) this.problems.push(problems.extraEntries(table, index, count))
+    }
+    if (this.rows !== this.#storedCount) this.problems.push(problems.wrongCount(this.rows, this.#storedCount))
+  }
+
+  /** Returns the key at which the next batch starts, or null after the last one. */
+  *#scanBatch(from: ByteString): Pauses<ByteString | null> {
+    let next: ByteString | null = null
+    const visit = (record: BorrowedRow): boolean => {
+      const index = indexAt(record.key)
+      if (index !== null) this.#countEntries(index, 1)
+      else if (kindAt(record.key) === kinds.row) this.#checkRow(record)
+      if (this.#lookups.length + this.#violations.length >= BATCH_ITEMS) next = `${record.key}\0`
+      return next === null
+    }
+    const range = { from, to: tableRange(this.#shape.table.id).to, reverse: false }
+    yield* this.#finish(new RangeScan(this.#state, [range], visit, this.#ready))
+    return next
+  }
+
+  #checkRow(record: BorrowedRow): void {
+    const { table, required, checks, indexes } = this.#shape
+    const row = record.key
+    const values = this.#row.read(table, record)
+    const keyspace = this.#keyspaceOf(row)
+    // Q15: an expired row may still have index entries, but a later schema change has ignored it.
+    const isExpired = seqOf(record.bytes, record.start) <= this.#expiredSeq
+    const report = (problem: problems.DatabaseProblem): void => {
+      if (!isExpired) this.#violations.push({ row, problem })
+    }
+    this.rows++
+    for (const { id, name } of required)
+      if (this.#attempt(() => values.at(id)) === null) report(problems.nulls(name))
+    for (const check of checks)
+      if (!this.#attempt(() => passesCheck(values, check, this.#context)))
+        report(problems.failedCheck(check.name))
+    for (const index of indexes) {
+      const entry = this.#entryOf(keyspace, index, values, keySuffix(row))
+      if (entry === undefined) report(problems.missingEntries(table, index.definition))
+      else if (entry !== null) this.#lookups.push({ row, key: entry.key, entry, isExpired })
+    }
+    for (const link of this.#links) {
+      const key = this.#attempt(() => link.parentKeyOf(values, this.#ownerOf(row)))
+      if (key === undefined) report(problems.orphans(link.key.name, link.parent))
+      else if (key !== null) this.#lookups.push({ row, key, link })
+    }
+  }
+
+  *#lookUp(): Pauses {
+    const { table } = this.#shape
+    // Neighboring keys share their blocks.
+    const lookups = this.#lookups.splice(0).sort((a, b) => Number(a.key > b.key) - Number(a.key < b.key))
+    const unmatched: { row: ByteString; entry: IndexEntry; holder: ByteString | null }[] = []
+    const visit = (value: Buffer | null, at: number): boolean => {
+      const lookup = lookups[at] as Lookup
+      this.#slice?.weigh?.(value?.length ?? 0)
+      if ('link' in lookup) {
+        const { row, link } = lookup
+        if (value === null)
+          this.#violations.push({ row, problem: problems.orphans(link.key.name, link.parent) })
+      } else {
+        const { row, entry, isExpired } = lookup
+        const holder = value && toByteString(value)
+        if (holder === entry.value) this.#countEntries(entry.index.definition.id, -1)
+        else if (!isExpired) unmatched.push({ row, entry, holder })
+      }
+      return true
+    }
+    yield* this.#finish(
+      this.#state.get(
+        lookups.map(({ key }) => key),
+        visit,
+        this.#ready,
+      ),
+    )
+    for (const { row, entry, holder } of unmatched) {
+      const isDuplicate = holder !== null && (yield* this.#hasEntry(this.#keyspaceOf(row), holder, entry))
+      const describe = isDuplicate ? problems.duplicateKeys : problems.missingEntries
+      this.#violations.push({ row, problem: describe(table, entry.index.definition) })
+    }
+  }
+
+  /** Whether the row with this primary key exists, and has the same values in the entry's index. */
+  *#hasEntry(keyspace: TableKeyspace, key: ByteString, entry: IndexEntry): Pauses<boolean> {
+    const bytes = yield* this.#get(keyspace.row(key))
+    if (bytes === null) return false
+    const values = this.#row.set(this.#shape.table, keyspace.row(key), bytes)
+    return this.#entryOf(keyspace, entry.index, values, key)?.key === entry.key
+  }
+
+  *#tally({ row, problem }: Violation): Pauses {
+    const owner = this.#ownerOf(row)
+    if (owner !== '' && (yield* this.#isBeingPurged(owner))) return
+    const tally = this.#tallies.get(problem.problem) ?? { problem, examples: new Set(), rows: 0 }
+    this.#tallies.set(problem.problem, tally)
+    tally.rows++
+    // Q12: not even an administrator sees the values of another user.
+    if (tally.examples.size < EXAMPLES)
+      tally.examples.add(
+        owner === '' ? yield* this.#nameOf(row) : `a row of the user ${accountOf(owner).name}`,
+      )
+  }
+
+  /** A purge removes index entries before their rows, and ignores foreign keys. */
+  *#isBeingPurged(owner: string): Pauses<boolean> {
+    const { name } = accountOf(owner)
+    const bytes = yield* this.#get(accountKey(name))
+    const account = bytes && decodeAccount(name, bytes)
+    return account !== null && (account.isErased || ownerOf(account) !== owner)
+  }
+
+  /** The values by which a statement can find the row. */
+  *#nameOf(row: ByteString): Pauses<string> {
+    const { table, columns, keyTypes, hasKey } = this.#shape
+    const bytes = must(yield* this.#get(row), 'scanned row')
+    if (!hasKey) return `(_seq)=(${seqOf(bytes)})`
+    this.#context.beginRow()
+    const values = this.#row.set(table, row, bytes)
+    const shown = keyTypes.map((type, at) =>
+      valueText(values.at(table.primaryKey[at] as number), type, SHOWN_LENGTH),
+    )
+    return `(${keyNames({ columns: table.primaryKey }, columns).join(', ')})=(${shown.join(', ')})`
+  }
+
+  #entryOf(
+    keyspace: TableKeyspace,
+    index: IndexShape,
+    values: StoredRow,
+    key: ByteString,
+  ): IndexEntry | null | undefined {
+    return this.#attempt(() => indexEntryOf(keyspace, index, values, key, this.#context.meter))
+  }
+
+  /** Returns undefined if the evaluation fails. Each has its own cost limit, as it had when it was validated. */
+  #attempt<T>(evaluate: () => T): T | undefined {
+    this.#context.beginRow()
+    try {
+      return evaluate()
+    } catch (error) {
+      if (error instanceof SqlFailure) return undefined
+      throw error
+    }
+  }
+
+  #countEntries(index: number, count: number): void {
+    this.#unclaimed.set(index, (this.#unclaimed.get(index) ?? 0) + count)
+  }
+
+  #ownerOf(row: ByteString): string {
+    return isOwned(this.#shape.table) ? ownerAt(row) : ''
+  }
+
+  #keyspaceOf(row: ByteString): TableKeyspace {
+    return TableKeyspace.of(this.#shape.table, this.#ownerOf(row))
+  }
+
+  *#get(key: ByteString): Pauses<Buffer | null> {
+    let found: Buffer | null = null
+    const visit = (value: Buffer | null): boolean => {
+      this.#slice?.weigh?.(value?.length ?? 0)
+      found = value
+      return true
+    }
+    yield* this.#finish(this.#state.get([key], visit, this.#ready))
+    return found
+  }
+
+  *#finish(read: SlicedRead): Pauses {
+    for (;;) {
+      const outcome = read.step(must(this.#slice, 'time slice'))
+      if (outcome === 'done') return
+      if (outcome instanceof Error) throw outcome
+      yield outcome
+    }
+  }
+}
+
+function isReady({ state }: { readonly state: string }): boolean {
+  return state === 'ready'
+}
+
+function hasReferencedKey(
+  parent: TableDefinition,
+  { parentIndex, parentColumns }: ForeignKeyDefinition,
+): boolean {
+  const index = parent.indexes.find((each) => each.id === parentIndex && each.isUnique && isReady(each))
+  const columns = parentIndex === 0 ? parent.primaryKey : (index?.columns ?? [])
+  return columns.length === parentColumns.length && columns.every((id) => parentColumns.includes(id))
+}
