@@ -163,6 +163,8 @@ export interface SqlConnection {
   ): void
   statement(name: string): PreparedStatement | null
   deallocate(name: string): void
+  /** Gives a name back what statement() returned for it earlier. */
+  restore(name: string, statement: PreparedStatement | null): void
   /** Checks before Bind or Describe that the statement can still run and has the same result type (P7). */
   validate(statement: PreparedStatement, done: (error: ErrorReport | null) => void): void
   /** `isAfterDeferred` says that other statements are waiting. */
@@ -179,6 +181,10 @@ export interface SqlConnection {
   cancel(): void
   /** Whether a write may be applied although its run has not ended. Closing the connection then needs 08007 (P20). */
   readonly hasUnresolvedWrite: boolean
+  /** Whether a statement sleeps, waits or computes, as opposed to waiting for the outcome of its write. */
+  readonly isInterruptible: boolean
+  /** Whether the running statements may commit a change without a further statement from the client. */
+  readonly mayCommitChanges: boolean
   /** Ends all runs without calling their outputs, and rolls the transaction back. */
   close(): void
 }

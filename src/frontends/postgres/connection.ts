@@ -21,6 +21,7 @@ import type { FrontendContext } from '../context.ts'
 import type { BudgetHolder } from '../gate/byte-budget.ts'
 import { watchIdentity } from '../security/identity.ts'
 import { ActivityTracker } from './activity.ts'
+import { DisconnectProbe } from './disconnect-probe.ts'
 import { ClientMessage, type MessageReader, protocolViolation } from './message-reader.ts'
 import { type MessageWriter, ServerMessage } from './message-writer.ts'
 import { ConnectionOutput } from './output.ts'
@@ -58,6 +59,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   readonly #output: ConnectionOutput
   readonly #backpressure: Backpressure
   readonly #close: LingeringClose
+  readonly #probe: DisconnectProbe
   readonly #unwatch: () => void
   readonly #onClosed: () => void
   /** Both are null until the SQL session is open. */
@@ -98,6 +100,12 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.out = this.#output.writer
     this.#backpressure = new Backpressure(socket, frontend, this.#output, this)
     this.#close = new LingeringClose(socket, frontend.clock, () => this.destroy())
+    this.#probe = new DisconnectProbe(
+      socket,
+      frontend.clock,
+      () => this.#startedAtMs,
+      () => this.#checkClient(),
+    )
     this.#unwatch = watchIdentity(
       identity,
       () => {},
@@ -109,8 +117,12 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     socket.on('data', (chunk: Buffer) => this.#data(chunk, chunk.length))
     socket.on('end', () => this.finish())
     socket.on('drain', () => this.#drained())
-    socket.on('error', () => this.destroy())
-    socket.on('close', () => this.destroy())
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      // EPIPE means that the reset came after a FIN, which the socket may not have reported yet.
+      if (error.code === 'EPIPE') this.#backpressure.end()
+      socket.destroy()
+    })
+    socket.on('close', () => this.#socketClosed())
   }
 
   get pendingCommands(): number {
@@ -154,6 +166,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
 
   /** After a FIN (R15) and at shutdown (R17): answers what was already read, and then closes. */
   finish(): void {
+    if (this.#output.isDiscarding && this.#frontend.isClosing) return this.destroy()
     this.#backpressure.end()
     this.#schedule()
   }
@@ -289,6 +302,32 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.#pump()
     this.#input.keep()
     this.#backpressure.onBytes(length)
+  }
+
+  /** R15: what a client has sent before it closed in order still runs, although nobody takes the replies. */
+  #socketClosed(): void {
+    const isOrderly = this.#backpressure.hasEnded || this.#input.pendingTypes().has(ClientMessage.terminate)
+    if (!isOrderly || this.#stage !== 'open' || this.#frontend.isClosing) return this.destroy()
+    this.#backpressure.end()
+    this.#output.discard()
+    this.#drained()
+  }
+
+  /** R15: a long statement ends with its connection, unless it leads to a write that a Terminate follows. */
+  #checkClient(): void {
+    if (!this.#output.isDiscarding) return this.#sendProbe()
+    if (this.#sql?.isInterruptible !== true) return
+    const pending = this.#input.pendingTypes()
+    const mayWrite =
+      this.#sql.mayCommitChanges || pending.has(ClientMessage.query) || pending.has(ClientMessage.execute)
+    if (!mayWrite || !pending.has(ClientMessage.terminate)) this.destroy()
+  }
+
+  /** The protocol allows a ParameterStatus at any time, but not every driver expects one while it sends COPY data. */
+  #sendProbe(): void {
+    if (this.#output.isFull || (this.#protocol?.copy.isReceiving === true && this.#socket.readable)) return
+    this.out.message(ServerMessage.parameterStatus, 'server_encoding', 'UTF8')
+    this.#output.send()
   }
 
   #schedule(): void {
@@ -428,6 +467,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   }
 
   #closeAfterOutput(): void {
+    if (this.#output.isDiscarding) return this.destroy()
     this.#endSession()
     this.#output.send()
     this.#close.begin()
@@ -440,6 +480,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     const { executor, gate } = this.#frontend
     this.#unwatch()
     this.#idleTimer.close()
+    this.#probe.stop()
     this.#sql?.close()
     this.#protocol = null
     this.#input.discard()

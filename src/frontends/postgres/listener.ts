@@ -50,7 +50,8 @@ export class PostgresListener {
   #accept(socket: Socket): void {
     const { stats, clientLimit } = this.#frontend
     stats.connectionsReceived++
-    const isOverLimit = this.#sockets.size >= clientLimit.clients
+    // A connection outlasts its socket while it finishes its writes.
+    const isOverLimit = Math.max(this.#sockets.size, this.#connections.size) >= clientLimit.clients
     const counted = isOverLimit ? this.#overLimit : this.#sockets
     counted.add(socket)
     this.#starting.add(socket)

@@ -62,6 +62,14 @@ export class MessageReader {
     return this.#stop < this.#end ? (this.#bytes[this.#stop] as number) : -1
   }
 
+  /** The types of the messages after the current one, as far as their headers have arrived. */
+  pendingTypes(): Set<number> {
+    const types = new Set<number>()
+    for (let at = this.#stop; at + LENGTH_SIZE < this.#end; at += 1 + this.#bytes.readUInt32BE(at + 1))
+      types.add(this.#bytes[at] as number)
+    return types
+  }
+
   /** Borrows the first `length` bytes of `chunk` until keep(). The current message must have been read. */
   push(chunk: Buffer, length: number): void {
     if (this.pendingBytes > 0) {

@@ -18,6 +18,8 @@ export class ConnectionOutput implements ReplyBacklog, UnsentOutput {
   held = 0
   /** The socket has asked to wait for 'drain'. Until then nothing more should be produced. */
   isFull = false
+  /** The socket has closed, but the session is still running what it has received. */
+  isDiscarding = false
   readonly #frontend: FrontendContext
   readonly #socket: Socket
   readonly #watch: OutputWatch
@@ -49,6 +51,7 @@ export class ConnectionOutput implements ReplyBacklog, UnsentOutput {
 
   /** Call this also after 'drain'. */
   review(): void {
+    if (this.isDiscarding) return
     const socket = this.#socket
     const { gate, tuning, log } = this.#frontend
     // A failed write destroys the socket, and its 'close' comes only after the current query has paused.
@@ -66,6 +69,12 @@ export class ConnectionOutput implements ReplyBacklog, UnsentOutput {
     this.#socket.destroy()
     this.abandon()
     runAsMicrotask(this.#destroy)
+  }
+
+  discard(): void {
+    this.abandon()
+    this.isFull = false
+    this.isDiscarding = true
   }
 
   abandon(): void {

@@ -189,7 +189,7 @@ export class QueryProtocol implements ResultHost {
     this.copy.reset()
     if (batch !== null && this.#results === batch) {
       this.#batch = null
-      if (error !== null) for (const name of batch.skippedStatements) this.#sql.deallocate(name)
+      if (error !== null) for (const [name, before] of batch.skippedChanges) this.#sql.restore(name, before)
       // Before an upgrade, writes cannot run in a transaction that stays open, but this one has failed anyway.
       if (error === null || error.code === CANNOT_RUN_NOW) error = batch.lateError ?? error
     } else if (batch !== null && error?.severity === 'ERROR') {
@@ -251,13 +251,25 @@ export class QueryProtocol implements ResultHost {
     input.finish()
     this.#reserve(0)
     this.isBusy = true
+    this.#recordUndo(name)
     this.#sql.prepare(name, text, oids, (error) => {
-      if (error === null) {
-        this.#replies.message(ServerMessage.parseComplete)
-        this.#batch?.prepared(name)
-      }
+      if (error === null) this.#replies.message(ServerMessage.parseComplete)
       this.answered(error)
     })
+  }
+
+  /** Call this before a message changes a prepared statement: a deferred write before it may still fail. */
+  #recordUndo(name: string): void {
+    const batch = this.#batch
+    if (batch === null) return
+    const before = this.#sql.statement(name)
+    batch.addChange([name, before], before === null ? 0 : this.#syntaxBytes(before))
+    batch.isComplete = batch.bytes > limits.requestBytes
+  }
+
+  /** The statement that was bound last is already counted with its portal. */
+  #syntaxBytes(statement: PreparedStatement): number {
+    return statement === this.#lastBound ? 0 : SYNTAX_BYTES * statement.text.length
   }
 
   #bind(input: MessageReader): void {
@@ -265,8 +277,7 @@ export class QueryProtocol implements ResultHost {
     const name = input.name()
     const statement = this.#statement(name)
     this.#sql.portals.makeRoom(portalName)
-    const syntaxBytes = statement === this.#lastBound ? 0 : SYNTAX_BYTES * statement.text.length
-    const bytes = PORTAL_BYTES + input.size + syntaxBytes
+    const bytes = PORTAL_BYTES + input.size + this.#syntaxBytes(statement)
     this.#reserve(bytes)
     this.#bindBytes = bytes
     this.#lastBound = statement
@@ -395,10 +406,22 @@ export class QueryProtocol implements ResultHost {
     const name = input.name()
     input.finish()
     this.#reserve(0)
-    if (target === STATEMENT) this.#sql.deallocate(name)
-    else if (target === PORTAL) this.#sql.portals.close(name)
-    else throw protocolViolation(`invalid CLOSE message subtype ${target}`)
+    if (target === STATEMENT) {
+      this.#recordUndo(name)
+      this.#sql.deallocate(name)
+    } else if (target === PORTAL) {
+      // Closing a portal cannot be undone.
+      if (this.#batch !== null && this.#mayOutlastFailure(this.#sql.portals.get(name)))
+        return this.#runBatchBefore(this.#batch, input)
+      this.#sql.portals.close(name)
+    } else throw protocolViolation(`invalid CLOSE message subtype ${target}`)
     this.#replies.message(ServerMessage.closeComplete)
+  }
+
+  /** A portal ends when a deferred write fails, unless it is a holdable cursor or older than a savepoint. */
+  #mayOutlastFailure(portal: OpenPortal | null): boolean {
+    if (portal instanceof Portal) return portal.state !== 'deferred' && this.#sql.status === 'open'
+    return portal !== null
   }
 
   #flush(input: MessageReader): void {

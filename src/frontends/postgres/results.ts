@@ -1,5 +1,11 @@
 /** Result writers: turn what a run produces into messages, for a Query, for one portal, or for a deferred batch. */
-import type { DescribedColumn, OpenPortal, RunOutput, StatementRun } from '../../api/sql-connection.ts'
+import type {
+  DescribedColumn,
+  OpenPortal,
+  PreparedStatement,
+  RunOutput,
+  StatementRun,
+} from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import type { Value } from '../../sql/types/value.ts'
@@ -183,22 +189,24 @@ export function withRowCount(tag: string, count: number): string {
 
 interface DeferredExecute {
   readonly portal: Portal
-  /** How many bytes of `replies` and prepared statements came before it. */
+  /** How many bytes of `replies` and changes of prepared statements came before it. */
   readonly repliesBefore: number
-  readonly parsedBefore: number
+  readonly changesBefore: number
 }
+
+/** The undo record of a Parse or Close: a name, and the statement that it had before. */
+type StatementChange = readonly [name: string, before: PreparedStatement | null]
 
 /**
  * P24: Execute messages that wait until more of their transaction is known (ExecuteDeferral). The messages between them
  * are handled as they arrive, but their replies wait here, and are sent in order among the results. After an error the
- * client must see the remaining messages as skipped, so their replies are dropped.
+ * client must see the remaining messages as skipped, so their replies are dropped and their effects undone.
  */
 export class DeferredBatch implements ResultWriter {
   run: StatementRun | null = null
   readonly replies = new MessageWriter()
-  /** The statements that were prepared since the batch began. */
-  readonly #parsed: string[] = []
-  /** The memory of its portals and names. */
+  readonly #changes: StatementChange[] = []
+  /** The memory of its portals and undo records. */
   bytes = 0
   /** It must run before any further message is handled. */
   isComplete = false
@@ -227,14 +235,15 @@ export class DeferredBatch implements ResultWriter {
     return this.#executes.map(({ portal }) => portal.binding)
   }
 
-  /** After an error: the statements whose ParseComplete the client never gets. */
-  get skippedStatements(): string[] {
-    return this.#parsed.slice(this.#executes[this.#next]?.parsedBefore ?? this.#parsed.length)
+  /** After an error: the changes whose replies the client never gets, the last one first. */
+  get skippedChanges(): StatementChange[] {
+    return this.#changes.slice(this.#executes[this.#next]?.changesBefore ?? this.#changes.length).reverse()
   }
 
-  prepared(name: string): void {
-    this.#parsed.push(name)
-    this.bytes += NAME_BYTES
+  /** `bytes` is the memory that the record keeps alive. */
+  addChange(change: StatementChange, bytes: number): void {
+    this.#changes.push(change)
+    this.bytes += NAME_BYTES + bytes
   }
 
   add(portal: Portal): void {
@@ -243,7 +252,7 @@ export class DeferredBatch implements ResultWriter {
     this.#executes.push({
       portal,
       repliesBefore: this.replies.length,
-      parsedBefore: this.#parsed.length,
+      changesBefore: this.#changes.length,
     })
   }
 

@@ -26,6 +26,7 @@ import {
   checkUndoable,
   isOutsideTransaction,
   isPlainQuery,
+  mayWrite,
   needsTransaction,
   routeBeforeUpgrade,
   routeOf,
@@ -62,6 +63,8 @@ export class ConnectionRun implements StatementRun {
   readonly #statements: ConnectionStatement[]
   readonly #kind: RunKind
   readonly #output: RunOutput
+  /** It continues the implicit transaction of earlier Execute messages. */
+  readonly #joinsImplicit: boolean
   readonly #control = new RunControl(this)
   readonly #steps = new StepLoop(() => this.#advance())
   /** The results that the client has yet to take, the first one last. */
@@ -89,11 +92,22 @@ export class ConnectionRun implements StatementRun {
     this.#statements = statements
     this.#kind = kind
     this.#output = output
+    this.#joinsImplicit = state.block.needsCommit
   }
 
   get hasUnresolvedWrite(): boolean {
     // A write that waits for a lock has not been applied.
     return this.#isChange && !this.#isEnded && this.#control.onCancel === null
+  }
+
+  get isWriting(): boolean {
+    return this.#control.isWriting
+  }
+
+  get mayCommitChanges(): boolean {
+    if (this.#isChange || this.#joinsImplicit) return true
+    if (this.#state.block.status === 'idle') return this.#statements.some(mayWrite)
+    return this.#at < this.#statements.length - 1
   }
 
   start(): this {

@@ -41,6 +41,8 @@ export interface ConnectionStatement extends RequestStatement {
 
 export interface OpenRun {
   readonly hasUnresolvedWrite: boolean
+  readonly isWriting: boolean
+  readonly mayCommitChanges: boolean
   cancel(): void
   drop(): void
 }

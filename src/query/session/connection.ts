@@ -61,6 +61,15 @@ export class ConnectionSession implements SqlConnection {
     return this.#state.runs.some((run) => run.hasUnresolvedWrite)
   }
 
+  get isInterruptible(): boolean {
+    const { runs } = this.#state
+    return runs.length > 0 && !runs.some((run) => run.isWriting)
+  }
+
+  get mayCommitChanges(): boolean {
+    return this.#state.runs.some((run) => run.mayCommitChanges)
+  }
+
   takeChangedSettings(): ReturnType<SqlConnection['takeChangedSettings']> {
     const { session } = this.#state
     if (session.version === this.#reportedVersion) return NO_SETTINGS
@@ -120,6 +129,16 @@ export class ConnectionSession implements SqlConnection {
 
   deallocate(name: string): void {
     this.#state.statements.remove(name)
+  }
+
+  restore(name: string, statement: PreparedStatement | null): void {
+    this.deallocate(name)
+    try {
+      if (statement !== null) this.#state.statements.add(name, statement as Prepared)
+    } catch (error) {
+      // Other connections have taken its memory meanwhile. A Bind then reports that it does not exist.
+      if (!(error instanceof SqlFailure)) throw error
+    }
   }
 
   validate(statement: PreparedStatement, done: (error: ErrorReport | null) => void): void {

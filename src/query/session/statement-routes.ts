@@ -54,6 +54,8 @@ const OUTSIDE_TRANSACTION: ReadonlySet<string> = new Set([
   ],
 ])
 const IN_TRANSACTION: ReadonlySet<string> = new Set(['notify', 'do', 'call function', 'copy from'])
+const WRITING_WORD =
+  /\b(insert|update|delete|truncate|create|alter|drop|comment|execute|(pg_)?notify|setval)\b/i
 /** These take effect at once, so no transaction can undo them. */
 const IMMEDIATE: ReadonlySet<string> = new Set<StatementSyntax['kind']>([
   ...(['create user', 'alter user', 'drop user', 'create database', 'drop database'] as const),
@@ -79,6 +81,14 @@ export function needsTransaction({ statement, text }: ParsedStatement, hasTransa
     (statement.kind === 'session' && IN_TRANSACTION.has(statement.action.kind)) ||
     (hasTransactions && PG_NOTIFY.test(text))
   )
+}
+
+/** Errs toward true. The statements of a DO block are not parsed before it runs, so its words decide. */
+export function mayWrite(parsed: ParsedStatement): boolean {
+  const { statement } = parsed
+  if (statement.kind === 'session' && statement.action.kind === 'do')
+    return WRITING_WORD.test(statement.action.body)
+  return isChange(parsed) || needsTransaction(parsed, true) || commandOf(parsed) === 'EXECUTE'
 }
 
 /** Throws SqlFailure for a statement whose effect cannot wait for a commit. */

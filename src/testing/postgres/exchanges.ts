@@ -178,6 +178,42 @@ export const exchanges: readonly ProtocolExchange[] = [
     '2 E(23505) Z E(26000) Z',
   ],
   [
+    'a Close after a failed write is skipped, and one before it is not',
+    [
+      ...[parse('a', 'SELECT 1'), parse('b', 'SELECT 2'), run(INSERT, '20', 'x'), close('S', 'a')],
+      ...[run(INSERT, '1', 'x'), close('S', 'b'), parse('b', 'SELECT 3'), SYNC],
+      ...[bind('b'), execute(), bind('a'), SYNC],
+    ],
+    '1 1 1 2 C(INSERT 0 1) 3 1 2 E(23505) Z 2 D(2) C(SELECT 1) E(26000) Z',
+  ],
+  [
+    'the unnamed statement outlasts the messages after a failed write',
+    [
+      parse('', 'SELECT 1'),
+      ...[parse('', 'SELECT 2'), parse('', 'SELEC'), close('S', '')].flatMap((skipped) => [
+        ...[bind('w', ['1', 'x']), execute(), skipped, SYNC],
+        ...[bind(''), execute(), SYNC],
+      ]),
+    ],
+    `1${' 2 E(23505) Z 2 D(1) C(SELECT 1) Z'.repeat(3)}`,
+  ],
+  [
+    'a holdable cursor outlasts a Close after a failed write',
+    [
+      query('DECLARE h CURSOR WITH HOLD FOR SELECT 1 AS a'),
+      ...[run(INSERT, '1', 'x'), close('P', 'h'), SYNC, query('FETCH h; CLOSE h')],
+    ],
+    'C(DECLARE CURSOR) Z 1 2 E(23505) Z T(a:23) D(1) C(FETCH 1) C(CLOSE CURSOR) Z',
+  ],
+  [
+    'a portal from before a savepoint outlasts a Close after a failed write',
+    [
+      ...[query('BEGIN'), bind('r', [], { portal: 'p' }), query('SAVEPOINT s'), run(INSERT, '1', 'x')],
+      ...[close('P', 'p'), SYNC, query('ROLLBACK TO s'), execute('p', 1), SYNC, query('ROLLBACK')],
+    ],
+    'C(BEGIN) Z(T) 2 C(SAVEPOINT) Z(T) 1 2 E(23505) Z(E) C(ROLLBACK) Z(T) D(1) s Z(T) C(ROLLBACK) Z',
+  ],
+  [
     'pipelining past a Sync',
     [
       ['6', 'f'],
