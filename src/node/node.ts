@@ -493,20 +493,15 @@ export class Node implements Executor {
   #checkList(initialMembers: readonly Member[]): void {
     const { settings, logger, onFatal } = this.#options
     const { self } = this.#resources
-    const committed = this.group.committedMembers()
-    if (committed === null) return
-    const { warnings, refusal } = compareClusterFlag(
-      settings.cluster,
-      committed.members,
-      self,
-      committed.former,
-    )
-    for (const warning of warnings) logger.warn(warning, { event: 'cluster_list_mismatch' })
-    if (refusal === null) return
-    // A node that joined later may not yet have applied the entry that made it a member.
-    const isMember = [...initialMembers, ...committed.members].some(({ peerId }) => peerId === self.peerId)
-    if (isMember) onFatal(new Error(refusal))
-    else logger.warn(refusal, { event: 'cluster_list_mismatch' })
+    this.group.whenMembersReplayed(({ members, former }) => {
+      const { warnings, refusal } = compareClusterFlag(settings.cluster, members, self, former)
+      for (const warning of warnings) logger.warn(warning, { event: 'cluster_list_mismatch' })
+      if (refusal === null) return
+      // A node that joined later may not yet have applied the entry that made it a member.
+      const isMember = [...initialMembers, ...members].some(({ peerId }) => peerId === self.peerId)
+      if (isMember) onFatal(new Error(refusal))
+      else logger.warn(refusal, { event: 'cluster_list_mismatch' })
+    })
   }
 
   #announce(): void {

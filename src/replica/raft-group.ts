@@ -71,6 +71,7 @@ export class RaftGroup implements Group {
   #supervisor: Supervisor | null = null
   #dispatcher: Dispatcher | null = null
   #isStopped = false
+  #checkReplay: (() => void) | null = null
 
   /** `whyNotReady` gives the reason with which commands are refused before start() and after stop(). */
   constructor(options: GroupOptions, whyNotReady: () => string | undefined) {
@@ -226,6 +227,7 @@ export class RaftGroup implements Group {
         submit: (command, done) => this.submit(command, done),
         reportMove: (move, done) => this.#admin.request(move, done),
         onTick: (nowMs) => {
+          this.#checkReplay?.()
           this.#jobs.tick(nowMs)
           start.onTick(nowMs)
         },
@@ -305,10 +307,24 @@ export class RaftGroup implements Group {
     else done('this node is not a member of a cluster yet')
   }
 
-  /** The members and former members as of the last commit; null if this node knows of no commit yet. */
-  committedMembers(): Pick<Replica['configuration'], 'members' | 'former'> | null {
-    const { core, configuration } = this.#started.replica
-    return this.#options.store.manifestIndex === 0 && core.commitIndex === 0 ? null : configuration
+  /**
+   * Reports the members and former members once the log that this process has found is replayed, unless it knows of
+   * no commit. A node that is the only member will commit its whole log, which may add others.
+   */
+  whenMembersReplayed(
+    report: (committed: Pick<Replica['configuration'], 'members' | 'former'>) => void,
+  ): void {
+    const { store, self } = this.#options
+    const { core, configuration, applier } = this.#started.replica
+    const { commitIndex, lastIndex } = core
+    if (store.manifestIndex === 0 && commitIndex === 0) return
+    this.#checkReplay = () => {
+      const isAlone = configuration.members.every(({ peerId }) => peerId === self.peerId)
+      if (applier.index < (isAlone ? lastIndex : commitIndex)) return
+      this.#checkReplay = null
+      report(configuration)
+    }
+    this.#checkReplay()
   }
 
   /**
