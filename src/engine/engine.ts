@@ -25,7 +25,14 @@ import { LongRangeRead } from './keyspace/collections/long-range-read.ts'
 import { LongRead } from './keyspace/collections/long-read.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
 import { errorAtLevel } from './legacy-errors.ts'
-import { ACCOUNTS_LEVEL, COLLECTIONS_LEVEL, CREATIONS_LEVEL, ENGINE_LEVEL, SQL_LEVEL } from './level.ts'
+import {
+  ACCOUNTS_LEVEL,
+  COLLECTIONS_LEVEL,
+  CREATIONS_LEVEL,
+  draftOf,
+  ENGINE_LEVEL,
+  SQL_LEVEL,
+} from './level.ts'
 import type { LocksView } from './locks/lock-view.ts'
 import { revisionAfterRestore } from './restore-revision.ts'
 import { checkRoomInEntry, execute, liftMeterIfExempt, runInner } from './run-command.ts'
@@ -38,7 +45,7 @@ import type { KeyspaceStats } from './state/keyspace-stats.ts'
 import { workOf } from './state/legacy-limits.ts'
 import type { EngineStore, FetchPlan, RowRange } from './state/store.ts'
 import type { Tables } from './tables/tables.ts'
-import { tooNew } from './too-new.ts'
+import { requireDraft, tooNew } from './too-new.ts'
 import type { Engine, ReadOutcome } from './types.ts'
 import type { ReturnedRows } from './write-plans/returned-rows.ts'
 
@@ -149,15 +156,15 @@ export class KvEngine implements Engine {
   }
 
   load(state: Buffer): void {
-    const adopt = (level: number): void => this.#adoptLevel(level)
+    const adopt = (level: number, draft: number): void => this.#adoptLevel(level, draft)
     const { stampMs, revision } = loadState(state, this.#context, this.#sessions, adopt)
     this.#stampMs = stampMs
     this.#revision = revision
   }
 
-  raiseLevel(level: number, salt: Buffer = NO_SALT): void {
+  raiseLevel(level: number, salt: Buffer = NO_SALT, draft: number = draftOf(level)): void {
     const before = this.engineLevel
-    if (level > before) this.#adoptLevel(level)
+    if (level > before) this.#adoptLevel(level, draft)
     if (before < COLLECTIONS_LEVEL && level >= COLLECTIONS_LEVEL) this.#context.collections.begin(salt)
     if (before < CREATIONS_LEVEL && level >= CREATIONS_LEVEL)
       this.#context.presence.creations.begin(this.#revision)
@@ -335,8 +342,9 @@ export class KvEngine implements Engine {
     return UPGRADING
   }
 
-  #adoptLevel(level: number): void {
+  #adoptLevel(level: number, draft: number): void {
     if (level > this.#levelMax) throw tooNew(`cluster version ${level}`)
+    requireDraft(level, draft)
     this.#context.engineLevel = level
   }
 

@@ -35,6 +35,19 @@
 export const FIRST_LEVEL = 1
 /** The highest version that this binary can execute. */
 export const ENGINE_LEVEL = 17
+/**
+ * The draft of ENGINE_LEVEL while that version is open, and 0 once it is closed. It must rise whenever the version's
+ * formats or behavior change, because data and nodes of another draft are refused.
+ */
+export const ENGINE_DRAFT = 1
+
+/** The only draft of a cluster version that this binary executes. */
+export function draftOf(level: number): number {
+  return level === ENGINE_LEVEL ? ENGINE_DRAFT : 0
+}
+
+/** The saved state and the `level` entry record the draft. */
+export const DRAFTS_LEVEL = 17
 /** Adds scripts. */
 export const SCRIPTS_LEVEL = 2
 /** Adds the tracking of key creations. */

@@ -2,7 +2,8 @@
  * Serialization of the engine's in-memory state, in a format that every binary at the cluster's version reads (R7).
  * Little-endian. Each named part is written by its own save():
  *
- *   u32 state version, u32 cluster version, u64 stamp, wall time (from 5), u64 revision, u8 growth refused,
+ *   u32 state version, u32 cluster version, u32 draft (from cluster version 17),
+ *   u64 stamp, wall time (from 5), u64 revision, u8 growth refused,
  *   databases, deletions, creations (from 4), idempotency keys and settings (from 2), collections (from 6),
  *   tables (from 7), locks (from 10), totals of function libraries (from 11), sessions
  *
@@ -18,6 +19,8 @@ import {
   ACCOUNTS_LEVEL,
   COLLECTIONS_LEVEL,
   CREATIONS_LEVEL,
+  DRAFTS_LEVEL,
+  draftOf,
   FUNCTIONS_LEVEL,
   SQL_LEVEL,
   WALL_TIME_LEVEL,
@@ -56,6 +59,7 @@ export function saveState(
   const version = stateVersionOf(context.engineLevel)
   writer.u32(version)
   writer.u32(context.engineLevel)
+  if (context.engineLevel >= DRAFTS_LEVEL) writer.u32(draftOf(context.engineLevel))
   writer.u64(stampMs)
   if (version > WITHOUT_WALL_TIME) context.wallTime.save(writer, stampMs)
   writer.u64(revision)
@@ -79,13 +83,14 @@ export function loadState(
   state: Buffer,
   context: CommandContext,
   sessions: Sessions,
-  adoptLevel: (level: number) => void,
+  adoptLevel: (level: number, draft: number) => void,
 ): AppliedClock {
   const reader = new ByteReader(state)
   const version = reader.u32()
   assert(version >= 1, () => `Engine state has version ${version}`)
   if (version > STATE_VERSION) throw tooNew(`engine state of version ${version}`)
-  adoptLevel(reader.u32())
+  const level = reader.u32()
+  adoptLevel(level, level >= DRAFTS_LEVEL ? reader.u32() : 0)
   const stampMs = reader.u64()
   if (version > WITHOUT_WALL_TIME) context.wallTime.load(reader, stampMs)
   else context.wallTime.clear()

@@ -38,9 +38,9 @@ export interface Engine {
   readonly engineLevel: number
   /**
    * Applies a `level` entry; a lower version changes nothing. The first entry that reaches COLLECTIONS_LEVEL sets
-   * `salt`. Throws tooNew() if this binary does not know the version.
+   * `salt`. Throws tooNew() if this binary does not know the version or its draft.
    */
-  raiseLevel(level: number, salt: Buffer): void
+  raiseLevel(level: number, salt: Buffer, draft: number): void
 
   /** Serializes the in-memory state, at an entry boundary. load() restores it. */
   save(): Buffer

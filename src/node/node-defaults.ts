@@ -1,5 +1,5 @@
 /** Values derived from a node's settings: its low-water mark for disk space, and its hello message. */
-import { ENGINE_LEVEL } from '../engine/level.ts'
+import { draftOf, ENGINE_LEVEL } from '../engine/level.ts'
 import type { Member } from '../protocol/members.ts'
 import type { HelloInfo } from '../transport/types.ts'
 import type { NodeSettings } from './node-options.ts'
@@ -21,6 +21,7 @@ export function helloOf(self: Member, bootId: string, clusterId: string, setting
     httpAddress,
     peerAddress: self.peerAddress,
     engineLevel,
+    engineDraft: draftOf(engineLevel),
     wallMs: 0,
   }
 }

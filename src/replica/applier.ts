@@ -244,8 +244,8 @@ export class Applier {
   /** Returns false if this binary does not know the cluster version, because the node was downgraded meanwhile. */
   #applyLevel(entry: Entry): boolean {
     try {
-      const { level, salt } = decodeLevel(entryPayload(entry))
-      this.#options.engine.raiseLevel(level, salt)
+      const { level, salt, draft } = decodeLevel(entryPayload(entry))
+      this.#options.engine.raiseLevel(level, salt, draft)
     } catch (error) {
       return this.#refused(error)
     }

@@ -215,6 +215,21 @@ test('R7: nodes without a common protocol version refuse each other', () => {
   assert.deepEqual(outcome.acceptor, { kind: 'refuse', reason })
 })
 
+test('R7: nodes must have the same draft of the highest cluster version that both support', () => {
+  const refusal = (engineLevel: number, engineDraft: number) => {
+    const remote = decodeHello(encodeHello(hello('node2', { engineLevel, engineDraft }))) as Hello
+    return refusalOf(hello('node1', { engineLevel: 17, engineDraft: 2 }), remote, '') ?? 'accepted'
+  }
+  assert.equal(refusal(17, 2), 'accepted')
+  assert.equal(refusal(16, 0), 'accepted')
+  assert.match(
+    refusal(17, 3),
+    /^different drafts of cluster version 17: node1 has draft 2, node2 has draft 3; /,
+  )
+  assert.match(refusal(17, 0), /node2 has the final form/)
+  assert.match(refusal(18, 2), /node2 has the final form/)
+})
+
 test('R8: who is refused, and why', () => {
   const own = hello('node1', { clusterId: 'A' })
   const cases: [Partial<Hello> & { name: string }, string, string | null][] = [

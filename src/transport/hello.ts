@@ -5,6 +5,7 @@
  */
 import { assert } from '../lib/assert.ts'
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from '../lib/bytes.ts'
+import { draftText } from '../protocol/draft.ts'
 import { NODE_NAME } from '../protocol/members.ts'
 import type { HelloInfo, Lane } from './types.ts'
 
@@ -55,6 +56,7 @@ const Tag = {
   engineLevel: 13,
   peerAddress: 14,
   sentinelAddress: 15,
+  engineDraft: 16,
 } as const
 /** Binaries that predate cluster versions omit the field. */
 const DEFAULT_LEVEL = 1
@@ -90,6 +92,7 @@ export function encodeHello(hello: Hello): Buffer {
     field(Tag.hasSecret, Buffer.from([hello.hasSecret ? 1 : 0])),
     field(Tag.revision, u32(hello.revision)),
     field(Tag.engineLevel, u32(hello.engineLevel)),
+    ...(hello.engineDraft ? [field(Tag.engineDraft, u32(hello.engineDraft))] : []),
     ...(hello.sentinelAddress ? [field(Tag.sentinelAddress, Buffer.from(hello.sentinelAddress))] : []),
   ])
 }
@@ -131,6 +134,7 @@ export function decodeHello(bytes: Buffer): Hello | string {
     ...(fields.has(Tag.sentinelAddress) && { sentinelAddress: text(Tag.sentinelAddress) }),
     wallMs: wallMs?.length === 8 && readU32(wallMs, 4) < 2 ** 21 ? readU64(wallMs, 0) : 0,
     engineLevel: number(Tag.engineLevel) || DEFAULT_LEVEL,
+    ...(fields.has(Tag.engineDraft) && { engineDraft: number(Tag.engineDraft) }),
     features: number(Tag.features),
     revision: number(Tag.revision),
     lane: LANES[fields.get(Tag.lane)?.[0] ?? 0] ?? 'control',
@@ -185,7 +189,17 @@ export function refusalOf(own: Hello, remote: Hello, expectedName: string): stri
   if (own.hasSecret !== remote.hasSecret) {
     return own.hasSecret ? `${remote.name} has no cluster secret` : `${remote.name} requires a cluster secret`
   }
-  return null
+  return draftMismatch(own, remote)
+}
+
+/** R7: two nodes must agree on the highest cluster version that both support. All below a node's own are closed. */
+function draftMismatch(own: Hello, remote: Hello): string | null {
+  const level = Math.min(own.engineLevel, remote.engineLevel)
+  const draftAt = ({ engineLevel, engineDraft = 0 }: Hello): number =>
+    engineLevel === level ? engineDraft : 0
+  if (draftAt(own) === draftAt(remote)) return null
+  const both = [own, remote].map((hello) => `${hello.name} has ${draftText(draftAt(hello))}`).join(', ')
+  return `different drafts of cluster version ${level}: ${both}; run the same build of Kvorum on both`
 }
 
 function versions(hello: Hello): string {

@@ -56,6 +56,8 @@ export interface HelloInfo {
   readonly peerAddress?: string
   /** R7: the highest cluster version that its binary supports. */
   readonly engineLevel: number
+  /** Its binary's draft of that version; 0 or absent if the version is closed. */
+  readonly engineDraft?: number
   readonly wallMs: number
 }
 

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
+import { decodeMeta, encodeMeta } from '../../replica/durable/meta.ts'
 import type { BackupSource } from '../../storage/backup/types.ts'
+import { decodeManifest, encodeManifest } from '../../storage/lsm/manifest.ts'
 import { InMemoryBackup } from '../../testing/node-sim/in-memory-backup.ts'
 import { type Machine, SMALL_COLLECTIONS } from '../../testing/node-sim/machine.ts'
 import { restoreOn } from '../../testing/node-sim/restore-helpers.ts'
@@ -154,7 +156,7 @@ test('what ran out since the backup stays gone, and what has not goes on', () =>
   assert.equal(cluster.run(later, ['get', 'short']), '$-1\r\n')
 })
 
-test('a backup cannot lead out of the folder, and one of a later version is refused', () => {
+test('a backup cannot lead out of the folder, and one of a later version or another draft is refused', () => {
   const { cluster, source, backup } = saved()
   source.kill()
   const machine = emptyMachine(cluster, 'new')
@@ -164,6 +166,15 @@ test('a backup cannot lead out of the folder, and one of a later version is refu
   assert.throws(() => restoreOn(machine, backup, { nodes }), /it contains an invalid node name/)
   backup.head = { ...head, engineLevel: 99, version: '9.0' }
   assert.throws(() => restoreOn(machine, backup, { nodes }), /taken by Kvorum 9.0 at cluster version 99/)
+  const manifest = decodeManifest(backup.manifest)
+  const meta = decodeMeta(manifest.meta)
+  const engine = Buffer.from(meta.engine)
+  engine.writeUInt32LE(999, 8)
+  Object.assign(backup, {
+    head,
+    manifest: encodeManifest({ ...manifest, meta: encodeMeta({ ...meta, engine }) }),
+  })
+  assert.throws(() => restoreOn(machine, backup, { nodes }), /written at draft 999 of cluster version/)
   assert.deepEqual(machine.sim.disk.folders.paths(), [])
 })
 

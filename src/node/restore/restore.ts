@@ -114,6 +114,16 @@ export function restoreInto(options: RestoreOptions, done: Callback<RestoreResul
   })
 }
 
+/** R7: the error for a backup of another draft, before anything is copied. */
+function unreadableState({ manifest }: Pick<BackupSource, 'manifest'>): Error | null {
+  try {
+    summarizeState(decodeMeta(decodeManifest(manifest).meta).engine)
+    return null
+  } catch (error) {
+    return error as Error
+  }
+}
+
 /** A data directory that is being built. */
 interface TargetDirectory {
   readonly folder: string
@@ -208,7 +218,7 @@ class Restore {
 
   #refusal(): Error | null {
     const { engineLevel, version } = this.#options.backup.head
-    if (engineLevel <= ENGINE_LEVEL) return null
+    if (engineLevel <= ENGINE_LEVEL) return unreadableState(this.#options.backup)
     const what = `the backup was taken by Kvorum ${version} at cluster version ${engineLevel}`
     const known = `this binary supports cluster versions up to ${ENGINE_LEVEL}`
     return codedError('UNSUPPORTED', `${what}, but ${known}. Restore it with the Kvorum version that took it`)

@@ -4,8 +4,9 @@
  * binary, so it holds the version back, as does a pending configuration change.
  *
  * The payload of a `level` entry is a u32 level and 8 random bytes, which become the state's salt if this entry enables
- * collections. Older binaries read only the level.
+ * collections. From version 17 on, a u32 draft follows. The oldest binaries read only the level.
  */
+import { DRAFTS_LEVEL, draftOf } from '../../engine/level.ts'
 import { readU32, writeU32 } from '../../lib/bytes.ts'
 import type { PeerId } from '../../protocol/members.ts'
 import type { PeerInfo, Transport } from '../../transport/types.ts'
@@ -14,17 +15,20 @@ import type { Configuration } from '../members/configuration.ts'
 const INTERVAL_MS = 100
 const LEVEL_SIZE = 4
 export const SALT_SIZE = 8
+const DRAFT_AT = LEVEL_SIZE + SALT_SIZE
 
 export function encodeLevel(level: number, salt: Buffer): Buffer {
-  const out = Buffer.allocUnsafe(LEVEL_SIZE + SALT_SIZE)
+  const out = Buffer.allocUnsafe(DRAFT_AT + 4)
   writeU32(out, 0, level)
   salt.copy(out, LEVEL_SIZE)
-  return out
+  writeU32(out, DRAFT_AT, draftOf(level))
+  return level >= DRAFTS_LEVEL ? out : out.subarray(0, DRAFT_AT)
 }
 
 /** A binary without collections writes no salt, and proposes no version that needs one. */
-export function decodeLevel(payload: Buffer): { level: number; salt: Buffer } {
-  return { level: readU32(payload, 0), salt: payload.subarray(LEVEL_SIZE) }
+export function decodeLevel(payload: Buffer): { level: number; salt: Buffer; draft: number } {
+  const draft = payload.length > DRAFT_AT ? readU32(payload, DRAFT_AT) : 0
+  return { level: readU32(payload, 0), salt: payload.subarray(LEVEL_SIZE, DRAFT_AT), draft }
 }
 
 /** The highest cluster version that a peer's binary supports; null while it is not connected. */
