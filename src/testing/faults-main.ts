@@ -8,7 +8,7 @@ import { withCluster } from './processes/cluster.ts'
 import { hasNamespaces } from './processes/network-namespaces.ts'
 import { machineInfo } from './processes/statistics.ts'
 import { findRedisServer } from './redis-server.ts'
-import { RELEASED } from './released/released-build.ts'
+import { EARLY_RELEASE, LATEST_RELEASE } from './released/released-build.ts'
 import { backupDrill } from './scenarios/backup.ts'
 import { basics, hasRedisTools } from './scenarios/basics.ts'
 import { catchUp } from './scenarios/catch-up.ts'
@@ -84,9 +84,15 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   leaving: ({ rounds }) => leaving({ rounds, pipeline: 1_000, connections: 16 }),
   watches: ({ rounds }) => withCluster({}, (cluster) => watches(cluster, { rounds, writesPerRound: 1_000 })),
   connections: () => connections({ idle: 10_000, deaf: 10, slow: 10 }),
-  upgrade: async ({ clients }) =>
-    (await upgrade({ clients, writes: 10_000, commands: 500 })) ??
-    `the released program is built from the history, which does not have ${RELEASED.commit} here`,
+  upgrade: async ({ clients }) => {
+    const reports = []
+    for (const release of [LATEST_RELEASE, EARLY_RELEASE])
+      reports.push(
+        (await upgrade(release, { clients, writes: 10_000, commands: 500, rollsBack: true })) ??
+          `the released program is built from the history, which does not have ${release.commit} here`,
+      )
+    return reports
+  },
   expiry: () => expiry({ keys: 100_000, keysPerSecond: 20_000, seconds: 10 }),
   differential: async ({ rounds }) => {
     const redis = findRedisServer('7.4')

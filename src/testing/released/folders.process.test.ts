@@ -23,7 +23,7 @@ import { FAR_MS, lastWriteMs, plain, withoutFooters } from './contents.ts'
 import { LAST_STORED_LEVEL, readFixture, unpack } from './fixtures.ts'
 import { useFunctions } from './functions.ts'
 import { leasedKeys, leasesOf, renewAndRevoke } from './leases.ts'
-import { RELEASED } from './released-build.ts'
+import { EARLY_RELEASE } from './released-build.ts'
 import { useSlotsAndLocks } from './slots-and-locks.ts'
 import { hasExport, useTopicsAndFiles } from './topics-and-files.ts'
 import { useTransactions } from './transactions.ts'
@@ -59,7 +59,7 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
   })
 
   // The clock has had two stored formats. The current one is used from WALL_TIME_LEVEL on.
-  if (level !== FIRST_LEVEL && level !== RELEASED.engineLevel) continue
+  if (level !== FIRST_LEVEL && level !== EARLY_RELEASE.engineLevel) continue
   test(`R12: what is written to one of engine level ${level} at once, days later, has the day's date`, async () => {
     await withDirectory(level, 5 * DAY_MS, async (node, aheadMs) => {
       const path = '/v1/kv/new'

@@ -1,5 +1,5 @@
 /**
- * The released binary, built from this repository's history, for mixed-version clusters. It is unavailable without the
+ * Released binaries, built from this repository's history, for mixed-version clusters. They are unavailable without the
  * history, as in an unpacked archive or a shallow clone.
  */
 import { existsSync } from 'node:fs'
@@ -8,34 +8,47 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runExecutable, runOrThrow } from '../processes/executables.ts'
 
-export const RELEASED: { readonly commit: string; readonly engineLevel: number } = {
-  commit: 'a04a0808',
+export interface Release {
+  readonly commit: string
   /** The highest cluster version that it supports (engine/level.ts). */
-  engineLevel: 9,
+  readonly engineLevel: number
 }
+
+/** It predates the cost meter, the PostgreSQL port and the client's current protocol. */
+export const EARLY_RELEASE: Release = { commit: 'a04a0808', engineLevel: 9 }
+export const LATEST_RELEASE: Release = { commit: 'ea56e8ac', engineLevel: 16 }
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 /** What its build needs. Its linter configuration is left out, because it must not be nested below ours. */
 const PARTS = ['src', 'scripts', 'package.json', 'tsconfig.json']
 
 /** Builds it once and returns its node-main.js for NodeProcess.entry, or null if the commit is not in the history. */
-export async function releasedEntry(): Promise<string | null> {
-  const folder = join(ROOT, '.tmp', `released-${RELEASED.commit}`)
+export async function releasedEntry({ commit }: Release = EARLY_RELEASE): Promise<string | null> {
+  const folder = join(ROOT, '.tmp', `released-${commit}`)
   const entry = join(folder, 'dist', 'testing', 'processes', 'node-main.js')
   if (existsSync(entry)) return entry
   const git = ['-C', ROOT]
-  const known = await runExecutable('git', [...git, 'cat-file', '-e', `${RELEASED.commit}^{commit}`])
+  const known = await runExecutable('git', [...git, 'cat-file', '-e', `${commit}^{commit}`])
   if (known.status !== 0) return null
   // Several test processes may build it at the same time.
   const staging = `${folder}.${process.pid}`
   await rm(staging, { recursive: true, force: true })
   await mkdir(staging, { recursive: true })
   const archive = join(staging, 'source.tar')
-  await runOrThrow('git', [...git, 'archive', '--output', archive, RELEASED.commit, ...PARTS])
+  await runOrThrow('git', [...git, 'archive', '--output', archive, commit, ...PARTS])
   await runOrThrow('tar', ['-x', '-f', archive, '-C', staging])
   await symlink(join(ROOT, 'node_modules'), join(staging, 'node_modules'))
   const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
-  await runOrThrow(process.execPath, [compiler, '--pretty', 'false', '--noCheck', '--project', staging])
+  await runOrThrow(process.execPath, [
+    compiler,
+    '--pretty',
+    'false',
+    '--noCheck',
+    '--noEmit',
+    'false',
+    '--project',
+    staging,
+  ])
   await runOrThrow(process.execPath, [join(staging, 'scripts', 'bundle.mjs')])
   await rename(staging, folder).catch(async (error) => {
     if (!existsSync(entry)) throw error

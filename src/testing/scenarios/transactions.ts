@@ -4,7 +4,7 @@ import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { freePorts } from '../free-ports.ts'
 import { answerText, WireClient } from '../postgres/wire-client.ts'
-import { type TestCluster, withCluster } from '../processes/cluster.ts'
+import { type ClusterOptions, type TestCluster, withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { pause, until } from '../processes/wait.ts'
 
@@ -17,7 +17,7 @@ export interface PostgresCluster {
   connect(node: NodeProcess): Promise<Client>
 }
 
-/** The connection was closed without an answer. */
+/** The connection was closed, without an answer or with a fatal error. */
 class Disconnected extends Error {}
 
 class Client {
@@ -35,8 +35,7 @@ class Client {
   /** Throws unless the statement succeeds. */
   async run(text: string): Promise<string> {
     const answer = await this.#wire.query(text)
-    if ('error' in answer && answer.error.S === undefined)
-      throw new Disconnected(`${text}: ${answer.error.M}`)
+    if ('error' in answer && answer.error.S !== 'ERROR') throw new Disconnected(`${text}: ${answer.error.M}`)
     if ('error' in answer) assert.fail(`${text}: ${answer.error.C} ${answer.error.M}`)
     return answerText(answer)
   }
@@ -46,25 +45,28 @@ class Client {
   }
 }
 
-export async function withPostgresCluster(use: (cluster: PostgresCluster) => Promise<void>): Promise<void> {
+export async function withPostgresCluster<T>(
+  use: (cluster: PostgresCluster) => Promise<T>,
+  options: ClusterOptions = {},
+): Promise<T> {
   const firstPort = await freePorts(3)
   const nodeFlags = [0, 1, 2].map((at) => ({ 'postgres-port': firstPort + at }))
   const clients: Client[] = []
-  await withCluster({ nodeFlags }, async (nodes) => {
+  return withCluster({ ...options, nodeFlags }, async (nodes) => {
     const connect = async (node: NodeProcess): Promise<Client> => {
       const to = { host: '127.0.0.1', port: firstPort + nodes.nodes.indexOf(node), noDelay: true }
       clients.push(new Client(await WireClient.open(to, { user: 'root', database: 'kvorum' })))
       return clients.at(-1) as Client
     }
     try {
-      await use({ nodes, connect })
+      return await use({ nodes, connect })
     } finally {
       for (const client of clients) client.close()
     }
   })
 }
 
-/** Clients on all nodes that repeat a transaction. Any error fails them, unless their own node was killed. */
+/** Clients on all nodes that repeat a transaction. Any error fails them, unless their own node was stopped. */
 class Load {
   /** The number of transactions that have ended at each node. */
   readonly #finished = new Map<NodeProcess, number>()
@@ -88,12 +90,24 @@ class Load {
     const { nodes } = this.#cluster
     await this.#progress(nodes.running)
     const leader = await nodes.leader()
-    this.#kills.set(leader, (this.#kills.get(leader) ?? 0) + 1)
+    this.#noteStop(leader)
     await leader.kill()
     await nodes.leader(nodes.running, leader)
     // The restart closes the node's session, which frees its clients' locks before their lease expires.
     leader.start()
     await nodes.ready()
+  }
+
+  /** Runs `restart`, which stops the node and starts it again, and waits until every node makes progress. */
+  async through(node: NodeProcess, restart: () => Promise<void>): Promise<void> {
+    await this.#progress(this.#cluster.nodes.running)
+    this.#noteStop(node)
+    await restart()
+    await this.#progress(this.#cluster.nodes.running)
+  }
+
+  #noteStop(node: NodeProcess): void {
+    this.#kills.set(node, (this.#kills.get(node) ?? 0) + 1)
   }
 
   async stop(): Promise<void> {
@@ -129,11 +143,21 @@ class Load {
   }
 }
 
-/** The new balances are computed by the clients, so only the locks prevent lost updates. Returns a summary. */
-export async function transfersThroughFailovers(
+export function transfersThroughFailovers(
   cluster: PostgresCluster,
   clients: number,
   kills: number,
+): Promise<string> {
+  return transfersDuring(cluster, clients, async (load) => {
+    for (let kill = 0; kill < kills; kill++) await load.killLeader()
+  })
+}
+
+/** The new balances are computed by the clients, so only the locks prevent lost updates. Returns a summary. */
+export async function transfersDuring(
+  cluster: PostgresCluster,
+  clients: number,
+  faults: (load: Load) => Promise<void>,
 ): Promise<string> {
   const setUp = await cluster.connect(cluster.nodes.node(0))
   await setUp.run('CREATE TABLE accounts (id int PRIMARY KEY, balance int NOT NULL)')
@@ -159,7 +183,7 @@ export async function transfersThroughFailovers(
     committed.push(id)
   })
   try {
-    for (let kill = 0; kill < kills; kill++) await load.killLeader()
+    await faults(load)
   } finally {
     await load.stop()
   }

@@ -1,8 +1,7 @@
 /**
- * Rolling upgrade scenario: a cluster of the released binary is upgraded to this build node by node, under load. Two
- * nodes are upgraded and rolled back, then all three are upgraded. Meanwhile clients send every command that this build
- * knows to nodes of both versions. Anything that an older node does not support must be refused before it reaches that
- * node, and all nodes must hold the same data.
+ * Rolling upgrade scenario: a cluster of a released binary is upgraded to this build node by node, under load.
+ * Meanwhile clients send every command that this build knows to nodes of both versions. Anything that an older node
+ * does not support must be refused before it reaches that node, and all nodes must hold the same data.
  */
 import assert from 'node:assert/strict'
 import type { Connection } from '../../client/connection.ts'
@@ -21,7 +20,9 @@ import { ENTRY, type NodeProcess } from '../processes/node-process.ts'
 import { SqlLoad } from '../processes/sql-load.ts'
 import { until } from '../processes/wait.ts'
 import { type KeyWriter, writeAll } from '../processes/writer.ts'
-import { RELEASED, releasedEntry } from '../released/released-build.ts'
+import { type Release, releasedEntry } from '../released/released-build.ts'
+import { type AroundRestart, withOpenTransactions } from './open-transactions.ts'
+import { withPostgresCluster } from './transactions.ts'
 
 export interface UpgradeOptions {
   readonly clients: number
@@ -29,6 +30,8 @@ export interface UpgradeOptions {
   readonly writes: number
   /** Random commands between two steps. */
   readonly commands: number
+  /** Two nodes are first upgraded and rolled back. */
+  readonly rollsBack: boolean
 }
 
 export interface UpgradeReport extends UpgradeOptions {
@@ -51,47 +54,60 @@ const FAR_REACHING = /^(flushall|swapdb)$/i
 const UPGRADING = /^TRYAGAIN a node of the cluster .* was not applied/
 
 /** Returns null if the released binary is unavailable. */
-export async function upgrade(options: UpgradeOptions): Promise<UpgradeReport | null> {
-  const released = await releasedEntry()
-  if (released === null) return null
-  return withCluster({ flags: NO_REFUSALS, entry: released }, async (cluster) => {
-    const [n1, n2, n3] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess]
-    const data = await writeAll(n1, { prefix: 'before', count: options.writes, valueBytes: VALUE_BYTES })
-    const load = await CounterLoad.start(cluster.nodes, options.clients)
-    const tables = await SqlLoad.start(cluster.nodes, options.clients)
-    const traffic = new Traffic(cluster, options.commands)
-    const steps: readonly [NodeProcess, string][] = [
-      [n1, ENTRY],
-      [n2, ENTRY],
-      [n2, released],
-      [n1, released],
-      [n1, ENTRY],
-      [n2, ENTRY],
-      [n3, ENTRY],
-    ]
-    for (const [node, entry] of steps) {
-      await switchBinary(node, entry)
-      const isMixed = cluster.nodes.some((one) => one.entry !== ENTRY)
-      load.mark()
-      await load.answers(cluster.nodes, ANSWERS)
-      if (!isMixed) await waitForClusterVersion(cluster)
-      await traffic.run(isMixed)
-      for (const one of cluster.nodes) assert.ok(one.isRunning, `${one.name} ended`)
-    }
-    await Promise.all([load.stop(), tables.stop()])
-    await verify(cluster, load, data)
-    await tables.verify(cluster.nodes)
-    const { refused } = traffic
-    const from = RELEASED.commit
-    return {
-      ...options,
-      from,
-      steps: steps.length,
-      acknowledged: load.acknowledged,
-      sqlAcknowledged: tables.acknowledged,
-      refused,
-    }
-  })
+export async function upgrade(release: Release, options: UpgradeOptions): Promise<UpgradeReport | null> {
+  const entry = await releasedEntry(release)
+  if (entry === null) return null
+  const settings = { flags: NO_REFUSALS, entry }
+  if (release.engineLevel < TRANSACTIONS_LEVEL)
+    return withCluster(settings, (cluster) =>
+      upgradeNodes(cluster, release, options, (_node, restart) => restart()),
+    )
+  return withPostgresCluster(
+    (cluster) =>
+      withOpenTransactions(cluster, options.clients, (around) =>
+        upgradeNodes(cluster.nodes, release, options, around),
+      ),
+    settings,
+  )
+}
+
+async function upgradeNodes(
+  cluster: TestCluster,
+  release: Release,
+  options: UpgradeOptions,
+  around: AroundRestart,
+): Promise<UpgradeReport> {
+  const [n1, n2, n3] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess]
+  const data = await writeAll(n1, { prefix: 'before', count: options.writes, valueBytes: VALUE_BYTES })
+  const load = await CounterLoad.start(cluster.nodes, options.clients)
+  const tables = await SqlLoad.start(cluster.nodes, options.clients)
+  const traffic = new Traffic(cluster, release, options.commands)
+  const released = n1.entry
+  const steps = options.rollsBack ? [n1, n2, n2, n1, n1, n2, n3] : [n1, n2, n3]
+  for (const node of steps) {
+    const isMixed = node !== n3
+    await around(node, async () => {
+      await switchBinary(node, node.entry === ENTRY ? released : ENTRY)
+      if (!isMixed && release.engineLevel < ENGINE_LEVEL) await waitForClusterVersion(cluster)
+    })
+    load.mark()
+    await load.answers(cluster.nodes, ANSWERS)
+    await traffic.run(isMixed)
+    for (const one of cluster.nodes) assert.ok(one.isRunning, `${one.name} ended`)
+  }
+  await Promise.all([load.stop(), tables.stop()])
+  await verify(cluster, load, data)
+  await tables.verify(cluster.nodes)
+  const { refused } = traffic
+  const from = release.commit
+  return {
+    ...options,
+    from,
+    steps: steps.length,
+    acknowledged: load.acknowledged,
+    sqlAcknowledged: tables.acknowledged,
+    refused,
+  }
 }
 
 /** Follows the procedure in docs/operations/upgrade.md. */
@@ -104,7 +120,6 @@ async function switchBinary(node: NodeProcess, entry: string): Promise<void> {
 
 /** Once the last older node is gone, every node must reach this build's cluster version. */
 async function waitForClusterVersion(cluster: TestCluster): Promise<void> {
-  if (ENGINE_LEVEL === RELEASED.engineLevel) return
   await until(`engine level ${ENGINE_LEVEL} at every node`, () =>
     cluster.nodes.every((node) => node.output.includes(`"engineLevel":${ENGINE_LEVEL},`)),
   )
@@ -116,17 +131,20 @@ async function verify(cluster: TestCluster, load: CounterLoad, data: KeyWriter):
   for (const node of cluster.nodes) {
     await data.verify(node)
     await load.verify(node, () => 0)
+    assert.deepEqual(await rowsOf(node, 'CHECK DATABASE'), [])
   }
 }
 
 /** Sends commands of every kind through all nodes, then compares the nodes' data. */
 class Traffic {
   readonly #cluster: TestCluster
+  readonly #release: Release
   readonly #commands: number
   #seed = 1
   refused = 0
 
-  constructor(cluster: TestCluster, commands: number) {
+  constructor(cluster: TestCluster, release: Release, commands: number) {
+    this.#release = release
     this.#cluster = cluster
     this.#commands = commands
   }
@@ -182,7 +200,7 @@ class Traffic {
     ]
     for (const sql of requests) {
       const { error } = await askSql(node, sql, { dialect: 'postgres' })
-      const isAllowed = !isMixed || RELEASED.engineLevel >= TRANSACTIONS_LEVEL
+      const isAllowed = !isMixed || this.#release.engineLevel >= TRANSACTIONS_LEVEL
       assert.equal(error === null, isAllowed, `${sql} at ${node.name}: ${error?.message}`)
     }
   }

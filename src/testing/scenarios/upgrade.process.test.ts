@@ -1,0 +1,11 @@
+/** A short rolling upgrade from the latest release. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { LATEST_RELEASE } from '../released/released-build.ts'
+import { upgrade } from './upgrade.ts'
+
+test('R7: the latest release is upgraded node by node, under load and with open transactions', async (t) => {
+  const report = await upgrade(LATEST_RELEASE, { clients: 3, writes: 100, commands: 30, rollsBack: false })
+  if (report === null) return t.skip('the released commit is not in the history')
+  assert.ok(report.acknowledged > 0 && report.sqlAcknowledged > 0)
+})
