@@ -108,3 +108,5 @@ export const PASSWORD_HASHES_LEVEL = 15
 export const COMPILE_DEPTH_LEVEL = 15
 /** The ends and tree nodes of streams are four times as large as those of other collections. */
 export const STREAM_NODES_LEVEL = 15
+/** Drawing from a sequence conflicts with the lock of a transaction that alters it. */
+export const SEQUENCE_LOCKS_LEVEL = 17

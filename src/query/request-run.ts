@@ -73,6 +73,7 @@ import {
   RequestTransaction,
   type TransactionRequest,
 } from './transactions/request-transaction.ts'
+import { catchesUp } from './transactions/unbuilt-indexes.ts'
 
 /** A statement that has to be planned this often is racing with a loop of schema changes. */
 const PLANS_MAX = 32
@@ -378,7 +379,9 @@ export class RequestRun {
       if (run === undefined) {
         throw new SqlFailure('NOT_SUPPORTED', [kind.toUpperCase(), ''], statement.at)
       }
-      run(this.#call(effective, parsed), (outcome) => {
+      const call = this.#call(effective, parsed)
+      if (describe === null && catchesUp(call, done)) return
+      run(call, (outcome) => {
         if (outcome.kind !== 'result') return done(outcome)
         const results = { kind: 'results', results: [outcome.result] } as const
         if (!READS.has(kind) || this.#scope.describe !== null) return done(results)

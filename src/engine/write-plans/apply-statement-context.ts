@@ -27,7 +27,7 @@ export class ApplyStatementContext implements StatementContext {
     this.meter = context.meter
     this.nowMicros = (nowMs === 0 ? context.wallTime.toWall(context.stampMs) : nowMs) * 1000
     this.user = user
-    this.sequences = new WritePlanSequences(context.tables)
+    this.sequences = new WritePlanSequences(context)
   }
 
   snowflakeId(): Integer {

@@ -13,10 +13,11 @@ import {
 } from '../../sql/schema/sequence-counter.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import type { Integer } from '../../sql/types/value.ts'
-import { decodeDraws, encodeDrawReply } from '../../sql/write-plan/draw-request.ts'
+import { changesCounter, decodeDraws, encodeDrawReply } from '../../sql/write-plan/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-plan/outcome.ts'
 import type { CommandContext } from '../context.ts'
-import type { Tables } from '../tables/tables.ts'
+import { SEQUENCE_LOCKS_LEVEL } from '../level.ts'
+import { objectLock } from '../locks/lock-request.ts'
 
 /** Meter charges. */
 const SEQUENCE_COST = 5_000
@@ -24,15 +25,16 @@ const VALUE_COST = 150
 
 /** A plan that fails is rolled back with its counters, so it draws nothing. */
 export class WritePlanSequences implements SequenceAccess {
-  readonly #tables: Tables
+  readonly #context: CommandContext
   readonly drawn = new Map<number, Integer>()
 
-  constructor(tables: Tables) {
-    this.#tables = tables
+  constructor(context: CommandContext) {
+    this.#context = context
   }
 
   next(oid: number): Integer {
-    const { catalogue, sequences } = this.#tables
+    const { catalogue, sequences } = this.#context.tables
+    if (!this.drawn.has(oid)) requireLock(this.#context, oid)
     const sequence = sequenceOf(catalogue, oid)
     const counter = advanced(sequence, sequences.counterOf(sequence))
     if (counter === null) throw exhausted(sequence)
@@ -47,6 +49,7 @@ export class WritePlanSequences implements SequenceAccess {
 export function drawValues(context: CommandContext, [request, drafted]: readonly Buffer[]): Buffer {
   const { catalogue, sequences } = context.tables
   const draws = decodeDraws(request as Buffer)
+  for (const { oid } of draws.filter(changesCounter)) requireLock(context, oid)
   const definitions: SequenceDefinition[] = []
   for (const { oid, definition, count } of draws) {
     context.meter.charge(SEQUENCE_COST + VALUE_COST * count)
@@ -61,10 +64,15 @@ export function drawValues(context: CommandContext, [request, drafted]: readonly
     ({ expected }, at) => expected === null || isSameCounter(expected, counters[at]),
   )
   for (const [at, { replacement, count }] of isApplied ? draws.entries() : []) {
-    if (replacement === null && count === 0) continue
+    if (!changesCounter({ replacement, count })) continue
     const sequence = definitions[at] as SequenceDefinition
     sequences.put(sequence, afterDraw(sequence, sequences.counterOf(sequence), { replacement, count }))
     context.touch()
   }
   return encodeDrawReply({ isApplied, counters })
+}
+
+/** P14: a transaction that has altered the sequence counts at its gateway node, and its commit replaces the counter. */
+function requireLock({ locks, engineLevel }: CommandContext, oid: number): void {
+  if (locks.isChecking && engineLevel >= SEQUENCE_LOCKS_LEVEL) locks.require(objectLock(oid, 'shared'))
 }

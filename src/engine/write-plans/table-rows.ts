@@ -396,7 +396,9 @@ export class TableRows {
     for (const entry of left) {
       this.#budget.takeBytes(entry.key.length)
       if (entry.holder !== null) this.lockRecord(entry.key, 'update')
-      if (isShared(entry) && !isHeld(rows, entry)) continue
+      // A write set also needs the tombstone of a missing entry, which the backfill may store before the commit.
+      const isOwn = !isShared(entry) || isHeld(rows, entry)
+      if (!isOwn && (replicated !== null || rows.get(entry.key) !== null)) continue
       rows.putIndex(entry.key, null)
     }
     replicated?.rows.putIndex(this.keyspace.change(seqOf(before.bytes)), null)

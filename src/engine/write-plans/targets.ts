@@ -68,9 +68,11 @@ export class WritePlanTables {
   open(id: number, version: number): TableRows {
     const known = this.#rows.get(id)
     if (known?.shape.table.version === version) return known
-    const { tables } = this.#context
+    const { tables, snapshot } = this.#context
     const table = tables.catalogue.tableById(id)
-    if (table === null || table.version !== version) throw new CommandAborted(PLAN_AGAIN)
+    if (table === null || (table.version !== version && !snapshot?.suits(version, table)))
+      throw new CommandAborted(PLAN_AGAIN)
+    if (known?.shape.table === table) return known
     if (isOwned(table)) checkOwner(this.#context, this.#owner)
     this.#context.meter.charge(COST.tableColumn * table.columns.length)
     const rows = new TableRows(

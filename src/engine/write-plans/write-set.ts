@@ -5,7 +5,7 @@
 
 import type { ByteString } from '../../lib/bytes.ts'
 import { type MapEntry, PersistentMap } from '../../lib/persistent-map.ts'
-import { kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
+import { indexAt, kindAt, kinds, tableAt } from '../../sql/rows/storage-keys.ts'
 
 export interface WrittenRecord {
   /** Null if it is deleted. */
@@ -121,6 +121,19 @@ export class WriteSet {
       tables.set(tableAt(key), counted(writes, writes.records.with(key, record), key, record, 1))
     }
     return new WriteSet(tables, supersededBytes)
+  }
+
+  /** Forgets the entries and tombstones of one index. */
+  withoutIndex(table: number, index: number): WriteSet {
+    let writes = this.writesOf(table)
+    const all = [...writes.records.range()]
+    if (all.every(({ key }) => indexAt(key) !== index)) return this
+    let { records } = NO_WRITES
+    for (const { key, value } of all) {
+      if (indexAt(key) === index) writes = counted(writes, records, key, value, -1)
+      else records = records.with(key, value)
+    }
+    return this.withWrites(table, { ...writes, records })
   }
 
   /** Replaces all changes of a table. `writes` is null if the transaction drops, truncates or rewrites it. */

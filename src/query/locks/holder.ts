@@ -174,7 +174,7 @@ export class Holder implements RegisteredHolder {
     })
   }
 
-  /** Sends a write that a transaction makes before its commit. Its locks must cover the write. */
+  /** Sends a write that a transaction makes before its commit. It also keeps the locks that it has waited for. */
   writeKeepingLocks(call: LockCaller, command: Command, done: HeldWriteDone): void {
     this.#enqueue(done, (finish) => this.#write(call, command, finish, true))
   }
@@ -406,7 +406,7 @@ export class Holder implements RegisteredHolder {
           : onResult(ACCOUNT_CHANGED),
       (result) => {
         const conflicts = readConflicts(result.reply)
-        if (conflicts !== null) return this.#resolve(call, command, conflicts, done)
+        if (conflicts !== null) return this.#resolve(call, command, conflicts, done, keepsLocks)
         if (result.reply.equals(HOLDER_ENDED)) {
           call.control.isWriting = false
           this.lose()
@@ -419,16 +419,22 @@ export class Holder implements RegisteredHolder {
   }
 
   /** P14: locks the names that a write has met, and sends it again. It can be canceled meanwhile. */
-  #resolve(call: LockCaller, command: Command, conflicts: readonly LockRequest[], done: HeldWriteDone): void {
+  #resolve(
+    call: LockCaller,
+    command: Command,
+    conflicts: readonly LockRequest[],
+    done: HeldWriteDone,
+    keepsLocks = false,
+  ): void {
     const { control } = call
     const { isWriting } = control
     control.isWriting = false
-    if (this.#number === 0) this.#isOnlyForWrite = true
+    if (this.#number === 0) this.#isOnlyForWrite = !keepsLocks
     const resend = (): void => {
       const interruption = this.#interruption(call)
       if (interruption !== null) return done(interruption)
       control.isWriting = isWriting
-      this.#write(call, command, done)
+      this.#write(call, command, done, keepsLocks)
     }
     // The statement keeps the values that the command was encoded from.
     const commandBytes = command.args.reduce((sum, arg) => sum + 2 * arg.length, 0)

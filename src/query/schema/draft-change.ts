@@ -4,10 +4,12 @@
  */
 
 import type { StatementError } from '../../api/sql.ts'
+import { SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { locksOfSchemaChange } from '../../engine/locks/schema-locks.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { columnOf } from '../../sql/rows/layout.ts'
 import { emptied } from '../../sql/schema/create-table.ts'
 import {
   type Catalogue,
@@ -15,12 +17,15 @@ import {
   keysOf,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
+import { tablesUsing } from '../../sql/schema/dependencies.ts'
 import { committed, isUnvalidated, unvalidatedOf } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, TableReplacement } from '../../sql/schema/schema-change.ts'
 import { type IdBlock, SchemaDraft } from '../../sql/schema/schema-draft.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
 import { errorOf } from '../effect.ts'
-import type { FailedOutcome, QueryHost } from '../host.ts'
+import { type FailedOutcome, failed, type QueryHost } from '../host.ts'
+import { isDeferredIn } from '../transactions/constraint-modes.ts'
+import { checkDeferred } from '../transactions/deferred-checks.ts'
 import { holderOf } from '../transactions/holder.ts'
 import type { TransactionCall } from '../transactions/in-transaction.ts'
 import { makeRoom, mayBeLarge } from '../transactions/private-tables.ts'
@@ -57,7 +62,7 @@ export function draftChange(
   const tables = planned.tables.map((table) =>
     finished(table, applied.rowsOf(table.id) > 0 || state.writeSet.isPrivate(table.id)),
   )
-  const change = { ...planned, tables }
+  const change = { ...planned, tables, objects: transaction.schema.withOwnCounters(planned.objects ?? []) }
   const holder = holderOf(host, call.session)
   const end: DraftDone = (outcome) => {
     if (outcome !== null) transaction.restore(state)
@@ -74,24 +79,31 @@ export function draftChange(
     const draft = state.draft.with(applied.catalogue, change, note, Math.floor(host.group.logTimeMs()))
     if (!(draft instanceof SchemaDraft))
       return () => transaction.schema.nextBlock(draft, call.options, useBlock)
-    const locks = locksOf(call.catalogue, change, draft.over(applied.catalogue))
+    const locks = locksOf(call, change, draft.over(applied.catalogue))
     const missing = locks.filter((lock) => !holder.holds(lock))
     if (missing.length > 0) return () => holder.lock(call, missing, 'wait', again)
-    const steps = adopt(run, planned, draft)
-    return () => inSequence([...steps, makeRoom(run)])(end)
+    const applyDraft = (): (() => void) => {
+      const steps = adopt(run, planned, draft)
+      return () => inSequence([...steps, makeRoom(run)])(end)
+    }
+    const settle = settleKeys(run, change)
+    return () => settle((failure) => (failure === null ? perform(applyDraft) : end(failure)))
   }
   const useBlock = (block: IdBlock | StatementError): void => {
     if ('kind' in block) return again(block)
     transaction.restore({ ...state, draft: state.draft.withBlock(applied.catalogue, block) })
     again(null)
   }
-  let next: () => void
-  try {
-    next = nextStep()
-  } catch (error) {
-    next = () => end({ kind: 'error', error: errorOf(host, error) })
+  const perform = (prepare: () => () => void): void => {
+    let next: () => void
+    try {
+      next = prepare()
+    } catch (error) {
+      next = () => end({ kind: 'error', error: errorOf(host, error) })
+    }
+    next()
   }
-  next()
+  perform(nextStep)
 }
 
 /**
@@ -106,12 +118,65 @@ function finished(replacement: TableReplacement, hasStoredRows: boolean): TableR
   return { ...replacement, isEmptied, after: isEmptied ? emptied(ready) : ready }
 }
 
-/** A new table is locked too, which spares the locks of its rows. */
-function locksOf(before: Catalogue, change: SchemaChange, schema: Catalogue): readonly LockRequest[] {
+/**
+ * A new table is locked too, which spares the locks of its rows. So are the tables that reference a rewritten one,
+ * whose keys must not be validated against the old rows meanwhile.
+ */
+function locksOf(
+  { catalogue, environment }: TransactionCall,
+  change: PlannedChange,
+  schema: Catalogue,
+): readonly LockRequest[] {
   const created = change.tables.flatMap(({ id, after }) =>
     id === 0 && after !== null ? must(schema.table(after.namespace, after.name)?.oid, 'OID of a table') : [],
   )
-  return [...locksOfSchemaChange(before, change), ...created.map((oid) => objectLock(oid, 'exclusive'))]
+  // Until replicas check the locks of sequences, only that of its table stops a write plan from drawing a default.
+  const drawing = (environment.clusterVersion < SEQUENCE_LOCKS_LEVEL ? (change.objects ?? []) : [])
+    .filter(({ after }) => after?.kind === 'sequence')
+    .flatMap(({ oid }) => tablesUsing(catalogue, oid).flatMap((table) => table.oid ?? []))
+  const children = catalogue.tablesReferencing(change.rewrite?.table.oid ?? 0)
+  return [
+    ...[...new Set(drawing)].map((oid) => objectLock(oid, 'exclusive')),
+    ...locksOfSchemaChange(catalogue, change),
+    ...created.map((oid) => objectLock(oid, 'exclusive')),
+    ...children.map(({ oid = 0 }) => objectLock(oid, 'shared')),
+  ]
+}
+
+/**
+ * P12: runs the deferred checks that the commit would miss after the change. It assumes that immediate keys have been
+ * checked, and does not know which rows a parent had lost under an earlier id.
+ */
+function settleKeys(run: DdlRun, { tables, rewrite }: PlannedChange): DdlStep {
+  const { catalogue, transaction } = run.call
+  const { constraints, writeSet } = transaction.state
+  const changes = new Map(tables.map((change) => [change.id, change]))
+  const remainingKeys = (table: TableDefinition): readonly ForeignKeyDefinition[] => {
+    const { after = table, isEmptied = false } = changes.get(table.id) ?? {}
+    return after === null || (isEmptied && table !== rewrite?.table) ? [] : keysOf(after)
+  }
+  const isDeferred = (key: ForeignKeyDefinition): boolean => isDeferredIn(constraints, key)
+  const due = new Set<number | undefined>()
+  for (const { id, isEmptied } of tables) {
+    const table = catalogue.tableById(id)
+    if (table === null) continue
+    const deferred = new Set(
+      keysOf(table)
+        .filter(isDeferred)
+        .map(({ oid }) => oid),
+    )
+    for (const key of remainingKeys(table)) if (deferred.has(key.oid) && !isDeferred(key)) due.add(key.oid)
+    const children = isEmptied && writeSet.has(id) ? catalogue.tablesReferencing(table.oid ?? 0) : []
+    for (const key of children.flatMap(remainingKeys))
+      if (key.parent === table.oid && isDeferred(key)) due.add(key.oid)
+  }
+  const check = due.size === 0 ? inSequence([]) : checkDeferred(run, ({ oid }) => due.has(oid))
+  return (done) =>
+    check((outcome) => {
+      const failure = outcome?.error.kind === 'sql' ? outcome.error.failure : null
+      const isViolation = failure?.form.state === '23503'
+      done(isViolation ? failed(new SqlFailure('DEFERRED_CHECK_FAILS', [failure.message])) : outcome)
+    })
 }
 
 /** Makes `draft` the transaction's, and returns what remains to be done to the rows. Throws SqlFailure. */
@@ -131,6 +196,9 @@ function adopt(run: DdlRun, planned: PlannedChange, draft: SchemaDraft): readonl
     const isWritten = writeSet.has(id)
     if (table?.id !== id) writeSet = writeSet.withWrites(id, null)
     if (table === null || after === null) continue
+    // A job may have removed an index with the same id since the transaction wrote to it.
+    for (const index of after.indexes)
+      if (before?.indexes.every((old) => old.id !== index.id)) writeSet = writeSet.withoutIndex(id, index.id)
     const own = rewrite?.table === before ? rewrite : undefined
     // Q20: under a new id, the commit would take all rows for inserts, and would not know of the deleted ones.
     if (table.id !== id && (isWritten || own?.effects.isRewritten)) {
@@ -149,22 +217,18 @@ function adopt(run: DdlRun, planned: PlannedChange, draft: SchemaDraft): readonl
     if (own?.effects.isRewritten) steps.push(rewriteRows(run, own, table))
     else if (!isEmptied && !isEmpty) steps.push(...validationSteps(run, after, table))
     const isConverted = (columns: readonly number[]): boolean =>
-      columns.some((column) => own?.effects.newValues.has(column))
+      own?.effects.isRewritten === true &&
+      columns.some((column) => own.effects.newValues.has(column) || columnOf(table, column).generated)
     for (const key of keysOf(after))
       if (isUnvalidated(key) || (key.state === 'ready' && isConverted(key.columns))) keyed.push([table, key])
-    // The commit will not know which rows the transaction had deleted under the old id.
     for (const child of table.id === id ? [] : schema.tablesReferencing(must(table.oid, 'OID of a table'))) {
       for (const key of keysOf(child))
-        if (
-          key.parent === table.oid &&
-          key.state === 'ready' &&
-          (isWritten || isConverted(key.parentColumns))
-        )
+        if (key.parent === table.oid && key.state === 'ready' && isConverted(key.parentColumns))
           keyed.push([child, key])
     }
   }
+  transaction.schema.beginCounters(objects)
   transaction.update({ draft, writeSet })
-  transaction.schema.resetCounters(catalogue, objects)
   // A statement that was rolled back may have used the same OID.
   for (const { oid } of objects) if (catalogue.objectByOid(oid) === null) session.sequenceValues.delete(oid)
   return [...steps, ...keyed.map(([table, key]) => keyValidation(run, table, key))]

@@ -36,6 +36,7 @@ import {
 import { sendWrite } from '../transactions/holder.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
 import { draftChange, type PlannedChange } from './draft-change.ts'
+import { busyDependency, waitForTable } from './table-wait.ts'
 
 export type StatementKind = StatementSyntax['kind']
 export type StatementCallback = (outcome: StatementOutcome) => void
@@ -93,6 +94,8 @@ export function changeSchema(
   } catch (error) {
     return done({ kind: 'error', error: errorOf(host, error) })
   }
+  const busy = busyDependency(catalogue, change)
+  if (busy !== undefined) return waitForTable(host, call, busy, done)
   if (transaction !== null) {
     if (host.group.state.engineLevel < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
     return draftChange(
@@ -236,7 +239,8 @@ export function ddlContext(
     namespace: call.namespace,
     inputs,
     context,
-    hasRows: rows > 0,
+    // P17: the transaction will read the rows of its snapshot with the new definition.
+    hasRows: rows > 0 || (table !== null && (call.transaction?.tables.rowsOf(table.id) ?? 0) > 0),
     effects,
     counterOf: (sequence) => sequences.counterOf(sequence),
   }

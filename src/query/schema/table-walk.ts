@@ -55,7 +55,7 @@ export function inSequence(steps: readonly DdlStep[]): DdlStep {
   return from(0)
 }
 
-export function locally({ call }: DdlRun, work: LocalWork<void>): DdlStep {
+export function locally({ call }: DdlRun, work: LocalWork<void>, isFresh = true): DdlStep {
   return (done) =>
     call.transaction.runLocally(
       call,
@@ -64,7 +64,7 @@ export function locally({ call }: DdlRun, work: LocalWork<void>): DdlStep {
         if (outcome.kind === 'again') done(failed(new SqlFailure('SCHEMA_CONFLICT')))
         else done(outcome.kind === 'done' ? null : outcome)
       },
-      true,
+      isFresh,
     )
 }
 

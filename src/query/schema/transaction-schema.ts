@@ -16,6 +16,8 @@ import type { SchemaCommit } from '../../sql/schema/schema-commit.ts'
 import { hasRoom, type IdBlock, type IdCounts, type SchemaDraft } from '../../sql/schema/schema-draft.ts'
 import type { SchemaIdPool } from './id-pool.ts'
 
+const COUNTING = ['increment', 'min', 'max', 'isCyclic'] as const
+
 export class TransactionSchema {
   /** Set if the transaction is a single statement of a request with an idempotency key. */
   idempotency: KvIdempotency | null = null
@@ -72,12 +74,32 @@ export class TransactionSchema {
     this.#counters.set(counterKey(sequence), counter)
   }
 
-  /** Forgets what a statement that was rolled back has counted under the same OID and number of restarts. */
-  resetCounters(before: Catalogue, objects: readonly ObjectReplacement[]): void {
+  /**
+   * A sequence that is to count differently gets a counter of its own, as in a restart. Otherwise a rollback could
+   * leave the shared one before values that it has already given.
+   */
+  withOwnCounters(objects: readonly ObjectReplacement[]): readonly ObjectReplacement[] {
+    return objects.map(({ oid, after }) => {
+      const old = this.newest.objectByOid(oid)
+      const isChanged =
+        old?.kind === 'sequence' &&
+        after?.kind === 'sequence' &&
+        COUNTING.some((option) => old[option] !== after[option])
+      return { oid, after: isChanged ? { ...after, restarts: old.restarts + 1 } : after }
+    })
+  }
+
+  /**
+   * Sets the counters that the planned `objects` start from, before they join the draft. A statement that was rolled
+   * back may have counted under the same OID and number of restarts.
+   */
+  beginCounters(objects: readonly ObjectReplacement[]): void {
     for (const { oid, after } of objects) {
-      const old = before.objectByOid(oid)
-      if (after?.kind === 'sequence' && (old?.kind !== 'sequence' || old.restarts !== after.restarts))
+      if (after?.kind !== 'sequence') continue
+      const old = this.newest.objectByOid(oid)
+      if (old?.kind !== 'sequence' || old.restarts !== after.restarts)
         this.#counters.delete(counterKey(after))
+      else this.setCounter({ ...old, restarts: old.restarts + 1 }, this.counterOf(old))
     }
   }
 

@@ -69,8 +69,18 @@ export function replaceTable(
       key.parent === table.oid &&
       after.indexes.some((index) => index.id === key.parentIndex && isUnvalidated(index)),
   )
+  // Open transactions rely on the timing of a key, and the end of a job does not wait for them.
+  const changesTiming = keysOf(after).some(({ oid, timing }) =>
+    keysOf(table).some((old) => old.oid === oid && old.timing !== timing),
+  )
   // Only the table's own definition can be pending, and writes must be able to check its new keys at once.
-  if (convertsRows || needsNewIndex || change.objects.length > 0 || change.tables.length > 1) {
+  if (
+    convertsRows ||
+    needsNewIndex ||
+    changesTiming ||
+    change.objects.length > 0 ||
+    change.tables.length > 1
+  ) {
     if (inTransaction !== undefined && host.group.state.engineLevel >= TRANSACTIONS_LEVEL)
       return inTransaction()
     return done(refusedWith('UPGRADING'))

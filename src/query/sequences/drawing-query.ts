@@ -5,15 +5,26 @@
  */
 
 import type { RowSink } from '../../api/sql.ts'
+import { SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
+import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
+import type { Command } from '../../protocol/commands.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import { afterDraw, noteDrawn, sequenceOf } from '../../sql/schema/sequence-counter.ts'
-import { decodeDrawReply, encodeDraws, type SequenceDraw } from '../../sql/write-plan/draw-request.ts'
+import {
+  changesCounter,
+  decodeDrawReply,
+  encodeDraws,
+  type SequenceDraw,
+} from '../../sql/write-plan/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-plan/outcome.ts'
 import { errorOfResult } from '../command-error.ts'
 import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../host.ts'
+import type { HeldWriteDone } from '../locks/holder.ts'
 import { type HeldQuery, HeldRows } from '../reads/held-rows.ts'
+import { holderOf, sendWrite } from '../transactions/holder.ts'
 import { type Reservation, TentativeSequences } from './tentative-sequences.ts'
 
 const ROUNDS = 20
@@ -69,7 +80,8 @@ function sendDraws(
   const isDrafted = draws.some(({ oid }) => call.transaction?.state.draft.replacesObject(oid))
   const args = [encodeDraws(draws), ...(isDrafted ? [Buffer.alloc(0)] : [])]
   const command = { spec: writePlanCommands.draw, database: 0, args }
-  host.group.execute(command, call.options, (result) => {
+  sendDraw(host, call, command, sequenceLocks(call, draws), (result) => {
+    if ('kind' in result) return done({ kind: 'error', error: result })
     if (result.reply.equals(PLAN_AGAIN)) {
       // With a snapshot, planning again would use the same outdated definition.
       if (call.transaction?.snapshot == null) return done({ kind: 'again' })
@@ -89,6 +101,28 @@ function sendDraws(
     )
     done({ kind: 'drawn', isApplied, reserved })
   })
+}
+
+/** P6: the locks that keep other transactions from altering the sequences. Reading a counter needs none. */
+export function sequenceLocks({ transaction }: StatementCall, draws: readonly SequenceDraw[]): LockRequest[] {
+  return draws
+    .filter((draw) => changesCounter(draw) && !transaction?.schema.countsHere(draw.oid))
+    .map(({ oid }) => objectLock(oid, 'shared'))
+}
+
+function sendDraw(
+  host: QueryHost,
+  call: StatementCall,
+  command: Command,
+  locks: readonly LockRequest[],
+  done: HeldWriteDone,
+): void {
+  const { engineLevel } = host.group.state
+  if (locks.length === 0 || engineLevel < TRANSACTIONS_LEVEL) host.group.execute(command, call.options, done)
+  else if (call.transaction !== null) holderOf(host, call.session).writeKeepingLocks(call, command, done)
+  else if (engineLevel >= SEQUENCE_LOCKS_LEVEL) sendWrite(host, call, command, done)
+  // The replicas would not report a conflict, so the locks come first.
+  else holderOf(host, call.session).write(call, command, done, locks)
 }
 
 class DrawingRun {
@@ -151,8 +185,16 @@ class DrawingRun {
   #draw(outcome: StatementOutcome): void {
     const { host, call } = this.#query
     const { draws } = this.#sequences
-    if (call.session.isReadOnly && draws.some(({ count, replacement }) => count > 0 || replacement !== null))
+    if (call.session.isReadOnly && draws.some(changesCounter))
       return this.#done(failed(new SqlFailure('READ_ONLY', ['nextval() or setval()'])))
+    const keepsLocks = call.transaction !== null && host.group.state.engineLevel >= TRANSACTIONS_LEVEL
+    const missing = keepsLocks
+      ? sequenceLocks(call, draws).filter((lock) => !call.session.holder?.holds(lock))
+      : []
+    if (missing.length > 0)
+      return holderOf(host, call.session).lock(call, missing, 'wait', (error) =>
+        error === null ? this.#draw(outcome) : this.#done({ kind: 'error', error }),
+      )
     drawValues(host, call, draws, (drawn) => {
       if (drawn.kind !== 'drawn') return this.#done(drawn)
       this.#granted = drawn.reserved

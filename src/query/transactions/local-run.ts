@@ -16,13 +16,16 @@ import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
-import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
+import { encodeObject } from '../../sql/schema/object-codec.ts'
+import { afterDraw, noteDrawn } from '../../sql/schema/sequence-counter.ts'
+import type { SequenceDraw } from '../../sql/write-plan/draw-request.ts'
 import { errorOfResult } from '../command-error.ts'
 import { errorOf } from '../effect.ts'
 import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
 import type { SqlReads } from '../reads/reads.ts'
-import { drawValues } from '../sequences/drawing-query.ts'
+import { drawValues, sequenceLocks } from '../sequences/drawing-query.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
 import { holderOf } from './holder.ts'
@@ -44,8 +47,8 @@ export interface LocalRunOptions<T> {
   readonly work: LocalWork<T>
   /** The state of the transaction at the time of an attempt. */
   readonly state: () => PrivateState
-  /** Adds the changes to the write set. Throws SqlFailure. */
-  readonly keep: (records: WrittenRecords) => void
+  /** Adds the changes, which were made with `catalogue`, to the write set. Throws SqlFailure. */
+  readonly keep: (records: WrittenRecords, catalogue: Catalogue) => void
   /** The statement has already passed a read barrier. */
   readonly isFresh: boolean
 }
@@ -65,6 +68,7 @@ export class LocalRun<T> {
   #isFresh: boolean
   #taken: readonly LockRequest[] = []
   #reserved: ReadonlyMap<number, Reservation> = new Map()
+  #draws: readonly SequenceDraw[] = []
   /** Each attempt gets the same generated values, because keys that it has locked may consist of them. */
   readonly #ids: number[] = []
   readonly #uniqueBytes: Buffer[] = []
@@ -142,12 +146,18 @@ export class LocalRun<T> {
   #continueAfter({ outcome, context, locks, sequences }: LocalAttempt<T>): void {
     const { call, keep } = this.#options
     if (outcome.kind === 'again') return this.#done(outcome)
-    if (!sequences.isCoveredBy(this.#reserved)) return this.#draw(sequences.draws)
+    const { draws } = sequences
+    for (const lock of sequenceLocks(call, draws)) locks.require(lock)
+    if (!sequences.isCoveredBy(this.#reserved)) {
+      // Whoever has locked a table or sequence may be about to set the counter.
+      const objects = [...locks.missing.values()].filter(({ mode }) => mode === 'shared')
+      return objects.some((lock) => this.#holder.isBlocked(lock)) ? this.#lock(objects) : this.#draw(draws)
+    }
     if (locks.missing.size > 0) return this.#lock([...locks.missing.values()])
     if (!this.#isFresh && !locks.protect(context.storedReads)) return this.#next(null, true)
     for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
     try {
-      if (outcome.kind === 'done') keep(context.finish())
+      if (outcome.kind === 'done') keep(context.finish(), context.tables.catalogue)
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
       return this.#done(failed(error))
@@ -159,7 +169,8 @@ export class LocalRun<T> {
     else this.#holder.releaseUnneeded(unneeded, () => this.#done(outcome))
   }
 
-  #draw(draws: TentativeSequences['draws']): void {
+  #draw(draws: readonly SequenceDraw[]): void {
+    this.#draws = draws
     drawValues(this.#options.host, this.#options.call, draws, (drawn) => {
       if (drawn.kind !== 'drawn') return this.#done(drawn)
       this.#reserved = drawn.reserved
@@ -171,7 +182,22 @@ export class LocalRun<T> {
   #lock(requests: readonly LockRequest[]): void {
     this.#isFresh = true
     this.#taken = this.#taken.concat(requests)
-    this.#holder.lock(this.#options.call, requests, 'wait', (error) => this.#next(error, false))
+    this.#holder.lock(this.#options.call, requests, 'wait', (error) => {
+      if (!this.#draws.every((draw) => this.#isStillReserved(draw))) this.#reserved = new Map()
+      this.#next(error, false)
+    })
+  }
+
+  /** Values are drawn before the locks are taken, which saves a command. The sequence may be set back in between. */
+  #isStillReserved(draw: SequenceDraw): boolean {
+    const { call, state } = this.#options
+    const sequence = state().catalogue.objectByOid(draw.oid)
+    const start = this.#reserved.get(draw.oid)?.start
+    if (!start || sequence?.kind !== 'sequence' || !encodeObject(sequence).equals(draw.definition))
+      return false
+    const { value, isCalled } = call.tables.sequences.counterOf(sequence)
+    const lead = (value - afterDraw(sequence, start, draw).value) * sequence.increment
+    return sequence.isCyclic || lead > 0n || (lead === 0n && isCalled)
   }
 }
 

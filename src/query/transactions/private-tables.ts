@@ -115,12 +115,17 @@ export function makePrivate(run: DdlRun, oid: number): DdlStep {
     const table = catalogue.tableByOid(oid)
     if (table === null) return done(failed(new SqlFailure('SCHEMA_CONFLICT')))
     if (transaction.state.writeSet.isPrivate(table.id)) return done(null)
+    // With the exclusive locks, a write could no longer wait for a key that is not ready.
+    const unready = linksOf(catalogue, table).incoming.filter(
+      (link) => link.isPending || link.children === null,
+    )
+    const busy = [table, ...unready.map((link) => link.table)].find(isBeingChanged)
     // The job of a pending change ignores locks, so this wait cannot be part of a deadlock.
-    if (isBeingChanged(table))
-      return waitForTable(host, call, table, (outcome) => {
+    if (busy !== undefined)
+      return waitForTable(host, call, busy, (outcome) => {
         if (outcome.kind === 'error') done(outcome)
         // A draft that no longer fits keeps its last schema, in which the change never ends.
-        else if (transaction.schema.newest.tableByOid(oid) === table)
+        else if (transaction.schema.newest.tableById(busy.id) === busy)
           done(failed(new SqlFailure('SCHEMA_CONFLICT')))
         else step(done)
       })

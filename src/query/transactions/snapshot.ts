@@ -14,12 +14,13 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import { isSameTable } from '../../sql/schema/create-table.ts'
+import type { Catalogue, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
 import type { PausedQueries, PausedQuery } from '../reads/paused-queries.ts'
 import type { ReadLog } from './read-log.ts'
 
-export class TransactionSnapshot implements PausedQuery, SnapshotCheck {
+export class TransactionSnapshot implements PausedQuery {
   readonly hasSnapshot = true
   readonly heldBytes = 0
   readonly catalogue: Catalogue
@@ -83,11 +84,15 @@ export class TransactionSnapshot implements PausedQuery, SnapshotCheck {
     if (seq > this.lastSeq && seq < PROVISIONAL_SEQ) throw new SqlFailure('CONCURRENT_UPDATE', ['update'])
   }
 
-  /** P23: the same check, except for private tables, which no other transaction can have changed. */
-  exceptPrivate(writeSet: WriteSet): SnapshotCheck {
+  /** The check of a local run. It skips private tables, which no other transaction can have changed (P23). */
+  checkFor(writeSet: WriteSet): SnapshotCheck {
     return {
       lastSeq: this.lastSeq,
       isSerializable: this.isSerializable,
+      suits: (version, newest) => {
+        const planned = this.catalogue.tableById(newest.id)
+        return planned?.version === version && isWrittenAlike(planned, newest)
+      },
       observe: (storageKey, row) => {
         if (!writeSet.isPrivate(tableAt(storageKey))) this.observe(storageKey, row)
       },
@@ -114,4 +119,23 @@ export class TransactionSnapshot implements PausedQuery, SnapshotCheck {
     this.#timer?.cancel()
     this.#paused.delete(this)
   }
+}
+
+/**
+ * A write takes its checks and indexes from the newest definition, so those may differ. But it must still maintain
+ * every index that queries on the snapshot can read.
+ */
+function isWrittenAlike(planned: TableDefinition, newest: TableDefinition): boolean {
+  const isKept = ({ oid }: IndexDefinition): boolean =>
+    newest.indexes.some((index) => index.oid === oid && index.state === 'ready')
+  const bare = ({ pending: _, ...table }: TableDefinition): TableDefinition => ({
+    ...table,
+    indexes: [],
+    checks: [],
+  })
+  return (
+    planned.name === newest.name &&
+    planned.indexes.filter(({ state }) => state === 'ready').every(isKept) &&
+    isSameTable(bare(planned), bare(newest))
+  )
 }

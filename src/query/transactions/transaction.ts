@@ -29,12 +29,14 @@ import { sendCommit } from './send-commit.ts'
 import { TransactionSnapshot } from './snapshot.ts'
 import { Stagings } from './stagings.ts'
 import { TransactionTables } from './transaction-tables.ts'
+import { type UnbuiltIndex, withUnbuilt } from './unbuilt-indexes.ts'
 
 export type Isolation = 'read committed' | 'repeatable read' | 'serializable'
 
 /** All that a savepoint restores. Every part is immutable. */
 export interface TransactionState {
   readonly writeSet: WriteSet
+  readonly unbuilt: readonly UnbuiltIndex[]
   readonly constraints: ConstraintModes
   readonly draft: SchemaDraft
   readonly notifications: PendingNotifications
@@ -50,6 +52,7 @@ export interface TransactionSavepoint {
 const NOTIFICATION_FACTOR = 4
 const INITIAL: TransactionState = {
   writeSet: WriteSet.EMPTY,
+  unbuilt: [],
   constraints: DECLARED_MODES,
   draft: SchemaDraft.EMPTY,
   notifications: PendingNotifications.NONE,
@@ -192,11 +195,14 @@ export class Transaction {
         writeSet: this.#state.writeSet,
         catalogue: this.schema.newest,
         hasChangedSchema: !this.#state.draft.isEmpty,
-        snapshot: this.#snapshot?.exceptPrivate(this.#state.writeSet) ?? null,
+        snapshot: this.#snapshot?.checkFor(this.#state.writeSet) ?? null,
         isDeferred: (key) => isDeferredIn(this.#state.constraints, key),
         takeNumber: () => ++this.#lastNumber,
       }),
-      keep: (records) => this.update({ writeSet: this.#state.writeSet.with(records) }),
+      keep: (records, catalogue) => {
+        const writeSet = this.#state.writeSet.with(records)
+        this.update({ writeSet, unbuilt: withUnbuilt(this.#state.unbuilt, writeSet, catalogue) })
+      },
     }
     new LocalRun(options, (outcome) => {
       // Planning again would use the same outdated schema.

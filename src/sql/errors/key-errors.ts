@@ -74,4 +74,11 @@ export const keyErrors = {
     hint: 'delete or update the referencing rows in batches first',
     isStatementLevel: true,
   },
+  DEFERRED_CHECK_FAILS: {
+    number: 1314,
+    state: '55006',
+    text: 'cannot alter a table or foreign key while a deferred check of that key would fail',
+    hint: 'correct the rows first',
+    fields: { detail: '{0}' },
+  },
 } as const satisfies SqlErrorSpecs

@@ -172,7 +172,7 @@ function addColumn(
     throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], column.at)
   const made = newColumn(column, table.columns, table.version, ddl)
   if (
-    ddl.hasRows &&
+    ddl.effects.rows > 0 &&
     !made.isNullable &&
     made.default === null &&
     !column.isGenerated &&
@@ -191,7 +191,8 @@ function addColumn(
   // Existing rows would get the reference without being written, so nothing would keep its file.
   if (made.type.kind === 'file' && typeof value === 'string' && storedFileIn(value) !== null)
     throw new SqlFailure('FILE_MISUSE', ['an uploaded file cannot be the DEFAULT of a new column'], at)
-  const initial = ddl.hasRows ? value : null
+  // The snapshot of another transaction may have rows that have been deleted since.
+  const initial = ddl.hasRows || dialectOf(ddl) === 'postgres' ? value : null
   let altered = withGeneration({ ...table, columns: [...table.columns, { ...made, initial }] }, column, ddl)
   for (const constraint of columnConstraints(column)) altered = withConstraint(altered, constraint, ddl)
   return { table: altered, said: `ADD COLUMN ${made.name} ${columnTypeText(made)}` }

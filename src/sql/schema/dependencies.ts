@@ -113,10 +113,7 @@ class Cascade {
       const next = kept.get(column.id)
       const dependency = { oid, column: column.id }
       if (next === undefined) this.dropped.push(dependency)
-      else if (
-        next !== column &&
-        (next.maxLength !== column.maxLength || declaredType(next.type) !== declaredType(column.type))
-      ) {
+      else if (isRetyped(column, next)) {
         for (const user of usersOf(this.#catalogue, oid).filter((each) => uses(each, dependency))) {
           if (user.kind === 'view') throw new SqlFailure('USED_BY_VIEW', [user.name, column.name])
           if (user.kind === 'topic') throw new SqlFailure('USED_BY_TOPIC', [topicName(user), column.name])
@@ -222,6 +219,13 @@ function keepsNames(before: SchemaObject, after: SchemaObject): boolean {
   if (before.kind !== 'enum' || after.kind !== 'enum') return true
   const labels = new Map(after.labels.map(({ label, value }) => [label, value]))
   return before.labels.every(({ label, value }) => labels.get(label) === value)
+}
+
+export function isRetyped(before: ColumnDefinition, after: ColumnDefinition): boolean {
+  return (
+    after !== before &&
+    (after.maxLength !== before.maxLength || declaredType(after.type) !== declaredType(before.type))
+  )
 }
 
 /** A text that is equal for equal types. An enum is the same type whatever its name and labels are. */

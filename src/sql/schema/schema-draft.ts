@@ -143,9 +143,12 @@ export class SchemaDraft {
         old.indexes.some((other) =>
           old.version === before ? other.id === index.id : other.oid === index.oid,
         )
+      // Without rows there is nothing to miss, but the snapshot may have entries of an older index with the same id.
+      const isEmpty = (index: IndexDefinition): boolean =>
+        !rowCounts.get(id) && old.indexes.every((other) => other.id !== index.id)
       const indexes = after.indexes.map(
         (index): IndexDefinition =>
-          index.state !== 'ready' || after.id !== id || !rowCounts.get(id) || isKnown(index)
+          index.state !== 'ready' || after.id !== id || isEmpty(index) || isKnown(index)
             ? index
             : { ...index, state: 'filling' },
       )

@@ -10,7 +10,8 @@ import type { ObjectReplacement } from './schema-change.ts'
 
 export class DdlSideEffects {
   readonly #catalogue: Catalogue
-  readonly #rows: number
+  /** The number of rows in the newest state. */
+  readonly rows: number
   readonly #mayRewriteRows: boolean
   readonly #mustRewrite: boolean
   /** By OID; null if it is dropped. */
@@ -27,7 +28,7 @@ export class DdlSideEffects {
     this.#mustRewrite = mustRewrite
     this.#mayRewriteRows = mayRewriteRows
     this.#catalogue = catalogue
-    this.#rows = rows
+    this.rows = rows
     this.takeOids = oidsFrom(catalogue.nextOid)
   }
 
@@ -51,13 +52,13 @@ export class DdlSideEffects {
 
   /** Whether the table has so many rows that a scan is tried in place of a rewrite. */
   get isTooLargeToRewrite(): boolean {
-    return this.#mayRewriteRows && !this.#mustRewrite && this.#rows > limits.sqlChangedRows
+    return this.#mayRewriteRows && !this.#mustRewrite && this.rows > limits.sqlChangedRows
   }
 
   /** Throws SqlFailure, which names `what`, if the table has rows that cannot be rewritten. */
   rewrite(what: string, at: number): void {
     const hint = 'create a new table, then copy the rows with INSERT … SELECT'
-    if (this.#rows > 0 && !this.#mayRewriteRows)
+    if (this.rows > 0 && !this.#mayRewriteRows)
       throw new SqlFailure('NOT_SUPPORTED', [`${what} on a table that has rows`, hint], at)
     this.rewriteCause ||= what
   }

@@ -67,3 +67,8 @@ export function writeCounter(writer: ByteWriter, { value, isCalled }: SequenceCo
 export function readCounter(reader: ByteReader): SequenceCounter {
   return { value: BIGINT.read(reader), isCalled: reader.u8() === 1 }
 }
+
+/** False if the counter is only read. */
+export function changesCounter({ replacement, count }: Pick<SequenceDraw, 'replacement' | 'count'>): boolean {
+  return replacement !== null || count > 0
+}

@@ -1,0 +1,183 @@
+/** Tests of transactions and DDL that overlap the job of a schema change, which runs only when a test lets it. */
+
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
+import { commandRow } from '../../engine/commands/command-table.ts'
+import { ENGINE_LEVEL } from '../../engine/level.ts'
+import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
+import { realClock } from '../../testing/frontends/real-clock.ts'
+import { runLeaderJobs } from '../../testing/leader-jobs.ts'
+import { until } from '../../testing/live/live-node.ts'
+import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { SqlNode } from '../../testing/queries/sql-node.ts'
+
+/** Sends the statements one by one. Returns the rows of the last, or the SQLSTATE of the first error. */
+type Client = (...statements: string[]) => Promise<string>
+
+class PausedNode extends SqlNode {
+  connect(): Client {
+    const session = new LocalSession(this)
+    const send: Client = async (text = '', ...rest) => {
+      const answer = await session.query(text)
+      if ('error' in answer) return `${answer.error.C}`
+      return rest.length === 0 ? answer.rows.join(';') : send(...rest)
+    }
+    return send
+  }
+
+  /** Starts a pending change. The function that it returns runs the job to its end, and gives the outcome. */
+  async begin(text: string): Promise<() => Promise<string>> {
+    const outcome = this.connect()(text)
+    await until(() => this.executor.engine.tables.catalogue.tables.some(({ pending }) => pending))
+    return () => this.runJobs().then(() => outcome)
+  }
+
+  /** Lets the statements that were sent get as far as they can, and then applies the job's first commands. */
+  async runJobs(commands = Number.POSITIVE_INFINITY): Promise<void> {
+    const { executor } = this
+    let left = commands
+    for (let turn = 0; turn < 50; turn++) await setImmediate()
+    runLeaderJobs([new IndexBackfill(executor.engine)], executor.store, {
+      leaderTimeMs: Date.now,
+      submit: ({ code, args }, done) => {
+        if (left-- > 0) executor.execute({ spec: commandRow(code), database: 0, args }, this.options(), done)
+      },
+    }).tick(0)
+    await setImmediate()
+  }
+}
+
+const BUILD = 'CREATE UNIQUE INDEX CONCURRENTLY ON t (u)'
+const BY_INDEX = 'SELECT id, u FROM t WHERE u BETWEEN -9 AND 9 ORDER BY u'
+
+for (const engineLevel of [16, ENGINE_LEVEL]) {
+  describe(`Q18, P21: overlaps at cluster version ${engineLevel}`, { timeout: 60_000 }, () => {
+    async function setUp(...more: string[]): Promise<{ node: PausedNode; run: Client }> {
+      const node = new PausedNode({ engineLevel, clock: realClock })
+      const run = node.connect()
+      const outcome = await run(
+        'CREATE TABLE t (id int PRIMARY KEY, u int, v text)',
+        'CREATE TABLE p (id int PRIMARY KEY)',
+        "INSERT INTO t VALUES (1, 1, 'old'), (2, 2, 'old')",
+        'INSERT INTO p VALUES (1), (2)',
+        ...more,
+      )
+      assert.equal(outcome, '')
+      return { node, run }
+    }
+
+    test('a value that a transaction gave up before it was indexed stays free', async () => {
+      const { node, run } = await setUp()
+      const finish = await node.begin(BUILD)
+      await run('BEGIN', 'UPDATE t SET u = -1 WHERE id = 2', 'SAVEPOINT s')
+      await node.runJobs(1)
+      assert.equal(await run('INSERT INTO t VALUES (3, 2)', 'ROLLBACK TO s'), '')
+      assert.equal(await finish(), '')
+      assert.equal(await run(BY_INDEX), '2,-1;1,1')
+      const upsert = "INSERT INTO t VALUES (3, 2, 'new') ON CONFLICT (u) DO UPDATE SET v = excluded.v"
+      assert.equal(await run('ROLLBACK TO s', upsert, 'COMMIT', 'TABLE t'), '1,1,old;2,-1,old;3,2,new')
+    })
+
+    test('a duplicate that the build could not see fails its transaction, and hides no row', async () => {
+      const { node, run } = await setUp()
+      const finish = await node.begin(BUILD)
+      await run('BEGIN', 'SAVEPOINT clean', 'INSERT INTO t VALUES (3, 2)', 'SAVEPOINT duplicate')
+      await run('UPDATE t SET u = 3 WHERE id = 3')
+      assert.equal(await finish(), '')
+      assert.equal(await run(BY_INDEX), '1,1;2,2;3,3')
+      assert.equal(await run('ROLLBACK TO duplicate', BY_INDEX), '23505')
+      assert.equal(await run('ROLLBACK TO clean', BY_INDEX), '1,1;2,2')
+    })
+
+    test('an index does not inherit uncommitted entries of one that failed', async () => {
+      const { node, run } = await setUp()
+      const finish = await node.begin('ALTER TABLE t ADD UNIQUE (u), ADD CHECK (id > 1)')
+      await run('BEGIN', 'INSERT INTO t VALUES (3, 3)')
+      assert.equal(await finish(), '23514')
+      await run('UPDATE t SET u = 4 WHERE id = 3', 'CREATE UNIQUE INDEX ON t (u)')
+      assert.equal(await run('INSERT INTO t VALUES (4, 3)', BY_INDEX), '1,1;2,2;4,3;3,4')
+    })
+
+    test('the removal of an index does not fail a repeatable read transaction', async () => {
+      const { node, run } = await setUp('BEGIN ISOLATION LEVEL REPEATABLE READ')
+      assert.equal(await run('TABLE t', 'SAVEPOINT s', 'ALTER TABLE t ADD UNIQUE (v)'), '23505')
+      await run('ROLLBACK TO s')
+      await node.runJobs()
+      assert.deepEqual(node.table('t').indexes, [])
+      const writes = ['UPDATE t SET v = id', 'SELECT FROM t FOR UPDATE', 'ALTER TABLE t ADD UNIQUE (v)']
+      assert.equal(await run(...writes, 'COMMIT', "SELECT id FROM t WHERE v = '2'"), '2')
+    })
+
+    test('a rewrite waits for the validation of a key that references its table', async () => {
+      const { node, run } = await setUp()
+      const finish = await node.begin('ALTER TABLE t ADD FOREIGN KEY (id) REFERENCES p')
+      const rewritten = run('BEGIN', 'ALTER TABLE p ALTER id TYPE int USING id + 10')
+      assert.deepEqual([await finish(), await rewritten], ['', '23503'])
+    })
+
+    test('a rewrite validates a key that references a generated column', async () => {
+      const { run } = await setUp(
+        'CREATE TABLE g (a int, b int UNIQUE GENERATED ALWAYS AS (a) STORED)',
+        'CREATE TABLE c (b int REFERENCES g (b))',
+        'INSERT INTO g VALUES (1); INSERT INTO c VALUES (1)',
+      )
+      assert.equal(await run('ALTER TABLE g ALTER a TYPE int USING a + 1'), '23503')
+    })
+
+    test('a new object waits only for a job that drops or changes a column that it needs', async () => {
+      const { node, run } = await setUp()
+      const finish = await node.begin('ALTER TABLE t DROP v, ALTER u TYPE bigint, ADD CHECK (id > 0)')
+      assert.equal(await run('CREATE VIEW unaffected AS SELECT id FROM t'), '')
+      const outcomes = [
+        ['CREATE VIEW a AS SELECT v FROM t'],
+        ['BEGIN', 'CREATE VIEW b AS SELECT v FROM t'],
+        ['CREATE VIEW unread AS WITH w AS (SELECT 1) SELECT EXISTS (SELECT v FROM t)'],
+        ['CREATE SEQUENCE s OWNED BY t.v'],
+        [
+          'CREATE VIEW c AS SELECT u FROM t',
+          "SELECT atttypid FROM pg_attribute WHERE attrelid = 'c'::regclass",
+        ],
+      ].map((statements) => node.connect()(...statements))
+      assert.equal(await finish(), '')
+      assert.deepEqual(await Promise.all(outcomes), ['42703', '42703', '42703', '42703', '20'])
+    })
+
+    test('a key can become immediate once its deferred checks pass, and never at the end of a job', async () => {
+      const { node, run } = await setUp(
+        'CREATE TABLE c (id int CONSTRAINT k REFERENCES p INITIALLY DEFERRED)',
+      )
+      const alter = 'ALTER TABLE c ALTER CONSTRAINT k'
+      const writes = ['BEGIN', 'INSERT INTO c VALUES (3)', 'INSERT INTO p VALUES (3)']
+      assert.equal(await run(...writes, `${alter} DEFERRABLE`, 'COMMIT'), '')
+      const altered = run(`${alter} NOT DEFERRABLE, ADD CHECK (id > 0)`)
+      await node.runJobs()
+      assert.equal(await altered, '')
+      assert.deepEqual(await node.rows('SELECT count(*) FROM system.jobs'), [[0]])
+    })
+
+    test('a transaction does not wait for a backfill that its own lock stops', async () => {
+      const { run } = await setUp(
+        'CREATE TABLE c (a int REFERENCES p, b int); CREATE INDEX i ON c (a, b)',
+        'INSERT INTO c VALUES (1)',
+        'DROP INDEX i',
+        'SET statement_timeout = 5000',
+      )
+      assert.equal(await run('BEGIN', 'LOCK TABLE c', 'ALTER TABLE c ADD n int'), '55P03')
+    })
+
+    test('every way of drawing waits for a restart', async () => {
+      const { node, run } = await setUp(
+        'CREATE TABLE s (id serial)',
+        'BEGIN',
+        'ALTER SEQUENCE s_id_seq RESTART',
+      )
+      const [call, insert] = ["SELECT nextval('s_id_seq')", 'INSERT INTO s DEFAULT VALUES RETURNING id']
+      const values = [[call], [insert], ['BEGIN', call], ['BEGIN', insert]].map((it) => node.connect()(...it))
+      await until(() => node.executor.engine.locks.stats.waiters === values.length)
+      assert.equal(await run(call), '1')
+      await run('COMMIT')
+      assert.equal(new Set(['1', ...(await Promise.all(values))]).size, 5)
+    })
+  })
+}
