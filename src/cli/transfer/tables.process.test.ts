@@ -319,4 +319,16 @@ describe('Parquet', { skip: skipWithoutDuckDb() }, () => {
       ])
     })
   }
+
+  test('P3: --create puts a table of public into default, where both dialects find it', async () => {
+    for (const n of [1, 2]) {
+      const summary = await bench.import(bench.write('public.csv', `n\n${n}\n`), {
+        table: 'public.items',
+        create: true,
+      })
+      assert.deepEqual(errorsOf(summary), [])
+    }
+    for (const table of ['public.items', 'items'])
+      assert.deepEqual(await bench.sql(`SELECT n FROM ${table} ORDER BY n`), [['1'], ['2']])
+  })
 })

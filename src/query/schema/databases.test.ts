@@ -139,3 +139,31 @@ test('R20: a user cannot fill the schema with copies of a large enum', async () 
   assert.equal(await run(ann, `ALTER TABLE t ${list(20, (at) => `ADD c${at} large`)}`), '54000')
   assert.equal(await run(ann, 'ALTER TABLE t ADD c large'), '')
 })
+
+test('P3: CREATE NAMESPACE public hides nothing from postgres', async () => {
+  for (const [create, key] of [
+    ['NAMESPACE public', 'PRIMARY KEY'],
+    ['SCHEMA IF NOT EXISTS "PUBLIC"', ''],
+  ]) {
+    const session = new LocalSession()
+    const { node } = session
+    const listing = "SELECT tablename FROM pg_tables WHERE schemaname = 'public' ORDER BY 1"
+    await run(session, 'CREATE TABLE a AS SELECT 1 AS n')
+    await node.rows('DROP TABLE IF EXISTS public.a')
+    await node.rows(`CREATE ${create}; CREATE TABLE public.b (n INT ${key}); INSERT INTO public.b VALUES (2)`)
+    assert.equal(await run(session, 'TABLE a UNION ALL TABLE public.b'), '1 2')
+    assert.deepEqual(await node.rows('USE public; SELECT n FROM b'), [[2]])
+    await assert.rejects(node.rows('CREATE NAMESPACE public'), /already exists/)
+    await assert.rejects(node.rows('DROP NAMESPACE public CASCADE'), /alias of 'default'/)
+    await node.rows('DROP NAMESPACE public')
+    await assert.rejects(node.rows('SELECT n FROM public.b'))
+    assert.equal(await run(session, listing), 'a b')
+  }
+})
+
+test('P3: a namespace public that is older than the tables of default stays separate', async () => {
+  const session = new LocalSession()
+  await session.node.rows('CREATE NAMESPACE public')
+  await run(session, 'CREATE TABLE t AS SELECT 1 AS n', 'CREATE TABLE "default".t AS SELECT 2 AS n')
+  assert.deepEqual(await session.node.rows('SELECT a.n, b.n FROM public.t a, t b'), [[1, 2]])
+})

@@ -1,5 +1,6 @@
 /** CREATE, ALTER and DROP NAMESPACE, which `postgres` calls schemas. */
 
+import { must } from '../../lib/assert.ts'
 import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
@@ -11,12 +12,15 @@ import {
   type NamespaceMember,
 } from '../../sql/schema/definition.ts'
 import { withDependents } from '../../sql/schema/dependencies.ts'
-import { namedIn, namesClash } from '../../sql/schema/name-match.ts'
+import { foldName, namedIn, namesClash } from '../../sql/schema/name-match.ts'
 import { checkNamespaceName } from '../../sql/schema/names.ts'
 import {
+  aliasMode,
   DEFAULT_NAMESPACE,
   hasDatabase,
+  isDefaultPublic,
   namespaceName,
+  PUBLIC_ALIAS,
   PUBLIC_SCHEMA,
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
@@ -46,11 +50,51 @@ export const createNamespace: SchemaRunner<'create namespace'> = (host, call, st
   const find = (catalogue: Catalogue): NamespaceDefinition | null =>
     lookUpNamespace({ ...call, catalogue }, name.text)
   const known = find(call.catalogue)
-  const created = messageResult(`Namespace '${known?.name ?? name.text}' created successfully`)
+  const created = messageResult(
+    `Namespace '${known === null || isAlias(call, name) ? name.text : known.name}' created successfully`,
+  )
   if (known !== null && ifNotExists) return confirmSchema(host, call, find, created, done)
   checkNewName(call, name)
-  const change = creation(call, name.text, namespaceOptions({}, statement.options))
-  changeSchema(host, call, { namespaces: [change] }, done, () => done(created))
+  const properties = namespaceOptions({}, statement.options)
+  const apply = (change: NamespaceReplacement): void =>
+    changeSchema(host, call, { namespaces: [change] }, done, () => done(created))
+  if (call.environment.dialect !== 'classic' || foldName(name.text) !== PUBLIC_SCHEMA)
+    return apply(creation(call, name.text, properties))
+  const change = isDefaultInUse(call.catalogue)
+    ? aliasChange(call, properties.isPlain ? 'postgresql' : 'kalamdb')
+    : creation(call, name.text, properties)
+  confirmSchema(host, call, isDefaultInUse, created, (outcome) =>
+    outcome.kind === 'result' ? apply(change) : done(outcome),
+  )
+}
+
+/** P3: whether a namespace named `public` would hide objects that PostgreSQL clients find under that name now. */
+function isDefaultInUse(catalogue: Catalogue): boolean {
+  return isDefaultPublic(catalogue) && contentsOf(catalogue, { name: DEFAULT_NAMESPACE }).length > 0
+}
+
+/** Makes `public` an alias of `default` in `classic`. The mode '' removes the alias. */
+function aliasChange({ catalogue }: StatementCall, mode: string): NamespaceReplacement {
+  const known = must(catalogue.namespace(DEFAULT_NAMESPACE), 'default namespace')
+  return replacement(known, {
+    ...known,
+    ...namespaceOptions(known.options, [{ name: PUBLIC_ALIAS, value: mode, at: -1 }]),
+  })
+}
+
+function isAlias({ catalogue, environment }: StatementCall, { text }: Name): boolean {
+  return environment.dialect === 'classic' && aliasMode(catalogue, text) !== undefined
+}
+
+/** Nothing records which tables were created through the alias, so it is dropped without any. */
+const dropAlias: SchemaRunner<'drop namespace'> = (host, call, { name, isCascade }, done) => {
+  if (isCascade && isDefaultInUse(call.catalogue)) {
+    const message =
+      "Namespace 'public' is an alias of 'default'. Use DROP TABLE to remove its tables, and drop it without CASCADE."
+    throw new SqlFailure('INVALID_NAME', [message], name.at)
+  }
+  const dropped = messageResult(`Namespace '${PUBLIC_SCHEMA}' dropped successfully`)
+  changeSchema(host, call, { namespaces: [aliasChange(call, '')] }, done, () => done(dropped))
 }
 
 export const alterNamespace: SchemaRunner<'alter namespace'> = (host, call, { name, options }, done) => {
@@ -92,6 +136,7 @@ export const renameNamespace: SchemaRunner<'alter schema'> = (host, call, { name
 /** CASCADE also drops what is in them, and what depends on that. */
 export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statement, done) => {
   const { name, others = [], ifExists, isCascade } = statement
+  if (others.length === 0 && isAlias(call, name)) return dropAlias(host, call, statement, done)
   const existing = (catalogue: Catalogue): readonly Name[] =>
     [name, ...others].filter(({ text }) => lookUpNamespace({ ...call, catalogue }, text) !== null)
   const count = (catalogue: Catalogue): number => existing(catalogue).length
@@ -138,7 +183,7 @@ export function dropNamespaces(
 
 function contentsOf(
   catalogue: Catalogue,
-  { name }: NamespaceDefinition,
+  { name }: Pick<NamespaceDefinition, 'name'>,
 ): readonly (NamespaceMember | TopicDefinition)[] {
   return [...catalogue.membersOf(name), ...topicsOf(catalogue).filter(({ namespace }) => namespace === name)]
 }
@@ -166,6 +211,7 @@ function checkNewName(call: StatementCall, name: Name): void {
   if (dialect === 'classic') {
     const known = catalogue.namespaces.find((other) => namesClash(other, { name: text }))
     if (known !== undefined) throw new SqlFailure('NAMESPACE_EXISTS', [known.name], at)
+    if (isAlias(call, name)) throw new SqlFailure('NAMESPACE_EXISTS', [PUBLIC_SCHEMA], at)
     return checkNamespaceName(name)
   }
   if (text.startsWith('pg_'))

@@ -5,11 +5,14 @@
 
 import { DEFAULT_DATABASE } from '../environment.ts'
 import type { Catalogue } from './definition.ts'
+import { foldName } from './name-match.ts'
 import { DEFAULT_DATABASE_OID } from './oids.ts'
 
 /** The namespace that `public` stands for in the default database, unless one is named `public`. */
 export const DEFAULT_NAMESPACE = 'default'
 export const PUBLIC_SCHEMA = 'public'
+/** The option of `default` that makes `public` stand for it in `classic` too. Its value is a compatibility mode. */
+export const PUBLIC_ALIAS = 'public_alias'
 export const PG_CATALOG = 'pg_catalog'
 /** The system namespace that `postgres` knows as `information_schema`. */
 export const POSTGRES_INFORMATION_SCHEMA = 'pg_catalog.information_schema'
@@ -46,6 +49,13 @@ export function databaseOf(namespace: string): string {
 export function schemaName(catalogue: Catalogue, namespace: string): string {
   if (namespace === DEFAULT_NAMESPACE && isDefaultPublic(catalogue)) return PUBLIC_SCHEMA
   return namespace.slice(namespace.indexOf('.') + 1)
+}
+
+/** The value of PUBLIC_ALIAS, if `classic` takes this name for `default`. */
+export function aliasMode(catalogue: Catalogue, name: string): string | undefined {
+  const isAlias =
+    foldName(name) === PUBLIC_SCHEMA && isDefaultPublic(catalogue) && catalogue.namespace(name) === null
+  return isAlias ? catalogue.namespace(DEFAULT_NAMESPACE)?.options[PUBLIC_ALIAS] : undefined
 }
 
 export function isDefaultPublic(catalogue: Catalogue): boolean {

@@ -12,6 +12,7 @@ import {
   type TableDefinition,
 } from './definition.ts'
 import {
+  aliasMode,
   canonicalDatabase,
   DEFAULT_NAMESPACE,
   databaseOf,
@@ -37,7 +38,11 @@ export function lookUpNamespace(
   { catalogue, environment }: NameResolution,
   schema: string,
 ): NamespaceDefinition | null {
-  if (environment.dialect === 'classic') return catalogue.namespace(schema)
+  if (environment.dialect === 'classic')
+    return (
+      catalogue.namespace(schema) ??
+      (aliasMode(catalogue, schema) === undefined ? null : catalogue.namespace(DEFAULT_NAMESPACE))
+    )
   if (schema === 'information_schema')
     return catalogue.namespace(POSTGRES_INFORMATION_SCHEMA) ?? catalogue.namespace(schema)
   const name = namespaceName(environment.database, schema)
@@ -146,7 +151,10 @@ export function creationNamespace(
   at = name.at,
 ): NamespaceDefinition {
   const found = targetNamespace(resolution, name)
-  if (found !== undefined && !systemNamespaces.has(found.name)) return found
+  if (found !== undefined && !systemNamespaces.has(found.name)) {
+    const isPlain = aliasMode(resolution.catalogue, searchedName(resolution, name)) === 'postgresql'
+    return isPlain ? { ...found, isPlain } : found
+  }
   if (found !== undefined) throw new SqlFailure('MANAGED_TABLE', [`${found.name}.${name.name}`], name.at)
   if (resolution.environment.dialect === 'classic')
     throw new SqlFailure('CREATE_NAMESPACE_FIRST', [searchedName(resolution, name)], at)

@@ -1,5 +1,6 @@
 /** Table creation for --create. It uses `classic`, which every node has, unless a name requires `postgres`. */
 import { printName } from '../../../sql/expression/print.ts'
+import { PUBLIC_ALIAS, PUBLIC_SCHEMA } from '../../../sql/schema/namespace-names.ts'
 import { dialectOf } from '../../../sql/schema/object-ddl.ts'
 import { postgresTypeText } from '../../../sql/types/postgres/builtin-types.ts'
 import { typeText } from '../../../sql/types/print.ts'
@@ -28,6 +29,9 @@ export async function createTable(
   const question = 'SELECT schema_name FROM information_schema.schemata WHERE lower(schema_name) = lower($1)'
   // These statements need no idempotency key: they are safe to repeat, even after a node died during one.
   if ((await textsOf(link, question, namespace)).length === 0) {
+    // P3: the table belongs with the others that PostgreSQL clients find in `public`, now or later.
+    if (namespace.toLowerCase() === PUBLIC_SCHEMA)
+      await resultOf(link, { sql: `ALTER NAMESPACE "default" SET OPTIONS (${PUBLIC_ALIAS} = 'postgresql')` })
     await resultOf(link, { sql: `CREATE SCHEMA IF NOT EXISTS ${printName(namespace)}` })
   }
   const sql = `CREATE TABLE IF NOT EXISTS ${definition}`

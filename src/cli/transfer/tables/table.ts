@@ -114,10 +114,10 @@ async function exactName(link: ClusterLink, wanted: TransferTableName): Promise<
   const exact = all.find(({ namespace, name }) => namespace === wanted.namespace && name === wanted.name)
   if (exact === undefined && all.length > 1)
     throw usageError(`${tableText(wanted)} is ambiguous`, `use one of ${all.map(tableText).join(', ')}`)
-  if (all.length > 0 || wanted.namespace !== PUBLIC_SCHEMA) return exact ?? all[0] ?? null
+  if (all.length > 0 || wanted.namespace.toLowerCase() !== PUBLIC_SCHEMA) return exact ?? all[0] ?? null
   const schemas = await textsOf(
     link,
-    "SELECT schema_name FROM information_schema.schemata WHERE schema_name = 'public'",
+    "SELECT schema_name FROM information_schema.schemata WHERE lower(schema_name) = 'public'",
   )
   return schemas.length > 0 ? null : exactName(link, { ...wanted, namespace: DEFAULT_NAMESPACE })
 }
