@@ -82,6 +82,14 @@ export function readCell(
   }
 }
 
+export const HAS_NUL =
+  'has NUL characters, which PostgreSQL does not allow (remove them before you use pg_dump)'
+
+export function hasNul(text: string, { kind }: SqlType): boolean {
+  if (!JSON_KINDS.has(kind)) return kind === 'text' && text.includes('\0')
+  return text.includes('\\u0000') && text.replaceAll('\\\\', '').includes('\\u0000')
+}
+
 /** Throws SqlFailure if `text` is no value of the type. */
 export function valueOfText(text: SqlText, type: SqlType): Value {
   if (text === null) return null

@@ -1,10 +1,12 @@
 /** The import of a SQL file. Each statement is applied once, and consecutive INSERTs share a commit. */
+
 import { limits } from '../../../protocol/limits.ts'
 import { linesOf, textOf } from '../files/text.ts'
 import type { ImportSink, Loader, SendResult } from '../loader.ts'
 import type { ImportOptions } from '../options.ts'
 import { amount } from '../summary.ts'
 import type { TransferTask } from '../task.ts'
+import { HAS_NUL } from './cell-reader.ts'
 import { runSql, type SqlRefusal } from './sql-requests.ts'
 import { StatementDryRun, valueRows } from './statement-dry-run.ts'
 import { type FileStatement, requestContext, statementsIn, withLine } from './statement-file.ts'
@@ -67,7 +69,9 @@ class StatementSink implements ImportSink<FileStatement> {
     const refusal = await (this.#task.isDryRun ? this.#dryRun.refusalOf(first) : this.#run(statements))
     if (refusal === null) {
       this.#task.tally.written += statements.length
-      for (const { position } of statements) {
+      for (const { position, text, params } of statements) {
+        if ([text, ...params].some((part) => part?.includes('\0')))
+          this.#task.tally.warn(`The file ${HAS_NUL}`, `line ${position}`)
         this.last = { line: position, count: position === this.last.line ? this.last.count + 1 : 1 }
       }
       return { done: statements.length, refusal: null }

@@ -12,7 +12,7 @@ import {
   UNNAMED_IGNORED,
 } from '../files/rows.ts'
 import type { TransferStats } from '../task.ts'
-import { lostDetail, readCell } from './cell-reader.ts'
+import { HAS_NUL, hasNul, lostDetail, readCell } from './cell-reader.ts'
 import { DELETED, indexOfName, isImported, isSystemColumn, plainName } from './column-names.ts'
 import type { SqlText } from './sql-requests.ts'
 import { isGenerated, type TransferColumn, type TransferTable } from './table.ts'
@@ -115,6 +115,8 @@ export class RowMapper {
           `Column ${column.name} is ${typeText(column.type)}, which dropped ${lost}`,
           quoteValue(value ?? ''),
         )
+      if (value !== null && hasNul(value, column.type))
+        this.#tally.warn(`Column ${column.name} ${HAS_NUL}`, quoteValue(value))
       if (value !== null && cell === locales[at]?.null)
         this.#tally.warn(
           `Kept ${quoteValue(value)} as text where it is quoted, despite --null`,

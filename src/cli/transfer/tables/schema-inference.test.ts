@@ -186,3 +186,34 @@ test('a JSON file that holds its table in one object is reported', async () => {
   for (const content of ['{"id":1,"a":{}}', '[{"a":{}}]', '{"a":{}}\n{"a":{}}'])
     assert.equal(await messageOf(content), '')
 })
+
+test('a primary key with decimal points is BIGINT if it can be, and is reported', async () => {
+  const cases: [content: string, options: ImportOptions, columns: string][] = [
+    ['id,v\n1.0,1.0\n2.0,2.0\n', {}, 'id BIGINT, v DOUBLE'],
+    ['id,v\n9007199254740993.0,1\n', {}, 'id BIGINT, v BIGINT'],
+    ['{"id": 1.0}\n{"id": 2}\n', { format: 'jsonl' }, 'id BIGINT'],
+    ['id;v\n1,0;1,0\n', { primaryKey: ['v'] }, 'id DOUBLE, v BIGINT'],
+    ['id,v\n1.0,1\n1.5,2\n', {}, 'id DOUBLE, v BIGINT'],
+  ]
+  for (const [content, options, expected] of cases) {
+    const { columns, messages } = await readAsRows({ content, options })
+    assert.equal(columns, expected)
+    assert.match(messages.join('\n'), /^Column .* primary key, .* --column-type \w+=TEXT$/)
+  }
+})
+
+test('--create reports what an existing table keeps it from choosing', async () => {
+  const table = tableOf({ n: { kind: 'text' }, name: { kind: 'text' } })
+  const { messages } = await readAsRows(
+    { content: 'n,name\n1,a\n', options: { create: true, primaryKey: ['n'] } },
+    table,
+  )
+  assert.match(messages.join('\n'), /^Ignored --primary-key.*\nColumn "n" stays TEXT, .* BIGINT\)$/)
+})
+
+test('NUL characters are kept, with a warning', async () => {
+  const content = `${JSON.stringify({ a: 'x\0', b: ['\0'], c: ['\\u0000'] })}\n`
+  const { records, messages } = await readAsRows({ content, options: { format: 'jsonl' } })
+  assert.equal(records[0]?.[0], 'x\0')
+  assert.match(messages.join('\n'), /^Column a has NUL .*pg_dump.*\nColumn b has NUL .*$/)
+})

@@ -19,8 +19,21 @@ import type { ImportOptions } from '../options.ts'
 import type { TransferStats, TransferTask } from '../task.ts'
 import { indexOfName, isImported, newColumnNames, plainName } from './column-names.ts'
 import type { ColumnLocales } from './row-reader.ts'
-import { plainColumn, type TransferColumn, type TransferTable, type TransferTableName } from './table.ts'
-import { detectLocale, fitsInferred, inferType, isBlank, type SampledCell } from './type-inference.ts'
+import {
+  plainColumn,
+  type TransferColumn,
+  type TransferTable,
+  type TransferTableName,
+  tableText,
+} from './table.ts'
+import {
+  asKeyType,
+  detectLocale,
+  fitsInferred,
+  inferType,
+  isBlank,
+  type SampledCell,
+} from './type-inference.ts'
 
 /** The sample is held in memory until the table exists. */
 const SAMPLE_ROWS = 100_000
@@ -78,8 +91,7 @@ export async function inferSchema(
   const detected = detectLocales(sampled, common, task)
   const locales: ColumnLocales = (name) => detected.get(name) ?? common
   if ('columns' in target) {
-    if (options.columnType !== undefined)
-      task.tally.warn('Ignored --column-type, because the table exists (drop it to choose other types)')
+    reportReuse(source, target, sampled, locales)
     return { table: target, rows, locales }
   }
   // The file is probably being parsed wrongly, so the inferred table would be wrong too.
@@ -97,6 +109,33 @@ export async function inferSchema(
     columns.filter(({ isInferred }) => isInferred).map(({ name, column }) => [name, column]),
   )
   return { table, rows: enforceTypes(rows, sample.at(-1)?.position ?? 0, inferred, locales), locales }
+}
+
+/** The table may be left from an import that failed, with the types that the faulty file led to. */
+function reportReuse(
+  { task: { listener, tally }, file, options }: InferenceSource,
+  table: TransferTable,
+  sampled: readonly SampledColumn[],
+  locales: ColumnLocales,
+): void {
+  listener.note(`Table ${tableText(table)} already exists, and keeps its columns and rows`)
+  const known = table.columns.map(({ name }) => name)
+  const key = keyNames(options.primaryKey, table.primaryKey).map(
+    (name) => known[indexOfName(known, name)] ?? name,
+  )
+  if (`${key}` !== `${table.primaryKey}`)
+    tally.warn('Ignored --primary-key, because the table exists (drop it to choose another key)')
+  if (options.columnType !== undefined)
+    tally.warn('Ignored --column-type, because the table exists (drop it to choose other types)')
+  for (const { name, at, cells } of sampled) {
+    const column = table.columns[indexOfName(known, name)]
+    if (column?.type.kind !== 'text' && column?.type.kind !== 'double') continue
+    const type = file.types?.[at] ?? inferType(name, cells, locales(name), 'line').type
+    if (type.kind === 'text' || type.kind === column.type.kind) continue
+    tally.warn(
+      `Column ${quoteValue(column.name)} stays ${typeText(column.type)}, because the table exists (drop it to get ${typeText(type)})`,
+    )
+  }
 }
 
 function columnsIn(
@@ -161,6 +200,7 @@ function columnsFor(
   const given = sampled.map(({ name }) => name)
   const names = newColumnNames(given, options.columns)
   const chosen = chosenTypes(given, options.columnType ?? [])
+  const key = keyNames(options.primaryKey, file.primaryKey).map((name) => indexOfName(names, name))
   if (chosen.size === 0) checkIsSplit(sampled, file, tally)
   return sampled.map(({ name, at, cells, isJson }, index) => {
     const columnName = names[index] as string
@@ -170,11 +210,18 @@ function columnsFor(
     const fixed = chosen.get(index) ?? (declared && { type: declared, maxLength: 0 })
     if (fixed)
       return { name, column: { ...plainColumn(columnName, fixed.type), ...fixed }, isInferred: false }
-    const { type, hint } = inferType(columnName, cells, locales(name), input.isArray ? 'row' : 'line')
+    const inferred = inferType(columnName, cells, locales(name), input.isArray ? 'row' : 'line')
+    const { type, hint } = key.includes(index)
+      ? asKeyType(inferred, columnName, cells, locales(name))
+      : inferred
     if (hint !== '') tally.warn(`Column ${quoteValue(columnName)} ${hint}`)
     if (file.names !== null && type.kind !== 'text' && fitsInferred(name, type, locales(name)))
       tally.warn('The header looks like data (use --no-header if it is)', quoteValue(name))
-    return { name, column: plainColumn(columnName, type), isInferred: type.kind !== 'text' }
+    return {
+      name,
+      column: plainColumn(columnName, type),
+      isInferred: type.kind !== 'text' && type === inferred.type,
+    }
   })
 }
 
@@ -256,13 +303,20 @@ function enforceTypes(
   })
 }
 
+function keyNames(
+  wanted: readonly string[] | undefined,
+  declared: readonly string[] | undefined,
+): readonly string[] {
+  return wanted?.filter((name) => name !== '') ?? declared ?? ['id']
+}
+
 function withKey(
   table: TransferTableName & { readonly columns: readonly TransferColumn[] },
   wanted: readonly string[] | undefined,
   declared: readonly string[] | undefined,
 ): TransferTable {
   const known = table.columns.map(({ name }) => name)
-  const names = wanted?.filter((name) => name !== '') ?? declared ?? ['id']
+  const names = keyNames(wanted, declared)
   const missing = names.find((name) => indexOfName(known, name) < 0)
   if (missing !== undefined && wanted !== undefined)
     throw usageError(`The file has no column ${quoteValue(missing)} for the primary key`)

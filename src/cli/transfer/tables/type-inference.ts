@@ -131,6 +131,24 @@ export function inferType(
   return { type: TEXT_TYPE, hint: reason === null ? '' : `is TEXT, because ${reason}` }
 }
 
+/**
+ * The type for a column of the primary key. Spreadsheets and pandas write whole ids as 1.0, and other fractions are more
+ * likely to be codes than quantities.
+ */
+export function asKeyType(
+  inferred: InferredType,
+  name: string,
+  cells: readonly SampledCell[],
+  locale: CellLocale,
+): InferredType {
+  const example = cells.map(({ cell }) => textOf(cell)).find((text) => !/^[+-]?\d+$/.test(text))
+  if (example === undefined || !['double', 'decimal'].includes(inferred.type.kind)) return inferred
+  const isWhole = cells.every(({ cell }) => literalOf(cell, { kind: 'bigint' }, locale) !== null)
+  const type: SqlType = isWhole ? { kind: 'bigint' } : inferred.type
+  const remedy = `to keep them as written, use --column-type ${shellWord(`${name}=TEXT`)}`
+  return { type, hint: `is a ${typeText(type)} primary key, with values such as ${example}; ${remedy}` }
+}
+
 /** Whether a cell is NULL in any column but a text column. */
 export function isBlank(cell: FileCell, locale: CellLocale): boolean {
   return (

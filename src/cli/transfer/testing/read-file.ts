@@ -38,8 +38,8 @@ export async function readAsRows(
   const reading = await read(given, async (source) => {
     const { file, options, task } = source
     const { table, rows, locales } =
-      existing === undefined
-        ? await inferSchema(source, { namespace: 't', name: 't' })
+      existing === undefined || options.create === true
+        ? await inferSchema(source, existing ?? { namespace: 't', name: 't' })
         : { table: existing, rows: file.rows, locales: () => localeOf(file, options) }
     columns = table.columns.map(({ name, type }) => `${name} ${typeText(type)}`).join(', ')
     const mapper = new RowMapper(table, options.columns, locales, task.tally)
