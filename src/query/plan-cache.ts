@@ -6,6 +6,7 @@
 
 import type { Meter } from '../protocol/cost-meter.ts'
 import { limits } from '../protocol/limits.ts'
+import { planWithValues } from '../sql/binder/parameters.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../sql/environment.ts'
 import {
   addInputs,
@@ -87,7 +88,7 @@ export class PlanCache<Plan> {
     }
     const held = inputs.meter.heldBytes
     const given = inputs.values.length
-    const plan = this.#make(call, inputs)
+    const plan = planWithValues(parsed.statement, inputs, (typed) => this.#make(call, typed))
     const bytes = inputs.meter.heldBytes - held
     // Neither the parser nor a prepared statement keeps the tree of a long text, so its plan ends with the request.
     const keptLength = environment.dialect === 'postgres' ? limits.sqlPreparedLength : limits.sqlShapeLength

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { postgresTypeText } from '../sql/types/postgres/builtin-types.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
+import { RowList } from '../testing/queries/sql-node.ts'
 
 const TABLE = `CREATE TABLE t (id bigint PRIMARY KEY, n numeric(8,2), v varchar(5), c char(3), r real, s smallint,
   at timestamptz(3), d date, j jsonb, tags text[], ip inet)`
@@ -44,4 +45,15 @@ test('P7: the first use of a parameter gives it the type that PostgreSQL infers'
     found.push(`${text} => ${error === null ? types : JSON.stringify(error)}`)
   }
   assert.deepEqual(found, lines)
+})
+
+test('P7: in a request, the cast at the first use of a string applies to the later uses that it fits', async () => {
+  const { node } = new LocalSession()
+  const rows = async (text: string, value: string) => {
+    const [result] = (await node.answer(text, [value], {}, { dialect: 'postgres' })).results
+    return result?.kind === 'rows' && result.sink instanceof RowList ? result.sink.rows : null
+  }
+  const text = "SELECT CASE WHEN $1::int > 0 THEN $1 ELSE '0' END < '10'"
+  assert.deepEqual([await rows(text, '9'), await rows(text, '010')], [[[true]], [[false]]])
+  assert.deepEqual(await rows('SELECT $1::int, length($1)', '007'), [[7, 3]])
 })

@@ -42,6 +42,8 @@ export interface QueryBlock {
   /** The expressions of `columns`, followed by those that only ORDER BY or DISTINCT ON needs. */
   readonly items: readonly Expression[]
   readonly distinct: { readonly items: readonly number[]; readonly isOn: boolean } | null
+  /** The expansions run after DISTINCT ON, for the rows that it keeps. */
+  readonly expandsLast?: boolean
   readonly order: readonly (SortDirection & { readonly item: number })[]
   readonly limit: Expression | null
   readonly offset: Expression | null

@@ -3,11 +3,17 @@
  * use that implies a type determines it.
  */
 
-import { TEXT } from '../expression/coerce.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { bind } from '../expression/bind.ts'
+import { TEXT, UNKNOWN } from '../expression/coerce.ts'
 import { inputsOf, type StatementInputs } from '../expression/inputs.ts'
 import { OpenType } from '../expression/open-type.ts'
+import { emptyScope } from '../expression/scope.ts'
+import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import type { ParsedStatement } from '../parser/syntax.ts'
+import { withoutModifiers } from '../types/postgres/cast-rules.ts'
 import type { SqlType } from '../types/sql-type.ts'
+import { type ParameterUses, repeatedParameters } from './parameter-uses.ts'
 
 export interface InferredParameter {
   readonly type: SqlType
@@ -22,28 +28,87 @@ export interface GenericPlan<Plan> {
   readonly parameters: readonly InferredParameter[]
 }
 
+type Planner<Plan> = (inputs: StatementInputs) => Plan
+type DeclaredTypes = readonly (SqlType | null)[]
+type OpenInputs = StatementInputs & { readonly types: SqlType[]; readonly listParameters: Set<number> }
+
 /**
- * `plan` binds or plans the statement, and throws SqlFailure. It runs once to determine the types, and once with them.
+ * `plan` binds or plans the statement, and throws SqlFailure. It runs to determine the types, and then with them.
  * A parameter that is not `declared`, and whose uses imply no type, is text.
  */
 export function planGeneric<Plan>(
-  { literals, parameters: count }: Pick<ParsedStatement, 'literals' | 'parameters'>,
-  plan: (inputs: StatementInputs) => Plan,
+  { statement, literals, parameters: count }: Pick<ParsedStatement, 'statement' | 'literals' | 'parameters'>,
+  plan: Planner<Plan>,
   { environment, catalogue }: Partial<Pick<StatementInputs, 'environment' | 'catalogue'>> = {},
-  declared: readonly (SqlType | null)[] = [],
+  declared: DeclaredTypes = [],
 ): GenericPlan<Plan> {
-  const given = inputsOf(literals, new Array<null>(count).fill(null), undefined, environment, catalogue)
-  const types = [...given.types]
-  for (let index = literals.length; index < types.length; index++)
-    types[index] = declared[index - literals.length] ?? new OpenType(types, index)
-  const listParameters = new Set<number>()
-  plan({ ...given, types, listParameters })
-  const determined = types.map((type) => (type instanceof OpenType ? TEXT : type))
-  const inputs = { ...given, types: determined, listParameters }
-  const parameters = determined.map((type, index) => ({ type, isList: listParameters.has(index) }))
-  return {
-    plan: plan(inputs),
-    inputs,
-    parameters: parameters.slice(literals.length, literals.length + count),
+  const open = (known: DeclaredTypes): OpenInputs => {
+    const given = inputsOf(literals, new Array<null>(count).fill(null), undefined, environment, catalogue)
+    const types = [...given.types]
+    for (let index = literals.length; index < types.length; index++)
+      types[index] = known[index - literals.length] ?? new OpenType(types, index)
+    return { ...given, types, listParameters: new Set() }
+  }
+  const infer = (known: DeclaredTypes): GenericPlan<Plan> => {
+    const first = open(known)
+    plan(first)
+    const inputs = { ...first, types: first.types.map((type) => (type instanceof OpenType ? TEXT : type)) }
+    const all = inputs.types.map((type, index) => ({ type, isList: first.listParameters.has(index) }))
+    return { plan: plan(inputs), inputs, parameters: all.slice(literals.length, literals.length + count) }
+  }
+  const repeated = count === 0 ? [] : repeatedParameters(statement)
+  const undeclared = repeated.filter(([{ syntax }]) => (declared[syntax.number - 1] ?? null) === null)
+  if (undeclared.length === 0) return infer(declared)
+  const known = withFirstUses(declared, undeclared, open(declared), plan)
+  // PostgreSQL refuses a statement that these types do not fit, but those of other uses may make it work.
+  return unlessInvalid(() => infer(known)) ?? infer(declared)
+}
+
+/** Adds the types that the `repeated` parameters get if only their first uses can determine them. */
+function withFirstUses(
+  declared: DeclaredTypes,
+  repeated: readonly ParameterUses[],
+  inputs: OpenInputs,
+  plan: Planner<unknown>,
+): DeclaredTypes {
+  const laterUses = new Map(repeated.flatMap(([, ...later]) => later.map(({ syntax }) => [syntax, UNKNOWN])))
+  unlessInvalid(() => {
+    for (const [{ cast }] of repeated) if (cast !== null) bind(cast, emptyScope(inputs))
+    plan({ ...inputs, laterUses })
+  })
+  const known = [...declared]
+  for (const [{ syntax }] of repeated) {
+    const index = inputs.literals + syntax.number - 1
+    const type = inputs.types[index] as SqlType
+    if (!(type instanceof OpenType || inputs.listParameters.has(index))) known[syntax.number - 1] = type
+  }
+  return known
+}
+
+/**
+ * Plans a statement whose parameters have values. A string fits any type at each use, like a quoted literal. In
+ * `postgres`, a cast at the first use also gives later operands its type, if the statement is valid that way.
+ */
+export function planWithValues<Plan>(statement: object, inputs: StatementInputs, plan: Planner<Plan>): Plan {
+  const { environment, types, literals } = inputs
+  if (environment.dialect !== 'postgres' || !types.includes(UNKNOWN, literals)) return plan(inputs)
+  const laterUses = new Map<ExpressionSyntax, SqlType>()
+  for (const [{ syntax, cast }, ...later] of repeatedParameters(statement)) {
+    if (cast === null || types[literals + syntax.number - 1] !== UNKNOWN) continue
+    const { type } = bind(cast, emptyScope(inputs))
+    for (const use of later) if (use.isOperand) laterUses.set(use.syntax, withoutModifiers(type))
+  }
+  if (laterUses.size === 0) return plan(inputs)
+  const typed = unlessInvalid(() => ({ plan: plan({ ...inputs, laterUses }) }))
+  return typed === null ? plan(inputs) : typed.plan
+}
+
+/** Returns null if the statement is invalid. An exceeded limit must not lead to a second attempt. */
+function unlessInvalid<T>(attempt: () => T): T | null {
+  try {
+    return attempt()
+  } catch (error) {
+    if (error instanceof SqlFailure && !error.form.state.startsWith('5')) return null
+    throw error
   }
 }

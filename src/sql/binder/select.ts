@@ -95,6 +95,7 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
     marks: [],
     write: null,
     expansions: ofItems,
+    expandsLast: ofItems.length > 0 && ofKeys.length === 0 && expandsLast(syntax, arranged, setCalls),
     windows: windows.all,
     columns: items.map(({ shown }) => shown),
     ...withComparableKeys(arranged, inputs),
@@ -122,6 +123,17 @@ function bindClauses(select: Clauses, { source, names }: BoundSource, block: Blo
     syntax.at,
   )
   return { query, items: items.map((item, i) => overGroups(item, query.items[i] as Expression)) }
+}
+
+/** PostgreSQL calls set-returning functions after DISTINCT ON if there is an ORDER BY, and neither uses one. */
+function expandsLast(
+  syntax: QuerySyntax,
+  { items, order, distinct }: Arranged,
+  setCalls: SetCallList,
+): boolean {
+  if (distinct?.isOn !== true || syntax.order.length === 0) return false
+  const keys = [...distinct.items, ...order.map(({ item }) => item)]
+  return !keys.some((item) => setCalls.isCalledIn(items[item] as Expression))
 }
 
 function bindLimit({

@@ -75,6 +75,10 @@ export class SetCallList {
     }
   }
 
+  isCalledIn(expression: Expression): boolean {
+    return this.#callsIn([expression]).length > 0
+  }
+
   #callsIn(expressions: readonly Expression[]): readonly NumberedCall[] {
     const columns = expressions.flatMap((expression) => [...columnsOf(expression)])
     return columns.flatMap((column) => this.#calls.get(relationOf(column)) ?? [])

@@ -102,12 +102,7 @@ class ExpressionBinder implements Binder {
       case 'literal':
         return this.#input(syntax.index, syntax.at)
       case 'parameter':
-        if (
-          syntax.variable &&
-          this.scope.column(syntax.variable.table, syntax.variable.name, syntax.at) !== null
-        )
-          throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', syntax.variable.name], syntax.at)
-        return this.#input(this.scope.inputs.literals + syntax.number - 1, syntax.at)
+        return this.#parameter(syntax)
       case 'symbol':
         return { kind: 'constant', type: TEXT, value: syntax.text }
       case 'column':
@@ -220,6 +215,18 @@ class ExpressionBinder implements Binder {
 
   #all(list: readonly ExpressionSyntax[]): Expression[] {
     return list.map((syntax) => this.bind(syntax))
+  }
+
+  #parameter(syntax: Of<'parameter'>): Expression {
+    const { variable, number, at } = syntax
+    const { inputs } = this.scope
+    if (variable && this.scope.column(variable.table, variable.name, at) !== null)
+      throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', variable.name], at)
+    const value = this.#input(inputs.literals + number - 1, at)
+    const type = value.type.kind === 'unknown' ? inputs.laterUses?.get(syntax) : undefined
+    return type === undefined
+      ? value
+      : coerce({ ...value, type: { kind: 'unknown' } }, type, 'explicit', at, inputs)
   }
 
   #input(index: number, at: number): Expression {

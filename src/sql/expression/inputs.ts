@@ -41,6 +41,8 @@ export interface StatementInputs {
   readonly namespace?: string
   /** Present only if the parameters have no values (P7). Collects the indexes of those that are used as lists. */
   readonly listParameters?: Set<number>
+  /** Uses of parameters that must not determine their type (P7), with the type that they have while it is unknown. */
+  readonly laterUses?: ReadonlyMap<ExpressionSyntax, SqlType>
   /** Is charged for planning work that can exceed what the length of the text suggests. */
   readonly meter: Meter
   /** Is told what each part of an expression has become. The catalogs print definitions with it. */

@@ -141,18 +141,19 @@ function orderRequest({ items, order, distinct, take }: BoundQuery): OrderReques
 }
 
 function planOutput(query: BoundQuery, relation: number, rows: PlannedFrom): PlanNode {
-  const { items, distinct, order, limit, offset, withTies, take, marks, write } = query
+  const { items, distinct, order, limit, offset, withTies, take, marks, write, expansions, expandsLast } =
+    query
   const columnOf = (item: number): ColumnExpression =>
     columnAt((items[item] as Expression).type, columnNumber(relation, item))
   const keys = order.map(({ item, ...direction }) => ({ expression: columnOf(item), ...direction }))
   const isSortedLast = distinct?.isOn === false
   const isSorted = keys.length > 0 && (isSortedLast || !rows.isOrdered)
   // With a limit, locks or a write, the other items are computed only for the rows that are returned.
-  const isAllEarly = limit === null && marks.length === 0 && write === null
+  const isAllEarly = limit === null && marks.length === 0 && write === null && !expandsLast
   const compared = new Set([...order.map(({ item }) => item), ...(distinct?.items ?? [])])
   const named = items.map((expression, item) => ({ column: columnNumber(relation, item), expression }))
   const [early, late] = partition(named, ({ column }) => isAllEarly || compared.has(indexOf(column)))
-  let node = projected(expanded(rows.node, query.expansions), early)
+  let node = projected(expandsLast ? rows.node : expanded(rows.node, expansions), early)
   if (distinct !== null && isSortedLast) node = distinctOn(node, distinct.items.map(columnOf))
   if (isSorted) {
     const isTop =
@@ -171,6 +172,7 @@ function planOutput(query: BoundQuery, relation: number, rows: PlannedFrom): Pla
     }
   }
   if (distinct !== null && !isSortedLast) node = distinctOn(node, distinct.items.map(columnOf))
+  if (expandsLast) node = expanded(node, expansions)
   const estimate = { rows: node.rows, cost: node.cost }
   if (marks.length > 0) node = { kind: 'lock', input: node, marks, limit, offset, ...estimate }
   if (write !== null) {

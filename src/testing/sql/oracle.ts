@@ -3,9 +3,11 @@
  */
 
 import { PGlite, type Results } from '@electric-sql/pglite'
+import { printText } from '../../sql/expression/print.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
+import { LocalSession } from '../postgres/local-session.ts'
 import { RowList, SqlNode } from '../queries/sql-node.ts'
 
 /** Rows as text, or the SQLSTATE of an error. */
@@ -48,9 +50,9 @@ export class PostgresOracle {
     return this.#ours
   }
 
-  async theirs(text: string): Promise<OracleResult> {
+  async theirs(text: string, parameters: string[] = []): Promise<OracleResult> {
     try {
-      return resultOfTheirs(await this.#theirs.query(text, [], { rowMode: 'array', parsers }))
+      return resultOfTheirs(await this.#theirs.query(text, parameters, { rowMode: 'array', parsers }))
     } catch (error) {
       const { code = '', message } = error as Error & { code?: string }
       return { kind: 'error', state: code, message }
@@ -66,6 +68,20 @@ export class PostgresOracle {
       for (const text of texts) results.push(await this.theirs(text))
       return results
     }
+  }
+
+  /** Runs a query in the `postgres` dialect, with parameters whose types are inferred. */
+  async oursPrepared(text: string, parameters: readonly string[]): Promise<OracleResult> {
+    const session = new LocalSession(this.#ours)
+    const answer = await session.query(
+      `SET search_path = o; PREPARE p AS ${text}; EXECUTE p (${parameters.map(printText)})`,
+    )
+    const connection = await session.connection()
+    connection.close()
+    if ('error' in answer)
+      return { kind: 'error', state: answer.error.C ?? '', message: answer.error.M ?? '' }
+    const fields = (answer.columns ?? []).map(({ name, oid }) => ({ name, dataTypeID: oid }))
+    return resultOfTheirs({ rows: [...answer.rows], fields })
   }
 
   async ours(text: string): Promise<OracleResult> {

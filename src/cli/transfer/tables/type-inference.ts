@@ -132,8 +132,8 @@ export function inferType(
 }
 
 /**
- * The type for a column of the primary key. Spreadsheets and pandas write whole ids as 1.0, and other fractions are more
- * likely to be codes than quantities.
+ * The type for a column of the primary key. Spreadsheets and pandas write whole ids as 1.0, and other fractions are
+ * more likely to be codes than quantities.
  */
 export function asKeyType(
   inferred: InferredType,

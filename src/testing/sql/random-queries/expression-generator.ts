@@ -66,6 +66,17 @@ const FORMS: Readonly<Record<TypeFamily, readonly string[]>> = {
   boolean: ['(NOT #)', '(# IS NOT TRUE)', '(# IS NOT FALSE)', "({text} LIKE 'a%')"],
 }
 
+/** Values that compare differently with '10' as numbers and as text. */
+export const PARAMETER_VALUES = ['2', '3']
+/** Uses of a parameter, written as $, that are valid whether its first use has made it a number or text. */
+const PARAMETER_USES: Readonly<Record<TypeFamily, readonly string[]>> = {
+  integer: ['$::int', 'abs($::int)', 'CAST($ AS bigint)', "($ < '10')::int", "(least($, '10')::int % 9)"],
+  number: ['$::numeric', "($ IN ('02', '03'))::int"],
+  text: ["greatest($, '10')::text"],
+  date: ["(DATE '2024-02-27' + $::int)"],
+  boolean: ["($ < '10')", "(CASE WHEN $::int > 0 THEN $ ELSE '0' END < '10')"],
+}
+
 const AGGREGATES: Readonly<Record<TypeFamily, readonly (readonly [name: string, argument?: TypeFamily])[]>> =
   {
     integer: [
@@ -116,8 +127,15 @@ export class ExpressionGenerator {
   readonly #choices: SeededChoices
   readonly #literals: SeededChoices
   readonly #queries: SubqueryGenerator
+  readonly #hasParameters: boolean
 
-  constructor(choices: SeededChoices, literals: SeededChoices, queries: SubqueryGenerator) {
+  constructor(
+    choices: SeededChoices,
+    literals: SeededChoices,
+    queries: SubqueryGenerator,
+    hasParameters: boolean,
+  ) {
+    this.#hasParameters = hasParameters
     this.#literals = literals
     this.#choices = choices
     this.#queries = queries
@@ -147,11 +165,17 @@ export class ExpressionGenerator {
     const choices = this.#choices
     const simplest = LITERALS[family][1] ?? ''
     if (scope.call !== undefined && choices.chance(50)) return reducible(scope.call(family), simplest)
+    if (this.#hasParameters && choices.chance(35)) return reducible(this.#parameter(family), simplest)
     if (family === 'boolean' && depth >= 0) return this.condition(scope, depth - 1)
     if (this.#queries.hasRoom() && choices.chance(10))
       return reducible(sql`(${this.#queries.atMostOneRow(nested(scope), [family])})`, simplest)
     if (depth > 0 && choices.chance(25)) return this.#form(scope, family, depth)
     return choices.chance(8) ? this.literal(family) : reducible(this.column(scope, family), simplest)
+  }
+
+  #parameter(family: TypeFamily): string {
+    const name = this.#choices.chance(75) ? '$1' : '$2'
+    return this.#choices.pick(PARAMETER_USES[family]).replaceAll('$', () => name)
   }
 
   #form(scope: GeneratorScope, family: TypeFamily, depth: number): SqlFragment {

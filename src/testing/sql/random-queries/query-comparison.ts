@@ -15,6 +15,7 @@ import { CountedSlice } from '../../counted-slice.ts'
 import { type StartedSelect, startSelect } from '../../queries/direct-select.ts'
 import { SeededChoices } from '../../random-choice.ts'
 import { disagreement, type OracleResult, type PostgresOracle, resultOfOurs } from '../oracle.ts'
+import { PARAMETER_VALUES } from './expression-generator.ts'
 import { reduce, textOf } from './fragment.ts'
 import { type GeneratedQuery, randomQuery } from './query-generator.ts'
 import { type RandomTable, randomTables, statementsOf } from './random-tables.ts'
@@ -23,6 +24,8 @@ export const QUERIES_PER_SEED = 500
 const QUERIES_PER_MESSAGE = 25
 /** Of this many queries, two differ only in their literals. They also run as requests, so they may share a plan. */
 const PAIR_INTERVAL = 20
+/** Of this many queries, one may have parameters. It runs as a prepared statement of a PostgreSQL connection. */
+const PARAMETER_INTERVAL = 5
 /** The differences of one seed that are reduced and reported. */
 const MAX_REPORTS = 3
 /** Slices grow with each pause, so this allows about 100 million steps. */
@@ -69,17 +72,20 @@ export class QueryComparison {
         const [own, position] = [choices.below(2 ** 32), (done + at) % PAIR_INTERVAL]
         const first = position === 1 ? previous : null
         const requests = first !== null ? [first] : position === 0 ? [] : null
-        previous = { ...randomQuery(first?.seed ?? own, own + 1, tables), seed: own, requests }
+        const hasParameters = (position + 1) % PARAMETER_INTERVAL === 0
+        previous = { ...randomQuery(first?.seed ?? own, own + 1, tables, hasParameters), seed: own, requests }
         return previous
       })
       const texts = trials.map(({ text }) => textOf(text))
-      for (const [at, expected] of (await this.#oracle.allTheirs(texts)).entries()) {
-        const [trial, text] = [trials[at] as Trial, texts[at] as string]
+      const plain = await this.#oracle.allTheirs(texts.filter((text) => !isPrepared(text)))
+      for (const [at, text] of texts.entries()) {
+        const trial = trials[at] as Trial
+        const expected = isPrepared(text) ? await this.#theirs(text) : (plain.shift() as OracleResult)
         if (expected.kind === 'error') {
           totals.refused++
           continue
         }
-        observe(text)
+        if (!isPrepared(text)) observe(text)
         totals.compared++
         if (expected.rows.length > 0) totals.withRows++
         if ((await this.#difference(trial, text, expected)) !== '') failed.push(trial)
@@ -94,6 +100,10 @@ export class QueryComparison {
   explain(text: string, rewrites = true): readonly string[] {
     const { plan, values } = this.#start(text, rewrites, (source) => source)
     return explainSelect(plan, values)
+  }
+
+  #theirs(text: string): Promise<OracleResult> {
+    return this.#oracle.theirs(...withParameters(text))
   }
 
   async #load(tables: readonly RandomTable[]): Promise<void> {
@@ -121,6 +131,11 @@ export class QueryComparison {
       const difference = disagreement(theirs, withoutScales(ours), isOrdered)
       return difference === '' ? '' : `${how}:\n${difference}`
     }
+    if (isPrepared(text))
+      return compared(
+        `With the parameters ${PARAMETER_VALUES}`,
+        await this.#oracle.oursPrepared(...withParameters(text)),
+      )
     const choices = new SeededChoices(seed)
     const difference =
       compared('With rewrites', this.#run(text, true, choices)) ||
@@ -181,7 +196,7 @@ export class QueryComparison {
     let difference = ''
     const stillFails = async (): Promise<boolean> => {
       const text = textOf(trial.text)
-      const expected = await this.#oracle.theirs(text)
+      const expected = await this.#theirs(text)
       const found = expected.kind === 'error' ? '' : await this.#difference(trial, text, expected)
       // A result must not turn into an error, which may only mean that the reduced query is invalid.
       if (found === '' || (difference !== '' && isError(found) !== isError(difference))) return false
@@ -212,9 +227,21 @@ export class QueryComparison {
       ...statementsOf(table, true).map((statement) => `${statement};`),
     ])
     await this.#load(kept)
-    const plan = isError(difference) ? [] : this.explain(text, !difference.startsWith('Without'))
+    const plan =
+      isError(difference) || isPrepared(text) ? [] : this.explain(text, !difference.startsWith('Without'))
     return [...script, `${text};`, ...plan, difference].join('\n')
   }
+}
+
+function isPrepared(text: string): boolean {
+  return text.includes('$')
+}
+
+/** Numbers the parameters that occur without gaps, and returns their values too. */
+function withParameters(text: string): [text: string, values: string[]] {
+  const used = [...new Set(text.match(/\$\d/g))]
+  const values = used.map((name) => PARAMETER_VALUES[Number(name[1]) - 1] as string)
+  return [text.replace(/\$\d/g, (name) => `$${used.indexOf(name) + 1}`), values]
 }
 
 function isError(difference: string): boolean {

@@ -47,8 +47,14 @@ export function randomQuery(
   seed: number,
   literalSeed: number,
   tables: readonly RandomTable[],
+  hasParameters: boolean,
 ): GeneratedQuery {
-  return new QueryGenerator(new SeededChoices(seed), new SeededChoices(literalSeed), tables).statement()
+  return new QueryGenerator(
+    new SeededChoices(seed),
+    new SeededChoices(literalSeed),
+    tables,
+    hasParameters,
+  ).statement()
 }
 
 /** Names the columns as tables do, so that USING and NATURAL find common ones. */
@@ -77,9 +83,14 @@ class QueryGenerator implements SubqueryGenerator {
   #combinations = 1
   #names = 0
 
-  constructor(choices: SeededChoices, literals: SeededChoices, tables: readonly RandomTable[]) {
+  constructor(
+    choices: SeededChoices,
+    literals: SeededChoices,
+    tables: readonly RandomTable[],
+    hasParameters: boolean,
+  ) {
     this.#choices = choices
-    this.#expressions = new ExpressionGenerator(choices, literals, this)
+    this.#expressions = new ExpressionGenerator(choices, literals, this, hasParameters)
     this.#tables = tables.map(({ name, columns, key, rows }) => ({ name, columns, key, size: rows.length }))
     this.#relations = choices.pick(RELATION_COUNTS)
   }
@@ -257,12 +268,15 @@ class QueryGenerator implements SubqueryGenerator {
     const grouping = isGrouped ? this.#grouping(input.scope, shape) : { scope: input.scope, text: '' }
     const hasWindow = shape !== 'aggregate' && grouping.scope.own.length > 0 && choices.chance(12)
     const { scope, text: window } = hasWindow ? this.#windows(grouping.scope) : { ...grouping, text: '' }
+    const clauses = sql`${input.from}${input.where}${grouping.text}${window}`
+    if (shape === 'any' && scope.own.length > 0 && choices.chance(5))
+      return this.#setsOfFirstRows(scope, families, clauses)
     const items = columnsOf(families).map(({ name, family }, at) => {
       // Without GROUP BY, it takes an aggregate to make the query return one row.
       if (isGrouped && at === 0 && scope.own.length === 0)
         return sql`${expressions.aggregate(input.scope, family)} AS ${name}`
-      const isSeries = family === 'integer' && shape !== 'aggregate' && choices.chance(2)
-      return sql`${isSeries ? this.#series(scope) : expressions.value(scope, family)} AS ${name}`
+      const isSet = shape !== 'aggregate' && choices.chance(4)
+      return sql`${isSet ? this.#set(scope, family) : expressions.value(scope, family)} AS ${name}`
     })
     const position = `${1 + choices.below(families.length)}`
     const sortKey = (): SqlFragment => {
@@ -279,8 +293,37 @@ class QueryGenerator implements SubqueryGenerator {
       ],
       [shape === 'aggregate' ? 0 : shape === 'any' ? 2 : 30, () => ['', [sortKey()]]],
     )
-    const clauses = sql`${input.from}${input.where}${grouping.text}${window}`
     return sql`SELECT ${distinct}${list(items)}${clauses}${this.#ending(families, shape, keys)}`
+  }
+
+  /** DISTINCT ON with set-returning functions that are not sorted by. The order covers all that the items can see. */
+  #setsOfFirstRows(rows: GeneratorScope, families: readonly TypeFamily[], clauses: SqlFragment): SqlFragment {
+    const [choices, expressions] = [this.#choices, this.#expressions]
+    const scope = { own: choices.some(rows.own, 4), outer: outerColumns(rows), withQueries: [] }
+    // A bare name would refer to an item.
+    const keys = scope.own.map(({ text }) => (/^\w+$/.test(text) ? `coalesce(${text})` : text))
+    const items = columnsOf(families).map(
+      ({ name, family }) =>
+        sql`${choices.chance(60) ? this.#set(scope, family) : expressions.column(scope, family)} AS ${name}`,
+    )
+    const order = list(keys.map((key) => sql`${key}${expressions.direction()}`))
+    const query = sql`SELECT DISTINCT ON (${keys[0] ?? ''}) ${list(items)}${clauses} ORDER BY ${order}`
+    // In an operand of a set operation, PGlite calls the functions before DISTINCT ON, unlike PostgreSQL 15.
+    return sql`SELECT * FROM (${query}) AS firsts`
+  }
+
+  /** A select list item with set-returning functions. */
+  #set(scope: GeneratorScope, family: TypeFamily): SqlFragment {
+    const column = this.#expressions.column(scope, family)
+    const series = this.#series(scope)
+    const forms: Record<TypeFamily, readonly SqlFragment[]> = {
+      integer: [series, series, sql`generate_series(1, ${series} % 3)`, "unnest('{2,NULL,1}'::int[])"],
+      number: [sql`(${series} + ${column})`],
+      text: [sql`concat(${column}, ${series})`, `(${column} || unnest('{b,a}'::text[]))`],
+      date: [sql`(${column} + CAST(${series} AS int))`],
+      boolean: [sql`(${series} > 1)`],
+    }
+    return reducible(this.#choices.pick(forms[family]), column)
   }
 
   /** A call of generate_series that returns up to three rows. */
