@@ -59,7 +59,7 @@ export function waitForTable(
   )
 }
 
-/** Calls `then` once `isOver` holds, or the statement is canceled or past its deadline. */
+/** Calls `then` once `isOver` holds, or the statement is canceled, has lost its client or is past its deadline. */
 export function poll(
   { clock }: QueryHost,
   { options, control }: WaitingCaller,
@@ -67,7 +67,8 @@ export function poll(
   then: () => void,
 ): void {
   const check = (retries: number): void => {
-    const isGivenUp = control?.failure != null || clock.monotonicMs() >= options.deadlineMs
+    const isGivenUp =
+      control?.failure != null || options.session.closed || clock.monotonicMs() >= options.deadlineMs
     if (isOver() || isGivenUp) then()
     else clock.setTimer(backoffMs(BACKOFF, retries), () => check(retries + 1))
   }
