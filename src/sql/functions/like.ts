@@ -3,7 +3,6 @@
  * in time linear in the text.
  */
 
-import { must } from '../../lib/assert.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Evaluate } from '../expression/expression.ts'
@@ -13,8 +12,13 @@ import { detachedText, finderOf, isSurrogatePair, SHORT_NEEDLE } from './charact
 import { type CompileCall, define, type SqlFunction, specialForm } from './function.ts'
 import { FUNCTION } from './function-numbers.ts'
 
-/** Stands for _ among the characters of a piece. */
+/** These stand for _ and % among the code units of a pattern. */
 const ANY = -1
+const GAP = -2
+const UNDERSCORE = 0x5f
+const PERCENT = 0x25
+/** A matcher keeps this many pieces. Keeping all pieces of a huge pattern would cost more than finding them again. */
+const KEPT_PIECES = 64
 /** The limit on comparisons per text character for pieces with _. Ordinary patterns need one or two. */
 const COMPARED_MAX = 16
 
@@ -24,11 +28,17 @@ function stepsOf(pattern: string): number {
   return pattern.length > SHORT_NEEDLE ? COMPARED_MAX : 0
 }
 
+/** A range of a pattern's units that has no GAP. */
 interface Piece {
-  /** Code units, or ANY for a whole character. */
-  readonly units: readonly number[]
-  /** The piece as a string, or '' if it contains ANY. */
-  readonly text: string
+  readonly units: Int32Array
+  readonly start: number
+  readonly end: number
+}
+
+/** A piece between two gaps. */
+interface InnerPiece extends Piece {
+  /** Null if the piece contains ANY. */
+  readonly find: ReturnType<typeof finderOf> | null
 }
 
 type Matcher = (text: string) => boolean
@@ -38,55 +48,64 @@ interface Budget {
   left: number
 }
 
-/** Returns the end of the first match of a piece at or after `from`, or -1. */
-type FindEnd = (text: string, from: number, budget: Budget) => number
-
-/** Splits a pattern at %. */
-function piecesOf(pattern: string, escapeChar: string): readonly Piece[] {
-  const pieces: Piece[] = []
-  let units: number[] = []
-  let text = ''
-  const end = (): void => {
-    pieces.push({ units, text: text.length === units.length ? text : '' })
-    units = []
-    text = ''
-  }
+/** Resolves the wildcards and escapes of a pattern. Consecutive gaps become one. */
+function unitsOf(pattern: string, escapeChar: string): Int32Array {
+  const escapeUnit = escapeChar.charCodeAt(0)
+  const units = new Int32Array(pattern.length)
+  let length = 0
   for (let at = 0; at < pattern.length; at++) {
-    const character = pattern.charAt(at)
-    if (character === '%') end()
-    else if (character === '_') units.push(ANY)
-    else {
-      if (character === escapeChar && ++at === pattern.length) throw new SqlFailure('PATTERN_ENDS_IN_ESCAPE')
-      units.push(pattern.charCodeAt(at))
-      text += pattern.charAt(at)
-    }
+    const unit = pattern.charCodeAt(at)
+    if (unit === PERCENT) {
+      if (length === 0 || units[length - 1] !== GAP) units[length++] = GAP
+    } else if (unit === UNDERSCORE) units[length++] = ANY
+    else if (unit !== escapeUnit) units[length++] = unit
+    else if (++at < pattern.length) units[length++] = pattern.charCodeAt(at)
+    else throw new SqlFailure('PATTERN_ENDS_IN_ESCAPE')
   }
-  end()
-  return pieces
+  return length === units.length ? units : units.slice(0, length)
 }
 
+function innerPiece(units: Int32Array, start: number): InnerPiece {
+  let end = start
+  let hasAny = false
+  for (; units[end] !== GAP; end++) hasAny ||= units[end] === ANY
+  return { units, start, end, find: hasAny ? null : finderOf(textOf(units, start, end)) }
+}
+
+function textOf(units: Int32Array, start: number, end: number): string {
+  if (end - start > SHORT_NEEDLE) {
+    const bytes = Buffer.allocUnsafe(2 * (end - start))
+    for (let at = start; at < end; at++) bytes.writeUInt16LE(units[at] as number, 2 * (at - start))
+    return bytes.toString('utf16le')
+  }
+  let text = ''
+  for (let at = start; at < end; at++) text += String.fromCharCode(units[at] as number)
+  return text
+}
+
+/** A pattern may differ for each row, so an inner piece is built only once a text has matched all before it. */
 export function matcherOf(pattern: string, escapeChar: string): Matcher {
   if (escapeChar.length > 1) throw new SqlFailure('INVALID_ESCAPE', [escapeChar])
-  const pieces = piecesOf(pattern, escapeChar)
-  const first = must(pieces[0], 'piece')
-  const last = must(pieces.at(-1), 'piece')
-  if (pieces.length === 1) {
-    return first.text === pattern
+  const units = unitsOf(pattern, escapeChar)
+  const last = { units, start: units.lastIndexOf(GAP) + 1, end: units.length }
+  if (last.start === 0) {
+    return units.length === pattern.length && !units.includes(ANY)
       ? (text) => text === pattern
-      : (text) => matchAt(text, 0, first) === text.length
+      : (text) => matchAt(text, 0, last) === text.length
   }
-  const middle = pieces
-    .slice(1, -1)
-    .filter(({ units }) => units.length > 0)
-    .map(endFinderOf)
+  const first = { units, start: 0, end: units.indexOf(GAP) }
+  const kept: InnerPiece[] = []
   return (text) => {
     let from = matchAt(text, 0, first)
     const to = from < 0 ? -1 : matchBefore(text, last)
     if (to < from || from < 0) return false
     const budget = { left: COMPARED_MAX * (text.length + pattern.length) }
-    for (const find of middle) {
-      from = find(text, from, budget)
+    for (let start = first.end + 1, index = 0; start < last.start; index++) {
+      const piece = kept[index] ?? innerPiece(units, start)
+      if (index < KEPT_PIECES) kept[index] = piece
+      from = findEnd(text, from, piece, budget)
       if (from === -1 || from > to) return false
+      start = piece.end + 1
     }
     return true
   }
@@ -100,9 +119,10 @@ export function likePrefix(pattern: Value): string {
 }
 
 /** Returns the end of the piece if it matches at `from`; otherwise minus the number of characters compared. */
-function matchAt(text: string, from: number, { units }: Piece): number {
+function matchAt(text: string, from: number, { units, start, end }: Piece): number {
   let at = from
-  for (const unit of units) {
+  for (let i = start; i < end; i++) {
+    const unit = units[i]
     if (at >= text.length) return from - at - 1
     if (unit === ANY) at += isSurrogatePair(text, at) ? 2 : 1
     else if (text.charCodeAt(at++) !== unit) return from - at
@@ -111,9 +131,9 @@ function matchAt(text: string, from: number, { units }: Piece): number {
 }
 
 /** Returns the start of the piece if it matches at the end of the text; otherwise -1. */
-function matchBefore(text: string, { units }: Piece): number {
+function matchBefore(text: string, { units, start, end }: Piece): number {
   let at = text.length
-  for (let i = units.length - 1; i >= 0; i--) {
+  for (let i = end - 1; i >= start; i--) {
     if (at <= 0) return -1
     if (units[i] === ANY) at -= at > 1 && isSurrogatePair(text, at - 2) ? 2 : 1
     else if (text.charCodeAt(--at) !== units[i]) return -1
@@ -121,14 +141,11 @@ function matchBefore(text: string, { units }: Piece): number {
   return at
 }
 
-function endFinderOf(piece: Piece): FindEnd {
-  const { text: literal } = piece
-  if (literal === '') return (text, from, budget) => findAny(text, from, piece, budget)
-  const find = finderOf(literal)
-  return (text, from) => {
-    const found = find(text, from)
-    return found === -1 ? -1 : found + literal.length
-  }
+/** Returns the end of the first match of a piece at or after `from`, or -1. */
+function findEnd(text: string, from: number, piece: InnerPiece, budget: Budget): number {
+  if (piece.find === null) return findAny(text, from, piece, budget)
+  const found = piece.find(text, from)
+  return found === -1 ? -1 : found + piece.end - piece.start
 }
 
 /** Searches for a piece that contains _. */
@@ -142,7 +159,7 @@ function findAny(text: string, from: number, piece: Piece, budget: Budget): numb
   return -1
 }
 
-/** Units of the cost meter, and bytes, that a matcher takes for each character of its pattern and for each %. */
+/** Units of the cost meter, and bytes, that a matcher is charged for each character of its pattern and for each %. */
 const CHARACTER_SIZE = 64
 const PIECE_SIZE = 400
 /** The total length of the patterns in a cache. */
