@@ -289,3 +289,33 @@ test('a change of the account counts for the statement that is under way', async
   assert.equal(await changing('SELECT * FROM public_t', () => account.change(null)), 'UNAUTHENTICATED')
   assert.equal(await tryAs(node, account, 'SELECT 1'), 'UNAUTHENTICATED')
 })
+
+test('P6: a user cannot advance the sequence of a table that it may only read', async () => {
+  const node = new SqlNode()
+  const { principal } = new TestAccount('ann', 'user')
+  const run = async (text: string, options: Partial<ExecuteOptions> = { principal }): Promise<string> => {
+    const { error } = await node.answer(text, [], options, { dialect: 'postgres' })
+    return error?.kind === 'sql' ? error.failure.code : (error?.code ?? '')
+  }
+  const setup = `CREATE SCHEMA ann; CREATE TABLE plans (id serial PRIMARY KEY) WITH (ACCESS_LEVEL = 'public');
+    CREATE TABLE codes (code text DEFAULT 'c' || nextval('plans_id_seq')) WITH (ACCESS_LEVEL = 'public');
+    CREATE TABLE items (id int GENERATED ALWAYS AS IDENTITY, n int DEFAULT 1) WITH (ACCESS_LEVEL = 'public');
+    CREATE VIEW drawn AS SELECT nextval('plans_id_seq') AS id`
+  assert.equal(await run(setup, {}), '')
+  for (const text of [
+    'CREATE TABLE ann.own (id serial PRIMARY KEY)',
+    'CREATE TABLE ann.a (LIKE ann.own INCLUDING ALL); INSERT INTO ann.a DEFAULT VALUES',
+    'CREATE TABLE ann.b (LIKE items INCLUDING ALL); INSERT INTO ann.b DEFAULT VALUES',
+    'CREATE TABLE ann.c (LIKE plans INCLUDING ALL EXCLUDING DEFAULTS)',
+  ])
+    assert.equal(await run(text), '', text)
+  for (const text of [
+    'CREATE TABLE ann.d (LIKE plans INCLUDING DEFAULTS)',
+    'BEGIN; CREATE TABLE ann.d (LIKE ann.own, LIKE codes INCLUDING ALL); COMMIT',
+    "CREATE TABLE ann.d (id int DEFAULT nextval('plans_id_seq'))",
+    'CREATE TABLE ann.d AS SELECT * FROM drawn',
+    'INSERT INTO ann.own SELECT * FROM drawn',
+    "INSERT INTO ann.own SELECT * FROM nextval('plans_id_seq')",
+  ])
+    assert.equal(await run(text), 'NOT_PERMITTED', text)
+})
