@@ -1,5 +1,5 @@
 /** The account API for frontends: user lookup, password authentication and the keys that sign tokens. */
-import type { Account } from '../engine/accounts/account.ts'
+import type { Account, ScramVerifier } from '../engine/accounts/account.ts'
 import type { AuditNote } from '../engine/accounts/audit.ts'
 import type { TokenKey } from '../engine/accounts/token-keys.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
@@ -33,7 +33,15 @@ export interface AccountDraft {
   readonly passwords?: readonly PasswordChange[]
 }
 
-export interface PasswordChange {
+export type PasswordChange = SecretChange | VerifierChange
+
+/** A verifier that the client has computed. It replaces all others, because those of an account share one salt. */
+interface VerifierChange {
+  readonly kind: 'verifier'
+  readonly verifier: Omit<ScramVerifier, 'id' | 'isOfHash'>
+}
+
+export interface SecretChange {
   /** It is an error to remove a password that the account lacks. */
   readonly kind: 'add' | 'remove'
   readonly secret: Buffer

@@ -354,6 +354,8 @@ export const limits = {
   aclBytes: 16 * KiB,
   /** Passwords of one account. */
   accountPasswords: 16,
+  /** Iterations of a SCRAM verifier that a client supplies. A node repeats them for each password that it checks. */
+  scramIterations: 100_000,
   /** Accounts that a node caches, in addition to those in use. */
   knownAccounts: 10_000,
   /** Verified passwords that a node caches for a few minutes to avoid hashing them again. */

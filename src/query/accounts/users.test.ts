@@ -1,9 +1,12 @@
 /** Tests of the user statements and of the system tables that list users, on a real engine. */
 
 import assert from 'node:assert/strict'
+import { pbkdf2Sync } from 'node:crypto'
 import { test } from 'node:test'
 import type { EditAccount } from '../../api/accounts.ts'
+import { scramKeys } from '../../api/scram.ts'
 import type { Account } from '../../engine/accounts/account.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 const logIn = (sql: SqlNode, name: string, password: string): Promise<string> =>
@@ -153,4 +156,31 @@ test('the tables of the system show users and what was done, and no password', a
     ['ALTER_USER', 'root', 'ann', 'ann', 'password [REDACTED]', '::1'],
     ['CREATE_TABLE', 'root', 'default.t', null, null, '::1'],
   ])
+})
+
+test('in postgres, a SCRAM verifier is stored as the verifier of its password', async () => {
+  const rules = { minPasswordLength: 0, maxPasswordLength: 0, enforcePasswordComplexity: false }
+  const sql = new SqlNode({ passwordRules: () => rules })
+  const salt = Buffer.alloc(16, 7)
+  const { storedKey, serverKey } = scramKeys(pbkdf2Sync('two', salt, 1, 32, 'sha256'))
+  const keys = `${storedKey.toString('base64')}:${serverKey.toString('base64')}`
+  const verifier = `SCRAM-SHA-256$1:${salt.toString('base64')}$${keys}`
+  const set = async (text: string): Promise<string> => {
+    const { error } = await sql.answer(`ALTER USER ann PASSWORD '${text}'`, [], {}, { dialect: 'postgres' })
+    return error?.kind === 'sql' ? error.failure.message : (error?.code ?? '')
+  }
+  await sql.rows(`CREATE USER ann PASSWORD '${verifier}'`)
+  assert.equal(await logIn(sql, 'ann', verifier), 'right')
+  assert.equal(await set(verifier.slice(0, -4)), '')
+  assert.equal(await logIn(sql, 'ann', verifier.slice(0, -4)), 'right')
+  assert.equal(await set(verifier), '')
+  assert.equal(await logIn(sql, 'ann', verifier), 'wrong')
+
+  for (const iterations of [0, -1, limits.scramIterations + 1, 2 ** 32 + 4096])
+    assert.match(await set(verifier.replace('1:', `${iterations}:`)), /limit scramIterations/)
+  assert.match(await set(`SCRAM-SHA-256$4096:c2FsdA==$${keys}`), /salt .* has 4 bytes/)
+  assert.match(await set(`md5${'0a'.repeat(16)}`), /MD5 passwords are not supported/)
+  rules.minPasswordLength = 8
+  assert.match(await set(verifier), /rules cannot be checked for a SCRAM verifier/)
+  assert.equal(await logIn(sql, 'ann', 'two'), 'right')
 })

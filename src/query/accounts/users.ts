@@ -8,6 +8,7 @@ import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { UserChange } from '../../sql/parser/syntax.ts'
 import { failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import { bindRunners, messageResult, type SchemaRunner, type StatementCallback } from '../schema/runner.ts'
+import { encryptedPassword } from './encrypted-password.ts'
 
 /** Role names, including KalamDB's aliases. */
 const ROLES: Readonly<Record<string, AccountRole>> = {
@@ -47,7 +48,7 @@ const createUser: SchemaRunner<'create user'> = (host, call, { name, ifNotExists
     made,
     (before) => {
       if (before !== null && before.droppedMs === 0) throw exists
-      return applyChanges(newAccount(name.text, before), changes, call.actor.role)
+      return applyChanges(newAccount(name.text, before), changes, call)
     },
     (failure) => (ifNotExists && failure === exists ? messageResult(exists.message) : null),
   )
@@ -67,7 +68,7 @@ const alterUser: SchemaRunner<'alter user'> = (host, call, { name, changes }, do
     if (before.isErased)
       throw new SqlFailure('INVALID_USER', [name.text, 'the user was dropped permanently'], name.at)
     checkRank(before, role, name.at)
-    return applyChanges({ ...before, droppedMs: 0 }, changes, role)
+    return applyChanges({ ...before, droppedMs: 0 }, changes, call)
   })
 }
 
@@ -133,7 +134,11 @@ function checkRank({ role }: Account, actor: AccountRole, at: number): void {
   }
 }
 
-function applyChanges(before: Account, changes: readonly UserChange[], actor: AccountRole): AccountDraft {
+function applyChanges(
+  before: Account,
+  changes: readonly UserChange[],
+  { actor, environment }: StatementCall,
+): AccountDraft {
   let account = before
   let passwords: readonly PasswordChange[] = []
   for (const { kind, value, at } of changes) {
@@ -141,7 +146,9 @@ function applyChanges(before: Account, changes: readonly UserChange[], actor: Ac
       if (value === '')
         throw new SqlFailure('INVALID_USER', [before.name, 'the password must not be empty'], at)
       account = { ...account, verifiers: [], needsNoPassword: false }
-      passwords = [{ kind: 'add', secret: Buffer.from(value) }]
+      const encrypted = environment.dialect === 'postgres' ? encryptedPassword(value) : null
+      if (typeof encrypted === 'string') throw new SqlFailure('INVALID_USER', [before.name, encrypted], at)
+      passwords = [encrypted ?? { kind: 'add', secret: Buffer.from(value) }]
     } else if (kind === 'email') {
       if (Buffer.byteLength(value) > EMAIL_BYTES) {
         throw new SqlFailure(
@@ -151,7 +158,7 @@ function applyChanges(before: Account, changes: readonly UserChange[], actor: Ac
         )
       }
       account = { ...account, email: value }
-    } else if (kind === 'role') account = withRole(account, value, actor, at)
+    } else if (kind === 'role') account = withRole(account, value, actor.role, at)
   }
   return { account, passwords }
 }

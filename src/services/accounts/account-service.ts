@@ -13,7 +13,7 @@ import {
   type LiveAccount,
   type LoginResult,
   nameProblem,
-  type PasswordChange,
+  type SecretChange,
   throughVerifier,
 } from '../../api/accounts.ts'
 import { type EffectsListener, type ExecuteOptions, ROOT } from '../../api/execute.ts'
@@ -349,13 +349,14 @@ export class AccountService implements Accounts, EffectsListener {
       else if (typeof verifiers === 'string') done(null, { text: verifiers })
       else this.#withPasswords({ account: { ...account, verifiers }, passwords }, done, at + 1)
     }
-    if (change.kind === 'add') this.#addPassword(account.verifiers, change, next)
+    if (change.kind === 'verifier') next([{ ...change.verifier, id: this.#passwords.newId() }])
+    else if (change.kind === 'add') this.#addPassword(account.verifiers, change, next)
     else this.#removePassword(account.verifiers, change, next)
   }
 
   #addPassword(
     verifiers: readonly ScramVerifier[],
-    { secret, isHash }: PasswordChange,
+    { secret, isHash }: SecretChange,
     done: VerifiersDone,
   ): void {
     const { engineLevel } = this.#options.group.state
@@ -374,7 +375,7 @@ export class AccountService implements Accounts, EffectsListener {
 
   #removePassword(
     verifiers: readonly ScramVerifier[],
-    { secret, isHash }: PasswordChange,
+    { secret, isHash }: SecretChange,
     done: VerifiersDone,
   ): void {
     const without = (from: readonly ScramVerifier[], removed: number) =>

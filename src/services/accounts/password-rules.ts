@@ -30,11 +30,13 @@ export function passwordProblem(
   const hadNone = before?.needsNoPassword === true && before.droppedMs === 0
   if (draft.account.needsNoPassword && !hadNone && draft.account.droppedMs === 0)
     return 'the password rules do not allow nopass'
-  for (const { kind, secret, isHash } of draft.passwords ?? []) {
-    if (kind === 'remove') continue
-    const problem = isHash
+  for (const change of draft.passwords ?? []) {
+    if (change.kind === 'remove') continue
+    if (change.kind === 'verifier')
+      return 'the password rules cannot be checked for a SCRAM verifier; give the password itself'
+    const problem = change.isHash
       ? 'the password rules cannot be checked for a hash; use >password'
-      : brokenRule(rules, secret)
+      : brokenRule(rules, change.secret)
     if (problem !== null) return problem
   }
   return null

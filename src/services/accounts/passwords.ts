@@ -130,6 +130,11 @@ export class Passwords {
     })
   }
 
+  /** The id of a new verifier. */
+  newId(): number {
+    return this.#options.random.u32() || 1
+  }
+
   /** Null if the hashing queue is full. An account's verifiers share a salt, so one hash checks them all. */
   make(
     password: Buffer,
@@ -142,7 +147,7 @@ export class Passwords {
       iterations: SCRAM_ITERATIONS,
     }
     work(password, salt, iterations, (salted) => {
-      done(salted === null ? null : { id: random.u32() || 1, iterations, salt, ...scramKeys(salted) })
+      done(salted === null ? null : { id: this.newId(), iterations, salt, ...scramKeys(salted) })
     })
   }
 

@@ -43,6 +43,7 @@ import { encodeWrite, reportingAccountChange } from '../../replica/authorization
 import { EffectsHub } from '../../replica/effects-hub.ts'
 import { randomKeyPosition } from '../../replica/random-key.ts'
 import type { AccountService } from '../../services/accounts/account-service.ts'
+import type { PasswordRules } from '../../services/accounts/password-rules.ts'
 import { BackendRegistry } from '../../services/backend-registry.ts'
 import type { BlockedClients } from '../../services/blocking/blocked-clients.ts'
 import type { Listings } from '../../services/listings.ts'
@@ -57,6 +58,7 @@ export interface FakeExecutorOptions {
   readonly isHolding?: boolean
   readonly watchHistoryBytes?: number
   readonly engineLevel?: number
+  readonly passwordRules?: () => PasswordRules
   /** By default time does not advance. */
   readonly clock?: Clock
 }
@@ -127,6 +129,7 @@ export class FakeExecutor implements Executor {
       scheduler: this.scheduler,
       random: new SeededRandom(1),
       passwordWork: quickPasswords(clock),
+      passwordRules: options.passwordRules,
       watchHistoryBytes: options.watchHistoryBytes ?? limits.watchHistoryBytes,
       backends: this.backends,
       status: () => this.status(),
