@@ -6,11 +6,17 @@
 import type { DialectChoice } from '../sql/environment.ts'
 import type { FileRef } from '../sql/types/file-ref.ts'
 import type { ExecuteOptions } from './execute.ts'
-import type { StatementError } from './sql.ts'
+import type { ParameterValue, StatementError } from './sql.ts'
 
 export interface FileService {
   /** Begins the upload of one request. The caller must close it. */
   upload(): Upload
+  /** The parts that the statement may store: none if it is certain to fail, and null if they are not known yet. */
+  usableParts(
+    preview: UploadPreview,
+    options: ExecuteOptions,
+    done: (parts: readonly string[] | null) => void,
+  ): void
   /** A linearizable read with the privileges of reading the file's row. */
   open(request: FileRequest, options: ExecuteOptions, done: (file: FileReader | StatementError) => void): void
   /** Opens an archive of EXPORT USER DATA, which only its owner can do. */
@@ -19,6 +25,13 @@ export interface FileService {
     options: ExecuteOptions,
     done: (file: FileReader | StatementError) => void,
   ): void
+}
+
+/** What has arrived of a request before one of its files. Whatever is undefined may still follow. */
+export interface UploadPreview extends DialectChoice {
+  readonly text: string | undefined
+  readonly parameters: readonly ParameterValue[] | undefined
+  readonly namespace: string | undefined
 }
 
 /** The files of one request. They are staged until a statement stores them in a row (SqlRequest.files). */
@@ -39,6 +52,8 @@ export interface UploadedFile {
   readonly part: string
   readonly name: string
   readonly mime: string
+  /** The request is going to fail, so the file gets its reference but its bytes are not stored. */
+  readonly isUnused?: boolean
 }
 
 /** Each call must wait for the `done` of the one before, which is the backpressure. An error is final. */

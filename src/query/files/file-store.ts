@@ -1,7 +1,14 @@
 /** FileStore: the node's implementation of FileService. It paces the chunks of all uploads and authorizes downloads. */
 
 import type { ExecuteOptions } from '../../api/execute.ts'
-import type { ExportRequest, FileReader, FileRequest, FileService, Upload } from '../../api/files.ts'
+import type {
+  ExportRequest,
+  FileReader,
+  FileRequest,
+  FileService,
+  Upload,
+  UploadPreview,
+} from '../../api/files.ts'
 import type { OwnCommand } from '../../api/group.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import type { Random } from '../../lib/random.ts'
@@ -21,6 +28,7 @@ import { openExport } from '../parquet/user-exports/open-export.ts'
 import { errorOfReply } from '../writes/send.ts'
 import { openStoredFile } from './file-reader.ts'
 import { StagedUpload, type UploadHost, type WriteDone } from './upload.ts'
+import { findUsableParts } from './usable-parts.ts'
 
 /** However many uploads a node has, its other writes wait for at most this many chunks. */
 const CHUNKS_IN_FLIGHT = 4
@@ -56,6 +64,14 @@ export class FileStore implements FileService {
 
   upload(): Upload {
     return new StagedUpload(this.#uploads)
+  }
+
+  usableParts(
+    preview: UploadPreview,
+    options: ExecuteOptions,
+    done: (parts: readonly string[] | null) => void,
+  ): void {
+    findUsableParts(this.#host, preview, options, (parts) => this.#host.clock.defer(() => done(parts)))
   }
 
   /** R7: this node may lag, so the cluster version is too low only if it still is after a barrier. */

@@ -12,11 +12,12 @@ import { callsFunction } from '../../sql/parser/walk.ts'
 import { findColumn } from '../../sql/schema/columns.ts'
 import { isTable, liveColumns } from '../../sql/schema/definition.ts'
 import { lookUpRelation, type NameResolution } from '../../sql/schema/resolver.ts'
-import { type FileRef, fileRefText } from '../../sql/types/file-ref.ts'
+import { FILE_SUBFOLDER, type FileRef, fileRefText } from '../../sql/types/file-ref.ts'
 import type { RequestStatement } from '../parse-request.ts'
 
 /** Where a statement stores a file. In an INSERT without a column list, the column is an index. */
 export interface FileTarget {
+  readonly part: string
   readonly table: QualifiedName
   readonly column: Name | number
   readonly at: number
@@ -38,15 +39,26 @@ export function withFiles(
   return [new Placeholders(parsed, files).bind()]
 }
 
+/** Binds a statement whose files have yet to arrive. Throws SqlFailure. */
+export function withAnyFiles(parsed: RequestStatement): RequestStatement {
+  const empty = { id: '0', sub: FILE_SUBFOLDER, name: '', size: 0, mime: '', sha256: '' }
+  return new Placeholders(parsed, { get: () => empty, keys: () => [] }).bind()
+}
+
+interface FilesByPart {
+  get(part: string): FileRef | undefined
+  keys(): Iterable<string>
+}
+
 class Placeholders {
   readonly #parsed: RequestStatement
-  readonly #files: ReadonlyMap<string, FileRef>
+  readonly #files: FilesByPart
   readonly #values: ParameterValue[]
   /** The parameter of each part. */
   readonly #numbers = new Map<string, number>()
   readonly #targets: FileTarget[] = []
 
-  constructor(parsed: RequestStatement, files: ReadonlyMap<string, FileRef>) {
+  constructor(parsed: RequestStatement, files: FilesByPart) {
     this.#parsed = parsed
     this.#files = files
     this.#values = [...parsed.values]
@@ -98,7 +110,7 @@ class Placeholders {
     const number =
       this.#numbers.get(part) ?? this.#values.push({ type: { kind: 'file' }, value: fileRefText(file) })
     this.#numbers.set(part, number)
-    this.#targets.push({ table, column, at })
+    this.#targets.push({ part, table, column, at })
     return { kind: 'parameter', number, at }
   }
 

@@ -45,7 +45,7 @@ export class StagedUpload implements Upload {
     const id = this.#host.newId()
     const sink: ChunkSink = {
       defer: (then) => this.#host.clock.defer(() => this.#isClosed || then()),
-      store: (args, done) => this.#store(id, args, done),
+      store: (args, done) => (file.isUnused ? sink.defer(() => done(null)) : this.#store(id, args, done)),
       add: (ref) => this.files.set(file.part, ref),
     }
     return new ChunkWriter(sink, id, file, refusal && { kind: 'sql', failure: refusal })

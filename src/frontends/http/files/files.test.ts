@@ -1,7 +1,9 @@
 /** Tests of uploads and downloads over HTTP, on one node with the real engine. */
+
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
+import { fileCommands } from '../../../engine/files/commands.ts'
 import { FILES_RANGE } from '../../../engine/files/file-records.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { type FileRef, parseFileRef } from '../../../sql/types/file-ref.ts'
@@ -341,4 +343,52 @@ test('a file may have the largest size, and its download is cut off if it is rem
   // The fixture runs no GC.
   node.fixture.executor.store.dropRange(FILES_RANGE.from, FILES_RANGE.to)
   await assert.rejects(response.arrayBuffer(), /terminated/)
+})
+
+test('no byte of an upload is logged if the parts before it show that it must fail', async (t) => {
+  const node = await FilesNode.open(t)
+  await node.fixture.sql(`CREATE USER ann PASSWORD 'secret of ann'; CREATE NAMESPACE own;
+    CREATE TABLE app.open (id INT PRIMARY KEY, att FILE) WITH (ACCESS_LEVEL = 'public')`)
+  const { mock } = t.mock.method(node.fixture.executor.engine, 'executeWrite')
+  const chunks = (): number =>
+    mock.calls.filter(({ arguments: [{ code }] }) => code === fileCommands.storeFileChunk.code).length
+  const into = (table: string, rest = ''): TestPart => [
+    'sql',
+    `INSERT INTO ${table} VALUES (1, FILE("a")) ${rest}`,
+  ]
+  const refuse = async (status: number, parts: readonly TestPart[], headers: Headers = {}): Promise<void> => {
+    const answer = await node.post(formOf(...parts), headers)
+    assert.deepEqual([answer.status, chunks()], [status, 0], answer.text)
+    assert.doesNotMatch(answer.text, /23503/)
+  }
+  await refuse(403, [FILE, into('app.open')], as('ann'))
+  await node.fixture.sql('CREATE USER TABLE own.open (id INT PRIMARY KEY, att FILE)')
+  await refuse(403, [into('app.open'), FILE], as('ann'))
+  await refuse(403, [into('open'), ['namespace_id', 'app'], FILE], as('ann'))
+  await refuse(403, [['sql', `EXECUTE AS USER 'bob' (${into('own.open')[1]})`], FILE], as('ann'))
+  for (const table of ['nowhere', 'app.docs (att, id)', 'app.docs (nothing, att)', '('])
+    await refuse(400, [into(table), FILE])
+  await refuse(400, [into('app.docs', '; SELECT 1'), FILE])
+  await refuse(400, [into('app.docs', 'RETURNING $1'), ['params', '[]'], FILE])
+  await refuse(400, [INSERT, ['file:b', 'x'], FILE])
+  await refuse(400, [INSERT, ['params', '{}'], FILE])
+  await refuse(400, [INSERT, ['dialect', 'other'], FILE])
+  await refuse(400, [INSERT, FILE], { 'idempotency-key': 'k'.repeat(2_000) })
+  await refuse(400, [INSERT, ['file:a', Buffer.alloc(limits.uploadedFileBytes + 2 * MiB)]])
+
+  // The parts that follow a file can still make its statement valid.
+  await node.upload([into('open', 'RETURNING att'), FILE, ['namespace_id', 'own']], as('ann'))
+  await node.upload([
+    ['sql', 'INSERT INTO app.docs VALUES ($1, FILE("a")) RETURNING att'],
+    FILE,
+    ['params', '[1]'],
+  ])
+  await node.fixture.sql('CREATE TABLE plain (id INT PRIMARY KEY, att FILE)')
+  await node.upload([into('public.plain', 'RETURNING att'), FILE, ['dialect', 'postgres']])
+  await node.upload([
+    ['sql', 'UPDATE app.docs SET att = FILE("a") WHERE id IN (SELECT id FROM plain) RETURNING att'],
+    FILE,
+  ])
+  await node.upload([['sql', `EXECUTE AS USER 'bob' (${into('own.open', 'RETURNING att')[1]})`], FILE])
+  assert.equal(chunks(), 5)
 })

@@ -1,4 +1,5 @@
 /** The multipart form of POST /v1/api/sql: its text parts are the request, and its files are staged as they arrive. */
+
 import { isUtf8 } from 'node:buffer'
 import type { Upload } from '../../../api/files.ts'
 import type { StatementError } from '../../../api/sql.ts'
@@ -7,6 +8,7 @@ import { limits } from '../../../protocol/limits.ts'
 import type { HttpCall } from '../call.ts'
 import { badRequest, ProblemError, quoted } from '../problem.ts'
 import { SqlHttpError, statementFailure } from '../sql/failures.ts'
+import { sqlBodyOf } from '../sql/request-body.ts'
 import { type FormPart, formParts } from './multipart.ts'
 
 const FILE_PREFIX = 'file:'
@@ -30,9 +32,15 @@ export async function readSqlForm(call: HttpCall, upload: Upload): Promise<SqlFo
   const { clock, config } = call.frontend
   const texts = new Map<string, string>()
   let room = limits.formTextBytes
+  let usable: readonly string[] | null = null
+  let checkedTexts = -1
   for await (const part of formParts(call.request.raw, clock, config.httpHeadersMs)) {
     if (part.name.startsWith(FILE_PREFIX)) {
-      await stage(call, upload, part)
+      if (checkedTexts < texts.size && usable?.length !== 0) usable = await usableParts(call, texts)
+      checkedTexts = texts.size
+      // One file without a placeholder fails the whole request.
+      if (usable?.includes(part.name.slice(FILE_PREFIX.length)) === false) usable = []
+      await stage(call, upload, part, usable?.length === 0)
       continue
     }
     if (!TEXT_PARTS.includes(part.name))
@@ -46,19 +54,51 @@ export async function readSqlForm(call: HttpCall, upload: Upload): Promise<SqlFo
   if (!texts.get('sql')?.trim()) throw invalid('EMPTY_SQL', 'No SQL statements provided')
   const files = [...upload.files].map(([part, { name, mime, sha256 }]) => [part, name, mime, sha256])
   return {
-    members: { ...Object.fromEntries(texts), params: parametersOf(texts.get('params') ?? '[]') },
+    members: membersOf(texts),
     files: upload.files,
     fingerprint: JSON.stringify([...texts, ...files]),
   }
+}
+
+/** The most that a form can have: its files and its text, and as much again as the text for the headers of the parts. */
+export function formBytes(files: number): number {
+  return files * limits.uploadedFileBytes + 2 * limits.formTextBytes
+}
+
+function membersOf(texts: ReadonlyMap<string, string>): Record<string, Json> {
+  return { ...Object.fromEntries(texts), params: parametersOf(texts.get('params') ?? '[]') }
+}
+
+/** See FileService.usableParts(). Throws if one of the text parts so far is invalid. */
+async function usableParts(
+  call: HttpCall,
+  texts: ReadonlyMap<string, string>,
+): Promise<readonly string[] | null> {
+  // These defaults are valid with any other parts.
+  const body = sqlBodyOf({ sql: '', dialect: 'postgres', ...membersOf(texts) })
+  const preview = {
+    text: texts.get('sql'),
+    parameters: texts.has('params') ? body.parameters : undefined,
+    namespace: texts.has('namespace_id') ? body.namespace : undefined,
+    dialect: texts.has('dialect') || body.database !== undefined ? (body.dialect ?? 'classic') : undefined,
+    database: body.database,
+  }
+  const parts = await call.runFileStep<readonly string[] | null>('read', body.text.length, (options, done) =>
+    call.frontend.executor.fileStore.usableParts(preview, options, done),
+  )
+  if (parts === null) return null
+  const { size } = new Set(parts)
+  return size > limits.requestFiles || Number(call.header('content-length')) > formBytes(size) ? [] : parts
 }
 
 async function stage(
   call: HttpCall,
   upload: Upload,
   { name, filename, type, content }: FormPart,
+  isUnused: boolean,
 ): Promise<void> {
   const part = name.slice(FILE_PREFIX.length)
-  const writer = upload.add({ part, name: filename || part, mime: type })
+  const writer = upload.add({ part, name: filename || part, mime: type, isUnused })
   const store = async (
     bytes: number,
     step: (done: (error: StatementError | null) => void) => void,

@@ -7,7 +7,7 @@ import type { FrontendContext } from '../../context.ts'
 import type { MultiplexedRoutes } from '../../multiplex/routes.ts'
 import { type ApiCall, type HttpCall, type HttpCalls, takeRawBodies } from '../call.ts'
 import { FORM_TYPE } from '../files/multipart.ts'
-import { readSqlForm, type SqlForm } from '../files/upload.ts'
+import { formBytes, readSqlForm, type SqlForm } from '../files/upload.ts'
 import { beginLongRequest } from '../long-request.ts'
 import { ProblemError } from '../problem.ts'
 import { coalesce } from '../responses/json-chunks.ts'
@@ -32,8 +32,7 @@ import { transactionClientOf } from './transaction-client.ts'
 
 const PATH = '/v1/api/sql'
 const PARAMETERS = new Set(['consistency'])
-/** The files and the text, and as much again as the text for the headers of the parts. */
-const FORM_BYTES = limits.requestFiles * limits.uploadedFileBytes + 2 * limits.formTextBytes
+const FORM_BYTES = formBytes(limits.requestFiles)
 /** Only request ids of this form are echoed. */
 const REQUEST_ID = /^[\x21-\x7e]{1,128}$/
 
@@ -71,7 +70,12 @@ async function queryWithFiles(call: HttpCall): Promise<void> {
     await query(
       call,
       () => beginLongRequest(call),
-      () => readSqlForm(call, upload),
+      () => {
+        // These throw if the request's headers are invalid, which should not wait until its files are stored.
+        idempotencyOf(call, '')
+        readConsistencyOf(call)
+        return readSqlForm(call, upload)
+      },
     )
   } finally {
     upload.close()
