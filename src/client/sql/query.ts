@@ -92,9 +92,7 @@ async function checkArrayLists(
   if (await isMismatch("SELECT '' IN ($1)", '[[]]')) return
   for (const text of lists) {
     if (!(await isMismatch(`EXPLAIN ${text}`, params)))
-      throw new TypeError(
-        'This node may take an array or object in IN (…) for one string: use sql.list(), or a cast',
-      )
+      throw new TypeError('This node may take an array in IN (…) for one string: use sql.list(), or a cast')
   }
 }
 

@@ -122,14 +122,14 @@ export function partsOf(query: Query, dialect?: string): { readonly text: string
   }
 }
 
-/** For each array or object that is the only item of an `IN (…)`, returns the text with a number in its place. */
+/** For each array that is the only item of an `IN (…)`, returns the text with a number in its place. */
 export function arrayLists(query: Query): string[] {
-  if (typeof query === 'string' || !query.params?.some(isStructured)) return []
+  if (typeof query === 'string' || !query.params?.some(Array.isArray)) return []
   const { text, params } = query
   return [...text.matchAll(TOKEN)].flatMap(({ 0: token, index }) => {
     if (token.toLowerCase() !== 'in') return []
     const [list, number] = /^in\s*\(\s*\$(\d+)\s*\)/i.exec(text.slice(index)) ?? []
-    if (list === undefined || !isStructured(params[Number(number) - 1])) return []
+    if (list === undefined || !Array.isArray(params[Number(number) - 1])) return []
     return `${text.slice(0, index)}IN (0)${text.slice(index + list.length)}`
   })
 }
@@ -137,10 +137,6 @@ export function arrayLists(query: Query): string[] {
 /** Replaces each `$n` outside of quotes and comments with the nth of `texts`. */
 export function replaceParameters(text: string, texts: readonly string[]): string {
   return text.replace(TOKEN, (token) => (/^\$\d+$/.test(token) && texts[Number(token.slice(1)) - 1]) || token)
-}
-
-function isStructured(value: unknown): boolean {
-  return typeof value === 'object' && value !== null && !('toJSON' in value) && bytesIn(value) === undefined
 }
 
 function paramJson(value: unknown): string {

@@ -56,10 +56,11 @@ test('columns with the same name all keep their values', async () => {
   )
 })
 
-test('an array or object is no item of a list of scalars, even with a cached plan', async () => {
+test('an array is no item of a list of scalars, even with a cached plan', async () => {
   const text = 'DELETE FROM t WHERE name NOT IN ($1) AND id < 0'
-  await db.query({ text, params: ['a'] })
-  for (const list of [['a', 'b'], [1, 2], [], { a: 1 }]) {
+  for (const value of ['a', { a: 1 }]) await db.query({ text, params: [value] })
+  await assert.rejects(db.sql`DELETE FROM t WHERE name <> ALL(${[{ name: 'a' }]})`, REFUSED)
+  for (const list of [['a', 'b'], [1, 2], []]) {
     await assert.rejects(db.query({ text, params: [list] }), REFUSED)
     await assert.rejects(db.batch([sql`DELETE FROM t WHERE name NOT IN ('c', ${list})`]), REFUSED)
     await assert.rejects(db.sql`DELETE FROM t WHERE name <> ALL(ARRAY[${list}])`, REFUSED)
@@ -118,7 +119,25 @@ test('an array is no pattern, even with a cached plan', async () => {
   assert.equal(await namesWhere(sql`doc::text LIKE ${['%']}::text`), 'a')
 })
 
-test('ORDER BY a parameter is refused', async () => {
+test('an object is compared with text as its JSON', async () => {
+  for (const [condition, names] of [
+    [sql`IN (${{}})`, 'b'],
+    [sql`NOT IN (${{}}, ${{ a: 1 }})`, 'a'],
+    [sql`= ANY(${[{}]})`, 'b'],
+    [sql`LIKE ${{}}`, 'b'],
+  ] as const)
+    assert.equal(await namesWhere(sql`doc::text ${condition}`), names, condition.text)
+})
+
+test('ORDER BY a parameter is refused if it may mean a column, even with a cached plan', async () => {
+  for (const none of [null, false, '', 0]) {
+    assert.equal((await db.sql`SELECT name FROM t ORDER BY ${none} DESC`).length, 2)
+    assert.deepEqual(await db.sql`SELECT name FROM t ORDER BY ${none}, id DESC`, [
+      { name: 'b' },
+      { name: 'a' },
+    ])
+  }
+  await assert.rejects(db.sql`SELECT name FROM t ORDER BY ${1} DESC`, /would not sort/)
   await assert.rejects(db.sql`SELECT name FROM t ORDER BY ${'name'} DESC`, /would not sort/)
 })
 

@@ -9,9 +9,11 @@ import { bind } from '../expression/bind.ts'
 import { resolveUnknown } from '../expression/coerce.ts'
 import { isSameExpression } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
+import { assume } from '../expression/inputs.ts'
 import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
 import type { NameScope } from '../expression/scope.ts'
 import type { ExpressionSyntax, OrderSyntax } from '../parser/query-syntax.ts'
+import type { Value } from '../types/value.ts'
 import type { AggregateList } from './grouping.ts'
 import type { PlannedItem } from './select-list.ts'
 import { bestMatches, type SourceNames } from './source-names.ts'
@@ -41,7 +43,11 @@ export function sortKey(
   scope: NameScope,
 ): SortDirection & { readonly expression: Expression } {
   const { isDescending } = order
-  if (order.expression.kind === 'parameter')
+  const { inputs } = scope
+  if (
+    order.expression.kind === 'parameter' &&
+    assume(inputs, inputs.literals + order.expression.number - 1, mayMeanColumn)
+  )
     throw new SqlFailure('ORDER_BY_PARAMETER', [], order.expression.at)
   return {
     expression: bindOutputReference(order.expression, items, scope, 'ORDER BY'),
@@ -119,4 +125,9 @@ export function itemNamed(
   // The others are the same, so the next reference need not compare them.
   if (named.length === similar.length) similar.length = 1
   return repeated(first, scope)
+}
+
+/** A parameter that can be neither the name nor the position of a column asks for no order, and gets none. */
+function mayMeanColumn(value: Value): boolean {
+  return value !== null && value !== '' && value !== 0 && typeof value !== 'boolean'
 }

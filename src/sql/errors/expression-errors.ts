@@ -96,7 +96,7 @@ export const expressionErrors = {
   ARRAY_AS_PATTERN: {
     number: 225,
     state: '42804',
-    text: 'an array or object cannot be the pattern of {0}',
+    text: 'an array cannot be the pattern of {0}',
     hint: 'write one condition for each pattern',
   },
   NO_WINDOW_HERE: {

@@ -13,7 +13,7 @@ import { coerceForComparison, dialectOf, isRowIndependent } from './call.ts'
 import { bindOperands } from './classic-json.ts'
 import { BOOLEAN, condition, resolveUnknown, STRUCTURED, UNKNOWN } from './coerce.ts'
 import type { Expression } from './expression.ts'
-import { assume } from './inputs.ts'
+import { assume, isArrayParameter } from './inputs.ts'
 import { compareLocal } from './local-comparison.ts'
 import { comparedLists } from './postgres-comparison.ts'
 import type { Binder } from './scope.ts'
@@ -159,7 +159,7 @@ function isIn(
   }
   const value = binder.bind(operand)
   const list = items.map((item) => binder.bind(item))
-  refuseStructured(value, list)
+  refuseArrays(binder, value, list)
   const { inputs } = binder.scope
   const isPostgres = dialectOf([value, ...list], inputs) === 'postgres'
   const lists = isPostgres ? comparedLists(value, list, isRowIndependent, at, inputs) : [list]
@@ -174,10 +174,10 @@ function isIn(
 const STRUCTURED_KINDS: readonly TypeKind[] = ['json', 'file', 'embedding', 'bytes']
 
 /** An array that was meant as the whole list would be compared as JSON text, and NOT IN would match every row. */
-function refuseStructured(value: Expression, list: readonly Expression[]): void {
+function refuseArrays({ scope }: Binder, value: Expression, list: readonly Expression[]): void {
   if (STRUCTURED_KINDS.includes(value.type.kind)) return
   for (const item of list) {
-    if (item.type === STRUCTURED)
+    if (isArrayParameter(item, scope.inputs))
       throw new SqlFailure(
         'ARRAY_IN_LIST',
         [typeText(resolveUnknown(value).type)],
@@ -195,14 +195,15 @@ export function bindQuantified(
   if (right.kind === 'query' && number !== undefined) {
     return binder.subquery({ kind: quantifier, operand: left, comparison: number, query: right, at })
   }
-  const items = right.kind !== 'query' ? itemsOf(binder, right) : null
+  const isMembership = number === FUNCTION.equal && quantifier === 'any'
+  const items = right.kind !== 'query' ? itemsOf(binder, right, isMembership) : null
   if (items === null || number === undefined) {
     const name = `${operator} ${quantifier.toUpperCase()}`
     throw new SqlFailure('NOT_SUPPORTED', [name, `${name} (ARRAY[1, 2]) works`], at)
   }
   const value = binder.bind(left)
-  refuseStructured(value, items)
-  if (number === FUNCTION.equal && quantifier === 'any') {
+  refuseArrays(binder, value, items)
+  if (isMembership) {
     return condition(FUNCTION.in, coerceForComparison([value, ...items], 'IN', at, binder.scope.inputs))
   }
   const conditions = items.map((item) => compare(binder, number, binder.copy(value, at), item, at))
@@ -212,7 +213,7 @@ export function bindQuantified(
 const LIST_CHARACTER_COST = 100
 
 /** Returns the items of ARRAY[…] or of a list in a string, [1, 2] or {1,2}; otherwise null. */
-function itemsOf(binder: Binder, list: ExpressionSyntax): Expression[] | null {
+function itemsOf(binder: Binder, list: ExpressionSyntax, allowsObjects: boolean): Expression[] | null {
   if (list.kind === 'array') return list.items.map((item) => binder.bind(item))
   const bound = binder.bind(list)
   const { listParameters, literals } = binder.scope.inputs
@@ -227,13 +228,13 @@ function itemsOf(binder: Binder, list: ExpressionSyntax): Expression[] | null {
   binder.scope.inputs.meter.charge(LIST_CHARACTER_COST * text.length)
   const items = listOf(text)
   binder.countListed(items.length, list.at)
-  const isNested = bound.type === STRUCTURED && hasNested(text)
+  const isNested = bound.type === STRUCTURED && hasNested(text, allowsObjects)
   return items.map((value) => ({ kind: 'constant', type: isNested ? STRUCTURED : UNKNOWN, value }))
 }
 
-/** Whether a JSON array contains an array or object, as the rows of an earlier query do. */
-function hasNested(json: string): boolean {
+/** Whether a JSON array contains an array or object. With the rows of an earlier query, <> ALL would match every row. */
+function hasNested(json: string, allowsObjects: boolean): boolean {
   for (const { start } of membersOf(json, rootSpan(json)))
-    if (json[start] === '[' || json[start] === '{') return true
+    if (json[start] === '[' || (json[start] === '{' && !allowsObjects)) return true
   return false
 }

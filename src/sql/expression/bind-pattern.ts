@@ -5,9 +5,8 @@ import { FUNCTION } from '../functions/function-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { negativeForm } from './bind-comparison.ts'
 import { callNumber, callOperator } from './call.ts'
-import { STRUCTURED } from './coerce.ts'
 import type { Expression } from './expression.ts'
-import type { StatementInputs } from './inputs.ts'
+import { isArrayParameter, type StatementInputs } from './inputs.ts'
 import type { Binder } from './scope.ts'
 
 export function bindLike(
@@ -21,7 +20,8 @@ export function bindLike(
     binder.bind(part),
   )
   // Its JSON text would be one pattern, so NOT LIKE would match every row.
-  if (pattern[0]?.type === STRUCTURED) throw new SqlFailure('ARRAY_AS_PATTERN', [operator.toUpperCase()], at)
+  if (isArrayParameter(pattern[0] as Expression, inputs))
+    throw new SqlFailure('ARRAY_AS_PATTERN', [operator.toUpperCase()], at)
   if (operator === 'similar') {
     const regex = callOperator('similar_to_escape', pattern, at, inputs)
     return callOperator(isNegated ? '!~' : '~', [text, regex], at, inputs)

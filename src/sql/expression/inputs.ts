@@ -128,6 +128,15 @@ export function assume(inputs: StatementInputs, index: number, probe: Probe = (v
   return found
 }
 
+/** Whether it is a parameter that holds an array. Unlike an object, an array may have been meant as a list of values. */
+export function isArrayParameter(expression: Expression, inputs: StatementInputs): boolean {
+  if (expression.type !== STRUCTURED) return false
+  return (
+    expression.kind !== 'value' ||
+    assume(inputs, expression.index, (json) => (json as string)[0] === '[') === true
+  )
+}
+
 /** Records that the plan is valid only for the values that `expression` refers to. */
 export function assumeValues(expression: Expression, inputs: StatementInputs): void {
   if (expression.kind === 'value') assume(inputs, expression.index)
