@@ -62,6 +62,8 @@ export interface BeginOptions {
   work: WorkKind
   /** The ACL rules for a read; null for root. A write gets them through its authorization stamp. */
   rules: AclRules | null
+  /** Replaces limits.commandCost. */
+  costLimit?: number | undefined
 }
 
 /** The state that a command reads, and the changes that it stages. */
@@ -166,7 +168,12 @@ export class CommandContext {
     return this.#countLookup(this.#lookup.record(this.database, key))
   }
 
-  /** The same without the value, which then takes no memory however large it is. */
+  /** The same for a look ahead, which does not count as a hit or a miss of the keyspace. */
+  preview(database: number, key: Buffer): KeyRecord | null {
+    return this.#visible(this.#lookup.record(database, key))
+  }
+
+  /** Like read() without the value, which then takes no memory however large it is. */
   header(key: Buffer): KeyHeader | null {
     return this.#countLookup(this.#lookup.header(this.database, key))
   }
@@ -328,7 +335,7 @@ export class CommandContext {
     this.#lookup.forget()
     this.#scratch.begin()
     this.rows.begin(options.writable)
-    this.meter.begin(this.isMetered)
+    this.meter.begin(this.isMetered, options.costLimit)
     this.work.begin(options.work, this.isMetered)
     this.#lookup.readBytes = 0
     this.scannedBytes = 0
@@ -402,7 +409,9 @@ export class CommandContext {
 
   #countLookup<T extends KeyHeader>(stored: T | null): T | null {
     const record = this.#visible(stored)
-    if (!this.#writable) this.keyspaceStats.countLookup(record !== null)
+    if (this.#writable) return record
+    this.keyspaceStats.countLookup(record !== null)
+    if (stored === null) this.work.absentKey()
     return record
   }
 

@@ -11,7 +11,7 @@ import { patch } from '../testing/patch.ts'
 import { MapStore } from '../testing/storage/map-store.ts'
 import { KvEngine } from './engine.ts'
 import { CollectionIds } from './keyspace/collections/collection-ids.ts'
-import { ENGINE_LEVEL } from './level.ts'
+import { COST_FORECAST_LEVEL, ENGINE_LEVEL } from './level.ts'
 
 const TOO_SLOW = /^-ERR .*more than about 5 seconds of CPU time; nothing was changed/
 const TOO_LARGE = /^-ERR .*more than \d+ MiB of memory; nothing was changed/
@@ -160,4 +160,19 @@ test('charges do not depend on misses, listeners or the node that the client tal
     assert.deepEqual(other, own, JSON.stringify(commands))
   }
   assert.ok(follower.store.misses > 1_000)
+})
+
+test('300 000 short pairs can be set and overwritten at once, and a million absent keys looked up', (t) => {
+  // A hundredth of each, so that the test is short.
+  const { commandMemoryBytes } = limits
+  Object.assign(limits, { commandMemoryBytes: commandMemoryBytes / 100 })
+  t.after(() => Object.assign(limits, { commandMemoryBytes }))
+  const pairs = times(3_000, (i) => [`key:${100 * i}`, 100 * i]).flat()
+  const client = new EngineClient()
+  assert.equal(run(client, ['MSETNX', ...pairs]), ':1\r\n')
+  assert.equal(run(client, ['MSET', ...pairs]), '+OK\r\n')
+  assert.equal(run(client, ['EXISTS', ...times(10_000, String)]), ':0\r\n')
+  assert.match(run(client, ['MSET', ...times(4_000, (i) => [i, i]).flat()]), TOO_LARGE)
+  const older = new EngineClient(undefined, undefined, COST_FORECAST_LEVEL - 1)
+  assert.match(run(older, ['MSET', ...pairs]), TOO_LARGE)
 })

@@ -8,6 +8,7 @@ import { assert, must } from '../lib/assert.ts'
 import type { ByteString } from '../lib/bytes.ts'
 import type { Command, DecodedCommand } from '../protocol/commands.ts'
 import { CostLimitExceeded } from '../protocol/cost-meter.ts'
+import { limits } from '../protocol/limits.ts'
 import { errorCodeReply } from '../protocol/reply.ts'
 import { POSTGRES_LEVEL } from '../sql/environment.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
@@ -27,6 +28,7 @@ import type { WallTime } from './keyspace/wall-time.ts'
 import { errorAtLevel } from './legacy-errors.ts'
 import {
   ACCOUNTS_LEVEL,
+  BUSY_PERIOD_LEVEL,
   COLLECTIONS_LEVEL,
   CREATIONS_LEVEL,
   draftOf,
@@ -55,6 +57,8 @@ const BY_NAME = new Map([
   ...commandTable,
   ...[...commandTable].map(([name, row]) => [name.toUpperCase(), row] as const),
 ])
+/** P18: a read with this share of the cost limit is too short to endanger a lease. */
+const TRIAL_SHARE = 0.2
 const UPGRADING = errorCodeReply('UPGRADING')
 
 /** The engine over a store; a new one is in the state before the first log entry. */
@@ -96,6 +100,7 @@ export class KvEngine implements Engine {
       isOwn: false,
       work: 'plain',
       rules: null,
+      costLimit: undefined,
     }
   }
 
@@ -196,6 +201,7 @@ export class KvEngine implements Engine {
     if (stampMs > this.#stampMs) this.#stampMs = Math.floor(stampMs)
     if (!this.tables.hasTime) this.tables.begin(this.#stampMs)
     this.#context.rows.beginEntry()
+    this.#context.lockTable.busy.beginEntry()
   }
 
   setWallTime(stampMs: number, wallMs: number): void {
@@ -219,6 +225,7 @@ export class KvEngine implements Engine {
     const reply = this.#run(commandRow(command.code), command, this.#stampMs, true, isOwn)
     session.record(sequence, reply, context.isTaking, this.engineLevel)
     context.lockTable.store.renew(sessionId, this.#stampMs)
+    if (this.engineLevel >= BUSY_PERIOD_LEVEL) context.lockTable.busy.count(context.meter, this.#stampMs)
     context.scripts.emitCalls()
     this.#emitEffects()
     return reply
@@ -255,6 +262,7 @@ export class KvEngine implements Engine {
     nowMs: number,
     allowsSlicing = false,
     rules: AclRules | null = null,
+    isTrial = false,
   ): ReadOutcome {
     const { code } = command.spec
     const { database, args } = command
@@ -265,6 +273,7 @@ export class KvEngine implements Engine {
     this.#context.scripts.seeds.beginRead(command, now)
     this.#context.allowsSlicing = allowsSlicing && !row.runsCommands
     this.#begin.rules = rules
+    if (isTrial) this.#begin.costLimit = limits.commandCost * TRIAL_SHARE
     let reply: Buffer
     try {
       reply = this.#run(row, { code, database, args }, now, false, true)
@@ -274,7 +283,9 @@ export class KvEngine implements Engine {
     } finally {
       this.#context.allowsSlicing = false
       this.#begin.rules = null
+      this.#begin.costLimit = undefined
     }
+    if (isTrial && this.#context.meter.exceeded === 'cpu') return { kind: 'expensive', reply }
     if (this.#context.needsTick) return { kind: 'tick', reply }
     this.#context.scripts.emitCalls()
     return { kind: 'reply', reply }

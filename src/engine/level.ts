@@ -110,3 +110,7 @@ export const COMPILE_DEPTH_LEVEL = 15
 export const STREAM_NODES_LEVEL = 15
 /** Drawing from a sequence conflicts with the lock of a transaction that alters it. */
 export const SEQUENCE_LOCKS_LEVEL = 17
+/** Expensive commands extend the leases of lock holders (P18). */
+export const BUSY_PERIOD_LEVEL = 17
+/** A command ends as soon as it is certain to exceed the cost limit, and a large MSET counts less memory. */
+export const COST_FORECAST_LEVEL = 17

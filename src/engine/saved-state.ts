@@ -5,7 +5,8 @@
  *   u32 state version, u32 cluster version, u32 draft (from cluster version 17),
  *   u64 stamp, wall time (from 5), u64 revision, u8 growth refused,
  *   databases, deletions, creations (from 4), idempotency keys and settings (from 2), collections (from 6),
- *   tables (from 7), locks (from 10), totals of function libraries (from 11), sessions
+ *   tables (from 7), locks (from 10), totals of function libraries (from 11), u64 end of the busy period (from 12),
+ *   sessions
  *
  * A newer version is refused as too new. Missing or extra bytes mean corruption.
  */
@@ -17,6 +18,7 @@ import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../sql/environment.ts'
 import type { CommandContext } from './context.ts'
 import {
   ACCOUNTS_LEVEL,
+  BUSY_PERIOD_LEVEL,
   COLLECTIONS_LEVEL,
   CREATIONS_LEVEL,
   DRAFTS_LEVEL,
@@ -32,9 +34,9 @@ import { tooNew } from './too-new.ts'
 /**
  * Version 1 had no idempotency keys or settings, 2 tracked flushes only for all databases together, 3 had no creations,
  * 4 no wall time, 5 no collections, 6 no tables, 7 no origin of `_seq` after a restore, 8 no schema objects,
- * 9 no lock table, and 10 no function libraries.
+ * 9 no lock table, 10 no function libraries, and 11 no busy period.
  */
-const STATE_VERSION = 11
+const STATE_VERSION = 12
 const WITHOUT_CREATIONS = 3
 const WITHOUT_WALL_TIME = 4
 const WITHOUT_COLLECTIONS = 5
@@ -43,6 +45,7 @@ const WITHOUT_SEQ_ORIGIN = 7
 const WITHOUT_OBJECTS = 8
 const WITHOUT_LOCKS = 9
 const WITHOUT_LIBRARIES = 10
+const WITHOUT_BUSY_PERIOD = 11
 
 /** How far the log has been applied, as clients see it. */
 export interface AppliedClock {
@@ -73,6 +76,7 @@ export function saveState(
   if (version > WITHOUT_TABLES) context.tables.save(writer, tablesFormat(version))
   if (version > WITHOUT_LOCKS) context.lockTable.store.save(writer)
   if (version > WITHOUT_LIBRARIES) context.libraries.save(writer)
+  if (version > WITHOUT_BUSY_PERIOD) writer.u64(context.lockTable.busy.untilMs)
   sessions.save(writer)
   // Copy it to its exact length, because the store keeps it and the writer's buffer is larger.
   return Buffer.from(writer.finish())
@@ -106,6 +110,7 @@ export function loadState(
   context.tables.load(version > WITHOUT_TABLES ? reader : null, tablesFormat(version))
   context.lockTable.store.load(version > WITHOUT_LOCKS ? reader : null)
   context.libraries.load(version > WITHOUT_LIBRARIES ? reader : null)
+  context.lockTable.busy.untilMs = version > WITHOUT_BUSY_PERIOD ? reader.u64() : 0
   sessions.load(reader)
   reader.end()
   return { stampMs, revision }
@@ -117,7 +122,8 @@ function tablesFormat(version: number): TablesFormat {
 
 /** The newest format that every binary of a cluster at `level` can read. */
 function stateVersionOf(level: number): number {
-  if (level >= FUNCTIONS_LEVEL) return STATE_VERSION
+  if (level >= BUSY_PERIOD_LEVEL) return STATE_VERSION
+  if (level >= FUNCTIONS_LEVEL) return WITHOUT_BUSY_PERIOD
   if (level >= TRANSACTIONS_LEVEL) return WITHOUT_LIBRARIES
   if (level >= POSTGRES_LEVEL) return WITHOUT_LOCKS
   if (level >= ACCOUNTS_LEVEL) return WITHOUT_OBJECTS

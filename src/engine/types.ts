@@ -26,6 +26,8 @@ export type ReadOutcome =
    * run the read again, or the key might reappear under another leader.
    */
   | { readonly kind: 'tick'; readonly reply: Buffer }
+  /** Only for a trial, which has a fraction of the cost limit: the read needs more, and `reply` is not its answer. */
+  | { readonly kind: 'expensive'; readonly reply: Buffer }
   /** Only if the caller allows slicing: the reply must be built from the rows of a pinned state. */
   | { readonly kind: 'long'; readonly read: LongRead | LongRangeRead }
 
@@ -80,7 +82,13 @@ export interface Engine {
   declaredKeys(command: DecodedCommand): ByteString[]
 
   /** Runs a read at `nowMs` (>= stampMs). Throws MISS as above. `rules` are the caller's ACL rules; null for root. */
-  executeRead(command: Command, nowMs: number, allowsSlicing?: boolean, rules?: AclRules | null): ReadOutcome
+  executeRead(
+    command: Command,
+    nowMs: number,
+    allowsSlicing?: boolean,
+    rules?: AclRules | null,
+    isTrial?: boolean,
+  ): ReadOutcome
 
   /** Applies a session entry: opens a session and closes the peer's older ones, unless this boot id has one already. */
   openSession(index: number, peerId: number, bootId: string): void

@@ -27,6 +27,8 @@ export class CostLimitExceeded extends Error {
 export type Meter = Pick<CostMeter, 'charge' | 'hold' | 'release' | 'heldBytes'>
 
 export class CostMeter {
+  /** The limit that has ended the command, if any. */
+  exceeded: Resource | null = null
   #cost = 0
   #heldBytes = 0
   #costLimit = Number.POSITIVE_INFINITY
@@ -34,6 +36,7 @@ export class CostMeter {
 
   /** Starts a command, or another attempt at it. A meter that is not enforced only counts. */
   begin(isEnforced: boolean, costLimit: number = limits.commandCost): void {
+    this.exceeded = null
     this.#cost = 0
     this.#heldBytes = 0
     this.#costLimit = isEnforced ? costLimit : Number.POSITIVE_INFINITY
@@ -52,16 +55,26 @@ export class CostMeter {
   /** Charges CPU time. One unit is about one nanosecond on the reference machine. */
   charge(units: number): void {
     this.#cost += units
-    if (this.#cost > this.#costLimit) throw new CostLimitExceeded('cpu')
+    if (this.#cost > this.#costLimit) this.#exceed('cpu')
+  }
+
+  /** Ends the command now if it cannot afford `units`, which it is certain to be charged later. */
+  expect(units: number): void {
+    if (this.#cost + units > this.#costLimit) this.#exceed('cpu')
   }
 
   /** Charges memory that stays reachable until the command ends or `release` is called. */
   hold(bytes: number): void {
     this.#heldBytes += bytes
-    if (this.#heldBytes > this.#memoryLimit) throw new CostLimitExceeded('memory')
+    if (this.#heldBytes > this.#memoryLimit) this.#exceed('memory')
   }
 
   release(bytes: number): void {
     this.#heldBytes -= bytes
+  }
+
+  #exceed(resource: Resource): never {
+    this.exceeded = resource
+    throw new CostLimitExceeded(resource)
   }
 }

@@ -336,6 +336,8 @@ export const limits = {
   sqlLockTableBytes: 16 * MiB, // P13
   /** How long the SQL locks of a node's clients outlast the last sign of life from that node. */
   sqlHolderLeaseMs: 10_000, // P18
+  /** The most that expensive commands can add to that time. */
+  sqlHolderExtensionMs: 60_000, // P18
   /** Size of a frame sent between nodes. */
   frameBytes: 72 * MiB,
   /** Data queued for one peer connection. Above the limit, messages are dropped and Raft resends them. */

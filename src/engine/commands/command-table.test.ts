@@ -344,6 +344,9 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     'internal|export-expire': 93,
     'internal|compact': 89,
   },
+  17: {
+    'internal|announce': 99,
+  },
 }
 
 const rowOf = (name: string) => must(commandTable.get(name), name)

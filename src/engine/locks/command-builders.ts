@@ -21,6 +21,8 @@ export function lockCommand(order: LockOrder): Command {
 /** Renews the lease of the node's holders, as any other command of the node does. */
 export const RENEW_LEASE: NodeCommand = { code: lockCommands.takeLocks.code, args: [] }
 
+export const ANNOUNCE_READ: NodeCommand = { code: lockCommands.announceRead.code, args: [] }
+
 /** Replies OK or HOLDER_ENDED. The node submits it as its own command, so that nothing can block it (P18). */
 export function releaseCommand(order: ReleaseOrder): NodeCommand {
   return { code: lockCommands.releaseLocks.code, args: [encodeReleaseOrder(order)] }

@@ -1,9 +1,11 @@
 /** Internal commands of the lock table (P13, P18). Their arguments and replies are in lock-codec.ts. */
 
+import { limits } from '../../protocol/limits.ts'
 import { integerReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
+import { BUSY_PERIOD_LEVEL } from '../level.ts'
 import { schemaCommands } from '../tables/commands.ts'
 import {
   decodeHeld,
@@ -67,6 +69,19 @@ const endHolders = internalCommand(64, 'internal|endholders', {
   },
 })
 
+/** A read is not in the log, so this command adds its highest possible cost to the busy period. */
+const announceRead = internalCommand(99, 'internal|announce', {
+  syntax: '',
+  does: 'write',
+  isNeverRefused: true,
+  level: BUSY_PERIOD_LEVEL,
+  summary: 'Extends the leases of lock holders before an expensive read.',
+  execute: ({ meter }) => {
+    meter.charge(limits.commandCost)
+    return OK_REPLY
+  },
+})
+
 /** A write that does not succeed keeps the holder's locks, because the gateway node may send it again (P14). */
 const held = internalCommand(65, 'internal|held', {
   runsCommands: true,
@@ -99,4 +114,4 @@ function holderOf({ lockTable, sender }: CommandContext, number: number): Stored
   return lockTable.holder(sender.id, number)
 }
 
-export const lockCommands = { takeLocks, releaseLocks, endHolders, held }
+export const lockCommands = { takeLocks, releaseLocks, endHolders, announceRead, held }

@@ -85,6 +85,10 @@ export class LockStore {
     return [...(this.#sessions.get(session)?.byNumber.values() ?? [])].sort(compareHolders)
   }
 
+  lease(session: number): HolderLease | null {
+    return this.#sessions.get(session) ?? null
+  }
+
   leases(): readonly HolderLease[] {
     return [...this.#sessions.values()].sort((a, b) => a.session - b.session)
   }

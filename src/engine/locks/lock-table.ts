@@ -14,6 +14,7 @@ import { readBigEndian32 } from '../../lib/big-endian.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { EffectsStage } from '../effects/effects.ts'
+import { BusyPeriod } from './busy-period.ts'
 import { DeadlockSearch } from './deadlock-search.ts'
 import type { LockOrder, LockRelease } from './lock-codec.ts'
 import { LOCK_KINDS, type LockMode, type LockRequest, modeCovers, modesConflict } from './lock-request.ts'
@@ -55,6 +56,7 @@ const DONE: Outcome = { status: 'done', cycle: [] }
 
 export class LockTable implements LocksView {
   readonly store = new LockStore()
+  readonly busy = new BusyPeriod()
   readonly #meter: Meter
   readonly #effects: Pick<EffectsStage, 'holder'>
   readonly #onPrivateTableReleased: ((id: number) => void) | undefined
@@ -89,6 +91,14 @@ export class LockTable implements LocksView {
 
   leases(): readonly HolderLease[] {
     return this.store.leases()
+  }
+
+  lease(session: number): HolderLease | null {
+    return this.store.lease(session)
+  }
+
+  hasExpired({ renewedMs }: HolderLease, nowMs: number): boolean {
+    return nowMs - renewedMs >= limits.sqlHolderLeaseMs + this.busy.extensionMs(renewedMs)
   }
 
   /** Each mode of a session lock is released separately, so there only the same mode will do. */
@@ -160,8 +170,8 @@ export class LockTable implements LocksView {
 
   /** P18: a node is taken for dead when none of its commands has been applied for a while. */
   endIfExpired(session: number, stampMs: number): void {
-    const lease = this.leases().find((each) => each.session === session)
-    if (lease !== undefined && hasExpired(lease, stampMs)) this.end(this.holders(session))
+    const lease = this.lease(session)
+    if (lease !== null && this.hasExpired(lease, stampMs)) this.end(this.holders(session))
   }
 
   /** Charges for a call of conflicts(). */
@@ -295,10 +305,6 @@ export class LockTable implements LocksView {
     if (client.isLimited && store.bytesOf(client.account) + bytes > limits.sqlUserLockBytes) return 'account'
     return store.totals.bytes + bytes > limits.sqlLockTableBytes * shareOf(client) ? 'cluster' : null
   }
-}
-
-export function hasExpired({ renewedMs }: HolderLease, nowMs: number): boolean {
-  return nowMs - renewedMs >= limits.sqlHolderLeaseMs
 }
 
 function blocks(claim: StoredClaim, mode: LockMode, holder: HolderId | null): boolean {

@@ -1,5 +1,6 @@
 /** The read-only view of the lock table (P13), from which gateway nodes learn what their commands did (P18). */
 
+import type { BusyPeriod } from './busy-period.ts'
 import type { LockRequest } from './lock-request.ts'
 
 /** Indexes into these lists are stored, so their order must never change. */
@@ -78,10 +79,14 @@ export interface LockStats {
 
 export interface LocksView {
   readonly stats: LockStats
+  readonly busy: Pick<BusyPeriod, 'extensionMs'>
   holder(session: number, number: number): HolderRecord | null
   /** The holders of one node session, or all of them, sorted by id. */
   holders(session?: number): readonly HolderRecord[]
   leases(): readonly HolderLease[]
+  /** Null if the node session has no holders. */
+  lease(session: number): HolderLease | null
+  hasExpired(lease: HolderLease, nowMs: number): boolean
   /** Whether the holder has a grant that makes `request` unnecessary in `scope`, by default the transaction. */
   holds(holder: HolderId, request: LockRequest, scope?: LockScope): boolean
   /** Whether a grant conflicts with `request`. Those of `holder` do not count. */

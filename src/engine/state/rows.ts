@@ -28,7 +28,7 @@ import type { Work } from './work.ts'
 const NO_KEYS: readonly ByteString[] = []
 
 /** In units of the cost meter. A change includes its later copy into the memtable. */
-const COST = { lookup: 150, change: 500, changedRow: 3_000, keyByte: 3, valueByte: 1 } as const
+export const COST = { lookup: 150, change: 500, changedRow: 3_000, keyByte: 3, valueByte: 1 } as const
 /**
  * Memory per written byte. The commit copies the overlay into the memtable, and the commands' own buffers are garbage
  * by then. At this weight the largest permitted write fits into --memory 512mb.

@@ -49,6 +49,8 @@ export const VIEW_BYTES = 120
 const MEMBER_BYTES = 400
 /** An argument has a view at apply, and another at the node that received it. */
 const ARGUMENT_BYTES = 150
+/** The part of that which a read does not need, because it is not in the log. */
+const APPLIED_ARGUMENT_BYTES = 100
 
 export class Work {
   readonly #meter: CostMeter
@@ -57,6 +59,8 @@ export class Work {
   /** Memory that is garbage once the current command of a transaction or script ends. */
   #temporaryBytes = 0
   #gatheredBytes = 0
+  /** The arguments of the current command that count in full. */
+  #arguments = 0
 
   constructor(meter: CostMeter) {
     this.#meter = meter
@@ -64,6 +68,7 @@ export class Work {
 
   begin(kind: WorkKind, isMetered: boolean): void {
     this.legacy = isMetered ? null : new LegacyLimits(kind)
+    this.#arguments = 0
     this.#temporaryBytes = 0
     this.#gatheredBytes = 0
   }
@@ -72,8 +77,14 @@ export class Work {
   command(args: readonly Buffer[]): void {
     let bytes = 0
     for (const { length } of args) bytes += length
+    this.#arguments = args.length
     this.hold(args.length * ARGUMENT_BYTES)
     this.charge(PRICE.command + args.length * PRICE.argument + bytes * PRICE.argumentByte)
+  }
+
+  /** A read has found no record of a key. Other keys count in full, which covers fetching their records. */
+  absentKey(): void {
+    if (this.#arguments-- > 0) this.hold(-APPLIED_ARGUMENT_BYTES)
   }
 
   /** Ends a command of a transaction or script. The caller that keeps the reply is charged for its memory. */

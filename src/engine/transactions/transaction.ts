@@ -7,14 +7,18 @@ import { arrayReply, errorCodeReply, integerReply, NULL_ARRAY_REPLY } from '../.
 import { decodeInner, decodeWatched } from '../../protocol/transaction.ts'
 import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
-import { RECEIVERS_LEVEL } from '../level.ts'
+import { COST_FORECAST_LEVEL, RECEIVERS_LEVEL } from '../level.ts'
 import { joinedReply } from '../sessions/needed-replies.ts'
 import { CommandAborted } from '../state/abort.ts'
+import { forecastCost } from '../values/string/cost-forecast.ts'
 
 const TOO_LARGE = errorCodeReply(
   'TOO_LARGE',
   `the replies of a transaction exceed ${limits.multipleReplyBytes} bytes; nothing was changed: read less in one transaction`,
 )
+
+/** A transaction looks ahead only once it has used this share of the cost limit, and then at growing intervals. */
+const FIRST_FORECAST = 0.01
 
 /** Returns all replies in order, or a null array if a watched key changed. One command's error stops no other. */
 function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
@@ -22,17 +26,22 @@ function execute(context: CommandContext, args: readonly Buffer[]): Buffer {
     if (hasChangedSince(context, database, key, modRevision)) return NULL_ARRAY_REPLY
   }
   let bytes = 0
-  const { effects, scripts } = context
+  const { effects, meter, scripts } = context
   const commands = decodeInner(args)
   const hasReceivers = commands[0]?.code === RECEIVERS_CODE
   if (hasReceivers) scripts.receivers = decodeReceivers(commands.shift()?.args ?? [])
+  let forecastAt = limits.commandCost * FIRST_FORECAST
   const replies = commands.map((command, index) => {
+    if (meter.cost > forecastAt && context.engineLevel >= COST_FORECAST_LEVEL) {
+      meter.expect(forecastCost(context, commands.slice(index)))
+      forecastAt = 4 * meter.cost
+    }
     effects.commandIndex = index
     const reply = context.runInner(command)
     bytes += reply.length
     if (bytes > limits.multipleReplyBytes) throw new CommandAborted(TOO_LARGE)
     // The reply, and its copy in that of the transaction.
-    context.meter.hold(2 * reply.length)
+    meter.hold(2 * reply.length)
     return reply
   })
   effects.commandIndex = 0

@@ -5,6 +5,7 @@
 
 import { toByteString } from '../../lib/bytes.ts'
 import type { Evaluate, Expression } from '../../sql/expression/expression.ts'
+import { callSteps, callSurcharge, STEP_COST } from '../../sql/functions/costs.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import { decodeTemplate } from '../../sql/write-plan/codec.ts'
 import type {
@@ -63,6 +64,8 @@ export type CompiledWritePlan =
       readonly kind: 'update'
       readonly target: CompiledTarget
       readonly assignments: readonly CompiledAssignment[]
+      /** What the assignments are charged for each row, whatever its values. */
+      readonly rowCost: number
     }
   | { readonly kind: 'delete' | 'select'; readonly target: CompiledTarget }
 
@@ -117,6 +120,11 @@ function compileTemplate(template: WriteTemplate): CompiledWritePlan {
         kind: 'update',
         target: compileTarget(template.target),
         assignments: compileAssignments(template.assignments),
+        rowCost: template.assignments.reduce(
+          (sum, { value }) =>
+            sum + (value === null ? 0 : STEP_COST * callSteps(value) + callSurcharge(value)),
+          0,
+        ),
       }
     default:
       return { kind: template.kind, target: compileTarget(template.target) }

@@ -8,6 +8,7 @@ import type { WriteOutcome } from '../../sql/write-plan/outcome.ts'
 import { SqlEngine } from '../../testing/engine/sql-engine.ts'
 import { MapStore } from '../../testing/storage/map-store.ts'
 import { internalCommands } from '../commands/command-table.ts'
+import { COST_FORECAST_LEVEL } from '../level.ts'
 import { dueRange } from '../owners/retention-queue.ts'
 
 const list = (length: number, item: (at: number) => string) =>
@@ -131,4 +132,24 @@ test('Q15: one command removes no more expired rows than its bytes allow, even a
     left.push(sql.rows(table).length)
   }
   assert.deepEqual(left, [17, 14, 11, 8, 5, 2, 0])
+})
+
+test('Q8: an UPDATE whose calls alone exceed the limit is refused before its first row', () => {
+  for (const level of [COST_FORECAST_LEVEL - 1, COST_FORECAST_LEVEL]) {
+    const sql = new SqlEngine(new MapStore(), level)
+    sql.create('CREATE TABLE t (id INT PRIMARY KEY, a TEXT, n INT)')
+    sql.run(`INSERT INTO t (id) VALUES ${list(1_000, (at) => `(${at})`)}`)
+    const outcome = sql.run(`UPDATE t SET n = COALESCE(1 / id, ${list(120, () => 'TRY_CAST(a AS INT)')})`)
+    assert.equal(said(outcome), level < COST_FORECAST_LEVEL ? 'DIVISION_BY_ZERO' : 'CPU_LIMIT')
+  }
+})
+
+test('Q8: a long LIKE pattern that differs for each row takes little time', () => {
+  const sql = new SqlEngine()
+  sql.create('CREATE TABLE mine (id INT PRIMARY KEY, t TEXT, b BOOLEAN)')
+  sql.run(`INSERT INTO mine (id, t) VALUES ${list(25, (at) => `(${at}, '0_%')`)}`)
+  const since = process.cpuUsage()
+  assert.equal(said(sql.run("UPDATE mine SET b = 'a' LIKE REPEAT(t, 200000)")), 'done')
+  const ms = process.cpuUsage(since).user / 1_000
+  assert.ok(ms < 2_000, `${ms} ms`)
 })

@@ -105,6 +105,7 @@ export function changeRows(
   if (plan.kind !== 'update') {
     return { changed: rows.change(found.map((before) => ({ before, after: null }))), returned: found }
   }
+  tables.expectCost(found.length * plan.rowCost)
   return updateRows(rows, found, plan.assignments, frame)
 }
 

@@ -18,6 +18,7 @@ import type { WritePlanHeader } from '../../sql/write-plan/codec.ts'
 import { PLAN_AGAIN, SEARCH_AGAIN } from '../../sql/write-plan/outcome.ts'
 import type { ReadBasis, SearchSnapshot, WriteInputs } from '../../sql/write-plan/write-plan.ts'
 import { accountKey, accountOf, isActiveIncarnation } from '../accounts/account.ts'
+import { COST_FORECAST_LEVEL } from '../level.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { TableFeed } from '../topics/table-feed.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
@@ -57,6 +58,12 @@ export class WritePlanTables {
     this.#owner = owner
     this.#user = user
     this.#budget = budget
+  }
+
+  /** See CostMeter.expect(). The early error can replace that of a row, so older entries must not get it. */
+  expectCost(units: number): void {
+    const { replicated, meter } = this.#context
+    if (replicated === null || replicated.engineLevel >= COST_FORECAST_LEVEL) meter.expect(units)
   }
 
   /** Null until a table is opened that has foreign keys, or is referenced by some. */

@@ -24,7 +24,7 @@ export function encryptedPassword(text: string): PasswordChange | string | null 
     Buffer,
   ]
   if (iterations < 1 || iterations > limits.scramIterations)
-    return `the verifier has ${iterations} iterations, but must have 1 to ${limits.scramIterations} (limit scramIterations)`
+    return `the verifier has ${iterations} iterations, not 1 to ${limits.scramIterations} (limit scramIterations)`
   if (salt.length !== SCRAM_SALT_SIZE)
     return `the salt of the verifier has ${salt.length} bytes, but must have ${SCRAM_SALT_SIZE}`
   return { kind: 'verifier', verifier: { iterations, salt, storedKey, serverKey } }

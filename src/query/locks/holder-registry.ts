@@ -117,7 +117,8 @@ export class HolderRegistry implements EffectsListener {
     this.#timer = null
     // Unlike in R15, a pause of this process counts, because the lease runs out during it.
     const silentMs = this.clock.monotonicMs() - this.#confirmedMs
-    if (silentMs >= CUT_OFF_MS) for (const holder of [...this.#holders.values()]) holder.lose()
+    if (silentMs >= CUT_OFF_MS + this.#extensionMs)
+      for (const holder of [...this.#holders.values()]) holder.lose()
     this.#reviewAll()
     for (const { number } of this.group.state.locks.holders(this.group.nodeSession))
       if (!this.#holders.has(number) && !this.#ending.has(number)) this.end(number)
@@ -126,12 +127,20 @@ export class HolderRegistry implements EffectsListener {
     this.watch()
   }
 
+  /** Without a lease, the holders only wait for their first command. */
+  get #extensionMs(): number {
+    const { locks, stampMs } = this.group.state
+    return locks.busy.extensionMs(locks.lease(this.group.nodeSession)?.renewedMs ?? stampMs)
+  }
+
   #renew(): void {
     const sentMs = this.clock.monotonicMs()
     this.#isRenewing = true
-    this.group.submit(RENEW_LEASE, (result) => {
+    const onResult = (result: ExecuteResult): void => {
       this.#isRenewing = false
       this.confirm(result, sentMs)
-    })
+    }
+    // It has no deadline, because it may wait behind expensive commands.
+    this.group.submit(RENEW_LEASE, onResult, true)
   }
 }

@@ -1,7 +1,7 @@
 /** Lock holders in a cluster whose nodes fail, lag or are cut off. */
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Machine } from '../../testing/node-sim/machine.ts'
@@ -164,4 +164,67 @@ test('pg_try_advisory_lock at a lagging node sees a lock that was released throu
     '2;4',
   )
   assert.equal(other.run('SELECT pg_advisory_unlock(n) FROM unnest(ARRAY[2, 2, 3, 4, 5]) n'), 't;f;f;t;f')
+})
+
+const { commandCost } = limits
+/** What a command at the cost limit takes on a machine that is half as fast as the meter assumes. */
+const SLOW_MS = (2 * commandCost) / 1e6
+const ENDLESS = 'while true do end'
+
+/** With a lower limit, an endless script ends soon. A pause then stands for the time that it would have taken. */
+function setUpExpensive(t: TestContext) {
+  Object.assign(limits, { commandCost: commandCost / 500 })
+  t.after(() => Object.assign(limits, { commandCost }))
+  const fixture = setUp()
+  const { cluster } = fixture
+  const stall = (machines: readonly Machine[], ms: number): void => {
+    for (const { sim } of machines) sim.process.pause()
+    cluster.pass(ms)
+    for (const { sim } of machines) sim.process.resume()
+  }
+  const runEndless = (machine: Machine): void => {
+    assert.match(cluster.run(machine, ['eval', ENDLESS, '0']), /CPU time/)
+    cluster.pass(100)
+  }
+  return { ...fixture, stall, runEndless }
+}
+
+test('P18: locks survive commands at the cost limit on slow machines, one by one or pipelined', (t) => {
+  const { cluster, owner, other, otherNode, sendAndQueue, stall, runEndless } = setUpExpensive(t)
+  sendAndQueue(INCREMENT)
+  for (const count of [1, 1, 4]) {
+    for (let sent = 0; sent < count; sent++) runEndless(otherNode)
+    stall(cluster.machines, count * SLOW_MS)
+  }
+  cluster.pass(2_000)
+  assert.deepEqual([owner.closedBecause, other.answer], [null, null])
+  assert.equal(owner.run('COMMIT'), 'COMMIT')
+  assert.equal(other.wait(), 'UPDATE 1')
+})
+
+test('P18: locks survive an expensive read on their node, which still gets the whole cost limit', (t) => {
+  const { cluster, owner, ownerNode, stall } = setUpExpensive(t)
+  cluster.run(ownerNode, ['set', 'a', 'a'.repeat(1_000)])
+  assert.equal(cluster.run(ownerNode, ['lcs', 'a', 'a', 'len']), ':1000\r\n')
+  stall([ownerNode], SLOW_MS)
+  cluster.pass(2_000)
+  assert.equal(owner.run('COMMIT'), 'COMMIT')
+})
+
+test('P18: under expensive commands, a node that is cut off still gives up first, and its locks end', (t) => {
+  for (const isLoadEndless of [false, true]) {
+    const { cluster, owner, ownerNode, other, otherNode, sendAndQueue, runEndless } = setUpExpensive(t)
+    runEndless(otherNode)
+    cluster.network.isolate(ownerNode.name)
+    const sinceMs = cluster.world.nowMs
+    sendAndQueue(INCREMENT)
+    while (other.answer === null) {
+      assert.ok(cluster.world.nowMs - sinceMs < limits.sqlHolderLeaseMs + limits.sqlHolderExtensionMs + 1_000)
+      const isClosed = owner.closedBecause !== null
+      if (isLoadEndless) runEndless(otherNode)
+      cluster.pass(3_000)
+      assert.ok(isClosed || other.answer === null)
+    }
+    assert.equal(other.answer, 'UPDATE 1')
+  }
 })

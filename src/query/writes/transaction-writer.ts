@@ -289,7 +289,7 @@ export class TransactionWriter implements RowWriter {
       const plan =
         write.verb === 'delete'
           ? ({ kind: 'delete', target } as const)
-          : ({ kind: 'update', target, assignments } as const)
+          : ({ kind: 'update', target, assignments, rowCost: 0 } as const)
       return { ...changeRows(tables, plan, { ...NO_INPUTS, keys }, frame), found }
     })
     this.#count(write, changed.length)

@@ -5,6 +5,8 @@
  * deadline passes during a stall (R15).
  */
 
+import { BUSY_PERIOD_LEVEL } from '../../engine/level.ts'
+import { ANNOUNCE_READ } from '../../engine/locks/command-builders.ts'
 import type { Engine } from '../../engine/types.ts'
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import { RunningTime } from '../../lib/running-time.ts'
@@ -15,7 +17,7 @@ import { answerMs } from '../../transport/timing.ts'
 import type { Lane, Transport } from '../../transport/types.ts'
 import type { ReadIndexRequest } from '../frames.ts'
 import { AppliedWaiters } from './applied-waiters.ts'
-import { answerRead, type PendingRead, waitsForWrite } from './pending.ts'
+import { answerRead, ownWrite, type PendingRead, waitsForWrite } from './pending.ts'
 import { ReadIndexGate } from './read-index-gate.ts'
 import { ReadRunner, type ReadRunnerOptions } from './read-runner.ts'
 import { WriteForwarder } from './write-forwarder.ts'
@@ -83,6 +85,14 @@ export class ClientSide {
       staleMs: options.staleMs,
       rttMs: () => this.#rttMs,
       atBoundary: (deadlineMs, done) => this.waiters.wait(() => store.canPin, deadlineMs, done),
+      lease: {
+        isExtensible: () =>
+          engine.locks.lease(this.forwarder.session) !== null && engine.engineLevel >= BUSY_PERIOD_LEVEL,
+        extend: (deadlineMs, done) => {
+          this.forwarder.submit(ownWrite(ANNOUNCE_READ, deadlineMs, done))
+          options.schedule()
+        },
+      },
     })
     this.gate = new ReadIndexGate({
       ask: (request) => this.#leader !== 0 && link.requestReadIndex(this.#leader, request),

@@ -36,12 +36,18 @@ export interface ReadRunnerOptions {
   readonly atBoundary: (deadlineMs: number, done: (inTime: boolean) => void) => void
   /** Asks the leader for an entry with at least this stamp. */
   readonly wantTick: (nowMs: number) => void
+  /** P18: the lease of this node's lock holders, which it cannot renew while a read runs. */
+  readonly lease?: {
+    isExtensible(): boolean
+    /** Calls `done` even if it fails. */
+    extend(deadlineMs: number, done: () => void): void
+  }
 }
 
 export class ReadRunner {
   readonly #options: ReadRunnerOptions
   #waitingForTick: PendingRead[] = []
-  /** The reads that wait for the store. */
+  /** The reads that wait for the store, or for a longer lease. */
   readonly #fetching = new Set<PendingRead>()
   /**
    * The reads that wait for a time slice, oldest first. The discarded tables of a busy Set would keep them, and all
@@ -50,6 +56,8 @@ export class ReadRunner {
   readonly #queued: PendingRead[] = []
   /** The reads that run on a pinned read snapshot; true once a later write of their connection has been applied. */
   readonly #pinned = new Map<PendingRead, boolean>()
+  /** The expensive reads for which the lease has been extended. */
+  readonly #announced = new WeakSet<PendingRead>()
   /** The total size so far of the replies of reads that run in time slices. */
   #slicedBytes = 0
   #tickAskedMs = Number.NEGATIVE_INFINITY
@@ -153,13 +161,19 @@ export class ReadRunner {
 
   /** Returns false if the read needs a tick first. */
   #run(read: PendingRead, nowMs: number, answered: (() => void) | null): boolean {
-    const { engine, store } = this.#options
+    const { engine, store, lease } = this.#options
     if (isStateCommand(read.command) && nowMs > engine.stampMs && !isStale(read)) {
       this.#runStateRead(read, nowMs)
       return true
     }
     try {
-      const outcome = engine.executeRead(read.command, nowMs, answered === null, read.rules)
+      // A read that the applier waits for cannot wait for a command.
+      const isTrial = answered === null && lease?.isExtensible() === true && !this.#announced.has(read)
+      const outcome = engine.executeRead(read.command, nowMs, answered === null, read.rules, isTrial)
+      if (outcome.kind === 'expensive') {
+        this.#announce(read)
+        return true
+      }
       if (outcome.kind === 'long') {
         this.#readLong(read, outcome.read)
         return true
@@ -188,6 +202,15 @@ export class ReadRunner {
     const plan = answered === null ? { ...engine.missedPlan, reader: read } : engine.missedPlan
     store.fetch(engine.missedKeys, engine.missedRanges, fetched, plan)
     return true
+  }
+
+  #announce(read: PendingRead): void {
+    this.#announced.add(read)
+    this.#fetching.add(read)
+    this.#options.lease?.extend(read.deadlineMs, () => {
+      this.#fetching.delete(read)
+      if (read.done !== null) this.serve(read)
+    })
   }
 
   /** Runs a long read in time slices, on a read snapshot pinned at an entry boundary. */

@@ -1,7 +1,6 @@
 /** Holder expiry: a leader job that ends the lock holders of nodes whose lease has expired (P18). */
 import type { AppliedState, LeaderJob } from '../../api/group.ts'
 import { endHoldersCommand } from '../../engine/locks/command-builders.ts'
-import { hasExpired } from '../../engine/locks/lock-table.ts'
 
 export function holderExpiry({ locks }: Pick<AppliedState, 'locks'>): LeaderJob {
   return {
@@ -9,7 +8,7 @@ export function holderExpiry({ locks }: Pick<AppliedState, 'locks'>): LeaderJob 
     intervalMs: 250,
     *run(pass) {
       for (const lease of locks.leases()) {
-        if (hasExpired(lease, pass.nowMs())) yield* pass.submit(endHoldersCommand(lease.session))
+        if (locks.hasExpired(lease, pass.nowMs())) yield* pass.submit(endHoldersCommand(lease.session))
       }
     },
   }

@@ -232,7 +232,7 @@ function itemsOf(binder: Binder, list: ExpressionSyntax, allowsObjects: boolean)
   return items.map((value) => ({ kind: 'constant', type: isNested ? STRUCTURED : UNKNOWN, value }))
 }
 
-/** Whether a JSON array contains an array or object. With the rows of an earlier query, <> ALL would match every row. */
+/** Whether a JSON array contains an array or object. With a list of result rows, <> ALL would always hold. */
 function hasNested(json: string, allowsObjects: boolean): boolean {
   for (const { start } of membersOf(json, rootSpan(json)))
     if (json[start] === '[' || (json[start] === '{' && !allowsObjects)) return true

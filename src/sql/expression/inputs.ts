@@ -128,7 +128,7 @@ export function assume(inputs: StatementInputs, index: number, probe: Probe = (v
   return found
 }
 
-/** Whether it is a parameter that holds an array. Unlike an object, an array may have been meant as a list of values. */
+/** Whether it is a parameter that holds an array. Unlike an object, an array may have been meant as a list. */
 export function isArrayParameter(expression: Expression, inputs: StatementInputs): boolean {
   if (expression.type !== STRUCTURED) return false
   return (

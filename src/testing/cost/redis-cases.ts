@@ -50,6 +50,12 @@ export const REDIS_CASES: readonly RedisCase[] = [
     request: (size) => transaction(times(size, (i) => ['BITFIELD', 'b', 'INCRBY', 'u8', i, 1])),
   },
   {
+    name: (size) => `MULTI of ${size} SETRANGEs on 16 MiB`,
+    size: 340,
+    setup: bitmap,
+    request: (size) => transaction(times(size, (i) => ['SETRANGE', 'b', i, 'x'])),
+  },
+  {
     name: (size) => `MULTI of ${size} LCS of 2 000 bytes`,
     size: 208,
     setup: () => [['MSET', 'a', 'abc'.repeat(666), 'b', 'cba'.repeat(666)]],
@@ -63,7 +69,7 @@ export const REDIS_CASES: readonly RedisCase[] = [
   },
   {
     name: (size) => `MSET of ${size} keys`,
-    size: 275_000,
+    size: 325_000,
     setup: () => [],
     request: (size) => [['MSET', ...times(size, (i) => [`k${i}`, i]).flat()]],
   },

@@ -13,6 +13,14 @@ function list(length: number, item: (at: number) => string, separator = ', '): s
 
 export const SQL_CASES: readonly SqlCase[] = [
   {
+    name: 'UPDATE that matches 25 LIKE patterns of 200 000 pieces',
+    setup: [
+      'CREATE TABLE patterns (id INT PRIMARY KEY, t TEXT, b BOOLEAN)',
+      `INSERT INTO patterns (id, t) VALUES ${list(25, (at) => `(${at}, '0%')`)}`,
+    ],
+    request: 'UPDATE patterns SET b = REPEAT(t, 200000) LIKE REPEAT(t, 200000)',
+  },
+  {
     name: 'UPDATE that parses 1 MB of JSON 35 times',
     setup: [
       'CREATE TABLE documents (id INT PRIMARY KEY, body TEXT, n INT)',

@@ -3,15 +3,7 @@ import { NOT_AN_INTEGER, optionWord, SYNTAX_ERROR } from '../../../protocol/argu
 import { type Int64, parseInteger } from '../../../protocol/integers.ts'
 import { errorReply, integerReply } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
-import {
-  bytesOf,
-  grown,
-  isReversed,
-  readString,
-  replaceString,
-  type Span,
-  spanOf,
-} from '../string/strings.ts'
+import { bytesOf, isReversed, overwriteString, readString, type Span, spanOf } from '../string/strings.ts'
 import { BIT_OFFSET_OUT_OF_RANGE, bitAt, countBits, findBit, parseBitOffset } from './bits.ts'
 
 const NO_BIT = errorReply('ERR bit is not an integer or out of range')
@@ -45,9 +37,8 @@ export const setbit = command(300, 'setbit', {
     const before = bitAt(bytes, offset)
     const at = offset >>> 3
     if (before !== bit || at >= bytes.length) {
-      const after = grown(bytes, at + 1)
-      if (before !== bit) after[at] = (after[at] as number) ^ (0x80 >>> (offset & 7))
-      replaceString(context, key, record, after)
+      const flipped = before === bit ? 0 : 0x80 >>> (offset & 7)
+      overwriteString(context, key, record, at, Buffer.of((bytes[at] ?? 0) ^ flipped))
       context.notify('$', 'setbit', key)
     }
     return integerReply(before)

@@ -21,7 +21,7 @@ const TOO_LONG = errorReply(
 )
 /** Computing one cell takes as long as scanning this many bytes. */
 const BYTES_PER_CELL = 2
-const CELL_PRICE = 6
+export const CELL_PRICE = 6
 
 interface LcsOptions {
   length: boolean
@@ -94,13 +94,15 @@ function lengthTable(a: Buffer, b: Buffer): Uint16Array {
   const width = b.length + 1
   const table = new Uint16Array((a.length + 1) * width)
   for (let i = 1; i <= a.length; i++) {
-    const byte = a[i - 1]
+    const byte = a[i - 1] as number
     const row = i * width
-    for (let j = 1; j <= b.length; j++) {
+    for (let j = 1, left = 0, diagonal = 0; j < width; j++) {
       const above = table[row - width + j] as number
-      const left = table[row + j - 1] as number
-      const both = (table[row - width + j - 1] as number) + 1
-      table[row + j] = byte === b[j - 1] ? both : Math.max(above, left)
+      // Both neighbors exceed the diagonal by 0 or 1, so no branch is needed, which random strings would mispredict.
+      const isEqual = ((byte ^ (b[j - 1] as number)) - 1) >>> 31
+      left = diagonal + (isEqual | (above - diagonal) | (left - diagonal))
+      table[row + j] = left
+      diagonal = above
     }
   }
   return table

@@ -1,13 +1,21 @@
 /** MGET, MSET and MSETNX: several strings in one step. */
+
 import { REPLY_TOO_LARGE, wrongArity } from '../../../protocol/arguments.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { integerReply, NULL_REPLY, OK_REPLY } from '../../../protocol/reply.ts'
 import { command } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'
+import { COST_FORECAST_LEVEL } from '../../level.ts'
 
 /** The most that a bulk string takes besides its value. With it the reply's buffer never has to grow. */
 const BULK_FRAME_BYTES = 13
+/**
+ * The memory of a pair besides its arguments, as measured. The general prices count each key's objects as an argument,
+ * as a read and as a change, which overstates it by up to OVERSTATED_BYTES. That matters only near the limit.
+ */
+const PAIR_BYTES = { fixed: 280, keyByte: 3, valueByte: 2 } as const
+const OVERSTATED_BYTES = 260
 
 /** A key that is missing or not a string yields null. */
 export const mget = command(206, 'mget', {
@@ -63,18 +71,29 @@ export const msetnx = command(214, 'msetnx', {
   uses: 'OW insert',
   execute: (context, args) => {
     if (args.length % 2 !== 0) return wrongArity(context.spec)
+    const held = context.meter.heldBytes
     for (let i = 0; i < args.length; i += 2) {
       if (context.header(args[i] as Buffer) !== null) return integerReply(0)
     }
-    putPairs(context, args)
+    putPairs(context, args, Math.floor((context.meter.heldBytes - held) / (args.length / 2)))
     return integerReply(1)
   },
 })
 
-function putPairs(context: CommandContext, args: readonly Buffer[]): void {
+/** `readBytes` is the memory that has already been counted for reading each key. */
+function putPairs(context: CommandContext, args: readonly Buffer[], readBytes = 0): void {
+  const { meter } = context
+  const isLarge =
+    args.length * PAIR_BYTES.fixed > limits.commandMemoryBytes / 4 &&
+    context.engineLevel >= COST_FORECAST_LEVEL
   for (let i = 0; i < args.length; i += 2) {
     const key = args[i] as Buffer
-    context.put(key, RecordType.string, args[i + 1] as Buffer, 0)
+    const value = args[i + 1] as Buffer
+    const held = meter.heldBytes - readBytes
+    context.put(key, RecordType.string, value, 0)
     context.notify('$', 'set', key)
+    if (!isLarge) continue
+    const needed = PAIR_BYTES.fixed + PAIR_BYTES.keyByte * key.length + PAIR_BYTES.valueByte * value.length
+    meter.release(Math.min(Math.max(meter.heldBytes - held - needed, 0), OVERSTATED_BYTES))
   }
 }

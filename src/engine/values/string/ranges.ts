@@ -7,10 +7,9 @@ import type { CommandContext } from '../../context.ts'
 import { RecordType } from '../../keyspace/records.ts'
 import {
   bytesOf,
-  grown,
   isReversed,
+  overwriteString,
   readString,
-  replaceString,
   STRING_BYTES_MAX,
   STRING_TOO_LONG,
   spanOf,
@@ -35,7 +34,7 @@ export const append = command(215, 'append', {
     const before = bytesOf(record)
     const size = before.length + value.length
     if (size > STRING_BYTES_MAX) return STRING_TOO_LONG
-    replaceString(context, key, record, Buffer.concat([before, value], size))
+    overwriteString(context, key, record, before.length, value)
     context.notify('$', 'append', key)
     return integerReply(size)
   },
@@ -106,10 +105,8 @@ export const setrange = command(219, 'setrange', {
     if (value.length === 0) return integerReply(before.length)
     const start = Number(offset)
     if (start + value.length > STRING_BYTES_MAX) return STRING_TOO_LONG
-    const after = grown(before, start + value.length)
-    value.copy(after, start)
-    replaceString(context, key, record, after)
+    const length = overwriteString(context, key, record, start, value)
     context.notify('$', 'setrange', key)
-    return integerReply(after.length)
+    return integerReply(length)
   },
 })

@@ -7,7 +7,7 @@ import type { Int64 } from '../../../protocol/integers.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { errorReply } from '../../../protocol/reply.ts'
 import type { CommandContext } from '../../context.ts'
-import { type KeyRecord, RecordType } from '../../keyspace/records.ts'
+import { type KeyRecord, RECORD_HEADER_SIZE, RecordType } from '../../keyspace/records.ts'
 
 /** The longest string, in bytes: what a client may send as one value (R20). */
 export const STRING_BYTES_MAX = limits.valueBytes
@@ -36,6 +36,27 @@ export function replaceString(
 ): void {
   if (before === null) context.put(key, RecordType.string, value, 0)
   else context.put(key, RecordType.string, value, before.expiresAt, before.contentType)
+}
+
+/** The same for a change of `part` at `start`, after zeros if the string is shorter. Returns the new length. */
+export function overwriteString(
+  context: CommandContext,
+  key: Buffer,
+  before: KeyRecord | null,
+  start: number,
+  part: Buffer,
+): number {
+  const bytes = bytesOf(before)
+  const length = Math.max(bytes.length, start + part.length)
+  // The price of a written byte covers one allocation, so the value is built inside its record.
+  const record = Buffer.allocUnsafe(RECORD_HEADER_SIZE + length)
+  const value = record.subarray(RECORD_HEADER_SIZE)
+  value.set(bytes)
+  if (start > bytes.length) value.fill(0, bytes.length, start)
+  value.set(part, start)
+  if (before?.contentType == null) context.putInPlace(key, RecordType.string, record, before?.expiresAt ?? 0)
+  else replaceString(context, key, before, value)
+  return length
 }
 
 /** `bytes` copied and, where shorter, filled with zeros up to `size`. */

@@ -60,7 +60,7 @@ export async function readSqlForm(call: HttpCall, upload: Upload): Promise<SqlFo
   }
 }
 
-/** The most that a form can have: its files and its text, and as much again as the text for the headers of the parts. */
+/** The largest form: its files and its text, and as much again as the text for the headers of the parts. */
 export function formBytes(files: number): number {
   return files * limits.uploadedFileBytes + 2 * limits.formTextBytes
 }
