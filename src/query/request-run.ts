@@ -60,7 +60,7 @@ import {
 import { ENDS, type RequestStatement } from './parse-request.ts'
 import { RunControl } from './run-control.ts'
 import type { Runners } from './runners.ts'
-import { waitsForKey } from './schema/key-wait.ts'
+import { waitsForJob } from './schema/key-wait.ts'
 import { commandOf } from './session/command-tags.ts'
 import { SessionState } from './session/session-state.ts'
 import { needsTransaction } from './session/statement-routes.ts'
@@ -419,10 +419,10 @@ export class RequestRun {
       if (outcome.kind === 'again') return plan()
       const error = outcome.kind === 'error' ? outcome.error : null
       const { session, control } = this.#scope
-      const onKey = (isReady: boolean): void => (isReady ? plan() : end(outcome))
+      const onJob = (isReady: boolean): void => (isReady ? plan() : end(outcome))
       if (
         error !== null &&
-        waitsForKey(this.#host, { options: this.#options, session, control }, error, onKey)
+        waitsForJob(this.#host, { options: this.#options, session, control }, error, onJob)
       )
         return
       // The account's privileges changed after the statement was authorized, and it had no effect.
@@ -446,7 +446,7 @@ export class RequestRun {
       } catch (error) {
         const failure = outcomeOfThrown(this.#host, error)
         if (isConfirmed || isTooExpensive(failure.error) || this.#needsOtherRoute(failure.error))
-          return end(failure)
+          return onOutcome(failure)
         isConfirmed = true
         this.#readBarrier(end, plan)
       }

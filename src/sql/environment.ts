@@ -21,6 +21,8 @@ export interface SqlEnvironment {
   readonly timeZone: string
   /** Within a view: the zone of its creator, in which its literals are read. */
   readonly literalZone?: string
+  /** Within a view: what it uses. Newer objects on the search path do not hide these. */
+  readonly dependsOn?: readonly { readonly oid: number }[]
 }
 
 export const CLASSIC: SqlEnvironment = {

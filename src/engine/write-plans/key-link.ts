@@ -179,20 +179,23 @@ export function hasLinks(catalogue: Catalogue, { oid = 0, foreignKeys, pending }
   return (foreignKeys ?? pending?.foreignKeys) !== undefined || catalogue.tablesReferencing(oid).length > 0
 }
 
-const cache = new WeakMap<Catalogue, Map<TableDefinition, TableLinks>>()
+const replicatedCache = new WeakMap<Catalogue, Map<TableDefinition, TableLinks>>()
+const localCache: typeof replicatedCache = new WeakMap()
 
-export function linksOf(catalogue: Catalogue, table: TableDefinition): TableLinks {
+/** `isLocal` is for a write of a transaction, which may commit after a pending change has. */
+export function linksOf(catalogue: Catalogue, table: TableDefinition, isLocal = false): TableLinks {
+  const cache = isLocal ? localCache : replicatedCache
   const known = cache.get(catalogue) ?? new Map<TableDefinition, TableLinks>()
-  const links = known.get(table) ?? resolve(catalogue, table)
+  const links = known.get(table) ?? resolve(catalogue, table, isLocal)
   cache.set(catalogue, known.set(table, links))
   return links
 }
 
-function resolve(catalogue: Catalogue, table: TableDefinition): TableLinks {
+function resolve(catalogue: Catalogue, table: TableDefinition, isLocal: boolean): TableLinks {
   const parentOf = ({ parent }: ForeignKeyDefinition): TableDefinition =>
     must(catalogue.tableByOid(parent), 'referenced table')
   const incoming = catalogue.tablesReferencing(table.oid ?? 0).flatMap((child) =>
-    enforcedKeys(child)
+    enforcedKeys(child, isLocal)
       // A key that is being validated is also in force as NOT VALID.
       .filter(
         (key, at, keys) => key.parent === table.oid && keys.findIndex(({ oid }) => oid === key.oid) === at,
@@ -200,12 +203,15 @@ function resolve(catalogue: Catalogue, table: TableDefinition): TableLinks {
       .map((key) => new KeyLink(child, key, table)),
   )
   return {
-    outgoing: enforcedKeys(table).map((key) => new KeyLink(table, key, parentOf(key))),
+    outgoing: enforcedKeys(table, isLocal).map((key) => new KeyLink(table, key, parentOf(key))),
     incoming: incoming.sort((a, b) => (a.key.oid ?? 0) - (b.key.oid ?? 0)),
   }
 }
 
-/** Q18: writes also obey the keys that a pending change is validating. */
-function enforcedKeys(table: TableDefinition): readonly ForeignKeyDefinition[] {
-  return [...keysOf(table), ...(table.pending?.foreignKeys ?? []).filter(({ state }) => state === 'checking')]
+/** Q18: writes also obey the keys that a pending change is validating, and local ones those that it adds NOT VALID. */
+function enforcedKeys(table: TableDefinition, isLocal: boolean): readonly ForeignKeyDefinition[] {
+  const keys = keysOf(table)
+  const isEnforced = ({ state, oid }: ForeignKeyDefinition): boolean =>
+    state === 'checking' || (isLocal && keys.every((old) => old.oid !== oid))
+  return [...keys, ...(table.pending?.foreignKeys ?? []).filter(isEnforced)]
 }

@@ -3,6 +3,8 @@
  * is dropped with it ('a'), is a part of it ('i'), or is a member of that extension ('e').
  */
 
+import { bindStoredView, mayGroup } from '../../sql/binder/stored-view.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
 import { CATALOG_OIDS, type CatalogName } from '../../sql/schema/catalog-columns.ts'
 import { isTable, type StoredExpression, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { Dependency, SequenceDefinition, ViewDefinition } from '../../sql/schema/objects.ts'
@@ -10,7 +12,6 @@ import { TABLE_OIDS } from '../../sql/schema/oids.ts'
 import { oidOfType, VECTOR_TYPE } from '../../sql/types/postgres/builtin-types.ts'
 import { hasKind } from '../../sql/types/sql-type.ts'
 import type { SystemRow } from '../system/system-row.ts'
-import { groupingKeysOf } from './deparse/view-text.ts'
 import { type CatalogObjects, columnsOf, constrainedColumns, hasDefault, indexesOf } from './objects.ts'
 import { isPortable } from './portability.ts'
 
@@ -57,7 +58,11 @@ function* ofView(objects: CatalogObjects, view: ViewDefinition): Generator<Syste
   const rule: Address = ['pg_rewrite', view.oid]
   yield dependency(rule, ['pg_class', view.oid], 'i')
   yield* onObjects(objects, rule, view.dependsOn)
-  for (const table of groupingKeysOf(view, objects))
+  const { catalogue, environment } = objects.reader
+  const bound = mayGroup(view) ? bindStoredView(view, catalogue, environment, objects.meter) : null
+  // A view that no longer binds must not make the catalog unreadable.
+  if (bound === null || bound instanceof SqlFailure) return
+  for (const table of bound.groupingKeys)
     yield dependency(rule, ['pg_constraint', table + TABLE_OIDS.primaryKeyConstraint])
 }
 

@@ -191,6 +191,8 @@ test('views and foreign keys are reported when what they depend on is gone', asy
   )
   await db.run(
     'ALTER TABLE c DROP CONSTRAINT c_t_fkey',
+    // As pg_dump does.
+    "SELECT count(*), pg_get_viewdef('grouped') FROM pg_depend",
     'CREATE OR REPLACE VIEW grouped AS SELECT id, q FROM t',
     'DROP VIEW narrow',
   )

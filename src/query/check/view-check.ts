@@ -1,12 +1,9 @@
 /** The check of a view (P10): it must still bind, to the columns and types that it was created with. */
 
 import { must } from '../../lib/assert.ts'
-import { bindStatement } from '../../sql/binder/bind-query.ts'
-import { viewEnvironment } from '../../sql/binder/views.ts'
+import { bindStoredView } from '../../sql/binder/stored-view.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { inputsOf } from '../../sql/expression/inputs.ts'
-import { parseViewQuery } from '../../sql/parser/parse.ts'
 import { type Catalogue, liveColumns } from '../../sql/schema/definition.ts'
 import { declaredType } from '../../sql/schema/dependencies.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
@@ -24,20 +21,11 @@ export function checkView(
     if (table !== null && !liveColumns(table).some(({ id }) => id === column))
       return brokenView(`it reads a column that was dropped from ${objectName(table)}`)
   }
-  try {
-    const { query, literals } = parseViewQuery(view.text, view.queryDialect)
-    const inputs = inputsOf(literals, [], undefined, viewEnvironment(view, around), catalogue)
-    const context = { catalogue, namespace: view.namespace, inputs, rowsOf: () => 0, isInView: true }
-    const sources = new Map(view.sources.map((source) => [source.at, source]))
-    const { columns } = bindStatement(query, context, ({ at }) =>
-      must(sources.get(at), 'source of a view'),
-    ).query
-    const changed = view.columns.find(
-      ({ type }, at) => declaredType(type) !== declaredType(must(columns[at], 'column of a view').type),
-    )
-    return changed === undefined ? null : brokenView(`the type of its column ${changed.name} has changed`)
-  } catch (error) {
-    if (error instanceof SqlFailure) return brokenView(error.message)
-    throw error
-  }
+  const bound = bindStoredView(view, catalogue, around)
+  if (bound instanceof SqlFailure) return brokenView(bound.message)
+  const { columns } = bound
+  const changed = view.columns.find(
+    ({ type }, at) => declaredType(type) !== declaredType(must(columns[at], 'column of a view').type),
+  )
+  return changed === undefined ? null : brokenView(`the type of its column ${changed.name} has changed`)
 }

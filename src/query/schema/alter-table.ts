@@ -41,6 +41,7 @@ import {
 import { alterSequence } from './sequences.ts'
 import { waitForTable } from './table-wait.ts'
 import { replaceTable } from './validation.ts'
+import { viewsLosingKey } from './views.ts'
 
 export function alterTable(
   host: QueryHost,
@@ -132,6 +133,7 @@ function checkRestrictedDrops(
   if (drops.length === 0) return
   const { table: after } = alteredTable(table, nextVersion(table), drops, ddlContext(host, call, table))
   withDependents(call.catalogue, { tables: [replaced(table, after)] }, false)
+  viewsLosingKey(call, table, after, false)
 }
 
 export const createIndex: SchemaRunner<'create index'> = (host, call, statement, done) => {

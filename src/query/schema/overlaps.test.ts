@@ -116,6 +116,21 @@ for (const engineLevel of [16, ENGINE_LEVEL]) {
       assert.deepEqual([await finish(), await rewritten], ['', '23503'])
     })
 
+    test('a drop waits for the job of a table that it reaches', async () => {
+      const { node, run } = await setUp("CREATE TYPE mood AS ENUM ('ok')", 'ALTER TABLE t ADD m mood')
+      const finish = await node.begin('ALTER TABLE t ADD FOREIGN KEY (id) REFERENCES p')
+      const drops = [run('DROP TABLE p'), node.connect()('BEGIN', 'DROP TYPE mood CASCADE', 'COMMIT')]
+      assert.deepEqual(await Promise.all([finish(), ...drops]), ['', '2BP01', ''])
+    })
+
+    test('a transaction obeys a NOT VALID key whose index is being built', async () => {
+      const { node, run } = await setUp()
+      const finish = await node.begin('ALTER TABLE t ADD FOREIGN KEY (u) REFERENCES p NOT VALID')
+      assert.equal(await run('BEGIN', 'INSERT INTO t VALUES (3, 3)'), '23503')
+      const deleted = run('ROLLBACK', 'BEGIN', 'DELETE FROM p')
+      assert.deepEqual([await finish(), await deleted], ['', '23503'])
+    })
+
     test('a rewrite validates a key that references a generated column', async () => {
       const { run } = await setUp(
         'CREATE TABLE g (a int, b int UNIQUE GENERATED ALWAYS AS (a) STORED)',

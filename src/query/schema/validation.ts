@@ -31,6 +31,7 @@ import {
   unknownOutcome,
 } from './runner.ts'
 import { poll, type WaitingCaller, waitForTable } from './table-wait.ts'
+import { viewsLosingKey } from './views.ts'
 
 interface TableChange extends Pick<TableDdlContext, 'hasRows' | 'effects' | 'inputs'> {
   readonly table: TableDefinition
@@ -48,7 +49,8 @@ export function replaceTable(
   done: StatementCallback,
   then: (version: number) => void,
 ): void {
-  const { isRewritten, objects } = effects
+  const { isRewritten } = effects
+  const objects = [...effects.objects, ...viewsLosingKey(call, table, planned, isCascade)]
   const own = {
     ...replaced(table, isRewritten ? emptied(planned) : planned),
     isEmptied: isRewritten,

@@ -1,12 +1,14 @@
 /** CREATE, ALTER and DROP VIEW (P10). */
 
 import { defineView } from '../../sql/binder/define-view.ts'
+import { bindStoredView, mayGroup } from '../../sql/binder/stored-view.ts'
 import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { QueryMeter } from '../../sql/expression/query-meter.ts'
 import type { ViewChange } from '../../sql/parser/name-syntax.ts'
 import type { Name, QualifiedName } from '../../sql/parser/query-syntax.ts'
 import { isRelationName } from '../../sql/schema/default-names.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import { type Catalogue, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
 import { viewsUsing, withDependents } from '../../sql/schema/dependencies.ts'
 import { findRelation } from '../../sql/schema/find-table.ts'
 import { matchName } from '../../sql/schema/name-match.ts'
@@ -14,9 +16,11 @@ import { checkQuotedName } from '../../sql/schema/names.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
+import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
+import { withTable } from '../../sql/schema/schema-draft.ts'
 import { sourceColumns } from '../../sql/schema/views.ts'
 import { refusedWith, type StatementCall } from '../host.ts'
-import { changeSchema, confirmSchema, messageResult, type SchemaRunner } from './runner.ts'
+import { changeSchema, confirmSchema, messageResult, replaced, type SchemaRunner } from './runner.ts'
 
 /** The most views that a message names. */
 const LISTED = 20
@@ -88,6 +92,30 @@ export const dropView: SchemaRunner<'drop view'> = (
   changeSchema(host, call, change, done, () =>
     done(messageResult(`View ${listed(views)} dropped successfully${warning}`)),
   )
+}
+
+/**
+ * The drops of the views whose GROUP BY needs a primary key that `after` no longer has. No definition records that, so
+ * they are bound again. Throws SqlFailure if there are some, unless `isCascade` is set.
+ */
+export function viewsLosingKey(
+  { catalogue, environment }: StatementCall,
+  table: TableDefinition,
+  after: TableDefinition,
+  isCascade: boolean,
+): readonly ObjectReplacement[] {
+  if (table.primaryKey.length === 0 || `${table.primaryKey}` === `${after.primaryKey}`) return []
+  const changed = withTable(catalogue, replaced(table, after)) ?? catalogue
+  const meter = new QueryMeter()
+  const fails = (view: ViewDefinition, schema: Catalogue): boolean =>
+    bindStoredView(view, schema, environment, meter) instanceof SqlFailure
+  const lost = viewsUsing(catalogue, table.oid ?? 0).filter(
+    (view) => mayGroup(view) && fails(view, changed) && !fails(view, catalogue),
+  )
+  if (isCascade || lost.length === 0) return lost.map(({ oid }) => ({ oid, after: null }))
+  const key = `constraint ${primaryKeyName(table)} on table ${table.name}`
+  const reasons = lost.slice(0, LISTED).map(({ name }) => `view ${name} depends on ${key}`)
+  throw new SqlFailure('HAS_DEPENDENTS', [key, reasons.join('\n')])
 }
 
 function listed(views: readonly ViewDefinition[]): string {

@@ -16,7 +16,7 @@ import type { Name, SourceSyntax } from '../parser/query-syntax.ts'
 import { isTable, SEQ_COLUMN } from '../schema/definition.ts'
 import { findRelation } from '../schema/find-table.ts'
 import { localName } from '../schema/name-match.ts'
-import { schemaName } from '../schema/namespace-names.ts'
+import { DEFAULT_NAMESPACE, PUBLIC_SCHEMA, schemaName } from '../schema/namespace-names.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
 import { inputOf, sourceColumns, type ViewInput } from '../schema/views.ts'
 import { blockScope } from './block-scope.ts'
@@ -142,11 +142,19 @@ class FromBinder {
     )
   }
 
-  /** Adds the schema that a column can be qualified with, which in `postgres` is not the name of the namespace. */
-  #reference({ namespace }: ViewInput, syntax: Of<'table'>): TableReference {
-    const { dialect, context } = this.#environment.statement
-    if (dialect === 'classic' || syntax.table.namespace !== '') return syntax
-    return { ...syntax, table: { ...syntax.table, namespace: schemaName(context.catalogue, namespace) } }
+  /**
+   * Adds the schema that a column can be qualified with, which in `postgres` is not the name of the namespace. In a
+   * view, it is the schema that the table was in when the view was created.
+   */
+  #reference(input: ViewInput, syntax: Of<'table'>): TableReference {
+    const { statement, viewSource } = this.#environment
+    if (syntax.table.namespace !== '') return syntax
+    let { namespace } = viewSource?.(syntax.table) ?? input
+    if (statement.dialect === 'postgres') {
+      const wasPublic = namespace === DEFAULT_NAMESPACE && namespace !== input.namespace
+      namespace = wasPublic ? PUBLIC_SCHEMA : schemaName(statement.context.catalogue, namespace)
+    }
+    return { ...syntax, table: { ...syntax.table, namespace } }
   }
 
   /** `known` are the columns that the query knows the view to have, which has gained more if it was replaced. */

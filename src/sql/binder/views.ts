@@ -14,7 +14,7 @@ import type { ViewDefinition, ViewSource } from '../schema/objects.ts'
 import type { BoundSelect, Environment } from './statement.ts'
 
 /** Units of the cost meter for parsing one character of a view. */
-const CHARACTER_COST = 200
+export const CHARACTER_COST = 200
 
 /** The environment in which the text of a view is read, in a session that has `around`. */
 export function viewEnvironment(view: ViewDefinition, around: SqlEnvironment): SqlEnvironment {
@@ -23,6 +23,7 @@ export function viewEnvironment(view: ViewDefinition, around: SqlEnvironment): S
     dialect: view.queryDialect,
     database: databaseOf(view.namespace),
     searchPath: view.searchPath,
+    dependsOn: view.dependsOn,
     literalZone: view.timeZone ?? 'UTC',
   }
 }

@@ -22,6 +22,7 @@ import { LISTED_DEPENDENTS, withKeyDependents } from './key-dependencies.ts'
 import { databaseOf } from './namespace-names.ts'
 import { dependenciesOf, reverseIndex, sourceDependencies, usersOf } from './object-users.ts'
 import type { Dependency, SchemaObject, TopicDefinition, ViewDefinition } from './objects.ts'
+import { busyFailure } from './pending-change.ts'
 import type { ObjectReplacement, SchemaChange, TableReplacement } from './schema-change.ts'
 import { typeDependency } from './stored-expression.ts'
 import { topicName } from './topics.ts'
@@ -157,8 +158,7 @@ class Cascade {
     const replacement = this.#tables.get(table.id)
     const current = replacement === undefined ? { ...table, version: table.version + 1 } : replacement.after
     if (current === null || !neededBy(current).has(gone.oid)) return
-    if (current.pending !== undefined)
-      throw new SqlFailure('TABLE_BUSY', [`${table.namespace}.${table.name}`])
+    if (current.pending !== undefined) throw busyFailure(table)
     const needs = (stored: StoredExpression | null | undefined): boolean => oidsIn(stored).includes(gone.oid)
     const blame = <T>(what: string, result: T): T => {
       this.#blame(`${what} of table ${table.name}`, gone)

@@ -15,6 +15,7 @@ import {
 } from './definition.ts'
 import { checkKeyTypes } from './foreign-keys.ts'
 import { withKeyIndexes } from './key-indexes.ts'
+import { busyFailure } from './pending-change.ts'
 import type { TableReplacement } from './schema-change.ts'
 
 /** The most dependents that an error lists. */
@@ -63,7 +64,7 @@ export function withKeyDependents(
     const kept = keys.filter((key) => !isBroken(key))
     const isChanged = kept.length < keys.length
     if (table.pending !== undefined && (isChanged || keysOf(table.pending).some(isBroken)))
-      throw new SqlFailure('TABLE_BUSY', [`${table.namespace}.${table.name}`])
+      throw busyFailure(table)
     if (!isChanged) continue
     const { id, version } = before
     const after = { ...withKeys(table, kept), version: version + 1 }

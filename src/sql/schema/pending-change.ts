@@ -4,6 +4,7 @@
  * Writes must satisfy the constraints of both definitions, so a row that was validated stays valid.
  */
 
+import { SqlFailure } from '../errors/failure.ts'
 import { castValue } from '../types/cast.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
@@ -32,6 +33,11 @@ export function unvalidatedOf(table: TableDefinition): readonly (Constraint | Fo
 /** Whether another change of the table has to wait. Cluster version 9 validates in the definition itself. */
 export function isBeingChanged(table: TableDefinition): boolean {
   return table.pending !== undefined || unvalidatedOf(table).length > 0
+}
+
+/** Thrown by planning that reaches a table with a pending change. The OID tells what to wait for. */
+export function busyFailure({ namespace, name, oid }: TableDefinition): SqlFailure {
+  return new SqlFailure('TABLE_BUSY', [`${namespace}.${name}`, `${oid}`])
 }
 
 /** The definition that takes effect when all rows have passed. */

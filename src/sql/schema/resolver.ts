@@ -95,11 +95,14 @@ export function lookUp(
   accepts: (member: NamespaceMember) => boolean = () => true,
 ): NamespaceMember | null {
   const { catalogue, environment } = resolution
+  let first: NamespaceMember | null = null
   for (const namespace of searchedFor(resolution, name)) {
     const member = catalogue.member(namespace.name, name.name, environment.dialect)
-    if (member !== null && accepts(member)) return member
+    if (member === null || !accepts(member)) continue
+    if (environment.dependsOn?.some(({ oid }) => oid === member.oid) ?? true) return member
+    first ??= member
   }
-  return null
+  return first
 }
 
 /** The table, view or sequence of this name. */

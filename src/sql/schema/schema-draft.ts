@@ -252,6 +252,11 @@ export class SchemaDraft {
   }
 }
 
+/** The schema as it would be with one table replaced. Null if its new name is taken. */
+export function withTable(catalogue: Catalogue, replacement: TableReplacement): Catalogue | null {
+  return schemaOf(catalogue).overlaid({ namespaces: [], tables: [replacement] }, catalogue.nextOid)
+}
+
 function schemaOf(catalogue: Catalogue): Schema {
   assert(catalogue instanceof Schema, 'Only a schema can be overlaid')
   return catalogue

@@ -22,7 +22,7 @@ import type {
 } from '../../../sql/parser/query-syntax.ts'
 import type { Catalogue } from '../../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../../sql/schema/objects.ts'
-import { inputOf, isIntact, sourceColumns, type ViewInput, viewText } from '../../../sql/schema/views.ts'
+import { inputOf, sourceColumns, type ViewInput, viewText } from '../../../sql/schema/views.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { CatalogObjects } from '../objects.ts'
 import { BoundText, unprintable } from './bound-text.ts'
@@ -50,23 +50,12 @@ export function printView(view: ViewDefinition, objects: CatalogObjects, style: 
   return `${text ?? ` ${viewText(objects.reader.catalogue, view)}`};`
 }
 
-/** The OIDs of the tables without whose primary keys the view's GROUP BY clauses would be incomplete. */
-export function groupingKeysOf(view: ViewDefinition, { reader, meter }: CatalogObjects): ReadonlySet<number> {
-  const { catalogue, environment } = reader
-  const found = new Set<number>()
-  if (!/group/i.test(view.text) || !isIntact(catalogue, view)) return found
-  const { query, literals } = parseViewQuery(view.text, view.queryDialect)
-  const inputs = inputsOf(literals, [], meter, viewEnvironment(view, environment), catalogue)
-  bindQueryOf(view, query, catalogue, inputs, { onGroupedByKey: ({ oid = 0 }) => found.add(oid) })
-  return found
-}
-
 function bindQueryOf(
   { namespace, sources }: ViewDefinition,
   query: QuerySyntax,
   catalogue: Catalogue,
   inputs: StatementInputs,
-  listeners: Pick<Parameters<typeof bindStatement>[1], 'onSource' | 'onGroupedByKey'>,
+  listeners: Pick<Parameters<typeof bindStatement>[1], 'onSource'>,
 ): void {
   const context = { catalogue, namespace, inputs, rowsOf: () => 0, isInView: true, ...listeners }
   bindStatement(query, context, (name) => sources.find(({ at }) => at === name.at) ?? unprintable())

@@ -1,0 +1,48 @@
+/** Stored views (P10), bound by themselves to learn what their definitions do not record. */
+
+import { must } from '../../lib/assert.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
+import type { SqlEnvironment } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { inputsOf } from '../expression/inputs.ts'
+import { parseViewQuery } from '../parser/parse.ts'
+import type { Catalogue, TableDefinition } from '../schema/definition.ts'
+import type { ViewDefinition } from '../schema/objects.ts'
+import { bindStatement } from './bind-query.ts'
+import type { BoundQuery } from './bound-query.ts'
+import { CHARACTER_COST, viewEnvironment } from './views.ts'
+
+export interface StoredViewBinding extends Pick<BoundQuery, 'columns'> {
+  /** The OIDs of the tables without whose primary keys its GROUP BY clauses would be incomplete. */
+  readonly groupingKeys: ReadonlySet<number>
+}
+
+/** Returns the failure if the view no longer binds. Throws SqlFailure only if `meter` runs out. */
+export function bindStoredView(
+  view: ViewDefinition,
+  catalogue: Catalogue,
+  around: SqlEnvironment,
+  meter?: Meter,
+): StoredViewBinding | SqlFailure {
+  const { text, queryDialect, namespace } = view
+  const groupingKeys = new Set<number>()
+  const onGroupedByKey = ({ oid = 0 }: TableDefinition): void => void groupingKeys.add(oid)
+  const sources = new Map(view.sources.map((source) => [source.at, source]))
+  meter?.charge(CHARACTER_COST * text.length)
+  try {
+    const { query, literals } = parseViewQuery(text, queryDialect)
+    const inputs = inputsOf(literals, [], meter, viewEnvironment(view, around), catalogue)
+    const context = { catalogue, namespace, inputs, rowsOf: () => 0, isInView: true, onGroupedByKey }
+    const bound = bindStatement(query, context, ({ at }) => must(sources.get(at), 'source of a view'))
+    return { columns: bound.query.columns, groupingKeys }
+  } catch (error) {
+    if (!(error instanceof SqlFailure) || (meter && ['CPU_LIMIT', 'MEMORY_LIMIT'].includes(error.code)))
+      throw error
+    return error
+  }
+}
+
+/** False if the view certainly has no GROUP BY of its own. */
+export function mayGroup({ text }: ViewDefinition): boolean {
+  return /group/i.test(text)
+}
