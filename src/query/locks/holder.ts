@@ -17,7 +17,7 @@ import {
   NO_ROOM_FOR_HOLDER,
   readConflicts,
 } from '../../engine/locks/lock-codec.ts'
-import { LOCK_KINDS, type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
+import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { releasedBy } from '../../engine/locks/lock-table.ts'
 import type { HolderRecord, LockScope } from '../../engine/locks/lock-view.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -488,10 +488,15 @@ type OnResult = (result: ExecuteResult) => void
 const ACCOUNT_CHANGED: ExecuteResult = { reply: errorCodeReply('ACCOUNT_CHANGED'), error: 'ACCOUNT_CHANGED' }
 const UNKNOWN: ExecuteResult = { reply: errorCodeReply('UNKNOWN_OUTCOME'), error: 'UNKNOWN_OUTCOME' }
 
-/** P13: whoever has a table exclusively takes no row locks there, so nobody may have one without the table's lock. */
+/**
+ * P13: whoever has a table exclusively takes no row locks there, so nobody may have one without the table's lock. That
+ * also precedes the lock of a sequence, in the order in which TRUNCATE takes the two.
+ */
 function withTableLocks(requests: readonly LockRequest[], catalogue: Catalogue): LockRequest[] {
-  const rows = requests.filter(({ name }) => name[0] === LOCK_KINDS.row)
-  const tables = new Set(rows.flatMap((row) => lockedObject(row, catalogue)?.oid ?? []))
+  const used = requests
+    .filter(({ mode }) => mode !== 'exclusive')
+    .map((it) => lockedObject(it, catalogue)?.oid ?? 0)
+  const tables = new Set(used.filter((oid) => catalogue.tableByOid(oid) !== null))
   return [...[...tables].map((oid) => objectLock(oid, 'shared')), ...requests]
 }
 
