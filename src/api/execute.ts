@@ -306,8 +306,8 @@ export interface Executor {
   readonly waiting: BlockingApi
   /** The rows that RANDOMKEY samples (engine/values/any/scan.ts), chosen by `fraction` in [0, 1). */
   randomKeyRange(database: number, fraction: number): RandomKeyRange
-  /** Null if limits.watchers are open already. `onReady` is called asynchronously until the watch is closed. */
-  watch(options: WatchRequest, onReady: () => void): WatchCursor | null
+  /** Null at the limit on watchers. `onReady` is called asynchronously until the watch is closed. */
+  watch(options: WatchRequest, onReady: () => void, principal?: Principal): WatchCursor | null
   /** The lowest `after` that a watch at this node can serve. */
   readonly oldestWatchRevision: number
   measurements(): NodeMetrics

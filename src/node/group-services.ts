@@ -7,6 +7,7 @@ import type { Clock } from '../lib/clock.ts'
 import type { Random } from '../lib/random.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
 import { SerialQueue } from '../lib/serial-queue.ts'
+import { limits } from '../protocol/limits.ts'
 import { FileStore } from '../query/files/file-store.ts'
 import type { QueryHost } from '../query/host.ts'
 import { LiveHub } from '../query/live/live-hub.ts'
@@ -14,7 +15,7 @@ import { HolderRegistry } from '../query/locks/holder-registry.ts'
 import type { ParquetExport } from '../query/parquet/parquet-export.ts'
 import { QueryService } from '../query/query-service.ts'
 import { TopicService } from '../query/topics/topic-service.ts'
-import { TransactionMemory } from '../query/transactions/transaction-memory.ts'
+import { transactionMemoryPool } from '../query/transactions/transaction-memory.ts'
 import { AccountService } from '../services/accounts/account-service.ts'
 import type { PasswordRules } from '../services/accounts/password-rules.ts'
 import type { PasswordHasher } from '../services/accounts/passwords.ts'
@@ -72,7 +73,8 @@ export class GroupServices {
       scheduler,
       accounts,
       holders,
-      transactionMemory: new TransactionMemory(options.clientBytes),
+      clientBytes: options.clientBytes ?? limits.clientBytes,
+      transactionMemory: transactionMemoryPool(options.clientBytes),
       checks: new Set(),
       topicLoads: new SerialQueue((run) => scheduler.enqueue(run)),
       backends,

@@ -15,6 +15,7 @@ import type {
   NodeMetrics,
   NodePosition,
   NodeStatus,
+  Principal,
   RandomKeyRange,
   Session,
 } from '../api/execute.ts'
@@ -279,8 +280,8 @@ export class Node implements Executor {
     this.#services.listings.open(options, done)
   }
 
-  watch(options: WatchRequest, onReady: () => void): WatchCursor | null {
-    return this.#services.watches.open(options, onReady)
+  watch(options: WatchRequest, onReady: () => void, principal?: Principal): WatchCursor | null {
+    return this.#services.watches.open(options, onReady, principal)
   }
 
   randomKeyRange(database: number, fraction: number): RandomKeyRange {

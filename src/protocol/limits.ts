@@ -167,7 +167,7 @@ export const limits = {
   sqlParameters: 65_535,
   /** Memory for the sorting, grouping and results of one query. */
   queryBytes: 64 * MiB,
-  /** Memory for the sorting, grouping and results of all queries on one node. */
+  /** Memory for the plans, values, sorts and results of all statements on one node. A small --memory lowers it. */
   queriesBytes: 256 * MiB,
   /** Nodes that rewriting may duplicate in a SQL expression. For example, x BETWEEN 1 AND 2 duplicates x. */
   sqlExpressionCopies: 10_000,
@@ -183,9 +183,9 @@ export const limits = {
   sqlSettingsLength: 64 * KiB,
   /** Open transactions of the PostgreSQL connections of a node. An account with the role `user` gets a tenth. */
   sqlOpenTransactions: 5_000,
-  /** Memory for the transactions, lock waits, cursors and channels of a node. A small --memory lowers it. */
+  /** Memory for the transactions, lock waits, cursors, channels and settings of a node. A small --memory lowers it. */
   sqlTransactionsBytes: 256 * MiB,
-  /** The same for one account with the role `user`. These accounts together can fill three quarters of the node's. */
+  /** The same for one account with the role `user`. These accounts share three quarters of the node's. */
   sqlUserTransactionsBytes: 32 * MiB,
   /** Savepoints of one transaction that have not been released. */
   sqlSavepoints: 10_000,
@@ -476,4 +476,6 @@ export const limits = {
   liveTextBytes: 8 * KiB,
   /** Total size of the SQL text of all open live queries on one node. */
   liveTextsBytes: 32 * MiB,
+  /** Memory for the plans and constants of all open live queries on one node. */
+  livePlansBytes: 256 * MiB,
 } as const

@@ -25,11 +25,11 @@ import type { Catalogue } from '../sql/schema/definition.ts'
 import type { Actor } from './actor.ts'
 import type { HolderRegistry } from './locks/holder-registry.ts'
 import type { ParquetExport } from './parquet/parquet-export.ts'
+import type { SqlMemoryPool } from './reads/query-memory.ts'
 import type { RunControl } from './run-control.ts'
 import type { ResultType } from './session/result-type.ts'
 import type { SessionState } from './session/session-state.ts'
 import type { Transaction } from './transactions/transaction.ts'
-import type { TransactionMemory } from './transactions/transaction-memory.ts'
 
 export interface QueryHost {
   readonly group: Group
@@ -37,7 +37,9 @@ export interface QueryHost {
   readonly scheduler: Scheduler
   readonly accounts: Accounts
   readonly holders: HolderRegistry
-  readonly transactionMemory: TransactionMemory
+  /** The node's budget for clients, which the memory pools of SQL follow. */
+  readonly clientBytes: number
+  readonly transactionMemory: SqlMemoryPool
   /** Consumers load their batches one at a time, so that the response budgets see each before the next exists. */
   readonly topicLoads: SerialQueue
   readonly backends: Backends

@@ -8,6 +8,7 @@ import type { Meter } from '../protocol/cost-meter.ts'
 import { limits } from '../protocol/limits.ts'
 import { planWithValues } from '../sql/binder/parameters.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../sql/environment.ts'
+import { sizeOfValues } from '../sql/executor/retained-values.ts'
 import {
   addInputs,
   fitsInputs,
@@ -92,7 +93,9 @@ export class PlanCache<Plan> {
     const bytes = inputs.meter.heldBytes - held
     // Neither the parser nor a prepared statement keeps the tree of a long text, so its plan ends with the request.
     const keptLength = environment.dialect === 'postgres' ? limits.sqlPreparedLength : limits.sqlShapeLength
-    this.#bytes += bytes + (parsed.text.length <= keptLength ? bytesOfBound(inputs) : 0)
+    // The closures of a plan may keep the values with which it was made.
+    this.#bytes +=
+      bytes + (parsed.text.length <= keptLength ? bytesOfBound(inputs) + sizeOfValues(inputs.values) : 0)
     const key = keyOfInputs(inputs, given)
     const added = { types: inputs.types.slice(given), values: inputs.values.slice(given) }
     if (key.isCacheable)

@@ -14,6 +14,7 @@ import { hasDatabase } from '../sql/schema/namespace-names.ts'
 import { errorOf, outcomeOfThrown } from './effect.ts'
 import type { QueryHost } from './host.ts'
 import { parseRequest, type RequestStatement } from './parse-request.ts'
+import { COUNTED_BYTES, SYNTAX_BYTES } from './reads/kept-values.ts'
 import { type AnswerCallback, RequestRun } from './request-run.ts'
 import { makeRunners, type Runners } from './runners.ts'
 import { ConnectionSession } from './session/connection.ts'
@@ -21,6 +22,8 @@ import { type ConnectionDeps, executeOptionsOf } from './session/connection-stat
 import { Describer } from './session/describe.ts'
 import { InteractiveTransactions } from './session/interactive-transactions.ts'
 import { NotificationHub } from './session/notification-hub.ts'
+import { OpenTransactions } from './session/open-transactions.ts'
+import { PreparedPools } from './session/prepared-statements.ts'
 import { reportOf } from './session/reports.ts'
 
 /** How long a request waits for a newly bootstrapped or upgraded cluster to support SQL. */
@@ -37,13 +40,13 @@ export class QueryService implements SqlExecutor {
     this.#host = host
     const runners = makeRunners(host)
     this.#runners = runners
-    const prepared = { bytes: 0, keptLength: 0 }
+    const prepared = new PreparedPools(host.clientBytes)
     this.#connections = {
       host,
       runners,
       describer: new Describer(runners),
       prepared,
-      open: { count: 0, byOwner: new Map() },
+      open: new OpenTransactions(),
       hub: new NotificationHub(host),
     }
     this.#interactive = new InteractiveTransactions(this.#connections)
@@ -52,6 +55,11 @@ export class QueryService implements SqlExecutor {
   /** The query memory (Q11) that this node's statements and transactions hold. */
   get memoryBytes(): number {
     return this.#runners.reads.memory.bytes
+  }
+
+  /** All memory that is counted for SQL clients: also that of transactions, sessions and prepared statements. */
+  get countedBytes(): number {
+    return this.memoryBytes + this.#host.transactionMemory.bytes + this.#connections.prepared.bytes.used
   }
 
   run(request: SqlRequest, options: ExecuteOptions, done: AnswerCallback): void {
@@ -106,13 +114,36 @@ export class QueryService implements SqlExecutor {
       return this.#interactive.run(request, request.transaction, options, done)
     const beganMs = this.#host.clock.monotonicMs()
     let statements: readonly RequestStatement[]
+    let answer: AnswerCallback
     try {
       statements = parseRequest(request)
+      answer = this.#holdSyntax(statements, options, done)
     } catch (thrown) {
       const { error, statement } = outcomeOfThrown(this.#host, thrown)
       return done(refused(request, error, statement))
     }
-    new RequestRun(this.#host, this.#runners, request, options, statements, done).begin(beganMs)
+    new RequestRun(this.#host, this.#runners, request, options, statements, answer).begin(beganMs)
+  }
+
+  /** Q11: a query counts its own plan, but also keeps the other statements while it runs. Throws SqlFailure. */
+  #holdSyntax(
+    statements: readonly RequestStatement[],
+    { principal }: ExecuteOptions,
+    done: AnswerCallback,
+  ): AnswerCallback {
+    if (statements.length === 1 || statements.every(({ statement }) => statement.kind !== 'select'))
+      return done
+    let length = 0
+    // The statements of a batch may share one tree.
+    for (const text of new Map(statements.map((one) => [one.statement, one.text])).values())
+      length += text.length
+    if (SYNTAX_BYTES * length < COUNTED_BYTES) return done
+    const memory = this.#runners.reads.memory.open(principal)
+    memory.take(SYNTAX_BYTES * length, 'The request')
+    return (answer) => {
+      memory.release()
+      done(answer)
+    }
   }
 }
 

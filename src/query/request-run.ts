@@ -594,7 +594,6 @@ export class RequestRun {
 
 /** Planning such a statement again would stall the node a second time. */
 function isTooExpensive(error: StatementError): boolean {
-  return (
-    error.kind === 'sql' && ['CPU_LIMIT', 'MEMORY_LIMIT', 'PLAN_TOO_COMPLEX'].includes(error.failure.code)
-  )
+  const codes = ['CPU_LIMIT', 'MEMORY_LIMIT', 'PLAN_TOO_COMPLEX', 'QUERIES_TOO_LARGE']
+  return error.kind === 'sql' && codes.includes(error.failure.code)
 }

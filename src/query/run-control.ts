@@ -7,6 +7,7 @@ import type { RunOutput } from '../api/sql-connection.ts'
 import type { Clock, Timer } from '../lib/clock.ts'
 import type { Slice } from '../lib/slice.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
+import type { QueryMemory } from './reads/query-memory.ts'
 
 export class RunControl {
   /** From the time when a write is sent until it is known to have failed, or its result is complete. */
@@ -25,6 +26,8 @@ export class RunControl {
   onCancel: (() => void) | null = null
   /** The memory that the statement would keep if it had to wait for a lock now. */
   heldBytes = 0
+  /** What the statement keeps until it ends, if that is counted (SqlReads.hold()). */
+  memory: QueryMemory | null = null
   readonly #client: Pick<RunControl, 'cancel'>
   #failure: SqlFailure | null = null
   #timeout: { readonly clock: Clock; readonly ms: number; timer: Timer | null } | null = null
@@ -67,6 +70,7 @@ export class RunControl {
   }
 
   endStatement(): void {
+    this.memory?.release()
     this.#timeout?.timer?.cancel()
     this.#timeout = null
     this.isWriting = false

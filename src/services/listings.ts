@@ -3,6 +3,7 @@
  * state is pinned at an entry boundary, so it is at least as new as the one that a read would have seen.
  */
 
+import { AccountPool, type PoolClaim } from '../api/account-pool.ts'
 import type { Group } from '../api/group.ts'
 import type {
   Listing,
@@ -16,7 +17,6 @@ import { recordRange, userKeyOf } from '../engine/keyspace/keys.ts'
 import { KeyRecord } from '../engine/keyspace/records.ts'
 import type { WallTime } from '../engine/keyspace/wall-time.ts'
 import { itemOf } from '../engine/kv/kv-item.ts'
-import { assert } from '../lib/assert.ts'
 import { fromByteString, toByteString } from '../lib/bytes.ts'
 import { errorCode } from '../lib/coded-error.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
@@ -26,7 +26,7 @@ import type { PinnedState, Row, ScanRange } from '../storage/lsm/types.ts'
 export class Listings {
   readonly #group: Group
   readonly #scheduler: Scheduler
-  #open = 0
+  readonly #open = new AccountPool({ node: limits.openSnapshots })
 
   constructor(group: Group, scheduler: Scheduler) {
     this.#group = group
@@ -35,20 +35,20 @@ export class Listings {
 
   /** The number of open snapshots. */
   get size(): number {
-    return this.#open
+    return this.#open.used
   }
 
   open(options: ListingOptions, done: ListingDone): void {
-    if (this.#open >= limits.openSnapshots) return done(null, 'OVERLOADED')
-    this.#open++
+    const claim = this.#open.claim(options.principal, 1)
+    if (claim === null) return done(null, 'OVERLOADED')
     this.#group.snapshot(options, (pinned) => {
-      if (typeof pinned !== 'string') return done(this.#listing(pinned, options), null)
-      this.#open--
+      if (typeof pinned !== 'string') return done(this.#listing(pinned, options, claim), null)
+      claim.release()
       done(null, pinned)
     })
   }
 
-  #listing(pinned: PinnedState, { database, consistency }: ListingOptions): Listing {
+  #listing(pinned: PinnedState, { database, consistency }: ListingOptions, claim: PoolClaim): Listing {
     const { state } = this.#group
     const { stampMs } = state
     // All pages convert times with the same offset, even if the wall clock is changed meanwhile.
@@ -57,7 +57,6 @@ export class Listings {
     // R12: keys that have expired by the applied log time stay hidden under any later leader.
     const hiddenMs = consistency === 'stale' ? nowMs : stampMs
     const physicalDatabase = state.physicalDatabase(database)
-    let isOpen = true
     return {
       revision: state.revision,
       timeMs: wallTime.toWall(nowMs),
@@ -67,10 +66,8 @@ export class Listings {
           new Page(page, hiddenMs, wallTime).read(pinned, physicalDatabase, done),
         ),
       release: () => {
-        if (!isOpen) return
-        isOpen = false
-        assert(this.#open > 0, 'More snapshots are released than were opened')
-        this.#open--
+        if (claim.amount === 0) return
+        claim.release()
         pinned.release()
       },
     }

@@ -3,6 +3,7 @@
  * the scenarios with real processes and clients. It prints the measurements and exits with status 1 if a scenario
  * fails.
  */
+
 import { parseArgs } from 'node:util'
 import { withCluster } from './processes/cluster.ts'
 import { hasNamespaces } from './processes/network-namespaces.ts'
@@ -19,6 +20,7 @@ import { disasters } from './scenarios/disaster.ts'
 import { expiry } from './scenarios/expiry.ts'
 import { farApart } from './scenarios/far-apart.ts'
 import { fullDisk } from './scenarios/full-disk.ts'
+import { greedyClients } from './scenarios/greedy-clients.ts'
 import { hangingDisk } from './scenarios/hanging-disk.ts'
 import { histories } from './scenarios/histories.ts'
 import { ALL_LOAD_KILLS, largeLoad } from './scenarios/large-load.ts'
@@ -83,6 +85,7 @@ const scenarios: Readonly<Record<string, (size: Size) => Promise<Outcome>>> = {
   topics: ({ rounds }) => topicFailover({ kills: rounds, changes: 2_000, seed: Date.now() % 1e6 }),
   leaving: ({ rounds }) => leaving({ rounds, pipeline: 1_000, connections: 16 }),
   watches: ({ rounds }) => withCluster({}, (cluster) => watches(cluster, { rounds, writesPerRound: 1_000 })),
+  'greedy-clients': () => greedyClients(),
   connections: () => connections({ idle: 10_000, deaf: 10, slow: 10 }),
   upgrade: async ({ clients }) => {
     const reports = []

@@ -1,6 +1,8 @@
 /** Tests of INFO: the parts of memory, the keys of blocked clients, and ACL denials. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ROOT } from '../../api/execute.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { eventually, fixtureFor, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 
@@ -23,7 +25,7 @@ test('the parts of memory are as counted, and add up to the resident memory', as
   executor.overrides = { counters: COUNTERS }
   const fixture = await fixtureFor(t, {}, executor)
   const client = await fixture.client()
-  const held = { held: 0 }
+  const held = { held: 0, principal: ROOT }
   fixture.frontends.frontend.gate.lines.hold(held, 7_000)
   const fields = await fieldsOf(client)
   const parts = [...fields].filter(([name]) => name.startsWith('kvorum_memory_'))

@@ -43,10 +43,10 @@ export const multi = localCommand('multi', {
   ...row,
   inTransaction: 'now',
   summary: 'Starts a transaction. Commands are queued until EXEC.',
-  run: (client) => {
+  run: (client, _args, { gate }) => {
     const state = multiOf(client)
     if (state.transaction !== null) return NESTED_MULTI
-    state.begin(new QueuedTransaction())
+    state.begin(new QueuedTransaction((bytes) => state.hold(gate.queued, bytes)))
     return OK_REPLY
   },
 })
@@ -69,6 +69,7 @@ export const unwatch = localCommand('unwatch', {
   summary: 'Unwatches all keys.',
   run: (client) => {
     multiOf(client).watched.clear()
+    if (multiOf(client).transaction === null) multiOf(client).release()
     return OK_REPLY
   },
 })
@@ -81,7 +82,7 @@ export const watch = localCommand('watch', {
   summary: 'Watches keys, so that the next EXEC aborts if any of them has changed.',
   note: 'A key that does not exist counts as changed if its database is swapped.',
   uses: 'RO',
-  run: (client, args) => {
+  run: (client, args, { gate }) => {
     const { transaction, watched } = multiOf(client)
     if (transaction !== null) return errorReply('ERR WATCH inside MULTI is not allowed')
     if (watched.size + args.length > limits.watchedKeys) {
@@ -90,7 +91,12 @@ export const watch = localCommand('watch', {
     const keys = args.map((key) => Buffer.from(key))
     const database = client.database
     const command = watchCommand(database, keys)
-    const refusal = checkCommand(command)
+    // A key is kept twice: as a buffer and in its id.
+    const bytes = keys.reduce(
+      (sum, key) => sum + (watched.has(watchId(database, key)) ? 0 : 2 * key.length),
+      0,
+    )
+    const refusal = checkCommand(command) ?? multiOf(client).hold(gate.queued, bytes)
     if (refusal !== null) return refusal
     // EXEC must not start before the revisions that it compares are known.
     const answer = blockUntilReply(client)
@@ -160,13 +166,17 @@ function chooseTracking(tracking: ClientTracking, queued: readonly QueuedCommand
   }
 }
 
+function watchId(database: number, key: Buffer): string {
+  return `${database}:${key.toString('latin1')}`
+}
+
 /** The first WATCH of a key counts: a second one must not hide a change between the two. */
 function remember(client: RedisClient, database: number, keys: readonly Buffer[], reply: Buffer): void {
   const revisions = must(arrayElements(reply), 'revisions of watched keys')
   assert(revisions.length === keys.length, 'WATCH did not return one revision per key')
   const { watched } = multiOf(client)
   keys.forEach((key, i) => {
-    const id = `${database}:${key.toString('latin1')}`
+    const id = watchId(database, key)
     const modRevision = integerOf(revisions[i] as Buffer)
     if (!watched.has(id)) watched.set(id, { database, key, modRevision })
   })

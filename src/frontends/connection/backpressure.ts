@@ -3,7 +3,9 @@
  * much unsent output. Buffered input is processed on resumption. A little is still read, because that is the only way
  * to notice a disconnect.
  */
+
 import type { Socket } from 'node:net'
+import type { Principal } from '../../api/execute.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { FrontendContext } from '../context.ts'
 import type { InFlight } from '../gate/in-flight.ts'
@@ -25,6 +27,7 @@ export class Backpressure {
   readonly #replies: ReplyBacklog
   readonly #waiter: Flushable
   readonly #inFlight: InFlight
+  readonly #principal: Principal | null
   readonly #budget: ReplyBudget
   /** No new command is started. */
   #isPaused = false
@@ -35,8 +38,15 @@ export class Backpressure {
   /** No more input is processed: the client has half-closed, or the node is shutting down. */
   hasEnded = false
 
-  /** `waiter` is flushed when the in-flight limit has room again. */
-  constructor(socket: Socket, frontend: FrontendContext, replies: ReplyBacklog, waiter: Flushable) {
+  /** `waiter` is flushed when the in-flight limit has room again. Only a SQL connection has a `principal`. */
+  constructor(
+    socket: Socket,
+    frontend: FrontendContext,
+    replies: ReplyBacklog,
+    waiter: Flushable,
+    principal: Principal | null = null,
+  ) {
+    this.#principal = principal
     this.#socket = socket
     this.#replies = replies
     this.#waiter = waiter
@@ -48,7 +58,11 @@ export class Backpressure {
   get isCongested(): boolean {
     const { length, bytes, held } = this.#replies
     if (length >= limits.pipelineCommands || bytes > limits.replyQueueBytes) return true
-    return this.#inFlight.isFull || (held > 0 && this.#budget.isTight)
+    return this.#isFlightFull || (held > 0 && this.#budget.isTight)
+  }
+
+  get #isFlightFull(): boolean {
+    return this.#principal === null ? this.#inFlight.isFull : this.#inFlight.isFullFor(this.#principal)
   }
 
   /** Keeps draining the socket so that it can close cleanly. */
@@ -71,7 +85,7 @@ export class Backpressure {
   /** Pauses or resumes reading. On resumption `pump` first processes buffered input, and may pause again. */
   regulate(mustWait: boolean, pump: () => void): void {
     if (mustWait || this.isCongested) {
-      if (this.#inFlight.isFull) this.#inFlight.awaitRoom(this.#waiter)
+      if (this.#isFlightFull) this.#inFlight.awaitRoom(this.#waiter)
       return this.stop()
     }
     if (!this.#isPaused) return

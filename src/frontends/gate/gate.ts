@@ -4,6 +4,7 @@
  * flight, so that clients get backpressure before the cluster has to reject them (R20).
  */
 
+import { AccountPool } from '../../api/account-pool.ts'
 import type { BlockedCommand, BlockedDone } from '../../api/blocking.ts'
 import type {
   Consistency,
@@ -39,9 +40,10 @@ import {
   mayReadRange,
   reauthorizeRead,
 } from './authorization.ts'
-import { type BudgetHolder, type BudgetShare, ByteBudget } from './byte-budget.ts'
+import { ByteBudget } from './byte-budget.ts'
 import { deleteInBatches, needsBatches } from './delete-batches.ts'
 import { InFlight, type InFlightTicket } from './in-flight.ts'
+import { InputBudget } from './input-budget.ts'
 import { Pause } from './pause.ts'
 import { ReplyBudget } from './reply-budget.ts'
 
@@ -74,7 +76,9 @@ export class Gate {
   readonly inFlight: InFlight
   readonly replies: ReplyBudget
   /** Unfinished lines of text clients, and the unfinished messages and portals of PostgreSQL clients. */
-  readonly lines: BudgetShare<BudgetHolder>
+  readonly lines: InputBudget
+  /** The commands that Redis clients have queued in MULTI, and the keys that they watch. */
+  readonly queued: AccountPool
   readonly pause: Pause
   readonly aclLog: AclLog
   readonly #options: GateOptions
@@ -86,7 +90,8 @@ export class Gate {
     this.#executor = options.executor
     this.budget = new ByteBudget(options.clientBytes, options.clientBytes / limits.clientBytes)
     this.replies = new ReplyBudget(this.budget)
-    this.lines = this.budget.open('lines', limits.textUnfinishedBytes)
+    this.lines = new InputBudget(this.budget)
+    this.queued = new AccountPool({ node: Math.max(options.clientBytes, 4 * limits.multiBytes) })
     this.inFlight = new InFlight(options.flushes, this.budget.scale)
     this.budget.add('commands', this.inFlight)
     this.aclLog = new AclLog(options.clock)
@@ -194,12 +199,11 @@ export class Gate {
 
   /** Runs SQL, with the deadline in `options`. */
   runSql(request: SqlRequest, options: ExecuteOptions, done: (answer: SqlRunResult) => void): void {
-    const bytes = Buffer.byteLength(request.text)
-    this.inFlight.add(bytes)
+    const claim = this.inFlight.addStatement(options.principal, Buffer.byteLength(request.text))
     const spec = this.isReadOnlySql(request.text) ? internalCommands.kvRead : internalCommands.kv
     this.whenAllowed(spec, options, (allowed) => {
       this.#executor.sql.run(request, allowed, (answer) => {
-        this.inFlight.remove(bytes)
+        this.inFlight.removeStatement(claim)
         done(answer)
       })
     })
@@ -240,7 +244,7 @@ export class Gate {
   ): void {
     // Authorize after the pause, since privileges may be revoked during it.
     this.whenAllowed(internalCommands.kvRead, options, ({ principal }) => {
-      done(mayReadRange(principal, range) ? this.#executor.watch(range, onReady) : 'forbidden')
+      done(mayReadRange(principal, range) ? this.#executor.watch(range, onReady, principal) : 'forbidden')
     })
   }
 

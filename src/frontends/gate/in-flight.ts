@@ -2,7 +2,13 @@
  * In-flight limit: counts the commands that all clients of the node have in execution. Above the limit, clients are not
  * read, so they get backpressure before the cluster has to reject them (R20). Its share of the byte budget is fully
  * reserved and tracks no holders, because commands come and go too fast.
+ *
+ * A SQL statement may run for as long as it likes. Statements therefore pause only the account that has used up its
+ * share, and take at most half of the limit from other commands.
  */
+
+import { AccountPool, type PoolClaim } from '../../api/account-pool.ts'
+import type { Principal } from '../../api/execute.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Flushable, FlushList } from '../connection/flush-list.ts'
 import type { ShareUsage } from './byte-budget.ts'
@@ -22,6 +28,7 @@ export class InFlight implements ShareUsage {
   readonly reservedBytes: number
   readonly #flushes: FlushList
   readonly #waiting = new Set<Flushable>()
+  readonly #statements: AccountPool
   #bytes = 0
   #commands = 0
 
@@ -30,10 +37,11 @@ export class InFlight implements ShareUsage {
     this.#flushes = flushes
     this.bytesMax = BYTES_MAX * scale
     this.reservedBytes = this.bytesMax
+    this.#statements = new AccountPool({ node: this.bytesMax })
   }
 
   get bytes(): number {
-    return this.#bytes
+    return this.#bytes + this.#statements.used
   }
 
   get commands(): number {
@@ -41,7 +49,26 @@ export class InFlight implements ShareUsage {
   }
 
   get isFull(): boolean {
-    return this.#bytes >= this.bytesMax || this.#commands >= COMMANDS_MAX
+    const bytes = this.#bytes + Math.min(this.#statements.used, this.bytesMax / 2)
+    return bytes >= this.bytesMax || this.#commands >= COMMANDS_MAX
+  }
+
+  /** Whether the account's SQL statements must wait. */
+  isFullFor(principal: Principal): boolean {
+    return this.isFull || (this.#statements.used > 0 && this.#statements.roomFor(principal) <= 0)
+  }
+
+  /** The statement that fills a share may exceed it, which must not take room from other accounts. */
+  addStatement(principal: Principal, bytes: number): PoolClaim {
+    const claim = this.#statements.open(principal)
+    if (bytes > 0) claim.add(Math.max(0, Math.min(bytes, this.#statements.roomFor(principal))))
+    this.add(0)
+    return claim
+  }
+
+  removeStatement(claim: PoolClaim): void {
+    claim.release()
+    this.remove(0)
   }
 
   enter(ticket: InFlightTicket, bytes: number): void {

@@ -1,14 +1,18 @@
 /** Tests of the reply budget: total unsent output is bounded, and the client with the most is dropped. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ROOT } from '../../api/execute.ts'
 import { limits } from '../../protocol/limits.ts'
 import { eventually, fixtureFor, type RawClient } from '../../testing/frontends/frontend-fixture.ts'
 import { ManualClock } from '../../testing/frontends/manual-clock.ts'
+import { TestAccount } from '../../testing/queries/accounts.ts'
 import { ByteBudget } from './byte-budget.ts'
 import { ReplyBudget, type UnsentOutput } from './reply-budget.ts'
 
 class Queue implements UnsentOutput {
   held = 0
+  principal = ROOT
   isGivenUp = false
   readonly #budget: ReplyBudget
 
@@ -44,6 +48,16 @@ test('beyond the limit the client with the most waiting is given up, and no othe
   assert.equal(budget.bytes, limits.unsentBytes / 2 + 1)
   for (const queue of [small, last]) budget.count(queue, 0)
   assert.deepEqual([budget.bytes, budget.isTight], [0, false])
+})
+
+test('an account with many small replies loses a client before an account with one large reply does', () => {
+  const budget = new ReplyBudget(new ByteBudget())
+  const { principal } = new TestAccount('ann', 'user')
+  const large = new Queue(budget)
+  budget.count(large, limits.unsentBytes / 4)
+  const small = Array.from({ length: 7 }, () => Object.assign(new Queue(budget), { principal }))
+  for (const queue of small) budget.count(queue, limits.unsentBytes / 8)
+  assert.deepEqual([large.isGivenUp, small.filter(({ isGivenUp }) => isGivenUp).length], [false, 1])
 })
 
 const PAYLOAD = Buffer.alloc(1024 * 1024, 'x')

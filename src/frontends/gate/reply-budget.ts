@@ -1,13 +1,17 @@
 /**
  * Reply budget: bounds the unsent replies and pushes of all clients together (R20). When it is tight, clients with
- * unsent output are not read. When it is exceeded, the client with the most is disconnected.
+ * unsent output are not read. When it is exceeded, the account with the most loses its client with the most.
  */
+
 import type { Socket } from 'node:net'
+import { accountNameOf, ofLargestAccount } from '../../api/account-pool.ts'
+import type { Principal } from '../../api/execute.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { BudgetHolder, BudgetShare, ByteBudget } from './byte-budget.ts'
 
 /** The unsent output of one client. */
 export interface UnsentOutput extends BudgetHolder {
+  readonly principal: Principal
   /** Drops all output and closes the connection after the current callback. Calls count(this, 0). */
   giveUp(): void
   /** Checks the output again, because some limits depend on time. */
@@ -41,7 +45,7 @@ export class ReplyBudget {
     if (counted !== unsent.held) this.count(unsent, counted)
   }
 
-  /** Charges `bytes` to this client. If the budget is exceeded, the client with the most is dropped. */
+  /** Charges `bytes` to this client. If the budget is exceeded, a client is dropped. */
   count(unsent: UnsentOutput, bytes: number): void {
     this.#share.hold(unsent, bytes)
     if (this.#share.room < 0) this.#largest()?.giveUp()
@@ -54,7 +58,12 @@ export class ReplyBudget {
 
   #largest(): UnsentOutput | null {
     let largest: UnsentOutput | null = null
-    for (const unsent of this.#share.holders) {
+    const holders = ofLargestAccount(
+      this.#share.holders,
+      ({ principal }) => accountNameOf(principal),
+      ({ held }) => held,
+    )
+    for (const unsent of holders) {
       if (largest === null || unsent.held > largest.held) largest = unsent
     }
     return largest

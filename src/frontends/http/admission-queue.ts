@@ -2,8 +2,10 @@
  * Admission queue: HTTP requests wait here while too much is in flight (R20), the equivalent of not reading a RESP
  * connection. The limit is low enough that a slow disk finishes the admitted commands well before they time out.
  */
+
 import type { Socket } from 'node:net'
-import type { ExecuteDone, ExecuteOptions } from '../../api/execute.ts'
+import { accountNameOf } from '../../api/account-pool.ts'
+import type { ExecuteDone, ExecuteOptions, Principal } from '../../api/execute.ts'
 import { argumentBytes, type Command } from '../../protocol/commands.ts'
 import type { Flushable } from '../connection/flush-list.ts'
 import type { FrontendContext } from '../context.ts'
@@ -15,20 +17,39 @@ const BYTES_MAX = 8 * 1024 * 1024
 export class AdmissionQueue implements Flushable {
   readonly #frontend: FrontendContext
   readonly #queue: WaitQueue
+  /** For the accounts that have used up their share of SQL statements in flight, so that others can pass them. */
+  readonly #accountQueues = new Map<string, WaitQueue>()
   /** The bytes of the admitted commands. */
   #bytes = 0
   readonly #hasRoom = (): boolean => this.#bytes < BYTES_MAX && !this.#frontend.gate.inFlight.isFull
 
   constructor(frontend: FrontendContext) {
     this.#frontend = frontend
+    this.#queue = this.#newQueue()
+  }
+
+  #newQueue(): WaitQueue {
     // The time that a request may take to arrive.
-    this.#queue = new WaitQueue(frontend.clock, 6 * frontend.config.httpHeadersMs)
+    return new WaitQueue(this.#frontend.clock, 6 * this.#frontend.config.httpHeadersMs)
   }
 
   /** Calls `go` once: with true when a command may be submitted, or with false on timeout. */
   enter(socket: Socket, go: (mayRun: boolean) => void): void {
     this.#queue.enter(socket, this.#hasRoom, go)
     this.#await()
+  }
+
+  /** Like enter(), for SQL. */
+  enterSql(socket: Socket, principal: Principal, go: (mayRun: boolean) => void): void {
+    const hasRoom = (): boolean => !this.#frontend.gate.inFlight.isFullFor(principal)
+    this.enter(socket, (mayRun) => {
+      const account = accountNameOf(principal)
+      if (!mayRun || (!this.#accountQueues.has(account) && hasRoom())) return go(mayRun)
+      const queue = this.#accountQueues.get(account) ?? this.#newQueue()
+      this.#accountQueues.set(account, queue)
+      queue.enter(socket, hasRoom, go)
+      this.#await()
+    })
   }
 
   /** Calls Gate.execute() for an admitted command. */
@@ -43,12 +64,16 @@ export class AdmissionQueue implements Flushable {
   }
 
   flush(): void {
+    for (const [account, queue] of this.#accountQueues) {
+      queue.advance()
+      if (queue.isEmpty) this.#accountQueues.delete(account)
+    }
     this.#queue.advance()
     this.#await()
   }
 
   #await(): void {
-    if (!this.#queue.isEmpty && this.#frontend.gate.inFlight.isFull)
+    if (this.#accountQueues.size > 0 || (!this.#queue.isEmpty && this.#frontend.gate.inFlight.isFull))
       this.#frontend.gate.inFlight.awaitRoom(this)
   }
 }

@@ -207,7 +207,7 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
   runSql(request: SqlRequest, reading: ReadConsistency): Promise<SqlRunResult> {
     const { clock, config, credentials, gate } = this.frontend
     return new Promise((resolve, reject) => {
-      this.#calls.queue.enter(this.request.raw.socket, (isAdmitted) => {
+      this.#calls.queue.enterSql(this.request.raw.socket, this.principal, (isAdmitted) => {
         if (!isAdmitted || this.#isCanceled) return reject(new ProblemError('OVERLOADED', BUSY))
         // Submit synchronously, so that the next request in the queue sees this one counted.
         const deadlineMs = clock.monotonicMs() + config.sqlTimeoutMs

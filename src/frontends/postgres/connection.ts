@@ -2,7 +2,9 @@
  * A PostgreSQL connection after its login. It moves bytes between the socket and the query protocol, applies the gate
  * and the memory budgets (R20), and ends the session. The replies to everything that arrived together share one write.
  */
+
 import type { Socket } from 'node:net'
+import type { PoolClaim } from '../../api/account-pool.ts'
 import type { Backend, BackendActivity, BackendKey, BackendSignal } from '../../api/backends.ts'
 import type { Principal, Session } from '../../api/execute.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
@@ -71,8 +73,9 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   #isDirty = false
   /** The remaining input waits for the next time slice. */
   #isYielding = false
-  /** The size of the statement that counts as in flight, or -1. */
-  #inFlightBytes = -1
+  /** The statement that counts as in flight, and its size. */
+  #inFlight: PoolClaim | null = null
+  #inFlightBytes = 0
   /** The size of the statement that is no longer in flight because it has waited for a lock. */
   #waitingBytes = 0
   /** When the running statement was received, or -1. */
@@ -96,9 +99,9 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.#idleTimer = new LazyTimer(frontend.clock)
     this.#session = frontend.executor.openSession()
     this.#key = frontend.executor.backends.add(this)
-    this.#output = new ConnectionOutput(frontend, socket, () => this.destroy())
+    this.#output = new ConnectionOutput(frontend, socket, this.principal, () => this.destroy())
     this.out = this.#output.writer
-    this.#backpressure = new Backpressure(socket, frontend, this.#output, this)
+    this.#backpressure = new Backpressure(socket, frontend, this.#output, this, this.principal)
     this.#close = new LingeringClose(socket, frontend.clock, () => this.destroy())
     this.#probe = new DisconnectProbe(
       socket,
@@ -200,7 +203,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
 
   hasRoom(bytes: number): boolean {
     const added = this.#chargeFor(bytes) - this.held
-    return added <= 0 || added <= this.#frontend.gate.lines.room
+    return added <= 0 || added <= this.#frontend.gate.lines.roomFor(this)
   }
 
   admit(text: string, isWrite: boolean | null, bytes: number, start: () => void): void {
@@ -215,7 +218,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.#activity.begin(text, this.#startedAtMs, this.#sql?.status === 'idle')
     // A read sends the cluster nothing of its size, and may run for long.
     this.#inFlightBytes = this.#isWrite ? bytes : 0
-    gate.inFlight.add(this.#inFlightBytes)
+    this.#inFlight = gate.inFlight.addStatement(this.principal, this.#inFlightBytes)
     if (!gate.pause.isActive) return start()
     gate.whenSqlAllowed(this.#isWrite, this.#session, () => {
       if (this.#stage === 'open') start()
@@ -432,13 +435,13 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   }
 
   #leaveFlight(): void {
-    if (this.#inFlightBytes >= 0) this.#frontend.gate.inFlight.remove(this.#inFlightBytes)
-    this.#inFlightBytes = -1
+    if (this.#inFlight !== null) this.#frontend.gate.inFlight.removeStatement(this.#inFlight)
+    this.#inFlight = null
   }
 
   /** Waiting statements must not use up the in-flight limit, or the COMMIT that they wait for would never be read. */
   #onLockWait(): void {
-    if (this.#inFlightBytes < 0) return
+    if (this.#inFlight === null) return
     this.#waitingBytes = this.#inFlightBytes
     this.#leaveFlight()
     this.#charge()

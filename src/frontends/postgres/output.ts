@@ -1,5 +1,7 @@
 /** The unsent output of a PostgreSQL connection, charged to the node's reply budget (R20). */
+
 import type { Socket } from 'node:net'
+import type { Principal } from '../../api/execute.ts'
 import { peerOf } from '../connection/addresses.ts'
 import type { ReplyBacklog } from '../connection/backpressure.ts'
 import { runAsMicrotask } from '../connection/microtask.ts'
@@ -15,6 +17,7 @@ export class ConnectionOutput implements ReplyBacklog, UnsentOutput {
   readonly writer = new MessageWriter()
   /** No reply ever waits for an earlier one. */
   readonly length = 0
+  readonly principal: Principal
   held = 0
   /** The socket has asked to wait for 'drain'. Until then nothing more should be produced. */
   isFull = false
@@ -26,7 +29,8 @@ export class ConnectionOutput implements ReplyBacklog, UnsentOutput {
   readonly #destroy: () => void
 
   /** `destroy` destroys the connection. */
-  constructor(frontend: FrontendContext, socket: Socket, destroy: () => void) {
+  constructor(frontend: FrontendContext, socket: Socket, principal: Principal, destroy: () => void) {
+    this.principal = principal
     this.#frontend = frontend
     this.#socket = socket
     this.#watch = new OutputWatch(frontend.clock)

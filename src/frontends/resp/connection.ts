@@ -126,6 +126,7 @@ export class RespConnection implements RedisClient {
     this.#unwatch()
     this.#unwatch = watchIdentity(who, this.#reauthorize, () => this.destroy())
     this.principal = principal
+    this.#replies.principal = principal
     this.#parser.isTrusted = principal !== UNAUTHENTICATED
     this.#calls.renewOptions()
     this.review()
@@ -205,6 +206,7 @@ export class RespConnection implements RedisClient {
     this.session.closed = true
     this.#unwatch()
     this.#replies.abandon()
+    this.#multi.release()
     this.#frontend.gate.inFlight.forget(this.#replies)
     this.#socket.destroy()
     this.#frontend.forget(this)

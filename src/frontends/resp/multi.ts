@@ -1,12 +1,18 @@
 /** Per-connection state of MULTI and WATCH: the queued commands and the watched keys. */
+
+import type { AccountPool, PoolClaim } from '../../api/account-pool.ts'
+import { errorCodeReply } from '../../protocol/reply.ts'
 import type { WatchedKey } from '../../protocol/transaction.ts'
 import type { RedisClient } from '../connection/client.ts'
 import type { QueuedTransaction } from './transaction.ts'
+
+const NO_ROOM = errorCodeReply('OVERLOADED', 'open transactions have reached their memory limit')
 
 export class Multi {
   readonly #client: RedisClient
   readonly watched = new Map<string, WatchedKey>()
   #transaction: QueuedTransaction | null = null
+  #memory: PoolClaim | null = null
 
   constructor(client: RedisClient) {
     this.#client = client
@@ -22,10 +28,22 @@ export class Multi {
     this.#client.review()
   }
 
+  /** Counts `bytes` more until end(). Returns the error reply if the account has no room for them. */
+  hold(pool: AccountPool, bytes: number): Buffer | null {
+    this.#memory ??= pool.open(this.#client.principal)
+    return this.#memory.tryAdd(bytes) ? null : NO_ROOM
+  }
+
+  release(): void {
+    this.#memory?.release()
+    this.#memory = null
+  }
+
   /** EXEC, DISCARD and RESET: nothing is queued or watched any more. */
   end(): void {
     this.#transaction = null
     this.watched.clear()
+    this.release()
     this.#client.review()
   }
 }

@@ -3,7 +3,7 @@
  * event-loop iteration go out in one write. A reply with nothing pending before it needs no queue entry.
  */
 import type { Socket } from 'node:net'
-import type { ExecuteDone, ExecuteResult } from '../../api/execute.ts'
+import { type ExecuteDone, type ExecuteResult, ROOT } from '../../api/execute.ts'
 import { assert } from '../../lib/assert.ts'
 import { copyInto } from '../../lib/bytes.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -117,6 +117,8 @@ export class ReplyQueue implements UnsentOutput {
   #mayHaveUnsent = false
   /** Bytes charged to the node's budget. */
   held = 0
+  /** Its connection keeps this current. */
+  principal = ROOT
 
   /** `onFlushed` is called after each flush and when the socket drains. */
   constructor(socket: Socket, context: ReplyContext, onFlushed: () => void) {

@@ -11,6 +11,9 @@ import type { CommandEntry } from '../registry/commands.ts'
 /** Redis' error, for the commands that it forbids too. */
 const NOT_ALLOWED = errorReply('ERR Command not allowed inside a transaction')
 
+/** The memory of a buffer, apart from its contents. */
+const ARGUMENT_BYTES = 96
+
 export interface QueuedCommand {
   readonly entry: CommandEntry
   readonly args: readonly Buffer[]
@@ -31,6 +34,12 @@ export class QueuedTransaction {
   #bytes = 0
   /** A command was rejected while being queued, so EXEC discards the transaction. */
   isBroken = false
+  readonly #hold: (bytes: number) => Buffer | null
+
+  /** `hold` counts memory, or returns an error reply. */
+  constructor(hold: (bytes: number) => Buffer | null) {
+    this.#hold = hold
+  }
 
   /** Queues a command of size `bytes`, or returns the error reply. */
   offer(entry: CommandEntry, args: readonly Buffer[], bytes: number): Buffer | null {
@@ -45,6 +54,8 @@ export class QueuedTransaction {
         `a transaction may contain at most ${limits.multiCommands} commands and ${limits.multiBytes} bytes`,
       )
     }
+    const noRoom = this.#hold(bytes + ARGUMENT_BYTES * (1 + args.length))
+    if (noRoom !== null) return noRoom
     // Copied: a transaction may stay open for long, and views would keep whole chunks of the stream.
     this.commands.push({ entry, args: args.map((arg) => Buffer.from(arg)) })
     return null

@@ -56,7 +56,7 @@ class DatabaseCheck implements CheckProgress {
     this.#call = { ...call, options, transaction: null, catalogue: host.group.state.tables.catalogue }
     this.#done = done
     this.#sink = call.rows(CHECK_COLUMNS)
-    this.#memory = reads.memory.open()
+    this.#memory = reads.memory.open(call.options.principal)
   }
 
   get checkedRows(): number {

@@ -30,3 +30,7 @@ export function failureOf(error: StatementError): Error {
 export function isTooLarge(error: StatementError): boolean {
   return error.kind === 'sql' && error.failure.code === 'QUERY_TOO_LARGE'
 }
+
+export function tooMany(): LiveFailure {
+  return new LiveFailure('SUBSCRIPTION_LIMIT_EXCEEDED', 'Maximum subscriptions reached')
+}

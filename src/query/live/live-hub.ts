@@ -20,7 +20,8 @@ import type { Task } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { QueryHost } from '../host.ts'
 import { SqlReads } from '../reads/reads.ts'
-import { LiveFailure } from './live-failure.ts'
+import { LiveFailure, tooMany } from './live-failure.ts'
+import { LiveMemory } from './live-memory.ts'
 import { type LivePlan, LivePlans } from './live-plan.ts'
 import type { LiveMember, LiveQuery } from './live-query.ts'
 import { LiveTable } from './live-table.ts'
@@ -40,10 +41,9 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   readonly host: QueryHost
   readonly reads: SqlReads
   readonly plans: LivePlans
+  readonly memory: LiveMemory
   readonly #clock: Clock
   readonly #subscriptions = new Set<Subscription>()
-  /** R20: the total size of the query texts that subscriptions retain. */
-  #textBytes = 0
   /** Keyed by the rows' key prefix, so each owner has a separate LiveTable. */
   readonly #tables = new Map<ByteString, LiveTable>()
   /** The number of LiveTables for each table id. */
@@ -62,6 +62,7 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     this.#clock = host.clock
     this.reads = new SqlReads(host)
     this.plans = new LivePlans(host)
+    this.memory = new LiveMemory(host.clientBytes)
   }
 
   open(requested: LiveRequest, options: ExecuteOptions, sink: LiveSink): LiveSubscription {
@@ -69,9 +70,8 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
     const request = requested.from === 0 ? { ...requested, from: null, lastRows: null } : requested
     const subscription = new Subscription(this, request, options, sink)
     this.#subscriptions.add(subscription)
-    this.#textBytes += subscription.textBytes
-    const isTooMany = this.#subscriptions.size > limits.liveQueries || this.#textBytes > limits.liveTextsBytes
-    if (isTooMany) this.#clock.defer(() => subscription.fail(tooMany()))
+    if (!this.memory.admit(subscription, options.principal, subscription.textBytes))
+      this.#clock.defer(() => subscription.fail(tooMany()))
     else this.host.scheduler.wake(subscription)
     return subscription
   }
@@ -139,7 +139,8 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   }
 
   forget(subscription: Subscription): void {
-    if (this.#subscriptions.delete(subscription)) this.#textBytes -= subscription.textBytes
+    this.#subscriptions.delete(subscription)
+    this.memory.release(subscription)
   }
 
   #kill(id: string): void {
@@ -234,10 +235,6 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
       },
     })
   }
-}
-
-function tooMany(): LiveFailure {
-  return new LiveFailure('SUBSCRIPTION_LIMIT_EXCEEDED', 'Maximum subscriptions reached')
 }
 
 function* leave(tables: readonly (readonly [ByteString, LiveTable])[], seq: number): Generator<void> {

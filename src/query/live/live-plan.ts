@@ -12,6 +12,7 @@ import { columnsOf, comparisonOf, conjunctsOf } from '../../sql/expression/condi
 import type { EvalFrame, Evaluate, Expression, StatementContext } from '../../sql/expression/expression.ts'
 import { evaluateHoisted, usesStatementContext } from '../../sql/expression/hoist.ts'
 import type { StatementInputs } from '../../sql/expression/inputs.ts'
+import { bytesOfBound } from '../../sql/expression/plan-size.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts'
 import { firstFeature } from '../../sql/parser/walk.ts'
@@ -49,6 +50,8 @@ export interface LiveTemplate {
   readonly taken: readonly Expression[]
   /** The filter or the output depends on the subscriber or on the subscription's start time. */
   readonly usesContext: boolean
+  /** Its estimated memory. */
+  readonly bytes: number
 }
 
 export interface LivePlan {
@@ -179,6 +182,7 @@ export class LivePlans {
       equalities: where === null ? [] : conjunctsOf(where).flatMap((one) => equalityOf(one) ?? []),
       taken,
       usesContext: expressions.some(usesStatementContext),
+      bytes: inputs.meter.heldBytes + bytesOfBound(inputs),
     }
   }
 }

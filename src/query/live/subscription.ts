@@ -38,7 +38,8 @@ import type { SqlReads } from '../reads/reads.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
 import { InitialRows } from './initial-rows.ts'
 import { type InitialScan, initialScanOf } from './initial-scan.ts'
-import { failureOf, isTooLarge, LiveFailure, tooOld } from './live-failure.ts'
+import { failureOf, isTooLarge, LiveFailure, tooMany, tooOld } from './live-failure.ts'
+import type { LiveMemory } from './live-memory.ts'
 import { type LivePlan, type LivePlans, textBytesOf } from './live-plan.ts'
 import { type LiveMember, LiveQuery } from './live-query.ts'
 import { canResume, isStale } from './stale-copies.ts'
@@ -53,6 +54,7 @@ export interface SubscriptionHost {
   readonly host: QueryHost
   readonly reads: SqlReads
   readonly plans: LivePlans
+  readonly memory: LiveMemory
   readonly doneSeq: number
   join(plan: LivePlan, member: LiveMember): LiveQuery
   leave(query: LiveQuery, member: LiveMember): void
@@ -192,7 +194,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     if (!this.#sink.hasRoom) return this.#awaitRoom()
     const reader = this.#currentQuery()
     if (this.#beginSeq === null && this.#request.from === null && !this.#isLarge) {
-      const memory = this.#hub.reads.memory.open()
+      const memory = this.#hub.reads.memory.open(this.#options.principal)
       const tableRows = this.#hub.host.group.state.tables.rowsOf(reader.plan.form.table.id)
       const scan = initialScanOf(reader, tableRows, this.#request.lastRows, memory)
       if (scan !== null) return this.#runInitialScan(reader, scan, memory, done)
@@ -249,6 +251,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     if (actor === null) throw new LiveFailure('UNAUTHORIZED', 'the user no longer exists')
     this.#account = principal.account?.now ?? null
     const plan = this.#hub.plans.get(this.#request, this.#context, actor)
+    if (!this.#hub.memory.holdPlan(this, plan)) throw tooMany()
     this.#reader = new LiveQuery(plan)
     if (before !== null && this.#beginSeq !== null) {
       const { table, shape } = before.plan.form

@@ -93,7 +93,7 @@ export class TombstoneSkipper {
     done: (window: RowWindow | null) => void,
   ): void {
     const { plan } = query
-    const memory = reads.memory.open()
+    const memory = reads.memory.open(options.principal)
     let window = new RowWindow(afterSeq, upToSeq)
     const visit: VisitBorrowedRow = (stored) => {
       this.#scanRows++

@@ -3,13 +3,17 @@
  * other queries from running, so they are ended when those need the room (P17).
  */
 
-import type { Principal } from '../../api/execute.ts'
+import { type AccountPool, accountNameOf, ofLargestAccount } from '../../api/account-pool.ts'
+import { type Principal, ROOT } from '../../api/execute.ts'
 import type { Clock } from '../../lib/clock.ts'
 
 /** A client that reads its rows promptly stays below this, and is never ended for another query's sake. */
 const GRACE_MS = 1_000
 
-/** Each snapshot makes opening the next one slower, and its scan holds a block that is not counted. */
+/** A query that holds less, such as a plain pg_sleep(), is not worth ending. */
+const EVICTED_BYTES = 16 * 1024
+
+/** Each snapshot makes opening the next one slower, and its scan holds blocks that are not counted. */
 const SNAPSHOTS_MAX = 1_000
 
 export interface PausedQuery {
@@ -23,7 +27,7 @@ export interface PausedQuery {
 
 export class PausedQueries {
   /** Both are in the order in which the queries paused. */
-  readonly #all = new Set<PausedQuery>()
+  readonly #all = new Map<PausedQuery, Principal>()
   /** With the names of their accounts. */
   readonly #withSnapshot = new Map<PausedQuery, string>()
   readonly #clock: Clock
@@ -33,10 +37,10 @@ export class PausedQueries {
   }
 
   /** It may end any query, including this one. */
-  add(query: PausedQuery, principal?: Principal): void {
-    this.#all.add(query)
+  add(query: PausedQuery, principal: Principal = ROOT): void {
+    this.#all.set(query, principal)
     if (!query.hasSnapshot || this.#withSnapshot.has(query)) return
-    this.#withSnapshot.set(query, principal?.account?.name ?? '')
+    this.#withSnapshot.set(query, accountNameOf(principal))
     if (this.#withSnapshot.size > SNAPSHOTS_MAX) this.#endFirst(this.#ofLargestAccount())
   }
 
@@ -50,10 +54,7 @@ export class PausedQueries {
 
   /** An account that opens too many snapshots loses its own, and not those of others. */
   #ofLargestAccount(): readonly PausedQuery[] {
-    const byAccount = new Map<string, PausedQuery[]>()
-    for (const [query, account] of this.#withSnapshot)
-      if (byAccount.get(account)?.push(query) === undefined) byAccount.set(account, [query])
-    return [...byAccount.values()].reduce((a, b) => (b.length > a.length ? b : a))
+    return ofLargestAccount(this.#withSnapshot, ([, account]) => account).map(([query]) => query)
   }
 
   #endFirst(queries: Iterable<PausedQuery>): boolean {
@@ -66,13 +67,26 @@ export class PausedQueries {
     return false
   }
 
-  /** Ends the query that holds the most memory. Returns false if none holds any. */
-  readonly freeMemory = (): boolean => {
+  /**
+   * Ends a query so that `bytes` more of `principal` may fit into `pool`, or returns false. The query is the account's
+   * own, or belongs to one that would still hold more.
+   */
+  freeMemory(pool: AccountPool, principal: Principal, bytes: number): boolean {
     const nowMs = this.#clock.monotonicMs()
-    let largest: PausedQuery | null = null
-    for (const query of this.#all)
-      if (query.heldBytes > (largest?.heldBytes ?? 0) && query.pausedMs(nowMs) >= GRACE_MS) largest = query
-    largest?.evict()
-    return largest !== null
+    const own = pool.shareOf(principal)
+    const candidates = [...this.#all].filter(([query, owner]) => {
+      if (query.heldBytes < EVICTED_BYTES || query.pausedMs(nowMs) < GRACE_MS) return false
+      const share = pool.shareOf(owner)
+      return share === own || share.used > own.used + bytes
+    })
+    const available = candidates.reduce((sum, [query]) => sum + query.heldBytes, pool.roomFor(principal))
+    if (available < bytes) return false
+    const [largest] = ofLargestAccount(
+      candidates,
+      ([, owner]) => accountNameOf(owner),
+      ([query]) => query.heldBytes,
+    ).reduce((a, b) => (b[0].heldBytes > a[0].heldBytes ? b : a))
+    largest.evict()
+    return true
   }
 }

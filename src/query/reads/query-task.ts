@@ -24,8 +24,14 @@ export interface QueryCaller extends Pick<StatementCall, 'options' | 'worked'> {
 /** A part of a statement that runs in time slices. step() may throw; a returned error is GONE or CORRUPT. */
 export interface QueryExecution {
   step(slice: Slice): 'again' | 'waiting' | 'done' | Error
-  /** The memory that ending it would release. */
-  heldBytes?(): number
+  readonly memory?: ExecutionMemory | undefined
+}
+
+interface ExecutionMemory {
+  /** What ending the execution would release. */
+  readonly heldBytes: number
+  /** Counts what only a short execution may keep for free. Returns the failure if it does not fit. */
+  holdPlan(isPausing: true): SqlFailure | null
 }
 
 /** Wraps `execution` so that the cost of its expressions is reported to each time slice. */
@@ -39,6 +45,11 @@ export function metered(execution: QueryExecution, context: StatementContext): Q
 }
 
 export const FINISHED: QueryExecution = { step: () => 'done' }
+
+/** What is left of an execution that has only to sleep. */
+export function finished({ memory }: QueryExecution): QueryExecution {
+  return { step: FINISHED.step, memory }
+}
 
 /** How often a paused task checks whether its client is gone or its time is up. */
 const PAUSE_CHECK_MS = 1_000
@@ -72,7 +83,7 @@ export class QueryTask implements Task, PausedQuery {
   }
 
   get heldBytes(): number {
-    return this.#execution?.heldBytes?.() ?? 0
+    return this.#execution?.memory?.heldBytes ?? 0
   }
 
   pausedMs(nowMs: number): number {
@@ -111,14 +122,14 @@ export class QueryTask implements Task, PausedQuery {
       if (control.failure !== null) return control.failure
       if (control.sleepMs > 0) this.#sleepsUntilMs = nowMs + control.sleepMs
       control.sleepMs = 0
-      if (nowMs < this.#sleepsUntilMs || (execution !== FINISHED && control.mustPause))
-        return this.#pause(control, nowMs)
+      if (nowMs < this.#sleepsUntilMs || (execution.step !== FINISHED.step && control.mustPause))
+        return execution.memory?.holdPlan(true) ?? this.#pause(control, nowMs)
       this.#endPause(nowMs)
     }
     try {
       const outcome = execution.step(control?.mayPause === true ? control.pace(slice) : slice)
       if (outcome !== 'done' || (control?.sleepMs ?? 0) === 0) return outcome
-      this.#execution = FINISHED
+      this.#execution = finished(execution)
       return 'again'
     } catch (error) {
       return error as Error
@@ -151,6 +162,9 @@ export class QueryTask implements Task, PausedQuery {
   #end(error: Error | null): void {
     this.#endPause(0)
     this.#execution = null
+    // An evicted cursor stays open, and must not keep its query's values reachable through this task.
+    const { control } = this.#caller
+    if (control?.wake === this.#ready) control.wake = null
     this.#done(error)
   }
 

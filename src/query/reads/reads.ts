@@ -25,10 +25,11 @@ import type { Actor } from '../actor.ts'
 import { failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import { SchemaIdPool } from '../schema/id-pool.ts'
 import { NodeIds } from '../writes/node-ids.ts'
+import { SMALL_VALUES_BYTES } from './kept-values.ts'
 import type { ReadableState } from './keyspace-guard.ts'
 import { PausedQueries } from './paused-queries.ts'
-import { QueryMemoryPool } from './query-memory.ts'
-import { FINISHED, metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
+import { queryMemoryPool, type SqlMemoryPool } from './query-memory.ts'
+import { finished, metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
 import { scanByAccess } from './table-scan.ts'
 import { withoutExpiredRows } from './unexpired-rows.ts'
 
@@ -63,7 +64,7 @@ export interface SearchedState {
 }
 
 export class SqlReads {
-  readonly memory: QueryMemoryPool
+  readonly memory: SqlMemoryPool
   readonly paused: PausedQueries
   /** For queries that generate ids. */
   readonly ids: NodeIds
@@ -73,7 +74,7 @@ export class SqlReads {
   constructor(host: QueryHost) {
     this.#host = host
     this.paused = new PausedQueries(host.clock)
-    this.memory = new QueryMemoryPool(this.paused.freeMemory)
+    this.memory = queryMemoryPool(host.clientBytes, this.paused)
     this.ids = new NodeIds(host.group)
     this.schemaIds = new SchemaIdPool(host.group)
   }
@@ -129,7 +130,7 @@ export class SqlReads {
     caller.worked(clock.monotonicMs() - beganMs)
     if (outcome instanceof Error) done({ kind: 'error', error: this.#errorOf(outcome) })
     else if (outcome !== 'done') this.run(caller, () => work, done)
-    else if ((caller.control?.sleepMs ?? 0) > 0) this.run(caller, () => FINISHED, done)
+    else if ((caller.control?.sleepMs ?? 0) > 0) this.run(caller, () => finished(work), done)
     else done({ kind: 'done' })
   }
 
@@ -148,6 +149,13 @@ export class SqlReads {
     }
   }
 
+  /** Q11: counts at least `bytes` until the statement ends, unless they are few. Throws SqlFailure. */
+  hold({ control, options }: StatementCall, bytes: number): void {
+    if (bytes <= SMALL_VALUES_BYTES) return
+    control.memory ??= this.memory.open(options.principal, Number.POSITIVE_INFINITY)
+    if (bytes > control.memory.bytes) control.memory.resize(bytes, 'The statement')
+  }
+
   /** Read barrier: waits until this node's applied state is as fresh as `options` require. */
   confirm(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
     this.#host.group.readBarrier(options, (error) => done(error === null ? null : clusterError(error)))
@@ -159,7 +167,7 @@ export class SqlReads {
     done: (outcome: SqlReadOutcome, state: SearchedState) => void,
   ): void {
     const { tables } = call
-    const memory = this.memory.open()
+    const memory = this.memory.open(call.options.principal)
     const matches = condition === null ? null : compile(condition)
     const row = new StoredRow(frame.context.meter)
     const visitRecord: VisitBorrowedRow = (record) => {

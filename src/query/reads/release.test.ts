@@ -5,13 +5,13 @@ import { must } from '../../lib/assert.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { ENDLESS, EXPENSIVE_SCHEMA, list, OVERSIZED } from '../../testing/queries/expensive-queries.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
-import { QueryMemoryPool } from './query-memory.ts'
+import { SqlMemoryPool } from './query-memory.ts'
 
 /** `held` returns the bytes of query memory and the number of pins that are in use. */
 async function watchedNode(t: TestContext): Promise<{ node: SqlNode; held: () => [number, number] }> {
   const node = new SqlNode({ clock: realClock })
   await node.rows(EXPENSIVE_SCHEMA)
-  const opened = t.mock.method(QueryMemoryPool.prototype, 'open')
+  const opened = t.mock.method(SqlMemoryPool.prototype, 'open')
   const { store } = node.executor
   const pin = store.pin.bind(store)
   const pins = new Set<object>()
@@ -27,7 +27,7 @@ async function watchedNode(t: TestContext): Promise<{ node: SqlNode; held: () =>
   }
   return {
     node,
-    held: () => [(must(opened.mock.calls[0], 'query').this as QueryMemoryPool).bytes, pins.size],
+    held: () => [(must(opened.mock.calls[0], 'query').this as SqlMemoryPool).bytes, pins.size],
   }
 }
 

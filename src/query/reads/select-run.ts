@@ -20,17 +20,18 @@ import { withDumpChecks } from '../catalogs/portability.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 import { withoutProvisionalSeq } from '../transactions/provisional-seq.ts'
-import type { QueryMemory, QueryMemoryPool } from './query-memory.ts'
+import { bytesOfConstants, bytesOfParameters, SMALL_VALUES_BYTES } from './kept-values.ts'
+import type { QueryMemory, SqlMemoryPool } from './query-memory.ts'
 import type { QueryExecution } from './query-task.ts'
 import type { SqlReadOutcome } from './reads.ts'
 
 /** Compiled when a cached plan first needs one. */
 const pipelines = new WeakMap<TableQuery, QueryPipeline>()
 
-/** Thousands of point reads may share one small plan, so it is not counted for each. */
+/** Thousands of point reads may share one small plan, so it is counted only for a query that pauses. */
 const SMALL_PLAN_BYTES = 256 * 1024
-/** Any plan must fit on an idle node, together with the rows and batches of its query. */
-const MAX_PLAN_BYTES = limits.queriesBytes - 2 * limits.queryBytes
+/** The objects of a run itself: its request, task and generators. */
+const RUN_BYTES = 8 * 1024
 
 /** What a query that waits for a lock lets its writer do. */
 export interface WaitingQuery {
@@ -54,25 +55,32 @@ export class SelectRun {
    */
   schema: { readonly catalogue: Catalogue } | null = null
   openWriter: OpenWriter | undefined
+  /** The stored rows that a query on one table keeps reachable. They are counted when it pauses. */
+  storedBytes = 0
   readonly #compiled: CompiledPlan
   readonly #memory: QueryMemory
   readonly #batchMemory: QueryMemory
   /** The plan, and the open scans of a query with several relations: a short text can make both large. */
   readonly #planMemory: QueryMemory
   readonly #scanMemory: QueryMemory
+  #valueBytes: number | null = null
+  /** Any plan must fit on an idle node, together with the rows of its query. */
+  readonly #maxPlanBytes: number
   #sink: RowSink | null = null
   /** The slice of the current step. */
   #slice: Slice | null = null
   #answer: ResultSink | null = null
 
-  constructor(call: StatementCall, compiled: CompiledPlan, frame: EvalFrame, pool: QueryMemoryPool) {
+  constructor(call: StatementCall, compiled: CompiledPlan, frame: EvalFrame, pool: SqlMemoryPool) {
     this.call = call
     this.frame = frame
     this.#compiled = compiled
-    this.#memory = pool.open()
-    this.#batchMemory = pool.open()
-    this.#planMemory = pool.open(Number.POSITIVE_INFINITY)
-    this.#scanMemory = pool.open(Number.POSITIVE_INFINITY)
+    this.#maxPlanBytes = pool.maxBytes / 2
+    const { principal } = call.options
+    this.#memory = pool.open(principal)
+    this.#batchMemory = pool.open(principal)
+    this.#planMemory = pool.open(principal, Number.POSITIVE_INFINITY)
+    this.#scanMemory = pool.open(principal, Number.POSITIVE_INFINITY)
   }
 
   get plan(): QueryPlan {
@@ -89,12 +97,19 @@ export class SelectRun {
     return this.#memory.peakBytes
   }
 
-  /** Counts the plan until end(), which includes the wait for a snapshot. Returns the failure if it does not fit. */
-  holdPlan(): SqlFailure | null {
+  /**
+   * Counts the plan and its values until end(), which includes the wait for a snapshot. Returns the failure if they do
+   * not fit.
+   */
+  holdPlan(isPausing = false): SqlFailure | null {
     const { bytes, plan } = this.#compiled
-    if (plan.isSimple && bytes <= SMALL_PLAN_BYTES) return null
+    this.#valueBytes ??=
+      bytesOfParameters(this.call.parameters) + bytesOfConstants(plan.taken, this.frame.values)
+    const isSmall = plan.isSimple && bytes <= SMALL_PLAN_BYTES && this.#valueBytes <= SMALL_VALUES_BYTES
+    if (isSmall && !isPausing) return null
     try {
-      this.#planMemory.take(Math.min(bytes, MAX_PLAN_BYTES), 'The plan')
+      const planBytes = Math.min(bytes, this.#maxPlanBytes)
+      this.#planMemory.resize(RUN_BYTES + planBytes + this.#valueBytes + this.storedBytes, 'The plan')
       return null
     } catch (error) {
       if (error instanceof SqlFailure) return error
@@ -106,7 +121,10 @@ export class SelectRun {
   over(sources: RowSources, writer?: RowWriter): QueryExecution {
     const { counts } = this
     const frame = this.frame as Execution['frame']
-    const scanMemory = this.plan.tableQuery === null ? this.#scanMemory : undefined
+    const scanMemory =
+      this.plan.tableQuery === null
+        ? this.#scanMemory
+        : { take: (bytes: number) => (this.storedBytes += bytes) }
     const options = {
       frame,
       memory: this.#memory,
@@ -130,7 +148,7 @@ export class SelectRun {
         this.#slice = slice
         return work.step(slice)
       },
-      heldBytes: () => this.heldBytes,
+      memory: this,
     }
   }
 
@@ -161,6 +179,7 @@ export class SelectRun {
         }
         return isRead && input.finish(slice) ? 'done' : 'again'
       },
+      memory: this,
     }
   }
 

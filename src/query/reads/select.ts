@@ -14,17 +14,21 @@ import { planSelect } from '../../sql/planner/select.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { checkRowSecurity } from '../authorization.ts'
+import { errorOf } from '../effect.ts'
 import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
 import { activitySource, ClusterActivity } from '../locks/activity.ts'
 import { runAdvisoryQuery } from '../locks/advisory-query.ts'
 import { PlanCache } from '../plan-cache.ts'
 import { runDrawingQuery } from '../sequences/drawing-query.ts'
 import { GatewayContext } from '../writes/gateway-context.ts'
+import { bytesOfConstants, bytesOfParameters } from './kept-values.ts'
 import { type PointReadTarget, pointRead, pointReadTarget } from './point-read.ts'
 import type { QueryExecution } from './query-task.ts'
 import { isCurrent, type SqlReadOutcome, type SqlReads } from './reads.ts'
 import { type OpenWriter, SelectRun } from './select-run.ts'
 import { fetchedSource, storedSource, storedSystemTable, systemSource } from './table-sources.ts'
+
+const FETCHED_ROW_BYTES = 192
 
 export type SelectPlans = PlanCache<CompiledPlan>
 
@@ -87,6 +91,14 @@ export function runSelect(
   }
   const { usesSequences, usesAdvisoryLocks } = prepared.plan
   if (!usesSequences && !usesAdvisoryLocks) return run(call, done)
+  // Such a query also keeps its plan and values between its runs, while it waits.
+  const bytes =
+    prepared.bytes + bytesOfParameters(call.parameters) + bytesOfConstants(prepared.plan.taken, frame.values)
+  try {
+    reads.hold(call, bytes)
+  } catch (error) {
+    return done({ kind: 'error', error: errorOf(host, error) })
+  }
   const query = { host, reads, call, context: frame.context, run }
   if (usesAdvisoryLocks) runAdvisoryQuery(query, usesSequences, done)
   else runDrawingQuery(query, done)
@@ -217,9 +229,11 @@ function readOneTable(
   }
   if (target === null) return readTables(host, reads, run, end)
   pointRead(host, query, target, call, (outcome) => {
-    if (outcome.kind === 'many') readTables(host, reads, run, end)
-    else if (outcome.kind !== 'rows') end(outcome)
-    else if (outcome.rows.length > 1 || run.counts !== null) answer(fetchedSource(table, outcome.rows))
+    if (outcome.kind === 'many') return readTables(host, reads, run, end)
+    if (outcome.kind !== 'rows') return end(outcome)
+    for (const { key, value } of outcome.rows)
+      run.storedBytes += FETCHED_ROW_BYTES + key.length + value.length
+    if (outcome.rows.length > 1 || run.counts !== null) answer(fetchedSource(table, outcome.rows))
     else {
       // For a single row, starting the tree of generators would take longer than running it.
       const found = outcome.rows.map(({ key, value }) =>

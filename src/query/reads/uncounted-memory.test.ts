@@ -1,7 +1,7 @@
 /** Tests of Q11: a query keeps no long values in memory without counting them, however many operators it has. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { collectGarbage } from '../../testing/garbage.ts'
+import { liveBytes } from '../../testing/garbage.ts'
 import { list } from '../../testing/queries/expensive-queries.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -42,12 +42,6 @@ const FORGETFUL: Readonly<Record<string, string>> = {
     (inner) => `SELECT COUNT(*) FROM (SELECT k FROM one UNION ALL SELECT (${inner})) a
       LEFT JOIN (VALUES ('')) b (t) ON t = UPPER(${LONG})`,
   ),
-}
-
-function liveBytes(): number {
-  collectGarbage()
-  const { heapUsed, external } = process.memoryUsage()
-  return heapUsed + external
 }
 
 async function withOneRow(): Promise<SqlNode> {

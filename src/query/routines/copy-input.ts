@@ -79,7 +79,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
     const { paused } = run.state.runners.reads
     this.#pausedSinceMs = run.state.host.clock.monotonicMs()
     // A client that stops sending must not keep memory that other queries need.
-    paused.add(this)
+    paused.add(this, run.state.options.principal)
     // Nor may it keep locks, which a large COPY has on its whole table (P18).
     const { session } = run.state
     const hasLocks = session.transaction !== null && (session.holder?.lockCount ?? 0) > 0
@@ -135,7 +135,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
 
   evict(): void {
     const run = this.#run
-    this.#fail(new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`]))
+    this.#fail(new SqlFailure('QUERIES_TOO_LARGE', [`${run.state.runners.reads.memory.maxBytes}`]))
     run.memory.release()
     run.state.host.clock.defer(() => run.wake())
   }

@@ -71,6 +71,7 @@ function* createFunction(run: RoutineRun, source: ActionOf<'create function'>): 
     const most = `${limits.sqlFunctionsLength} characters of temporary functions`
     throw new SqlFailure('CONNECTION_LIMIT', [most, 'sqlFunctionsLength'])
   }
+  run.state.hold('functions', length)
   const program = compile(run, source)
   yield* new Interpreter(run, program, `${name}()`).declare(program.outputs)
   block.functions = functions

@@ -7,6 +7,7 @@ import type { RowSink, SqlRunResult } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { detached } from '../../sql/expression/compile.ts'
 import { extentOf, type Value } from '../../sql/types/value.ts'
 import type { RunStatement } from '../host.ts'
 import type { RequestStatement } from '../parse-request.ts'
@@ -65,7 +66,7 @@ export class RoutineRun {
   constructor(call: ActionCall, routine: (run: RoutineRun) => Routine<() => void>) {
     this.#call = call
     this.state = call.state
-    this.memory = call.state.runners.reads.memory.open()
+    this.memory = call.state.runners.reads.memory.open(call.state.options.principal)
     this.#sliceEndMs = call.state.host.clock.monotonicMs() + SLICE_MS
     this.#routine = routine(this)
   }
@@ -98,7 +99,8 @@ export class RoutineRun {
     const add: RowSink['add'] = (row) => {
       if (rows.length >= limit) return 0
       const size = row.reduce<number>((sum, value) => sum + VALUE_BYTES + extentOf(value), VALUE_BYTES)
-      rows.push([...row])
+      // A value may be a part of a variable, which it would keep in memory after the next assignment.
+      rows.push(row.map(detached))
       bytes += size
       return size
     }

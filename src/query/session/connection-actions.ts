@@ -4,6 +4,7 @@ import type { RowSink } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { detachedText } from '../../sql/functions/characters.ts'
 import type { ConnectionAction, SessionAction } from '../../sql/parser/session-syntax.ts'
 import { builtinOf, oidOfType, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
@@ -114,7 +115,8 @@ function prepareNamed({ name, types, text }: ActionOf<'prepare'>, call: ActionCa
   const nulls = types.map((type) => `CAST(NULL AS ${type})`)
   evaluate(nulls, call, (_row, columns) => {
     const oids = columns.map(({ type }) => oidOfType(type))
-    prepare(call.state, name, text, oids, (error) =>
+    // A substring would keep its whole message in memory.
+    prepare(call.state, detachedText(name), detachedText(text), oids, (error) =>
       error === null ? call.complete(call.tag) : call.fail({ ...error, position: undefined }),
     )
   })

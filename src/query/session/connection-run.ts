@@ -6,14 +6,13 @@
 import type { ResultColumn, RowSink, SqlRunResult, StatementResult } from '../../api/sql.ts'
 import { clusterError } from '../../api/sql.ts'
 import type { RunOutput, StatementRun } from '../../api/sql-connection.ts'
-import { limits } from '../../protocol/limits.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SessionSyntax, SettingChange } from '../../sql/parser/session-syntax.ts'
-import { extentOf } from '../../sql/types/value.ts'
 import { actorOf } from '../actor.ts'
 import { isChange } from '../effect.ts'
 import { ENDS, type RequestStatement } from '../parse-request.ts'
+import { COUNTED_BYTES, SYNTAX_BYTES } from '../reads/kept-values.ts'
 import { RunControl } from '../run-control.ts'
 import { StepLoop } from '../step-loop.ts'
 import { commandOf, tagOf } from './command-tags.ts'
@@ -48,15 +47,18 @@ const COMMIT = control({ kind: 'commit', at: -1 })
 const ROLLBACK = control({ kind: 'rollback', at: -1 })
 /** How long statements may follow each other before other work runs. */
 const SLICE_MS = 5
-/** The memory of a syntax tree for each character, and the size from which a query's inputs are counted. */
-const SYNTAX_BYTES = 32
-const COUNTED_BYTES = 256 * 1024
+/** The objects of a run whose rows wait. */
+const RUN_BYTES = 2_048
 /** Cancellations, timeouts and deadlocks: errors of a wait, which a second attempt must not begin again. */
 const ENDED_WAIT = /^(57|55P03|40)/
 const FOREIGN_KEY_VIOLATION = '23503'
 /** The modes of a transaction can still be set after these. */
 const NOT_QUERIES: ReadonlySet<string> = new Set(['session', 'lock table'])
 const OUTSIDE_BLOCKS: ReadonlySet<string> = new Set(['DISCARD ALL', 'VACUUM'])
+
+function mayPause(statement: RequestStatement['statement']): boolean {
+  return statement.kind === 'select' || (statement.kind === 'session' && statement.action.kind === 'do')
+}
 
 export class ConnectionRun implements StatementRun {
   readonly #state: ConnectionState
@@ -186,6 +188,8 @@ export class ConnectionRun implements StatementRun {
     const { session, block } = this.#state
     // A statement that may have changes or locks to undo must stop before its transaction is rolled back.
     if (this.#running > 0 && (session.transaction !== null || session.holder !== null)) return
+    // The error may wait for long, and the memory of an evicted run is no longer counted.
+    if (this.#running === 0) this.#statements.length = 0
     if (!this.#output.isFull) this.#finish()
     // A client that does not read must not keep the locks of a failed transaction.
     else if (this.#kind !== 'cursor' && this.#output.isSuspended !== true) block.fail()
@@ -193,9 +197,8 @@ export class ConnectionRun implements StatementRun {
 
   /** Q11: rows that outlast their statement count as the memory of a paused query. Throws SqlFailure. */
   #holdResults(): HeldResults {
-    const { host, runners } = this.#state
     const bytes = this.#results.reduce((sum, result) => sum + result.bytes, 0)
-    return new HeldResults(runners.reads, host.clock.monotonicMs(), bytes, () =>
+    return new HeldResults(this.#state, bytes === 0 ? 0 : RUN_BYTES + bytes, () =>
       this.#loseResults(new SqlFailure('SNAPSHOT_TOO_OLD')),
     )
   }
@@ -204,21 +207,20 @@ export class ConnectionRun implements StatementRun {
    * Q11: a query can sleep or wait for its client. It keeps its whole message meanwhile, and the write set as it was at
    * its start. Throws SqlFailure.
    */
-  #holdInputs({ source, text, values }: ConnectionStatement): void {
+  #holdInputs({ source, text }: ConnectionStatement): void {
     const { host, runners, session } = this.#state
     const { writeSet } = (this.#output.maySuspend === true && session.transaction?.state) || {}
     let bytes = writeSet?.total('heldBytes') ?? 0
-    // The frontend counts the text and the parameters of a portal.
-    if (this.#kind === 'query' || this.#kind === 'cursor') {
+    // The frontend counts the text of a portal.
+    if (this.#kind === 'query' || this.#kind === 'cursor')
       bytes += SYNTAX_BYTES * (source.length || text.length)
-      for (const value of values)
-        if (typeof value === 'object' && value !== null && 'value' in value) bytes += extentOf(value.value)
-    }
     if (bytes < COUNTED_BYTES) return
-    this.#heldInputs ??= new HeldResults(runners.reads, host.clock.monotonicMs(), bytes, () => {
+    this.#heldInputs ??= new HeldResults(this.#state, bytes, () => {
       this.#heldInputs?.release()
       // The caller may be this run's own query, which must not end in the middle of a step.
-      host.clock.defer(() => this.#stop(new SqlFailure('QUERIES_TOO_LARGE', [`${limits.queriesBytes}`])))
+      host.clock.defer(() =>
+        this.#stop(new SqlFailure('QUERIES_TOO_LARGE', [`${runners.reads.memory.maxBytes}`])),
+      )
     })
   }
 
@@ -252,7 +254,7 @@ export class ConnectionRun implements StatementRun {
     const { statement } = parsed
     const state = this.#state
     const { session, block } = state
-    if (statement.kind === 'select') this.#holdInputs(parsed)
+    if (mayPause(statement)) this.#holdInputs(parsed)
     if (this.#kind === 'query') this.#control.heldBytes = SYNTAX_BYTES * parsed.source.length
     if (this.#kind === 'cursor') return this.#run([parsed], 1)
     state.checkUsable(parsed)
@@ -477,6 +479,9 @@ export class ConnectionRun implements StatementRun {
       this.#results = []
       for (let at = count - 1; at >= 0; at--)
         this.#results.push(this.#bufferOf(results[at + skipped] as StatementResult, first + at))
+      // The arguments of an EXECUTE were counted only while it ran.
+      const done = this.#statements[first] as ConnectionStatement
+      if (done.source === '') this.#statements[first] = { ...done, values: [] }
       const [result] = results
       if (result?.kind === 'rows') this.#output.started?.(result.columns)
       if (result?.kind === 'done' && result.notice !== undefined) this.#state.notice(result.notice)
@@ -524,6 +529,8 @@ export class ConnectionRun implements StatementRun {
     if (this.#error !== null && this.#kind !== 'cursor') state.block.fail()
     else if (this.#kind === 'query' && state.block.status === 'idle') state.block.end(true)
     state.block.afterReleases(() => {
+      // An idle connection must not keep its last message in memory.
+      if (state.output === this.#output) state.output = null
       if (!state.isClosed) this.#output.end(this.#error, this.#workMs)
     })
   }

@@ -12,6 +12,7 @@ import type { Catalogue } from '../../sql/schema/definition.ts'
 import { errorOf } from '../effect.ts'
 import type { QueryHost, RunStatement } from '../host.ts'
 import { ENDS, parseMessage, type RequestStatement } from '../parse-request.ts'
+import type { QueryMemory } from '../reads/query-memory.ts'
 import { type AnswerCallback, RequestRun } from '../request-run.ts'
 import type { RunControl } from '../run-control.ts'
 import type { Runners } from '../runners.ts'
@@ -19,17 +20,18 @@ import { ChannelListener } from './channel-listener.ts'
 import { COMMIT, commitRunner } from './commit-runner.ts'
 import type { Describer } from './describe.ts'
 import type { NotificationHub } from './notification-hub.ts'
-import { PreparedStatements, type PreparedTotals } from './prepared-statements.ts'
+import type { OpenTransactions } from './open-transactions.ts'
+import { type PreparedPools, PreparedStatements } from './prepared-statements.ts'
 import { reportOf, reportOfWrite } from './reports.ts'
 import { SessionState } from './session-state.ts'
-import { type OpenTransactions, TransactionBlock } from './transaction-block.ts'
+import { TransactionBlock } from './transaction-block.ts'
 
 /** What all connections of a node share. */
 export interface ConnectionDeps {
   readonly host: QueryHost
   readonly runners: Runners
   readonly describer: Describer
-  readonly prepared: PreparedTotals
+  readonly prepared: PreparedPools
   readonly open: OpenTransactions
   readonly hub: NotificationHub
 }
@@ -47,6 +49,8 @@ export interface OpenRun {
   drop(): void
 }
 
+/** Settings or functions up to this length are not counted: the number of connections bounds them. */
+const FREE_LENGTH = 8 * 1024
 const NO_PARAMETERS: SqlRequest['parameters'] = []
 
 export class ConnectionState {
@@ -64,6 +68,9 @@ export class ConnectionState {
   output: Pick<RunOutput, 'notice' | 'copy'> | null = null
   isClosed = false
   readonly #client: SqlConnectionOptions
+  /** It is null while the settings of the startup message are made, which are short. */
+  #memory: QueryMemory | null = null
+  readonly #lengths = { settings: 0, functions: 0 }
 
   /** Throws SqlFailure if a setting is invalid. */
   constructor(
@@ -75,7 +82,7 @@ export class ConnectionState {
     this.describer = describer
     this.options = executeOptionsOf(client)
     this.#client = client
-    this.statements = new PreparedStatements(prepared)
+    this.statements = new PreparedStatements(prepared, client.principal)
     const session = new SessionState(client.principal, {
       processId: client.processId,
       terminate: client.terminate,
@@ -83,12 +90,14 @@ export class ConnectionState {
       deallocate: (name) => this.statements.remove(name),
       discard: () => this.#discard(),
       notice: (report) => this.notice(report),
+      holdSettings: (length) => this.hold('settings', length),
       channels: () => [...this.listener.channels],
       cursors: () => this.block.portals.named,
     })
     for (const [name, value] of client.settings) session.set(name, value, false)
     session.keepAsDefaults()
     this.session = session
+    this.#memory = host.transactionMemory.open(client.principal)
     this.listener = new ChannelListener(
       hub,
       client,
@@ -116,6 +125,19 @@ export class ConnectionState {
   checkUsable(parsed: ParsedStatement | undefined): void {
     if (this.block.status === 'failed' && parsed !== undefined && !endsFailure(parsed.statement))
       throw new SqlFailure('TRANSACTION_FAILED')
+  }
+
+  /** A rollback can bring earlier values back, so the largest length stays counted. Throws SqlFailure. */
+  hold(kind: 'settings' | 'functions', length: number): void {
+    const added = length - FREE_LENGTH - this.#lengths[kind]
+    if (added <= 0 || this.#memory === null || this.isClosed) return
+    this.#memory.take(2 * added, 'The session')
+    this.#lengths[kind] += added
+  }
+
+  close(): void {
+    this.isClosed = true
+    this.#memory?.release()
   }
 
   notice(report: ErrorReport): void {

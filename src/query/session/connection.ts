@@ -184,7 +184,7 @@ export class ConnectionSession implements SqlConnection {
 
   close(): void {
     const state = this.#state
-    state.isClosed = true
+    state.close()
     state.session.holder?.close()
     while (state.runs.length > 0) state.runs.at(-1)?.drop()
     state.block.end(false)

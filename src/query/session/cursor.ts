@@ -11,6 +11,7 @@ import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ConnectionAction } from '../../sql/parser/session-syntax.ts'
 import type { Value } from '../../sql/types/value.ts'
+import { COUNTED_BYTES, SYNTAX_BYTES } from '../reads/kept-values.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
 import type { RunControl } from '../run-control.ts'
 
@@ -27,8 +28,7 @@ export interface CursorClient {
 
 /** What a row that is only passed over adds to the weight of a time slice. */
 const SKIPPED_BYTES = 64
-/** Estimates of memory: a cursor, each character of its query, and the size from which its run counts the query. */
-const [CURSOR_BYTES, SYNTAX_BYTES, COUNTED_BYTES] = [8 * 1024, 32, 256 * 1024]
+const CURSOR_BYTES = 8 * 1024
 
 export class Cursor implements RunOutput, OpenPortal {
   readonly text: string

@@ -3,6 +3,7 @@
 import type { PausedQuery } from '../reads/paused-queries.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
 import type { SqlReads } from '../reads/reads.ts'
+import type { ConnectionState } from './connection-state.ts'
 
 export class HeldResults implements PausedQuery {
   readonly hasSnapshot = false
@@ -13,14 +14,14 @@ export class HeldResults implements PausedQuery {
   readonly #sinceMs: number
 
   /** `evict` must discard the results and call release(). Throws SqlFailure if the node has no room. */
-  constructor(reads: SqlReads, nowMs: number, bytes: number, evict: () => void) {
+  constructor({ runners: { reads }, host, options }: ConnectionState, bytes: number, evict: () => void) {
     this.heldBytes = bytes
     this.evict = evict
     this.#reads = reads
-    this.#sinceMs = nowMs
-    this.#memory = reads.memory.open(Number.POSITIVE_INFINITY)
+    this.#sinceMs = host.clock.monotonicMs()
+    this.#memory = reads.memory.open(options.principal, Number.POSITIVE_INFINITY)
     this.#memory.take(bytes, 'The result')
-    reads.paused.add(this)
+    reads.paused.add(this, options.principal)
   }
 
   pausedMs(nowMs: number): number {

@@ -17,6 +17,7 @@ import { must } from '../../lib/assert.ts'
 import { TRANSACTION_LEASE_MS } from '../../protocol/transaction-lease.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { detachedText } from '../../sql/functions/characters.ts'
 import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import { actorOf } from '../actor.ts'
 import { errorOf } from '../effect.ts'
@@ -146,7 +147,7 @@ export class InteractiveTransaction {
     statements: readonly RequestStatement[],
     done: AnswerCallback,
   ): void {
-    this.#text = request.text.slice(0, SHOWN_LENGTH)
+    this.#text = detachedText(request.text.slice(0, SHOWN_LENGTH))
     this.#activeMs = this.#state.host.clock.monotonicMs()
     this.#state.session.statementMs = this.#state.host.group.logTimeMs()
     this.#running = {
@@ -289,7 +290,7 @@ export class InteractiveTransaction {
     const state = this.#state
     const { block, session, host } = state
     if (state.isClosed) return done()
-    state.isClosed = true
+    state.close()
     this.#onClosed()
     block.end(false)
     const release = (): void => {

@@ -6,7 +6,6 @@
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { InteractiveClient, SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
 import type { Timer } from '../../lib/clock.ts'
-import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { actorOf } from '../actor.ts'
 import { errorOf } from '../effect.ts'
@@ -15,6 +14,7 @@ import { ENDS, parseRequest, type RequestStatement } from '../parse-request.ts'
 import type { AnswerCallback } from '../request-run.ts'
 import type { ConnectionDeps } from './connection-state.ts'
 import { InteractiveTransaction } from './interactive-transaction.ts'
+import { OpenTransactions } from './open-transactions.ts'
 
 const REVIEW_MS = 250
 
@@ -22,7 +22,7 @@ export class InteractiveTransactions {
   readonly #deps: ConnectionDeps
   /** By owner and id. */
   readonly #open = new Map<string, Map<string, InteractiveTransaction>>()
-  #count = 0
+  readonly #all = new OpenTransactions()
   #timer: Timer | null = null
 
   constructor(deps: ConnectionDeps) {
@@ -38,7 +38,7 @@ export class InteractiveTransactions {
       if (!client.isNew && transaction === undefined) throw new SqlFailure('UNKNOWN_TRANSACTION')
       statements = parseRequest({ ...request, ...transaction?.language })
       checkBounds(statements, client.isNew)
-      transaction ??= this.#add(actor.owner, actor.role === 'user', client.id, request, options)
+      transaction ??= this.#add(actor.owner, client.id, request, options)
     } catch (error) {
       if (transaction?.isBusy === false) transaction.fail()
       return done(emptyAnswer(errorOf(this.#deps.host, error), transaction?.summary ?? null))
@@ -52,27 +52,18 @@ export class InteractiveTransactions {
   }
 
   /** Throws SqlFailure. A failed transaction has no write set, but still counts here. */
-  #add(
-    owner: string,
-    isLimited: boolean,
-    id: string,
-    request: SqlRequest,
-    options: ExecuteOptions,
-  ): InteractiveTransaction {
+  #add(owner: string, id: string, request: SqlRequest, options: ExecuteOptions): InteractiveTransaction {
     const owned = this.#open.get(owner) ?? new Map<string, InteractiveTransaction>()
-    if (this.#count >= limits.sqlOpenTransactions)
-      throw new SqlFailure('TOO_MANY_TRANSACTIONS', ['this node', `${this.#count}`])
-    if (isLimited && owned.size >= limits.sqlOpenTransactions / 10)
-      throw new SqlFailure('TOO_MANY_TRANSACTIONS', ['on this node, the account', `${owned.size}`])
+    const claim = this.#all.add(options.principal)
     const transaction = new InteractiveTransaction(this.#deps, id, request, options, () => {
       owned.delete(id)
       if (owned.size === 0) this.#open.delete(owner)
-      if (--this.#count > 0) return
+      claim.release()
+      if (this.#all.count > 0) return
       this.#timer?.cancel()
       this.#timer = null
     })
     this.#open.set(owner, owned.set(id, transaction))
-    this.#count++
     this.#watch()
     return transaction
   }
@@ -83,7 +74,7 @@ export class InteractiveTransactions {
       this.#timer = null
       const nowMs = clock.monotonicMs()
       for (const owned of this.#open.values()) for (const one of owned.values()) one.review(nowMs)
-      if (this.#count > 0) this.#watch()
+      if (this.#all.count > 0) this.#watch()
     })
   }
 }

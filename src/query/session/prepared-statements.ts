@@ -1,5 +1,7 @@
 /** The prepared statements of a connection, and the bounds on their memory. */
 
+import { AccountPool, type PoolClaim } from '../../api/account-pool.ts'
+import type { Principal } from '../../api/execute.ts'
 import type { DescribedColumn, PreparedStatement } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -7,6 +9,7 @@ import { parse } from '../../sql/parser/parse.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import { isChange } from '../effect.ts'
+import { scaledLimit } from '../reads/query-memory.ts'
 import { commandOf } from './command-tags.ts'
 import type { Description } from './describe.ts'
 import { ResultType } from './result-type.ts'
@@ -19,9 +22,14 @@ const UNNAMED_BYTES = 32 * 1024
 const KEPT_LENGTH = 1024 * 1024
 
 /** What the prepared statements of all connections of a node take. */
-export interface PreparedTotals {
-  bytes: number
-  keptLength: number
+export class PreparedPools {
+  readonly bytes: AccountPool
+  readonly keptLength = new AccountPool({ node: KEPT_LENGTH })
+
+  constructor(clientBytes: number) {
+    const node = limits.sqlAllPreparedBytes
+    this.bytes = new AccountPool({ node, users: scaledLimit(node, clientBytes) })
+  }
 }
 
 export class Prepared implements PreparedStatement {
@@ -71,11 +79,15 @@ export class Prepared implements PreparedStatement {
 
 export class PreparedStatements {
   readonly #byName = new Map<string, Prepared>()
-  readonly #totals: PreparedTotals
+  readonly #pool: AccountPool
+  readonly #shared: PoolClaim
+  readonly #keptLength: PoolClaim
   #bytes = 0
 
-  constructor(totals: PreparedTotals) {
-    this.#totals = totals
+  constructor(pools: PreparedPools, principal: Principal) {
+    this.#pool = pools.bytes
+    this.#shared = pools.bytes.open(principal)
+    this.#keptLength = pools.keptLength.open(principal)
   }
 
   get(name: string): Prepared | null {
@@ -84,7 +96,6 @@ export class PreparedStatements {
 
   /** The name must be free. Throws SqlFailure. */
   add(name: string, statement: Prepared): void {
-    const totals = this.#totals
     const bytes = bytesOf(name, statement)
     if (this.#bytes + bytes > limits.sqlPreparedBytes)
       throw new SqlFailure('PREPARED_TOO_LARGE', [
@@ -92,18 +103,15 @@ export class PreparedStatements {
         `${limits.sqlPreparedBytes}`,
         'sqlPreparedBytes',
       ])
-    // The unnamed statement is how most drivers run every query, so other connections must not be able to block it.
-    const isExempt = name === '' && bytes <= UNNAMED_BYTES
-    if (!isExempt && totals.bytes + bytes > limits.sqlAllPreparedBytes)
-      throw new SqlFailure('PREPARED_TOO_LARGE', [
-        'node',
-        `${limits.sqlAllPreparedBytes}`,
-        'sqlAllPreparedBytes',
-      ])
+    if (!isExempt(name, bytes) && !this.#shared.tryAdd(bytes)) {
+      const most = this.#pool.limits[this.#pool.exceededBy(this.#shared.principal, bytes)]
+      throw new SqlFailure('PREPARED_TOO_LARGE', ['node', `${most}`, 'sqlAllPreparedBytes'])
+    }
     const { length } = statement.text
-    if (length > limits.sqlPreparedLength || totals.keptLength + length > KEPT_LENGTH) statement.tree = null
+    if (statement.tree !== null && (length > limits.sqlPreparedLength || !this.#keptLength.tryAdd(length)))
+      statement.tree = null
     this.#byName.set(name, statement)
-    this.#count(name, statement, 1)
+    this.#bytes += bytes
   }
 
   /** Null stands for all named statements. Returns false if there is no such statement. */
@@ -113,16 +121,18 @@ export class PreparedStatements {
       return true
     }
     const statement = this.#byName.get(name)
-    if (statement !== undefined) this.#count(name, statement, -1)
+    if (statement === undefined) return false
+    const bytes = bytesOf(name, statement)
+    this.#bytes -= bytes
+    if (!isExempt(name, bytes)) this.#shared.add(-bytes)
+    if (statement.tree !== null) this.#keptLength.add(-statement.text.length)
     return this.#byName.delete(name)
   }
+}
 
-  #count(name: string, statement: Prepared, sign: 1 | -1): void {
-    const bytes = sign * bytesOf(name, statement)
-    this.#bytes += bytes
-    this.#totals.bytes += bytes
-    if (statement.tree !== null) this.#totals.keptLength += sign * statement.text.length
-  }
+/** The unnamed statement is how most drivers run every query, so other connections must not be able to block it. */
+function isExempt(name: string, bytes: number): boolean {
+  return name === '' && bytes <= UNNAMED_BYTES
 }
 
 function bytesOf(name: string, { text, description: { parameters, columns } }: Prepared): number {

@@ -40,6 +40,8 @@ export interface SessionConnection {
   readonly discard: () => void
   /** Sends a notice or warning, unless client_min_messages hides it. */
   readonly notice: (report: ErrorReport) => void
+  /** Counts settings of this total length. Throws SqlFailure. */
+  readonly holdSettings: (length: number) => void
   readonly channels: () => readonly string[]
   readonly cursors: () => ReadonlyMap<string, NamedPortal>
 }
@@ -71,6 +73,7 @@ const NO_CONNECTION: SessionConnection = {
   onLockWait: () => {},
   discard: () => {},
   notice: () => {},
+  holdSettings: () => {},
   channels: () => [],
   cursors: () => new Map(),
 }
@@ -232,6 +235,7 @@ export class SessionState implements GatewaySession {
     if (spec !== undefined && isTransactionMode(key))
       this.#checkMode(key, canonical ?? this.#afterRollback.get(`default_${key}`) ?? spec.initial)
     const values = withValue(this.#values, key, canonical)
+    this.connection.holdSettings(lengthOf(values))
     if (!isLocal && !isTransactionMode(key)) this.#afterCommit = withValue(this.#afterCommit, key, canonical)
     // As in PostgreSQL, a custom setting exists from its first use on, and is empty when it has no value.
     else if (spec === undefined && !this.#afterCommit.has(key))
@@ -346,10 +350,14 @@ function withValue(values: SettingValues, key: string, value: string | undefined
   if (value === undefined) changed.delete(key)
   // A substring would keep its whole message in memory.
   else changed.set(...structuredClone<[string, string]>([key, value]))
-  let length = 0
-  for (const [name, text] of changed) length += ENTRY_LENGTH + name.length + text.length
-  checkLength(length)
+  checkLength(lengthOf(changed))
   return changed
+}
+
+function lengthOf(values: SettingValues): number {
+  let length = 0
+  for (const [name, text] of values) length += ENTRY_LENGTH + name.length + text.length
+  return length
 }
 
 function checkLength(length: number): void {

@@ -4,6 +4,7 @@
  * first statement that needs it, so a statement that is a transaction by itself never pays for it.
  */
 
+import type { PoolClaim } from '../../api/account-pool.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -14,16 +15,10 @@ import type { QueryMemory } from '../reads/query-memory.ts'
 import type { SqlReads } from '../reads/reads.ts'
 import { Transaction, type TransactionSavepoint } from '../transactions/transaction.ts'
 import type { ChannelListener } from './channel-listener.ts'
+import type { OpenTransactions } from './open-transactions.ts'
 import { Portals } from './portals.ts'
 import type { SavedSettings, SessionState } from './session-state.ts'
 import { changeSettings } from './statements.ts'
-
-/** The number of transactions that the connections of a node have open. */
-export interface OpenTransactions {
-  count: number
-  /** For the accounts with the role `user`. */
-  readonly byOwner: Map<string, number>
-}
 
 export interface BlockDeps {
   readonly host: QueryHost
@@ -64,8 +59,8 @@ export class TransactionBlock {
   readonly #deps: BlockDeps
   readonly #savepoints: NamedSavepoint[] = []
   readonly #memory: QueryMemory
-  /** The owner whose share the open transaction counts toward; '' if none. */
-  #owner = ''
+  /** Counts the open transaction. */
+  #claim: PoolClaim | null = null
   /** The number of rollbacks whose locks are still being released, and what waits for them. */
   #releases = 0
   #afterReleases: (() => void)[] = []
@@ -98,18 +93,10 @@ export class TransactionBlock {
   /** Opens `session.transaction` unless it is open. Throws SqlFailure. */
   openTransaction(actor: Actor | null): void {
     const { host, reads, session, open } = this.#deps
-    const owner = actor?.role === 'user' ? actor.owner : ''
     if (session.transaction !== null) return
-    const owned = open.byOwner.get(owner) ?? 0
-    if (open.count >= limits.sqlOpenTransactions)
-      throw new SqlFailure('TOO_MANY_TRANSACTIONS', ['this node', `${open.count}`])
-    if (owned >= limits.sqlOpenTransactions / 10)
-      throw new SqlFailure('TOO_MANY_TRANSACTIONS', ['on this node, the account', `${owned}`])
+    this.#claim = open.add(session.principal)
     const transaction = new Transaction(host, reads, session)
     session.transaction = transaction
-    open.count++
-    if (owner !== '') open.byOwner.set(owner, owned + 1)
-    this.#owner = owner
     this.actor = actor
     for (const savepoint of this.#savepoints) savepoint.work = transaction.savepoint()
   }
@@ -205,15 +192,12 @@ export class TransactionBlock {
   }
 
   #closeTransaction(isCommitted: boolean): void {
-    const { session, open } = this.#deps
+    const { session } = this.#deps
     const { transaction } = session
     if (transaction === null) return
     session.transaction = null
     if (!isCommitted) transaction.rollBack(this.#beginRelease())
-    open.count--
-    const owned = open.byOwner.get(this.#owner) ?? 0
-    if (owned > 1) open.byOwner.set(this.#owner, owned - 1)
-    else open.byOwner.delete(this.#owner)
+    this.#claim?.release()
   }
 
   #restore({ work, settings, channels, functions }: NamedSavepoint): void {

@@ -3,9 +3,11 @@
  * form one queue, in which only the first is woken; when it leaves, the next one looks for what is left.
  */
 
-import type { EffectsListener } from '../../api/execute.ts'
+import { AccountPool } from '../../api/account-pool.ts'
+import type { EffectsListener, Principal } from '../../api/execute.ts'
 import type { Effects } from '../../engine/effects/effects.ts'
 import type { Clock } from '../../lib/clock.ts'
+import { limits } from '../../protocol/limits.ts'
 
 type Wake = () => void
 type QueueName = string | symbol
@@ -18,27 +20,27 @@ export class LongPolls implements EffectsListener {
   /** By topic id, then by the name of the queue. */
   readonly #topics = new Map<number, Map<QueueName, Set<Wake>>>()
   readonly #due = new Set<Set<Wake>>()
-  #count = 0
+  readonly #pool = new AccountPool({ node: limits.topicPolls })
   #isScheduled = false
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  get count(): number {
-    return this.#count
-  }
-
-  /** `wake` is called asynchronously when there may be messages. Call the result once, to leave the queue. */
-  join(topic: number, name: QueueName, wake: Wake): () => void {
+  /**
+   * `wake` is called asynchronously when there may be messages. Call the result once, to leave the queue. It is null if
+   * the account has too many consumers waiting.
+   */
+  join(principal: Principal, topic: number, name: QueueName, wake: Wake): (() => void) | null {
+    const claim = this.#pool.claim(principal, 1)
+    if (claim === null) return null
     const queues = this.#topics.get(topic) ?? new Map<QueueName, Set<Wake>>()
     const queue = queues.get(name) ?? new Set()
     this.#topics.set(topic, queues.set(name, queue.add(wake)))
-    this.#count++
     return () => {
       const [first] = queue
       queue.delete(wake)
-      this.#count--
+      claim.release()
       if (queue.size === 0) queues.delete(name)
       else if (first === wake) this.#touch(queue)
       if (queues.size === 0) this.#topics.delete(topic)
@@ -46,7 +48,7 @@ export class LongPolls implements EffectsListener {
   }
 
   effects({ topics, schemaChanged }: Effects): void {
-    if (this.#count === 0) return
+    if (this.#pool.used === 0) return
     // A topic may have been dropped.
     if (schemaChanged) return this.reset()
     for (const topic of topics)

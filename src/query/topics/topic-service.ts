@@ -77,11 +77,11 @@ export class TopicService implements TopicApi {
       this.#open(call, finish, (consumption, topic) => {
         // It joins before it looks, so that it cannot miss a message that arrives in between.
         if (waitMs > 0 && leave === null) {
-          if (this.#polls.count >= limits.topicPolls)
+          leave = this.#polls.join(call.options().principal, topic.oid, queueOf(request), wake)
+          if (leave === null)
             return finish({
               error: clusterError('OVERLOADED', 'too many consumers are waiting on this node'),
             })
-          leave = this.#polls.join(topic.oid, queueOf(request), wake)
         }
         consumption.consume(request, (result) =>
           result.error === null ? onBatch(result.value, consumption) : finish(result),

@@ -1,4 +1,5 @@
 /** What the transactions of one account can take from, or do to, the other clients of a node. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setFlagsFromString } from 'node:v8'
@@ -14,7 +15,8 @@ import { answerText } from '../../testing/postgres/wire-client.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { list } from '../../testing/queries/expensive-queries.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
-import { TransactionMemory } from './transaction-memory.ts'
+import { SqlMemoryPool } from '../reads/query-memory.ts'
+import { transactionMemoryPool } from './transaction-memory.ts'
 
 const MiB = 2 ** 20
 
@@ -45,15 +47,15 @@ async function setUp(clock?: Clock) {
 const account = (name: string, role: AccountRole = 'user'): TestAccount => new TestAccount(name, role)
 
 test('P11: ordinary users can fill only a part of the memory of transactions', () => {
-  const pool = new TransactionMemory()
+  const pool = transactionMemoryPool()
   const fill = (name: string, role?: AccountRole): void =>
     pool.open(account(name, role).principal).take(limits.sqlUserTransactionsBytes, '')
   fill('ann')
   assert.throws(() => fill('ann'), /limit sqlUserTransactionsBytes/)
   for (let user = 0; user < 5; user++) fill(`user${user}`)
   assert.throws(() => fill('bob'), /limit sqlTransactionsBytes/)
-  fill('app', 'service')
-  fill('app', 'service')
+  // The third fits into the reserve.
+  for (let count = 0; count < 3; count++) fill('app', 'service')
   assert.throws(() => fill('app', 'service'), /limit sqlTransactionsBytes/)
 })
 
@@ -84,11 +86,12 @@ test('P11: transactions and lock waits keep little more memory than is counted',
     const { heapUsed, arrayBuffers } = process.memoryUsage()
     return heapUsed + arrayBuffers
   }
-  let pool = new TransactionMemory()
+  // A connection opens memory for transactions before it runs a query.
+  let pool: SqlMemoryPool | undefined
   t.after(
-    patch(TransactionMemory.prototype, 'open', (open) => {
-      return function (this: TransactionMemory, ...how) {
-        pool = this
+    patch(SqlMemoryPool.prototype, 'open', (open) => {
+      return function (this: SqlMemoryPool, ...how) {
+        pool ??= this
         return open.apply(this, how)
       }
     }),
@@ -98,7 +101,7 @@ test('P11: transactions and lock waits keep little more memory than is counted',
     const before = used()
     await root('BEGIN')
     await hold()
-    const uncounted = used() - before - pool.bytes
+    const uncounted = used() - before - (pool?.bytes ?? 0)
     assert.ok(uncounted < 6 * MiB, `${what}: ${uncounted / MiB} MiB`)
     await root('ROLLBACK')
   }
@@ -120,7 +123,7 @@ test('P11: transactions and lock waits keep little more memory than is counted',
           /ERROR/,
         )
     })
-  assert.equal(pool.bytes, 0)
+  assert.equal(pool?.bytes, 0)
   await check('a lock wait', async () => {
     await root('SELECT * FROM t FOR UPDATE')
     void connect()("BEGIN; UPDATE t SET v = repeat('x', 1500000)")

@@ -103,7 +103,7 @@ export class TransactionWriter implements RowWriter {
     this.#call = call
     this.#context = context
     this.#query = query
-    this.#memory = deps.reads.memory.open()
+    this.#memory = deps.reads.memory.open(call.options.principal)
   }
 
   get isLarge(): boolean {

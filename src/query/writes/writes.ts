@@ -21,6 +21,7 @@ import type {
   TransactionOutcome,
 } from '../host.ts'
 import { encodeMemo, type MemoEntry } from '../memo.ts'
+import { bytesOfParameters } from '../reads/kept-values.ts'
 import type { SqlReads } from '../reads/reads.ts'
 import type { SelectPlans } from '../reads/select.ts'
 import { memoEntryOf } from '../stored-answer.ts'
@@ -81,7 +82,11 @@ export class SqlWrites {
       return inTransaction(
         this.#deps,
         call,
-        (own, end) => runPartLocally(this.#deps, own, writePart(this.#deps, planned, own, context), end),
+        (own, end) => {
+          const part = writePart(this.#deps, planned, own, context)
+          holdValues(this.#deps, own, context)
+          runPartLocally(this.#deps, own, part, end)
+        },
         (outcome) => {
           const { holder } = call.session
           const end = (): void => this.#end(call, outcome, done)
@@ -93,6 +98,7 @@ export class SqlWrites {
       )
     }
     const part = writePart(this.#deps, planned, call, context)
+    holdValues(this.#deps, call, context)
     this.#execute([part], { call, context, isKept: true, messages: null }, (outcome) => {
       if (outcome.kind === 'error') {
         if (isSizeError(outcome.error) && insertInBatches(this.#deps, call, done)) return
@@ -138,6 +144,7 @@ export class SqlWrites {
         }
       }),
     )
+    holdValues(this.#deps, first, context)
     // A SELECT that reads no table runs first, so that its failure prevents the commit.
     const early = parts.filter(({ step }) => step === null)
     const makers = early.map(
@@ -304,4 +311,9 @@ function memoFor(parts: readonly PartOrResult[]): Buffer {
 function errorOfRow(error: StatementError, step: WriteStep | undefined): StatementError {
   if (error.kind !== 'sql' || step === undefined) return error
   return { ...error, failure: failureOfRow(error.failure, step.rows) }
+}
+
+/** Q11: a write keeps its values while it searches or waits. The meter holds those that have just been evaluated. */
+function holdValues({ reads }: WriteDeps, call: StatementCall, { meter }: GatewayContext): void {
+  reads.hold(call, Math.max(meter.heldBytes, bytesOfParameters(call.parameters)))
 }

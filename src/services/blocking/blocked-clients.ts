@@ -7,6 +7,7 @@
  * that was taken for it is therefore either its reply or is put back (C16).
  */
 
+import { AccountPool, type PoolClaim } from '../../api/account-pool.ts'
 import type { BlockedCommand, BlockedDone, BlockingApi } from '../../api/blocking.ts'
 import type { EffectsListener, ExecuteResult, Session } from '../../api/execute.ts'
 import type { KeyState } from '../../engine/blocking/key-states.ts'
@@ -81,7 +82,8 @@ export class BlockedClients implements BlockingApi, EffectsListener {
   #isBackingOff = false
   #returning = 0
   /** The memory of all waiters. */
-  #bytes = 0
+  readonly #memory = new AccountPool({ node: limits.waitingBytes })
+  readonly #claims = new Map<BlockedClient, PoolClaim>()
   /** The callbacks of close(); null unless the node is shutting down. */
   #closing: (() => void)[] | null = null
 
@@ -106,8 +108,12 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     const { session, blocking } = request
     const waiter = new BlockedClient(request, done, nowMs)
     if (waiter.bytes > CLIENT_BYTES_MAX) return done(TOO_LARGE, nowMs)
-    if (this.#bytes + waiter.bytes + this.#queues.bytes > limits.waitingBytes) return done(OVERLOADED, nowMs)
-    this.#bytes += waiter.bytes
+    // The queues are shared, so they take room from every account.
+    if (waiter.bytes + this.#queues.bytes > this.#memory.roomFor(request.principal))
+      return done(OVERLOADED, nowMs)
+    const claim = this.#memory.open(request.principal)
+    claim.add(waiter.bytes)
+    this.#claims.set(waiter, claim)
     this.#waiters.set(session, waiter)
     if (blocking.timeoutMs < Number.POSITIVE_INFINITY)
       waiter.timer = this.#timeouts.set(blocking.timeoutMs, () => this.#end(waiter, 'late'))
@@ -374,7 +380,8 @@ export class BlockedClients implements BlockingApi, EffectsListener {
     this.#due.delete(waiter)
     this.#queues.leave(waiter)
     this.#waiters.delete(waiter.request.session)
-    this.#bytes -= waiter.bytes
+    this.#claims.get(waiter)?.release()
+    this.#claims.delete(waiter)
     waiter.done(reply, sinceMs)
     this.#finishClosing()
   }

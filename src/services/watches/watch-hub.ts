@@ -4,7 +4,8 @@
  * touching the others. Watches that lag get their next event from the catch-up scan.
  */
 
-import type { EffectsListener } from '../../api/execute.ts'
+import { AccountPool, type PoolClaim } from '../../api/account-pool.ts'
+import { type EffectsListener, ROOT } from '../../api/execute.ts'
 import type { WatchCursor, WatchRequest } from '../../api/watch.ts'
 import type { Effects, KeyChange } from '../../engine/effects/effects.ts'
 import type { WallTime } from '../../engine/keyspace/wall-time.ts'
@@ -30,6 +31,8 @@ export class WatchHub implements EffectsListener, WatchHost {
   readonly #options: WatchHubOptions
   readonly #index = new WatchIndex<HistoryWatch>()
   readonly #sweep: WatchSweep
+  readonly #pool = new AccountPool({ node: limits.watchers })
+  readonly #claims = new Map<HistoryWatch, PoolClaim>()
   #idle = 0
   readonly #due = new Set<HistoryWatch>()
   #cursor: HistoryCursor | null = null
@@ -46,10 +49,12 @@ export class WatchHub implements EffectsListener, WatchHost {
     return this.#index.size
   }
 
-  /** Returns null if limits.watchers are already open. */
-  open(options: WatchRequest, onReady: () => void): WatchCursor | null {
-    if (this.size >= limits.watchers) return null
+  /** Returns null if the account has used up its share of limits.watchers. */
+  open(options: WatchRequest, onReady: () => void, principal = ROOT): WatchCursor | null {
+    const claim = this.#pool.claim(principal, 1)
+    if (claim === null) return null
     const watch = new HistoryWatch(this, options, onReady)
+    this.#claims.set(watch, claim)
     this.#index.add(watch)
     watch.start()
     return watch
@@ -92,6 +97,8 @@ export class WatchHub implements EffectsListener, WatchHost {
   }
 
   forget(watch: HistoryWatch): void {
+    this.#claims.get(watch)?.release()
+    this.#claims.delete(watch)
     this.#index.delete(watch)
     this.#sweep.leave(watch)
   }

@@ -20,7 +20,7 @@ import { functionOf } from '../functions/function-table.ts'
 import { Jsonb } from '../types/jsonb.ts'
 import { canGrow, growthOf } from '../types/postgres/text-growth.ts'
 import { isVectorKind, LONG_KINDS, type SqlType } from '../types/sql-type.ts'
-import { lengthOf, type Tuple, type Value } from '../types/value.ts'
+import { isList, lengthOf, type Tuple, type Value } from '../types/value.ts'
 import { sizeOfValue } from '../types/value-codec.ts'
 import { isBinaryCoercible } from './coerce.ts'
 import type { CallExpression, EvalFrame, Evaluate, Expression } from './expression.ts'
@@ -132,7 +132,8 @@ function withLongResult(evaluate: Evaluate, type: SqlType): Evaluate {
 const SHARED_BYTES = 256
 
 /** Copies the value, because a substring or subarray keeps its whole parent in memory. */
-function detached(value: Value): Value {
+export function detached(value: Value): Value {
+  if (isList(value)) return value.map(detached)
   if (value instanceof Jsonb) return new Jsonb(detachedText(value.text))
   return typeof value === 'string' ? detachedText(value) : retainValue(value)
 }

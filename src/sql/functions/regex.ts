@@ -156,7 +156,7 @@ export function regexOf(pattern: string, flags: string, spend: Spend): Regex {
   const key = `${flags.length} ${flags}${pattern}`
   const known = cache.get(key)
   if (known !== undefined) return known
-  const regex = new Regex(translateRegex(pattern, flags))
+  const regex = new Regex(translateRegex(detachedText(pattern), flags))
   const size = regex.size + key.length
   if (cache.size >= CACHED_EXPRESSIONS || cachedInstructions + size > CACHED_INSTRUCTIONS) {
     cache.clear()

@@ -11,6 +11,7 @@ import { typeText } from '../types/print.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { DAY, HOUR, joinMicros, MINUTE, SECOND, splitMicros } from '../types/times.ts'
 import type { Integer, Interval, Value } from '../types/value.ts'
+import { detachedText } from './characters.ts'
 import {
   type CompileCall,
   define,
@@ -154,9 +155,11 @@ function byName(of: (name: string, call: CallExpression) => (value: Value) => Va
     let evaluate: (value: Value) => Value = () => null
     return strict((requested: string, value: Value) => {
       if (requested !== name) {
-        evaluate = of(requested, call)
+        // A cached plan keeps the name, which may be a substring of a long value.
+        const own = detachedText(requested)
+        evaluate = of(own, call)
         // Cache the name only after it resolved: a name that failed must fail again (Q2).
-        name = requested
+        name = own
       }
       return evaluate(value)
     })(call, args)

@@ -3,12 +3,14 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { decimalText, rescale, roundDouble } from '../types/decimal.ts'
 import type { Decimal } from '../types/value.ts'
+import { detachedText } from './characters.ts'
 import { type CompileCall, define, type SqlFunction, strict } from './function.ts'
 
 /** Matches quoted text, a supported pattern, an unsupported pattern, or a literal character. */
 const TOKENS = /"((?:[^"\\]|\\.)*)"?|(FM|MI|PL|SG|PR|[09.,DGLS])|(EEEE|RN|TH|[VB])|./gis
 
 const LENGTH_MAX = 1_000
+const CACHED_TEMPLATES = 64
 
 interface Template {
   /** Each token is a pattern in upper case, or literal text prefixed with a double quote. */
@@ -145,23 +147,23 @@ function show({ positions, hasPoint, isNegative }: Digits, { tokens, isFillMode,
   return result
 }
 
-/** Caches the parsed template, which is usually the same for all rows. */
+/** Caches recent templates for all calls together, because a plan can have thousands of calls. */
 export function byTemplate<Kind>(
   round: (value: Kind, fraction: number) => Rounded,
   check?: (template: string) => void,
 ): CompileCall {
-  return (call, args) => {
-    let known: string | null = null
-    let template = readTemplate('')
-    return strict((value: Kind, text: string) => {
-      if (text !== known) {
-        check?.(text)
-        template = readTemplate(text)
-        known = text
-      }
-      return show(digitsOf(round(value, template.fraction), template), template)
-    })(call, args)
-  }
+  const templates = new Map<string, Template>()
+  return strict((value: Kind, text: string) => {
+    let template = templates.get(text)
+    if (template === undefined) {
+      check?.(text)
+      const own = detachedText(text)
+      template = readTemplate(own)
+      if (templates.size >= CACHED_TEMPLATES) templates.clear()
+      templates.set(own, template)
+    }
+    return show(digitsOf(round(value, template.fraction), template), template)
+  })
 }
 
 export const numberTextFunctions: readonly SqlFunction[] = [

@@ -4,6 +4,7 @@
  */
 
 import { limits } from '../../protocol/limits.ts'
+import { detachedText } from '../functions/characters.ts'
 import { INTEGER, type SqlTokens } from './lexer.ts'
 import { literalOf } from './literals.ts'
 import type { Literal } from './query-syntax.ts'
@@ -64,7 +65,7 @@ export class ParseCache {
       this.#old = this.#young
       this.#young = new Map()
     }
-    this.#young.set(key, shapes)
+    this.#young.set(detachedText(key), shapes)
     this.#youngLength += key.length
   }
 }

@@ -4,6 +4,7 @@ import { assert } from '../../lib/assert.ts'
 import { isWellFormed } from '../../lib/well-formed.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { detachedText } from '../functions/characters.ts'
 import { SqlTokens } from './lexer.ts'
 import { ParseCache, type ParsedShape, statementOf } from './parse-cache.ts'
 import type { QuerySyntax } from './query-syntax.ts'
@@ -26,6 +27,8 @@ export function parse(text: string, dialect: Dialect = 'classic'): readonly Pars
   const key = ParseCache.isCacheable(tokens) ? ParseCache.keyOf(tokens) : null
   const known = key === null ? undefined : shapes.find(key)
   if (known !== undefined) return known.map((shape) => statementOf(shape, tokens, false))
+  // The text may be a substring of a long message, which a cached tree and its key must not keep in memory.
+  if (key !== null) tokens.read(detachedText(text), dialect)
   const found = read(dialect)
   const inputs = found.reduce((sum, shape) => sum + countInputs(shape), 0)
   if (key !== null && inputs === tokens.literals && !found.some(holdsText)) shapes.add(key, found)

@@ -14,6 +14,7 @@ import type {
   NodeMetrics,
   NodePosition,
   NodeStatus,
+  Principal,
   Session,
 } from '../../api/execute.ts'
 import { type BackupApi, type RandomKeyRange, ROOT, rulesOf } from '../../api/execute.ts'
@@ -296,8 +297,8 @@ export class FakeExecutor implements Executor {
     this.listings.open(options, done)
   }
 
-  watch(options: WatchRequest, onReady: () => void): WatchCursor | null {
-    return this.watches.open(options, onReady)
+  watch(options: WatchRequest, onReady: () => void, principal?: Principal): WatchCursor | null {
+    return this.watches.open(options, onReady, principal)
   }
 
   measurements(): NodeMetrics {

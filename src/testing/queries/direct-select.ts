@@ -4,7 +4,7 @@ import { ROOT } from '../../api/execute.ts'
 import { assert } from '../../lib/assert.ts'
 import type { Slice } from '../../lib/slice.ts'
 import type { StatementCall } from '../../query/host.ts'
-import { QueryMemoryPool } from '../../query/reads/query-memory.ts'
+import { queryMemoryPool } from '../../query/reads/query-memory.ts'
 import type { QueryExecution } from '../../query/reads/query-task.ts'
 import { SelectRun } from '../../query/reads/select-run.ts'
 import { storedSource } from '../../query/reads/table-sources.ts'
@@ -51,10 +51,10 @@ export function startSelect(
   const statementContext = fixedStatementContext()
   const values = evaluateHoisted(plan.taken, { values: inputs.values, context: statementContext })
   const result = new RowList(plan.columns)
-  const call = { rows: () => result, session: new SessionState(ROOT) }
+  const call = { rows: () => result, session: new SessionState(ROOT), options: { principal: ROOT } }
   const prepared = new CompiledPlan(plan, inputs)
   const frame = { values, context: statementContext }
-  const run = new SelectRun(call as unknown as StatementCall, prepared, frame, new QueryMemoryPool())
+  const run = new SelectRun(call as unknown as StatementCall, prepared, frame, queryMemoryPool())
   return { plan, values, rows: result.rows, work: run.over(sources) }
 }
 

@@ -116,6 +116,7 @@ export class TextConnection implements TextClient, ConnectedClient, BudgetHolder
       () => this.destroy(),
     )
     this.principal = who.principal
+    this.#replies.principal = who.principal
   }
 
   push(chunk: Buffer): void {
@@ -261,7 +262,7 @@ export class TextConnection implements TextClient, ConnectedClient, BudgetHolder
     const isTooLong = bytes > limits.textLineBytes
     const counted = bytes > FREE_BYTES ? bytes : 0
     const added = counted - this.held
-    if (!isTooLong && (added <= 0 || added <= lines.room)) {
+    if (!isTooLong && (added <= 0 || added <= lines.roomFor(this))) {
       lines.hold(this, counted)
       return true
     }

@@ -3,7 +3,9 @@
  * end of an event-loop iteration go out in one write, unless clients treat each socket read as one reply. In that case,
  * one of the threads sharing the connection would get two replies and another none.
  */
+
 import type { Socket } from 'node:net'
+import { ROOT } from '../../../api/execute.ts'
 import type { Clock, Timer } from '../../../lib/clock.ts'
 import type { Flushable, ReplyContext } from '../../connection/flush-list.ts'
 import type { UnsentOutput } from '../../gate/reply-budget.ts'
@@ -36,6 +38,8 @@ export class TextReplies implements UnsentOutput {
   length = 0
   /** Bytes charged to the node's budget. */
   held = 0
+  /** Its connection keeps this current. */
+  principal = ROOT
   #isGivenUp = false
   /** Null when replies need not be sent separately. */
   #clock: Clock | null

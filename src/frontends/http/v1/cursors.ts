@@ -2,7 +2,9 @@
  * Pagination cursors: opaque tokens, valid only in this process, for one page of a pinned snapshot. Each use renews the
  * lease. A cursor expires (410) after 60 s without use, or when there are too many others.
  */
+
 import { randomBytes } from 'node:crypto'
+import { ofLargestAccount } from '../../../api/account-pool.ts'
 import type { Listing, PageOptions } from '../../../api/listing.ts'
 import type { Clock, Timer } from '../../../lib/clock.ts'
 import { limits } from '../../../protocol/limits.ts'
@@ -98,10 +100,9 @@ export class ListingCursors {
   }
 
   #makeRoom(): void {
-    for (const oldest of this.#leases.keys()) {
-      if (this.#leases.size < limits.listingCursors) return
-      this.#drop(oldest)
-    }
+    if (this.#leases.size < limits.listingCursors) return
+    const [oldest] = ofLargestAccount(this.#leases, ([, { listing }]) => listing.user)
+    if (oldest !== undefined) this.#drop(oldest[0])
   }
 
   #expiry(id: string): Timer {

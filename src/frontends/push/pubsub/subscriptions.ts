@@ -2,6 +2,7 @@
  * Subscription registry of this node: channels, patterns and shard channels, indexed by name and by client. A
  * connection has at most limits.subscriptions, and all together use at most limits.subscriptionBytes (R20).
  */
+import { AccountPool, type PoolClaim } from '../../../api/account-pool.ts'
 import { type ByteString, fromByteString, toByteString } from '../../../lib/bytes.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { RedisClient } from '../../connection/client.ts'
@@ -17,6 +18,11 @@ export class ClientSubscriptions {
   readonly channel = new Set<ByteString>()
   readonly pattern = new Set<ByteString>()
   readonly shard = new Set<ByteString>()
+  readonly memory: PoolClaim
+
+  constructor(memory: PoolClaim) {
+    this.memory = memory
+  }
 
   get size(): number {
     return this.channel.size + this.pattern.size + this.shard.size
@@ -41,7 +47,7 @@ export class SubscriptionRegistry {
   readonly pattern: Audiences = new Map()
   readonly shard: Audiences = new Map()
   readonly #clients = new Map<RedisClient, ClientSubscriptions>()
-  #bytes = 0
+  readonly #memory = new AccountPool({ node: limits.subscriptionBytes })
   readonly #totals: Record<SubscriptionKind, number> = { channel: 0, pattern: 0, shard: 0 }
 
   get isEmpty(): boolean {
@@ -70,17 +76,18 @@ export class SubscriptionRegistry {
 
   /** Whether subscribing to `names` would exceed a limit. */
   isTooMuch(client: RedisClient, names: readonly Buffer[]): boolean {
-    let bytes = this.#bytes
+    let bytes = 0
     for (const name of names) bytes += name.length + OVERHEAD_BYTES
-    const own = (this.of(client)?.size ?? 0) + names.length
-    return own > limits.subscriptions || bytes > limits.subscriptionBytes
+    const own = this.of(client)
+    const room = this.#memory.roomFor(own?.memory.principal ?? client.principal)
+    return (own?.size ?? 0) + names.length > limits.subscriptions || bytes > room
   }
 
   /** Returns the count for the confirmation. Subscribing to the same name again changes nothing. */
   add(client: RedisClient, kind: SubscriptionKind, name: Buffer): number {
     let own = this.of(client)
     if (own === null) {
-      own = new ClientSubscriptions()
+      own = new ClientSubscriptions(this.#memory.open(client.principal))
       this.#clients.set(client, own)
       client.review()
     }
@@ -88,7 +95,7 @@ export class SubscriptionRegistry {
     if (!own[kind].has(text)) {
       own[kind].add(text)
       this.#totals[kind]++
-      this.#bytes += text.length + OVERHEAD_BYTES
+      own.memory.add(text.length + OVERHEAD_BYTES)
       const audience = this[kind].get(text)
       if (audience !== undefined) audience.clients.add(client)
       else this[kind].set(text, { name: Buffer.from(name), clients: new Set([client]) })
@@ -128,7 +135,7 @@ export class SubscriptionRegistry {
 
   #forget(client: RedisClient, kind: SubscriptionKind, text: ByteString): void {
     this.#totals[kind]--
-    this.#bytes -= text.length + OVERHEAD_BYTES
+    this.of(client)?.memory.add(-text.length - OVERHEAD_BYTES)
     const clients = this[kind].get(text)?.clients
     clients?.delete(client)
     if (clients?.size === 0) this[kind].delete(text)

@@ -22,6 +22,7 @@ import type { SqlType, TypeKind } from '../../types/sql-type.ts'
 import { DAY, isFiniteTimestamp, SECOND, splitMicros } from '../../types/times.ts'
 import { type Integer, type Interval, shortened, type Value } from '../../types/value.ts'
 import { lowerCase } from '../case-mapping.ts'
+import { detachedText } from '../characters.ts'
 import { type CompileCall, define, type SqlFunction, strict } from '../function.ts'
 import { bin, fields, intervalFields, JULIAN_1970, TIME_FIELDS, truncation } from '../time-fields.ts'
 import { defineZoned } from './zoned.ts'
@@ -91,7 +92,12 @@ function extraction(
     const kind = call.args[1]?.type.kind as TypeKind
     let [known, unit] = ['year', 'year']
     return strict((name: string, value: Value, zone?: string) => {
-      if (name !== known) [unit, known] = [unitOf(name, kind, OTHER_FIELDS), name]
+      if (name !== known) {
+        // A cached plan keeps the name, which may be a substring of a long value.
+        const own = detachedText(name)
+        unit = unitOf(own, kind, OTHER_FIELDS)
+        known = own
+      }
       return compute(unit, value, kind, zone === undefined ? UTC : sessionZone(zone))
     })(call, args)
   }

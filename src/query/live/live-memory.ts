@@ -1,0 +1,76 @@
+/** LiveMemory (R20): bounds the number of a node's live queries, their texts, and their plans and constants. */
+
+import { AccountPool, type PoolClaim } from '../../api/account-pool.ts'
+import type { Principal } from '../../api/execute.ts'
+import type { LiveSubscription } from '../../api/live.ts'
+import { must } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
+import { bytesOfConstants } from '../reads/kept-values.ts'
+import { scaledLimit } from '../reads/query-memory.ts'
+import type { LivePlan, LiveTemplate } from './live-plan.ts'
+
+interface LiveClaims {
+  readonly count: PoolClaim
+  readonly text: PoolClaim
+  readonly constants: PoolClaim
+  template: LiveTemplate | null
+}
+
+export class LiveMemory {
+  readonly #count = new AccountPool({ node: limits.liveQueries })
+  readonly #texts = new AccountPool({ node: limits.liveTextsBytes })
+  readonly #plans: AccountPool
+  readonly #claims = new Map<LiveSubscription, LiveClaims>()
+  /** A shared template is counted once, for the account that used it first. */
+  readonly #templates = new Map<LiveTemplate, { readonly claim: PoolClaim; uses: number }>()
+
+  constructor(clientBytes: number) {
+    const node = limits.livePlansBytes
+    this.#plans = new AccountPool({ node, users: scaledLimit(node, clientBytes) })
+  }
+
+  get bytes(): number {
+    return this.#texts.used + this.#plans.used
+  }
+
+  /** Returns false if there is no room. The subscription must be released in either case. */
+  admit(subscription: LiveSubscription, principal: Principal, textBytes: number): boolean {
+    const count = this.#count.open(principal)
+    const text = this.#texts.open(principal)
+    this.#claims.set(subscription, { count, text, constants: this.#plans.open(principal), template: null })
+    return text.tryAdd(textBytes) && count.tryAdd(1)
+  }
+
+  /** Counts `plan` in place of the subscription's last one. Returns false if there is no room. */
+  holdPlan(subscription: LiveSubscription, { form, frame, identity }: LivePlan): boolean {
+    const claims = must(this.#claims.get(subscription), 'claims of a live query')
+    const { constants } = claims
+    this.#releasePlan(claims)
+    const shared = this.#templates.get(form) ?? { claim: this.#plans.open(constants.principal), uses: 0 }
+    if (shared.uses === 0 && !shared.claim.tryAdd(form.bytes)) return false
+    shared.uses++
+    this.#templates.set(form, shared)
+    claims.template = form
+    return constants.tryAdd(identity.length + bytesOfConstants(form.taken, frame.values))
+  }
+
+  release(subscription: LiveSubscription): void {
+    const claims = this.#claims.get(subscription)
+    if (claims === undefined) return
+    this.#claims.delete(subscription)
+    claims.count.release()
+    claims.text.release()
+    this.#releasePlan(claims)
+  }
+
+  #releasePlan(claims: LiveClaims): void {
+    const { template, constants } = claims
+    if (template === null) return
+    claims.template = null
+    constants.release()
+    const shared = must(this.#templates.get(template), 'claim of a template')
+    if (--shared.uses > 0) return
+    shared.claim.release()
+    this.#templates.delete(template)
+  }
+}
