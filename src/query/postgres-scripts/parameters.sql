@@ -99,3 +99,7 @@ PREPARE p22 AS UPDATE t SET s = ($1 < '10')::text WHERE id = 9 RETURNING s, $1::
 EXECUTE p22 ('9');
 --> s text | int4 integer
 --> true | 9
+PREPARE p23 AS SELECT ($1 < '10', 9) = (SELECT true, $1::int);
+EXECUTE p23 ('9');
+--> ?column? boolean
+--> t

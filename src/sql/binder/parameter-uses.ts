@@ -88,12 +88,14 @@ function childrenOf(given: AnyNode, late: unknown[]): readonly unknown[] {
     late.push(node.expression)
     return []
   }
-  const isSubquery = (field: string): boolean => (node[field] as AnyNode | undefined)?.kind === 'query'
-  const first =
-    node.kind === 'in' || node.kind === 'quantified'
-      ? ['items', 'right'].filter(isSubquery)
-      : 'partition' in node
-        ? ['order', 'partition']
-        : (FIRST_FIELDS[node.kind ?? ''] ?? [])
-  return [...new Set([...first, ...Object.keys(node)])].map((field) => node[field])
+  return [...new Set([...firstFields(node), ...Object.keys(node)])].map((field) => node[field])
+}
+
+function firstFields(node: AnyNode): readonly string[] {
+  const kindOf = (field: string): string | undefined => (node[field] as AnyNode | undefined)?.kind
+  // A subquery comes before what is compared with its rows.
+  if (node.kind === 'in' || node.kind === 'quantified')
+    return ['items', 'right'].filter((field) => kindOf(field) === 'query')
+  if (node.kind === 'binary' && kindOf('left') === 'row' && kindOf('right') === 'subquery') return ['right']
+  return 'partition' in node ? ['order', 'partition'] : (FIRST_FIELDS[node.kind ?? ''] ?? [])
 }

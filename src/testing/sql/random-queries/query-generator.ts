@@ -15,7 +15,7 @@ import {
   type SubqueryGenerator,
 } from './expression-generator.ts'
 import { list, optional, reducible, type SqlFragment, sql } from './fragment.ts'
-import { type FamilyColumn, namesOf, type RandomTable, type TypeFamily } from './random-tables.ts'
+import { type FamilyColumn, LITERALS, namesOf, type RandomTable, type TypeFamily } from './random-tables.ts'
 
 export interface GeneratedQuery {
   readonly text: SqlFragment
@@ -314,7 +314,8 @@ class QueryGenerator implements SubqueryGenerator {
 
   /** A select list item with set-returning functions. */
   #set(scope: GeneratorScope, family: TypeFamily): SqlFragment {
-    const column = this.#expressions.column(scope, family)
+    // PostgreSQL folds an operator with a constant NULL away, together with the function in its other operand.
+    const column = `coalesce(${this.#expressions.column(scope, family)}, ${LITERALS[family][1]})`
     const series = this.#series(scope)
     const forms: Record<TypeFamily, readonly SqlFragment[]> = {
       integer: [series, series, sql`generate_series(1, ${series} % 3)`, "unnest('{2,NULL,1}'::int[])"],
