@@ -326,9 +326,9 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     if (!mayWrite || !pending.has(ClientMessage.terminate)) this.destroy()
   }
 
-  /** The protocol allows a ParameterStatus at any time, but not every driver expects one while it sends COPY data. */
+  /** The protocol allows a ParameterStatus at any time, but not every driver expects one during COPY. */
   #sendProbe(): void {
-    if (this.#output.isFull || (this.#protocol?.copy.isReceiving === true && this.#socket.readable)) return
+    if (this.#output.isFull || (this.#protocol?.copy.progress !== undefined && this.#socket.readable)) return
     this.out.message(ServerMessage.parameterStatus, 'server_encoding', 'UTF8')
     this.#output.send()
   }

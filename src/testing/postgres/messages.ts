@@ -77,13 +77,17 @@ export function cancelRequest(key: Buffer): Buffer {
 
 export const SSL_REQUEST = wireMessage('', int32(80_877_103))
 
-/** The type of each message, with its essentials in parentheses: `T(id:23) D(1) C(SELECT 1) Z`. */
+/**
+ * The type of each message, with its essentials in parentheses: `T(id:23) D(1) C(SELECT 1) Z`. The probes for a
+ * disconnect are left out, because they depend on how long a statement takes.
+ */
 export function transcript(messages: readonly WireMessage[]): string {
   return messages
     .map(({ type, body }) => {
       const parts = essentialsOf(type, body)
       return parts.length === 0 ? type : `${type}(${parts.join(',')})`
     })
+    .filter((text) => text !== 'S(server_encoding,UTF8)')
     .join(' ')
 }
 
