@@ -221,6 +221,8 @@ export class ForeignKeys {
     if (found.size === 0) return
     if (found.size > limits.sqlChangedRows)
       throw new SqlFailure('CASCADE_TOO_LARGE', [link.key.name, `${limits.sqlChangedRows}`])
+    if (this.#context.snapshot?.suits(link.table) === false)
+      throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
     const rows = this.#open(link.table)
     rows.needSome([...found.keys()])
     const row = new StoredRow(rows.meter)

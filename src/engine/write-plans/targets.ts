@@ -77,7 +77,7 @@ export class WritePlanTables {
     if (known?.shape.table.version === version) return known
     const { tables, snapshot } = this.#context
     const table = tables.catalogue.tableById(id)
-    if (table === null || (table.version !== version && !snapshot?.suits(version, table)))
+    if (table === null || (table.version !== version && !snapshot?.suits(table, version)))
       throw new CommandAborted(PLAN_AGAIN)
     if (known?.shape.table === table) return known
     if (isOwned(table)) checkOwner(this.#context, this.#owner)

@@ -34,8 +34,8 @@ export interface WriteContext
 export interface SnapshotCheck {
   readonly lastSeq: number
   readonly isSerializable: boolean
-  /** Whether a plan for the snapshot's `version` of a table also suits its newest definition. */
-  suits(version: number, newest: TableDefinition): boolean
+  /** Whether the transaction may write with this definition, although it plans and reads with that of its snapshot. */
+  suits(newest: TableDefinition, plannedVersion?: number): boolean
   /** Is told each row that the statement relies on, and throws SqlFailure if the snapshot has another version. */
   observe(storageKey: ByteString, row: Buffer | null): void
 }

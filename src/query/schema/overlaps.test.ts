@@ -1,9 +1,9 @@
 /** Tests of transactions and DDL that overlap the job of a schema change, which runs only when a test lets it. */
 
 import assert from 'node:assert/strict'
-import { describe, test } from 'node:test'
+import { afterEach, describe, test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { commandRow } from '../../engine/commands/command-table.ts'
+import { commandRow, internalCommands } from '../../engine/commands/command-table.ts'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
@@ -15,9 +15,17 @@ import { SqlNode } from '../../testing/queries/sql-node.ts'
 /** Sends the statements one by one. Returns the rows of the last, or the SQLSTATE of the first error. */
 type Client = (...statements: string[]) => Promise<string>
 
+const sessions: LocalSession[] = []
+
+// A node renews the lease of open locks on a timer, which would keep the process alive.
+afterEach(async () => {
+  for (const session of sessions.splice(0)) (await session.connection()).close()
+})
+
 class PausedNode extends SqlNode {
   connect(): Client {
     const session = new LocalSession(this)
+    sessions.push(session)
     const send: Client = async (text = '', ...rest) => {
       const answer = await session.query(text)
       if ('error' in answer) return `${answer.error.C}`
@@ -109,6 +117,16 @@ for (const engineLevel of [16, ENGINE_LEVEL]) {
       assert.equal(await run(...writes, 'COMMIT', "SELECT id FROM t WHERE v = '2'"), '2')
     })
 
+    test('a cascade does not write rows that the snapshot of its transaction cannot read', async () => {
+      const { node, run } = await setUp(
+        'CREATE TABLE c (a int, p int REFERENCES p ON DELETE SET NULL, b int)',
+        'INSERT INTO c VALUES (7, 1, 8)',
+      )
+      await run('BEGIN ISOLATION LEVEL REPEATABLE READ', 'SELECT 1')
+      await node.connect()('ALTER TABLE c DROP a')
+      assert.equal(await run('DELETE FROM p', 'TABLE c'), '40001')
+    })
+
     test('a rewrite waits for the validation of a key that references its table', async () => {
       const { node, run } = await setUp()
       const finish = await node.begin('ALTER TABLE t ADD FOREIGN KEY (id) REFERENCES p')
@@ -179,6 +197,30 @@ for (const engineLevel of [16, ENGINE_LEVEL]) {
         'SET statement_timeout = 5000',
       )
       assert.equal(await run('BEGIN', 'LOCK TABLE c', 'ALTER TABLE c ADD n int'), '55P03')
+    })
+
+    test('a write draws again if its sequence is set back before it has its locks', async () => {
+      for (const reset of ['ALTER SEQUENCE s_id_seq RESTART', "SELECT setval('s_id_seq', 1, false)"]) {
+        const { node, run } = await setUp('CREATE TABLE s (id serial)', 'BEGIN')
+        const { executor } = node
+        const execute = executor.execute.bind(executor)
+        executor.execute = (command, options, done) => {
+          if (command.spec !== internalCommands.takeLocks) return execute(command, options, done)
+          executor.execute = execute
+          void node
+            .connect()(reset)
+            .then(() => execute(command, options, done))
+        }
+        const insert = 'INSERT INTO s DEFAULT VALUES'
+        assert.equal(await run(insert, insert, 'COMMIT', 'TABLE s'), '1;2', reset)
+      }
+    })
+
+    test('a wait for a sequence can time out, and then draws nothing', async () => {
+      const { node, run } = await setUp('CREATE SEQUENCE s', 'BEGIN', 'ALTER SEQUENCE s RESTART')
+      assert.equal(await node.connect()('SET lock_timeout = 1', "SELECT nextval('s')"), '55P03')
+      assert.equal(await run('ROLLBACK', "SELECT nextval('s')"), '1')
+      assert.equal(await run('SELECT count(*) FROM pg_locks'), '0')
     })
 
     test('every way of drawing waits for a restart', async () => {

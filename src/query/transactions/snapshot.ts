@@ -85,13 +85,14 @@ export class TransactionSnapshot implements PausedQuery {
   }
 
   /** The check of a local run. It skips private tables, which no other transaction can have changed (P23). */
-  checkFor(writeSet: WriteSet): SnapshotCheck {
+  checkFor(writeSet: WriteSet, visible: Catalogue): SnapshotCheck {
     return {
       lastSeq: this.lastSeq,
       isSerializable: this.isSerializable,
-      suits: (version, newest) => {
-        const planned = this.catalogue.tableById(newest.id)
-        return planned?.version === version && isWrittenAlike(planned, newest)
+      suits: (newest, version) => {
+        const planned = visible.tableById(newest.id)
+        if (planned === null || (version !== undefined && version !== planned.version)) return false
+        return planned.version === newest.version || isWrittenAlike(planned, newest)
       },
       observe: (storageKey, row) => {
         if (!writeSet.isPrivate(tableAt(storageKey))) this.observe(storageKey, row)

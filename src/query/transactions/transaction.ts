@@ -195,7 +195,7 @@ export class Transaction {
         writeSet: this.#state.writeSet,
         catalogue: this.schema.newest,
         hasChangedSchema: !this.#state.draft.isEmpty,
-        snapshot: this.#snapshot?.checkFor(this.#state.writeSet) ?? null,
+        snapshot: this.#snapshot?.checkFor(this.#state.writeSet, this.tables.catalogue) ?? null,
         isDeferred: (key) => isDeferredIn(this.#state.constraints, key),
         takeNumber: () => ++this.#lastNumber,
       }),
