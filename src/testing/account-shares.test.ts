@@ -26,8 +26,8 @@ function lower(t: TestContext, lowered: Partial<Record<keyof typeof limits, numb
   t.after(() => Object.assign(limits, before))
 }
 
-async function setUp(t: TestContext) {
-  const fixture = await postgresFixtureFor(t)
+async function setUp(t: TestContext, clientBytes: number = limits.clientBytes) {
+  const fixture = await postgresFixtureFor(t, { clientBytes })
   await fixture.sql(`CREATE USER ann WITH PASSWORD '${PASSWORD}'`)
   const ann = async (): Promise<WireClient> => {
     const client = fixture.raw()
@@ -92,10 +92,12 @@ test('R20: prepared statements and portals have shares', async (t) => {
 })
 
 test('R20: sleeping statements that fill the in-flight limit pause only their own account', async (t) => {
-  const { ann, root, sql, http, frontends } = await setUp(t)
+  const { ann, root, sql, http, frontends } = await setUp(t, 16 * MB)
   const { inFlight } = frontends.frontend.gate
   const waiting = await ann()
-  const claim = inFlight.addStatement(new TestAccount('ann', 'user').principal, 2 * inFlight.bytesMax)
+  const sleeper = await ann()
+  sleeper.socket.write(query(`DO $$ BEGIN PERFORM pg_sleep(600); END $$ --${' '.repeat(inFlight.bytesMax)}`))
+  await eventually(() => inFlight.bytes >= inFlight.bytesMax)
   const headers = { authorization: `Basic ${btoa(`ann:${PASSWORD}`)}` }
   let answers = 0
   const own = [
@@ -105,7 +107,7 @@ test('R20: sleeping statements that fill the in-flight limit pause only their ow
   assert.equal(await ask(await root(), 'SELECT 1'), '1')
   await sql('SELECT 1')
   assert.equal(answers, 0)
-  inFlight.removeStatement(claim)
+  sleeper.socket.resetAndDestroy()
   await Promise.all(own)
 })
 

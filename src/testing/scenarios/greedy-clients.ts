@@ -2,8 +2,10 @@
  * Greedy clients scenario: one account keeps as much as it can on a node with `--memory 512mb`. The node must stay
  * within that memory, and root must still be served. Each load gets a new node, so that the peak is its own.
  */
+
 import assert from 'node:assert/strict'
 import { connect, type Socket } from 'node:net'
+import { MULTIPLEX_PATH } from '../../protocol/multiplex.ts'
 import { freePorts } from '../free-ports.ts'
 import { query } from '../postgres/messages.ts'
 import { logInAsRoot, rawClient } from '../postgres/port-fixture.ts'
@@ -101,6 +103,20 @@ function post(path: string, body: object): string {
   return `POST ${path} HTTP/1.1\r\n${headers}\r\n\r\n${json}`
 }
 
+/** The upgrade to a multiplexed connection, and one short message whose mask is zero. */
+function multiplexed(call: string): Buffer {
+  const headers = [
+    `GET ${MULTIPLEX_PATH} HTTP/1.1`,
+    'Host: localhost',
+    'Connection: Upgrade',
+    'Upgrade: websocket',
+    'Sec-WebSocket-Version: 13',
+    `Sec-WebSocket-Key: ${Buffer.alloc(16).toString('base64')}`,
+  ]
+  const frame = `\x81${String.fromCharCode(0x81 + call.length)}\0\0\0\0\n${call}`
+  return Buffer.from(`${headers.join('\r\n')}\r\n\r\n${frame}`, 'latin1')
+}
+
 const LONG_ROWS = `SELECT repeat('x', ${REPLY_BYTES} + g) FROM generate_series(1, 3) g`
 
 export const GREEDY_LOADS = {
@@ -122,6 +138,8 @@ export const GREEDY_LOADS = {
       for (let at = 0; at < 84; at++) await client.query(`PREPARE p${at} AS SELECT '€${'x'.repeat(100_000)}'`)
   },
   'unread PostgreSQL rows': (clients) => clients.neverReadRows(LONG_ROWS),
+  'unread PostgreSQL rows outside Latin-1': (clients) =>
+    clients.neverReadRows(`SELECT repeat('я', ${REPLY_BYTES / 2} + g) FROM generate_series(1, 3) g`),
   'unread PostgreSQL constants': (clients) =>
     clients.neverReadRows(`SELECT upper(repeat('x', ${REPLY_BYTES}))`),
   'unread PostgreSQL point reads': (clients) => clients.neverReadRows('SELECT v FROM t WHERE id = 1'),
@@ -133,6 +151,8 @@ export const GREEDY_LOADS = {
     clients.neverRead('httpPort', 'GET /v1/kv/large HTTP/1.1\r\nHost: localhost\r\n\r\n'),
   'unread HTTP commands': (clients) => clients.neverRead('httpPort', post('/v1/command', ['GET', 'large'])),
   'unread HTTP rows': (clients) => clients.neverRead('httpPort', post('/v1/api/sql', { sql: LONG_ROWS })),
+  'unread multiplexed calls': (clients) =>
+    clients.neverRead('httpPort', multiplexed('1 POST /v1/command - ["GET","large"]')),
 } satisfies Record<string, (clients: Clients) => Promise<void> | void>
 
 type LoadName = keyof typeof GREEDY_LOADS

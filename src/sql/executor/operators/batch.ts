@@ -60,7 +60,7 @@ export class BatchBuilder {
   /** Sets a new value in the current row. A row that has not ended may be set again. */
   set(position: number, value: Value): void {
     ;(this.#columns[position] as Value[])[this.count] = value
-    if (typeof value !== 'number') this.#bytes += extentOf(value)
+    if (typeof value !== 'number') this.#bytes += bytesOf(value)
   }
 
   /** Copies row `index` of `from` into the columns from `start` on. An index of -1 stands for a row of NULLs. */
@@ -83,6 +83,14 @@ export class BatchBuilder {
     this.#columns = emptyColumns(batch.columns.length)
     return batch
   }
+}
+
+const OUTSIDE_LATIN_1 = /[\u0100-\uffff]/
+
+/** Text outside Latin-1 takes two bytes for each character, which matters once a value fills a batch by itself. */
+function bytesOf(value: Value): number {
+  const extent = extentOf(value)
+  return extent >= MAX_BYTES && typeof value === 'string' && OUTSIDE_LATIN_1.test(value) ? 2 * extent : extent
 }
 
 export function emptyColumns(width: number): Value[][] {
