@@ -1,6 +1,7 @@
 /**
  * The busy period (P18): the log time until which a slow node may be occupied by expensive commands. No node can renew
- * its lease meanwhile, so leases count from its end. It is replicated state, computed from the cost meter.
+ * its lease meanwhile, so leases count from its end. Every node computes it from the cost meter. No result at apply
+ * may depend on it, so that a charge which differs between replicas cannot make their locks or data differ.
  *
  * Invariant: later commands never make a lease end earlier. A node that lags or is cut off therefore never counts on
  * more time than the cluster grants.

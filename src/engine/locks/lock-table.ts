@@ -168,10 +168,11 @@ export class LockTable implements LocksView {
     }
   }
 
-  /** P18: a node is taken for dead when none of its commands has been applied for a while. */
+  /** P18: the leader has taken the node for dead, but it may have renewed its lease since. */
   endIfExpired(session: number, stampMs: number): void {
     const lease = this.lease(session)
-    if (lease !== null && this.hasExpired(lease, stampMs)) this.end(this.holders(session))
+    if (lease !== null && stampMs - lease.renewedMs >= limits.sqlHolderLeaseMs)
+      this.end(this.holders(session))
   }
 
   /** Charges for a call of conflicts(). */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { endHoldersCommand, RENEW_LEASE } from '../../engine/locks/command-builders.ts'
+import { ANNOUNCE_READ, endHoldersCommand, RENEW_LEASE } from '../../engine/locks/command-builders.ts'
 import { readConflicts } from '../../engine/locks/lock-codec.ts'
 import { rowLock } from '../../engine/locks/lock-request.ts'
 import { encodeBackfill } from '../../engine/write-plans/backfill.ts'
@@ -10,6 +10,7 @@ import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { end, LockingEngine, lock, OTHER_SESSION } from '../../testing/engine/locking-engine.ts'
+import { runLeaderJobs } from '../../testing/leader-jobs.ts'
 import { holderExpiry } from './holder-expiry.ts'
 import { IndexBackfill } from './index-backfill.ts'
 
@@ -55,4 +56,23 @@ test('P18: the leader ends the holders of a silent node, and apply checks the le
     engine.locks.holders().map(({ session, waiting }) => [session, waiting]),
     [[1, null]],
   )
+})
+
+test('P18: the leader counts expensive commands that it has yet to apply, and apply ignores them', () => {
+  const cluster = new LockingEngine()
+  const { engine, sql } = cluster
+  cluster.other(lock(1, [rowLock('a', 'update')]))
+  sql.nowMs += limits.sqlHolderLeaseMs
+  const unapplied = [ANNOUNCE_READ]
+  const runner = runLeaderJobs([holderExpiry(engine)], sql.store, {
+    leaderTimeMs: () => sql.nowMs,
+    submit: (command, done) => {
+      for (const earlier of unapplied.splice(0)) cluster.send(earlier)
+      done({ reply: cluster.send(command), error: null })
+    },
+  })
+  for (const nowMs of [1_000, 2_000]) runner.tick(nowMs)
+  assert.deepEqual([unapplied.length, engine.locks.holders().length], [0, 1])
+  cluster.send(endHoldersCommand(OTHER_SESSION))
+  assert.equal(engine.locks.holders().length, 0)
 })
