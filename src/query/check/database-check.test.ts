@@ -6,6 +6,7 @@ import { indexAt, kindAt, kinds, tableRange } from '../../sql/rows/storage-keys.
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
+import { SqlReads } from '../reads/reads.ts'
 import { nextVersion, replaced } from '../schema/runner.ts'
 
 class Database extends LocalSession {
@@ -223,4 +224,49 @@ test('Q15: expired rows need no entries in a later index', async () => {
   await db.node.rows('INSERT INTO s VALUES (3, 1, 1); CREATE UNIQUE INDEX late ON s (b)')
   assert.equal(db.records('s', kinds.row).length, 3)
   assert.deepEqual(await db.problems(), [])
+})
+
+test('index entries are looked up only near damage, because each may take a disk read', async (t) => {
+  const db = await new Database().run(
+    'CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE)',
+    'INSERT INTO t SELECT g, g FROM generate_series(1, 500) g',
+  )
+  const { store } = db
+  const pin = store.pin.bind(store)
+  let lookups = 0
+  t.mock.method(store, 'pin', () => {
+    const state = pin()
+    const get = state.get.bind(state)
+    state.get = (keys, ...rest) => {
+      lookups += keys.length
+      return get(keys, ...rest)
+    }
+    return state
+  })
+  assert.deepEqual([await db.problems(), lookups], [[], 0])
+  for (const { key } of db.records('t', kinds.index).slice(-1)) store.put(key, null)
+  assert.match((await db.problems()).join(), /: 1, such as \(id\)=\(500\)$/)
+  assert.ok(lookups > 0 && lookups < 10, `${lookups}`)
+})
+
+test('system.check_progress has a row while a check runs', async (t) => {
+  const db = await new Database().run(
+    'CREATE TABLE a (id int PRIMARY KEY)',
+    'CREATE TABLE b (id int PRIMARY KEY)',
+    'INSERT INTO a VALUES (1), (2)',
+    'INSERT INTO b VALUES (1)',
+  )
+  const progress = async () => (await db.node.rows('SELECT * FROM system.check_progress')).join(';')
+  const { pinned } = SqlReads.prototype
+  const shown: string[] = []
+  t.mock.method(
+    SqlReads.prototype,
+    'pinned',
+    async function (this: SqlReads, ...args: Parameters<typeof pinned>) {
+      shown.push(await progress())
+      pinned.apply(this, args)
+    },
+  )
+  await db.problems()
+  assert.deepEqual([...shown, await progress()], ['default.a,0,3,0', 'default.b,2,3,0', ''])
 })

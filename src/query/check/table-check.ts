@@ -1,7 +1,8 @@
 /**
- * TableCheck: verifies one table in one snapshot. It scans the table's records in batches, and looks up the index
- * entries and parents that each row must have. Entries that belong to no row are found by counting, so its memory does
- * not depend on the size of the table. Only what has been validated is checked, and nothing of a pending change (Q18).
+ * TableCheck: verifies one table in one snapshot. It scans the table's records in batches, tests each row's
+ * constraints, and compares indexes by checksums. If those differ, a second scan looks up the suspect entries of each
+ * row, and counts those that belong to no row. Its memory does not depend on the size of the table. Only what has been
+ * validated is checked, and nothing of a pending change (Q18).
  */
 
 import { accountKey, accountOf, decodeAccount, ownerOf } from '../../engine/accounts/account.ts'
@@ -38,6 +39,7 @@ import type { ReadableState } from '../reads/keyspace-guard.ts'
 import type { QueryExecution } from '../reads/query-task.ts'
 import { RangeScan } from '../reads/range-scan.ts'
 import type { GatewayContext } from '../writes/gateway-context.ts'
+import { EntryChecksums } from './entry-checksums.ts'
 import * as problems from './problems.ts'
 
 /** A batch ends at this many lookups and violations. Their keys have a few KiB at most. */
@@ -72,7 +74,7 @@ export interface CheckedSnapshot {
 }
 
 export class TableCheck implements QueryExecution {
-  /** The rows that have been scanned. */
+  /** The rows that the current scan has passed. */
   rows = 0
   /** It is complete once step() has returned 'done'. */
   readonly problems: problems.DatabaseProblem[] = []
@@ -84,7 +86,8 @@ export class TableCheck implements QueryExecution {
   readonly #storedCount: number
   readonly #expiredSeq: number
   readonly #row: StoredRow
-  /** By index id: the entries that were scanned, minus those that a row has claimed. */
+  readonly #checksums = new EntryChecksums()
+  /** For the id of each checked index: the suspect entries that were scanned, minus those that a row has claimed. */
   readonly #unclaimed = new Map<number, number>()
   /** By the text of the problem. */
   readonly #tallies = new Map<string, Tally>()
@@ -92,6 +95,7 @@ export class TableCheck implements QueryExecution {
   #lookups: Lookup[] = []
   #violations: Violation[] = []
   #slice: Slice | null = null
+  #isSecondScan = false
 
   constructor(
     definition: TableDefinition,
@@ -111,6 +115,7 @@ export class TableCheck implements QueryExecution {
     this.#storedCount = tables.rowsOf(table.id)
     this.#expiredSeq = tables.expiredSeq(table, stampMs)
     this.#row = new StoredRow(context.meter)
+    for (const { id } of table.indexes) this.#unclaimed.set(id, 0)
     for (const key of keysOf(table)) {
       const parent = tables.catalogue.tableByOid(key.parent)
       if (parent === null || !hasReferencedKey(parent, key))
@@ -127,12 +132,9 @@ export class TableCheck implements QueryExecution {
 
   *#run(): Pauses {
     const { table } = this.#shape
-    let from: ByteString | null = tableRange(table.id).from
-    while (from !== null) {
-      from = yield* this.#scanBatch(from)
-      yield* this.#lookUp()
-      for (const violation of this.#violations.splice(0)) yield* this.#tally(violation)
-    }
+    yield* this.#scan()
+    this.#isSecondScan = !this.#checksums.areEqual
+    if (this.#isSecondScan) yield* this.#scan()
     for (const { problem, rows, examples } of this.#tallies.values())
       this.problems.push({
         ...problem,
@@ -145,12 +147,22 @@ export class TableCheck implements QueryExecution {
     if (this.rows !== this.#storedCount) this.problems.push(problems.wrongCount(this.rows, this.#storedCount))
   }
 
+  *#scan(): Pauses {
+    this.rows = 0
+    let from: ByteString | null = tableRange(this.#shape.table.id).from
+    while (from !== null) {
+      from = yield* this.#scanBatch(from)
+      yield* this.#lookUp()
+      for (const violation of this.#violations.splice(0)) yield* this.#tally(violation)
+    }
+  }
+
   /** Returns the key at which the next batch starts, or null after the last one. */
   *#scanBatch(from: ByteString): Pauses<ByteString | null> {
     let next: ByteString | null = null
     const visit = (record: BorrowedRow): boolean => {
       const index = indexAt(record.key)
-      if (index !== null) this.#countEntries(index, 1)
+      if (index !== null) this.#checkEntry(index, record)
       else if (kindAt(record.key) === kinds.row) this.#checkRow(record)
       if (this.#lookups.length + this.#violations.length >= BATCH_ITEMS) next = `${record.key}\0`
       return next === null
@@ -158,6 +170,12 @@ export class TableCheck implements QueryExecution {
     const range = { from, to: tableRange(this.#shape.table.id).to, reverse: false }
     yield* this.#finish(new RangeScan(this.#state, [range], visit, this.#ready))
     return next
+  }
+
+  #checkEntry(index: number, { key, bytes, start, end }: BorrowedRow): void {
+    if (!this.#unclaimed.has(index)) return
+    if (!this.#isSecondScan) this.#checksums.add('stored', key, bytes.toString('latin1', start, end))
+    else if (this.#checksums.mayDiffer(key)) this.#countEntries(index, 1)
   }
 
   #checkRow(record: BorrowedRow): void {
@@ -168,19 +186,23 @@ export class TableCheck implements QueryExecution {
     // Q15: an expired row may still have index entries, but a later schema change has ignored it.
     const isExpired = seqOf(record.bytes, record.start) <= this.#expiredSeq
     const report = (problem: problems.DatabaseProblem): void => {
-      if (!isExpired) this.#violations.push({ row, problem })
+      if (!isExpired && !this.#isSecondScan) this.#violations.push({ row, problem })
     }
     this.rows++
+    for (const index of indexes) {
+      const entry = this.#entryOf(keyspace, index, values, keySuffix(row))
+      if (entry === null) continue
+      if (entry === undefined) report(problems.missingEntries(table, index.definition))
+      else if (!this.#isSecondScan) this.#checksums.add('required', entry.key, entry.value)
+      else if (this.#checksums.mayDiffer(entry.key))
+        this.#lookups.push({ row, key: entry.key, entry, isExpired })
+    }
+    if (this.#isSecondScan) return
     for (const { id, name } of required)
       if (this.#attempt(() => values.at(id)) === null) report(problems.nulls(name))
     for (const check of checks)
       if (!this.#attempt(() => passesCheck(values, check, this.#context)))
         report(problems.failedCheck(check.name))
-    for (const index of indexes) {
-      const entry = this.#entryOf(keyspace, index, values, keySuffix(row))
-      if (entry === undefined) report(problems.missingEntries(table, index.definition))
-      else if (entry !== null) this.#lookups.push({ row, key: entry.key, entry, isExpired })
-    }
     for (const link of this.#links) {
       const key = this.#attempt(() => link.parentKeyOf(values, this.#ownerOf(row)))
       if (key === undefined) report(problems.orphans(link.key.name, link.parent))

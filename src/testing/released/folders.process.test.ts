@@ -11,9 +11,11 @@ import {
   FUNCTIONS_LEVEL,
   LEASES_LEVEL,
   SLOTS_LEVEL,
+  SQL_LEVEL,
 } from '../../engine/level.ts'
 import { TOPICS_LEVEL, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { httpRequest } from '../clients/http-client.ts'
+import { rowsOf } from '../clients/sql-request.ts'
 import { withCluster } from '../processes/cluster.ts'
 import { type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
@@ -41,6 +43,7 @@ for (let level = FIRST_LEVEL; level <= LAST_STORED_LEVEL; level++) {
       assert.deepEqual(found.tables, tables, `written by ${writtenBy}`)
       assert.deepEqual(found.orders, orders, `written by ${writtenBy}`)
       assert.deepEqual(found.leases, leases, `written by ${writtenBy}`)
+      if (level >= SQL_LEVEL) assert.deepEqual(await rowsOf(node, 'CHECK DATABASE'), [])
       if (level >= ACCOUNTS_LEVEL) await verifyReturningUser(node)
     }
     await withDirectory(level, HOUR_MS, async (node) => {
