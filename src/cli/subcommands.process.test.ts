@@ -203,6 +203,11 @@ test("in the node's own container its HTTP port is the one that it listens at, n
   assert.deepEqual(found.filter((servers) => servers[0]?.url.port === '1234').length, 1)
 })
 
+test('check passes a sound database', async () => {
+  const { status, stdout } = await run(['check', '--json'])
+  assert.deepEqual([status, JSON.parse(stdout)], [0, { ok: true, problems: [] }])
+})
+
 test('doctor passes a cluster that is well, and changes nothing', async () => {
   const revision = async (): Promise<number> => JSON.parse(await ask('KVORUM', 'STATUS')).revision
   const before = await revision()

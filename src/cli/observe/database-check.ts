@@ -17,10 +17,13 @@ export async function runDatabaseCheck({ timeout = 0, ...target }: TargetOptions
     new SqlSession(servers, { answerMs: timeout, connectMs: 0, silenceMs: 0 }, () => {})
   const session = open()
   const stopProgress = process.stderr.isTTY ? showProgress(open()) : () => {}
-  const { status, answer } = await session.ask('CHECK DATABASE').finally(() => {
-    stopProgress()
-    session.close()
-  })
+  const { status, answer } = await session
+    .ask('CHECK DATABASE')
+    .catch(throwUnfinished)
+    .finally(() => {
+      stopProgress()
+      session.close()
+    })
   if (answer.error) throw new CliError(exitStatusOf(status, 'none'), answer.error.message)
   const rows = answer.results[0]?.rows ?? []
   const problems = rows.map(([kind, object, problem, remedy]) => ({ kind, object, problem, remedy }))
@@ -32,6 +35,15 @@ export async function runDatabaseCheck({ timeout = 0, ...target }: TargetOptions
   printResult({ ok, problems }, ...(ok ? [`No problems found on ${session.host}`] : lines.map(visibleText)))
   if (!ok)
     throw new CliError(exitCodes.failed, `Found ${counted(problems.length, 'problem')} on ${session.host}`)
+}
+
+/** The check writes nothing, so its outcome is never unknown. */
+function throwUnfinished(error: unknown): never {
+  if (!(error instanceof CliError) || error.exitCode !== exitCodes.unknownOutcome) throw error
+  throw new CliError(
+    exitCodes.unreachable,
+    'The check did not finish: the connection was lost, or --timeout has passed',
+  )
 }
 
 /** Returns a function that removes the progress bar and closes the session. */
