@@ -290,25 +290,27 @@ test('a change of the account counts for the statement that is under way', async
   assert.equal(await tryAs(node, account, 'SELECT 1'), 'UNAUTHENTICATED')
 })
 
+/** The code of the request's error, or ''. */
+async function postgresError(node: SqlNode, text: string, options: Partial<ExecuteOptions> = {}) {
+  const { error } = await node.answer(text, [], options, { dialect: 'postgres' })
+  return error?.kind === 'sql' ? error.failure.code : (error?.code ?? '')
+}
+
 test('P6: a user cannot advance the sequence of a table that it may only read', async () => {
   const node = new SqlNode()
   const { principal } = new TestAccount('ann', 'user')
-  const run = async (text: string, options: Partial<ExecuteOptions> = { principal }): Promise<string> => {
-    const { error } = await node.answer(text, [], options, { dialect: 'postgres' })
-    return error?.kind === 'sql' ? error.failure.code : (error?.code ?? '')
-  }
   const setup = `CREATE SCHEMA ann; CREATE TABLE plans (id serial PRIMARY KEY) WITH (ACCESS_LEVEL = 'public');
     CREATE TABLE codes (code text DEFAULT 'c' || nextval('plans_id_seq')) WITH (ACCESS_LEVEL = 'public');
     CREATE TABLE items (id int GENERATED ALWAYS AS IDENTITY, n int DEFAULT 1) WITH (ACCESS_LEVEL = 'public');
     CREATE VIEW drawn AS SELECT nextval('plans_id_seq') AS id`
-  assert.equal(await run(setup, {}), '')
+  assert.equal(await postgresError(node, setup), '')
   for (const text of [
     'CREATE TABLE ann.own (id serial PRIMARY KEY)',
     'CREATE TABLE ann.a (LIKE ann.own INCLUDING ALL); INSERT INTO ann.a DEFAULT VALUES',
     'CREATE TABLE ann.b (LIKE items INCLUDING ALL); INSERT INTO ann.b DEFAULT VALUES',
     'CREATE TABLE ann.c (LIKE plans INCLUDING ALL EXCLUDING DEFAULTS)',
   ])
-    assert.equal(await run(text), '', text)
+    assert.equal(await postgresError(node, text, { principal }), '', text)
   for (const text of [
     'CREATE TABLE ann.d (LIKE plans INCLUDING DEFAULTS)',
     'BEGIN; CREATE TABLE ann.d (LIKE ann.own, LIKE codes INCLUDING ALL); COMMIT',
@@ -317,5 +319,32 @@ test('P6: a user cannot advance the sequence of a table that it may only read', 
     'INSERT INTO ann.own SELECT * FROM drawn',
     "INSERT INTO ann.own SELECT * FROM nextval('plans_id_seq')",
   ])
-    assert.equal(await run(text), 'NOT_PERMITTED', text)
+    assert.equal(await postgresError(node, text, { principal }), 'NOT_PERMITTED', text)
+})
+
+test('P6: a service cannot advance the sequence of a table that only administrators may use', async () => {
+  const node = new SqlNode().withBackfill()
+  const { principal } = new TestAccount('app', 'service')
+  const setup = `CREATE TABLE plans (id serial PRIMARY KEY) WITH (ACCESS_LEVEL = 'dba');
+    CREATE TABLE t (id serial PRIMARY KEY, n bigint); INSERT INTO t VALUES (0, 0)`
+  assert.equal(await postgresError(node, setup), '')
+  const statements = (name: string): string[] => [
+    `INSERT INTO t (n) VALUES (nextval('${name}_id_seq'))`,
+    `INSERT INTO t (n) VALUES (nextval('${name}' || '_id_seq'))`,
+    `BEGIN; UPDATE t SET n = nextval('${name}_id_seq'); COMMIT`,
+    `UPDATE t SET n = nextval('${name}' || '_id_seq')`,
+    `INSERT INTO t VALUES (0, 0) ON CONFLICT (id) DO UPDATE SET n = nextval('${name}_id_seq')`,
+    `INSERT INTO t VALUES (0, 0) ON CONFLICT (id) DO UPDATE SET n = nextval('${name}' || '_id_seq')`,
+    `CREATE TABLE u (n bigint DEFAULT nextval('${name}_id_seq'))`,
+    `ALTER TABLE t ALTER n SET DEFAULT nextval('${name}_id_seq')`,
+    `ALTER TABLE t ADD m bigint DEFAULT nextval('${name}_id_seq')`,
+  ]
+  for (const text of statements('plans'))
+    assert.equal(await postgresError(node, text, { principal }), 'NOT_PERMITTED', text)
+  for (const text of statements('t')) assert.equal(await postgresError(node, text, { principal }), '', text)
+  // An administrator can still share the sequence through a default.
+  assert.equal(await postgresError(node, "ALTER TABLE t ALTER n SET DEFAULT nextval('plans_id_seq')"), '')
+  const shared =
+    'INSERT INTO t DEFAULT VALUES; ALTER TABLE t ADD x int; CREATE TABLE v (LIKE t INCLUDING ALL)'
+  assert.equal(await postgresError(node, shared, { principal }), '')
 })

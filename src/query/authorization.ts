@@ -8,6 +8,7 @@ import { type AccountRole, isAtLeast } from '../engine/accounts/account.ts'
 import { limits } from '../protocol/limits.ts'
 import { CLASSIC, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
+import { sequencesIn } from '../sql/expression/bind-sequence-call.ts'
 import type { GatewaySession } from '../sql/expression/gateway-state.ts'
 import type { SequenceOptions } from '../sql/parser/object-syntax.ts'
 import type { QualifiedName, WithClause } from '../sql/parser/query-syntax.ts'
@@ -24,6 +25,7 @@ import {
   isOwned,
   isTable,
   keysOf,
+  liveColumns,
   type NamespaceMember,
   type TableDefinition,
   type TableKind,
@@ -296,6 +298,7 @@ export function authorizeSchemaChange(
     throw new SqlFailure('ADMIN_ONLY', ['ALTER TOPIC'], at)
   for (const { id, after } of tables) {
     const table = catalogue.tableById(id)
+    if (after !== null) authorizeDefaults(role, catalogue, table, after, at)
     if (table === null) continue
     // CASCADE drops the foreign keys of tables that the statement does not name.
     if (after !== null && keysOf(after).length < keysOf(table).length)
@@ -308,6 +311,31 @@ export function authorizeSchemaChange(
         at,
       )
   }
+}
+
+/** P6: a default draws values without a privilege, so a new one must not open a sequence to the role. */
+function authorizeDefaults(
+  role: AccountRole,
+  catalogue: Catalogue,
+  before: TableDefinition | null,
+  after: TableDefinition,
+  at: number,
+): void {
+  const closed = new Set(defaultSequences(after).filter((oid) => !mayDrawFrom(role, catalogue, oid)))
+  if (closed.size === 0) return
+  for (const table of catalogue.tables) {
+    const shared = defaultSequences(table).filter((oid) => closed.has(oid))
+    if (shared.length > 0 && (table === before || mayWrite(role, table)))
+      for (const oid of shared) closed.delete(oid)
+  }
+  if (closed.size > 0)
+    throw new SqlFailure('NOT_PERMITTED', ["use another table's sequence in a column default"], at)
+}
+
+function defaultSequences(table: TableDefinition): (number | null)[] {
+  return liveColumns(table).flatMap(({ default: stored }) =>
+    stored === null ? [] : sequencesIn(stored.expression, stored.values),
+  )
 }
 
 export function mayWrite(role: AccountRole, table: TableDefinition): boolean {
@@ -337,6 +365,13 @@ export function mayUseSequence(
 ): boolean {
   const table = catalogue.tableByOid(owner?.oid ?? 0)
   return isAtLeast(role, WRITER) && (table === null || mayRead(role, table))
+}
+
+/** A null `oid` stands for a computed name, which could be that of any sequence. */
+export function mayDrawFrom(role: AccountRole, catalogue: Catalogue, oid: number | null): boolean {
+  if (isAtLeast(role, 'dba')) return true
+  const objects = oid === null ? catalogue.objects : [catalogue.objectByOid(oid)]
+  return objects.every((object) => object?.kind !== 'sequence' || mayUseSequence(role, catalogue, object))
 }
 
 /** The counter of a shared table tells nothing that its rows would hide, and a dump needs it. */

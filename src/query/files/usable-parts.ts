@@ -134,7 +134,7 @@ function maySucceed(
         if (!isComplete) return true
         if (note !== null) checkOwned(parsed.statement, resolution)
         authorizeStatement(actor, parsed.statement, resolution)
-        if (hasValues) new WritePlans(host).get({ ...resolution, parsed, parameters: values })
+        if (hasValues) new WritePlans(host).get({ ...resolution, actor, parsed, parameters: values })
         return true
       }),
     )

@@ -2,15 +2,11 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { hasCall } from '../../sql/expression/hoist.ts'
-import { SEQUENCE } from '../../sql/functions/postgres/sequence-numbers.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { CreateTableSyntax, LikeSyntax, ParsedStatement } from '../../sql/parser/syntax.ts'
-import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { DdlPrinter } from '../../sql/schema/expression-ddl.ts'
 import { ownedSequences } from '../../sql/schema/object-users.ts'
 import { TableDdl } from '../../sql/schema/table-ddl.ts'
-import { mayWrite } from '../authorization.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import { type StatementCallback, tableOf } from './runner.ts'
 import { createTable } from './tables.ts'
@@ -24,8 +20,6 @@ export function createTableLike(
   let { text } = call.parsed
   for (const like of likes.toReversed()) {
     const table = tableOf(call, like.table)
-    if (like.included.includes('defaults') && !mayWrite(call.actor.role, table))
-      refuseSequenceDefaults(table, like.table.at)
     const printer = new DdlPrinter(call.catalogue, 'postgres')
     const elements = new TableDdl(printer, table, ownedSequences(call.catalogue, table)).likeElements(like)
     text = text.slice(0, like.start) + elements.join(', ') + text.slice(like.end)
@@ -37,15 +31,5 @@ export function createTableLike(
   } catch (error) {
     // A position in the expanded text means nothing to the client.
     throw error instanceof SqlFailure ? Object.assign(error, { at: -1 }) : error
-  }
-}
-
-/** P6: a copied default draws from the same sequence, whereas a copied identity column gets its own. */
-function refuseSequenceDefaults(table: TableDefinition, at: number): void {
-  for (const { name, identity, default: value } of liveColumns(table)) {
-    if (identity !== undefined || value === null) continue
-    if (!hasCall(value.expression, (call) => call.function === SEQUENCE.next)) continue
-    const what = `use the sequence of column '${table.name}.${name}': add EXCLUDING DEFAULTS`
-    throw new SqlFailure('NOT_PERMITTED', [what], at)
   }
 }

@@ -9,22 +9,31 @@ import { planInsert } from '../../sql/write-plan/plan-insert.ts'
 import { planDelete, planUpdate } from '../../sql/write-plan/plan-update-delete.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { fitsResultQuery } from '../../sql/write-plan/result-query.ts'
-import type { QueryHost } from '../host.ts'
+import { mayDrawFrom } from '../authorization.ts'
+import type { QueryHost, StatementCall } from '../host.ts'
 import { type BoundPlan, PlanCache, type PlannedCall } from '../plan-cache.ts'
 
+/** With the sequences that the statement's own calls of nextval() use. */
+type CachedWrite = PreparedWrite & { readonly drawsFrom?: readonly (number | null)[] }
+
 export class WritePlans {
-  readonly #cache: PlanCache<PreparedWrite | null>
+  readonly #cache: PlanCache<CachedWrite | null>
 
   constructor({ group }: QueryHost) {
     const rowsOf = (table: number): number => group.state.tables.rowsOf(table)
-    this.#cache = new PlanCache(({ parsed: { statement }, catalogue, namespace }, inputs) =>
-      planWrite(statement, { catalogue, namespace, inputs, rowsOf }),
-    )
+    this.#cache = new PlanCache(({ parsed: { statement }, catalogue, namespace }, inputs) => {
+      const plan = planWrite(statement, { catalogue, namespace, inputs, rowsOf })
+      const { drawsFrom } = inputs.bound
+      return plan === null || drawsFrom === undefined ? plan : { ...plan, drawsFrom: [...drawsFrom] }
+    })
   }
 
   /** Returns null if the statement must run as a query, with a write set. Throws SqlFailure if it is invalid. */
-  get(call: PlannedCall, meter?: Meter): BoundPlan<PreparedWrite> | null {
+  get(call: PlannedCall & Pick<StatementCall, 'actor'>, meter?: Meter): BoundPlan<PreparedWrite> | null {
     const planned = this.#cache.get(call, meter)
+    // P6: replicas do not authorize the use of a sequence, whereas a query does so for each value.
+    if (planned.plan?.drawsFrom?.some((oid) => !mayDrawFrom(call.actor.role, call.catalogue, oid)))
+      return null
     return planned.plan === null ? null : (planned as BoundPlan<PreparedWrite>)
   }
 }

@@ -8,6 +8,7 @@ import { SEQUENCE } from '../functions/postgres/sequence-numbers.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { sequenceNamed } from '../schema/sequence-names.ts'
 import type { SqlType } from '../types/sql-type.ts'
+import type { Value } from '../types/value.ts'
 import { callNumber, refuseCall } from './call.ts'
 import { coerce, TEXT } from './coerce.ts'
 import type { Expression } from './expression.ts'
@@ -31,6 +32,21 @@ export function sequenceConstant(oid: number): Expression {
   return { kind: 'constant', type: REGCLASS, value: oid }
 }
 
+/** The sequences in the expression's calls of nextval(), as sequenceOid() gives them. */
+export function sequencesIn(expression: Expression, values: readonly Value[]): (number | null)[] {
+  if (expression.kind !== 'call') return []
+  const inner = expression.args.flatMap((arg) => sequencesIn(arg, values))
+  return expression.function === SEQUENCE.next
+    ? [sequenceOid(expression.args[0] as Expression, values), ...inner]
+    : inner
+}
+
+/** Null unless the sequence is a constant or one of `values`. */
+function sequenceOid(sequence: Expression, values: readonly Value[] = []): number | null {
+  if (sequence.kind === 'value') return (values[sequence.index] ?? null) as number | null
+  return sequence.kind === 'constant' ? (sequence.value as number) : null
+}
+
 /** Returns null for other functions. */
 export function bindSequenceCall(binder: Binder, { name, args, at }: CallSyntax): Expression | null {
   const { inputs } = binder.scope
@@ -47,6 +63,10 @@ export function bindSequenceCall(binder: Binder, { name, args, at }: CallSyntax)
   inputs.bound.usesSequences = true
   const [first, ...others] = args
   const sequence = first === undefined ? sequenceConstant(0) : bindSequence(binder, first)
+  if (number === SEQUENCE.next) {
+    inputs.bound.drawsFrom ??= new Set()
+    inputs.bound.drawsFrom.add(sequenceOid(sequence))
+  }
   const call = (called: number, ...operands: Expression[]): Expression => ({
     kind: 'call',
     type: BIGINT,

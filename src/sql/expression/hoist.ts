@@ -158,7 +158,7 @@ export function hasSubquery(expression: Expression): boolean {
   return hasCall(expression, ({ subquery }) => subquery !== undefined)
 }
 
-export function hasCall(expression: Expression, holds: (call: CallExpression) => boolean): boolean {
+function hasCall(expression: Expression, holds: (call: CallExpression) => boolean): boolean {
   if (expression.kind !== 'call') return false
   return holds(expression) || expression.args.some((arg) => hasCall(arg, holds))
 }

@@ -33,6 +33,8 @@ export interface StatementInputs {
     nodes: number
     calls: number
     usesSequences?: true
+    /** The OIDs of the sequences in calls of nextval(); null stands for a computed one. */
+    drawsFrom?: Set<number | null>
     usesAdvisoryLocks?: true
     usesBackends?: true
     changesSettings?: true
