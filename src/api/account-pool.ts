@@ -137,7 +137,7 @@ export function accountNameOf({ account }: Principal): string {
 }
 
 /** A dropped account has the lowest role. */
-function hasUserRole({ account }: Principal): boolean {
+export function hasUserRole({ account }: Principal): boolean {
   return account !== null && (account.now?.role ?? 'user') === 'user'
 }
 

@@ -4,11 +4,12 @@
  */
 
 import type { Socket } from 'node:net'
-import type { PoolClaim } from '../../api/account-pool.ts'
+import { hasUserRole, type PoolClaim } from '../../api/account-pool.ts'
 import type { Backend, BackendActivity, BackendKey, BackendSignal } from '../../api/backends.ts'
 import type { Principal, Session } from '../../api/execute.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
+import type { Timer } from '../../lib/clock.ts'
 import { LazyTimer } from '../../lib/lazy-timer.ts'
 import type { Priority, Task } from '../../lib/scheduler.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report.ts'
@@ -82,6 +83,8 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
   #startedAtMs = -1
   #isWrite = false
   readonly #idleTimer: LazyTimer
+  /** Limits how long the role `user` can keep a session without a socket. */
+  #orphanTimer: Timer | null = null
 
   constructor(frontend: FrontendContext, login: LoggedIn, onClosed: () => void) {
     const { socket, identity } = login
@@ -313,6 +316,9 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     if (!isOrderly || this.#stage !== 'open' || this.#frontend.isClosing) return this.destroy()
     this.#backpressure.end()
     this.#output.discard()
+    const { clock, config } = this.#frontend
+    if (hasUserRole(this.principal))
+      this.#orphanTimer = clock.setTimer(config.sqlTimeoutMs, () => this.destroy())
     this.#drained()
   }
 
@@ -484,6 +490,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     this.#unwatch()
     this.#idleTimer.close()
     this.#probe.stop()
+    this.#orphanTimer?.cancel()
     this.#sql?.close()
     this.#protocol = null
     this.#input.discard()

@@ -4,6 +4,7 @@ import { describe, type TestContext, test } from 'node:test'
 import { eventually } from '../../testing/frontends/frontend-fixture.ts'
 import { query, run, SYNC, transcript } from '../../testing/postgres/messages.ts'
 import { postgresFixtureFor } from '../../testing/postgres/port-fixture.ts'
+import { scramLogin } from '../../testing/postgres/scram-client.ts'
 import { answerText, wireMessage } from '../../testing/postgres/wire-client.ts'
 
 const TERMINATE = wireMessage('X')
@@ -56,6 +57,23 @@ describe('R15: disconnects', { concurrency: true }, () => {
     await sendAndClose(query('BEGIN'), ...inserts(300), TERMINATE)
     await untilOthers(0)
     assert.equal(await totals(), '41,40')
+  })
+
+  test('the session of a user outlasts its socket only for the SQL timeout', async (t) => {
+    const { sql, raw, frontends } = await postgresFixtureFor(t, { sqlTimeoutMs: 2_000 })
+    await sql("CREATE USER ann WITH PASSWORD 'one'")
+    for (const texts of [
+      ["DO 'BEGIN PERFORM pg_sleep(600); NOTIFY c; END'"],
+      [SLEEP, 'SELECT 1'],
+      new Array<string>(1_000).fill('SELECT pg_sleep(0.2)'),
+    ]) {
+      const client = raw()
+      await scramLogin(client, 'ann', 'one', 1)
+      client.socket.write(Buffer.concat([...texts.map((text) => query(text)), TERMINATE]), () =>
+        client.close(),
+      )
+    }
+    await eventually(() => frontends.frontend.stats.postgres.connections === 0)
   })
 
   test('a write keeps waiting after a half-close or a Terminate', async (t) => {
