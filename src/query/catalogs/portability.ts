@@ -6,6 +6,7 @@
 import type { RowSink } from '../../api/sql.ts'
 import type { OutputColumn } from '../../sql/binder/bound-query.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { printName } from '../../sql/expression/print.ts'
 import { SqlTokens } from '../../sql/parser/lexer.ts'
 import type { StoredExpression } from '../../sql/schema/definition.ts'
 import { POSTGRES_SYSTEM_COLUMNS } from '../../sql/schema/names.ts'
@@ -64,11 +65,12 @@ export function withDumpChecks(
   return {
     add: (row) => {
       const at = row.findIndex((value) => typeof value === 'string' && value.includes('\0'))
-      if (at >= 0)
+      const column = columns[at]
+      if (column !== undefined)
         refuse(
-          columns[at] as OutputColumn,
+          column,
           'a value has a NUL character',
-          'remove it, or store such values as bytea',
+          `find the rows with WHERE ${printName(column.name)} ~ '\\x00', and remove it with regexp_replace, or store such values as bytea`,
         )
       return sink.add(row)
     },
