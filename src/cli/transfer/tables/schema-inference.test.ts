@@ -202,6 +202,13 @@ test('a primary key with decimal points is BIGINT if it can be, and is reported'
   }
 })
 
+test('such a key stays DOUBLE if a fraction may follow the sample', async () => {
+  const content = `id,v\n${`1.0,${'x'.repeat(500_000)}\n`.repeat(40)}2.5,x\n`
+  const { records, messages } = await readAsRows({ content, chunkBytes: 1_000_000 })
+  assert.equal(records.at(-1)?.[0], '2.5')
+  assert.match(messages.join('\n'), /^Column "id" is a DOUBLE primary key, .* --column-type id=BIGINT/)
+})
+
 test('--create reports what an existing table keeps it from choosing', async () => {
   const table = tableOf({ n: { kind: 'text' }, name: { kind: 'text' } })
   const { messages } = await readAsRows(

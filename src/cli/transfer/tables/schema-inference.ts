@@ -85,7 +85,7 @@ export async function inferSchema(
   target: TransferTableName | TransferTable,
 ): Promise<InferredSchema> {
   const { task, file, options } = source
-  const { sample, rows } = await sampleOf(file.rows)
+  const { sample, rows, isWholeFile } = await sampleOf(file.rows)
   const sampled = columnsIn(file, sample, options)
   const common = localeOf(file, options)
   const detected = detectLocales(sampled, common, task)
@@ -99,7 +99,7 @@ export async function inferSchema(
   if (sampled.length === 0) throw new BadInput('the file has no columns to create a table from')
   if (file.names === null && !source.input.isArray && sample.length === 1 && isDocument(sample[0] as FileRow))
     task.tally.warn(DOCUMENT_WARNING)
-  const columns = columnsFor(source, sampled, locales)
+  const columns = columnsFor(source, sampled, locales, isWholeFile)
   const table = withKey(
     { ...target, columns: columns.map(({ column }) => column) },
     options.primaryKey,
@@ -196,6 +196,7 @@ function columnsFor(
   { task: { tally }, input, file, options }: InferenceSource,
   sampled: readonly SampledColumn[],
   locales: ColumnLocales,
+  isWholeFile: boolean,
 ): { name: string; column: TransferColumn; isInferred: boolean }[] {
   const given = sampled.map(({ name }) => name)
   const names = newColumnNames(given, options.columns)
@@ -212,16 +213,12 @@ function columnsFor(
       return { name, column: { ...plainColumn(columnName, fixed.type), ...fixed }, isInferred: false }
     const inferred = inferType(columnName, cells, locales(name), input.isArray ? 'row' : 'line')
     const { type, hint } = key.includes(index)
-      ? asKeyType(inferred, columnName, cells, locales(name))
+      ? asKeyType(inferred, columnName, cells, locales(name), isWholeFile)
       : inferred
     if (hint !== '') tally.warn(`Column ${quoteValue(columnName)} ${hint}`)
     if (file.names !== null && type.kind !== 'text' && fitsInferred(name, type, locales(name)))
       tally.warn('The header looks like data (use --no-header if it is)', quoteValue(name))
-    return {
-      name,
-      column: plainColumn(columnName, type),
-      isInferred: type.kind !== 'text' && type === inferred.type,
-    }
+    return { name, column: plainColumn(columnName, type), isInferred: type.kind !== 'text' }
   })
 }
 
@@ -331,11 +328,12 @@ function withKey(
 
 async function sampleOf(
   all: RecordBatches<FileRow>,
-): Promise<{ sample: (FileRow | BadInput)[]; rows: RecordBatches<FileRow> }> {
+): Promise<{ sample: (FileRow | BadInput)[]; rows: RecordBatches<FileRow>; isWholeFile: boolean }> {
   const batches = all[Symbol.asyncIterator]()
   const taken: (readonly (FileRow | BadInput)[])[] = []
   let [count, length] = [0, 0]
-  while (count < SAMPLE_ROWS && length < SAMPLE_LENGTH) {
+  const hasRoom = (): boolean => count < SAMPLE_ROWS && length < SAMPLE_LENGTH
+  while (hasRoom()) {
     const { done, value } = await batches.next()
     if (done === true) break
     taken.push(value)
@@ -349,5 +347,5 @@ async function sampleOf(
     while (taken.length > 0) yield taken.shift() ?? []
     yield* { [Symbol.asyncIterator]: () => batches }
   }
-  return { sample: taken.flat(), rows: again() }
+  return { sample: taken.flat(), rows: again(), isWholeFile: hasRoom() }
 }

@@ -133,19 +133,23 @@ export function inferType(
 
 /**
  * The type for a column of the primary key. Spreadsheets and pandas write whole ids as 1.0, and other fractions are
- * more likely to be codes than quantities.
+ * more likely to be codes than quantities. Unless the cells are those of the whole file, a fraction may still follow.
  */
 export function asKeyType(
   inferred: InferredType,
   name: string,
   cells: readonly SampledCell[],
   locale: CellLocale,
+  isWholeFile: boolean,
 ): InferredType {
   const example = cells.map(({ cell }) => textOf(cell)).find((text) => !/^[+-]?\d+$/.test(text))
   if (example === undefined || !['double', 'decimal'].includes(inferred.type.kind)) return inferred
   const isWhole = cells.every(({ cell }) => literalOf(cell, { kind: 'bigint' }, locale) !== null)
-  const type: SqlType = isWhole ? { kind: 'bigint' } : inferred.type
-  const remedy = `to keep them as written, use --column-type ${shellWord(`${name}=TEXT`)}`
+  const type: SqlType = isWhole && isWholeFile ? { kind: 'bigint' } : inferred.type
+  const remedy =
+    isWhole && !isWholeFile
+      ? `if all are whole numbers, use --column-type ${shellWord(`${name}=BIGINT`)}`
+      : `to keep them as written, use --column-type ${shellWord(`${name}=TEXT`)}`
   return { type, hint: `is a ${typeText(type)} primary key, with values such as ${example}; ${remedy}` }
 }
 
