@@ -21,7 +21,7 @@ import type { ErrorCode } from '../protocol/errors.ts'
 import type { SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
-import { hasDatabase, schemaName } from '../sql/schema/namespace-names.ts'
+import { aliasMode, hasDatabase, PUBLIC_SCHEMA, schemaName } from '../sql/schema/namespace-names.ts'
 import { lookUpNamespace } from '../sql/schema/resolver.ts'
 import { auditNoteOf } from './accounts/audit-notes.ts'
 import { type Actor, actorOf, isUnchanged } from './actor.ts'
@@ -476,10 +476,10 @@ export class RequestRun {
       catalogue: this.#tables.catalogue,
       environment: this.#environment(),
     }
+    const isClassic = resolution.environment.dialect === 'classic'
+    if (isClassic && aliasMode(resolution.catalogue, name) !== undefined) return PUBLIC_SCHEMA
     const found = lookUpNamespace(resolution, name)?.name ?? null
-    return found === null || resolution.environment.dialect === 'classic'
-      ? found
-      : schemaName(resolution.catalogue, found)
+    return found === null || isClassic ? found : schemaName(resolution.catalogue, found)
   }
 
   /** Resolves impersonation and authorizes the statement. Throws SqlFailure if it is denied. */

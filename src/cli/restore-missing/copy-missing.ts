@@ -4,6 +4,7 @@
  */
 
 import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { aliasMode } from '../../sql/schema/namespace-names.ts'
 import { usageError } from '../exit.ts'
 import type { TargetOptions } from '../target.ts'
 import { bulkBytes, itemsOf } from './collection-copiers.ts'
@@ -97,7 +98,9 @@ function tablesOf(node: OfflineNode, name: string | undefined): readonly TableDe
   const { catalogue } = node
   if (name === undefined) return catalogue.tables
   const [first = '', ...rest] = name.split('.')
-  const table = rest.length === 0 ? catalogue.table('default', first) : catalogue.table(first, rest.join('.'))
+  const namespace = aliasMode(catalogue, first) === undefined ? first : 'default'
+  const table =
+    rest.length === 0 ? catalogue.table('default', first) : catalogue.table(namespace, rest.join('.'))
   const found = table ?? catalogue.tables.find((one) => `${one.namespace}.${one.name}` === name)
   if (found !== undefined) return [found]
   const known = catalogue.tables.slice(0, 10).map((one) => `${one.namespace}.${one.name}`)

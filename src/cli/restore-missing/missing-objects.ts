@@ -5,7 +5,15 @@
 
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { foldName } from '../../sql/schema/name-match.ts'
-import { DEFAULT_NAMESPACE, databaseOf, isDefaultPublic } from '../../sql/schema/namespace-names.ts'
+import {
+  ALIAS_OFF,
+  aliasMode,
+  aliasStatement,
+  DEFAULT_NAMESPACE,
+  databaseOf,
+  isDefaultPublic,
+  PUBLIC_SCHEMA,
+} from '../../sql/schema/namespace-names.ts'
 import { nextValueAt, type ObjectDdl, type SchemaDdl, withDependencies } from '../../sql/schema/object-ddl.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import type { TableTask } from './missing-tables.ts'
@@ -56,7 +64,10 @@ export class MissingObjects {
         const isThere = schemas.some(
           (one) => one === name || (object.dialect === 'classic' && foldName(one) === foldName(name)),
         )
-        if (isWanted && !isThere) await this.#create(`namespace ${name}`, object)
+        // P3: as an alias, `public` would put its rows into the tables of `default`.
+        const isPublic = object.dialect === 'classic' && foldName(name) === PUBLIC_SCHEMA
+        const statements = isPublic ? [aliasStatement(ALIAS_OFF), ...object.statements] : object.statements
+        if (isWanted && !isThere) await this.#create(`namespace ${name}`, { ...object, statements })
         if (isWanted && name === DEFAULT_NAMESPACE) await this.#revivePublic()
       } else if (kind !== 'table' && kind !== 'foreign key' && kind !== 'view') {
         // The sequence of a column belongs to its table, which may exist under another name.
@@ -88,7 +99,7 @@ export class MissingObjects {
       this.#running.set(JSON.stringify([kind, namespace, name]), next ?? null)
   }
 
-  /** DROP SCHEMA public leaves `default` in place, but `postgres` can create nothing in it. */
+  /** DROP SCHEMA public leaves `default` in place, but `postgres` can create nothing in it. The alias may be gone too. */
   async #revivePublic(): Promise<void> {
     const { sql, node, isDryRun } = this.#task
     const isUsed = this.#all.some(
@@ -96,6 +107,9 @@ export class MissingObjects {
     )
     if (isUsed && isDefaultPublic(node.catalogue) && !isDryRun)
       await sql.run('CREATE SCHEMA IF NOT EXISTS public', [], '', { dialect: 'postgres' })
+    const mode = aliasMode(node.catalogue, PUBLIC_SCHEMA)
+    if (mode !== undefined && !isDryRun && (await sql.run(`USE ${PUBLIC_SCHEMA}`)).kind !== 'done')
+      await sql.run(aliasStatement(mode === 'postgresql' ? mode : 'kalamdb'))
   }
 
   async #createIfMissing(object: ObjectDdl): Promise<boolean> {

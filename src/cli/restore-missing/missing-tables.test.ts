@@ -322,3 +322,20 @@ test('P12: rows come back after their parents, and a dropped table with its fore
     "SELECT statements FROM system.definitions WHERE object_type = 'foreign key' ORDER BY object_name"
   assert.deepEqual(await running.rows(keys), await backup.rows(keys))
 })
+
+test('P3: the rows of a dropped namespace public are not restored into default', async () => {
+  for (const node of [backup, running])
+    await node.rows(`CREATE NAMESPACE public; CREATE TABLE t (n INT PRIMARY KEY);
+      CREATE TABLE public.t (n INT PRIMARY KEY); INSERT INTO public.t VALUES (1)`)
+  await running.rows('DROP NAMESPACE public CASCADE')
+  await bring()
+  assert.deepEqual(await running.rows('SELECT n FROM t'), [])
+  assert.deepEqual(await running.rows('SELECT n FROM public.t'), [[1]])
+})
+
+test('P3: the alias public is restored, with a table that has no key', async () => {
+  await backup.rows(`CREATE TABLE t (n INT PRIMARY KEY); CREATE SCHEMA public;
+    CREATE TABLE public.k (n INT); INSERT INTO public.k VALUES (1)`)
+  await bring()
+  assert.deepEqual(await running.rows('SELECT * FROM public.k'), [[1]])
+})

@@ -167,3 +167,31 @@ test('P3: a namespace public that is older than the tables of default stays sepa
   await run(session, 'CREATE TABLE t AS SELECT 1 AS n', 'CREATE TABLE "default".t AS SELECT 2 AS n')
   assert.deepEqual(await session.node.rows('SELECT a.n, b.n FROM public.t a, t b'), [[1, 2]])
 })
+
+test('P3: the alias public is listed, and has a compatibility mode of its own', async () => {
+  const node = new SqlNode()
+  const width = async (text: string) => (await node.rows(text))[0]?.length
+  await node.rows('CREATE TABLE a (n INT PRIMARY KEY); INSERT INTO a VALUES (1); CREATE NAMESPACE public')
+  await node.rows("ALTER NAMESPACE public SET OPTIONS (compatibility = 'postgresql')")
+  assert.equal(await width('SELECT * FROM a'), 3)
+  await node.rows('USE public; CREATE TABLE b (n INT); INSERT INTO b VALUES (1)')
+  for (const text of ['SELECT * FROM public.b', 'USE public; SELECT * FROM b'])
+    assert.equal(await width(text), 1, text)
+  await node.rows("ALTER NAMESPACE public SET OPTIONS (compatibility = '')")
+  assert.equal(await width('SELECT * FROM public.b'), 3)
+  assert.deepEqual(
+    (await node.rows('SHOW NAMESPACES')).map(([name]) => name),
+    ['default', 'public'],
+  )
+})
+
+test('P3: with the alias turned off, public is a separate namespace', async () => {
+  const node = new SqlNode()
+  await node.rows(
+    `CREATE TABLE t (n INT PRIMARY KEY); ALTER NAMESPACE "default" SET OPTIONS (public_alias = 'off')`,
+  )
+  await node.rows(
+    'CREATE NAMESPACE public; CREATE TABLE public.t (s TEXT PRIMARY KEY); DROP NAMESPACE public CASCADE',
+  )
+  assert.deepEqual(await node.rows('SELECT n FROM t'), [])
+})

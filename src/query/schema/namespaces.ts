@@ -15,7 +15,9 @@ import { withDependents } from '../../sql/schema/dependencies.ts'
 import { foldName, namedIn, namesClash } from '../../sql/schema/name-match.ts'
 import { checkNamespaceName } from '../../sql/schema/names.ts'
 import {
+  ALIAS_OFF,
   aliasMode,
+  aliasOption,
   DEFAULT_NAMESPACE,
   hasDatabase,
   isDefaultPublic,
@@ -25,7 +27,7 @@ import {
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
 import type { SchemaObject, TopicDefinition } from '../../sql/schema/objects.ts'
-import { namespaceOptions } from '../../sql/schema/options.ts'
+import { COMPATIBILITY, namespaceOptions } from '../../sql/schema/options.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
@@ -60,10 +62,10 @@ export const createNamespace: SchemaRunner<'create namespace'> = (host, call, st
     changeSchema(host, call, { namespaces: [change] }, done, () => done(created))
   if (call.environment.dialect !== 'classic' || foldName(name.text) !== PUBLIC_SCHEMA)
     return apply(creation(call, name.text, properties))
-  const change = isDefaultInUse(call.catalogue)
-    ? aliasChange(call, properties.isPlain ? 'postgresql' : 'kalamdb')
+  const change = needsAlias(call.catalogue)
+    ? aliasChange(call, modeOf(properties))
     : creation(call, name.text, properties)
-  confirmSchema(host, call, isDefaultInUse, created, (outcome) =>
+  confirmSchema(host, call, needsAlias, created, (outcome) =>
     outcome.kind === 'result' ? apply(change) : done(outcome),
   )
 }
@@ -71,6 +73,14 @@ export const createNamespace: SchemaRunner<'create namespace'> = (host, call, st
 /** P3: whether a namespace named `public` would hide objects that PostgreSQL clients find under that name now. */
 function isDefaultInUse(catalogue: Catalogue): boolean {
   return isDefaultPublic(catalogue) && contentsOf(catalogue, { name: DEFAULT_NAMESPACE }).length > 0
+}
+
+function needsAlias(catalogue: Catalogue): boolean {
+  return isDefaultInUse(catalogue) && aliasOption(catalogue) !== ALIAS_OFF
+}
+
+function modeOf({ isPlain }: Properties): string {
+  return isPlain ? 'postgresql' : 'kalamdb'
 }
 
 /** Makes `public` an alias of `default` in `classic`. The mode '' removes the alias. */
@@ -99,7 +109,13 @@ const dropAlias: SchemaRunner<'drop namespace'> = (host, call, { name, isCascade
 
 export const alterNamespace: SchemaRunner<'alter namespace'> = (host, call, { name, options }, done) => {
   const known = schemaNamed(call, name)
-  const change = replacement(known, { ...known, ...namespaceOptions(known.options, options) })
+  // The compatibility mode of the alias must not change what `default` shows under its own name.
+  const stored = options.map((option) =>
+    option.name === COMPATIBILITY && isAlias(call, name)
+      ? { ...option, name: PUBLIC_ALIAS, value: modeOf(namespaceOptions({}, [option])) }
+      : option,
+  )
+  const change = replacement(known, { ...known, ...namespaceOptions(known.options, stored) })
   const altered = messageResult(`Namespace '${known.name}' altered successfully`)
   changeSchema(host, call, { namespaces: [change] }, done, () => done(altered))
 }
@@ -136,7 +152,7 @@ export const renameNamespace: SchemaRunner<'alter schema'> = (host, call, { name
 /** CASCADE also drops what is in them, and what depends on that. */
 export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statement, done) => {
   const { name, others = [], ifExists, isCascade } = statement
-  if (others.length === 0 && isAlias(call, name)) return dropAlias(host, call, statement, done)
+  if (isAlias(call, name)) return dropAlias(host, call, statement, done)
   const existing = (catalogue: Catalogue): readonly Name[] =>
     [name, ...others].filter(({ text }) => lookUpNamespace({ ...call, catalogue }, text) !== null)
   const count = (catalogue: Catalogue): number => existing(catalogue).length

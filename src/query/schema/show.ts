@@ -6,6 +6,7 @@ import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
 import { type Catalogue, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { columnTypeText, defaultText, indexKeysText } from '../../sql/schema/describe.ts'
 import { findRelation, findTable } from '../../sql/schema/find-table.ts'
+import { aliasMode, DEFAULT_NAMESPACE, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
@@ -85,6 +86,10 @@ export const show: SchemaRunner<'show'> = (host, call, { what, table: name, name
       resultColumn(title, type, !isNullable),
     )
     const rows = [...systemRows(table, host, call.actor)]
+    if (list === 'namespaces' && aliasMode(catalogue, PUBLIC_SCHEMA) !== undefined) {
+      const aliased = rows.find((row) => row[position] === DEFAULT_NAMESPACE)
+      if (aliased) rows.push(aliased.map((value) => (value === DEFAULT_NAMESPACE ? PUBLIC_SCHEMA : value)))
+    }
     return answerRows(
       call,
       columns,

@@ -133,7 +133,7 @@ class FromBinder {
     const relation = statement.newRelation()
     statement.tables.add(table)
     context.observer?.source(syntax.table, table, relation)
-    const isPlain = table.kind === 'system' || isPostgresCompatible(table, context)
+    const isPlain = table.kind === 'system' || isPostgresCompatible(table, context, syntax.table.namespace)
     const source = { kind: 'table', relation, table, isDeleted: false } as const
     return this.#labeled(
       source,

@@ -47,7 +47,16 @@ export function bindSelectAll(from: BoundSource, block: BlockContext): BoundSele
   const { at } = block.syntax.body
   const items = [{ expression: { kind: 'star', table: '', at }, alias: '' } as const]
   return bindClauses(
-    { distinct: 'all', items, where: null, group: [], groupingSets: null, having: null, windows: [] },
+    {
+      distinct: 'all',
+      items,
+      from: null,
+      where: null,
+      group: [],
+      groupingSets: null,
+      having: null,
+      windows: [],
+    },
     from,
     block,
   )
@@ -55,7 +64,7 @@ export function bindSelectAll(from: BoundSource, block: BlockContext): BoundSele
 
 type Clauses = Pick<
   SelectSyntax,
-  'distinct' | 'items' | 'where' | 'group' | 'groupingSets' | 'having' | 'windows'
+  'distinct' | 'items' | 'from' | 'where' | 'group' | 'groupingSets' | 'having' | 'windows'
 >
 
 function bindClauses(select: Clauses, { source, names }: BoundSource, block: BlockContext): BoundSelect {
@@ -165,7 +174,8 @@ function selectList(
   { statement, omitsSystemColumns }: Environment,
 ): readonly PlannedItem[] {
   const table = leavesOf(source).find((leaf) => leaf.kind === 'table')?.table ?? null
-  const isPlain = isPostgresCompatible(table, statement.context)
+  const written = select.from?.kind === 'table' ? select.from.table.namespace : undefined
+  const isPlain = isPostgresCompatible(table, statement.context, written)
   const items = planItems(select.items, { names, isPlain, omitsSystemColumns }, scope)
   return source.kind === 'table' && select.groupingSets === null
     ? items

@@ -9,6 +9,7 @@ import {
   SEQ_COLUMN,
   type TableDefinition,
 } from '../schema/definition.ts'
+import { aliasMode } from '../schema/namespace-names.ts'
 import type { OutputColumn } from './bound-query.ts'
 
 export interface VisibleColumn extends OutputColumn {
@@ -26,12 +27,18 @@ interface CompatibilityContext {
   readonly isInView?: boolean
 }
 
-/** Whether PostgreSQL compatibility applies. For system tables, or without a table, the request's namespace decides. */
+/**
+ * Whether PostgreSQL compatibility applies. For system tables, or without a table, the request's namespace decides.
+ * `written` is the namespace as the statement names it, because the alias `public` has a mode of its own.
+ */
 export function isPostgresCompatible(
   table: TableDefinition | null,
   { catalogue, namespace, inputs, isInView }: CompatibilityContext,
+  written?: string,
 ): boolean {
   if (inputs.environment.dialect === 'postgres' || isInView === true) return true
+  const mode = written === undefined ? undefined : aliasMode(catalogue, written || namespace)
+  if (mode !== undefined) return mode === 'postgresql'
   const isOwn = table !== null && table.kind !== 'system'
   return catalogue.namespace(isOwn ? table.namespace : namespace)?.isPlain === true
 }

@@ -75,7 +75,7 @@ class WriteBinder {
     const names = joinNames(written.names, joined, [], syntax.at, statement.dialect)
     const source = {
       names,
-      isPlain: isPostgresCompatible(table, statement.context),
+      isPlain: isPostgresCompatible(table, statement.context, syntax.table.namespace),
       omitsSystemColumns: false,
     }
     const items = planItems(syntax.returning, source, this.#scope(names))
@@ -97,7 +97,8 @@ class WriteBinder {
     const { statement } = this.#block.environment
     const relation = statement.newRelation()
     const reference = { table: this.#syntax.table, alias, columns: [], at: this.#syntax.at }
-    const names = tableNames(table, relation, isPostgresCompatible(table, statement.context), reference)
+    const isPlain = isPostgresCompatible(table, statement.context, reference.table.namespace)
+    const names = tableNames(table, relation, isPlain, reference)
     return { source: { kind: 'table', relation, table, isDeleted: false }, names }
   }
 

@@ -48,6 +48,7 @@ import { changeIdentity, dropGeneration, withGeneration } from './generated-colu
 import { droppedIndex, indexedColumns } from './index-keys.ts'
 import { foldName } from './name-match.ts'
 import { checkColumnName, checkName, checkQuotedName } from './names.ts'
+import { allowsPlainTables } from './namespace-names.ts'
 import { tableOptions } from './options.ts'
 import { storedDefault, valueForExistingRows } from './stored-expression.ts'
 
@@ -276,7 +277,7 @@ function withRenamedSources(index: IndexDefinition, from: string, to: string): I
 function renameTable(table: TableDefinition, to: Name, ddl: TableDdlContext): Step {
   const { catalogue } = ddl
   const dialect = dialectOf(ddl)
-  const check = catalogue.namespace(table.namespace)?.isPlain === true ? checkQuotedName : checkName
+  const check = allowsPlainTables(catalogue.namespace(table.namespace)) ? checkQuotedName : checkName
   check(to, dialect)
   if (dialect === 'postgres' && isRelationName(catalogue, table.namespace, to.text, table))
     throw new SqlFailure('NAME_TAKEN', [to.text], to.at)

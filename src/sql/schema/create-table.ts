@@ -10,6 +10,7 @@ import { withGeneration } from './generated-columns.ts'
 import { withKeyIndexes } from './key-indexes.ts'
 import { namedIn } from './name-match.ts'
 import { checkName, checkQuotedName } from './names.ts'
+import { allowsPlainTables } from './namespace-names.ts'
 import { newTableOptions } from './options.ts'
 
 /**
@@ -26,13 +27,14 @@ export function newTable(
   const { table, columns, constraints, at } = statement
   const { dialect } = ddl.inputs.environment
   const isPlain = namespace.isPlain || dialect === 'postgres'
-  const check = isPlain ? checkQuotedName : checkName
+  const isLenient = isPlain || allowsPlainTables(namespace)
+  const check = isLenient ? checkQuotedName : checkName
   check({ text: table.name, at: table.at }, dialect)
   const options = newTableOptions(statement, kind, isPlain)
   const all = [...columns.flatMap(columnConstraints), ...constraints]
   const keys = all.filter(({ kind }) => kind === 'primary key')
   if (keys.length > 1) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], at)
-  if (keys.length === 0 && !isPlain && kind !== 'stream') {
+  if (keys.length === 0 && !isLenient && kind !== 'stream') {
     throw new SqlFailure('NO_PRIMARY_KEY', [namespace.name, kind === 'user' ? 'User' : 'Shared'], at)
   }
   const made: ColumnDefinition[] = []

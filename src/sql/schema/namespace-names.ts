@@ -4,7 +4,7 @@
  */
 
 import { DEFAULT_DATABASE } from '../environment.ts'
-import type { Catalogue } from './definition.ts'
+import type { Catalogue, NamespaceDefinition } from './definition.ts'
 import { foldName } from './name-match.ts'
 import { DEFAULT_DATABASE_OID } from './oids.ts'
 
@@ -13,6 +13,8 @@ export const DEFAULT_NAMESPACE = 'default'
 export const PUBLIC_SCHEMA = 'public'
 /** The option of `default` that makes `public` stand for it in `classic` too. Its value is a compatibility mode. */
 export const PUBLIC_ALIAS = 'public_alias'
+/** The value of PUBLIC_ALIAS with which a new `public` is a separate namespace. */
+export const ALIAS_OFF = 'off'
 export const PG_CATALOG = 'pg_catalog'
 /** The system namespace that `postgres` knows as `information_schema`. */
 export const POSTGRES_INFORMATION_SCHEMA = 'pg_catalog.information_schema'
@@ -55,7 +57,22 @@ export function schemaName(catalogue: Catalogue, namespace: string): string {
 export function aliasMode(catalogue: Catalogue, name: string): string | undefined {
   const isAlias =
     foldName(name) === PUBLIC_SCHEMA && isDefaultPublic(catalogue) && catalogue.namespace(name) === null
-  return isAlias ? catalogue.namespace(DEFAULT_NAMESPACE)?.options[PUBLIC_ALIAS] : undefined
+  const mode = isAlias ? aliasOption(catalogue) : undefined
+  return mode === ALIAS_OFF ? undefined : mode
+}
+
+export function aliasOption(catalogue: Catalogue): string | undefined {
+  return catalogue.namespace(DEFAULT_NAMESPACE)?.options[PUBLIC_ALIAS]?.toLowerCase()
+}
+
+/** Whether tables may lack a key and have any quoted name. Exports recreate the tables of the alias under `default`. */
+export function allowsPlainTables(namespace: NamespaceDefinition | null): boolean {
+  return namespace?.isPlain === true || namespace?.options[PUBLIC_ALIAS] === 'postgresql'
+}
+
+/** The statement that sets PUBLIC_ALIAS. */
+export function aliasStatement(value: string): string {
+  return `ALTER NAMESPACE "${DEFAULT_NAMESPACE}" SET OPTIONS (${PUBLIC_ALIAS} = '${value}')`
 }
 
 export function isDefaultPublic(catalogue: Catalogue): boolean {

@@ -7,7 +7,7 @@ import type { CreateTableSyntax, OptionSyntax } from '../parser/syntax.ts'
 import type { NamespaceDefinition, TableDefinition, TableKind, TableOptions } from './definition.ts'
 import { ACCESS_LEVELS, COMPRESSIONS } from './definition.ts'
 
-const COMPATIBILITY = 'compatibility'
+export const COMPATIBILITY = 'compatibility'
 const ROWS_MAX = 999_999
 const SECONDS_MAX = 86_399
 const TTL_MAX = 100 * 366 * 24 * 3600

@@ -38,7 +38,7 @@ export function planReturning(
   context: PlanContext,
 ): readonly PlannedItem[] {
   if (returning.length === 0) return []
-  const isPlain = isPostgresCompatible(table, context)
+  const isPlain = isPostgresCompatible(table, context, name.namespace)
   const names = tableNames(table, 0, isPlain, { table: name, alias, columns: [], at })
   return planItems(
     returning,

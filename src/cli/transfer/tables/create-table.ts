@@ -1,6 +1,6 @@
 /** Table creation for --create. It uses `classic`, which every node has, unless a name requires `postgres`. */
 import { printName } from '../../../sql/expression/print.ts'
-import { PUBLIC_ALIAS, PUBLIC_SCHEMA } from '../../../sql/schema/namespace-names.ts'
+import { aliasStatement, PUBLIC_ALIAS, PUBLIC_SCHEMA } from '../../../sql/schema/namespace-names.ts'
 import { dialectOf } from '../../../sql/schema/object-ddl.ts'
 import { postgresTypeText } from '../../../sql/types/postgres/builtin-types.ts'
 import { typeText } from '../../../sql/types/print.ts'
@@ -29,10 +29,8 @@ export async function createTable(
   const question = 'SELECT schema_name FROM information_schema.schemata WHERE lower(schema_name) = lower($1)'
   // These statements need no idempotency key: they are safe to repeat, even after a node died during one.
   if ((await textsOf(link, question, namespace)).length === 0) {
-    // P3: the table belongs with the others that PostgreSQL clients find in `public`, now or later.
-    if (namespace.toLowerCase() === PUBLIC_SCHEMA)
-      await resultOf(link, { sql: `ALTER NAMESPACE "default" SET OPTIONS (${PUBLIC_ALIAS} = 'postgresql')` })
-    await resultOf(link, { sql: `CREATE SCHEMA IF NOT EXISTS ${printName(namespace)}` })
+    const isAlias = namespace.toLowerCase() === PUBLIC_SCHEMA && (await ensureAlias(link))
+    if (!isAlias) await resultOf(link, { sql: `CREATE SCHEMA IF NOT EXISTS ${printName(namespace)}` })
   }
   const sql = `CREATE TABLE IF NOT EXISTS ${definition}`
   const { refusal } = await runSql(link, { sql, ...dialectOf(target) }, 'read')
@@ -42,4 +40,22 @@ export async function createTable(
       ? 'use --primary-key COLUMN, or create the table in a new namespace'
       : refusal.hint
   throw new CliError(exitCodes.failed, `Cannot create the table: ${refusal.message}`, remedy)
+}
+
+/**
+ * P3: a table of `public` belongs in `default`, with the others that PostgreSQL clients find under that name. Returns
+ * false if the alias is turned off, or the node is too old to know it.
+ */
+async function ensureAlias(link: TransferTask['link']): Promise<boolean> {
+  const exists = async (): Promise<boolean> =>
+    (await runSql(link, { sql: `USE ${PUBLIC_SCHEMA}` }, 'read')).refusal === null
+  if (await exists()) return true
+  const [options] = (
+    await textsOf(link, "SELECT options FROM system.namespaces WHERE name = 'default'")
+  ).flat()
+  if (PUBLIC_ALIAS in JSON.parse(options ?? '{}')) return false
+  await resultOf(link, { sql: aliasStatement('postgresql') })
+  if (await exists()) return true
+  await resultOf(link, { sql: aliasStatement('') })
+  return false
 }

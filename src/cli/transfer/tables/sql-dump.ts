@@ -2,10 +2,12 @@
  * The SQL dump: namespaces, table definitions, indexes, and INSERTs that each fit in one request. Objects that need
  * cluster version 12 are written as `system.definitions` has them. Older versions can import a dump without them.
  */
+
 import { DEFAULT_DATABASE } from '../../../sql/environment.ts'
 import { printName, printText } from '../../../sql/expression/print.ts'
 import { SqlTokens, SYMBOL } from '../../../sql/parser/lexer.ts'
 import { columnTypeText } from '../../../sql/schema/describe.ts'
+import { ALIAS_OFF, aliasStatement } from '../../../sql/schema/namespace-names.ts'
 import { type ObjectDdl, withDependencies } from '../../../sql/schema/object-ddl.ts'
 import { usageError } from '../../exit.ts'
 import { targetFor } from '../../sql/infinity.ts'
@@ -53,6 +55,12 @@ export async function* tablesAsSql(task: TransferTask, { table, query }: ExportO
   const newer = objects.filter(({ isClassic }) => !isClassic)
   const find = (kind: string, namespace: string, name: string | null | undefined): DumpedObject | undefined =>
     newer.find((one) => one.kind === kind && one.namespace === namespace && one.name === name)
+  // P3: if the import made `public` an alias of `default`, it would merge tables of the same name.
+  const names = new Set(tables.map(({ namespace, name }) => `${namespace}.${name}`.toLowerCase()))
+  if (
+    tables.some(({ namespace, name }) => namespace === 'default' && names.has(`public.${name.toLowerCase()}`))
+  )
+    yield `${aliasStatement(ALIAS_OFF)};\n`
   for (const [name, options] of await textsOf(
     link,
     'SELECT name, options FROM system.namespaces ORDER BY name',
