@@ -99,7 +99,7 @@ export class MissingObjects {
       this.#running.set(JSON.stringify([kind, namespace, name]), next ?? null)
   }
 
-  /** DROP SCHEMA public leaves `default` in place, but `postgres` can create nothing in it. The alias may be gone too. */
+  /** DROP SCHEMA public leaves `default` in place, but `postgres` can create nothing in it. */
   async #revivePublic(): Promise<void> {
     const { sql, node, isDryRun } = this.#task
     const isUsed = this.#all.some(
