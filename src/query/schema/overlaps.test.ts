@@ -9,6 +9,7 @@ import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { runLeaderJobs } from '../../testing/leader-jobs.ts'
 import { until } from '../../testing/live/live-node.ts'
+import { lowerRowLimit } from '../../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
@@ -41,18 +42,25 @@ class PausedNode extends SqlNode {
     return () => this.runJobs().then(() => outcome)
   }
 
-  /** Lets the statements that were sent get as far as they can, and then applies the job's first commands. */
-  async runJobs(commands = Number.POSITIVE_INFINITY): Promise<void> {
+  /**
+   * Lets the statements that were sent get as far as they can, and then applies the job's first commands. The function
+   * that it returns applies the next one.
+   */
+  async runJobs(commands = Number.POSITIVE_INFINITY): Promise<() => void> {
+    let applyNext = (): void => {}
     const { executor } = this
     let left = commands
     for (let turn = 0; turn < 50; turn++) await setImmediate()
     runLeaderJobs([new IndexBackfill(executor.engine)], executor.store, {
       leaderTimeMs: Date.now,
       submit: ({ code, args }, done) => {
-        if (left-- > 0) executor.execute({ spec: commandRow(code), database: 0, args }, this.options(), done)
+        applyNext = () =>
+          executor.execute({ spec: commandRow(code), database: 0, args }, this.options(), done)
+        if (left-- > 0) applyNext()
       },
     }).tick(0)
     await setImmediate()
+    return applyNext
   }
 }
 
@@ -105,6 +113,47 @@ for (const engineLevel of [16, ENGINE_LEVEL]) {
       assert.equal(await finish(), '23514')
       await run('UPDATE t SET u = 4 WHERE id = 3', 'CREATE UNIQUE INDEX ON t (u)')
       assert.equal(await run('INSERT INTO t VALUES (4, 3)', BY_INDEX), '1,1;2,2;4,3;3,4')
+    })
+
+    test('a late end of one removal does not forget the entries of another abandoned index', async () => {
+      const { node, run } = await setUp('BEGIN', 'CREATE INDEX ON t (v)', 'ROLLBACK')
+      const applyEnd = await node.runJobs(1)
+      await run('BEGIN', 'CREATE INDEX ON t (u)', 'ROLLBACK')
+      applyEnd()
+      await run('UPDATE t SET u = u + 2')
+      await node.runJobs()
+      assert.equal(
+        await run('BEGIN', 'CREATE INDEX ON t (v)', 'CREATE INDEX ON t (u)', 'COMMIT', 'CHECK DATABASE'),
+        '',
+      )
+    })
+
+    test('ON CONFLICT can use an index that is newer than the snapshot of its transaction', async () => {
+      const { run } = await setUp('BEGIN ISOLATION LEVEL REPEATABLE READ')
+      await run('TABLE t', 'ALTER TABLE t ADD UNIQUE (u)')
+      const upsert = "INSERT INTO t VALUES (3, 2) ON CONFLICT (u) DO UPDATE SET v = 'new'"
+      assert.equal(await run(upsert, 'COMMIT', 'TABLE t'), '1,1,old;2,2,new')
+    })
+
+    test('NOT NULL has its own SQLSTATE while it is being validated', async () => {
+      const { node, run } = await setUp()
+      const finish = await node.begin('ALTER TABLE t ALTER u SET NOT NULL')
+      assert.deepEqual([await run('INSERT INTO t VALUES (3)'), await finish()], ['23502', ''])
+    })
+
+    test('a large write is planned again if its table is dropped while it waits', async (context) => {
+      const { node, run } = await setUp(
+        'INSERT INTO t SELECT generate_series(3, 20)',
+        'BEGIN',
+        'DELETE FROM t WHERE id = 1',
+      )
+      context.after(lowerRowLimit())
+      const large = node.connect()('UPDATE t SET u = 0 WHERE id > 1')
+      await until(() =>
+        node.executor.engine.locks.holders().some(({ waiting }) => waiting?.mode === 'exclusive'),
+      )
+      assert.equal(await run('DROP TABLE t', 'COMMIT'), '')
+      assert.equal(await large, '42P01')
     })
 
     test('the removal of an index does not fail a repeatable read transaction', async () => {

@@ -3,6 +3,8 @@
 import type { RequestEffect, StatementError } from '../../api/sql.ts'
 import { type ErrorCode, errorMeaning } from '../../protocol/errors.ts'
 import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { notNullName } from '../../sql/schema/alter-table.ts'
 
 /** An error that a retry at once can overcome has 40001, which is what applications retry. */
 const STATES: { readonly [Code in ErrorCode]?: string } = {
@@ -28,7 +30,7 @@ const ENDS_CONNECTION: ReadonlySet<ErrorCode> = new Set(['UNAUTHENTICATED', 'SHU
 
 /** `text` is the SQL that a position refers to. */
 export function reportOf(error: StatementError, text = ''): ErrorReport {
-  if (error.kind === 'sql') return reportOfFailure(error.failure, text)
+  if (error.kind === 'sql') return reportOfFailure(asNullViolation(error.failure), text)
   const { code, detail } = error
   return {
     severity: ENDS_CONNECTION.has(code) ? 'FATAL' : 'ERROR',
@@ -39,6 +41,14 @@ export function reportOf(error: StatementError, text = ''): ErrorReport {
         : errorMeaning(code),
     detail: detail || undefined,
   }
+}
+
+/** Q18: while NOT NULL is being validated, replicas enforce it as a check. */
+function asNullViolation(failure: SqlFailure): SqlFailure {
+  const { code, values } = failure
+  const suffix = notNullName('')
+  if (code !== 'ROW_FAILS_CHECK' || !values[2]?.endsWith(suffix)) return failure
+  return new SqlFailure('NOT_NULL_VIOLATION', values.with(2, values[2].slice(0, -suffix.length)))
 }
 
 /** P20: after an ERROR, a client assumes that its transaction was rolled back. A FATAL error claims less. */

@@ -101,7 +101,14 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
         run,
         write.table,
         cascades,
-      )((failure) => (failure === null ? runLarge(deps, call, write, done) : done(failure))),
+      )((failure) => {
+        if (failure === null) return runLarge(deps, call, write, done)
+        const isDropped = [write.table, ...cascades].some(
+          ({ oid = 0 }) => transaction.schema.newest.tableByOid(oid) === null,
+        )
+        const isConflict = failure.error.kind === 'sql' && failure.error.failure.code === 'SCHEMA_CONFLICT'
+        done(isDropped && isConflict ? { kind: 'again' } : failure)
+      }),
     )
   })
 }

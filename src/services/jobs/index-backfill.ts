@@ -141,7 +141,7 @@ export class IndexBackfill implements LeaderJob {
     const job = this.#tables.parquet.schemaJobOf(table.id)
     yield* pass.submit(
       job === null
-        ? endInDefinition(table, work, problem, this.#state.engineLevel)
+        ? endInDefinition(table, work, problem, this.#state.engineLevel, this.#tables.catalogue.epoch)
         : endOfJob(job.number, work, problem),
     )
     if (this.#isCurrent(table)) yield* pass.sleep(RETRY_MS)
@@ -187,11 +187,16 @@ function endInDefinition(
   work: TableWork,
   problem: string,
   level: number,
+  epoch: number,
 ): OwnCommand {
   const { code } = level >= TRANSACTIONS_LEVEL ? internalCommands.endBackfill : internalCommands.changeSchema
   const change = { id: table.id, before: table.version, after: endedTable(table, work, problem) }
   const tables = [{ ...change, isEmptied: false, isEmpty: false }]
-  return { code, args: [encodeSchemaChange({ namespaces: [], tables })] }
+  // P22: a transaction may list another dropped index meanwhile. That changes the epoch, but not the table's version.
+  return {
+    code,
+    args: [encodeSchemaChange({ namespaces: [], tables, ...(level >= TRANSACTIONS_LEVEL && { epoch }) })],
+  }
 }
 
 function endedTable(table: TableDefinition, { kind, position }: TableWork, problem: string): TableDefinition {

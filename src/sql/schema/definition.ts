@@ -93,6 +93,8 @@ export interface IndexDefinition extends Numbered {
   readonly operatorClasses?: readonly string[]
   /** P12: it has no name, and exists only while a foreign key needs it. From cluster version 13 on. */
   readonly isHidden?: boolean
+  /** P17: it is ready, and only a transaction's snapshot shows it as filling. This is never stored. */
+  readonly isAfterSnapshot?: boolean
 }
 
 export interface IndexKeyDefinition {

@@ -150,7 +150,7 @@ export class SchemaDraft {
         (index): IndexDefinition =>
           index.state !== 'ready' || after.id !== id || isEmpty(index) || isKnown(index)
             ? index
-            : { ...index, state: 'filling' },
+            : { ...index, state: 'filling', isAfterSnapshot: true },
       )
       return { ...replacement, before: old.version, after: { ...after, indexes } }
     }

@@ -18,8 +18,10 @@ export function arbiterOf(table: TableDefinition, syntax: ConflictSyntax, scope:
   const { columns, expressions, indexWhere, constraint, at } = syntax
   const { inputs } = scope
   const { dialect } = inputs.environment
-  // Until its backfill ends, an index can miss a conflicting row.
-  const unique = table.indexes.filter(({ isUnique, state }) => isUnique && state === 'ready')
+  // Until its backfill ends, an index can miss a conflicting row. Conflicts are sought in the newest state.
+  const unique = table.indexes.filter(
+    ({ isUnique, state, isAfterSnapshot }) => isUnique && (state === 'ready' || isAfterSnapshot),
+  )
   if (constraint !== '') {
     const key = { ...table, name: primaryKeyName(table) }
     if (table.primaryKey.length > 0 && namesClash(key, { name: constraint, dialect })) return PRIMARY_KEY
