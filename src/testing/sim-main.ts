@@ -1,19 +1,20 @@
 /**
- * Simulation runner (`npm run sim -- [--seeds N] [--seed S] [--core | --nodes | --transactions | --clocks] [--ci]
- * [--from S]`): deterministic simulation of the Raft core, of whole nodes, of SQL transactions on whole nodes, and of
- * whole nodes with wrong clocks. It prints progress, every failing seed with its last events, and a summary, and exits
- * with status 1 if a seed failed. `--seed S` replays exactly one seed.
+ * Simulation runner (`npm run sim -- [--seeds N] [--seed S] [--core | --nodes | --transactions | --migrations |
+ * --clocks] [--ci] [--from S]`): deterministic simulation of the Raft core, of whole nodes, of SQL transactions and
+ * schema changes on whole nodes, and of whole nodes with wrong clocks. It prints progress, every failing seed with its
+ * last events, and a summary, and exits with status 1 if a seed failed. `--seed S` replays exactly one seed.
  */
 import { parseArgs } from 'node:util'
 import { runClockHistories, runClockHistory } from './clock-sim/simulation.ts'
 import { runCoreSeed, runCoreSeeds } from './core-sim/simulation.ts'
+import { runMigrationSeed } from './migration-sim/simulation.ts'
 import { TRANSACTORS } from './node-sim/params.ts'
 import { runNodeSeeds } from './node-sim/seeds.ts'
 import { runNodeSeed } from './node-sim/simulation.ts'
 
-const CI = { core: 2_000, nodes: 50, transactions: 5, clocks: 150 }
+const CI = { core: 2_000, nodes: 50, transactions: 5, migrations: 21, clocks: 150 }
 /** The seed counts when --seeds is not given. */
-const DEFAULT_SEEDS = { core: 500, nodes: 50, transactions: 50, clocks: 50 }
+const DEFAULT_SEEDS = { core: 500, nodes: 50, transactions: 50, migrations: 200, clocks: 50 }
 const NODE_PARAMS = { nodes: {}, transactions: TRANSACTORS }
 const NODE_KINDS = ['nodes', 'transactions'] as const
 const PROGRESS_MS = 2_000
@@ -37,15 +38,17 @@ function main(): number {
       core: { type: 'boolean', default: false },
       nodes: { type: 'boolean', default: false },
       transactions: { type: 'boolean', default: false },
+      migrations: { type: 'boolean', default: false },
       clocks: { type: 'boolean', default: false },
       ci: { type: 'boolean', default: false },
     },
   })
-  const all = !values.core && !values.nodes && !values.transactions && !values.clocks
+  const all = !values.core && !values.nodes && !values.transactions && !values.migrations && !values.clocks
   const selected = {
     core: all || values.core,
     nodes: all || values.nodes,
     transactions: all || values.transactions,
+    migrations: all || values.migrations,
     clocks: all || values.clocks,
   }
   const tally: Tally = { passed: 0, failed: 0 }
@@ -57,6 +60,7 @@ function main(): number {
     const from = Number(values.from)
     if (selected.core) runCore(from, count('core'), tally)
     for (const kind of NODE_KINDS) if (selected[kind]) runNodes(kind, from, count(kind), tally)
+    if (selected.migrations) runMigrations(from, count('migrations'), tally)
     if (selected.clocks) runClocks(from, count('clocks'), tally)
   }
   print(`${tally.passed} passed, ${tally.failed} failed`)
@@ -89,6 +93,22 @@ function runNodes(kind: keyof typeof NODE_PARAMS, from: number, count: number, t
   tally.failed += failed
 }
 
+function runMigrations(from: number, count: number, tally: Tally): void {
+  const onReport = progress('migrations', count)
+  const totals: Record<string, number> = {}
+  for (let seed = from; seed < from + count; seed++) {
+    const { violation, lines, counts } = runMigrationSeed(seed)
+    onReport()
+    for (const [name, value] of Object.entries(counts)) totals[name] = (totals[name] ?? 0) + value
+    if (violation === null) tally.passed++
+    else {
+      printAll(lines.slice(-TRACE_LINES))
+      close(`migration seed ${seed}`, counts, violation, tally)
+    }
+  }
+  print(`migrations: ${count} seeds, ${JSON.stringify(totals)}`)
+}
+
 function runClocks(from: number, count: number, tally: Tally): void {
   const { seeds, failures, ...rest } = runClockHistories({ from, count, onReport: progress('clocks', count) })
   for (const { seed, violation, lines } of failures) {
@@ -110,6 +130,11 @@ function replay(seed: number, selected: Selection, tally: Tally): void {
     const { lines, violation, ...report } = runNodeSeed(seed, { params: NODE_PARAMS[kind], trace: true })
     printAll(lines)
     close(`${kind} seed ${seed}`, report, violation, tally)
+  }
+  if (selected.migrations) {
+    const { lines, violation, ...report } = runMigrationSeed(seed)
+    printAll(lines)
+    close(`migration seed ${seed}`, report, violation, tally)
   }
   if (selected.clocks) {
     const { lines, violation, ...report } = runClockHistory(seed)

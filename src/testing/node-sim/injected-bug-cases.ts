@@ -7,6 +7,8 @@ import { readFileSync } from 'node:fs'
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { runClockHistory } from '../clock-sim/simulation.ts'
 import { type RaftBug as CoreMistake, injectBug, isRaftBug } from '../core-sim/injected-bugs.ts'
+import { runMigrationSeed } from '../migration-sim/simulation.ts'
+import type { MigrationTheme } from '../migration-sim/themes.ts'
 import { injectNodeBug, type NodeBug } from './injected-bugs.ts'
 import {
   BUSY_TELLERS,
@@ -261,6 +263,13 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     },
     { grantsByEffects: /clients finish/ },
   ),
+  ...inMigrations('indexes', {
+    unbuiltEntriesKept: /Wrong result|Unexpected error 23505/,
+    indexRemovalConflicts: /Unexpected error 40001/,
+  }),
+  ...inMigrations('deferral', { deferredChecksLost: /Missing error: COMMIT.*23503/ }),
+  ...inMigrations('keys', { pendingKeysOverlooked: /(Missing|Unexpected) error.*FOREIGN KEY/ }),
+  ...inMigrations('sequences', { restartWithoutLock: /gives \d+ twice/ }),
   // R12
   ...casesOf((seed) => runClockHistory(seed).violation, {
     lastStampIgnored: /Early|Late/,
@@ -286,6 +295,10 @@ export function simulateWithBug({ bug, simulate }: InjectedBugCase, seed: number
 function inNodes(params: Partial<NodeSimParams>, findings: Partial<Record<Bug, RegExp>>): InjectedBugCase[] {
   const options = { params: { ...params, migrators: 0, leaseHolders: 0, callers: 0 } }
   return casesOf((seed) => runNodeSeed(seed, options).violation, findings)
+}
+
+function inMigrations(theme: MigrationTheme, findings: Partial<Record<Bug, RegExp>>): InjectedBugCase[] {
+  return casesOf((seed) => runMigrationSeed(seed, theme).violation, findings)
 }
 
 function casesOf(

@@ -32,6 +32,7 @@ import {
 } from '../../storage/wal/format.ts'
 import { GroupLog } from '../../storage/wal/group-log.ts'
 import { nextBatch } from '../../storage/wal/scan.ts'
+import { migrationBugs } from '../migration-sim/injected-bugs.ts'
 import { intercept, patch, patchGetter, undoAll } from '../patch.ts'
 import { SimClock } from '../sim/clock.ts'
 import { SimDisk } from '../sim/disk.ts'
@@ -204,6 +205,7 @@ const BUGS = {
   ...backupBugs,
   ...blockingBugs,
   ...lockBugs,
+  ...migrationBugs,
   /** R15, R16: a forwarded write with an unknown outcome is reported as not applied. */
   unknownCalledNone: () => {
     const table = errors as unknown as Record<'UNKNOWN_OUTCOME', { effect: string }>

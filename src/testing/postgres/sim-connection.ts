@@ -3,6 +3,7 @@
 import { ROOT } from '../../api/execute.ts'
 import type { CopyChannel, CopyReceiver, SqlConnection } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
+import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import type { Machine } from '../node-sim/machine.ts'
 import type { SmallCluster } from '../node-sim/small-cluster.ts'
 import { connectionOptions, RecordedOutput } from './local-session.ts'
@@ -11,6 +12,8 @@ export class SimSqlConnection {
   readonly connection: SqlConnection
   /** To the last query: its rows or tags, or the severity and SQLSTATE of its error. Null while it runs. */
   answer: string | null = null
+  /** The details of the last query that has ended. */
+  result: (Pick<RecordedOutput, 'rows' | 'tags'> & { readonly error: ErrorReport | null }) | null = null
   /** Why the node has closed the connection; null while it is open. */
   closedBecause: string | null = null
   readonly #cluster: SmallCluster
@@ -36,6 +39,7 @@ export class SimSqlConnection {
     const { process } = this.#machine.sim
     const output = Object.assign(new RecordedOutput(this.connection), { copy: copyChannelOf(process, input) })
     output.end = (error) => {
+      this.result = { error, rows: output.rows, tags: output.tags }
       this.answer ??=
         error === null ? output.rows.join(';') || output.tags.join() : `${error.severity} ${error.code}`
     }

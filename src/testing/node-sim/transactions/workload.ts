@@ -131,7 +131,7 @@ export class TransactionWorkload {
 }
 
 /** Describes what a node still has of transactions and schema changes; '' if nothing. */
-function leftoversOf({ name, node }: Machine): string {
+export function leftoversOf({ name, node }: Machine): string {
   if (node === null) return `${name} does not run`
   const { locks, tables } = node.engine
   const { memoryBytes } = node.sql as QueryService

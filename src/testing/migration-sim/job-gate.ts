@@ -1,0 +1,31 @@
+/** Job gate: pauses the leader's schema job between each read and the command that it leads to. */
+import type { JobPass, JobSteps } from '../../api/group.ts'
+import { IndexBackfill } from '../../services/jobs/index-backfill.ts'
+import { intercept } from '../patch.ts'
+
+export class JobGate {
+  /** How many more commands the job may propose. */
+  permits = 0
+  /** How many it has proposed. */
+  steps = 0
+
+  /** Gates the jobs of all nodes of this process, and shortens their batches. Returns a function that undoes it. */
+  install(batchRows: number): () => void {
+    return intercept(IndexBackfill.prototype, 'run', ({ original }, pass) =>
+      original({
+        nowMs: () => pass.nowMs(),
+        propose: (...args) => pass.propose(...args),
+        sleep: (...args) => pass.sleep(...args),
+        read: (range, limit, valueBytes) => pass.read(range, Math.min(limit, batchRows), valueBytes),
+        submit: (command) => this.#whenPermitted(pass, () => pass.submit(command)),
+      }),
+    )
+  }
+
+  *#whenPermitted<T>(pass: JobPass, step: () => JobSteps<T>): JobSteps<T> {
+    while (this.permits === 0) yield* pass.sleep(0)
+    this.permits--
+    this.steps++
+    return yield* step()
+  }
+}

@@ -1,0 +1,297 @@
+/** Generators of queries and writes, each with its effect on the model. */
+import { LOW_ROW_LIMIT } from '../node-sim/transactions/row-limit.ts'
+import { checkRows, orphansOf, uniqueKeyOf } from './constraints.ts'
+import type { ModelExecution, ModeledStatement } from './execution.ts'
+import {
+  cellOf,
+  type DatabaseEntry,
+  type DatabaseModel,
+  type ModelValue,
+  primaryKeyOf,
+  refuse,
+  uniqueIndexesOn,
+  withCell,
+} from './model.ts'
+import {
+  type ChoiceScope,
+  ENUM_COLUMN,
+  SERIAL,
+  sqlOf,
+  storedValue,
+  type WeightedGenerators,
+} from './scope.ts'
+
+type Row = DatabaseEntry<'row'>
+
+interface Condition {
+  readonly sql: string
+  bind(model: DatabaseModel, table: string): (row: Row) => boolean
+}
+
+const WHOLE_RANGE = [-999, 999] as const
+const ALL_ROWS: Condition = { sql: '', bind: () => () => true }
+
+export const ROW_STATEMENTS = {
+  select: [16, (scope) => select(scope.table.name, condition(scope, 15))],
+  count: [
+    2,
+    ({ table: { name } }) => ({
+      kind: 'query',
+      sql: `SELECT count(*) FROM ${name}`,
+      apply: ({ model }) => [String(model.all('row', model.named('table', name).id).length)],
+    }),
+  ],
+  insert: [8, (scope) => insert(scope, 1 + scope.choices.below(2))],
+  load: [4, (scope) => insert(scope, LOW_ROW_LIMIT - 1 + scope.choices.below(8))],
+  upsert: [6, upsert],
+  update: [14, update],
+  delete: [5, (scope) => deleteFrom(scope.table.name, condition(scope, 80))],
+  deleteAll: [1, (scope) => deleteFrom(scope.table.name, ALL_ROWS)],
+  selectView: [2, (scope) => selectView(scope.any('view').name)],
+  draw: [4, draw],
+} satisfies WeightedGenerators
+
+export function select(name: string, where = ALL_ROWS): ModeledStatement {
+  return {
+    kind: 'query',
+    sql: `SELECT * FROM ${name}${where.sql}`,
+    apply({ model }) {
+      const { id } = model.named('table', name)
+      const columns = model.all('column', id)
+      return model
+        .all('row', id)
+        .filter(where.bind(model, id))
+        .map((row) => model.print(row, columns))
+    },
+  }
+}
+
+/** Most conditions suit an index, often the newest, so that its entries decide the result. */
+function condition(scope: ChoiceScope, pointPercent: number): Condition {
+  const { choices, model } = scope
+  if (choices.chance(8)) return ALL_ROWS
+  const indexes = model.all('index', scope.table.id)
+  const index =
+    indexes.length > 0 && choices.chance(80)
+      ? choices.pick([choices.pick(indexes), indexes.at(-1)])
+      : undefined
+  const compared = index ? model.column(index.columns[0] ?? '') : scope.column(ENUM_COLUMN)
+
+  const from = scope.numberIn(compared)
+  const [low, high] = choices.chance(pointPercent)
+    ? [from, from]
+    : choices.chance(50)
+      ? [from, from + 5]
+      : WHOLE_RANGE
+  return inRange(model, compared.name, index, low, high)
+}
+
+export function selectThrough(model: DatabaseModel, index: DatabaseEntry<'index'>): ModeledStatement {
+  const { name } = model.column(index.columns[0] ?? '')
+  return select(model.get(index.owner)?.name ?? '', inRange(model, name, index, ...WHOLE_RANGE))
+}
+
+function inRange(
+  model: DatabaseModel,
+  name: string,
+  index: DatabaseEntry<'index'> | undefined,
+  low: number,
+  high: number,
+): Condition {
+  const filter = index?.filter ? model.column(index.filter).name : null
+  const term = index?.isOnExpression ? `abs(${name})` : name
+  const range = low === high ? `= ${low}` : `BETWEEN ${low} AND ${high}`
+  return {
+    sql: ` WHERE ${term} ${range}${filter ? ` AND ${filter} > 0` : ''}`,
+    bind(current, table) {
+      const column = current.named('column', name, table)
+      const positive = filter && current.named('column', filter, table)
+      return (row) => {
+        const cell = Number(cellOf(row, column) ?? Number.NaN)
+        const value = index?.isOnExpression ? Math.abs(cell) : cell
+        return value >= low && value <= high && (!positive || Number(cellOf(row, positive)) > 0)
+      }
+    },
+  }
+}
+
+/** An INSERT, and the rows that it proposes. The numbers in a column are consecutive or all the same. */
+function proposal(scope: ChoiceScope, count: number, first?: number) {
+  const { choices, table } = scope
+  const isRandom = first === undefined
+  const columns = scope.model
+    .all('column', table.id)
+    .filter(({ name }) => !isRandom || name === 'id' || choices.chance(85))
+  const series = columns.map((column) => {
+    const start =
+      first ?? (count > 2 && column.name === 'id' ? 10 + choices.below(90) : scope.literal(column))
+    const step = isRandom && column.name !== 'id' && choices.chance(25) ? 0 : 1
+    return (at: number): ModelValue => (typeof start === 'number' ? start + at * step : start)
+  })
+  const tuples = Array.from({ length: count }, (_, at) => ({
+    id: scope.fresh('row'),
+    literals: series.map((of) => of(at)),
+  }))
+  const list = tuples.map(({ literals }) => `(${literals.map(sqlOf)})`)
+  return {
+    sql: `INSERT INTO ${table.name} (${columns.map(({ name }) => name)}) VALUES ${list}`,
+    rowsIn(model: DatabaseModel): Row[] {
+      const owner = model.named('table', table.name).id
+      const defaults = model.all('column', owner).map(({ id, byDefault }) => [id, byDefault])
+      const targets = columns.map(({ name }) => model.named('column', name, owner))
+      return tuples.map(({ id, literals }) => {
+        const given = targets.map((it, at) => [it.id, storedValue(model, it.type, literals[at] ?? null)])
+        return { kind: 'row', id, name: '', owner, values: Object.fromEntries([...defaults, ...given]) }
+      })
+    },
+  }
+}
+
+/** With `first`, all columns count up from that number. */
+export function insert(scope: ChoiceScope, count: number, first?: number): ModeledStatement {
+  const { sql, rowsIn } = proposal(scope, count, first)
+  return {
+    kind: 'write',
+    sql,
+    apply(execution) {
+      execution.put(...rowsIn(execution.model))
+      return `INSERT 0 ${count}`
+    },
+  }
+}
+
+function upsert(scope: ChoiceScope): ModeledStatement {
+  const { sql, rowsIn } = proposal(scope, 1)
+  const unique = scope.model
+    .all('column', scope.table.id)
+    .filter(({ id }) => uniqueIndexesOn(scope.model, id).length > 0)
+  const target = scope.oneOf(unique).name
+  const assigned = scope.column('id').name
+  return {
+    kind: 'write',
+    sql: `${sql} ON CONFLICT (${target}) DO UPDATE SET ${assigned} = excluded.${assigned} RETURNING *`,
+    apply(execution) {
+      const { model, errors } = execution
+      const [proposed] = rowsIn(model) as [Row]
+      const { owner } = proposed
+      const [index] = uniqueIndexesOn(model, model.named('column', target, owner).id)
+      if (index === undefined) errors.add('42P10')
+      const column = model.named('column', assigned, owner)
+      if (index === undefined) return
+      checkRows(execution, owner, [proposed])
+      const key = uniqueKeyOf(model, index, proposed)
+      const old = model
+        .all('row', owner)
+        .find((row) => key !== null && uniqueKeyOf(model, index, row) === key)
+      if (old && execution.isRepeatable && execution.searched.get(old.id) !== old) refuse('40001')
+      const row = old ? withCell(old, column.id, cellOf(proposed, column)) : proposed
+      execution.put(row)
+      return [model.print(row, model.all('column', owner))]
+    },
+  }
+}
+
+function update(scope: ChoiceScope): ModeledStatement {
+  const { choices, table } = scope
+  const target = choices.chance(20) ? scope.column() : scope.column('id')
+  const shift = target.name !== ENUM_COLUMN && choices.chance(50) ? choices.pick([1, 20, -20]) : null
+  const literal = scope.literal(target)
+  const where = condition(scope, shift === null ? 90 : 40)
+  // A subquery makes it a query write instead of a write plan.
+  const operand = choices.chance(25) ? `(SELECT ${shift})` : shift
+  return {
+    kind: 'write',
+    sql: `UPDATE ${table.name} SET ${target.name} = ${shift === null ? sqlOf(literal) : `${target.name} + ${operand}`}${where.sql}`,
+    apply(execution) {
+      const { model } = execution
+      const { id } = model.named('table', table.name)
+      const rows = targetsOf(execution, id, where)
+      const column = model.named('column', target.name, id)
+      const constant = storedValue(model, column.type, literal)
+      const next = (old: ModelValue): ModelValue =>
+        shift === null ? constant : old === null ? null : Number(old) + shift
+      execution.put(...rows.map((row) => withCell(row, column.id, next(cellOf(row, column)))))
+      // P23: batches are checked one by one, so a new value can meet an old one that a later batch would change.
+      const old = new Set(rows.map((row) => cellOf(row, column)))
+      const isKey = model
+        .all('index', id)
+        .some(({ role, columns }) => role !== 'INDEX' && columns.includes(column.id))
+      if (isKey && rows.length > LOW_ROW_LIMIT && [...old].some((value) => old.has(next(value))))
+        execution.permitted.add('23505').add('23503')
+      return `UPDATE ${rows.length}`
+    },
+  }
+}
+
+function deleteFrom(name: string, where: Condition): ModeledStatement {
+  return {
+    kind: 'write',
+    sql: `DELETE FROM ${name}${where.sql}`,
+    apply(execution) {
+      const rows = targetsOf(execution, execution.model.named('table', name).id, where)
+      deleteRows(execution, rows)
+      return `DELETE ${rows.length}`
+    },
+  }
+}
+
+function deleteRows(execution: ModelExecution, rows: readonly Row[]): void {
+  if (rows.length === 0) return
+  const before = execution.model
+  execution.remove(rows)
+  const { model, permitted } = execution
+  const children = model.all('key').flatMap((key) => {
+    const old = orphansOf(before, key)
+    const orphans = orphansOf(model, key).filter((row) => !old.includes(row))
+    // The order of the keys decides whether another key's cascade removes these rows in time.
+    if (!key.cascades && orphans.length > 0) permitted.add('23503')
+    return key.cascades ? orphans : []
+  })
+  deleteRows(execution, children)
+  // P23: a cascade cannot always be split into batches.
+  const mayCascade = model
+    .all('key')
+    .some((key) => key.cascades && model.column(key.parentColumn).owner === rows[0]?.owner)
+  if (mayCascade && execution.changes.size > LOW_ROW_LIMIT) permitted.add('54000')
+}
+
+/** P15, P17: the newest versions of the rows that the search finds. A primary key identifies its row. */
+function targetsOf(
+  { model, searched, isRepeatable }: ModelExecution,
+  table: string,
+  where: Condition,
+): Row[] {
+  const matches = where.bind(model, table)
+  const found = searched.all('row', table).filter(matches)
+  if (isRepeatable) return found.every((row) => model.get(row.id) === row) ? found : refuse('40001')
+  const key = primaryKeyOf(model, table)
+  const identityOf = (row: Row): string | null => (key ? uniqueKeyOf(model, key, row) : row.id)
+  const identities = new Set(found.map(identityOf))
+  return model.all('row', table).filter((row) => identities.has(identityOf(row)) && matches(row))
+}
+
+export function selectView(name: string): ModeledStatement {
+  return {
+    kind: 'query',
+    sql: `SELECT * FROM ${name}`,
+    apply({ model }) {
+      const view = model.named('view', name)
+      const columns = view.columns.map((id) => model.column(id))
+      return model.all('row', view.table).map((row) => model.print(row, columns))
+    },
+  }
+}
+
+function draw(scope: ChoiceScope): ModeledStatement {
+  const { name } = scope.any('sequence')
+  const isByDefault = name === SERIAL && scope.choices.chance(40)
+  return {
+    kind: 'draw',
+    sql: isByDefault
+      ? 'INSERT INTO tickets DEFAULT VALUES RETURNING n'
+      : `SELECT nextval('${name}') FROM generate_series(1, 2)`,
+    apply(execution) {
+      execution.drawsFrom = execution.model.named('sequence', name)
+    },
+  }
+}
