@@ -243,7 +243,6 @@ for (const engineLevel of [16, ENGINE_LEVEL]) {
         'CREATE TABLE c (a int REFERENCES p, b int); CREATE INDEX i ON c (a, b)',
         'INSERT INTO c VALUES (1)',
         'DROP INDEX i',
-        'SET statement_timeout = 5000',
       )
       assert.equal(await run('BEGIN', 'LOCK TABLE c', 'ALTER TABLE c ADD n int'), '55P03')
     })
@@ -262,6 +261,22 @@ for (const engineLevel of [16, ENGINE_LEVEL]) {
         }
         const insert = 'INSERT INTO s DEFAULT VALUES'
         assert.equal(await run(insert, insert, 'COMMIT', 'TABLE s'), '1;2', reset)
+      }
+    })
+
+    test('a write that queues behind a waiting reset keeps neither its values nor their locks', async () => {
+      const insert = 'INSERT INTO s DEFAULT VALUES'
+      for (const [first = '', ...rest] of [
+        ['LOCK TABLE s', "SELECT setval('s_id_seq', max(id)) FROM s"],
+        ['ALTER SEQUENCE s_id_seq RESTART WITH 2'],
+      ]) {
+        const { node, run } = await setUp('CREATE TABLE s (id serial PRIMARY KEY)', 'BEGIN', insert)
+        const reset = node.connect()('BEGIN', first, ...rest, insert, 'COMMIT')
+        await until(() => node.executor.engine.locks.stats.waiters === 1)
+        const queued = node.connect()('BEGIN', insert, 'COMMIT')
+        await until(() => node.executor.engine.locks.stats.waiters === 2)
+        assert.deepEqual(await Promise.all([run('COMMIT'), reset, queued]), ['', '', ''], first)
+        assert.equal(await run('TABLE s'), '1;2;3')
       }
     })
 

@@ -147,13 +147,17 @@ export class LocalRun<T> {
     const { call, keep } = this.#options
     if (outcome.kind === 'again') return this.#done(outcome)
     const { draws } = sequences
-    for (const lock of sequenceLocks(call, draws)) locks.require(lock)
+    const drawLocks = sequenceLocks(call, draws)
+    for (const lock of drawLocks) locks.require(lock)
+    const missing = [...locks.missing.values()]
+    const objects = missing.filter(({ mode }) => mode === 'shared')
     if (!sequences.isCoveredBy(this.#reserved)) {
       // Whoever has locked a table or sequence may be about to set the counter.
-      const objects = [...locks.missing.values()].filter(({ mode }) => mode === 'shared')
+      this.#reserved = new Map()
       return objects.some((lock) => this.#holder.isBlocked(lock)) ? this.#lock(objects) : this.#draw(draws)
     }
-    if (locks.missing.size > 0) return this.#lock([...locks.missing.values()])
+    if (objects.length > 0 && drawLocks.length > 0) return this.#lockAfterDraw(objects, missing)
+    if (missing.length > 0) return this.#lock(missing)
     if (!this.#isFresh && !locks.protect(context.storedReads)) return this.#next(null, true)
     for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
     try {
@@ -182,13 +186,26 @@ export class LocalRun<T> {
   #lock(requests: readonly LockRequest[]): void {
     this.#isFresh = true
     this.#taken = this.#taken.concat(requests)
-    this.#holder.lock(this.#options.call, requests, 'wait', (error) => {
-      if (!this.#draws.every((draw) => this.#isStillReserved(draw))) this.#reserved = new Map()
-      this.#next(error, false)
+    this.#holder.lock(this.#options.call, requests, 'wait', (error) => this.#next(error, false))
+  }
+
+  /**
+   * Values are drawn before the locks are taken, which saves a command. Whoever gets a table or sequence first may set
+   * the counter back, so the run waits for those with neither the values nor locks on the keys that they form.
+   */
+  #lockAfterDraw(objects: readonly LockRequest[], requests: readonly LockRequest[]): void {
+    this.#isFresh = true
+    this.#taken = this.#taken.concat(requests)
+    this.#holder.lock(this.#options.call, [...new Set([...objects, ...requests])], 'nowait', (error) => {
+      const isBusy = error?.kind === 'sql' && error.failure.code === 'LOCK_BUSY'
+      const mustWait = isBusy && !objects.every((lock) => this.#holder.holds(lock))
+      if (mustWait || !this.#draws.every((draw) => this.#isStillReserved(draw))) this.#reserved = new Map()
+      if (mustWait) this.#lock(objects)
+      else this.#next(isBusy ? null : error, false)
     })
   }
 
-  /** Values are drawn before the locks are taken, which saves a command. The sequence may be set back in between. */
+  /** False if the sequence has been altered or set back since the draw. */
   #isStillReserved(draw: SequenceDraw): boolean {
     const { call, state } = this.#options
     const sequence = state().catalogue.objectByOid(draw.oid)
