@@ -62,7 +62,14 @@ export function draftChange(
   const tables = planned.tables.map((table) =>
     finished(table, applied.rowsOf(table.id) > 0 || state.writeSet.isPrivate(table.id)),
   )
-  const change = { ...planned, tables, objects: transaction.schema.withOwnCounters(planned.objects ?? []) }
+  const { objects = [] } = planned
+  // A copy of a counter is safe only if the sequence's lock stops every draw from the original.
+  const mayCopyCounters = call.environment.clusterVersion >= SEQUENCE_LOCKS_LEVEL
+  const change = {
+    ...planned,
+    tables,
+    objects: mayCopyCounters ? transaction.schema.withOwnCounters(objects) : objects,
+  }
   const holder = holderOf(host, call.session)
   const end: DraftDone = (outcome) => {
     if (outcome !== null) transaction.restore(state)
@@ -132,7 +139,10 @@ function locksOf(
   )
   // Until replicas check the locks of sequences, only that of its table stops a write plan from drawing a default.
   const drawing = (environment.clusterVersion < SEQUENCE_LOCKS_LEVEL ? (change.objects ?? []) : [])
-    .filter(({ after }) => after?.kind === 'sequence')
+    .filter(({ oid, after }) => {
+      const before = catalogue.objectByOid(oid)
+      return before?.kind === 'sequence' && after?.kind === 'sequence' && before.restarts !== after.restarts
+    })
     .flatMap(({ oid }) => tablesUsing(catalogue, oid).flatMap((table) => table.oid ?? []))
   const children = catalogue.tablesReferencing(change.rewrite?.table.oid ?? 0)
   return [

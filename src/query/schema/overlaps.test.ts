@@ -280,6 +280,22 @@ for (const engineLevel of [16, ENGINE_LEVEL]) {
       }
     })
 
+    test('new options of a sequence forget no value that another session draws', async () => {
+      const { node, run } = await setUp('CREATE SEQUENCE s AS int', 'BEGIN', 'ALTER SEQUENCE s AS bigint')
+      const inserted = node.connect()("INSERT INTO t VALUES (3, nextval('s')) RETURNING u")
+      await node.runJobs()
+      assert.deepEqual(
+        [await run('COMMIT'), await inserted, await run("SELECT nextval('s')")],
+        ['', '1', '2'],
+      )
+    })
+
+    test('a new owner of a sequence does not wait for writes that draw nothing', async () => {
+      const { node } = await setUp('CREATE TABLE s (id serial)', 'BEGIN', 'INSERT INTO s VALUES (7)')
+      const alter = 'ALTER SEQUENCE s_id_seq OWNED BY NONE'
+      assert.equal(await node.connect()('SET lock_timeout = 1', 'BEGIN', alter), '')
+    })
+
     test('a wait for a sequence can time out, and then draws nothing', async () => {
       const { node, run } = await setUp('CREATE SEQUENCE s', 'BEGIN', 'ALTER SEQUENCE s RESTART')
       assert.equal(await node.connect()('SET lock_timeout = 1', "SELECT nextval('s')"), '55P03')
