@@ -419,7 +419,8 @@ export class RequestRun {
       if (outcome.kind === 'again') return plan()
       const error = outcome.kind === 'error' ? outcome.error : null
       const { session, control } = this.#scope
-      const onJob = (isReady: boolean): void => (isReady ? plan() : end(outcome))
+      const onJob = (failure: SqlFailure | null): void =>
+        failure === null ? plan() : end({ ...outcome, ...failed(failure) })
       if (
         error !== null &&
         waitsForJob(this.#host, { options: this.#options, session, control }, error, onJob)

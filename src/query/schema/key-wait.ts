@@ -5,27 +5,23 @@
 
 import type { StatementError } from '../../api/sql.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
-import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import type { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
-import { poll } from './table-wait.ts'
+import { waitForChange } from './table-wait.ts'
 
-/** Returns false if waiting cannot help. Otherwise `then` is told whether the job has ended in time. */
+/** Returns false if waiting cannot help. Otherwise `then` gets null once the job has ended, or the failure. */
 export function waitsForJob(
   host: QueryHost,
   caller: Pick<StatementCall, 'options' | 'control' | 'session'>,
   error: StatementError,
-  then: (isReady: boolean) => void,
+  then: (failure: SqlFailure | null) => void,
 ): boolean {
   if (error.kind !== 'sql') return false
   const { code, values } = error.failure
   const oid = Number(code === 'KEY_NOT_READY' ? values[2] : code === 'TABLE_BUSY' && values[1])
   if (!oid) return false
-  const isReady = (): boolean => {
-    const table = host.group.state.tables.catalogue.tableByOid(oid)
-    return table === null || !isBeingChanged(table)
-  }
   // P21: the backfill skips a table that is locked exclusively.
   if (code === 'KEY_NOT_READY' && caller.session.holder?.holds(objectLock(oid, 'exclusive'))) return false
-  poll(host, caller, isReady, () => then(isReady()))
+  waitForChange(host, caller, (catalogue) => catalogue.tableByOid(oid), error.failure, then)
   return true
 }

@@ -296,6 +296,43 @@ for (const engineLevel of [16, ENGINE_LEVEL]) {
       assert.equal(await node.connect()('SET lock_timeout = 1', 'BEGIN', alter), '')
     })
 
+    test('a wait for a job obeys lock_timeout, and can be canceled', async () => {
+      const { node, run } = await setUp('SET lock_timeout = 1')
+      const finish = await node.begin('ALTER TABLE t ADD FOREIGN KEY (id) REFERENCES p')
+      const other = node.connect()
+      const connection = await sessions.at(-1)?.connection()
+      for (const text of ['ALTER TABLE t ADD n int', 'DROP TABLE p', 'DELETE FROM p']) {
+        const waiting = other(text)
+        await node.runJobs(0)
+        connection?.cancel()
+        assert.equal(await waiting, '57014', text)
+        assert.equal(await run(text), '55P03', text)
+      }
+      assert.equal(await finish(), '')
+    })
+
+    test('a wait for a locked backfill fails only if it may be a deadlock', async () => {
+      for (const [next, outcome] of [
+        ['SELECT', ''],
+        ['DELETE FROM t', '55P03'],
+      ] as const) {
+        const { node, run } = await setUp(
+          'CREATE TABLE c (a int REFERENCES p, b int); CREATE INDEX i ON c (a, b)',
+          'INSERT INTO c VALUES (1)',
+          'DROP INDEX i',
+          'BEGIN',
+          'LOCK TABLE c',
+        )
+        const other = node.connect()
+        await other('BEGIN', 'DELETE FROM t')
+        const altered = other('ALTER TABLE c ADD n int')
+        await node.runJobs()
+        assert.equal(await run(next, 'COMMIT'), '')
+        await node.runJobs()
+        assert.equal(await altered, outcome)
+      }
+    })
+
     test('a wait for a sequence can time out, and then draws nothing', async () => {
       const { node, run } = await setUp('CREATE SEQUENCE s', 'BEGIN', 'ALTER SEQUENCE s RESTART')
       assert.equal(await node.connect()('SET lock_timeout = 1', "SELECT nextval('s')"), '55P03')

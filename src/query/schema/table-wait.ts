@@ -1,6 +1,6 @@
 /** Waits for pending schema changes. Their jobs run on the leader, so a statement polls its node's applied state. */
 
-import { objectLock } from '../../engine/locks/lock-request.ts'
+import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
@@ -8,6 +8,7 @@ import { isRetyped } from '../../sql/schema/dependencies.ts'
 import { dependenciesOf } from '../../sql/schema/object-users.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { failed, type QueryHost, type StatementCall } from '../host.ts'
+import type { Holder } from '../locks/holder.ts'
 import type { QueryCaller } from '../reads/query-task.ts'
 import type { PlannedChange } from './draft-change.ts'
 import type { StatementCallback } from './runner.ts'
@@ -40,22 +41,58 @@ export function waitForTable(
   table: TableDefinition,
   done: StatementCallback,
 ): void {
-  const isFree = (): boolean => {
-    const current = host.group.state.tables.catalogue.tableById(table.id)
-    return current === null || !isBeingChanged(current)
+  const busy = new SqlFailure('TABLE_BUSY', [`${table.namespace}.${table.name}`])
+  waitForChange(
+    host,
+    call,
+    (catalogue) => catalogue.tableById(table.id),
+    busy,
+    (failure) => done(failure === null ? { kind: 'again' } : failed(failure)),
+  )
+}
+
+/**
+ * Waits until the table is gone or no longer being changed. To the client, this is a wait for a lock. `done` gets
+ * `busy` if the statement times out or may be in a deadlock.
+ */
+export function waitForChange(
+  host: QueryHost,
+  caller: Pick<StatementCall, 'options' | 'control' | 'session'>,
+  find: (catalogue: Catalogue) => TableDefinition | null,
+  busy: SqlFailure,
+  done: (failure: SqlFailure | null) => void,
+): void {
+  const { clock, group } = host
+  const { session, control } = caller
+  const untilMs = clock.monotonicMs() + (session.lockTimeoutMs || Number.POSITIVE_INFINITY)
+  let failure: SqlFailure | null = busy
+  const isOver = (): boolean => {
+    const table = find(group.state.tables.catalogue)
+    if (table === null || !isBeingChanged(table)) failure = null
+    else if (control.failure?.code === 'CANCELED') failure = control.failure
+    else if (clock.monotonicMs() >= untilMs) failure = new SqlFailure('LOCK_TIMEOUT')
+    else return mayDeadlock(host, session.holder, table)
+    return true
   }
-  // An exclusive lock stops a backfill that has no job (P21). The deadlock search would not see a cycle through it.
-  const mayDeadlock = (): boolean =>
-    table.pending === undefined &&
-    (call.session.holder?.lockCount ?? 0) > 0 &&
-    host.group.state.locks.conflicts(objectLock(table.oid ?? 0, 'shared'))
-  const isOver = (): boolean => isFree() || mayDeadlock()
-  poll(host, call, isOver, () =>
-    done(
-      isFree()
-        ? { kind: 'again' }
-        : failed(new SqlFailure('TABLE_BUSY', [`${table.namespace}.${table.name}`])),
-    ),
+  poll(host, caller, isOver, () => done(failure))
+}
+
+/**
+ * An exclusive lock stops a backfill that has no job (P21), and the deadlock search sees no cycle through that. In such
+ * a cycle, either the holder of that lock waits for another, or the caller stops a backfill too.
+ */
+function mayDeadlock({ group }: QueryHost, holder: Holder | null, table: TableDefinition): boolean {
+  const { locks, tables } = group.state
+  const exclusive = ({ oid = 0 }: TableDefinition): LockRequest => objectLock(oid, 'exclusive')
+  if (
+    table.pending !== undefined ||
+    !holder?.lockCount ||
+    !locks.conflicts(objectLock(table.oid ?? 0, 'shared'))
+  )
+    return false
+  return (
+    locks.holders().some((other) => other.waiting !== null && locks.holds(other, exclusive(table))) ||
+    tables.catalogue.tables.some((each) => isBeingChanged(each) && holder.holds(exclusive(each)))
   )
 }
 
