@@ -86,7 +86,7 @@ export class GroupServices {
     }
     this.sql = new QueryService(host)
     this.fileStore = new FileStore(host, random)
-    this.live = new LiveHub(host)
+    this.live = new LiveHub(host, this.sql.reads)
     this.topics = new TopicService(host)
     this.waiting = new BlockedClients(blockingHost(group, blockingClock))
     for (const listener of [this.watches, this.accounts, this.live, this.waiting, holders])

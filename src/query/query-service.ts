@@ -15,6 +15,7 @@ import { errorOf, outcomeOfThrown } from './effect.ts'
 import type { QueryHost } from './host.ts'
 import { parseRequest, type RequestStatement } from './parse-request.ts'
 import { COUNTED_BYTES, SYNTAX_BYTES } from './reads/kept-values.ts'
+import type { SqlReads } from './reads/reads.ts'
 import { type AnswerCallback, RequestRun } from './request-run.ts'
 import { makeRunners, type Runners } from './runners.ts'
 import { ConnectionSession } from './session/connection.ts'
@@ -55,6 +56,11 @@ export class QueryService implements SqlExecutor {
   /** The query memory (Q11) that this node's statements and transactions hold. */
   get memoryBytes(): number {
     return this.#runners.reads.memory.bytes
+  }
+
+  /** Live queries read through this too, so that a node has one pool for queries. */
+  get reads(): SqlReads {
+    return this.#runners.reads
   }
 
   /** All memory that is counted for SQL clients: also that of transactions, sessions and prepared statements. */

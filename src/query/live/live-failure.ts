@@ -28,7 +28,7 @@ export function failureOf(error: StatementError): Error {
 }
 
 export function isTooLarge(error: StatementError): boolean {
-  return error.kind === 'sql' && error.failure.code === 'QUERY_TOO_LARGE'
+  return error.kind === 'sql' && ['QUERY_TOO_LARGE', 'QUERIES_TOO_LARGE'].includes(error.failure.code)
 }
 
 export function tooMany(): LiveFailure {

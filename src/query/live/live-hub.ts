@@ -19,7 +19,7 @@ import type { Clock } from '../../lib/clock.ts'
 import type { Task } from '../../lib/scheduler.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { QueryHost } from '../host.ts'
-import { SqlReads } from '../reads/reads.ts'
+import type { SqlReads } from '../reads/reads.ts'
 import { LiveFailure, tooMany } from './live-failure.ts'
 import { LiveMemory } from './live-memory.ts'
 import { type LivePlan, LivePlans } from './live-plan.ts'
@@ -57,10 +57,10 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
   /** The delivery of the next event, while it is in progress. */
   #delivering: Iterator<void> | null = null
 
-  constructor(host: QueryHost) {
+  constructor(host: QueryHost, reads: SqlReads) {
     this.host = host
     this.#clock = host.clock
-    this.reads = new SqlReads(host)
+    this.reads = reads
     this.plans = new LivePlans(host)
     this.memory = new LiveMemory(host.clientBytes)
   }
