@@ -27,7 +27,7 @@ import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
-import { extentOf, type Value } from '../../sql/types/value.ts'
+import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import { ENDS, parseMessage } from '../parse-request.ts'
 import { commandOf } from '../session/command-tags.ts'
 import { checkUndoable } from '../session/statement-routes.ts'
@@ -232,7 +232,7 @@ export class Interpreter {
       const items = value as readonly Value[]
       const assign = (at: number): void =>
         variables.set(loop.target, { type: type.element, value: items[at] ?? null })
-      return yield* this.#repeat(loop, items.length, extentOf(value), assign)
+      return yield* this.#repeat(loop, items.length, contentBytesOf(value), assign)
     }
     // The rows are read beforehand, so the body may change or drop what they come from.
     const { columns, rows, bytes } = yield* this.#query(loop.query, Number.POSITIVE_INFINITY)
@@ -342,7 +342,7 @@ export class Interpreter {
       const values: TypedValue[] = []
       for (const expression of query.using) {
         const value = yield* this.#value(expression)
-        hold(VALUE_BYTES + extentOf(value.value))
+        hold(VALUE_BYTES + contentBytesOf(value.value))
         values.push(value)
       }
       let result = NOTHING

@@ -8,7 +8,7 @@ import type { DescribedColumn } from '../../api/sql-connection.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detached } from '../../sql/expression/compile.ts'
-import { extentOf, type Value } from '../../sql/types/value.ts'
+import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import type { RunStatement } from '../host.ts'
 import type { RequestStatement } from '../parse-request.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
@@ -98,7 +98,7 @@ export class RoutineRun {
     let bytes = 0
     const add: RowSink['add'] = (row) => {
       if (rows.length >= limit) return 0
-      const size = row.reduce<number>((sum, value) => sum + VALUE_BYTES + extentOf(value), VALUE_BYTES)
+      const size = row.reduce<number>((sum, value) => sum + VALUE_BYTES + contentBytesOf(value), VALUE_BYTES)
       // A value may be a part of a variable, which it would keep in memory after the next assignment.
       rows.push(row.map(detached))
       bytes += size

@@ -10,7 +10,7 @@ import { canCast } from '../../sql/types/postgres/cast-rules.ts'
 import { postgresCast } from '../../sql/types/postgres/cast-value.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
 import type { RowType, SqlType } from '../../sql/types/sql-type.ts'
-import { extentOf, type Value } from '../../sql/types/value.ts'
+import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import { type RoutineRun, VALUE_BYTES } from './routine-run.ts'
 
 interface VariableSlot {
@@ -108,7 +108,7 @@ export class Variables {
     if (value === null && variable.isRequired === true)
       throw new SqlFailure('NULL_IN_ROUTINE', [`variable "${variable.name}" is declared NOT NULL, and`])
     const fields = current?.type.kind === 'record' ? current.type.fields.length : 0
-    const bytes = VALUE_BYTES * (1 + 2 * fields) + extentOf(value)
+    const bytes = VALUE_BYTES * (1 + 2 * fields) + contentBytesOf(value)
     this.#run.memory.take(bytes - (this.#slots.get(variable)?.bytes ?? 0), 'The PL/pgSQL block')
     this.#slots.set(variable, { declared, current, bytes })
   }

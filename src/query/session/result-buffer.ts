@@ -2,7 +2,7 @@
 
 import type { RowSink } from '../../api/sql.ts'
 import type { DescribedColumn, RunOutput } from '../../api/sql-connection.ts'
-import { extentOf, type Value } from '../../sql/types/value.ts'
+import { contentBytesOf, extentOf, type Value } from '../../sql/types/value.ts'
 
 /** The memory of a buffered value, apart from its contents. */
 const VALUE_BYTES = 16
@@ -41,9 +41,9 @@ export class ResultBuffer implements RowSink {
     if (this.isStreaming && this.#rows === null && this.#begin()) return this.#output.row(row)
     this.#rows ??= []
     this.#rows.push([...row])
-    const bytes = row.reduce<number>((sum, value) => sum + VALUE_BYTES + extentOf(value), 0)
-    this.bytes += bytes
-    return bytes
+    for (const value of row) this.bytes += VALUE_BYTES + contentBytesOf(value)
+    // The limit on the size of a result does not depend on its alphabet.
+    return row.reduce<number>((sum, value) => sum + VALUE_BYTES + extentOf(value), 0)
   }
 
   /** Passes on as much as the output takes. Returns whether that was all, including the tag. May throw SqlFailure. */

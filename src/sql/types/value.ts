@@ -94,6 +94,16 @@ export function extentOf(value: Value): number {
   return 'units' in value && isLongNumeric(value) ? NUMERIC_DIGITS : 0
 }
 
+const OUTSIDE_LATIN_1 = /[\u0100-\uffff]/
+
+/** The extent in bytes of memory: text outside Latin-1 takes two for each character. */
+export function contentBytesOf(value: Value): number {
+  if (typeof value === 'string') return OUTSIDE_LATIN_1.test(value) ? 2 * value.length : value.length
+  if (value instanceof Jsonb) return contentBytesOf(value.text)
+  if (!isList(value)) return extentOf(value)
+  return value.reduce((sum: number, item) => sum + ELEMENT_EXTENT + contentBytesOf(item), 0)
+}
+
 /** The most significant digits of a numeric, and its largest scale. */
 export const NUMERIC_DIGITS = 1_000
 

@@ -1,6 +1,6 @@
 /** Batches: the rows that one operator passes to the next, stored by column (P8). */
 
-import { extentOf, type Value } from '../../types/value.ts'
+import { contentBytesOf, extentOf, type Value } from '../../types/value.ts'
 
 export type Column = readonly Value[]
 
@@ -85,12 +85,10 @@ export class BatchBuilder {
   }
 }
 
-const OUTSIDE_LATIN_1 = /[\u0100-\uffff]/
-
 /** Text outside Latin-1 takes two bytes for each character, which matters once a value fills a batch by itself. */
 function bytesOf(value: Value): number {
   const extent = extentOf(value)
-  return extent >= MAX_BYTES && typeof value === 'string' && OUTSIDE_LATIN_1.test(value) ? 2 * extent : extent
+  return extent >= MAX_BYTES && typeof value === 'string' ? contentBytesOf(value) : extent
 }
 
 export function emptyColumns(width: number): Value[][] {

@@ -143,6 +143,16 @@ const KEEPERS: Readonly<Record<string, Keeper>> = {
     send: ({ long }) => `DO $$ DECLARE a text := ${long}; b text := lower(a); BEGIN PERFORM ${SLEEP}; END $$`,
     waits: true,
   },
+  'variables outside Latin-1': {
+    send: () => `DO $$ DECLARE a text := upper(repeat('я', 1000000)); BEGIN PERFORM ${SLEEP}; END $$`,
+    waits: true,
+  },
+  'buffered results outside Latin-1': {
+    send: ({ at }) =>
+      portal(
+        `UPDATE t SET v = v WHERE id BETWEEN ${2 + 10 * at} AND ${11 + 10 * at} RETURNING upper(repeat('я', 100000 + id))`,
+      ),
+  },
   'a part of a variable': {
     send: ({ long }) =>
       `DO $$ DECLARE a text := ${long}; b text := left(a, 20); BEGIN a := ''; PERFORM ${SLEEP}; END $$`,
@@ -163,11 +173,10 @@ const KEEPERS: Readonly<Record<string, Keeper>> = {
   },
 }
 
-/** Some counts take a character for one byte, whereas the runtime needs two outside Latin-1. */
-function assertCounted(t: TestContext, grownBytes: number, countedBytes: number, letter = 'x'): void {
+function assertCounted(t: TestContext, grownBytes: number, countedBytes: number): void {
   const text = `seed ${SEED}: the heap has grown by ${grownBytes} bytes, and ${countedBytes} are counted`
   t.diagnostic(text)
-  assert.ok(grownBytes <= (letter === 'x' ? 1.25 : 2) * countedBytes + SLACK_BYTES, text)
+  assert.ok(grownBytes <= 1.25 * countedBytes + SLACK_BYTES, text)
 }
 
 async function ask(client: WireClient, message: Buffer): Promise<void> {
@@ -219,7 +228,7 @@ test('Q11: counted memory covers what a PostgreSQL client keeps', async (t) => {
       await keep(0)
       const [heapBefore, countedBefore] = [liveBytes(), counted()]
       for (let at = 1; at <= clients; at++) await keep(at)
-      assertCounted(t, liveBytes() - heapBefore, counted() - countedBefore, letter)
+      assertCounted(t, liveBytes() - heapBefore, counted() - countedBefore)
       for (const { socket } of connections) socket.resetAndDestroy()
       await eventually(() => counted() === idleBytes && executor.engine.locks.stats.waiters === 0)
     })
