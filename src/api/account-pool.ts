@@ -64,9 +64,9 @@ export class AccountPool {
     return share
   }
 
-  /** How much more the account may take; negative if it holds more than its share. */
-  roomFor(principal: Principal): number {
-    const { node, users, user } = this.limits
+  /** How much more the account may take; negative if it holds more than its share. `node` may lower the limit. */
+  roomFor(principal: Principal, node = this.limits.node): number {
+    const { users, user } = this.limits
     const own = this.shareOf(principal).used
     if (!hasUserRole(principal)) return roomIn(node, this.used, own, FACTOR)
     const amongUsers = roomIn(users, this.usedByUsers, own, USER_FACTOR)

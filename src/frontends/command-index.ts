@@ -3,6 +3,8 @@
  * local commands. A local command overrides an executor command of the same name (SCAN keeps its cursors here). The
  * type parameter D is the FrontendContext, which owns this index and so cannot be imported here.
  */
+
+import type { Principal } from '../api/execute.ts'
 import type { AclCommandKind } from '../engine/accounts/acl/command-rules.ts'
 import { assert } from '../lib/assert.ts'
 import type { CommandSpec } from '../protocol/commands.ts'
@@ -41,7 +43,7 @@ export interface RemotePartOf<D> {
   /** Converts the client's arguments to the executor's at submission. By default they are the same. */
   readonly prepare?: (args: readonly Buffer[], database: number, frontend: D) => readonly Buffer[]
   /** Converts the executor's reply to the client's, as soon as it arrives. */
-  readonly finish: (reply: Buffer, frontend: D, database: number) => Buffer
+  readonly finish: (reply: Buffer, frontend: D, database: number, principal: Principal) => Buffer
 }
 
 export interface CommandEntryOf<D> {

@@ -56,7 +56,7 @@ export class FrontendContext {
   readonly runtime: RuntimeMonitor
   readonly flushes = new FlushList()
   readonly responseBudget: ResponseBudget
-  readonly clients = new Clients()
+  readonly clients = new Clients(() => this.clientLimit.clients)
   readonly cursors: ScanCursors
   readonly startedAtMs: number
   readonly credentials: Credentials
@@ -201,6 +201,8 @@ export class FrontendContext {
     this.#sampledAtMs = nowMs
     // Run after pending input is read: a client that sent something while this process stalled was not idle.
     this.clock.defer(() => this.tuning.enforce(this.clients, this.gate.replies, nowMs))
+    // While too much is in flight, it is the node that keeps its clients from sending.
+    if (!this.gate.inFlight.isFull) this.gate.arriving.check()
     if (++this.#samples % FILES_EVERY === 0) void this.clientLimit.refresh(this.sockets)
     this.#sampler = this.clock.setTimer(SAMPLE_MS, () => this.#sample())
   }

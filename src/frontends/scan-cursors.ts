@@ -1,7 +1,10 @@
 /**
- * SCAN cursor table: maps numbers to resume keys. It is bounded and evicts the oldest entry first (R20). An unknown
- * cursor is an error, never a silent restart.
+ * SCAN cursor table: maps numbers to resume keys. When it is full, the account with the most loses its oldest (R20).
+ * An unknown cursor is an error, never a silent restart.
  */
+
+import { AccountQueue } from '../api/account-queue.ts'
+import { ROOT } from '../api/execute.ts'
 import { crc32 } from '../lib/crc32.ts'
 import { limits } from '../protocol/limits.ts'
 
@@ -13,6 +16,7 @@ export interface ScanPosition {
 
 export class ScanCursors {
   readonly #positions = new Map<number, ScanPosition>()
+  readonly #evictionOrder = new AccountQueue<number>((_principal, count) => count)
   #last: number
 
   /** `bootId` differs for every process, so that cursors from before a restart are not mistaken for current ones. */
@@ -25,14 +29,14 @@ export class ScanCursors {
   }
 
   /** A new cursor, 1 .. 2^53 - 1. */
-  keep(position: ScanPosition): number {
+  keep(position: ScanPosition, principal = ROOT): number {
     this.#last++
     this.#positions.set(this.#last, position)
-    if (this.#positions.size > limits.scanCursors) {
-      for (const oldest of this.#positions.keys()) {
-        this.#positions.delete(oldest)
-        break
-      }
+    this.#evictionOrder.add(this.#last, principal)
+    const oldest = this.size > limits.scanCursors ? this.#evictionOrder.first() : null
+    if (oldest !== null) {
+      this.#positions.delete(oldest.item)
+      this.#evictionOrder.delete(oldest.item)
     }
     return this.#last
   }

@@ -14,6 +14,7 @@ import {
   OK_REPLY,
   textReply,
 } from '../../protocol/reply.ts'
+import { TOO_MANY_OF_ACCOUNT } from '../connection/clients.ts'
 import type { FrontendContext } from '../context.ts'
 import { type DeferredReply, type LocalCommand, localCommand, type RedisClient } from '../local-command.ts'
 import { logIn } from '../security/login.ts'
@@ -79,8 +80,14 @@ function login(
   let reply: Buffer | null = null
   let later: DeferredReply | null = null
   logIn(frontend, client.peer, user.toString(), password, 'linearizable', (who) => {
-    if (typeof who !== 'string') client.authenticate(who)
-    reply = typeof who === 'string' ? errorCodeReply(who) : then()
+    if (typeof who === 'string') reply = errorCodeReply(who)
+    else if (frontend.clients.admit(client, who.principal)) {
+      client.authenticate(who)
+      reply = then()
+    } else {
+      client.closeAfterReply()
+      reply = errorCodeReply('OVERLOADED', TOO_MANY_OF_ACCOUNT)
+    }
     later?.answer(reply, client.protocol)
     if (later !== null) client.unblock()
   })

@@ -42,7 +42,7 @@ function publishing(name: 'publish' | 'spublish'): LocalCommand {
     run: (client, args, frontend) => {
       const answer = client.deferReply()
       client.ask({ spec, database: client.database, args }, (reply) =>
-        answer.answer(finish(reply, frontend, client.database)),
+        answer.answer(finish(reply, frontend, client.database, client.principal)),
       )
       return null
     },

@@ -20,13 +20,13 @@ export const scanRemote: Required<RemotePart> = {
     const position = cursor === null ? null : cursors.find(cursor)
     return [position?.database === database ? position.resume : NO_CURSOR, ...options]
   },
-  finish: (reply, { cursors }, database) => {
+  finish: (reply, { cursors }, database, principal) => {
     if (isErrorReply(reply)) return reply
     const [next, keys] = must(arrayElements(reply), 'page of SCAN') as [Buffer, Buffer]
     const resume = must(bulkOf(next), 'cursor of SCAN')
     const isEnd = resume.toString('latin1') === CURSOR_END
     // Copied: the view would keep the whole page in memory.
-    const cursor = isEnd ? 0 : cursors.keep({ database, resume: Buffer.from(resume) })
+    const cursor = isEnd ? 0 : cursors.keep({ database, resume: Buffer.from(resume) }, principal)
     return arrayReply([textReply(String(cursor)), keys])
   },
 }
@@ -35,10 +35,10 @@ export const scan = localCommand('scan', {
   ...spec,
   remote: scanRemote,
   run: (client, args, frontend) => {
-    const { database } = client
+    const { database, principal } = client
     const answer = client.deferReply()
     client.ask({ spec, database, args: scanRemote.prepare(args, database, frontend) }, (reply) =>
-      answer.answer(scanRemote.finish(reply, frontend, database)),
+      answer.answer(scanRemote.finish(reply, frontend, database, principal)),
     )
     return null
   },

@@ -299,7 +299,8 @@ class ExecReplies {
       if (remoteSpec(entry) === null) continue
       const reply = must(remote[index], 'reply of a queued command')
       const { database } = must(commands[index++], 'queued command')
-      this.#replies[i] = entry.local?.remote?.finish(reply, this.#frontend, database) ?? reply
+      this.#replies[i] =
+        entry.local?.remote?.finish(reply, this.#frontend, database, this.#client.principal) ?? reply
     }
   }
 

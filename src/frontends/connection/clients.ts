@@ -2,12 +2,29 @@
  * Registry of the connected clients of all protocols, for CLIENT LIST, CLIENT KILL and INFO. Ids are never reused
  * within a process.
  */
+
+import { AccountPool, type PoolClaim } from '../../api/account-pool.ts'
+import type { Principal } from '../../api/execute.ts'
 import type { ConnectedClient, RedisClient } from './client.ts'
+
+/** Sockets beyond the connection limit are not accepted, so the pool's reserve has to lie within that limit. */
+const USERS_FRACTION = 0.8
+export const TOO_MANY_OF_ACCOUNT =
+  'the account has too many connections to this node; close some, or raise --max-clients'
 
 export class Clients {
   readonly #all = new Map<number, ConnectedClient>()
   readonly #resp = new Map<number, RedisClient>()
+  /** The connections of the accounts with the role `user`. */
+  readonly #pool = new AccountPool({ node: Number.POSITIVE_INFINITY })
+  readonly #claims = new Map<number, PoolClaim>()
+  readonly #limit: () => number
   #lastId = 0
+
+  /** `limit` returns the node's current connection limit. */
+  constructor(limit: () => number) {
+    this.#limit = limit
+  }
 
   /** By id, in order of connection. */
   get all(): ReadonlyMap<number, ConnectedClient> {
@@ -32,7 +49,27 @@ export class Clients {
     this.#resp.set(client.id, client)
   }
 
+  /** R20: counts a client that has logged in. Returns false if its account has used up its share of connections. */
+  admit({ id }: Pick<ConnectedClient, 'id'>, principal: Principal): boolean {
+    const { account } = principal
+    // A connection stays counted after a request without credentials, such as a probe.
+    if (account?.now?.role !== 'user' || !this.#all.has(id)) return true
+    if (this.#claims.get(id)?.principal.account?.name === account.name) return true
+    this.#release(id)
+    if (this.#pool.roomFor(principal, Math.ceil(USERS_FRACTION * this.#limit())) < 1) return false
+    const claim = this.#pool.open(principal)
+    claim.add(1)
+    this.#claims.set(id, claim)
+    return true
+  }
+
+  #release(id: number): void {
+    this.#claims.get(id)?.release()
+    this.#claims.delete(id)
+  }
+
   delete({ id }: ConnectedClient): void {
+    this.#release(id)
     this.#all.delete(id)
     this.#resp.delete(id)
   }

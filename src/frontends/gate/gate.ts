@@ -32,6 +32,7 @@ import type { FlushList } from '../connection/flush-list.ts'
 import { AclLog } from '../stats/acl-log.ts'
 import type { CommandStats } from '../stats/command-stats.ts'
 import type { LoopClock } from '../stats/loop-clock.ts'
+import { ArrivingCommands } from './arriving-commands.ts'
 import {
   authorizeClusterCommand,
   authorizeCommand,
@@ -40,10 +41,9 @@ import {
   mayReadRange,
   reauthorizeRead,
 } from './authorization.ts'
-import { ByteBudget } from './byte-budget.ts'
+import { type BudgetHolder, type BudgetShare, ByteBudget } from './byte-budget.ts'
 import { deleteInBatches, needsBatches } from './delete-batches.ts'
 import { InFlight, type InFlightTicket } from './in-flight.ts'
-import { InputBudget } from './input-budget.ts'
 import { Pause } from './pause.ts'
 import { ReplyBudget } from './reply-budget.ts'
 
@@ -76,7 +76,8 @@ export class Gate {
   readonly inFlight: InFlight
   readonly replies: ReplyBudget
   /** Unfinished lines of text clients, and the unfinished messages and portals of PostgreSQL clients. */
-  readonly lines: InputBudget
+  readonly lines: BudgetShare<BudgetHolder>
+  readonly arriving: ArrivingCommands
   /** The commands that Redis clients have queued in MULTI, and the keys that they watch. */
   readonly queued: AccountPool
   readonly pause: Pause
@@ -90,7 +91,8 @@ export class Gate {
     this.#executor = options.executor
     this.budget = new ByteBudget(options.clientBytes, options.clientBytes / limits.clientBytes)
     this.replies = new ReplyBudget(this.budget)
-    this.lines = new InputBudget(this.budget)
+    this.lines = this.budget.open('lines', limits.textUnfinishedBytes)
+    this.arriving = new ArrivingCommands(options.clientBytes / 2)
     this.queued = new AccountPool({ node: Math.max(options.clientBytes, 4 * limits.multiBytes) })
     this.inFlight = new InFlight(options.flushes, this.budget.scale)
     this.budget.add('commands', this.inFlight)

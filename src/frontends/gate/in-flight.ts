@@ -58,6 +58,8 @@ export class InFlight implements ShareUsage {
     return this.isFull || (this.#statements.used > 0 && this.#statements.roomFor(principal) <= 0)
   }
 
+  readonly statementRoomFor = (principal: Principal): number => this.#statements.roomFor(principal)
+
   /** The statement that fills a share may exceed it, which must not take room from other accounts. */
   addStatement(principal: Principal, bytes: number): PoolClaim {
     const claim = this.#statements.open(principal)

@@ -4,7 +4,6 @@
  */
 
 import type { Socket } from 'node:net'
-import { accountNameOf } from '../../api/account-pool.ts'
 import type { ExecuteDone, ExecuteOptions, Principal } from '../../api/execute.ts'
 import { argumentBytes, type Command } from '../../protocol/commands.ts'
 import type { Flushable } from '../connection/flush-list.ts'
@@ -18,19 +17,17 @@ export class AdmissionQueue implements Flushable {
   readonly #frontend: FrontendContext
   readonly #queue: WaitQueue
   /** For the accounts that have used up their share of SQL statements in flight, so that others can pass them. */
-  readonly #accountQueues = new Map<string, WaitQueue>()
+  readonly #sqlQueue: WaitQueue
   /** The bytes of the admitted commands. */
   #bytes = 0
   readonly #hasRoom = (): boolean => this.#bytes < BYTES_MAX && !this.#frontend.gate.inFlight.isFull
 
   constructor(frontend: FrontendContext) {
     this.#frontend = frontend
-    this.#queue = this.#newQueue()
-  }
-
-  #newQueue(): WaitQueue {
     // The time that a request may take to arrive.
-    return new WaitQueue(this.#frontend.clock, 6 * this.#frontend.config.httpHeadersMs)
+    const waitMs = 6 * frontend.config.httpHeadersMs
+    this.#queue = new WaitQueue(frontend.clock, waitMs)
+    this.#sqlQueue = new WaitQueue(frontend.clock, waitMs, frontend.gate.inFlight.statementRoomFor)
   }
 
   /** Calls `go` once: with true when a command may be submitted, or with false on timeout. */
@@ -43,11 +40,8 @@ export class AdmissionQueue implements Flushable {
   enterSql(socket: Socket, principal: Principal, go: (mayRun: boolean) => void): void {
     const hasRoom = (): boolean => !this.#frontend.gate.inFlight.isFullFor(principal)
     this.enter(socket, (mayRun) => {
-      const account = accountNameOf(principal)
-      if (!mayRun || (!this.#accountQueues.has(account) && hasRoom())) return go(mayRun)
-      const queue = this.#accountQueues.get(account) ?? this.#newQueue()
-      this.#accountQueues.set(account, queue)
-      queue.enter(socket, hasRoom, go)
+      if (!mayRun) return go(false)
+      this.#sqlQueue.enter(socket, hasRoom, go, principal)
       this.#await()
     })
   }
@@ -64,16 +58,13 @@ export class AdmissionQueue implements Flushable {
   }
 
   flush(): void {
-    for (const [account, queue] of this.#accountQueues) {
-      queue.advance()
-      if (queue.isEmpty) this.#accountQueues.delete(account)
-    }
+    this.#sqlQueue.advance()
     this.#queue.advance()
     this.#await()
   }
 
   #await(): void {
-    if (this.#accountQueues.size > 0 || (!this.#queue.isEmpty && this.#frontend.gate.inFlight.isFull))
+    if (!this.#sqlQueue.isEmpty || (!this.#queue.isEmpty && this.#frontend.gate.inFlight.isFull))
       this.#frontend.gate.inFlight.awaitRoom(this)
   }
 }

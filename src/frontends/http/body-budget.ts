@@ -7,10 +7,13 @@
  * their own queue, and together take about half of the room at most.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { AccountPool } from '../../api/account-pool.ts'
+import type { Principal } from '../../api/execute.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { BudgetHolder, BudgetShare, ByteBudget } from '../gate/byte-budget.ts'
 import { onResponseEnd } from './responses/response-end.ts'
+import { principalOfSocket } from './socket-principal.ts'
 import { WaitQueue } from './wait-queue.ts'
 
 /** Bodies up to this size are admitted at once, because the connection limit bounds their total. */
@@ -37,14 +40,14 @@ export class BodyBudget {
   readonly #streamQueue: WaitQueue
   readonly #share: BudgetShare<BodyHolder>
   readonly #bodies = new WeakMap<IncomingMessage, BodyHolder>()
-  #streamedBytes = 0
+  readonly #streamed = new AccountPool({ node: limits.httpBodiesBytes })
   #checkTimer: Timer | null = null
 
   constructor(clock: Clock, waitMs: number, budget: ByteBudget) {
     this.#clock = clock
-    this.#queue = new WaitQueue(clock, waitMs)
-    this.#streamQueue = new WaitQueue(clock, waitMs)
     this.#share = budget.open('bodies', limits.httpBodiesBytes)
+    this.#queue = new WaitQueue(clock, waitMs, this.#share.roomFor)
+    this.#streamQueue = new WaitQueue(clock, waitMs, this.#share.roomFor)
     this.#share.onRoom = () => {
       this.#queue.advance()
       this.#streamQueue.advance()
@@ -55,12 +58,13 @@ export class BodyBudget {
   admit(request: IncomingMessage, response: ServerResponse, go: (isAdmitted: boolean) => void): void {
     const bytes = announced(request)
     if (bytes === 0) return go(true)
+    const principal = principalOfSocket(request.socket)
     const enter = (isAdmitted: boolean): void => {
-      if (isAdmitted) this.#add(request, response, bytes)
+      if (isAdmitted) this.#add(request, response, bytes, principal)
       go(isAdmitted)
     }
     if (bytes <= SMALL_BYTES) return enter(true)
-    this.#queue.enter(request.socket, () => bytes <= this.#share.room, enter)
+    this.#queue.enter(request.socket, () => bytes <= this.#share.roomFor(principal), enter, principal)
     this.#watch()
   }
 
@@ -68,23 +72,24 @@ export class BodyBudget {
   admitStream(request: IncomingMessage, response: ServerResponse, go: (isAdmitted: boolean) => void): void {
     const bytes = Math.min(announced(request), limits.uploadMemoryBytes)
     if (bytes <= SMALL_BYTES) return this.admit(request, response, go)
+    const principal = principalOfSocket(request.socket)
     const enter = (isAdmitted: boolean): void => {
       if (isAdmitted) {
-        this.#streamedBytes += bytes
+        const claim = this.#streamed.open(principal)
+        claim.add(bytes)
         // This comes before the release in #add(), which admits the next body.
-        onResponseEnd(response, () => {
-          this.#streamedBytes -= bytes
-        })
-        this.#add(request, response, bytes)
+        onResponseEnd(response, () => claim.release())
+        this.#add(request, response, bytes, principal)
       }
       go(isAdmitted)
     }
-    this.#streamQueue.enter(request.socket, () => this.#streamedBytes + bytes <= this.#share.room, enter)
+    const hasRoom = (): boolean => bytes <= this.#streamed.roomFor(principal, this.#share.roomFor(principal))
+    this.#streamQueue.enter(request.socket, hasRoom, enter, principal)
     this.#watch()
   }
 
-  get isFull(): boolean {
-    return this.#share.room <= 0
+  isFullFor(principal: Principal): boolean {
+    return this.#share.roomFor(principal) <= 0
   }
 
   /** Charges bodies that have already arrived, whether there is room or not. */
@@ -98,8 +103,8 @@ export class BodyBudget {
     if (body !== undefined && bytes < body.held) this.#share.hold(body, bytes)
   }
 
-  #add(request: IncomingMessage, response: ServerResponse, bytes: number): void {
-    const body = { held: 0, upload: { request, seen: 0, silentChecks: 0 } }
+  #add(request: IncomingMessage, response: ServerResponse, bytes: number, principal: Principal): void {
+    const body = { held: 0, principal, upload: { request, seen: 0, silentChecks: 0 } }
     this.#share.hold(body, bytes)
     this.#bodies.set(request, body)
     onResponseEnd(response, () => this.#share.hold(body, 0))

@@ -144,7 +144,7 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
     if (values > MANY_VALUES) return this.#executeSerially(command, reading)
     const { responseBudget } = this.frontend
     const isRead = command.spec.kind === 'read'
-    if (!isRead && values > 0 && responseBudget.large.isFull) throw noRoom()
+    if (!isRead && values > 0 && responseBudget.large.isFullFor(this.principal)) throw noRoom()
     const result = await this.#submit(command, reading)
     const { length } = result.reply
     if (!isRead || length < LARGE_BYTES) this.count(result.reply, isRead)
@@ -173,7 +173,8 @@ export class HttpCall<Reply extends CallReply = FastifyReply> {
   async #executeSerially(command: Command, reading: ReadConsistency): Promise<ExecuteResult> {
     const { clock, config, responseBudget } = this.frontend
     const endMs = clock.monotonicMs() + config.commandTimeoutMs
-    const mayRun = (): boolean => !this.isGone && clock.monotonicMs() <= endMs && !responseBudget.large.isFull
+    const mayRun = (): boolean =>
+      !this.isGone && clock.monotonicMs() <= endMs && !responseBudget.large.isFullFor(this.principal)
     const over = await new Promise<() => void>((resolve) => responseBudget.manyValues.add(resolve))
     try {
       const result = await this.#submit(command, reading, mayRun)

@@ -90,8 +90,7 @@ export class EventStream {
   get hasRoom(): boolean {
     if (this.#isFull || this.#hasEnded) return false
     const { large } = this.#call.frontend.responseBudget
-    if (large.isFull) large.wait(this.#waiter)
-    return !large.isFull
+    return large.hasRoomOrWaits(this.#waiter, this.#call.principal)
   }
 
   write(text: string): void {

@@ -4,6 +4,7 @@ import type { Principal } from '../../api/execute.ts'
 import { localOf, peerOf } from '../connection/addresses.ts'
 import type { ConnectedClient } from '../connection/client.ts'
 import type { FrontendContext } from '../context.ts'
+import { clientsBySocket } from './socket-principal.ts'
 
 export class HttpClient implements ConnectedClient {
   readonly id: number
@@ -28,6 +29,7 @@ export class HttpClient implements ConnectedClient {
     this.connectedAtMs = frontend.clock.monotonicMs()
     this.lastActiveMs = this.connectedAtMs
     this.principal = frontend.defaultIdentity.principal
+    clientsBySocket.set(socket, this)
   }
 
   get lastCommand(): string {

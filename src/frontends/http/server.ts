@@ -9,6 +9,7 @@ import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from
 import type { Clock } from '../../lib/clock.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
+import { TOO_MANY_OF_ACCOUNT } from '../connection/clients.ts'
 import { refuseConnection } from '../connection/lingering-close.ts'
 import type { FrontendContext } from '../context.ts'
 import type { HttpScope } from '../listener.ts'
@@ -301,6 +302,10 @@ export class HttpFrontend {
       if (connection !== undefined) connection.client.principal = principal
       // The node keeps an account up to date only while something holds it.
       if (principal.account !== null) onResponseEnd(reply.raw, principal.account.hold(NOTHING))
+      if (connection !== undefined && !this.#frontend.clients.admit(connection.client, principal)) {
+        reply.header('connection', 'close')
+        return refuse(reply, { code: 'OVERLOADED', detail: TOO_MANY_OF_ACCOUNT })
+      }
       if (refusal === null) return this.#admit(request, reply, next)
       this.#sendsNoBody(request, reply)
       refuse(reply, refusal)

@@ -13,15 +13,17 @@ import { SLOTS_LEVEL } from '../../engine/level.ts'
 import type { Timer } from '../../lib/clock.ts'
 import type { Task, TaskSlice } from '../../lib/scheduler.ts'
 import { CALL_WINDOW, OTHER_FORM_STATUS } from '../../protocol/multiplex.ts'
+import { TOO_MANY_OF_ACCOUNT } from '../connection/clients.ts'
 import { readShared } from '../connection/shared-reads.ts'
 import type { FrontendContext } from '../context.ts'
-import type { BodyBudget, BodyHolder } from '../http/body-budget.ts'
+import type { BodyBudget } from '../http/body-budget.ts'
 import { HttpCall, type HttpCalls } from '../http/call.ts'
 import type { HttpClient } from '../http/http-client.ts'
 import { problemOf } from '../http/problem.ts'
 import type { RequestGuard } from '../http/request-guard.ts'
 import type { RequestRejection } from '../security/auth-failures.ts'
 import type { Identity } from '../security/identity.ts'
+import { UNAUTHENTICATED } from '../security/unauthenticated.ts'
 import { refuseKeyCall, runKeyCall } from './key-calls.ts'
 import { LineOutput } from './output.ts'
 import { MultiplexedReply } from './reply.ts'
@@ -95,7 +97,7 @@ export class MultiplexedConnection implements Task {
   readonly #services: MultiplexServices
   readonly #parts: UpgradedSocket
   readonly #output: LineOutput
-  readonly #body: BodyHolder = { held: 0 }
+  readonly #body = { held: 0, principal: UNAUTHENTICATED }
   readonly #messages: Message[] = []
   readonly #running = new Map<string, RunningCall>()
   readonly #onLogin: () => void
@@ -185,7 +187,11 @@ export class MultiplexedConnection implements Task {
     if (this.#output.isFull || this.#running.size >= 2 * CALL_WINDOW) return false
     if (this.#refusal === FINISHING || this.#unchecked > 0) return true
     const { clock, responseBudget } = this.#frontend
-    if (this.#running.size === 0 || !(this.#services.bodies.isFull || responseBudget.large.isFull)) {
+    const { principal } = this.#body
+    if (
+      this.#running.size === 0 ||
+      !(this.#services.bodies.isFullFor(principal) || responseBudget.large.isFullFor(principal))
+    ) {
       this.#budgetChecks = 0
       this.#refusal = null
       return true
@@ -221,7 +227,12 @@ export class MultiplexedConnection implements Task {
     const { client, authorization } = this.#parts
     message.login = 'pending'
     this.#unchecked = 0
-    this.#services.guard.authenticateHeader(given || authorization, client.peer, (refusal, who) => {
+    this.#services.guard.authenticateHeader(given || authorization, client.peer, (failure, who) => {
+      const isAdmitted = this.#frontend.clients.admit(client, who.principal)
+      const refusal: RequestRejection | null = isAdmitted
+        ? failure
+        : { code: 'OVERLOADED', detail: TOO_MANY_OF_ACCOUNT }
+      if (refusal === null) this.#body.principal = who.principal
       message.login = { refusal, who }
       if (refusal === null && !this.#output.isAuthenticated) {
         this.#output.isAuthenticated = true

@@ -161,6 +161,8 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
     }
     this.#backpressure.stop()
     this.#socket.resume()
+    if (!this.#frontend.clients.admit(this, this.principal))
+      return this.report({ ...reportOfFailure(new SqlFailure('TOO_MANY_CONNECTIONS')), severity: 'FATAL' })
     executor.sql.connect(options, (sql, error) => {
       if (this.#stage !== 'open') return sql?.close()
       if (sql === null) return this.report({ ...must(error, 'reason'), severity: 'FATAL' })
@@ -206,7 +208,7 @@ export class PostgresConnection implements ConnectedClient, Backend, BudgetHolde
 
   hasRoom(bytes: number): boolean {
     const added = this.#chargeFor(bytes) - this.held
-    return added <= 0 || added <= this.#frontend.gate.lines.roomFor(this)
+    return added <= 0 || added <= this.#frontend.gate.lines.roomFor(this.principal)
   }
 
   admit(text: string, isWrite: boolean | null, bytes: number, start: () => void): void {

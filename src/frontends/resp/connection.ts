@@ -18,6 +18,7 @@ import { LingeringClose } from '../connection/lingering-close.ts'
 import { type OutputClass, OutputWatch } from '../connection/output-limits.ts'
 import { readShared } from '../connection/shared-reads.ts'
 import type { FrontendContext } from '../context.ts'
+import { FREE_ARRIVING_BYTES } from '../gate/arriving-commands.ts'
 import type { Monitors } from '../push/monitors.ts'
 import { refusalFor } from '../push/pubsub/mode.ts'
 import { mayKeepListening } from '../push/reauthorize.ts'
@@ -75,6 +76,8 @@ export class RespConnection implements RedisClient {
   #stage: Stage = 'open'
   #blocks = 0
   #isPumping = false
+  /** The command that is arriving is large enough to be counted. */
+  #isCounted = false
   readonly #backpressure: Backpressure
   readonly #close: LingeringClose
   readonly #output: OutputWatch
@@ -184,6 +187,10 @@ export class RespConnection implements RedisClient {
 
   unblock(): void {
     this.#blocks--
+    this.resume()
+  }
+
+  resume(): void {
     if (!this.#isPumping) this.#frontend.flushes.add(this.#replies)
   }
 
@@ -207,6 +214,7 @@ export class RespConnection implements RedisClient {
     this.#unwatch()
     this.#replies.abandon()
     this.#multi.release()
+    this.#releaseInput()
     this.#frontend.gate.inFlight.forget(this.#replies)
     this.#socket.destroy()
     this.#frontend.forget(this)
@@ -246,7 +254,21 @@ export class RespConnection implements RedisClient {
     this.#replies.flush()
   }
 
+  /** Counts the command that is arriving, and returns whether the rest of it has to wait. */
+  #lacksRoom(): boolean {
+    const bytes = this.#parser.arrivingBytes
+    if (bytes <= FREE_ARRIVING_BYTES) return false
+    this.#isCounted = true
+    return !this.#frontend.gate.arriving.hold(this, bytes)
+  }
+
+  #releaseInput(): void {
+    if (this.#isCounted) this.#frontend.gate.arriving.release(this)
+    this.#isCounted = false
+  }
+
   #command(): void {
+    this.#releaseInput()
     const parser = this.#parser
     const entry = parser.entry
     const calls = this.#calls
@@ -388,7 +410,8 @@ export class RespConnection implements RedisClient {
       )
     )
       return
-    if (this.#stage !== 'finishing') this.#backpressure.regulate(this.#blocks > 0, this.#pump)
+    if (this.#stage !== 'finishing')
+      this.#backpressure.regulate(this.#lacksRoom() || this.#blocks > 0, this.#pump)
     else if (this.#replies.isIdle) this.#close.begin()
   }
 

@@ -26,6 +26,8 @@ const CARRY_BYTES = 16 * 1024
 /** An argument up to this size is copied if a view would retain more than RETAIN_BYTES of other bytes. */
 const COPY_BYTES = 1024
 const RETAIN_BYTES = 16 * 1024
+/** The memory of a buffer, apart from its contents. */
+export const BUFFER_BYTES = 96
 /** Redis' limits for a client that has not authenticated. */
 const UNAUTHENTICATED_ARGUMENTS = 10
 const UNAUTHENTICATED_BULK_BYTES = 16_384
@@ -75,6 +77,14 @@ export class RespParser<T> {
 
   constructor(names: NameTable<T>) {
     this.#names = names
+  }
+
+  /** The memory of the command that has begun to arrive. */
+  get arrivingBytes(): number {
+    if (this.#missing === 0) return 0
+    const parts = this.#parts.length
+    const gathered = parts > 0 ? this.#bulk - this.#partsMissing : (this.#gathered?.length ?? 0)
+    return this.name.length + this.bytes + gathered + BUFFER_BYTES * (this.args.length + parts)
   }
 
   /** Drops the last command and its chunk, so that an idle connection retains neither. Returns no arguments. */

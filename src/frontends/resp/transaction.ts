@@ -7,12 +7,10 @@ import type { CommandSpec } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { errorCodeReply, errorReply } from '../../protocol/reply.ts'
 import type { CommandEntry } from '../registry/commands.ts'
+import { BUFFER_BYTES } from './parser.ts'
 
 /** Redis' error, for the commands that it forbids too. */
 const NOT_ALLOWED = errorReply('ERR Command not allowed inside a transaction')
-
-/** The memory of a buffer, apart from its contents. */
-const ARGUMENT_BYTES = 96
 
 export interface QueuedCommand {
   readonly entry: CommandEntry
@@ -54,7 +52,7 @@ export class QueuedTransaction {
         `a transaction may contain at most ${limits.multiCommands} commands and ${limits.multiBytes} bytes`,
       )
     }
-    const noRoom = this.#hold(bytes + ARGUMENT_BYTES * (1 + args.length))
+    const noRoom = this.#hold(bytes + BUFFER_BYTES * (1 + args.length))
     if (noRoom !== null) return noRoom
     // Copied: a transaction may stay open for long, and views would keep whole chunks of the stream.
     this.commands.push({ entry, args: args.map((arg) => Buffer.from(arg)) })

@@ -9,6 +9,7 @@ import type { Clock, Timer } from '../../lib/clock.ts'
 import { setPauseTolerantTimer } from '../../lib/pause-tolerant-timer.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
 import { limits } from '../../protocol/limits.ts'
+import { TOO_MANY_OF_ACCOUNT } from '../connection/clients.ts'
 import type { Flushable } from '../connection/flush-list.ts'
 import type { FrontendContext } from '../context.ts'
 import type { HttpClient } from '../http/http-client.ts'
@@ -101,8 +102,7 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
   get hasRoom(): boolean {
     const { large } = this.#frontend.responseBudget
     if (this.#parts.socket.writableLength >= ROOM_BYTES) return false
-    if (large.isFull) large.wait(this.#waiter)
-    return !large.isFull
+    return large.hasRoomOrWaits(this.#waiter, this.#claim.principal)
   }
 
   send(message: Buffer | string): void {
@@ -188,6 +188,8 @@ export class SocketConnection implements Flushable, SubscriptionSocket {
 
   #acceptLogin(who: Identity): void {
     const { principal } = who
+    if (!this.#frontend.clients.admit(this.#parts.client, principal))
+      return this.#rejectLogin(TOO_MANY_OF_ACCOUNT)
     this.#login?.cancel()
     this.#onLogin?.()
     this.#onLogin = null

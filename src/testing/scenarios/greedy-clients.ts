@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { connect, type Socket } from 'node:net'
 import { MULTIPLEX_PATH } from '../../protocol/multiplex.ts'
 import { freePorts } from '../free-ports.ts'
-import { query } from '../postgres/messages.ts'
+import { bind, exchange, parse, query, SYNC } from '../postgres/messages.ts'
 import { logInAsRoot, rawClient } from '../postgres/port-fixture.ts'
 import { scramLogin } from '../postgres/scram-client.ts'
 import { answerText, type WireClient } from '../postgres/wire-client.ts'
@@ -19,6 +19,8 @@ import { list } from '../queries/expensive-queries.ts'
 
 const MiB = 1024 * 1024
 const MEMORY_MIB = 512
+/** The pools of SQL are not part of --memory. One fits into its slack, but several do not. */
+const SEVERAL_POOLS_MIB = MEMORY_MIB + 128
 const PASSWORD = 'tea for two'
 const REPLY_BYTES = 8_000_000
 const NON_READING_CLIENTS = 100
@@ -117,6 +119,10 @@ function multiplexed(call: string): Buffer {
   return Buffer.from(`${headers.join('\r\n')}\r\n\r\n${frame}`, 'latin1')
 }
 
+function unfinishedCommand(login: string): Buffer {
+  return Buffer.from(`${login}*2\r\n$4\r\nECHO\r\n$${REPLY_BYTES}\r\n${'x'.repeat(REPLY_BYTES - 1)}`)
+}
+
 const LONG_ROWS = `SELECT repeat('x', ${REPLY_BYTES} + g) FROM generate_series(1, 3) g`
 
 export const GREEDY_LOADS = {
@@ -137,6 +143,27 @@ export const GREEDY_LOADS = {
     for (const client of await clients.users(17))
       for (let at = 0; at < 84; at++) await client.query(`PREPARE p${at} AS SELECT '€${'x'.repeat(100_000)}'`)
   },
+  'several pools': async (clients): Promise<void> => {
+    await GREEDY_LOADS['prepared statements'](clients)
+    for (const [at, client] of (await clients.users(12)).entries()) {
+      const answer = await client.query(`BEGIN; INSERT INTO own VALUES (${at}, repeat('x', 3000000))`)
+      assert.match(answerText(answer), /INSERT|53200/)
+    }
+    for (const client of await clients.users(25)) {
+      await client.query('BEGIN')
+      await exchange(
+        client,
+        parse('', 'SELECT $1::text'),
+        bind('', ['x'.repeat(2_000_000)], { portal: 'p' }),
+        SYNC,
+      )
+    }
+    await GREEDY_LOADS['DO blocks'](clients)
+    const login = `*3\r\n$4\r\nAUTH\r\n$3\r\nann\r\n$${PASSWORD.length}\r\n${PASSWORD}\r\n`
+    clients.neverRead('redisPort', unfinishedCommand(login))
+    await clients.start(20, 'SELECT v FROM t WHERE id = 1')
+  },
+  'unfinished Redis commands': (clients) => clients.neverRead('redisPort', unfinishedCommand('')),
   'unread PostgreSQL rows': (clients) => clients.neverReadRows(LONG_ROWS),
   'unread PostgreSQL rows outside Latin-1': (clients) =>
     clients.neverReadRows(`SELECT repeat('я', ${REPLY_BYTES / 2} + g) FROM generate_series(1, 3) g`),
@@ -175,6 +202,7 @@ export async function runGreedyLoad(name: LoadName, entry = ENTRY): Promise<Gree
       for (const text of [
         `CREATE USER ann WITH PASSWORD '${PASSWORD}'`,
         "CREATE TABLE t (id int PRIMARY KEY, v text) WITH (access_level = 'public')",
+        "CREATE TABLE own (id int PRIMARY KEY, v text) WITH (type = 'user')",
         `INSERT INTO t VALUES (1, repeat('x', ${REPLY_BYTES}))`,
       ])
         assert.doesNotMatch(answerText(await root.query(text)), /ERROR/, text)
@@ -196,7 +224,8 @@ export async function greedyClients(
   const reports: Record<string, GreedyReport> = {}
   for (const name of names) reports[name] = await runGreedyLoad(name)
   const expected = Object.values(ROOT_ANSWERS).join()
-  const isHarmless = ({ peakMiB, root }: GreedyReport): boolean => peakMiB <= MEMORY_MIB && root === expected
-  assert.ok(Object.values(reports).every(isHarmless), JSON.stringify(reports, null, 1))
+  const isHarmless = ([name, { peakMiB, root }]: [string, GreedyReport]): boolean =>
+    peakMiB <= (name === 'several pools' ? SEVERAL_POOLS_MIB : MEMORY_MIB) && root === expected
+  assert.ok(Object.entries(reports).every(isHarmless), JSON.stringify(reports, null, 1))
   return reports
 }

@@ -109,6 +109,7 @@ export class TextConnection implements TextClient, ConnectedClient, BudgetHolder
 
   authenticate(who: Identity): void {
     if (this.#stage === 'closed') return
+    if (!this.frontend.clients.admit(this, who.principal)) return this.destroy()
     this.#unwatch()
     this.#unwatch = watchIdentity(
       who,
@@ -262,7 +263,7 @@ export class TextConnection implements TextClient, ConnectedClient, BudgetHolder
     const isTooLong = bytes > limits.textLineBytes
     const counted = bytes > FREE_BYTES ? bytes : 0
     const added = counted - this.held
-    if (!isTooLong && (added <= 0 || added <= lines.roomFor(this))) {
+    if (!isTooLong && (added <= 0 || added <= lines.roomFor(this.principal))) {
       lines.hold(this, counted)
       return true
     }

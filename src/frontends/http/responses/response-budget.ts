@@ -79,7 +79,7 @@ export class ResponseBudget {
     waitMs: number,
     done: (claim: MemoryClaim | null, isShort: boolean) => void,
   ): void {
-    const whole = this.large.waiting === 0 ? this.large.claim(response, bytes) : null
+    const whole = this.large.claimInTurn(response, bytes)
     const claim = whole ?? this.small.claim(response, shortBytes)
     if (claim === null) return this.reserve(response, bytes, waitMs, (late) => done(late, false))
     this.#claims.set(response, claim)

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { IncomingMessage, ServerResponse } from 'node:http'
 import { Socket } from 'node:net'
 import { test } from 'node:test'
+import { ROOT } from '../../../api/execute.ts'
 import type { Clock } from '../../../lib/clock.ts'
 import { limits } from '../../../protocol/limits.ts'
 import { ManualClock } from '../../../testing/frontends/manual-clock.ts'
@@ -30,7 +31,7 @@ test('a claim is given back once, whoever ends the answer', () => {
 test('there is room for what fits, for one alone, and for an overdraft where it is granted', () => {
   const share = shareOf(new ManualClock())
   assert.equal(share.claim(response(), 500)?.bytes, 500)
-  assert.ok(share.isFull)
+  assert.ok(share.isFullFor(ROOT))
   assert.equal(share.claim(response(), 1), null)
   const other = shareOf(new ManualClock())
   assert.ok(other.claim(response(), 90) !== null)

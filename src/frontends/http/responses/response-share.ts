@@ -4,9 +4,12 @@
  * timeout. Meanwhile stalled clients are disconnected, so that they cannot starve the others.
  */
 import type { Socket } from 'node:net'
+import { AccountQueue } from '../../../api/account-queue.ts'
+import type { Principal } from '../../../api/execute.ts'
 import type { Clock, Timer } from '../../../lib/clock.ts'
 import { limits } from '../../../protocol/limits.ts'
 import type { BudgetHolder, BudgetShare } from '../../gate/byte-budget.ts'
+import { principalOfSocket } from '../socket-principal.ts'
 import { onResponseEnd, type PendingResponse } from './response-end.ts'
 
 /** How often clients are checked while memory is tight. */
@@ -24,17 +27,20 @@ export interface MemoryWaiter {
 /** The memory that one response holds. */
 export class MemoryClaim implements BudgetHolder {
   readonly #share: ResponseShare
-  readonly #cut: () => void
+  readonly #socket: Socket
   /** Written by the share. */
   held = 0
   #isOver = false
   /** The check count when something was last sent; NaN if nothing was. */
   #lastSentCheck = Number.NaN
 
-  /** `cut` ends the connection. */
-  constructor(share: ResponseShare, cut: () => void) {
+  constructor(share: ResponseShare, socket: Socket) {
     this.#share = share
-    this.#cut = cut
+    this.#socket = socket
+  }
+
+  get principal(): Principal {
+    return principalOfSocket(this.#socket)
   }
 
   get bytes(): number {
@@ -59,7 +65,8 @@ export class MemoryClaim implements BudgetHolder {
   /** Ends the connection of a client that keeps others waiting. */
   cut(): void {
     this.release()
-    this.#cut()
+    // Destroy the socket, not the response: a pipelined response would stay queued and keep its memory.
+    this.#socket.destroy()
   }
 
   /** Idempotent. */
@@ -74,7 +81,7 @@ export class ResponseShare {
   readonly #clock: Clock
   /** Claims are ordered by last progress, oldest first. */
   readonly #share: BudgetShare<MemoryClaim>
-  readonly #waiting = new Set<MemoryWaiter>()
+  readonly #waiting: AccountQueue<MemoryWaiter>
   #checkTimer: Timer | null = null
   #checks = 0
   /** While true, freed memory goes to the caller of makeRoom() instead of the waiters. */
@@ -83,6 +90,7 @@ export class ResponseShare {
   constructor(clock: Clock, share: BudgetShare<MemoryClaim>) {
     this.#clock = clock
     this.#share = share
+    this.#waiting = new AccountQueue(share.roomFor)
     share.onRoom = () => this.#serve()
   }
 
@@ -101,31 +109,35 @@ export class ResponseShare {
     return this.#checks
   }
 
-  get isFull(): boolean {
-    return this.#share.room <= 0
+  isFullFor(principal: Principal): boolean {
+    return this.#share.roomFor(principal) <= 0
   }
 
   /** Opens an empty claim, which is released when the response ends at the latest. */
   open(response: PendingResponse): MemoryClaim {
-    // Destroy the socket, not the response: a pipelined response would stay queued and keep its memory.
-    const claim = new MemoryClaim(this, () => response.req.socket.destroy())
+    const claim = new MemoryClaim(this, response.req.socket)
     onResponseEnd(response, () => claim.release())
     return claim
   }
 
   /** Opens a claim for a long-lived connection that receives messages. */
   openFor(socket: Socket): MemoryClaim {
-    const claim = new MemoryClaim(this, () => socket.destroy())
+    const claim = new MemoryClaim(this, socket)
     socket.once('close', () => claim.release())
     return claim
   }
 
   /** Claims `bytes` now, or returns null. The budget may be exceeded by `overdraft`. */
   claim(response: PendingResponse, bytes: number, overdraft = 0): MemoryClaim | null {
-    if (!this.makeRoom(bytes - overdraft)) return null
+    if (!this.makeRoom(bytes - overdraft, principalOfSocket(response.req.socket))) return null
     const claim = this.open(response)
     claim.resize(bytes)
     return claim
+  }
+
+  /** Like claim(), but it does not pass the responses that are ahead of it in the queue. */
+  claimInTurn(response: PendingResponse, bytes: number): MemoryClaim | null {
+    return this.#waiting.isNext(principalOfSocket(response.req.socket)) ? this.claim(response, bytes) : null
   }
 
   /**
@@ -138,7 +150,7 @@ export class ResponseShare {
     waitMs: number,
     done: (claim: MemoryClaim | null) => void,
   ): void {
-    const claim = this.#waiting.size === 0 ? this.claim(response, bytes) : null
+    const claim = this.claimInTurn(response, bytes)
     if (claim !== null) return done(claim)
     if (this.#waiting.size >= limits.httpWaitingAnswers) return done(null)
     this.#queue(response, bytes, waitMs, done)
@@ -165,14 +177,21 @@ export class ResponseShare {
     const timer = this.#clock.setTimer(waitMs, () => {
       if (end()) done(null)
     })
-    this.wait(waiter)
+    this.wait(waiter, principalOfSocket(response.req.socket))
     onResponseEnd(response, end)
   }
 
-  /** Calls the waiter's `go` when there is room, in FIFO order. */
-  wait(waiter: MemoryWaiter): void {
-    this.#waiting.add(waiter)
+  /** Calls the waiter's `go` when there is room, in FIFO order for each account. */
+  wait(waiter: MemoryWaiter, principal: Principal): void {
+    this.#waiting.add(waiter, principal)
     this.#scheduleCheck()
+  }
+
+  /** For a stream: if the account has no room now, `waiter` is queued. */
+  hasRoomOrWaits(waiter: MemoryWaiter, principal: Principal): boolean {
+    const isFull = this.isFullFor(principal)
+    if (isFull) this.wait(waiter, principal)
+    return !isFull
   }
 
   leave(waiter: MemoryWaiter): void {
@@ -180,15 +199,15 @@ export class ResponseShare {
   }
 
   /** Whether `bytes` more fit, after disconnecting stalled clients if needed. A lone claim always fits. */
-  makeRoom(bytes: number): boolean {
-    if (this.#fits(bytes)) return true
+  makeRoom(bytes: number, principal: Principal): boolean {
+    if (this.#fits(bytes, principal)) return true
     this.#isCutting = true
     for (const claim of this.#share.holders) {
       if (claim.isStalled) claim.cut()
-      if (this.#fits(bytes)) break
+      if (this.#fits(bytes, principal)) break
     }
     this.#isCutting = false
-    return this.#fits(bytes)
+    return this.#fits(bytes, principal)
   }
 
   /** Called only by claims. */
@@ -202,14 +221,15 @@ export class ResponseShare {
     this.#share.renew(claim)
   }
 
-  #fits(bytes: number): boolean {
-    return this.#share.bytes === 0 || bytes <= this.#share.room
+  #fits(bytes: number, principal: Principal): boolean {
+    return this.#share.bytes === 0 || bytes <= this.#share.roomFor(principal)
   }
 
   #serve(): void {
     if (this.#isCutting) return
-    for (const waiter of this.#waiting) {
-      if (!this.#fits(waiter.bytes)) return
+    for (let next = this.#waiting.first(); next !== null; next = this.#waiting.first()) {
+      const { item: waiter, principal } = next
+      if (!this.#fits(waiter.bytes, principal)) return
       this.#waiting.delete(waiter)
       waiter.go()
     }
@@ -224,9 +244,9 @@ export class ResponseShare {
   #check(): void {
     this.#checkTimer = null
     this.#checks++
-    const [first] = this.#waiting
-    if (first !== undefined) {
-      this.makeRoom(first.bytes)
+    const first = this.#waiting.first()
+    if (first !== null) {
+      this.makeRoom(first.item.bytes, first.principal)
       this.#serve()
     }
     this.#scheduleCheck()
