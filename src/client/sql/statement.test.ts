@@ -80,9 +80,9 @@ test('an undefined item of an array is null, as in JSON', () => {
   assert.equal(partsOf(sql`${[1, undefined, new Array(1)]}`).params, '[[1,null,[null]]]')
 })
 
-test('arrays and objects that are alone in IN (…) are found', () => {
+test('arrays that are alone in IN (…) are found, but not objects', () => {
   const text = "a in( $1 ) AND b IN ($2) AND c IN ($3) AND 'IN ($1)' = ANY($1)"
-  assert.deepEqual(arrayLists({ text, params: [[], new Date(), {}] }), [
+  assert.deepEqual(arrayLists({ text, params: [[], {}, [new Date()]] }), [
     text.replace('in( $1 )', 'IN (0)'),
     text.replace('$3', '0'),
   ])
