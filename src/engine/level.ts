@@ -28,7 +28,8 @@
  *  15  consumer groups, functions and HyperLogLog; scripts have the alias `server` for `redis`; ZSCAN takes NOSCORES;
  *      a password can be set by its hash; streams have larger nodes
  *  16  topics, files in tables, the type `vector`, and maintenance jobs (TOPICS_LEVEL and others in sql/environment.ts)
- *  17  open: its formats and behavior may still change
+ *  17  (open) draws respect the locks of sequences; expensive commands extend the leases of lock holders (code 99);
+ *      a command that is certain to exceed the cost limit ends early; a large MSET counts less memory
  */
 
 /** The version of a new cluster, and of a node that reports none. */
