@@ -28,7 +28,7 @@ interface Work {
   readonly bases: ModelChanges
   readonly replaced: readonly string[]
   readonly mode: 'DEFERRED' | 'IMMEDIATE' | null
-  /** It has written rows while a foreign key was deferred. */
+  /** It has written or rewritten rows while a foreign key was deferred. */
   readonly hasDeferredChecks: boolean
 }
 
@@ -88,7 +88,8 @@ export function execute(
     ]),
     replaced: [...work.replaced, ...replaced],
     hasDeferredChecks:
-      work.hasDeferredChecks || (statement.kind === 'write' && model.all('key').some(isDeferred)),
+      work.hasDeferredChecks ||
+      ((statement.kind === 'write' || replaced.length > 0) && model.all('key').some(isDeferred)),
   }
   const writtenRows =
     transaction.writtenRows +
