@@ -17,6 +17,7 @@ function fixture(options: { engine?: object; store?: object } = {}) {
   const session: OrderedSession = { id: 1, closed: false, lastWrite: 0, newestWrite: null, reads: [] }
   const engine = {
     stampMs: 0,
+    locks: { lease: () => null },
     sessionOf: () => 42,
     storedReply: () => OK_REPLY,
     executeRead: () => ({ kind: 'reply', reply: OK_REPLY }),
