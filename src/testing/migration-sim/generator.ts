@@ -119,7 +119,12 @@ export class SessionGenerator {
     // CHECK DATABASE does not see uncommitted entries, so transactions compare each new index with their rows.
     const { changes } = transaction.work
     const model = committed.with(changes)
-    const unread = model.all('index').find(({ id }) => !this.#readIndexes.has(id))
+    // The oracle may be assuming that a lost statement has indexed a column that this transaction has dropped.
+    const unread = model
+      .all('index')
+      .find(
+        ({ id, partOf = [] }) => !this.#readIndexes.has(id) && partOf.every((column) => model.get(column)),
+      )
     if (unread !== undefined && changes.size > 0 && choices.chance(75)) {
       this.#readIndexes.add(unread.id)
       return selectThrough(model, unread)
