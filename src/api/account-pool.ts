@@ -105,6 +105,11 @@ export class PoolClaim {
     return this.#amount
   }
 
+  /** What its account holds in all; null while the claim is empty. */
+  get share(): Readonly<Usage> | null {
+    return this.#share
+  }
+
   /** Returns false, and changes nothing, if there is no room. A negative amount is a release, and always succeeds. */
   tryAdd(amount: number): boolean {
     if (amount > 0 && amount > this.#pool.roomFor(this.principal)) return false

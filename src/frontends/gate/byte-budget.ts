@@ -98,6 +98,16 @@ export class BudgetShare<H extends BudgetHolder> implements ShareUsage {
     return this.#holders.keys()
   }
 
+  /** The holders of the account that has the most, largest first. */
+  largestHolders(): H[] {
+    let largest: PoolClaim['share'] = null
+    for (const { share } of this.#holders.values())
+      if ((share?.used ?? 0) > (largest?.used ?? 0)) largest = share
+    const holders: H[] = []
+    for (const [holder, { share }] of this.#holders) if (share === largest) holders.push(holder)
+    return holders.sort((a, b) => b.held - a.held)
+  }
+
   /** How many more bytes may be held; negative if overcommitted. */
   get room(): number {
     const own = this.reservedBytes - this.bytes

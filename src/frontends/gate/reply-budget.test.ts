@@ -95,3 +95,12 @@ test('R20: deaf clients cannot fill the memory together: some are closed, and th
   for (const client of stalled) client.destroy()
   await eventually(() => frontend.gate.replies.bytes === 0)
 })
+
+test('one large reply can displace thousands of clients of the account with the most', () => {
+  const budget = new ReplyBudget(new ByteBudget())
+  const { principal } = new TestAccount('app', 'service')
+  const queues = Array.from({ length: 16_384 }, () => Object.assign(new Queue(budget), { principal }))
+  for (const queue of queues) budget.count(queue, limits.unsentBytes / queues.length)
+  budget.count(new Queue(budget), (limits.unsentBytes * 3) / 8)
+  assert.equal(queues.filter(({ isGivenUp }) => isGivenUp).length, 6_144)
+})

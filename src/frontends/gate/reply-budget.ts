@@ -4,7 +4,6 @@
  */
 
 import type { Socket } from 'node:net'
-import { accountNameOf, ofLargestAccount } from '../../api/account-pool.ts'
 import type { Principal } from '../../api/execute.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { BudgetHolder, BudgetShare, ByteBudget } from './byte-budget.ts'
@@ -20,6 +19,8 @@ export interface UnsentOutput extends BudgetHolder {
 
 export class ReplyBudget {
   readonly #share: BudgetShare<UnsentOutput>
+  /** giveUp() calls count(), which must not recurse: one large reply can displace thousands of clients. */
+  #isDropping = false
 
   constructor(budget: ByteBudget) {
     this.#share = budget.open('replies', limits.unsentBytes)
@@ -45,10 +46,10 @@ export class ReplyBudget {
     if (counted !== unsent.held) this.count(unsent, counted)
   }
 
-  /** Charges `bytes` to this client. If the budget is exceeded, a client is dropped. */
+  /** Charges `bytes` to this client. If the budget is exceeded, clients are dropped. */
   count(unsent: UnsentOutput, bytes: number): void {
     this.#share.hold(unsent, bytes)
-    if (this.#share.room < 0) this.#largest()?.giveUp()
+    if (this.#share.room < 0 && !this.#isDropping) this.#drop()
   }
 
   /** Call this periodically. */
@@ -56,16 +57,14 @@ export class ReplyBudget {
     for (const unsent of [...this.#share.holders]) unsent.review()
   }
 
-  #largest(): UnsentOutput | null {
-    let largest: UnsentOutput | null = null
-    const holders = ofLargestAccount(
-      this.#share.holders,
-      ({ principal }) => accountNameOf(principal),
-      ({ held }) => held,
-    )
-    for (const unsent of holders) {
-      if (largest === null || unsent.held > largest.held) largest = unsent
+  #drop(): void {
+    this.#isDropping = true
+    while (this.#share.room < 0 && this.#share.bytes > 0) {
+      for (const unsent of this.#share.largestHolders()) {
+        unsent.giveUp()
+        if (this.#share.room >= 0) break
+      }
     }
-    return largest
+    this.#isDropping = false
   }
 }
