@@ -67,11 +67,18 @@ export class ArrivingCommands {
     else next.sender.resume()
   }
 
-  /** Disconnects the clients that send nothing while others wait for them. */
+  /** Resumes the commands that have room again, and disconnects the clients that send nothing while others wait. */
   check(): void {
-    for (const [first, second] of this.#queues.values())
-      if (first !== undefined && second !== undefined && ++first.silentChecks >= SILENT_CHECKS)
+    for (const queue of this.#queues.values()) {
+      const [first, ...waiting] = queue
+      for (const arrival of waiting) {
+        if (!arrival.claim.tryAdd(arrival.bytes - arrival.claim.amount)) break
+        queue.delete(arrival)
+        arrival.sender.resume()
+      }
+      if (first !== undefined && queue.size > 1 && ++first.silentChecks >= SILENT_CHECKS)
         first.sender.destroy()
+    }
   }
 
   #open(sender: CommandSender): Arrival {
