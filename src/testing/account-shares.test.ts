@@ -4,6 +4,8 @@ import assert from 'node:assert/strict'
 import { connect, type Socket } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { ROOT } from '../api/execute.ts'
+import type { ConnectedClient } from '../frontends/connection/client.ts'
+import { Clients } from '../frontends/connection/clients.ts'
 import { SILENT_CHECKS } from '../frontends/gate/arriving-commands.ts'
 import { MemoryClaim } from '../frontends/http/responses/response-share.ts'
 import type { FrontendConfig } from '../frontends/settings/config.ts'
@@ -246,6 +248,15 @@ test('R20: a user leaves connections to others, whichever protocol it speaks', a
     () => [...clients.all.values()].filter(({ principal }) => principal.name === 'ann').length === 31,
   )
   assert.equal(await ask(await ann(), 'SELECT 1'), '1')
+})
+
+test('R20: a connection stays counted when a second account is refused on it', () => {
+  const clients = new Clients(() => 40)
+  const [ann, bob] = [new TestAccount('ann', 'user').principal, new TestAccount('bob', 'user').principal]
+  for (let id = 0; id < 40; id++) clients.add({ id } as ConnectedClient)
+  for (let id = 0; id < 32; id++) assert.ok(clients.admit({ id }, ann))
+  for (let id = 32; id < 35; id++) assert.ok(clients.admit({ id }, bob) && !clients.admit({ id }, ann))
+  assert.equal(clients.admit({ id: 35 }, bob), false)
 })
 
 test('R20: the HTTP bodies of one account do not keep those of another waiting', async (t) => {

@@ -54,22 +54,19 @@ export class Clients {
     const { account } = principal
     // A connection stays counted after a request without credentials, such as a probe.
     if (account?.now?.role !== 'user' || !this.#all.has(id)) return true
-    if (this.#claims.get(id)?.principal.account?.name === account.name) return true
-    this.#release(id)
-    if (this.#pool.roomFor(principal, Math.ceil(USERS_FRACTION * this.#limit())) < 1) return false
-    const claim = this.#pool.open(principal)
-    claim.add(1)
-    this.#claims.set(id, claim)
-    return true
-  }
-
-  #release(id: number): void {
-    this.#claims.get(id)?.release()
-    this.#claims.delete(id)
+    const previous = this.#claims.get(id)
+    if (previous?.principal.account?.name === account.name) return true
+    previous?.release()
+    const hasRoom = this.#pool.roomFor(principal, Math.ceil(USERS_FRACTION * this.#limit())) >= 1
+    if (hasRoom) this.#claims.set(id, this.#pool.open(principal))
+    // A multiplexed connection stays open after a refusal, so its previous account still pays for it.
+    this.#claims.get(id)?.add(1)
+    return hasRoom
   }
 
   delete({ id }: ConnectedClient): void {
-    this.#release(id)
+    this.#claims.get(id)?.release()
+    this.#claims.delete(id)
     this.#all.delete(id)
     this.#resp.delete(id)
   }
