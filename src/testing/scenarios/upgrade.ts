@@ -205,9 +205,8 @@ class Traffic {
     }
   }
 
-  /** Each node reads its own state. All must agree on every key, including its TTL. */
+  /** Each node reads its own state, after a read barrier. All must agree on every key, including its TTL. */
   async #compare(): Promise<void> {
-    await this.#cluster.settled()
     const contents = await Promise.all(this.#cluster.nodes.map((node) => contentOf(node)))
     for (const [i, content] of contents.entries()) {
       assert.deepEqual(content, contents[0], `n1 and n${i + 1} hold different data`)
@@ -235,10 +234,12 @@ async function keysOf(connection: Connection, pattern: string): Promise<readonly
 
 /** One call of every client command, with its minimum number of arguments. */
 function everyCommand(): TestArgument[][] {
-  return [...commandTable.values()].map(({ name, arity }) => {
+  return [...commandTable.values()].map(({ name, arity, flags }) => {
     const words = name.split('|')
     const missing = Math.abs(arity) - words.length
-    return [...words, ...Array.from({ length: missing }, (_, i) => String(i + 1))]
+    // One argument of a blocking command is its timeout in seconds.
+    const unit = flags.includes('blocking') ? 0.001 : 1
+    return [...words, ...Array.from({ length: missing }, (_, i) => String(unit * (i + 1)))]
   })
 }
 
