@@ -44,7 +44,9 @@ test('P11, P13: a node refuses what exceeds its bounds, stays within --memory, a
     const waits: Promise<string>[] = []
     await ask(await connect(), "BEGIN; INSERT INTO t VALUES ('hot')")
     for (let at = 0; at < WAITERS; at++) {
-      const upsert = "INSERT INTO t VALUES ('hot') ON CONFLICT (k) DO UPDATE SET v = repeat('x', 1000000)"
+      // A constant of this size would count toward the memory of each waiting statement (Q11).
+      const upsert =
+        "INSERT INTO t VALUES ('hot') ON CONFLICT (k) DO UPDATE SET v = repeat(excluded.k, 333334)"
       waits.push(ask(await connect(), `BEGIN ISOLATION LEVEL REPEATABLE READ; SAVEPOINT s; ${upsert}`))
     }
     const waiting = 'SELECT count(*) FROM pg_locks WHERE NOT granted'
