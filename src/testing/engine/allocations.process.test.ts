@@ -5,11 +5,11 @@ import { fileURLToPath } from 'node:url'
 import { runExecutable } from '../processes/executables.ts'
 
 const PROGRAM = fileURLToPath(new URL('./allocations-main.js', import.meta.url))
-/** Compile synchronously, not on a background thread. */
-const COMPILING = '--no-concurrent-recompilation'
-const FLAGS = ['--expose-gc', '--min-semi-space-size=128', '--max-semi-space-size=128', COMPILING]
+/** Compile synchronously and without inlining, whose budget lets unrelated calls change the result. */
+const COMPILING = ['--no-concurrent-recompilation', '--no-turbo-inlining']
+const FLAGS = ['--expose-gc', '--min-semi-space-size=128', '--max-semi-space-size=128', ...COMPILING]
 /** The limit for a SET, in small Buffers: slightly above the actual value, which varies with Node.js. */
-const MAX_BUFFERS = 10.8
+const MAX_BUFFERS = 17.8
 
 async function buffersOfSet(...words: string[]): Promise<number> {
   const { status, stdout, stderr } = await runExecutable(process.execPath, [...FLAGS, PROGRAM, ...words])
