@@ -22,7 +22,7 @@ const sources = readSources(root)
 const program = sources.filter((file) => !file.isTest)
 
 const CORE = ['lib', 'protocol', 'sql', 'raft', 'engine', 'storage', 'transport']
-const NODE = ['api', 'replica', 'services', 'backup', 'query', 'node']
+const NODE = ['api', 'replica', 'services', 'backup', 'parquet', 'topics', 'query', 'files', 'node']
 
 /** What a layer may import, besides itself. */
 const LAYERS: Readonly<Record<string, readonly string[]>> = {
@@ -36,10 +36,14 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   transport: ['lib', 'protocol', 'raft', 'engine'],
   api: CORE,
   replica: [...CORE, 'api'],
-  // These three work on a Raft group through api/group.ts and cannot reach into its replica.
+  // These work on a Raft group through api/group.ts and cannot reach into its replica.
   services: [...CORE, 'api'],
   backup: [...CORE, 'api'],
-  query: [...CORE, 'api'],
+  parquet: [...CORE, 'api'],
+  topics: [...CORE, 'api'],
+  query: [...CORE, 'api', 'parquet', 'topics'],
+  // An upload is authorized as the statement that stores it.
+  files: [...CORE, 'api', 'parquet', 'query'],
   node: [...CORE, ...NODE],
   frontends: [...CORE, 'api'],
   client: ['lib', 'protocol'],

@@ -7,7 +7,7 @@ import type { CollectionShape } from '../engine/keyspace/collections/collection-
 import type { Clock } from '../lib/clock.ts'
 import type { Logger } from '../lib/logger.ts'
 import type { Random } from '../lib/random.ts'
-import type { ExportFileLimits } from '../query/parquet/changed-rows.ts'
+import type { ExportFileLimits } from '../parquet/changed-rows.ts'
 import type { CoreLimits } from '../raft/state.ts'
 import type { Timing } from '../replica/timing.ts'
 import type { PasswordRules } from '../services/accounts/password-rules.ts'

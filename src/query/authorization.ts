@@ -4,6 +4,7 @@
  * their own.
  */
 
+import type { Actor } from '../api/actor.ts'
 import { type AccountRole, isAtLeast } from '../engine/accounts/account.ts'
 import { limits } from '../protocol/limits.ts'
 import { CLASSIC, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
@@ -44,7 +45,6 @@ import {
 } from '../sql/schema/resolver.ts'
 import type { SchemaChange } from '../sql/schema/schema-change.ts'
 import { foldViews } from '../sql/schema/views.ts'
-import type { Actor } from './actor.ts'
 import { WIDE_STATEMENTS } from './session/setting-table.ts'
 
 type Kind = StatementSyntax['kind']

@@ -1,6 +1,7 @@
 /** Statement effects: whether a statement, or a request that failed, has changed anything (R16). */
 
-import type { RequestEffect, StatementError, StatementResult } from '../api/sql.ts'
+import { errorOf } from '../api/command-error.ts'
+import type { RequestEffect, StatementResult } from '../api/sql.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import { effectsOf, type QueryEffects, writesInWith } from '../sql/parser/walk.ts'
@@ -111,11 +112,4 @@ export function outcomeOfThrown(
 ): Extract<StepOutcome, { readonly kind: 'error' }> {
   if (!(error instanceof TransactionFailure)) return { kind: 'error', error: errorOf(host, error) }
   return { kind: 'error', error: { kind: 'sql', failure: error.failure }, statement: error.statement }
-}
-
-/** No SQL text may crash a node, even if it hits a bug: unexpected errors become INTERNAL. */
-export function errorOf(host: QueryHost, error: unknown): StatementError {
-  if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
-  host.onBug(error as Error)
-  return { kind: 'cluster', code: 'INTERNAL', detail: 'the statement was not started', effect: 'none' }
 }

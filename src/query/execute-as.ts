@@ -5,6 +5,7 @@
  */
 
 import { type Accounts, nameProblem } from '../api/accounts.ts'
+import { type Actor, actorOf } from '../api/actor.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import type { StatementError } from '../api/sql.ts'
 import { clusterError } from '../api/sql.ts'
@@ -12,7 +13,6 @@ import { type Account, type AccountRole, isAtLeast, ownerOf } from '../engine/ac
 import type { AuditNote } from '../engine/accounts/audit.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
-import { type Actor, actorOf } from './actor.ts'
 import { StepLoop } from './step-loop.ts'
 
 const SUBJECT_LENGTH = 128

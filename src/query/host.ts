@@ -1,6 +1,7 @@
 /** QueryHost: what statement execution needs from its node, and the types of a call and its outcome. */
 
 import type { Accounts } from '../api/accounts.ts'
+import type { Actor } from '../api/actor.ts'
 import type { Backends } from '../api/backends.ts'
 import type { ExecuteOptions, NodeStatus } from '../api/execute.ts'
 import type { Group } from '../api/group.ts'
@@ -15,23 +16,22 @@ import {
 import type { TablesView } from '../engine/tables/tables.ts'
 import type { Clock } from '../lib/clock.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
-import type { SerialQueue } from '../lib/serial-queue.ts'
+import type { ParquetExport } from '../parquet/parquet-export.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import type { KvIdempotency } from '../protocol/kv.ts'
 import type { SqlEnvironment } from '../sql/environment.ts'
 import type { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import type { Catalogue } from '../sql/schema/definition.ts'
-import type { Actor } from './actor.ts'
+import type { TopicHost } from '../topics/consumption.ts'
 import type { HolderRegistry } from './locks/holder-registry.ts'
-import type { ParquetExport } from './parquet/parquet-export.ts'
 import type { SqlMemoryPool } from './reads/query-memory.ts'
 import type { RunControl } from './run-control.ts'
 import type { ResultType } from './session/result-type.ts'
 import type { SessionState } from './session/session-state.ts'
 import type { Transaction } from './transactions/transaction.ts'
 
-export interface QueryHost {
+export interface QueryHost extends TopicHost {
   readonly group: Group
   readonly clock: Clock
   readonly scheduler: Scheduler
@@ -40,8 +40,6 @@ export interface QueryHost {
   /** The node's budget for clients, which the memory pools of SQL follow. */
   readonly clientBytes: number
   readonly transactionMemory: SqlMemoryPool
-  /** Consumers load their batches one at a time, so that the response budgets see each before the next exists. */
-  readonly topicLoads: SerialQueue
   readonly backends: Backends
   readonly status: () => NodeStatus
   /** Logs an unexpected error. The statement fails with INTERNAL. */

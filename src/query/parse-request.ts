@@ -12,7 +12,7 @@ import { parse, parseCounted } from '../sql/parser/parse.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import { extentOf } from '../sql/types/value.ts'
 import { atStatement } from './effect.ts'
-import { type FileTarget, withFiles } from './files/placeholders.ts'
+import { type FileTarget, withFiles } from './file-placeholders.ts'
 import type { ResultType } from './session/result-type.ts'
 
 export interface RequestStatement extends ParsedStatement {

@@ -3,15 +3,21 @@
  * parses the request, and runs its statements.
  */
 
+import { errorOf } from '../api/command-error.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
-import type { SqlExecutor, SqlRequest, SqlRunResult, StatementError } from '../api/sql.ts'
-import { clusterError } from '../api/sql.ts'
+import {
+  clusterError,
+  type SqlExecutor,
+  type SqlRequest,
+  type SqlRunResult,
+  type StatementError,
+} from '../api/sql.ts'
 import type { ConnectDone, SqlConnectionOptions } from '../api/sql-connection.ts'
 import { SQL_LEVEL } from '../engine/level.ts'
 import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import { hasDatabase } from '../sql/schema/namespace-names.ts'
-import { errorOf, outcomeOfThrown } from './effect.ts'
+import { outcomeOfThrown } from './effect.ts'
 import type { QueryHost } from './host.ts'
 import { parseRequest, type RequestStatement } from './parse-request.ts'
 import { COUNTED_BYTES, SYNTAX_BYTES } from './reads/kept-values.ts'

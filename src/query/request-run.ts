@@ -4,6 +4,7 @@
  * object that was just created through another node.
  */
 
+import { type Actor, actorOf, isUnchanged } from '../api/actor.ts'
 import type { ExecuteOptions } from '../api/execute.ts'
 import {
   clusterError,
@@ -24,7 +25,6 @@ import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import { aliasMode, hasDatabase, PUBLIC_SCHEMA, schemaName } from '../sql/schema/namespace-names.ts'
 import { lookUpNamespace } from '../sql/schema/resolver.ts'
 import { auditNoteOf } from './accounts/audit-notes.ts'
-import { type Actor, actorOf, isUnchanged } from './actor.ts'
 import { authorizeStatement, checkOwned, redactFailure } from './authorization.ts'
 import {
   atStatement,
@@ -47,7 +47,7 @@ import {
   type ImpersonatedUsers,
   impersonatedName,
 } from './execute-as.ts'
-import { checkFileTargets } from './files/placeholders.ts'
+import { checkFileTargets } from './file-placeholders.ts'
 import {
   failed,
   type QueryHost,

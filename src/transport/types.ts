@@ -28,7 +28,7 @@ export const FrameType = {
   /** Snapshot transfer. */
   snapshot: 48,
   snapshotReply: 49,
-  /** Parquet files of SQL tables (query/parquet/). */
+  /** Parquet files of SQL tables (parquet/). */
   files: 50,
   /** Bootstrap (R8) and administration. */
   formation: 64,

@@ -7,7 +7,7 @@ import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { SystemTableName } from '../../sql/schema/system-tables.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, timestampOf } from '../system/system-row.ts'
-import { topicOffsets } from '../topics/topic-offsets.ts'
+import { topicOffsets } from '../topic-statements/topic-offsets.ts'
 
 export interface StoredSystemTable {
   readonly ranges: (host: QueryHost) => readonly StorageKeyRange[]

@@ -3,6 +3,7 @@
  * and root, who owns every object.
  */
 
+import type { Actor } from '../../api/actor.ts'
 import {
   ACCOUNTS_RANGE,
   type AccountRole,
@@ -11,7 +12,6 @@ import {
   nameAt,
 } from '../../engine/accounts/account.ts'
 import type { StoredSystemTable } from '../accounts/stored-tables.ts'
-import type { Actor } from '../actor.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { DATABASE_OWNER, ROOT_OID } from './objects.ts'
 

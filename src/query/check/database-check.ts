@@ -3,12 +3,12 @@
  * They take no locks and write nothing. Each table is read from a snapshot of its own, as it is defined at that time.
  */
 
+import { errorOf } from '../../api/command-error.ts'
 import type { RowSink } from '../../api/sql.ts'
 import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
-import { errorOf } from '../effect.ts'
 import type { CheckProgress, QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
 import { FINISHED } from '../reads/query-task.ts'

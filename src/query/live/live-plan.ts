@@ -1,5 +1,6 @@
 /** Live query planning: SELECT … FROM table [WHERE …], bound by the ordinary planner (Q19). */
 
+import type { Actor } from '../../api/actor.ts'
 import type { LiveError, LiveRequest, LiveShape } from '../../api/live.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -25,7 +26,6 @@ import { canGrow } from '../../sql/types/postgres/text-growth.ts'
 import { extentOf } from '../../sql/types/value.ts'
 import { writeValue } from '../../sql/types/value-codec.ts'
 import { isSameRepresentation } from '../../sql/types/widening.ts'
-import type { Actor } from '../actor.ts'
 import { authorizeStatement, redactFailure } from '../authorization.ts'
 import type { QueryHost } from '../host.ts'
 import { PlanCache, type PlannedCall } from '../plan-cache.ts'

@@ -1,10 +1,10 @@
 /** The system tables that list live queries, and KILL LIVE QUERY. */
 
+import { errorOfResult } from '../../api/command-error.ts'
 import type { LiveQueryStatus } from '../../api/live.ts'
 import type { AccountRole } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
-import { errorOfResult } from '../command-error.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult, type SchemaRunner, type StatementKind } from '../schema/runner.ts'
 import { type SystemRow, timestampOf } from '../system/system-row.ts'

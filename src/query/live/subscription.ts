@@ -5,6 +5,8 @@
  * position (Q14).
  */
 
+import { actorOf } from '../../api/actor.ts'
+import { errorOfResult } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type {
   LiveChange,
@@ -30,8 +32,6 @@ import { sizeOfValues } from '../../sql/executor/retained-values.ts'
 import { readTombstone } from '../../sql/rows/changes.ts'
 import { bornOf, seqOf } from '../../sql/rows/row-codec.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
-import { actorOf } from '../actor.ts'
-import { errorOfResult } from '../command-error.ts'
 import type { QueryHost } from '../host.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
 import type { SqlReads } from '../reads/reads.ts'

@@ -1,9 +1,9 @@
 /** The lock names of advisory keys (P13): the kind, the database's OID, the form of the key, the key, and an owner. */
 
+import type { Actor } from '../../api/actor.ts'
 import { LOCK_KINDS } from '../../engine/locks/lock-request.ts'
 import { type ByteString, toByteString } from '../../lib/bytes.ts'
 import type { AdvisoryKey } from '../../sql/expression/lock-access.ts'
-import type { Actor } from '../actor.ts'
 
 const [DATABASE_AT, FORM_AT, KEY_AT, OWNER_AT] = [1, 5, 6, 14]
 

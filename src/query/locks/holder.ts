@@ -6,6 +6,8 @@
  * Nothing is learned from replies or effects that the record can tell, because a snapshot install loses both.
  */
 
+import { type Actor, actorOf, isUnchanged } from '../../api/actor.ts'
+import { errorOfResult } from '../../api/command-error.ts'
 import type { ExecuteOptions, ExecuteResult } from '../../api/execute.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { clusterError } from '../../api/sql.ts'
@@ -25,8 +27,6 @@ import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
-import { type Actor, actorOf, isUnchanged } from '../actor.ts'
-import { errorOfResult } from '../command-error.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
 import type { RunControl } from '../run-control.ts'
 import { StepLoop } from '../step-loop.ts'

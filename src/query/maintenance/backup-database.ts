@@ -1,12 +1,12 @@
 /** BACKUP DATABASE: queues a job, which the leader runs (backup/requested-backups.ts). */
 
 import { type BackupParameters, namesBelow } from '../../api/backup-root.ts'
+import { errorOfResult } from '../../api/command-error.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { jobId } from '../../engine/tables/parquet/definitions.ts'
 import { limits } from '../../protocol/limits.ts'
 import { integerOf } from '../../protocol/reply-elements.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { errorOfResult } from '../command-error.ts'
 import { failed } from '../host.ts'
 import { type SchemaRunner, startedResult } from '../schema/runner.ts'
 

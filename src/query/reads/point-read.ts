@@ -3,6 +3,7 @@
  * command on the applied state, without a pin. If there turn out to be more rows, the query restarts on a pinned state.
  */
 
+import { errorOfResult } from '../../api/command-error.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Row } from '../../engine/state/store.ts'
 import { decodeRows, keysToRead, rangeToRead } from '../../engine/tables/read-rows.ts'
@@ -13,7 +14,6 @@ import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
 import { kinds, type StorageKeyRange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
-import { errorOfResult } from '../command-error.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import { isCurrent, type SqlReadOutcome } from './reads.ts'
 

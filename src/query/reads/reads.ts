@@ -3,6 +3,7 @@
  * an ordinary read barrier, so it is at least as new as the one that a read would have seen.
  */
 
+import type { Actor } from '../../api/actor.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { clusterError } from '../../api/sql.ts'
@@ -21,7 +22,6 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
-import type { Actor } from '../actor.ts'
 import { failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import { SchemaIdPool } from '../schema/id-pool.ts'
 import { NodeIds } from '../writes/node-ids.ts'

@@ -1,5 +1,6 @@
 /** SelectRun: one execution of a SELECT, with its result and its memory. */
 
+import { isUnchanged } from '../../api/actor.ts'
 import type { RowSink } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { Slice } from '../../lib/slice.ts'
@@ -15,7 +16,6 @@ import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { QueryPlan, TableQuery } from '../../sql/planner/plan.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
-import { isUnchanged } from '../actor.ts'
 import { withDumpChecks } from '../catalogs/portability.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'

@@ -1,5 +1,6 @@
 /** Planning and execution of SELECT and VALUES. */
 
+import { errorOf } from '../../api/command-error.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
@@ -14,7 +15,6 @@ import { planSelect } from '../../sql/planner/select.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { checkRowSecurity } from '../authorization.ts'
-import { errorOf } from '../effect.ts'
 import type { QueryHost, RunStatement, StatementCall, StatementOutcome } from '../host.ts'
 import { activitySource, ClusterActivity } from '../locks/activity.ts'
 import { runAdvisoryQuery } from '../locks/advisory-query.ts'

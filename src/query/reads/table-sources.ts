@@ -1,5 +1,6 @@
 /** The row sources of a query: its tables in a pinned state, system tables, and rows that are already in memory. */
 
+import type { Actor } from '../../api/actor.ts'
 import type { Row } from '../../engine/state/store.ts'
 import {
   InMemoryRows,
@@ -15,7 +16,6 @@ import { PG_CATALOG } from '../../sql/schema/namespace-names.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { type StoredSystemTable, storedTables } from '../accounts/stored-tables.ts'
-import type { Actor } from '../actor.ts'
 import { SYSTEM_SCHEMAS } from '../catalogs/objects.ts'
 import { rolesTable } from '../catalogs/roles.ts'
 import { catalogTuple, catalogTuples } from '../catalogs/rows.ts'

@@ -3,6 +3,7 @@
  * transaction's draft. Nothing reaches the public schema before the commit.
  */
 
+import { errorOf } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
@@ -22,7 +23,6 @@ import { committed, isUnvalidated, unvalidatedOf } from '../../sql/schema/pendin
 import type { SchemaChange, TableReplacement } from '../../sql/schema/schema-change.ts'
 import { type IdBlock, SchemaDraft } from '../../sql/schema/schema-draft.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
-import { errorOf } from '../effect.ts'
 import { type FailedOutcome, failed, type QueryHost } from '../host.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
 import { checkDeferred } from '../transactions/deferred-checks.ts'

@@ -3,6 +3,7 @@
  * entries in new indexes, and validate them against new constraints. The transaction already sees the new definition.
  */
 
+import { errorOfAnyResult } from '../../api/command-error.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { encodeBuild } from '../../engine/write-plans/build-index.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
@@ -34,7 +35,6 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
-import { errorOfAnyResult } from '../command-error.ts'
 import { failed } from '../host.ts'
 import { holderOf } from '../transactions/holder.ts'
 import { stageIfDue } from '../transactions/staging.ts'

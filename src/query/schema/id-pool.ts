@@ -3,12 +3,12 @@
  * and returns what it has not committed, so rollbacks use up nothing.
  */
 
+import { errorOfReservation } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import { hasRoom, type IdBlock, type IdCounts } from '../../sql/schema/schema-draft.ts'
-import { errorOfReservation } from '../command-error.ts'
 
 /** A new block has this many more than were asked for. */
 const SPARE: IdCounts = { oids: 256, tableIds: 32 }

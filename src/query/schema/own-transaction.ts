@@ -1,7 +1,7 @@
 /** Schema changes that need a write set, and are therefore a transaction by themselves outside one (P22). */
 
+import { errorOf } from '../../api/command-error.ts'
 import { authorizeStatement } from '../authorization.ts'
-import { errorOf } from '../effect.ts'
 import type { QueryHost, StatementCall } from '../host.ts'
 import type { SqlReads } from '../reads/reads.ts'
 import { inTransaction, type TransactionCall } from '../transactions/in-transaction.ts'

@@ -1,5 +1,6 @@
 /** Helpers that the DDL statements share. */
 
+import { errorOf, errorOfResult } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Command } from '../../protocol/commands.ts'
@@ -22,8 +23,7 @@ import {
 } from '../../sql/schema/schema-change.ts'
 import { DdlSideEffects } from '../../sql/schema/side-effects.ts'
 import { authorizeSchemaChange } from '../authorization.ts'
-import { errorOfResult } from '../command-error.ts'
-import { errorOf, isDdl } from '../effect.ts'
+import { isDdl } from '../effect.ts'
 import {
   type FailedOutcome,
   failed,

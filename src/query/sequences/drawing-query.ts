@@ -4,6 +4,7 @@
  * the query runs again on the values that the command has reserved for it. No value is shown before it is committed.
  */
 
+import { errorOfResult } from '../../api/command-error.ts'
 import type { RowSink } from '../../api/sql.ts'
 import { SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
@@ -20,7 +21,6 @@ import {
   type SequenceDraw,
 } from '../../sql/write-plan/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-plan/outcome.ts'
-import { errorOfResult } from '../command-error.ts'
 import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../host.ts'
 import type { HeldWriteDone } from '../locks/holder.ts'
 import { type HeldQuery, HeldRows } from '../reads/held-rows.ts'

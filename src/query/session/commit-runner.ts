@@ -1,8 +1,8 @@
 /** The commit of a transaction block. It needs a StatementCall as any other write does, so it runs as a statement. */
 
+import { isUnchanged } from '../../api/actor.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { isUnchanged } from '../actor.ts'
 import { failed, type RunStatement } from '../host.ts'
 import type { RequestStatement } from '../parse-request.ts'
 import { messageResult } from '../schema/runner.ts'

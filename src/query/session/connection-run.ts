@@ -3,13 +3,13 @@
  * messages. The next step starts only when the client has taken the results of the last.
  */
 
+import { actorOf } from '../../api/actor.ts'
 import type { ResultColumn, RowSink, SqlRunResult, StatementResult } from '../../api/sql.ts'
 import { clusterError } from '../../api/sql.ts'
 import type { RunOutput, StatementRun } from '../../api/sql-connection.ts'
 import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SessionSyntax, SettingChange } from '../../sql/parser/session-syntax.ts'
-import { actorOf } from '../actor.ts'
 import { isChange } from '../effect.ts'
 import { ENDS, type RequestStatement } from '../parse-request.ts'
 import { COUNTED_BYTES, SYNTAX_BYTES } from '../reads/kept-values.ts'

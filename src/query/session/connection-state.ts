@@ -1,5 +1,6 @@
 /** ConnectionState: what the runs of one PostgreSQL connection share. */
 
+import { errorOf } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import { effectOfError, type SqlRequest } from '../../api/sql.ts'
 import type { RunOutput, SqlConnectionOptions } from '../../api/sql-connection.ts'
@@ -9,7 +10,6 @@ import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
-import { errorOf } from '../effect.ts'
 import type { QueryHost, RunStatement } from '../host.ts'
 import { ENDS, parseMessage, type RequestStatement } from '../parse-request.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'

@@ -22,7 +22,7 @@ import { clusterColumns } from '../maintenance/cluster.ts'
 import { POSTGRES_PLAN_COLUMN } from '../reads/explain.ts'
 import type { Runners } from '../runners.ts'
 import { messageResult } from '../schema/runner.ts'
-import { consumerColumnsOf } from '../topics/consumer-statements.ts'
+import { consumerColumnsOf } from '../topic-statements/consumer-statements.ts'
 import { planWrite } from '../writes/write-plans.ts'
 
 export interface Description {

@@ -3,7 +3,9 @@
  * which ends with the block. One request runs at a time.
  */
 
+import { actorOf } from '../../api/actor.ts'
 import type { BackendActivity, BackendKey } from '../../api/backends.ts'
+import { errorOf } from '../../api/command-error.ts'
 import type { ExecuteOptions, Session } from '../../api/execute.ts'
 import {
   effectOfError,
@@ -19,8 +21,6 @@ import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import type { SettingChange } from '../../sql/parser/session-syntax.ts'
-import { actorOf } from '../actor.ts'
-import { errorOf } from '../effect.ts'
 import type { RunStatement } from '../host.ts'
 import { ENDS, type RequestStatement } from '../parse-request.ts'
 import { type AnswerCallback, RequestRun } from '../request-run.ts'

@@ -3,12 +3,12 @@
  * can find it. Its timer runs only while there are any.
  */
 
+import { actorOf } from '../../api/actor.ts'
+import { errorOf } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { InteractiveClient, SqlRequest, SqlRunResult, StatementError } from '../../api/sql.ts'
 import type { Timer } from '../../lib/clock.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { actorOf } from '../actor.ts'
-import { errorOf } from '../effect.ts'
 import { refusedWith } from '../host.ts'
 import { ENDS, parseRequest, type RequestStatement } from '../parse-request.ts'
 import type { AnswerCallback } from '../request-run.ts'

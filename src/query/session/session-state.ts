@@ -3,6 +3,7 @@
  * transaction: a rollback undoes SET, and a commit undoes SET LOCAL.
  */
 
+import { actorOf } from '../../api/actor.ts'
 import type { Consistency, Principal } from '../../api/execute.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -12,7 +13,6 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { GatewaySession, ListedSetting } from '../../sql/expression/gateway-state.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { Integer } from '../../sql/types/value.ts'
-import { actorOf } from '../actor.ts'
 import type { Holder } from '../locks/holder.ts'
 import type { Isolation, Transaction } from '../transactions/transaction.ts'
 import type { NamedPortal } from './portals.ts'

@@ -5,11 +5,11 @@
  */
 
 import type { PoolClaim } from '../../api/account-pool.ts'
+import type { Actor } from '../../api/actor.ts'
 import type { SqlConnection } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { FunctionSource, SettingChange } from '../../sql/parser/session-syntax.ts'
-import type { Actor } from '../actor.ts'
 import type { QueryHost } from '../host.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
 import type { SqlReads } from '../reads/reads.ts'

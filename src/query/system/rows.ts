@@ -1,14 +1,14 @@
 /** System table dispatch: maps each system table to the function that produces its rows. */
 
+import type { Actor } from '../../api/actor.ts'
 import { must } from '../../lib/assert.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
 import type { SystemNamespaceName, SystemTableName } from '../../sql/schema/system-tables.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
-import type { Actor } from '../actor.ts'
+import { exportTables } from '../export-statements/system-rows.ts'
 import type { QueryHost } from '../host.ts'
 import { liveTables } from '../live/statements.ts'
-import { exportTables } from '../parquet/system-rows.ts'
-import { topicRows } from '../topics/topics-table.ts'
+import { topicRows } from '../topic-statements/topics-table.ts'
 import { informationSchemaTables } from './information-schema.ts'
 import { nodeTables } from './node-tables.ts'
 import { schemaTables } from './schema-tables.ts'

@@ -1,6 +1,6 @@
 /** Runs a statement that needs a write set: in the open transaction, or else in one of its own. */
 
-import { errorOf } from '../effect.ts'
+import { errorOf } from '../../api/command-error.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 import { ddlRunOf } from '../schema/table-walk.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'

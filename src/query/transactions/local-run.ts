@@ -4,6 +4,7 @@
  * them, and only that last attempt counts, whether it succeeds or fails.
  */
 
+import { errorOf, errorOfResult } from '../../api/command-error.ts'
 import type { StatementError } from '../../api/sql.ts'
 import type { CommandContext } from '../../engine/context.ts'
 import type { LockRequest } from '../../engine/locks/lock-request.ts'
@@ -20,8 +21,6 @@ import type { Catalogue } from '../../sql/schema/definition.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
 import { afterDraw, noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import type { SequenceDraw } from '../../sql/write-plan/draw-request.ts'
-import { errorOfResult } from '../command-error.ts'
-import { errorOf } from '../effect.ts'
 import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
 import type { SqlReads } from '../reads/reads.ts'

@@ -1,5 +1,6 @@
 /** Local writes: INSERT, UPDATE and DELETE in a transaction, as write plans that run at the gateway node. */
 
+import { errorOf } from '../../api/command-error.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { compiledTemplate } from '../../engine/write-plans/compiled.ts'
 import { runStatement } from '../../engine/write-plans/run.ts'
@@ -9,7 +10,6 @@ import { must } from '../../lib/assert.ts'
 import { extentOf } from '../../sql/types/value.ts'
 import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { WritePlan } from '../../sql/write-plan/write-plan.ts'
-import { errorOf } from '../effect.ts'
 import { failed, type StatementOutcome } from '../host.ts'
 import { type FinderDone, isFinder, type StatementPart, type WriteDeps } from '../writes/statement-part.ts'
 import type { TransactionCall } from './in-transaction.ts'

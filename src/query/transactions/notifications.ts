@@ -1,10 +1,10 @@
 /** PendingNotifications: what a transaction will send when it commits (P19). It is immutable, for savepoints. */
 
+import type { Actor } from '../../api/actor.ts'
 import { PersistentMap } from '../../lib/persistent-map.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ChannelMessage } from '../../sql/write-plan/committed-notifications.ts'
-import type { Actor } from '../actor.ts'
 
 /** PostgreSQL's limits. */
 const CHANNEL_BYTES = 63

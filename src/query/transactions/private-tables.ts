@@ -3,6 +3,7 @@
  * a new id, which only it can see. Its changes to the copy are staged, and the commit only switches the id.
  */
 
+import { errorOf } from '../../api/command-error.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { objectLock, privateTableLock } from '../../engine/locks/lock-request.ts'
 import { WriteBudget } from '../../engine/write-plans/budget.ts'
@@ -22,7 +23,6 @@ import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
 import { mayWrite } from '../authorization.ts'
-import { errorOf } from '../effect.ts'
 import { failed, type StatementCall } from '../host.ts'
 import { keyValidation } from '../schema/existing-rows.ts'
 import { waitForTable } from '../schema/table-wait.ts'

@@ -6,6 +6,7 @@
  * again. After several conflicts, it locks the tables that it reads before it takes its snapshot.
  */
 
+import { type Actor, actorOf, isUnchanged } from '../../api/actor.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import { effectOfError, type RowSink, type StatementError, type StatementResult } from '../../api/sql.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
@@ -13,7 +14,6 @@ import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
-import { type Actor, actorOf, isUnchanged } from '../actor.ts'
 import { mayWrite } from '../authorization.ts'
 import { atStatement, isDdl, outcomeOfThrown } from '../effect.ts'
 import { failed, type QueryHost, refusedWith, type StatementCall, type StepOutcome } from '../host.ts'

@@ -1,10 +1,10 @@
 /** Staging (P23): moves the records of private tables from the write set to the store, through `stage` commands. */
 
+import { errorOfAnyResult } from '../../api/command-error.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { encodeStages } from '../../engine/write-plans/stage.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import { errorOfAnyResult } from '../command-error.ts'
 import { failed } from '../host.ts'
 import { type DdlRun, type DdlStep, inSequence } from '../schema/table-walk.ts'
 import { holderOf } from './holder.ts'

@@ -3,6 +3,7 @@
  * query on one snapshot, and commits its rows as they come.
  */
 
+import { errorOf } from '../../api/command-error.ts'
 import { must } from '../../lib/assert.ts'
 import type { BoundWrite } from '../../sql/binder/bound-write.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
@@ -10,7 +11,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { NewRowValues, RowWriter, Waits } from '../../sql/executor/operators/row-writer.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import type { WriteTemplate } from '../../sql/write-plan/write-plan.ts'
-import { errorOf, hasWritingWith } from '../effect.ts'
+import { hasWritingWith } from '../effect.ts'
 import { failed, type StatementCall, type StatementOutcome } from '../host.ts'
 import { prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'

@@ -3,6 +3,7 @@
  * reserves through the log, so they collide neither with other nodes' ids nor with those of inserted rows.
  */
 
+import { errorOfReservation } from '../../api/command-error.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
@@ -11,7 +12,6 @@ import { RESERVED_IDS } from '../../engine/write-plans/reserve-ids.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { uniqueBytes } from '../../lib/unique-bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { errorOfReservation } from '../command-error.ts'
 
 export class NodeIds {
   readonly #group: Group

@@ -3,6 +3,7 @@
  * plans, and SELECT with a locking clause or a writing WITH query. They run in a transaction, on one snapshot.
  */
 
+import { errorOf } from '../../api/command-error.ts'
 import { effectOfError, type StatementError, type StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { BoundWrite } from '../../sql/binder/bound-write.ts'
@@ -11,7 +12,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { authorizeRowLocks } from '../authorization.ts'
-import { errorOf, hasWritingWith } from '../effect.ts'
+import { hasWritingWith } from '../effect.ts'
 import { failed, refusedWith, type StatementCall, type StatementOutcome } from '../host.ts'
 import { prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'

@@ -1,5 +1,6 @@
 /** Sends write plans through the log and decodes the replica's reply. */
 
+import { actorOf } from '../../api/actor.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { clusterError } from '../../api/sql.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
@@ -17,7 +18,6 @@ import { encodeHeader, encodeWritePlan, type ResultsSection } from '../../sql/wr
 import { readOutcome } from '../../sql/write-plan/outcome.ts'
 import { decodeResultsReply } from '../../sql/write-plan/results-reply.ts'
 import type { WritePlan, WriteTemplate } from '../../sql/write-plan/write-plan.ts'
-import { actorOf } from '../actor.ts'
 import type { QueryHost, StatementCall, StepOutcome } from '../host.ts'
 import { sendWrite } from '../transactions/holder.ts'
 

@@ -1,5 +1,6 @@
 /** SqlWrites: runs INSERT, UPDATE, DELETE and transactions for this node's clients. */
 
+import { errorOf } from '../../api/command-error.ts'
 import type { StatementError, StatementResult } from '../../api/sql.ts'
 import { RESULTS_LEVEL } from '../../engine/level.ts'
 import { must } from '../../lib/assert.ts'
@@ -11,7 +12,7 @@ import type { ResultsSection } from '../../sql/write-plan/codec.ts'
 import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import { encodeResultQuery } from '../../sql/write-plan/result-query.ts'
 import { NO_MEMO } from '../../sql/write-plan/results-reply.ts'
-import { atStatement, errorOf, queryEffectsOf } from '../effect.ts'
+import { atStatement, queryEffectsOf } from '../effect.ts'
 import type {
   QueryHost,
   RunStatement,

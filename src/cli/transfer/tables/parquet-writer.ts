@@ -1,7 +1,7 @@
 /** The Parquet writer: one row group per page, with the same types as the files of FLUSH TABLE. */
 import type { DecodedArray } from 'hyparquet'
 import { ByteWriter, ParquetWriter } from 'hyparquet-writer'
-import { fileColumnOf, schemaOf } from '../../../query/parquet/writer/columns.ts'
+import { fileColumnOf, schemaOf } from '../../../parquet/writer/columns.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import type { ExportContent } from '../files/output.ts'
 import { valueOfText } from './cell-reader.ts'

@@ -1,0 +1,31 @@
+/** Actor: the user that a statement runs as. */
+
+import { type AccountRole, ownerOf } from '../engine/accounts/account.ts'
+import type { Principal } from './execute.ts'
+
+export interface Actor {
+  /** CURRENT_USER. */
+  readonly user: string
+  /** The owner name of the user's rows in USER and STREAM tables. */
+  readonly owner: string
+  readonly role: AccountRole
+  /** The account's revision, which changes when its privileges do. */
+  readonly revision: number
+}
+
+const ROOT: Actor = { user: 'root', owner: 'root', role: 'system', revision: 0 }
+
+/** Uses this node's current view of the account. Returns null if it was dropped or disabled. */
+export function actorOf({ account }: Principal): Actor | null {
+  if (account === null) return ROOT
+  const { now } = account
+  if (now?.isOn !== true) return null
+  return { user: now.name, owner: ownerOf(now), role: now.role, revision: now.revision }
+}
+
+/** Whether the principal still has the privileges that it had when `actor` was made. */
+export function isUnchanged({ revision }: Actor, { account }: Principal): boolean {
+  if (account === null) return true
+  const { now } = account
+  return now?.isOn === true && now.revision === revision
+}

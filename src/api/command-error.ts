@@ -1,0 +1,38 @@
+/** The error of a statement whose command has failed, or which has thrown. */
+
+import { errorCodeOf } from '../protocol/kv-reply.ts'
+import { isErrorReply } from '../protocol/reply.ts'
+import { SqlFailure } from '../sql/errors/failure.ts'
+import { readOutcome } from '../sql/write-plan/outcome.ts'
+import type { ExecuteResult } from './execute.ts'
+import { clusterError, type StatementError } from './sql.ts'
+
+/** The error that the cluster or the command returned, or null. */
+export function errorOfResult({ reply, error }: ExecuteResult): StatementError | null {
+  if (error !== null) return clusterError(error)
+  if (!isErrorReply(reply)) return null
+  const text = reply.toString('utf8', 1, reply.length - 2)
+  const refusal = { kind: 'cluster', code: errorCodeOf(text) ?? 'INTERNAL', detail: text } as const
+  // The lost reply may have been a refusal, or have named a job that can still fail.
+  return refusal.code === 'REPLY_NOT_KEPT' ? { ...refusal, effect: 'unknown' } : refusal
+}
+
+/** Like errorOfResult(), for a command that can also fail with a SQL error. */
+export function errorOfAnyResult(result: ExecuteResult): StatementError | null {
+  const outcome = isErrorReply(result.reply) ? readOutcome(result.reply) : null
+  return outcome?.kind === 'failed' ? { kind: 'sql', failure: outcome.failure } : errorOfResult(result)
+}
+
+/** For a command that only reserves ids. Whether or not it was applied, the statement has had no effect. */
+export function errorOfReservation(result: ExecuteResult): StatementError | null {
+  const error = errorOfAnyResult(result)
+  const isLost = error?.kind === 'cluster' && ['UNKNOWN_OUTCOME', 'REPLY_NOT_KEPT'].includes(error.code)
+  return isLost ? clusterError('NO_QUORUM') : error
+}
+
+/** No SQL text may crash a node, even if it hits a bug: unexpected errors become INTERNAL. */
+export function errorOf(host: { readonly onBug: (error: Error) => void }, error: unknown): StatementError {
+  if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
+  host.onBug(error as Error)
+  return { kind: 'cluster', code: 'INTERNAL', detail: 'the statement was not started', effect: 'none' }
+}

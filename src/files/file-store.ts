@@ -1,0 +1,170 @@
+/** FileStore: the node's implementation of FileService. It paces the chunks of all uploads and authorizes downloads. */
+
+import { type Actor, actorOf, isUnchanged } from '../api/actor.ts'
+import { errorOf } from '../api/command-error.ts'
+import type { ExecuteOptions } from '../api/execute.ts'
+import type {
+  ExportRequest,
+  FileReader,
+  FileRequest,
+  FileService,
+  Upload,
+  UploadPreview,
+} from '../api/files.ts'
+import type { OwnCommand } from '../api/group.ts'
+import { clusterError, type StatementError } from '../api/sql.ts'
+import type { Random } from '../lib/random.ts'
+import type { ErrorCode } from '../protocol/errors.ts'
+import { OK_REPLY } from '../protocol/reply.ts'
+import { authorizeTableUse, redactFailure } from '../query/authorization.ts'
+import {
+  denialNoteOf,
+  findImpersonatedUsers,
+  type Impersonation,
+  impersonation,
+} from '../query/execute-as.ts'
+import type { QueryHost } from '../query/host.ts'
+import { errorOfReply } from '../query/writes/send.ts'
+import { FILES_LEVEL, requestEnvironment } from '../sql/environment.ts'
+import { SqlFailure } from '../sql/errors/failure.ts'
+import type { TableDefinition } from '../sql/schema/definition.ts'
+import { findTable } from '../sql/schema/find-table.ts'
+import { FILE_ID_DIGITS } from '../sql/types/file-ref.ts'
+import { openStoredFile } from './file-reader.ts'
+import { openExport } from './open-export.ts'
+import { StagedUpload, type UploadHost, type WriteDone } from './upload.ts'
+import { findUsableParts } from './usable-parts.ts'
+
+/** However many uploads a node has, its other writes wait for at most this many chunks. */
+const CHUNKS_IN_FLIGHT = 4
+const LOWEST_ID = 10n ** BigInt(FILE_ID_DIGITS - 1)
+
+type OpenDone = (file: FileReader | StatementError) => void
+
+interface QueuedChunk {
+  readonly command: OwnCommand
+  readonly isWanted: () => boolean
+  readonly done: WriteDone
+}
+
+export class FileStore implements FileService {
+  readonly #host: QueryHost
+  readonly #uploads: UploadHost
+  readonly #queue: QueuedChunk[] = []
+  #inFlight = 0
+
+  constructor(host: QueryHost, random: Random) {
+    this.#host = host
+    this.#uploads = {
+      group: host.group,
+      clock: host.clock,
+      newId: () => `${LOWEST_ID + (BigInt(`0x${random.bytes(16).toString('hex')}`) % (9n * LOWEST_ID))}`,
+      sendChunk: (command, isWanted, done) =>
+        this.#whenSupported(done, () => {
+          this.#queue.push({ command, isWanted, done })
+          this.#sendChunks()
+        }),
+    }
+  }
+
+  upload(): Upload {
+    return new StagedUpload(this.#uploads)
+  }
+
+  usableParts(
+    preview: UploadPreview,
+    options: ExecuteOptions,
+    done: (parts: readonly string[] | null) => void,
+  ): void {
+    findUsableParts(this.#host, preview, options, (parts) => this.#host.clock.defer(() => done(parts)))
+  }
+
+  /** R7: this node may lag, so the cluster version is too low only if it still is after a barrier. */
+  #whenSupported(fail: WriteDone, then: () => void): void {
+    const { group, clock } = this.#host
+    if (group.state.engineLevel >= FILES_LEVEL) return then()
+    group.readBarrier(group.ownReadOptions('linearizable'), (code) =>
+      clock.defer(() =>
+        group.state.engineLevel >= FILES_LEVEL ? then() : fail(refusal(code ?? 'UPGRADING')),
+      ),
+    )
+  }
+
+  #sendChunks(): void {
+    while (this.#inFlight < CHUNKS_IN_FLIGHT) {
+      const chunk = this.#queue.shift()
+      if (chunk === undefined) return
+      if (!chunk.isWanted()) continue
+      this.#inFlight++
+      this.#host.group.submit(chunk.command, ({ error, reply }) => {
+        const failure = error !== null ? refusal(error) : reply.equals(OK_REPLY) ? null : errorOfReply(reply)
+        this.#host.clock.defer(() => {
+          this.#inFlight--
+          this.#sendChunks()
+          chunk.done(failure)
+        })
+      })
+    }
+  }
+
+  open(request: FileRequest, given: ExecuteOptions, done: OpenDone): void {
+    const { group, clock, accounts } = this.#host
+    const options: ExecuteOptions = { ...given, consistency: 'linearizable' }
+    const { user, address = '' } = request
+    const answer: OpenDone = (file) => clock.defer(() => done(file))
+    group.readBarrier(options, (code) => {
+      const caller = actorOf(options.principal)
+      if (code !== null || caller === null) return answer(refusal(code ?? 'UNAUTHENTICATED'))
+      findImpersonatedUsers(accounts, user === undefined ? [] : [user], caller, options, (targets, error) => {
+        if (error !== null) return answer(error)
+        let reader: Impersonation
+        let table: TableDefinition
+        try {
+          reader =
+            user === undefined
+              ? { actor: caller, note: null, subject: null }
+              : impersonation(user, caller, targets, address)
+          table = this.#readableTable(request, caller)
+        } catch (thrown) {
+          const denial = errorOf(
+            this.#host,
+            thrown instanceof SqlFailure ? redactFailure(caller.role, thrown) : thrown,
+          )
+          const note = denialNoteOf(denial, options, address)
+          return note === null ? answer(denial) : accounts.audit(note, options, () => answer(denial))
+        }
+        openStoredFile(group, table, reader.actor.owner, request.id, (file) => {
+          if (!isUnchanged(caller, options.principal)) return this.open(request, options, done)
+          if (reader.note === null) return answer(file)
+          accounts.audit(
+            reader.note,
+            options,
+            (lost) => answer(lost === null ? file : refusal(lost)),
+            reader.subject,
+          )
+        })
+      })
+    })
+  }
+
+  openExport(request: ExportRequest, options: ExecuteOptions, done: OpenDone): void {
+    openExport(this.#host, request, options, done)
+  }
+
+  /** Throws SqlFailure. */
+  #readableTable(request: FileRequest, { role }: Actor): TableDefinition {
+    const { namespace, table: name, user } = request
+    const { tables, engineLevel } = this.#host.group.state
+    const environment = requestEnvironment(request, namespace, engineLevel)
+    const table = findTable(tables.catalogue, namespace, { namespace: '', name, at: -1 }, [], environment)
+    authorizeTableUse(role, table, 'read', -1)
+    if (user !== undefined && table.kind === 'shared')
+      throw new SqlFailure('SHARED_AS_USER', [`${table.namespace}:${table.name}`])
+    return table
+  }
+}
+
+/** Whatever became of a chunk or a read, no row has changed. */
+function refusal(code: ErrorCode): StatementError {
+  return { ...clusterError(code), effect: 'none' }
+}

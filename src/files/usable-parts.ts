@@ -1,0 +1,161 @@
+/**
+ * The early check of an upload: which files its statement could store, judged by the parts that precede them. It only
+ * saves writing the others to the log. The statement still runs, and reports its own error.
+ */
+
+import { type Actor, actorOf } from '../api/actor.ts'
+import type { ExecuteOptions } from '../api/execute.ts'
+import type { UploadPreview } from '../api/files.ts'
+import { limits } from '../protocol/limits.ts'
+import { authorizeStatement, checkOwned, mayWrite } from '../query/authorization.ts'
+import {
+  effectiveStatement,
+  findImpersonatedUsers,
+  type ImpersonatedUsers,
+  impersonatedName,
+} from '../query/execute-as.ts'
+import { checkFileTargets, withAnyFiles } from '../query/file-placeholders.ts'
+import type { QueryHost } from '../query/host.ts'
+import type { RequestStatement } from '../query/parse-request.ts'
+import { WritePlans } from '../query/writes/write-plans.ts'
+import { DIALECTS, type Dialect, requestEnvironment } from '../sql/environment.ts'
+import { asSqlFailure } from '../sql/errors/cost-limit.ts'
+import { SqlFailure } from '../sql/errors/failure.ts'
+import { parse } from '../sql/parser/parse.ts'
+import type { StatementSyntax } from '../sql/parser/syntax.ts'
+import { walkSyntax } from '../sql/parser/walk.ts'
+import { liveColumns, type TableDefinition } from '../sql/schema/definition.ts'
+import { foldName } from '../sql/schema/name-match.ts'
+import { databaseOf, schemaName } from '../sql/schema/namespace-names.ts'
+import { lookUpRelation } from '../sql/schema/resolver.ts'
+
+/** If the statement could mean more tables than this, it is not checked against each of them. */
+const CHECKED_TABLES = 4
+
+/** The syntax that can name a table, a type or a sequence. */
+const NAMING: ReadonlySet<unknown> = new Set([
+  'table',
+  'vector search',
+  'function',
+  'call',
+  'cast',
+  'insert',
+  'update',
+  'delete',
+])
+
+/** The statement as one dialect reads it. */
+interface Reading {
+  readonly dialect: Dialect
+  readonly parsed: RequestStatement
+  /** The values of all its parameters have arrived. */
+  readonly hasValues: boolean
+}
+
+/** See FileService.usableParts(). This node may lag, so a refusal counts only after a read barrier. */
+export function findUsableParts(
+  host: QueryHost,
+  preview: UploadPreview,
+  options: ExecuteOptions,
+  done: (parts: readonly string[] | null) => void,
+): void {
+  const readings = readingsOf(preview)
+  const names = readings.map(({ parsed }) => impersonatedName(parsed)).filter((name) => name !== '')
+  const check = (then: typeof done): void => {
+    const caller = actorOf(options.principal)
+    if (caller === null) return then([])
+    findImpersonatedUsers(host.accounts, names, caller, options, (users, error) => {
+      if (error !== null) return then(error.kind === 'sql' ? [] : null)
+      const { tables } = host.group.state.tables.catalogue
+      if (preview.text === undefined)
+        return then(tables.some((table) => takesFiles(table, caller)) ? null : [])
+      const usable = readings.find((reading) => maySucceed(host, preview, reading, caller, users))
+      then(usable?.parsed.fileTargets?.map(({ part }) => part) ?? [])
+    })
+  }
+  check((parts) => {
+    if (parts?.length !== 0) return done(parts)
+    host.group.readBarrier(options, (error) => (error === null ? check(done) : done(null)))
+  })
+}
+
+function readingsOf({ text, dialect: given, parameters }: UploadPreview): Reading[] {
+  if (text === undefined) return []
+  return (given === undefined ? DIALECTS : [given]).flatMap(
+    (dialect) =>
+      unlessRefused(() => {
+        const [only, second] = parse(text, dialect)
+        if (only === undefined || second !== undefined) return null
+        if (only.parameters > (parameters?.length ?? limits.sqlParameters)) return null
+        const hasValues = parameters !== undefined || only.parameters === 0
+        return { dialect, hasValues, parsed: withAnyFiles({ ...only, values: parameters ?? [] }) }
+      }) ?? [],
+  )
+}
+
+function takesFiles(table: TableDefinition, { role }: Actor): boolean {
+  return liveColumns(table).some(({ type }) => type.kind === 'file') && mayWrite(role, table)
+}
+
+/** The namespace and the database may follow the files, so each table of the statement's name may still be meant. */
+function maySucceed(
+  host: QueryHost,
+  preview: UploadPreview,
+  { dialect, parsed: given, hasValues }: Reading,
+  caller: Actor,
+  users: ImpersonatedUsers,
+): boolean {
+  const {
+    tables: { catalogue },
+    engineLevel,
+  } = host.group.state
+  const { fileTargets = [], values } = given
+  const name = fileTargets[0]?.table
+  const effective = unlessRefused(() => effectiveStatement(given, caller, users, ''))
+  if (name === undefined || effective === null) return false
+  const { parsed, actor, note } = effective
+  const folded = foldName(name.name)
+  const resolutions = catalogue.tables.flatMap((table) => {
+    if (foldName(table.name) !== folded || !takesFiles(table, actor)) return []
+    const own = dialect === 'classic' ? table.namespace : schemaName(catalogue, table.namespace)
+    const { namespace = own, database = databaseOf(table.namespace) } = preview
+    const environment = requestEnvironment({ dialect, database }, namespace, engineLevel)
+    const resolution = { catalogue, namespace, environment }
+    return unlessRefused(() => lookUpRelation(resolution, name)) === table ? [resolution] : []
+  })
+  // A qualified target leaves open which namespace the statement's other tables, types and sequences are in.
+  const isComplete =
+    preview.namespace !== undefined || name.namespace === '' || !mayNameOthers(parsed.statement)
+  return (
+    resolutions.length > CHECKED_TABLES ||
+    resolutions.some((resolution) =>
+      unlessRefused(() => {
+        checkFileTargets(fileTargets, resolution)
+        if (!isComplete) return true
+        if (note !== null) checkOwned(parsed.statement, resolution)
+        authorizeStatement(actor, parsed.statement, resolution)
+        if (hasValues) new WritePlans(host).get({ ...resolution, actor, parsed, parameters: values })
+        return true
+      }),
+    )
+  )
+}
+
+function mayNameOthers(statement: StatementSyntax): boolean {
+  let isFound = false
+  walkSyntax(statement, null, (node) => {
+    isFound ||= node !== statement && NAMING.has(node.kind)
+    return null
+  })
+  return isFound
+}
+
+/** Returns null if `run` fails with a SQL error. */
+function unlessRefused<T>(run: () => T): T | null {
+  try {
+    return run()
+  } catch (error) {
+    if (asSqlFailure(error) instanceof SqlFailure) return null
+    throw error
+  }
+}

@@ -1,0 +1,53 @@
+/** User export: a leader job that runs the jobs of EXPORT USER DATA one at a time, and removes the expired ones. */
+
+import type { JobPass, JobSteps, LeaderJob } from '../../api/group.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import { isUnfinished, type TableJob } from '../../engine/tables/parquet/definitions.ts'
+import { isExpired } from '../../engine/tables/parquet/user-exports.ts'
+import { isStepDone, stepCommand } from '../export-job.ts'
+import { ATTEMPTS_MAX } from './archive-names.ts'
+import { type AttemptHost, ExportAttempt } from './export-attempt.ts'
+
+export class UserExportJob implements LeaderJob {
+  readonly name = 'user_export'
+  readonly intervalMs = 100
+  readonly #host: AttemptHost
+  readonly #self: string
+  #attempt: ExportAttempt | null = null
+
+  constructor(host: AttemptHost, self: string) {
+    this.#host = host
+    this.#self = self
+  }
+
+  *run(pass: JobPass): JobSteps {
+    const { parquet } = this.#host.group.state.tables
+    const nowMs = pass.nowMs()
+    if (parquet.userExports.some((job) => isExpired(job, nowMs)))
+      yield* pass.submit({ code: internalCommands.expireUserExports.code, args: [] })
+    const [job] = parquet.tasks('user_export')
+    if (job !== undefined) yield* this.#advance(pass, job)
+  }
+
+  stop(): void {
+    this.#attempt?.stop()
+    this.#attempt = null
+  }
+
+  *#advance(pass: JobPass, { number, file }: TableJob): JobSteps {
+    const { parquet } = this.#host.group.state.tables
+    if (file + 1 >= ATTEMPTS_MAX) {
+      const message = `interrupted ${ATTEMPTS_MAX} times by heavy writes or a change of leader: try again later`
+      yield* pass.submit(stepCommand({ kind: 'end', job: number, file, state: 'failed', message }))
+      return
+    }
+    const reply = yield* pass.submit(stepCommand({ kind: 'take', job: number, node: this.#self, folder: '' }))
+    const taken = parquet.job(number)
+    if (!isStepDone(reply) || taken === null || taken.file >= ATTEMPTS_MAX) return
+    const attempt = new ExportAttempt(this.#host, taken)
+    this.#attempt = attempt
+    while (!attempt.isOver && isUnfinished(parquet.job(number) ?? { state: 'cancelled' }))
+      yield* pass.sleep(0)
+    this.stop()
+  }
+}

@@ -1,0 +1,54 @@
+/** STORAGE CHECK: tests which operations the gateway node can perform in a storage's directory. */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Value } from '../../sql/types/value.ts'
+import type { SchemaRunner } from '../schema/runner.ts'
+import { answerRows, columnsOf } from '../system/small-answer.ts'
+import { filesOf } from './storages.ts'
+
+const COLUMNS = columnsOf({
+  storage_id: 'text?',
+  status: 'text?',
+  readable: 'boolean?',
+  writable: 'boolean?',
+  listable: 'boolean?',
+  deletable: 'boolean?',
+  latency_ms: 'bigint?',
+  total_bytes: 'bigint?',
+  used_bytes: 'bigint?',
+  error: 'text?',
+  tested_at: 'timestamp?',
+})
+
+export const checkStorage: SchemaRunner<'check storage'> = (host, call, { storage: name, at }, done) => {
+  const storage = host.group.state.tables.parquet.storage(name)
+  if (storage === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name], at)
+  const { clock } = host
+  const startedMs = clock.monotonicMs()
+  filesOf(host)
+    .destinationOf(storage.folder)
+    .probe(storage.folder, ({ can, space, error }) => {
+      const { written, read, listed, removed } = can
+      const all = [written, read, listed, removed]
+      const status =
+        all.every(Boolean) && error === null ? 'healthy' : all.some(Boolean) ? 'degraded' : 'unreachable'
+      const latencyMs = Math.round(clock.monotonicMs() - startedMs)
+      const total = space?.totalBytes ?? null
+      const used = space === null ? null : space.totalBytes - space.freeBytes
+      const testedAt = Math.floor(clock.wallMs()) * 1_000
+      const row: readonly Value[] = [
+        storage.name,
+        status,
+        read,
+        written,
+        listed,
+        removed,
+        latencyMs,
+        total,
+        used,
+        error?.message ?? null,
+        testedAt,
+      ]
+      done(answerRows(call, COLUMNS, [row]))
+    })
+}

@@ -1,0 +1,135 @@
+/** FLUSH, STORAGE FLUSH and STORAGE COMPACT, which start export jobs, and KILL JOB. */
+
+import { errorOfResult } from '../../api/command-error.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import { isUnfinished, jobId, jobNumber } from '../../engine/tables/parquet/definitions.ts'
+import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
+import { readU64 } from '../../lib/bytes.ts'
+import { flushCommand } from '../../parquet/export-job.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { findTable } from '../../sql/schema/find-table.ts'
+import { lookUpNamespace } from '../../sql/schema/resolver.ts'
+import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../host.ts'
+import {
+  messageResult,
+  type SchemaRunner,
+  type StatementCallback,
+  startedResult,
+  submit,
+} from '../schema/runner.ts'
+
+type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' | 'compact' }>
+
+export const flush: SchemaRunner<'flush'> = (host, call, statement, done) =>
+  beginJobs(host, call, statement, done, (jobs, scope) => {
+    const ids = jobs.flatMap(({ id }) => id ?? [])
+    if (ids.length === 0) return messageResult(`Storage flush skipped: no pending writes${scope}`)
+    return started(statement.isOld ? 'Flush' : 'Storage flush', statement, scope, ids)
+  })
+
+export const compact: SchemaRunner<'compact'> = (host, call, statement, done) =>
+  beginJobs(host, call, statement, done, (jobs, scope) => {
+    const ids = jobs.flatMap(({ id }) => id ?? [])
+    const busy = jobs.flatMap(({ id, table }) => (id === null ? `${table.namespace}.${table.name}` : []))
+    if (ids.length === 0 && busy.length > 0)
+      return failed(new SqlFailure('FLUSHES_WAITING', busy, statement.at))
+    const skipped = busy.length === 0 ? '' : ` (skipped while flushes are queued: ${busy.join(', ')})`
+    return started('Storage compaction', statement, scope + skipped, ids)
+  })
+
+/** `id` is null if the table got no job. */
+interface BegunJob {
+  readonly table: TableDefinition
+  readonly id: string | null
+}
+
+/** `answer` also gets the statement's scope, as a part of its message. */
+function beginJobs(
+  { group }: QueryHost,
+  call: StatementCall,
+  statement: FlushSyntax,
+  done: StatementCallback,
+  answer: (jobs: readonly BegunJob[], scope: string) => StatementOutcome,
+): void {
+  const { kind, table, namespace } = statement
+  const tables = tablesOf(call, statement)
+  const { args } = flushCommand(tables.map(({ id }) => id))
+  const spec = kind === 'flush' ? internalCommands.beginFlushes : internalCommands.beginCompactions
+  group.execute({ spec, database: 0, args }, call.options, (result) => {
+    const error = errorOfResult(result)
+    if (error !== null) return done({ kind: 'error', error })
+    const { catalogue, parquet } = group.state.tables
+    if (tables.some(({ id }) => catalogue.tableById(id) === null)) return done({ kind: 'again' })
+    const jobs = numbersOf(result.reply).map((number, at) => ({
+      table: tables[at] as TableDefinition,
+      // A flush may be left to a compaction that is already queued.
+      id: number === 0 ? null : jobId(parquet.job(number) ?? { kind, number }),
+    }))
+    const [only] = tables
+    const isOne = table !== null && only !== undefined
+    done(
+      answer(
+        jobs,
+        isOne ? ` for table '${only.namespace}.${only.name}'` : namespace && ` in namespace '${namespace}'`,
+      ),
+    )
+  })
+}
+
+function started(
+  what: string,
+  { table }: FlushSyntax,
+  scope: string,
+  ids: readonly string[],
+): StatementOutcome {
+  if (table !== null) return startedResult(`${what} started${scope}. Job ID: ${ids[0]}`)
+  return startedResult(`${what} started for ${ids.length} table(s)${scope}. Job IDs: [${ids.join(', ')}]`)
+}
+
+/** The named table, or all tables of one namespace or of all namespaces. */
+function tablesOf(
+  call: StatementCall,
+  { kind, table, namespace, at }: FlushSyntax,
+): readonly TableDefinition[] {
+  const { catalogue } = call
+  if (table === null) {
+    const named = namespace === '' ? null : lookUpNamespace(call, namespace)
+    if (namespace !== '' && named === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [namespace], at)
+    const all = named === null ? catalogue.tables : catalogue.tablesOf(named.name)
+    return all.filter((each) => each.kind !== 'stream')
+  }
+  const found = findTable(catalogue, call.namespace, { ...table, at }, [], call.environment)
+  if (kind === 'compact' && (found.kind === 'system' || found.kind === 'stream'))
+    throw new SqlFailure('CANNOT_COMPACT', [`${found.namespace}.${found.name}`, found.kind.toUpperCase()], at)
+  if (found.kind === 'system') throw new SqlFailure('CANNOT_FLUSH', [`${found.namespace}.${found.name}`], at)
+  if (found.kind === 'stream') {
+    throw new SqlFailure('NO_FILES', [`${found.namespace}.${found.name}`, found.kind.toUpperCase()], at)
+  }
+  return [found]
+}
+
+/** KILL JOB 'id'. Files that the job has written but not committed are removed. */
+export const killJob: SchemaRunner<'kill job'> = (host, call, { job: id, at }, done) => {
+  const job = host.group.state.tables.parquet.job(jobNumber(id))
+  if (job === null || jobId(job) !== id) throw new SqlFailure('JOB_NOT_FOUND', [id], at)
+  if (!isUnfinished(job)) throw new SqlFailure('JOB_OVER', [id, job.state], at)
+  if (job.kind === 'cleanup') throw new SqlFailure('CLEANUP_STAYS', [id], at)
+  const step = {
+    kind: 'end',
+    job: job.number,
+    file: -1,
+    state: 'cancelled',
+    message: `Killed by ${call.actor.user}`,
+  } as const
+  const command = { spec: internalCommands.stepJob, database: 0, args: [encodeStep(step)] }
+  submit(host, call, command, messageResult(`Job ${id} killed: cancelled`), done)
+}
+
+/** Decodes the reply of `beginFlushes` or `beginCompactions`, a string of u64. */
+function numbersOf(reply: Buffer): readonly number[] {
+  const from = reply.indexOf(0x0a) + 1
+  const count = (reply.length - 2 - from) / 8
+  return Array.from({ length: count }, (_, i) => readU64(reply, from + 8 * i))
+}

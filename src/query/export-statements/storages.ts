@@ -1,0 +1,206 @@
+/** CREATE, ALTER and DROP STORAGE. A storage is a directory under each node's storage root, or under its S3 prefix. */
+
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import { encodeStorageChange, type StorageChange, tablesIn } from '../../engine/tables/parquet/commands.ts'
+import type { StorageDefinition } from '../../engine/tables/parquet/definitions.ts'
+import { LOCAL_STORAGE, SHARED_TEMPLATE, USER_TEMPLATE } from '../../engine/tables/parquet/export-state.ts'
+import { must } from '../../lib/assert.ts'
+import type { ParquetExport } from '../../parquet/parquet-export.ts'
+import { directoryProblem, isInBucket, relativeTo, templateProblem } from '../../parquet/paths.ts'
+import { limits } from '../../protocol/limits.ts'
+import { MAINTENANCE_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { OptionSyntax, StatementSyntax } from '../../sql/parser/syntax.ts'
+import { failed, type QueryHost, refusedWith, type StatementCall, type StatementOutcome } from '../host.ts'
+import { confirmSchema, messageResult, type SchemaRunner, submit } from '../schema/runner.ts'
+
+type Done = (outcome: StatementOutcome) => void
+type StorageSyntax = Extract<StatementSyntax, { readonly kind: 'create storage' | 'alter storage' }>
+
+const NAME = /^[A-Za-z0-9_-]{1,64}$/
+const TEXT_MAX = 1_000
+const TYPES_HINT =
+  'use TYPE filesystem with a PATH under --storage-root, or TYPE s3 with a BUCKET under --storage-s3'
+const CONFIGURATION_HINT =
+  "omit it: the endpoint and credentials come from each node's AWS_* environment variables"
+
+export function createStorage(
+  host: QueryHost,
+  call: StatementCall,
+  statement: StorageSyntax,
+  done: Done,
+): void {
+  const { name, ifNotExists, options, at } = statement
+  const { parquet } = host.group.state.tables
+  const created = messageResult(`Storage '${name.text}' created successfully`)
+  if (parquet.storage(name.text) !== null) {
+    if (ifNotExists) return confirmSchema(host, call, () => parquet.storage(name.text), created, done)
+    throw new SqlFailure('STORAGE_EXISTS', [name.text], name.at)
+  }
+  if (!NAME.test(name.text)) {
+    throw new SqlFailure(
+      'INVALID_STORAGE',
+      [name.text, "the name may contain only letters, digits, '_' and '-'"],
+      name.at,
+    )
+  }
+  if (parquet.storages.length >= limits.storages)
+    throw new SqlFailure('TOO_MANY_STORAGES', [`${limits.storages}`], at)
+  const defaults = { title: name.text, description: '', folder: '', createdMs: 0, updatedMs: 0 }
+  const templates = { sharedTemplate: SHARED_TEMPLATE, userTemplate: USER_TEMPLATE }
+  const first = { ...defaults, ...templates, name: name.text.toLowerCase() }
+  const files = filesOf(host)
+  const described = options.reduce(withOption, first)
+  const isS3 = options.findLast((option) => option.name === 'type')?.value.toLowerCase() === 's3'
+  if (isS3 && call.environment.clusterVersion < MAINTENANCE_LEVEL) return done(refusedWith('UPGRADING'))
+  const fail = (text: string, position: number): never => {
+    throw new SqlFailure('INVALID_STORAGE', [first.name, text], position)
+  }
+  const path =
+    options.findLast((option) => isPathOption(option.name)) ??
+    fail(`${isS3 ? 'BUCKET' : 'PATH'} '…' is required`, at)
+  const refuse = (text: string): never => fail(text, path.at)
+  const folder = isS3
+    ? bucketDirectory(path, files.bucket.location, refuse)
+    : localDirectory(path, files.root.path, refuse)
+  const storage = { ...described, folder }
+  files.destinationOf(folder).prepare(folder, (error) => {
+    if (error === null) return change(host, call, { storage, isRemoved: false, replacedMs: 0 }, created, done)
+    const failure = new SqlFailure('STORAGE_UNUSABLE', [name.text, error.message], at)
+    done(failed(failure))
+  })
+}
+
+export function alterStorage(
+  host: QueryHost,
+  call: StatementCall,
+  { name, options }: StorageSyntax,
+  done: Done,
+): void {
+  const before = host.group.state.tables.parquet.storage(name.text)
+  if (before === null) throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
+  const moved = options.find((option) => isPathOption(option.name))
+  if (moved !== undefined) {
+    throw new SqlFailure('INVALID_STORAGE', [name.text, 'the path cannot be changed'], moved.at)
+  }
+  const { type } = filesOf(host).destinationOf(before.folder)
+  const retyped = options.find((option) => option.name === 'type' && option.value.toLowerCase() !== type)
+  if (retyped !== undefined) {
+    throw new SqlFailure('INVALID_STORAGE', [name.text, 'the type cannot be changed'], retyped.at)
+  }
+  const storage = options.reduce(withOption, before)
+  const altered = messageResult(`Storage '${name.text}' altered successfully`)
+  change(host, call, { storage, isRemoved: false, replacedMs: before.updatedMs }, altered, done)
+}
+
+export const dropStorage: SchemaRunner<'drop storage'> = (host, call, { name, ifExists }, done) => {
+  const storage = host.group.state.tables.parquet.storage(name.text)
+  if (storage === null) {
+    const missing = messageResult(`Storage '${name.text}' does not exist`)
+    if (ifExists)
+      return confirmSchema(
+        host,
+        call,
+        () => host.group.state.tables.parquet.storage(name.text),
+        missing,
+        done,
+      )
+    throw new SqlFailure('STORAGE_NOT_FOUND', [name.text], name.at)
+  }
+  if (storage.name === LOCAL_STORAGE) {
+    throw new SqlFailure('INVALID_STORAGE', [storage.name, 'the built-in storage cannot be dropped'], name.at)
+  }
+  const tables = tablesIn(host.group.state.tables.catalogue, storage.name)
+  if (tables > 0) throw new SqlFailure('STORAGE_IN_USE', [storage.name, `${tables}`], name.at)
+  const dropped = messageResult(`Storage '${name.text}' dropped successfully`)
+  change(host, call, { storage, isRemoved: true, replacedMs: storage.updatedMs }, dropped, done)
+}
+
+function change(
+  host: QueryHost,
+  call: StatementCall,
+  change: StorageChange,
+  outcome: StatementOutcome,
+  done: Done,
+): void {
+  const command = { spec: internalCommands.changeStorage, database: 0, args: [encodeStorageChange(change)] }
+  submit(host, call, command, outcome, done)
+}
+
+function isPathOption(option: string): boolean {
+  return option === 'path' || option === 'base_directory' || option === 'bucket'
+}
+
+/** Absolute paths must begin with `root`. */
+function localDirectory({ name, value }: OptionSyntax, root: string, fail: (text: string) => never): string {
+  if (name === 'bucket' || isInBucket(value)) fail("a bucket requires TYPE 's3'")
+  const folder = relativeTo(root, value) ?? fail(`'${value}' is outside the storage root ${root}`)
+  const problem = directoryProblem(folder)
+  return problem === null ? folder : fail(`invalid path '${value}': ${problem}`)
+}
+
+/** The errors do not repeat the value, because a URL may contain a password. */
+function bucketDirectory(
+  { value }: OptionSyntax,
+  location: string | null,
+  fail: (text: string) => never,
+): string {
+  if (location === null) return fail('TYPE s3 requires that the nodes are started with --storage-s3')
+  const url = withoutTrailingSlashes(isInBucket(value) ? value : `s3://${value}`)
+  if (url === location) return url
+  if (url.startsWith(`${location}/`) && directoryProblem(url.slice(location.length + 1)) === null) return url
+  return fail(
+    `the bucket must be '${location}' (--storage-s3), or a directory below it whose name consists of letters, digits, '_', '-' and '.'`,
+  )
+}
+
+function withoutTrailingSlashes(path: string): string {
+  return path.replace(/\/+$/, '')
+}
+
+/** Validates an option, and applies it unless it is part of the storage's location. */
+function withOption(storage: StorageDefinition, { name, value, at }: OptionSyntax): StorageDefinition {
+  const fail = (text: string): never => {
+    throw new SqlFailure('INVALID_STORAGE', [storage.name, text], at)
+  }
+  if (value.length > TEXT_MAX) fail(`${name.toUpperCase()} is longer than ${TEXT_MAX} characters`)
+  switch (name) {
+    case 'type':
+      if (['filesystem', 's3'].includes(value.toLowerCase())) return storage
+      throw new SqlFailure('NOT_SUPPORTED', [`storage type '${value}'`, TYPES_HINT], at)
+    case 'path':
+    case 'base_directory':
+    case 'bucket':
+    // KalamDB ignores the region too.
+    case 'region':
+      return storage
+    case 'name':
+      return { ...storage, title: value }
+    case 'description':
+      return { ...storage, description: value }
+    case 'shared_tables_template': {
+      const template = withoutTrailingSlashes(value)
+      const problem = templateProblem(template, '{tableName}')
+      return problem === null
+        ? { ...storage, sharedTemplate: template }
+        : fail(`SHARED_TABLES_TEMPLATE: ${problem}`)
+    }
+    case 'user_tables_template': {
+      const template = withoutTrailingSlashes(value)
+      const problem = templateProblem(template, '{userId}')
+      return problem === null
+        ? { ...storage, userTemplate: template }
+        : fail(`USER_TABLES_TEMPLATE: ${problem}`)
+    }
+    case 'credentials':
+    case 'config':
+      throw new SqlFailure('NOT_SUPPORTED', [`storage option ${name.toUpperCase()}`, CONFIGURATION_HINT], at)
+    default:
+      return fail(`unknown option ${name.toUpperCase()}`)
+  }
+}
+
+/** Statements run only after bootstrap, so the export exists. */
+export function filesOf(host: QueryHost): ParquetExport {
+  return must(host.files(), 'Parquet export of the node')
+}

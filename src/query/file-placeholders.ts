@@ -1,0 +1,142 @@
+/**
+ * File placeholders: FILE("part") in the statement of an upload. Each becomes a parameter that holds the reference of
+ * its staged file, so the planner and the replicas see an ordinary value. A placeholder must be the whole value of a
+ * FILE column: anywhere else, a copy of the reference could outlive the file.
+ */
+
+import type { ParameterValue } from '../api/sql.ts'
+import { SqlFailure } from '../sql/errors/failure.ts'
+import type { Assignment, ExpressionSyntax, Name, QualifiedName } from '../sql/parser/query-syntax.ts'
+import type { StatementSyntax } from '../sql/parser/syntax.ts'
+import { callsFunction } from '../sql/parser/walk.ts'
+import { findColumn } from '../sql/schema/columns.ts'
+import { isTable, liveColumns } from '../sql/schema/definition.ts'
+import { lookUpRelation, type NameResolution } from '../sql/schema/resolver.ts'
+import { FILE_SUBFOLDER, type FileRef, fileRefText } from '../sql/types/file-ref.ts'
+import type { RequestStatement } from './parse-request.ts'
+
+/** Where a statement stores a file. In an INSERT without a column list, the column is an index. */
+export interface FileTarget {
+  readonly part: string
+  readonly table: QualifiedName
+  readonly column: Name | number
+  readonly at: number
+}
+
+/** Binds the files of a request to its statements. Throws SqlFailure. */
+export function withFiles(
+  statements: readonly RequestStatement[],
+  files: ReadonlyMap<string, FileRef>,
+  isInTransaction: boolean,
+): readonly RequestStatement[] {
+  if (files.size === 0 && !statements.some(({ statement }) => callsFunction(statement, ['file'])))
+    return statements
+  // The files are discarded when this request ends, which is before the commit.
+  if (isInTransaction) throw misuse('files cannot be uploaded inside a transaction')
+  const [parsed, second] = statements
+  if (parsed === undefined || second !== undefined)
+    throw misuse('a request with files must have exactly one statement', second?.statement.at)
+  return [new Placeholders(parsed, files).bind()]
+}
+
+/** Binds a statement whose files have yet to arrive. Throws SqlFailure. */
+export function withAnyFiles(parsed: RequestStatement): RequestStatement {
+  const empty = { id: '0', sub: FILE_SUBFOLDER, name: '', size: 0, mime: '', sha256: '' }
+  return new Placeholders(parsed, { get: () => empty, keys: () => [] }).bind()
+}
+
+interface FilesByPart {
+  get(part: string): FileRef | undefined
+  keys(): Iterable<string>
+}
+
+class Placeholders {
+  readonly #parsed: RequestStatement
+  readonly #files: FilesByPart
+  readonly #values: ParameterValue[]
+  /** The parameter of each part. */
+  readonly #numbers = new Map<string, number>()
+  readonly #targets: FileTarget[] = []
+
+  constructor(parsed: RequestStatement, files: FilesByPart) {
+    this.#parsed = parsed
+    this.#files = files
+    this.#values = [...parsed.values]
+  }
+
+  bind(): RequestStatement {
+    const statement = this.#statement(this.#parsed.statement)
+    if (callsFunction(statement, ['file']))
+      throw misuse('FILE("part") must be the whole value of a column in VALUES or SET', statement.at)
+    const unused = [...this.#files.keys()].find((part) => !this.#numbers.has(part))
+    if (unused !== undefined) throw new SqlFailure('EXTRA_FILE', [unused])
+    const values = this.#values
+    return { ...this.#parsed, statement, values, parameters: values.length, fileTargets: this.#targets }
+  }
+
+  /** The tree may be shared with other requests, so the changed nodes are copies. */
+  #statement<S extends StatementSyntax>(statement: S): S {
+    if (statement.kind === 'execute as')
+      return { ...statement, statement: this.#statement(statement.statement) }
+    if (statement.kind === 'update')
+      return { ...statement, assignments: this.#assignments(statement.table, statement.assignments) }
+    if (statement.kind !== 'insert') return statement
+    const { table, columns, source, conflict } = statement
+    const rows =
+      source !== 'default' && source.body.kind === 'values'
+        ? source.body.rows.map((row) => row.map((value, at) => this.#value(value, table, columns[at] ?? at)))
+        : null
+    return {
+      ...statement,
+      source: source === 'default' || rows === null ? source : { ...source, body: { ...source.body, rows } },
+      conflict: conflict && {
+        ...conflict,
+        assignments: conflict.assignments && this.#assignments(table, conflict.assignments),
+      },
+    }
+  }
+
+  #assignments(table: QualifiedName, assignments: readonly Assignment[]): readonly Assignment[] {
+    return assignments.map((each) => ({ ...each, value: this.#value(each.value, table, each.column) }))
+  }
+
+  #value(value: ExpressionSyntax, table: QualifiedName, column: Name | number): ExpressionSyntax {
+    if (value.kind !== 'call' || value.name !== 'file') return value
+    const { args, at } = value
+    const part = args.length === 1 ? this.#partNamed(args[0] as ExpressionSyntax) : null
+    if (part === null) throw misuse('FILE() takes the name of a part, as in FILE("photo")', at)
+    const file = this.#files.get(part)
+    if (file === undefined) throw new SqlFailure('MISSING_FILE', [part], at)
+    const number =
+      this.#numbers.get(part) ?? this.#values.push({ type: { kind: 'file' }, value: fileRefText(file) })
+    this.#numbers.set(part, number)
+    this.#targets.push({ part, table, column, at })
+    return { kind: 'parameter', number, at }
+  }
+
+  #partNamed(argument: ExpressionSyntax): string | null {
+    if (argument.kind === 'column') return argument.isQuoted ? argument.name : null
+    const literal = argument.kind === 'literal' ? this.#parsed.literals[argument.index] : undefined
+    return literal?.kind === 'text' ? literal.text : null
+  }
+}
+
+/** Throws SqlFailure unless all targets can hold files. Unknown names are left to the planner. */
+export function checkFileTargets(targets: readonly FileTarget[], resolution: NameResolution): void {
+  for (const { table: name, column, at } of targets) {
+    const table = lookUpRelation(resolution, name)
+    if (table === null) return
+    if (!isTable(table) || (table.kind !== 'user' && table.kind !== 'shared'))
+      throw misuse(`only USER and SHARED tables can hold files, and '${table.name}' is neither`, at)
+    const found =
+      typeof column === 'number'
+        ? liveColumns(table)[column]
+        : findColumn(table.columns, column.text, resolution.environment.dialect)
+    if (found != null && found.type.kind !== 'file')
+      throw misuse(`column '${found.name}' is not of type FILE`, at)
+  }
+}
+
+function misuse(problem: string, at = -1): SqlFailure {
+  return new SqlFailure('FILE_MISUSE', [problem], at)
+}

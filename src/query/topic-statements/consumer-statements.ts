@@ -1,0 +1,98 @@
+/** CONSUME, ACK, RESET CONSUMER GROUP and DROP CONSUMER GROUP, with KalamDB's columns. */
+
+import type { ResultColumn } from '../../api/sql.ts'
+import type { TopicDone } from '../../api/topics.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import { findTopic } from '../../sql/schema/topics.ts'
+import { Consumption, NO_ROOM, rangeOf } from '../../topics/consumption.ts'
+import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../host.ts'
+import {
+  messageResult,
+  type SchemaRunner,
+  type StatementCallback,
+  type StatementKind,
+} from '../schema/runner.ts'
+import { answerOf, type ColumnSpec, columnsOf } from '../system/small-answer.ts'
+
+const POSITION = { topic: 'text', group_id: 'text', partition: 'int' } as const
+
+const COLUMNS = {
+  consume: {
+    topic_id: 'text',
+    partition_id: 'int',
+    offset: 'bigint',
+    key: 'text?',
+    payload: 'bytes',
+    timestamp_ms: 'bigint',
+    user_id: 'text?',
+    op: 'text',
+  },
+  ack: { ...POSITION, committed_offset: 'bigint' },
+  'reset consumer group': { ...POSITION, next_offset: 'bigint' },
+} as const satisfies { readonly [K in StatementKind]?: ColumnSpec }
+
+/** For a PostgreSQL client that wants a statement described without running it. Null for other statements. */
+export function consumerColumnsOf(kind: StatementKind): ResultColumn[] | null {
+  return kind in COLUMNS ? columnsOf(COLUMNS[kind as keyof typeof COLUMNS]) : null
+}
+
+function open(host: QueryHost, call: StatementCall, name: QualifiedName): Consumption {
+  return new Consumption(host, findTopic(call, name), call)
+}
+
+function answering<T>(done: StatementCallback, outcomeOf: (value: T) => StatementOutcome): TopicDone<T> {
+  return (result) =>
+    done(result.error === null ? outcomeOf(result.value) : { kind: 'error', error: result.error })
+}
+
+const consume: SchemaRunner<'consume'> = (host, call, statement, done) => {
+  const consumption = open(host, call, statement.topic)
+  const request = { ...statement, consumer: 0 }
+  consumption.consume(request, (result) => {
+    if (result.error !== null) return done({ kind: 'error', error: result.error })
+    const { topic, partition, messages } = result.value
+    const columns = columnsOf(COLUMNS.consume)
+    const sink = call.rows(columns)
+    const fits = messages.every(({ offset, key, payload, timestampMs, user, op }) =>
+      Number.isFinite(sink.add([topic, partition, offset, key, payload, timestampMs, user, op])),
+    )
+    if (fits) return done({ kind: 'result', result: { kind: 'rows', columns, sink, count: messages.length } })
+    consumption.abandon(request, partition, rangeOf(result.value), () =>
+      done({ kind: 'error', error: NO_ROOM }),
+    )
+  })
+}
+
+const acknowledge: SchemaRunner<'ack'> = (host, call, statement, done) => {
+  const consumption = open(host, call, statement.topic)
+  const onMoved = answering(done, (committed: number) =>
+    answerOf(call, COLUMNS.ack, [[consumption.name, statement.group, statement.partition, committed]]),
+  )
+  consumption.move('ack', { ...statement, consumer: 0 }, onMoved)
+}
+
+const reset: SchemaRunner<'reset consumer group'> = (host, call, statement, done) => {
+  const { kind, topic, group, partition, offset } = statement
+  const consumption = open(host, call, topic)
+  const onMoved = answering(done, () =>
+    answerOf(call, COLUMNS[kind], [[consumption.name, group, partition, offset]]),
+  )
+  consumption.move('reset', { ...statement, consumer: 0 }, onMoved)
+}
+
+const drop: SchemaRunner<'drop consumer group'> = (host, call, { topic, group, ifExists }, done) => {
+  const onDropped = answering(done, (partitions: number) => {
+    if (partitions > 0) return messageResult(`Dropped consumer group '${group}'`)
+    const failure = new SqlFailure('GROUP_NOT_FOUND', [group])
+    return ifExists ? messageResult(failure.message) : failed(failure)
+  })
+  open(host, call, topic).inAllPartitions('drop', group, 0, onDropped)
+}
+
+export const consumerRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
+  consume,
+  ack: acknowledge,
+  'reset consumer group': reset,
+  'drop consumer group': drop,
+}
