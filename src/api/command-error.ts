@@ -3,7 +3,7 @@
 import { errorCodeOf } from '../protocol/kv-reply.ts'
 import { isErrorReply } from '../protocol/reply.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
-import { readOutcome } from '../sql/write-plan/outcome.ts'
+import { readOutcome } from '../sql/write-format/outcome.ts'
 import type { ExecuteResult } from './execute.ts'
 import { clusterError, type StatementError } from './sql.ts'
 

@@ -5,9 +5,9 @@
 
 import type { OutputColumn } from '../sql/binder/bound-query.ts'
 import type { CopyFormat } from '../sql/copy/copy-format.ts'
-import type { ErrorReport } from '../sql/errors/error-report.ts'
 import type { SqlFailure } from '../sql/errors/failure.ts'
-import type { TypedValue } from '../sql/expression/inputs.ts'
+import type { TypedValue } from '../sql/expression-binder/inputs.ts'
+import type { ErrorReport } from '../sql/printer/error-report.ts'
 import type { SqlType } from '../sql/types/sql-type.ts'
 import type { Value } from '../sql/types/value.ts'
 import type { Principal, Session } from './execute.ts'

@@ -1,7 +1,7 @@
 /** The API for consuming topics outside SQL. It is frozen, like execute.ts. */
 
 import type { TopicMessage } from '../engine/topics/messages.ts'
-import type { StartPosition } from '../sql/parser/consumers.ts'
+import type { StartPosition } from '../sql/schema/topics.ts'
 import type { ExecuteOptions } from './execute.ts'
 import type { StatementError } from './sql.ts'
 

@@ -7,12 +7,17 @@
 import type { Actor } from '../api/actor.ts'
 import { type AccountRole, isAtLeast } from '../engine/accounts/account.ts'
 import { limits } from '../protocol/limits.ts'
+import { findRelation } from '../sql/binder/find-table.ts'
+import { foldViews } from '../sql/binder/view-inputs.ts'
+import { requestedKind } from '../sql/ddl/options.ts'
 import { CLASSIC, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
-import { sequencesIn } from '../sql/expression/bind-sequence-call.ts'
 import type { GatewaySession } from '../sql/expression/gateway-state.ts'
+import { sequencesIn } from '../sql/expression-binder/bind-sequence-call.ts'
+import { foldName } from '../sql/names/name-match.ts'
+import type { QualifiedName } from '../sql/names/object-name.ts'
 import type { SequenceOptions } from '../sql/parser/object-syntax.ts'
-import type { QualifiedName, WithClause } from '../sql/parser/query-syntax.ts'
+import type { WithClause } from '../sql/parser/query-syntax.ts'
 import type {
   ConstraintSyntax,
   CreateTableSyntax,
@@ -31,10 +36,7 @@ import {
   type TableDefinition,
   type TableKind,
 } from '../sql/schema/definition.ts'
-import { findRelation } from '../sql/schema/find-table.ts'
-import { foldName } from '../sql/schema/name-match.ts'
 import type { SequenceDefinition, ViewDefinition } from '../sql/schema/objects.ts'
-import { requestedKind } from '../sql/schema/options.ts'
 import {
   lookUpIndex,
   lookUpPrimaryKey,
@@ -44,7 +46,6 @@ import {
   targetNamespace,
 } from '../sql/schema/resolver.ts'
 import type { SchemaChange } from '../sql/schema/schema-change.ts'
-import { foldViews } from '../sql/schema/views.ts'
 import { WIDE_STATEMENTS } from './session/setting-table.ts'
 
 type Kind = StatementSyntax['kind']

@@ -5,11 +5,12 @@
  */
 
 import type { ParameterValue } from '../api/sql.ts'
+import { findColumn } from '../sql/ddl/columns.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
-import type { Assignment, ExpressionSyntax, Name, QualifiedName } from '../sql/parser/query-syntax.ts'
+import type { QualifiedName } from '../sql/names/object-name.ts'
+import type { Assignment, ExpressionSyntax, Name } from '../sql/parser/query-syntax.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import { callsFunction } from '../sql/parser/walk.ts'
-import { findColumn } from '../sql/schema/columns.ts'
 import { isTable, liveColumns } from '../sql/schema/definition.ts'
 import { lookUpRelation, type NameResolution } from '../sql/schema/resolver.ts'
 import { FILE_SUBFOLDER, type FileRef, fileRefText } from '../sql/types/file-ref.ts'

@@ -10,8 +10,8 @@ import { ByteWriter } from '../lib/byte-writer.ts'
 import type { ErrorCode } from '../protocol/errors.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import { readType, writeType } from '../sql/types/type-codec.ts'
-import { readOptional, writeOptional } from '../sql/write-plan/codec.ts'
-import { type ResultRows, readRows, writeRows } from '../sql/write-plan/results-reply.ts'
+import { readOptional, writeOptional } from '../sql/write-format/codec.ts'
+import { type ResultRows, readRows, writeRows } from '../sql/write-format/results-reply.ts'
 
 /** There is one entry for each statement, except for committed writes without RETURNING; or one for a failure. */
 export type MemoEntry =

@@ -8,7 +8,7 @@ import type { Meter } from '../protocol/cost-meter.ts'
 import { limits } from '../protocol/limits.ts'
 import { planWithValues } from '../sql/binder/parameters.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../sql/environment.ts'
-import { sizeOfValues } from '../sql/executor/retained-values.ts'
+import { sizeOfValues } from '../sql/executor/pipeline/retained-values.ts'
 import {
   addInputs,
   fitsInputs,
@@ -16,8 +16,8 @@ import {
   inputsOf,
   keyOfInputs,
   type StatementInputs,
-} from '../sql/expression/inputs.ts'
-import { bytesOfBound } from '../sql/expression/plan-size.ts'
+} from '../sql/expression-binder/inputs.ts'
+import { bytesOfBound } from '../sql/expression-binder/plan-size.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import type { Catalogue } from '../sql/schema/definition.ts'
 import type { StatementCall } from './host.ts'

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { hashKeyOf, setKeyOf } from '../sql/executor/hash-key.ts'
 import { sizeOfKey } from '../sql/executor/pipeline/distinct.ts'
+import { hashKeyOf, setKeyOf } from '../sql/executor/pipeline/hash-key.ts'
 import { mapElements } from '../sql/types/postgres/array-text.ts'
 import { LocalSession } from '../testing/postgres/local-session.ts'
 

@@ -3,10 +3,10 @@
 import type { RowSink, SqlRequest, StatementResult } from '../api/sql.ts'
 import { limits } from '../protocol/limits.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
-import { retainValue } from '../sql/executor/retained-values.ts'
+import { retainValue } from '../sql/executor/pipeline/retained-values.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
 import type { Value } from '../sql/types/value.ts'
-import { readOutcome } from '../sql/write-plan/outcome.ts'
+import { readOutcome } from '../sql/write-format/outcome.ts'
 import {
   decodeResultsReply,
   encodeResultsReply,
@@ -14,7 +14,7 @@ import {
   NO_MEMO,
   type ResultRows,
   type ResultsReply,
-} from '../sql/write-plan/results-reply.ts'
+} from '../sql/write-format/results-reply.ts'
 import { isDdl, writeOf } from './effect.ts'
 import type { StepOutcome } from './host.ts'
 import { decodeMemo, encodeMemo, type MemoEntry } from './memo.ts'

@@ -30,10 +30,9 @@ import type { KvIdempotency } from '../protocol/kv.ts'
 import { limits } from '../protocol/limits.ts'
 import { decodeOnceReply } from '../protocol/once.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
-import type { StartPosition } from '../sql/parser/consumers.ts'
 import type { TopicDefinition } from '../sql/schema/objects.ts'
-import { topicName } from '../sql/schema/topics.ts'
-import { decodeResultsReply } from '../sql/write-plan/results-reply.ts'
+import { type StartPosition, topicName } from '../sql/schema/topics.ts'
+import { decodeResultsReply } from '../sql/write-format/results-reply.ts'
 
 const DEFAULT_LIMIT = 100
 const DEFAULT_CLAIM_SECONDS = 60

@@ -1,6 +1,6 @@
 /** Table matching: maps the backup's tables to the running cluster's. Names can be reused, creation times cannot. */
 
-import { foldName, type Named } from '../../sql/schema/name-match.ts'
+import { foldName, type Named } from '../../sql/names/name-match.ts'
 
 export interface RestoreTableName {
   readonly namespace: string

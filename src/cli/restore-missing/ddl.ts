@@ -1,6 +1,7 @@
-/** SQL text for `restore --missing`. That of schema objects comes from sql/schema/object-ddl.ts. */
+/** SQL text for `restore --missing`. That of schema objects comes from sql/printer/object-ddl.ts. */
 import type { StorageDefinition } from '../../engine/tables/parquet/definitions.ts'
-import { printName, printText } from '../../sql/expression/print.ts'
+import { printName } from '../../sql/names/print-name.ts'
+import { printText } from '../../sql/printer/expression.ts'
 import type { RestoreTableName } from './current-tables.ts'
 
 export function storageText(storage: StorageDefinition): string {

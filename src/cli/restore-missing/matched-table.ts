@@ -2,9 +2,10 @@
  * Column matching between a table of the backup and its counterpart in the running cluster, which may have been altered
  * or recreated since.
  */
+
+import { matchName } from '../../sql/names/name-match.ts'
+import { columnTypeText, GENERATED_PREFIX } from '../../sql/printer/describe.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
-import { columnTypeText, GENERATED_PREFIX } from '../../sql/schema/describe.ts'
-import { matchName } from '../../sql/schema/name-match.ts'
 import type { RestoreTableName } from './current-tables.ts'
 import type { SqlLink } from './sql-link.ts'
 

@@ -3,8 +3,14 @@
  * matched by name, and one that exists keeps its definition.
  */
 
+import { foldName } from '../../sql/names/name-match.ts'
+import {
+  nextValueAt,
+  type ObjectDdl,
+  type SchemaDdl,
+  withDependencies,
+} from '../../sql/printer/object-ddl.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
-import { foldName } from '../../sql/schema/name-match.ts'
 import {
   ALIAS_OFF,
   aliasMode,
@@ -14,7 +20,6 @@ import {
   isDefaultPublic,
   PUBLIC_SCHEMA,
 } from '../../sql/schema/namespace-names.ts'
-import { nextValueAt, type ObjectDdl, type SchemaDdl, withDependencies } from '../../sql/schema/object-ddl.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import type { TableTask } from './missing-tables.ts'
 

@@ -1,7 +1,7 @@
 /** Restore of the rows of one table whose primary keys are absent from the running cluster. */
 import { randomUUID } from 'node:crypto'
-import { printName } from '../../sql/expression/print.ts'
-import { dialectOf } from '../../sql/schema/object-ddl.ts'
+import { printName } from '../../sql/names/print-name.ts'
+import { dialectOf } from '../../sql/printer/object-ddl.ts'
 import { type RowsTarget, targetFor } from '../sql/infinity.ts'
 import type { RestoreTableName } from './current-tables.ts'
 import { tableName } from './ddl.ts'

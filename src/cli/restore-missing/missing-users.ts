@@ -5,7 +5,7 @@
  */
 import type { Account } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
-import { printText } from '../../sql/expression/print.ts'
+import { printText } from '../../sql/printer/expression.ts'
 import type { RestoreCounts } from './counts.ts'
 import type { OfflineNode } from './offline-node.ts'
 import type { RedisLink } from './redis-link.ts'

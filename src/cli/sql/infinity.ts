@@ -3,9 +3,9 @@
  * has and which reaches every database. It cannot read `infinity`, so a statement that contains one uses `postgres`.
  */
 import { DEFAULT_DATABASE, type Dialect } from '../../sql/environment.ts'
-import { printName } from '../../sql/expression/print.ts'
+import { printName } from '../../sql/names/print-name.ts'
+import type { ObjectDdl } from '../../sql/printer/object-ddl.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
-import type { ObjectDdl } from '../../sql/schema/object-ddl.ts'
 import type { SqlType, TypeKind } from '../../sql/types/sql-type.ts'
 
 const DATE_KINDS: ReadonlySet<TypeKind | undefined> = new Set(['date', 'timestamp', 'datetime'])

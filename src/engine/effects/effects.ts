@@ -7,7 +7,7 @@
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import { StringMap } from '../../lib/string-map.ts'
 import { type NotificationClass, notificationClasses } from '../../protocol/notification-classes.ts'
-import type { CommittedNotifications } from '../../sql/write-plan/committed-notifications.ts'
+import type { CommittedNotifications } from '../../sql/write-format/committed-notifications.ts'
 import type { HolderId } from '../locks/lock-view.ts'
 import type { Unpool } from '../state/unpool.ts'
 

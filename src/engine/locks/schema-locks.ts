@@ -1,9 +1,9 @@
 /** The locks of a schema change (P13). A transaction takes them, and any other change is checked against them (P14). */
 
+import { foldName } from '../../sql/names/name-match.ts'
 import { type Catalogue, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
-import { neededBy } from '../../sql/schema/dependencies.ts'
-import { foldName } from '../../sql/schema/name-match.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
+import { neededBy } from '../../sql/schema/needed-objects.ts'
 import { dependenciesOf } from '../../sql/schema/object-users.ts'
 import type { SchemaObject } from '../../sql/schema/objects.ts'
 import type { NamespaceReplacement, SchemaChange } from '../../sql/schema/schema-change.ts'

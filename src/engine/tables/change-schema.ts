@@ -4,8 +4,8 @@
  */
 
 import { must } from '../../lib/assert.ts'
+import { namesClash } from '../../sql/names/name-match.ts'
 import type { Catalogue, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
-import { namesClash } from '../../sql/schema/name-match.ts'
 import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, SchemaRefusal, TableReplacement } from '../../sql/schema/schema-change.ts'
 import { topicOf } from '../../sql/schema/topics.ts'

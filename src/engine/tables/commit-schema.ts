@@ -2,10 +2,9 @@
 
 import { integerReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { emptied } from '../../sql/schema/create-table.ts'
+import { emptied } from '../../sql/schema/definition.ts'
 import { limitFailure } from '../../sql/schema/schema-change.ts'
-import { decodeSchemaCommit } from '../../sql/schema/schema-commit.ts'
-import { rebased } from '../../sql/schema/schema-draft.ts'
+import { decodeSchemaCommit, rebased } from '../../sql/schema/schema-commit.ts'
 import { sequenceOf } from '../../sql/schema/sequence-counter.ts'
 import { writeAuditRecord } from '../accounts/audit-log.ts'
 import type { CommandContext } from '../context.ts'

@@ -5,7 +5,7 @@ import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
-import { readCounter, writeCounter } from '../../sql/write-plan/draw-request.ts'
+import { readCounter, writeCounter } from '../../sql/write-format/draw-request.ts'
 
 /** It counts only while the definition has the same number of restarts, so a RESTART is just a schema change. */
 interface StoredCounter extends SequenceCounter {

@@ -6,7 +6,6 @@
 import { assert } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
-import { type SavedObjects, Schema } from '../../sql/schema/catalogue.ts'
 import type { Catalogue, NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import {
   decodeNamespace,
@@ -15,6 +14,7 @@ import {
   encodeTable,
 } from '../../sql/schema/definition-codec.ts'
 import { decodeObject, encodeObject } from '../../sql/schema/object-codec.ts'
+import { type SavedObjects, Schema } from '../../sql/schema/schema.ts'
 import type { SchemaChange, SchemaRefusal } from '../../sql/schema/schema-change.ts'
 import { ALTER_SEQ_LEVEL, DROP_SEQ_LEVEL, FIRST_LEVEL } from '../level.ts'
 import { ExportState } from './parquet/export-state.ts'

@@ -19,7 +19,7 @@ import {
 } from '../../sql/rows/storage-keys.ts'
 import { isOwned, keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
-import { failedReply, PLAN_AGAIN } from '../../sql/write-plan/outcome.ts'
+import { failedReply, PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { objectLock } from '../locks/lock-request.ts'
 import { CommandAborted } from '../state/abort.ts'

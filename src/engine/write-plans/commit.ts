@@ -10,7 +10,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
-import { decodeHeader } from '../../sql/write-plan/codec.ts'
+import { decodeHeader } from '../../sql/write-format/codec.ts'
 import {
   type CommittedTable,
   readAnswer,
@@ -19,9 +19,9 @@ import {
   readTableReads,
   SECTIONS,
   sectionReader,
-} from '../../sql/write-plan/commit-request.ts'
-import { readNotifications } from '../../sql/write-plan/committed-notifications.ts'
-import { failedReply } from '../../sql/write-plan/outcome.ts'
+} from '../../sql/write-format/commit-request.ts'
+import { readNotifications } from '../../sql/write-format/committed-notifications.ts'
+import { failedReply } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { replyToRepeat } from '../kv/once.ts'
 import { privateTableLock } from '../locks/lock-request.ts'

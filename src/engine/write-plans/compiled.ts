@@ -7,13 +7,13 @@ import { toByteString } from '../../lib/bytes.ts'
 import type { Evaluate, Expression } from '../../sql/expression/expression.ts'
 import { callSteps, callSurcharge, STEP_COST } from '../../sql/functions/costs.ts'
 import type { Tuple } from '../../sql/types/value.ts'
-import { decodeTemplate } from '../../sql/write-plan/codec.ts'
+import { decodeTemplate } from '../../sql/write-format/codec.ts'
 import type {
   ColumnAssignment,
   ReadBasis,
   WriteTarget,
   WriteTemplate,
-} from '../../sql/write-plan/write-plan.ts'
+} from '../../sql/write-format/write-plan.ts'
 import { compileGuarded } from './guarded.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 

@@ -5,7 +5,7 @@
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
-import { checkTextLength } from '../../sql/schema/columns.ts'
+import { checkTextLength } from '../../sql/rows/text-length.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import { COST } from './budget.ts'
 import type { CheckShape, TableShape } from './table-shape.ts'

@@ -12,7 +12,7 @@ import {
   EXCLUDED_COLUMNS,
   PRIMARY_KEY,
   type WriteInputs,
-} from '../../sql/write-plan/write-plan.ts'
+} from '../../sql/write-format/write-plan.ts'
 import type { CompiledAssignment, CompiledConflict, CompiledInsert } from './compiled.ts'
 import { checkRow } from './constraints.ts'
 import { isSame, NewRow } from './new-row.ts'

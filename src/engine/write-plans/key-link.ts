@@ -3,11 +3,16 @@
 import { must } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { endOfPrefix } from '../../sql/executor/key-ranges.ts'
 import { encodeDirected } from '../../sql/rows/directed-key.ts'
 import { decodeIndexColumns, encodeKeyPrefix, encodeUncheckedKey } from '../../sql/rows/key-codec.ts'
 import { columnOf, keyTypesOf } from '../../sql/rows/layout.ts'
-import { INDEX_SIZE, keySuffix, type StorageKeyRange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import {
+  endOfPrefix,
+  INDEX_SIZE,
+  keySuffix,
+  type StorageKeyRange,
+  TableKeyspace,
+} from '../../sql/rows/storage-keys.ts'
 import {
   type Catalogue,
   type ColumnDefinition,

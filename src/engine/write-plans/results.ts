@@ -1,5 +1,5 @@
 /**
- * Runs the result queries of one command at apply (sql/write-plan/result-query.ts). Every replica does so, because all
+ * Runs the result queries of one command at apply (sql/write-format/result-query.ts). Every replica does so, because all
  * of them must undo the command if a query fails or its result is too large (R16), and all store a small result.
  */
 
@@ -9,7 +9,7 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ComputedRow, Operator } from '../../sql/executor/pipeline/operator.ts'
 import { QueryPipeline } from '../../sql/executor/pipeline/pipeline.ts'
-import { sizeOfValues } from '../../sql/executor/retained-values.ts'
+import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
 import type { Evaluate, Expression, StatementContext } from '../../sql/expression/expression.ts'
 import { outputCost } from '../../sql/functions/costs.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
@@ -18,8 +18,8 @@ import { escapeBytes } from '../../sql/types/kalam-json.ts'
 import { canGrow, growthOf } from '../../sql/types/postgres/text-growth.ts'
 import { isVectorKind } from '../../sql/types/sql-type.ts'
 import { extentOf, isList, type Value } from '../../sql/types/value.ts'
-import { decodeResultQuery, type ResultQuery } from '../../sql/write-plan/result-query.ts'
-import { lengthOf, type ResultRows } from '../../sql/write-plan/results-reply.ts'
+import { decodeResultQuery, type ResultQuery } from '../../sql/write-format/result-query.ts'
+import { lengthOf, type ResultRows } from '../../sql/write-format/results-reply.ts'
 import { compileGuarded } from './guarded.ts'
 import type { ReturnedRow } from './returned-rows.ts'
 import type { TableRows } from './table-rows.ts'

@@ -5,7 +5,7 @@
 
 import type { ByteString } from '../../lib/bytes.ts'
 import type { Integer, Tuple } from '../../sql/types/value.ts'
-import type { ResultRows } from '../../sql/write-plan/results-reply.ts'
+import type { ResultRows } from '../../sql/write-format/results-reply.ts'
 
 /** A stored row. For a deleted row, its last version. */
 export interface ReturnedRow {

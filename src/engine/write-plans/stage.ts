@@ -21,7 +21,7 @@ import {
   TableKeyspace,
   writeChangeKey,
 } from '../../sql/rows/storage-keys.ts'
-import { failedReply } from '../../sql/write-plan/outcome.ts'
+import { failedReply } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { privateTableLock } from '../locks/lock-request.ts'
 import { CommandAborted } from '../state/abort.ts'

@@ -4,7 +4,7 @@
  */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { printName } from '../../sql/expression/print.ts'
+import { printName } from '../../sql/names/print-name.ts'
 import type { ColumnDefinition, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import { DEFAULT_NAMESPACE, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'

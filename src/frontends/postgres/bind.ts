@@ -2,7 +2,7 @@
 import type { BoundPrepared, PreparedStatement } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { TypedValue } from '../../sql/expression/inputs.ts'
+import type { TypedValue } from '../../sql/expression-binder/inputs.ts'
 import { splitArrayText } from '../../sql/types/postgres/array-text.ts'
 import { readPostgresBinary, splitBinaryArray } from '../../sql/types/postgres/binary-form.ts'
 import { readPostgresText } from '../../sql/types/postgres/text-form.ts'

@@ -1,7 +1,7 @@
 /** MessageWriter: builds the server's PostgreSQL messages in one growing buffer. */
 import type { Socket } from 'node:net'
 import { copyInto } from '../../lib/bytes.ts'
-import type { ErrorReport } from '../../sql/errors/error-report.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { writeDirectly } from '../connection/direct-write.ts'
 
 /** The type bytes of the messages that the server sends. */

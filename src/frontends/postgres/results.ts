@@ -7,7 +7,7 @@ import type {
   StatementRun,
 } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
-import type { ErrorReport } from '../../sql/errors/error-report.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { PortalBinding } from './bind.ts'
 import type { CopyProtocol } from './copy-protocol.ts'

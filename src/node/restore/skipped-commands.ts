@@ -21,8 +21,8 @@ import { decodeStamp } from '../../protocol/runs.ts'
 import { decodeInner } from '../../protocol/transaction.ts'
 import { type LogPosition, positionText } from '../../replica/apply-trace.ts'
 import { CommandCursor } from '../../replica/command-cursor.ts'
-import { decodeTemplate } from '../../sql/write-plan/codec.ts'
-import { readCommittedTable, SECTIONS, sectionReader } from '../../sql/write-plan/commit-request.ts'
+import { decodeTemplate } from '../../sql/write-format/codec.ts'
+import { readCommittedTable, SECTIONS, sectionReader } from '../../sql/write-format/commit-request.ts'
 
 const ITEMS_SHOWN = 5
 const KEY_BYTES_SHOWN = 64

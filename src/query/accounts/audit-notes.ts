@@ -4,8 +4,9 @@
  */
 
 import { encodeNote } from '../../engine/accounts/audit.ts'
-import { printName } from '../../sql/expression/print.ts'
-import type { Name, QualifiedName } from '../../sql/parser/query-syntax.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
+import { printName } from '../../sql/names/print-name.ts'
+import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { lookUp, lookUpIndex, type NameResolution, searchedName } from '../../sql/schema/resolver.ts'

@@ -2,11 +2,12 @@
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CatalogLookup, PrivilegeQuestion, SizePart } from '../../sql/expression/catalog-lookup.ts'
+import { namedType } from '../../sql/expression-binder/named-type.ts'
 import { quoteIdentifier } from '../../sql/functions/postgres/strings.ts'
 import { isVectorName } from '../../sql/functions/postgres/vectors.ts'
+import { parseObjectName, type QualifiedName } from '../../sql/names/object-name.ts'
 import { parseTypeName } from '../../sql/parser/name-text.ts'
-import { parseObjectName } from '../../sql/parser/object-name.ts'
-import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import { foreignKeyText } from '../../sql/printer/foreign-key-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import {
   isTable,
@@ -15,7 +16,6 @@ import {
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { vectorExtension } from '../../sql/schema/extensions.ts'
-import { foreignKeyText } from '../../sql/schema/foreign-key-text.ts'
 import { TABLE_OIDS } from '../../sql/schema/oids.ts'
 import {
   isVisible,
@@ -24,7 +24,6 @@ import {
   lookUpPrimaryKey,
   lookUpRelation,
 } from '../../sql/schema/resolver.ts'
-import { namedType } from '../../sql/types/named-type.ts'
 import {
   isVectorOid,
   modifierOf,

@@ -3,12 +3,12 @@
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { must } from '../../lib/assert.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
+import { keyName, numbered } from '../../sql/ddl/constraints.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
-import { columnsOf as columnsUsedBy } from '../../sql/expression/conditions.ts'
+import { columnsOf as columnsUsedBy } from '../../sql/expression/expression.ts'
 import { parseExpressionText } from '../../sql/parser/name-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import { FIRST_VIEW_OID } from '../../sql/schema/catalog-columns.ts'
-import { keyName, numbered } from '../../sql/schema/constraints.ts'
 import {
   type Catalogue,
   type CheckDefinition,

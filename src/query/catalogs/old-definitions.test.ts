@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
-import { currentSource } from '../../sql/schema/source-text.ts'
+import { currentSource } from '../../sql/ddl/source-text.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 
 test('P25: text without references is used only while its names are right', async () => {

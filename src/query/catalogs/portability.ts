@@ -5,11 +5,11 @@
 
 import type { RowSink } from '../../api/sql.ts'
 import type { OutputColumn } from '../../sql/binder/bound-query.ts'
+import { POSTGRES_SYSTEM_COLUMNS } from '../../sql/ddl/names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { printName } from '../../sql/expression/print.ts'
+import { printName } from '../../sql/names/print-name.ts'
 import { SqlTokens } from '../../sql/parser/lexer.ts'
 import type { StoredExpression } from '../../sql/schema/definition.ts'
-import { POSTGRES_SYSTEM_COLUMNS } from '../../sql/schema/names.ts'
 import type { SessionState } from '../session/session-state.ts'
 import type { CatalogReader } from './objects.ts'
 

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { POSTGRES } from '../../sql/environment.ts'
 import { CATALOG_OIDS } from '../../sql/schema/catalog-columns.ts'
-import { Schema } from '../../sql/schema/catalogue.ts'
+import { Schema } from '../../sql/schema/schema.ts'
 import { CATALOGS, type CatalogReader } from './objects.ts'
 import { CatalogCache } from './row-cache.ts'
 

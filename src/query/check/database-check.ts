@@ -5,7 +5,7 @@
 
 import { errorOf } from '../../api/command-error.ts'
 import type { RowSink } from '../../api/sql.ts'
-import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'

@@ -1,6 +1,6 @@
 /** The problems that the database check reports, each with its description and remedy. */
 
-import { printName } from '../../sql/expression/print.ts'
+import { printName } from '../../sql/names/print-name.ts'
 import { type IndexDefinition, keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { servesKey } from '../../sql/schema/key-indexes.ts'
 

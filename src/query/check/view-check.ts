@@ -2,10 +2,10 @@
 
 import { must } from '../../lib/assert.ts'
 import { bindStoredView } from '../../sql/binder/stored-view.ts'
+import { declaredType } from '../../sql/ddl/dependencies.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { type Catalogue, liveColumns } from '../../sql/schema/definition.ts'
-import { declaredType } from '../../sql/schema/dependencies.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { brokenView, type DatabaseProblem, objectName } from './problems.ts'
 

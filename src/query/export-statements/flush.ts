@@ -6,10 +6,10 @@ import { isUnfinished, jobId, jobNumber } from '../../engine/tables/parquet/defi
 import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
 import { readU64 } from '../../lib/bytes.ts'
 import { flushCommand } from '../../parquet/export-job.ts'
+import { findTable } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
-import { findTable } from '../../sql/schema/find-table.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../host.ts'
 import {

@@ -9,11 +9,17 @@ import { tableColumns, type VisibleColumn } from '../../sql/binder/table-columns
 import { POSTGRES_LEVEL, requestEnvironment } from '../../sql/environment.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import { compile, compileOutput } from '../../sql/expression/compile.ts'
-import { columnsOf, comparisonOf, conjunctsOf } from '../../sql/expression/conditions.ts'
-import type { EvalFrame, Evaluate, Expression, StatementContext } from '../../sql/expression/expression.ts'
-import { evaluateHoisted, usesStatementContext } from '../../sql/expression/hoist.ts'
-import type { StatementInputs } from '../../sql/expression/inputs.ts'
-import { bytesOfBound } from '../../sql/expression/plan-size.ts'
+import {
+  columnsOf,
+  type EvalFrame,
+  type Evaluate,
+  type Expression,
+  type StatementContext,
+} from '../../sql/expression/expression.ts'
+import { comparisonOf, conjunctsOf } from '../../sql/expression-binder/conditions.ts'
+import { evaluateHoisted, usesStatementContext } from '../../sql/expression-binder/hoist.ts'
+import type { StatementInputs } from '../../sql/expression-binder/inputs.ts'
+import { bytesOfBound } from '../../sql/expression-binder/plan-size.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts'
 import { firstFeature } from '../../sql/parser/walk.ts'

@@ -4,8 +4,8 @@
  */
 
 import type { TablesView } from '../../engine/tables/tables.ts'
-import { isSameType } from '../../sql/expression/coerce.ts'
 import { liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { isSameType } from '../../sql/types/compatibility.ts'
 import type { LiveTemplate } from './live-plan.ts'
 
 /** Whether a copy that was made while the table was `earlier` differs from what the query shows now. */

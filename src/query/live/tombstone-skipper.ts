@@ -7,7 +7,7 @@
 import type { ExecuteOptions } from '../../api/execute.ts'
 import type { LiveRow } from '../../api/live.ts'
 import type { MemoryAccount } from '../../sql/executor/pipeline/operator.ts'
-import { sizeOfValues } from '../../sql/executor/retained-values.ts'
+import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
 import { kinds } from '../../sql/rows/storage-keys.ts'
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'

@@ -1,12 +1,12 @@
 /** LOCK TABLE (P13). No mode blocks readers, because they take no locks. */
 
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
+import { findRelation } from '../../sql/binder/find-table.ts'
+import { foldViews } from '../../sql/binder/view-inputs.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { isTable } from '../../sql/schema/definition.ts'
-import { findRelation } from '../../sql/schema/find-table.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
-import { foldViews } from '../../sql/schema/views.ts'
 import { authorizeStatement } from '../authorization.ts'
 import type { StatementCall } from '../host.ts'
 import { messageResult, type SchemaRunner } from '../schema/runner.ts'

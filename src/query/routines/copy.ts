@@ -1,13 +1,13 @@
 /** COPY (P24). COPY TO is a query whose rows the frontend encodes differently. COPY FROM is a CopyLoad. */
 
 import { must } from '../../lib/assert.ts'
+import { findTable } from '../../sql/binder/find-table.ts'
 import type { CopyColumn } from '../../sql/copy/copy-decoder.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { CopyAction } from '../../sql/parser/session-syntax.ts'
 import { tablesInFrom } from '../../sql/parser/walk.ts'
 import { liveColumns } from '../../sql/schema/definition.ts'
-import { findTable } from '../../sql/schema/find-table.ts'
 import { namedColumns } from '../../sql/write-plan/assigned-columns.ts'
 import { writeOf } from '../effect.ts'
 import type { RunStatement } from '../host.ts'

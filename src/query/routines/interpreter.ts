@@ -4,10 +4,8 @@
  */
 
 import { limits } from '../../protocol/limits.ts'
-import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { BOOLEAN, TEXT } from '../../sql/expression/coerce.ts'
-import type { TypedValue } from '../../sql/expression/inputs.ts'
+import type { TypedValue } from '../../sql/expression-binder/inputs.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { isCaught, SQLSTATE_FORM, STACKED_ITEMS, stateOfCondition } from '../../sql/plpgsql/conditions.ts'
 import { DATA_STATEMENTS } from '../../sql/plpgsql/embedded-sql.ts'
@@ -23,10 +21,11 @@ import type {
   PlStatement,
   PlType,
 } from '../../sql/plpgsql/syntax.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { lookUpRelation } from '../../sql/schema/resolver.ts'
 import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
-import type { SqlType } from '../../sql/types/sql-type.ts'
+import { BOOLEAN, type SqlType, TEXT } from '../../sql/types/sql-type.ts'
 import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import { ENDS, parseMessage } from '../parse-request.ts'
 import { commandOf } from '../session/command-tags.ts'

@@ -5,9 +5,9 @@
 
 import type { RowSink, SqlRunResult } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
-import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detached } from '../../sql/expression/compile.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import type { RunStatement } from '../host.ts'
 import type { RequestStatement } from '../parse-request.ts'

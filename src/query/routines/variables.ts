@@ -2,14 +2,13 @@
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { TEXT } from '../../sql/expression/coerce.ts'
-import type { TypedValue } from '../../sql/expression/inputs.ts'
+import type { TypedValue } from '../../sql/expression-binder/inputs.ts'
 import type { PlReference, PlVariable } from '../../sql/plpgsql/syntax.ts'
 import { regVariant } from '../../sql/types/postgres/builtin-types.ts'
 import { canCast } from '../../sql/types/postgres/cast-rules.ts'
 import { postgresCast } from '../../sql/types/postgres/cast-value.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
-import type { RowType, SqlType } from '../../sql/types/sql-type.ts'
+import { type RowType, type SqlType, TEXT } from '../../sql/types/sql-type.ts'
 import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import { type RoutineRun, VALUE_BYTES } from './routine-run.ts'
 

@@ -2,27 +2,26 @@
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { assert } from '../../lib/assert.ts'
+import { renameIndex } from '../../sql/ddl/alter-constraints.ts'
+import { alteredTable, withoutIndex } from '../../sql/ddl/alter-table.ts'
+import { withIndex } from '../../sql/ddl/constraints.ts'
+import { isRelationName } from '../../sql/ddl/default-names.ts'
+import { withDependents } from '../../sql/ddl/dependencies.ts'
+import { checkUserQuota } from '../../sql/ddl/user-quota.ts'
 import { FILES_LEVEL, VECTORS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { TableChange } from '../../sql/parser/syntax.ts'
-import { renameIndex } from '../../sql/schema/alter-constraints.ts'
-import { alteredTable, withoutIndex } from '../../sql/schema/alter-table.ts'
-import { withIndex } from '../../sql/schema/constraints.ts'
-import { isRelationName } from '../../sql/schema/default-names.ts'
 import {
   type Catalogue,
   type IndexDefinition,
   liveColumns,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
-import { withDependents } from '../../sql/schema/dependencies.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
-import { checkUserQuota } from '../../sql/schema/user-quota.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
-import { refusedWith } from '../host.ts'
+import { type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import type { SqlReads } from '../reads/reads.ts'
 import { confirmUnchanged } from './objects.ts'
 import { inSchemaTransaction } from './own-transaction.ts'

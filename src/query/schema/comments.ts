@@ -1,12 +1,12 @@
 /** COMMENT ON, and the statements that are accepted without effect (P26). */
 
 import { limits } from '../../protocol/limits.ts'
+import { findRelation } from '../../sql/binder/find-table.ts'
+import { type Commented, databaseNamed, schemaNamed, withComment } from '../../sql/ddl/comments.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { BUILT_IN_EXTENSIONS } from '../../sql/parser/databases.ts'
-import { type Commented, databaseNamed, schemaNamed, withComment } from '../../sql/schema/comments.ts'
 import { isTable } from '../../sql/schema/definition.ts'
 import { VECTOR_EXTENSION } from '../../sql/schema/extensions.ts'
-import { findRelation } from '../../sql/schema/find-table.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
 import { changeSchema, messageResult, nextVersion, replaced, type SchemaRunner } from './runner.ts'

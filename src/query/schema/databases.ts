@@ -1,8 +1,9 @@
 /** CREATE and DROP DATABASE (P3). A database is a name and the namespaces that record it. */
 
+import { namespaceOptions } from '../../sql/ddl/options.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { foldName } from '../../sql/schema/name-match.ts'
+import { foldName } from '../../sql/names/name-match.ts'
 import {
   canonicalDatabase,
   databaseOf,
@@ -12,7 +13,6 @@ import {
   PUBLIC_SCHEMA,
 } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition } from '../../sql/schema/objects.ts'
-import { namespaceOptions } from '../../sql/schema/options.ts'
 import { dropNamespaces } from './namespaces.ts'
 import { changeSchema, confirmSchema, messageResult, type SchemaRunner } from './runner.ts'
 

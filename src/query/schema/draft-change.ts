@@ -9,19 +9,19 @@ import { SEQUENCE_LOCKS_LEVEL } from '../../engine/level.ts'
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { locksOfSchemaChange } from '../../engine/locks/schema-locks.ts'
 import { must } from '../../lib/assert.ts'
+import { tablesUsing } from '../../sql/ddl/dependencies.ts'
+import { type IdBlock, SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
-import { emptied } from '../../sql/schema/create-table.ts'
 import {
   type Catalogue,
+  emptied,
   type ForeignKeyDefinition,
   keysOf,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
-import { tablesUsing } from '../../sql/schema/dependencies.ts'
 import { committed, isUnvalidated, unvalidatedOf } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, TableReplacement } from '../../sql/schema/schema-change.ts'
-import { type IdBlock, SchemaDraft } from '../../sql/schema/schema-draft.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
 import { type FailedOutcome, failed, type QueryHost } from '../host.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'

@@ -1,9 +1,6 @@
 /** CREATE and ALTER TYPE. */
 
-import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Name } from '../../sql/parser/query-syntax.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
-import { tablesUsing, viewsUsing } from '../../sql/schema/dependencies.ts'
+import { tablesUsing, viewsUsing } from '../../sql/ddl/dependencies.ts'
 import {
   changedLabels,
   enumTypeOf,
@@ -11,7 +8,10 @@ import {
   tableWithEnum,
   topicWithEnum,
   typeWithEnum,
-} from '../../sql/schema/enums.ts'
+} from '../../sql/ddl/enums.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Name } from '../../sql/parser/query-syntax.ts'
+import type { Catalogue } from '../../sql/schema/definition.ts'
 import { usersOf } from '../../sql/schema/object-users.ts'
 import type { EnumDefinition } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'

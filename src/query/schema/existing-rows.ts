@@ -26,7 +26,6 @@ import {
   stripTablePrefix,
   TableKeyspace,
 } from '../../sql/rows/storage-keys.ts'
-import { notNullName } from '../../sql/schema/alter-table.ts'
 import {
   type ForeignKeyDefinition,
   type IndexDefinition,
@@ -34,7 +33,7 @@ import {
   liveColumns,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
-import { isUnvalidated } from '../../sql/schema/pending-change.ts'
+import { isUnvalidated, notNullName } from '../../sql/schema/pending-change.ts'
 import { failed } from '../host.ts'
 import { holderOf } from '../transactions/holder.ts'
 import { stageIfDue } from '../transactions/staging.ts'

@@ -8,7 +8,7 @@ import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Group } from '../../api/group.ts'
 import type { StatementError } from '../../api/sql.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import { hasRoom, type IdBlock, type IdCounts } from '../../sql/schema/schema-draft.ts'
+import { hasRoom, type IdBlock, type IdCounts } from '../../sql/ddl/schema-draft.ts'
 
 /** A new block has this many more than were asked for. */
 const SPARE: IdCounts = { oids: 256, tableIds: 32 }

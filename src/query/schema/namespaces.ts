@@ -1,19 +1,20 @@
 /** CREATE, ALTER and DROP NAMESPACE, which `postgres` calls schemas. */
 
 import { must } from '../../lib/assert.ts'
+import { schemaNamed } from '../../sql/ddl/comments.ts'
+import { withDependents } from '../../sql/ddl/dependencies.ts'
+import { checkNamespaceName } from '../../sql/ddl/names.ts'
+import { COMPATIBILITY, namespaceOptions } from '../../sql/ddl/options.ts'
 import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import { foldName, namedIn, namesClash } from '../../sql/names/name-match.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
-import { schemaNamed } from '../../sql/schema/comments.ts'
 import {
   type Catalogue,
   isTable,
   type NamespaceDefinition,
   type NamespaceMember,
 } from '../../sql/schema/definition.ts'
-import { withDependents } from '../../sql/schema/dependencies.ts'
-import { foldName, namedIn, namesClash } from '../../sql/schema/name-match.ts'
-import { checkNamespaceName } from '../../sql/schema/names.ts'
 import {
   ALIAS_OFF,
   aliasMode,
@@ -27,7 +28,6 @@ import {
   schemaName,
 } from '../../sql/schema/namespace-names.ts'
 import type { SchemaObject, TopicDefinition } from '../../sql/schema/objects.ts'
-import { COMPATIBILITY, namespaceOptions } from '../../sql/schema/options.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'

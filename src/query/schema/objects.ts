@@ -1,11 +1,11 @@
 /** DROP SEQUENCE and DROP TYPE, and what all statements about sequences and enums share. */
 
+import { findRelation } from '../../sql/binder/find-table.ts'
+import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ObjectStatementSyntax } from '../../sql/parser/object-syntax.ts'
-import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
-import { withDependents } from '../../sql/schema/dependencies.ts'
-import { findRelation } from '../../sql/schema/find-table.ts'
 import type { EnumDefinition, SequenceDefinition } from '../../sql/schema/objects.ts'
 import { lookUp, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'

@@ -6,22 +6,22 @@ import { internalCommands } from '../../engine/commands/command-table.ts'
 import type { Command } from '../../protocol/commands.ts'
 import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
 import { integerReply } from '../../protocol/reply.ts'
+import { findTable } from '../../sql/binder/find-table.ts'
+import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
+import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
-import type { ErrorReport } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { inputsOf } from '../../sql/expression/inputs.ts'
-import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import { inputsOf } from '../../sql/expression-binder/inputs.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
-import type { TableDdlContext } from '../../sql/schema/constraints.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
-import { findTable } from '../../sql/schema/find-table.ts'
 import {
   encodeSchemaChange,
   limitFailure,
   SCHEMA_LIMITS,
   type TableReplacement,
 } from '../../sql/schema/schema-change.ts'
-import { DdlSideEffects } from '../../sql/schema/side-effects.ts'
 import { authorizeSchemaChange } from '../authorization.ts'
 import { isDdl } from '../effect.ts'
 import {

@@ -1,13 +1,13 @@
 /** CREATE and ALTER SEQUENCE. */
 
+import { findRelation } from '../../sql/binder/find-table.ts'
+import { columnNamed } from '../../sql/ddl/columns.ts'
+import { isRelationName } from '../../sql/ddl/default-names.ts'
+import { alteredSequence, newSequence, withResolvedType } from '../../sql/ddl/sequences.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SequenceOptions } from '../../sql/parser/object-syntax.ts'
-import { columnNamed } from '../../sql/schema/columns.ts'
-import { isRelationName } from '../../sql/schema/default-names.ts'
-import { findRelation } from '../../sql/schema/find-table.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
-import { alteredSequence, newSequence, withResolvedType } from '../../sql/schema/sequences.ts'
 import type { StatementCall } from '../host.ts'
 import { changeObjects, checkNotIdentity, confirmUnchanged } from './objects.ts'
 import { type SchemaRunner, tableOf } from './runner.ts'

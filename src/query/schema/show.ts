@@ -1,11 +1,11 @@
 /** DESCRIBE and SHOW. */
 
 import { must } from '../../lib/assert.ts'
+import { findRelation, findTable } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
+import { columnTypeText, defaultText, indexKeysText } from '../../sql/printer/describe.ts'
 import { type Catalogue, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
-import { columnTypeText, defaultText, indexKeysText } from '../../sql/schema/describe.ts'
-import { findRelation, findTable } from '../../sql/schema/find-table.ts'
 import { aliasMode, DEFAULT_NAMESPACE, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'

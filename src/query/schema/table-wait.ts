@@ -2,9 +2,9 @@
 
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
+import { isRetyped } from '../../sql/ddl/dependencies.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
-import { isRetyped } from '../../sql/schema/dependencies.ts'
 import { dependenciesOf } from '../../sql/schema/object-users.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { failed, type QueryHost, type StatementCall } from '../host.ts'

@@ -6,19 +6,20 @@
 import { ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { isUnfinished, jobNumber, type TableJob } from '../../engine/tables/parquet/definitions.ts'
 import { schemaOf } from '../../engine/write-plans/violations.ts'
+import { withoutIndex } from '../../sql/ddl/alter-table.ts'
+import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
+import { isSameTable } from '../../sql/ddl/create-table.ts'
+import { withDependents } from '../../sql/ddl/dependencies.ts'
+import { newParentsOf } from '../../sql/ddl/key-dependencies.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { withNotNull, withoutIndex } from '../../sql/schema/alter-table.ts'
-import type { TableDdlContext } from '../../sql/schema/constraints.ts'
-import { emptied, isSameTable } from '../../sql/schema/create-table.ts'
-import { keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
-import { withDependents } from '../../sql/schema/dependencies.ts'
-import { newParentsOf } from '../../sql/schema/key-dependencies.ts'
+import { emptied, keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import {
   type Constraint,
   isBeingChanged,
   isUnvalidated,
   unvalidatedOf,
+  withNotNull,
 } from '../../sql/schema/pending-change.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { type FailedOutcome, failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { limits } from '../../protocol/limits.ts'
+import { viewText } from '../../sql/binder/view-inputs.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
-import { viewText } from '../../sql/schema/views.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 

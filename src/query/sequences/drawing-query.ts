@@ -19,8 +19,8 @@ import {
   decodeDrawReply,
   encodeDraws,
   type SequenceDraw,
-} from '../../sql/write-plan/draw-request.ts'
-import { PLAN_AGAIN } from '../../sql/write-plan/outcome.ts'
+} from '../../sql/write-format/draw-request.ts'
+import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../host.ts'
 import type { HeldWriteDone } from '../locks/holder.ts'
 import { type HeldQuery, HeldRows } from '../reads/held-rows.ts'

@@ -15,7 +15,7 @@ import {
 } from '../../sql/schema/sequence-counter.ts'
 import { integerOf } from '../../sql/types/integer.ts'
 import type { Integer } from '../../sql/types/value.ts'
-import type { SequenceDraw } from '../../sql/write-plan/draw-request.ts'
+import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
 import { mayReadSequence, mayUseSequence } from '../authorization.ts'
 
 /** One command draws all values of a query. */

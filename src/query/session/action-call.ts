@@ -2,7 +2,7 @@
 
 import type { RowSink } from '../../api/sql.ts'
 import type { DescribedColumn, RunOutput, StatementRun } from '../../api/sql-connection.ts'
-import type { ErrorReport } from '../../sql/errors/error-report.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { RunControl } from '../run-control.ts'
 import type { ConnectionState, ConnectionStatement } from './connection-state.ts'
 

@@ -2,9 +2,9 @@
 
 import type { RequestEffect, StatementError } from '../../api/sql.ts'
 import { type ErrorCode, errorMeaning } from '../../protocol/errors.ts'
-import { type ErrorReport, reportOfFailure } from '../../sql/errors/error-report.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { notNullName } from '../../sql/schema/alter-table.ts'
+import { type ErrorReport, reportOfFailure } from '../../sql/printer/error-report.ts'
+import { notNullName } from '../../sql/schema/pending-change.ts'
 
 /** An error that a retry at once can overcome has 40001, which is what applications retry. */
 const STATES: { readonly [Code in ErrorCode]?: string } = {

@@ -2,6 +2,7 @@
 
 import type { AccountRole } from '../../engine/accounts/account.ts'
 import { CATALOG } from '../../sql/functions/context-functions.ts'
+import { defaultText, standardTypeName } from '../../sql/printer/describe.ts'
 import {
   type Catalogue,
   type ColumnDefinition,
@@ -11,7 +12,6 @@ import {
   primaryKeyName,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
-import { defaultText, standardTypeName } from '../../sql/schema/describe.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import type { TypeKind } from '../../sql/types/sql-type.ts'
 import { mayRead, mayReadView } from '../authorization.ts'

@@ -1,10 +1,10 @@
 /** KalamDB-compatible system tables that list namespaces, tables and columns, excluding the system's own. */
 
+import { viewText } from '../../sql/binder/view-inputs.ts'
+import { columnTypeText, defaultText, optionsText } from '../../sql/printer/describe.ts'
+import { nextValueAt, SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import { type Catalogue, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
-import { columnTypeText, defaultText, optionsText } from '../../sql/schema/describe.ts'
-import { nextValueAt, SchemaDdl } from '../../sql/schema/object-ddl.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
-import { viewText } from '../../sql/schema/views.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, timestampOf } from './system-row.ts'
 

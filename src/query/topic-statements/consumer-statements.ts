@@ -3,7 +3,7 @@
 import type { ResultColumn } from '../../api/sql.ts'
 import type { TopicDone } from '../../api/topics.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { findTopic } from '../../sql/schema/topics.ts'
 import { Consumption, NO_ROOM, rangeOf } from '../../topics/consumption.ts'
 import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../host.ts'

@@ -1,6 +1,7 @@
 /** CREATE, ALTER, CLEAR and DROP TOPIC. Each is one schema change, so it can also be part of a transaction. */
 
 import { limits } from '../../protocol/limits.ts'
+import { storedComputation } from '../../sql/ddl/stored-expression.ts'
 import { TOPICS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TopicChange, TopicSourceName } from '../../sql/parser/syntax.ts'
@@ -9,7 +10,6 @@ import { encodeObject } from '../../sql/schema/object-codec.ts'
 import type { TopicDefinition, TopicSource } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, searchedName } from '../../sql/schema/resolver.ts'
-import { storedComputation } from '../../sql/schema/stored-expression.ts'
 import { findTopic, lookUpTopic, routesOf, topicName } from '../../sql/schema/topics.ts'
 import { type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import { changeObjects, confirmUnchanged } from '../schema/objects.ts'

@@ -1,10 +1,10 @@
 /** The rows of `system.topics`. */
 
 import { must } from '../../lib/assert.ts'
+import { currentSource } from '../../sql/ddl/source-text.ts'
+import { DdlPrinter } from '../../sql/printer/expression-ddl.ts'
 import type { Catalogue } from '../../sql/schema/definition.ts'
-import { DdlPrinter } from '../../sql/schema/expression-ddl.ts'
 import type { TopicSource } from '../../sql/schema/objects.ts'
-import { currentSource } from '../../sql/schema/source-text.ts'
 import { topicName, topicsOf } from '../../sql/schema/topics.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, timestampOf } from '../system/system-row.ts'

@@ -4,7 +4,7 @@ import type { Actor } from '../../api/actor.ts'
 import { PersistentMap } from '../../lib/persistent-map.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { ChannelMessage } from '../../sql/write-plan/committed-notifications.ts'
+import type { ChannelMessage } from '../../sql/write-format/committed-notifications.ts'
 
 /** PostgreSQL's limits. */
 const CHANNEL_BYTES = 63

@@ -17,8 +17,12 @@ import { hasLargeTransactions } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import { emptied } from '../../sql/schema/create-table.ts'
-import type { Catalogue, ForeignKeyDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import {
+  type Catalogue,
+  emptied,
+  type ForeignKeyDefinition,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'

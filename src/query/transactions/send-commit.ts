@@ -7,7 +7,7 @@ import { lostRows } from '../../engine/write-plans/private-context.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { encodeSchemaCommit, type SchemaCommit } from '../../sql/schema/schema-commit.ts'
-import { encodeHeader } from '../../sql/write-plan/codec.ts'
+import { encodeHeader } from '../../sql/write-format/codec.ts'
 import {
   type CommittedAnswer,
   type CommittedRow,
@@ -17,8 +17,8 @@ import {
   encodePrivateTable,
   encodeTableReads,
   type TableReads,
-} from '../../sql/write-plan/commit-request.ts'
-import { encodeNotifications } from '../../sql/write-plan/committed-notifications.ts'
+} from '../../sql/write-format/commit-request.ts'
+import { encodeNotifications } from '../../sql/write-format/committed-notifications.ts'
 import { schemaQuotaFailure } from '../authorization.ts'
 import type { QueryHost } from '../host.ts'
 import { errorOfReply } from '../writes/send.ts'

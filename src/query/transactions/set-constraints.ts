@@ -1,10 +1,10 @@
 /** SET CONSTRAINTS (P12). A key that becomes immediate is checked at once against the transaction's net changes. */
 
+import { isConstraintName } from '../../sql/ddl/default-names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { QualifiedName } from '../../sql/parser/query-syntax.ts'
-import { isConstraintName } from '../../sql/schema/default-names.ts'
+import { matchName } from '../../sql/names/name-match.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { type ForeignKeyDefinition, keysOf } from '../../sql/schema/definition.ts'
-import { matchName } from '../../sql/schema/name-match.ts'
 import { lookUpNamespace, pathNamespaces } from '../../sql/schema/resolver.ts'
 import { mayRead } from '../authorization.ts'
 import type { StatementCall } from '../host.ts'

@@ -7,8 +7,8 @@
 
 import type { TablesView } from '../../engine/tables/tables.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
+import type { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
-import type { SchemaDraft } from '../../sql/schema/schema-draft.ts'
 import type { TransactionSchema } from '../schema/transaction-schema.ts'
 import type { TransactionSnapshot } from './snapshot.ts'
 

@@ -5,7 +5,7 @@
 
 import { effectOfError } from '../../api/sql.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { WritePlan } from '../../sql/write-plan/write-plan.ts'
+import type { WritePlan } from '../../sql/write-format/write-plan.ts'
 import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
 import { isSizeError } from './large-write.ts'
 import { sendWritePlans } from './send.ts'

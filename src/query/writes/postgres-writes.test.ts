@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ParameterValue } from '../../api/sql.ts'
-import { decodeInputs } from '../../sql/write-plan/codec.ts'
+import { decodeInputs } from '../../sql/write-format/codec.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
 
 async function sessionWith(...statements: readonly string[]): Promise<LocalSession> {

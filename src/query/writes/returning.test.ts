@@ -1,7 +1,7 @@
 /** Tests of where and how RETURNING is evaluated. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { decodeHeader } from '../../sql/write-plan/codec.ts'
+import { decodeHeader } from '../../sql/write-format/codec.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 
 test('RETURNING that the gateway computes at cluster version 9 lets other work run', async () => {

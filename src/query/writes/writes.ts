@@ -8,10 +8,10 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { LONG_KINDS } from '../../sql/types/sql-type.ts'
 import { checkEncodedSize } from '../../sql/types/type-codec.ts'
-import type { ResultsSection } from '../../sql/write-plan/codec.ts'
+import type { ResultsSection } from '../../sql/write-format/codec.ts'
+import { NO_MEMO } from '../../sql/write-format/results-reply.ts'
+import { encodeResultQuery } from '../../sql/write-plan/encode-result-query.ts'
 import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
-import { encodeResultQuery } from '../../sql/write-plan/result-query.ts'
-import { NO_MEMO } from '../../sql/write-plan/results-reply.ts'
 import { atStatement, queryEffectsOf } from '../effect.ts'
 import type {
   QueryHost,

@@ -26,7 +26,7 @@ import {
 } from '../../sql/rows/storage-keys.ts'
 import { type Catalogue, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
-import { readOutcome } from '../../sql/write-plan/outcome.ts'
+import { readOutcome } from '../../sql/write-format/outcome.ts'
 
 /** Each row takes a few microseconds on every replica. */
 const BATCH_ROWS = 1_000

@@ -1,6 +1,6 @@
 /** The binder's entry point (P7): resolves the names and types of a query against one snapshot of the catalogue. */
 
-import { withPlanningLimit } from '../expression/plan-size.ts'
+import { withPlanningLimit } from '../expression-binder/plan-size.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'

@@ -2,10 +2,9 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { columnsOf } from '../expression/conditions.ts'
-import type { Expression } from '../expression/expression.ts'
-import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
-import type { NameScope, WholeRow } from '../expression/scope.ts'
+import { columnsOf, type Expression, nodesOf } from '../expression/expression.ts'
+import { chargeNodes } from '../expression-binder/plan-size.ts'
+import type { NameScope, WholeRow } from '../expression-binder/scope.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { aggregateArguments } from './bound-query.ts'

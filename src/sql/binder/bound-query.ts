@@ -1,8 +1,8 @@
 /** Bound queries: the binder's output, with all names and types resolved. They say nothing about how to run. */
 
-import type { SortDirection } from '../executor/row-order.ts'
+import type { SortDirection } from '../executor/pipeline/row-order.ts'
 import type { Expression } from '../expression/expression.ts'
-import type { WholeRow } from '../expression/scope.ts'
+import type { WholeRow } from '../expression-binder/scope.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import type { SetCall } from '../functions/set-function.ts'
 import type { LockingSyntax } from '../parser/query-syntax.ts'

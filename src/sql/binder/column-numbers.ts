@@ -5,7 +5,7 @@
  */
 
 import type { Expression } from '../expression/expression.ts'
-import { rewriteExpression } from '../expression/hoist.ts'
+import { rewriteExpression } from '../expression-binder/hoist.ts'
 import type { SqlType } from '../types/sql-type.ts'
 
 export type ColumnExpression = Extract<Expression, { readonly kind: 'column' }>

@@ -4,9 +4,9 @@
  */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { isSameType } from '../expression/coerce.ts'
+import { localName } from '../names/name-match.ts'
 import type { CommonTableSyntax, QuerySyntax, WithClause } from '../parser/query-syntax.ts'
-import { localName } from '../schema/name-match.ts'
+import { isSameType } from '../types/compatibility.ts'
 import type { BoundQuery, CommonTable, OutputColumn } from './bound-query.ts'
 import { columnAt, columnNumber } from './column-numbers.ts'
 import { bindSelectAll } from './select.ts'

@@ -1,20 +1,20 @@
 /** CREATE VIEW: binds the query once, to learn its columns and what it depends on (P10). */
 
 import { limits } from '../../protocol/limits.ts'
+import { declaredType, viewsUsing } from '../ddl/dependencies.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { inputsOf } from '../expression/inputs.ts'
+import { inputsOf } from '../expression-binder/inputs.ts'
+import { localName } from '../names/name-match.ts'
 import type { CreateViewSyntax } from '../parser/name-syntax.ts'
 import { parseViewQuery } from '../parser/parse.ts'
 import { type Catalogue, SEQ_COLUMN } from '../schema/definition.ts'
-import { declaredType, viewsUsing } from '../schema/dependencies.ts'
-import { localName } from '../schema/name-match.ts'
+import { typeDependency } from '../schema/needed-objects.ts'
 import type { Dependency, ViewColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
-import { typeDependency } from '../schema/stored-expression.ts'
-import { foldViews, inputOf, sourceColumns } from '../schema/views.ts'
 import { bindStatement } from './bind-query.ts'
 import { indexOf, relationOf } from './column-numbers.ts'
 import type { BindingObserver } from './statement.ts'
+import { foldViews, inputOf, sourceColumns } from './view-inputs.ts'
 
 export type ViewQuery = Pick<
   ViewDefinition,

@@ -6,10 +6,9 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { compile } from '../expression/compile.ts'
-import { columnsOf } from '../expression/conditions.ts'
-import type { Expression, StatementContext } from '../expression/expression.ts'
-import { usesStatementContext } from '../expression/hoist.ts'
-import { assumeValues, type StatementInputs } from '../expression/inputs.ts'
+import { columnsOf, type Expression, type StatementContext } from '../expression/expression.ts'
+import { usesStatementContext } from '../expression-binder/hoist.ts'
+import { assumeValues, type StatementInputs } from '../expression-binder/inputs.ts'
 import { STEP_COST } from '../functions/costs.ts'
 import { DELETED_COLUMN } from '../schema/definition.ts'
 import { leavesOf, type Source } from './bound-query.ts'

@@ -1,12 +1,12 @@
 /** Binding of GROUP BY and aggregates: rewrites expressions over rows into expressions over groups. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { columnsOf, matchByValue } from '../expression/conditions.ts'
-import type { Expression } from '../expression/expression.ts'
-import { ExpressionIndex } from '../expression/expression-index.ts'
-import { rewriteExpression } from '../expression/hoist.ts'
-import type { StatementInputs } from '../expression/inputs.ts'
-import { comparable, withText } from '../expression/json-operands.ts'
+import { columnsOf, type Expression } from '../expression/expression.ts'
+import { matchByValue } from '../expression-binder/conditions.ts'
+import { ExpressionIndex } from '../expression-binder/expression-index.ts'
+import { rewriteExpression } from '../expression-binder/hoist.ts'
+import type { StatementInputs } from '../expression-binder/inputs.ts'
+import { comparable, withText } from '../expression-binder/json-operands.ts'
 import type { Aggregate } from '../functions/aggregate.ts'
 import { groupingFunction } from '../functions/aggregates.ts'
 import type { GroupingSetsSyntax } from '../parser/query-syntax.ts'

@@ -4,15 +4,14 @@
  */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { bind } from '../expression/bind.ts'
-import { TEXT, UNKNOWN } from '../expression/coerce.ts'
-import { inputsOf, type StatementInputs } from '../expression/inputs.ts'
-import { OpenType } from '../expression/open-type.ts'
-import { emptyScope } from '../expression/scope.ts'
+import { bind } from '../expression-binder/bind.ts'
+import { inputsOf, type StatementInputs } from '../expression-binder/inputs.ts'
+import { OpenType } from '../expression-binder/open-type.ts'
+import { emptyScope } from '../expression-binder/scope.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import type { ParsedStatement } from '../parser/syntax.ts'
 import { withoutModifiers } from '../types/postgres/cast-rules.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import { type SqlType, TEXT, UNKNOWN } from '../types/sql-type.ts'
 import { type ParameterUses, repeatedParameters } from './parameter-uses.ts'
 
 export interface InferredParameter {

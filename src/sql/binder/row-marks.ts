@@ -1,10 +1,10 @@
 /** Binding of locking clauses (P15): the tables whose rows FOR UPDATE and FOR SHARE lock, and PostgreSQL's refusals. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { TEXT } from '../expression/coerce.ts'
+import { localName } from '../names/name-match.ts'
 import { LOCK_STRENGTHS, LOCK_WAITS, type LockingSyntax } from '../parser/query-syntax.ts'
 import { ROW_KEY_COLUMN, SEQ_COLUMN } from '../schema/definition.ts'
-import { localName } from '../schema/name-match.ts'
+import { TEXT } from '../types/sql-type.ts'
 import {
   type BoundQuery,
   type JoinSource,

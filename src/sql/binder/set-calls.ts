@@ -1,11 +1,11 @@
 /** Binding of the set-returning functions in a select list, ORDER BY or GROUP BY. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { recordOf } from '../expression/bind-containers.ts'
-import { columnsOf, matchByValue } from '../expression/conditions.ts'
-import type { Expression } from '../expression/expression.ts'
-import { ExpressionIndex } from '../expression/expression-index.ts'
-import { isLazyCall } from '../expression/hoist.ts'
+import { columnsOf, type Expression } from '../expression/expression.ts'
+import { recordOf } from '../expression-binder/bind-containers.ts'
+import { matchByValue } from '../expression-binder/conditions.ts'
+import { ExpressionIndex } from '../expression-binder/expression-index.ts'
+import { isLazyCall } from '../expression-binder/hoist.ts'
 import type { SetCall } from '../functions/set-function.ts'
 import type { Expansion, NumberedCall } from './bound-query.ts'
 import { columnAt, columnNumber, relationOf } from './column-numbers.ts'

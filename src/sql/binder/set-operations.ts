@@ -1,11 +1,11 @@
 /** Binding of UNION, INTERSECT, EXCEPT and VALUES: several lists of values that need a common type for each column. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { bind } from '../expression/bind.ts'
-import { unifyColumn } from '../expression/call.ts'
-import { commonType } from '../expression/coerce.ts'
 import type { Expression } from '../expression/expression.ts'
-import { comparable, withText } from '../expression/json-operands.ts'
+import { bind } from '../expression-binder/bind.ts'
+import { unifyColumn } from '../expression-binder/call.ts'
+import { commonType } from '../expression-binder/coerce.ts'
+import { comparable, withText } from '../expression-binder/json-operands.ts'
 import type { ExpressionSyntax, QueryBody, QuerySyntax } from '../parser/query-syntax.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { blockScope } from './block-scope.ts'

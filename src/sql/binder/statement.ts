@@ -4,14 +4,14 @@ import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
-import type { StatementInputs } from '../expression/inputs.ts'
-import { chargeNodes } from '../expression/plan-size.ts'
-import type { NameScope } from '../expression/scope.ts'
+import type { StatementInputs } from '../expression-binder/inputs.ts'
+import { chargeNodes } from '../expression-binder/plan-size.ts'
+import type { NameScope } from '../expression-binder/scope.ts'
 import { functionOf } from '../functions/function-table.ts'
-import type { QualifiedName, QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
+import type { QualifiedName } from '../names/object-name.ts'
+import type { QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { Catalogue, TableDefinition } from '../schema/definition.ts'
 import type { ViewDefinition, ViewSource } from '../schema/objects.ts'
-import type { ViewInput } from '../schema/views.ts'
 import {
   type BoundQuery,
   leavesOf,
@@ -24,6 +24,7 @@ import {
 import { type ColumnExpression, relationOf } from './column-numbers.ts'
 import type { PlannedItem } from './select-list.ts'
 import type { NamedColumn, SourceNames } from './source-names.ts'
+import type { ViewInput } from './view-inputs.ts'
 
 export interface PlanContext {
   readonly catalogue: Catalogue

@@ -1,12 +1,13 @@
 /** KalamDB's vector_search() in FROM, which becomes a subquery that sorts the caller's rows by their score. */
 
 import { assert } from '../../lib/assert.ts'
+import { embeddingNamed } from '../ddl/columns.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { plainCall } from '../parser/calls.ts'
 import { parse } from '../parser/parse.ts'
-import type { ExpressionSyntax, QuerySyntax, SourceSyntax, VectorMetric } from '../parser/query-syntax.ts'
-import { embeddingNamed } from '../schema/columns.ts'
+import type { ExpressionSyntax, QuerySyntax, SourceSyntax } from '../parser/query-syntax.ts'
 import { isTable, liveColumns, type NamespaceMember } from '../schema/definition.ts'
+import type { VectorMetric } from '../schema/definition-parts.ts'
 
 type SearchSyntax = Extract<SourceSyntax, { readonly kind: 'vector search' }>
 

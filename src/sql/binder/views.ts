@@ -5,8 +5,8 @@
 
 import { must } from '../../lib/assert.ts'
 import type { SqlEnvironment } from '../environment.ts'
-import { addInputs, inputsOf, isLiteral } from '../expression/inputs.ts'
-import { chargeNodes } from '../expression/plan-size.ts'
+import { addInputs, inputsOf, isLiteral } from '../expression-binder/inputs.ts'
+import { chargeNodes } from '../expression-binder/plan-size.ts'
 import { parseViewQuery } from '../parser/parse.ts'
 import type { QuerySyntax } from '../parser/query-syntax.ts'
 import { databaseOf } from '../schema/namespace-names.ts'

@@ -1,20 +1,26 @@
 /** Binding of window functions: the calls with OVER, the WINDOW clause, and frames. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { bind, bindCondition, binderOf } from '../expression/bind.ts'
-import { orderBy } from '../expression/bind-call.ts'
-import { castArguments, isRowIndependent, refuseCall, resultOf, unifyColumn } from '../expression/call.ts'
-import { coerce, dialectFor, resolveUnknown } from '../expression/coerce.ts'
-import { columnsOf, matchByValue } from '../expression/conditions.ts'
-import type { Expression } from '../expression/expression.ts'
-import { ExpressionIndex } from '../expression/expression-index.ts'
-import { comparable } from '../expression/json-operands.ts'
-import { chargeNodes, nodesOf } from '../expression/plan-size.ts'
-import type { CallSyntax, NameScope } from '../expression/scope.ts'
-import { bindArgument } from '../expression/whole-row.ts'
+import { columnsOf, type Expression, nodesOf } from '../expression/expression.ts'
+import { bind, bindCondition, binderOf } from '../expression-binder/bind.ts'
+import { orderBy } from '../expression-binder/bind-call.ts'
+import {
+  castArguments,
+  isRowIndependent,
+  refuseCall,
+  resultOf,
+  unifyColumn,
+} from '../expression-binder/call.ts'
+import { coerce, dialectFor, resolveUnknown } from '../expression-binder/coerce.ts'
+import { matchByValue } from '../expression-binder/conditions.ts'
+import { ExpressionIndex } from '../expression-binder/expression-index.ts'
+import { comparable } from '../expression-binder/json-operands.ts'
+import { resolve } from '../expression-binder/overloads.ts'
+import { chargeNodes } from '../expression-binder/plan-size.ts'
+import type { CallSyntax, NameScope } from '../expression-binder/scope.ts'
+import { bindArgument } from '../expression-binder/whole-row.ts'
 import { signature } from '../functions/function.ts'
 import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
-import { resolve } from '../functions/resolve.ts'
 import type {
   ExpressionSyntax,
   FrameBound,

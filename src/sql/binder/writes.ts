@@ -4,11 +4,11 @@
  */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { bind, bindCondition } from '../expression/bind.ts'
-import { coerce } from '../expression/coerce.ts'
-import { conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
-import { type NameScope, tableScope } from '../expression/scope.ts'
+import { bind, bindCondition } from '../expression-binder/bind.ts'
+import { coerce } from '../expression-binder/coerce.ts'
+import { conjunctsOf } from '../expression-binder/conditions.ts'
+import { type NameScope, tableScope } from '../expression-binder/scope.ts'
 import type {
   Assignment,
   DeleteSyntax,

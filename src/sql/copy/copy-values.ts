@@ -2,7 +2,7 @@
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { isSameType } from '../expression/coerce.ts'
+import { isSameType } from '../types/compatibility.ts'
 import { readPostgresBinary } from '../types/postgres/binary-form.ts'
 import { asPostgresType } from '../types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../types/postgres/cast-rules.ts'

@@ -8,15 +8,15 @@ import { catalogueOf } from '../../testing/queries/direct-select.ts'
 import { MODEL_COLUMNS, randomQuery, randomRows } from '../../testing/queries/query-model.ts'
 import { fixedStatementContext } from '../../testing/sql/expressions.ts'
 import { tableOf } from '../../testing/sql/tables.ts'
-import { evaluateHoisted } from '../expression/hoist.ts'
-import { inputsOf } from '../expression/inputs.ts'
+import { evaluateHoisted } from '../expression-binder/hoist.ts'
+import { inputsOf } from '../expression-binder/inputs.ts'
 import { parse } from '../parser/parse.ts'
 import { planSelect } from '../planner/select.ts'
 import type { Value } from '../types/value.ts'
 import { CompiledPlan } from './operators/compile-plan.ts'
 import { InMemoryRows, type RowSource } from './operators/row-source.ts'
 import { QueryPipeline } from './pipeline/pipeline.ts'
-import { ResultSink } from './pipeline/result-sink.ts'
+import { ResultSink } from './result-sink.ts'
 
 const TYPES = ['int', 'int', 'int', 'text'] as const
 const table = tableOf(MODEL_COLUMNS.map((name, i) => ({ name, type: { kind: TYPES[i] ?? 'text' } })))

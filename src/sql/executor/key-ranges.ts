@@ -9,6 +9,7 @@ import type { RangeBound } from '../planner/constraints.ts'
 import { directed, encodeDirected } from '../rows/directed-key.ts'
 import { encodeIndexTextPrefix, encodeKey, encodeKeyPrefix, encodeTextPrefix } from '../rows/key-codec.ts'
 import { columnOf } from '../rows/layout.ts'
+import { endOfPrefix } from '../rows/storage-keys.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
 import { indexTypes } from '../schema/index-keys.ts'
 import type { SqlType } from '../types/sql-type.ts'
@@ -209,12 +210,4 @@ function rangeForPoints(
   if (low !== null) from = edge(low, !low.isIncluded, from)
   if (high !== null) to = edge(high, high.isIncluded, to)
   return from === null ? null : { from, to }
-}
-
-/** The lowest key above all keys that start with `prefix`, or null if there is none. */
-export function endOfPrefix(prefix: ByteString): ByteString | null {
-  let length = prefix.length
-  while (length > 0 && prefix.charCodeAt(length - 1) === 0xff) length--
-  if (length === 0) return null
-  return prefix.slice(0, length - 1) + String.fromCharCode(prefix.charCodeAt(length - 1) + 1)
 }

@@ -22,12 +22,12 @@ import {
 import { randomExpressions, randomRow } from '../../testing/sql/random-expressions.ts'
 import { CLASSIC, POSTGRES } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import { evaluateHoisted, hoist } from '../expression-binder/hoist.ts'
+import type { StatementInputs } from '../expression-binder/inputs.ts'
+import { emptyScope, type NameScope } from '../expression-binder/scope.ts'
 import { allFunctions } from '../functions/function-table.ts'
 import { compile } from './compile.ts'
 import type { EvalFrame, Expression } from './expression.ts'
-import { evaluateHoisted, hoist } from './hoist.ts'
-import type { StatementInputs } from './inputs.ts'
-import { emptyScope, type NameScope } from './scope.ts'
 
 for (const [environment, path, functions] of [
   [CLASSIC, GOLDEN_CALLS, allFunctions],

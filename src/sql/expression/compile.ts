@@ -5,7 +5,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { retainValue } from '../executor/retained-values.ts'
+import { retainValue } from '../executor/pipeline/retained-values.ts'
 import { checkLength, detachedText } from '../functions/characters.ts'
 import {
   callSteps,
@@ -17,14 +17,13 @@ import {
 } from '../functions/costs.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
+import { isBinaryCoercible } from '../types/compatibility.ts'
 import { Jsonb } from '../types/jsonb.ts'
 import { canGrow, growthOf } from '../types/postgres/text-growth.ts'
 import { isVectorKind, LONG_KINDS, type SqlType } from '../types/sql-type.ts'
 import { isList, lengthOf, type Tuple, type Value } from '../types/value.ts'
 import { sizeOfValue } from '../types/value-codec.ts'
-import { isBinaryCoercible } from './coerce.ts'
-import type { CallExpression, EvalFrame, Evaluate, Expression } from './expression.ts'
-import { nodesOf } from './plan-size.ts'
+import { type CallExpression, type EvalFrame, type Evaluate, type Expression, nodesOf } from './expression.ts'
 
 /** Wraps the closure of each call. */
 type CallWrapper = (evaluate: Evaluate, call: CallExpression) => Evaluate

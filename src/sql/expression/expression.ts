@@ -5,6 +5,7 @@
 
 import type { Slice } from '../../lib/slice.ts'
 import type { Meter } from '../../protocol/cost-meter.ts'
+import type { SortDirection } from '../executor/pipeline/row-order.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Tuple, Value } from '../types/value.ts'
 import type { CatalogLookup } from './catalog-lookup.ts'
@@ -92,3 +93,21 @@ export interface EvalFrame {
 }
 
 export type Evaluate = (row: Tuple, frame: EvalFrame) => Value
+
+/** The ids of the columns that an expression refers to. */
+export function columnsOf(expression: Expression, found = new Set<number>()): ReadonlySet<number> {
+  if (expression.kind === 'column') found.add(expression.column)
+  if (expression.kind === 'call') for (const arg of expression.args) columnsOf(arg, found)
+  return found
+}
+
+export function nodesOf(expression: Expression): number {
+  if (expression.kind !== 'call') return 1
+  let count = 1
+  for (const arg of expression.args) count += nodesOf(arg)
+  return count
+}
+
+export interface SortKey extends SortDirection {
+  readonly expression: Expression
+}

@@ -1,7 +1,7 @@
 /** Approximate aggregates, which use little memory for any input size: HyperLogLog and t-digest. */
 
 import { HalfSipHash } from '../../lib/half-sip-hash.ts'
-import { hashKeyOf } from '../executor/hash-key.ts'
+import { hashKeyOf } from '../executor/pipeline/hash-key.ts'
 import { compareValues } from '../types/compare.ts'
 import type { Value } from '../types/value.ts'
 import type { Collector } from './aggregate.ts'

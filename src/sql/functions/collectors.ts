@@ -1,6 +1,6 @@
 /** Aggregate collectors: COUNT, SUM, AVG, MIN and MAX, concatenation, and folding with an operator. */
 
-import { retainValue } from '../executor/retained-values.ts'
+import { retainValue } from '../executor/pipeline/retained-values.ts'
 import { compareValues } from '../types/compare.ts'
 import { checkPrecision, divideRounded, MAX_PRECISION, powerOfTen } from '../types/decimal.ts'
 import { addIntegers } from '../types/integer.ts'

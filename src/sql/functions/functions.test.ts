@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import { checkExpressions, shown } from '../../testing/sql/expressions.ts'
-import { keywords } from '../parser/keywords.ts'
+import { keywords } from '../names/keywords.ts'
 
 /** The runtime's own substring search takes many seconds on these. */
 const LONG_TEXT = "REPEAT('a', 200000)"

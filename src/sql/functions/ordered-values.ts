@@ -1,7 +1,7 @@
 /** Positional and ordered-set aggregates: first, last and nth value, percentiles and mode. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { retainValue } from '../executor/retained-values.ts'
+import { retainValue } from '../executor/pipeline/retained-values.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Integer, Interval, Value } from '../types/value.ts'
 import { sizeOfValue } from '../types/value-codec.ts'

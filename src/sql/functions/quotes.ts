@@ -1,6 +1,6 @@
 /** Quoting functions: QUOTE_LITERAL, QUOTE_NULLABLE and QUOTE_IDENT. */
 
-import { keywords } from '../parser/keywords.ts'
+import { keywords } from '../names/keywords.ts'
 import { define, nonStrict, type SqlFunction, strict } from './function.ts'
 
 /** Not replaceAll(), whose result takes 64 bytes for each match until it is read. */

@@ -1,5 +1,6 @@
 /** Grammar of ALTER TABLE, in PostgreSQL's and KalamDB's syntax. */
 
+import { VECTOR_METRICS, type VectorMetric } from '../schema/definition-parts.ts'
 import {
   isConstraintNext,
   parseColumn,
@@ -12,7 +13,6 @@ import { parseTiming } from './foreign-keys.ts'
 import { EXACT_SEARCH } from './indexes.ts'
 import { parseOptions, parseTableSettings, parseValue } from './options.ts'
 import type { Name } from './query-syntax.ts'
-import { VECTOR_METRICS, type VectorMetric } from './query-syntax.ts'
 import { takeOwner } from './schema-objects.ts'
 import { parseSequenceOptions } from './sequence-options.ts'
 import type { StatementSyntax, TableChange } from './syntax.ts'

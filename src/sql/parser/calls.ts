@@ -1,6 +1,6 @@
 /** Grammar of function calls, including those with keywords between their arguments. */
 
-import { typeWords } from './keywords.ts'
+import { typeWords } from '../names/keywords.ts'
 import { QUOTED_NAME, TEXT, WORD } from './lexer.ts'
 import type { ExpressionSyntax, FrameBound, OrderSyntax, WindowFrame, WindowSyntax } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'

@@ -1,11 +1,9 @@
 /** Grammar of the statements that read topics and manage consumer groups, in KalamDB's syntax. */
 
+import type { QualifiedName } from '../names/object-name.ts'
+import type { StartPosition } from '../schema/topics.ts'
 import { INTEGER, TEXT } from './lexer.ts'
-import type { QualifiedName } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
-
-/** Where reading starts, unless the consumer group already has a position. */
-export type StartPosition = 'earliest' | 'latest' | number
 
 interface GroupTarget {
   readonly topic: QualifiedName

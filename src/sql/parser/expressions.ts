@@ -1,8 +1,8 @@
 /** Expression parser: parses operators by precedence climbing. operands.ts parses their operands. */
 
 import { isVectorName } from '../functions/postgres/vectors.ts'
+import { STANDARD_FUNCTIONS } from '../names/keywords.ts'
 import { plainCall } from './calls.ts'
-import { STANDARD_FUNCTIONS } from './keywords.ts'
 import { SYMBOL } from './lexer.ts'
 import { parseGroup, parseOperand } from './operands.ts'
 import type { ExpressionSyntax } from './query-syntax.ts'

@@ -1,15 +1,10 @@
 /** Grammar of foreign keys: REFERENCES with its options, the timing of constraints, and SET CONSTRAINTS. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { Name, Positioned, QualifiedName } from './query-syntax.ts'
+import type { QualifiedName } from '../names/object-name.ts'
+import { KEY_ACTIONS, type KeyAction, type KeyTiming } from '../schema/definition-parts.ts'
+import type { Name, Positioned } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
-
-/** Indexes into these lists are stored, so their order must never change. */
-export const KEY_ACTIONS = ['no action', 'restrict', 'cascade', 'set null', 'set default'] as const
-export type KeyAction = (typeof KEY_ACTIONS)[number]
-/** `deferrable` is DEFERRABLE INITIALLY IMMEDIATE. */
-export const KEY_TIMINGS = ['immediate', 'deferrable', 'deferred'] as const
-export type KeyTiming = (typeof KEY_TIMINGS)[number]
 
 export interface ReferenceSyntax {
   readonly table: QualifiedName

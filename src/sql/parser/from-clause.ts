@@ -1,9 +1,10 @@
 /** Grammar of the FROM clause: tables, subqueries, functions, their aliases, and joins. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { isFunctionWord, STANDARD_FUNCTIONS } from './keywords.ts'
+import { isFunctionWord, STANDARD_FUNCTIONS } from '../names/keywords.ts'
+import type { TypeSyntax } from '../types/type-syntax.ts'
 import { skipInformationSchema } from './operands.ts'
-import type { ExpressionSyntax, Name, SourceSyntax, TypeSyntax } from './query-syntax.ts'
+import type { ExpressionSyntax, Name, SourceSyntax } from './query-syntax.ts'
 import { TEMPORARY_PREFIX } from './routines.ts'
 import type { TokenReader } from './token-reader.ts'
 import { parseType } from './types.ts'

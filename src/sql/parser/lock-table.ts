@@ -1,6 +1,6 @@
 /** Grammar of LOCK TABLE. */
 
-import type { QualifiedName } from './query-syntax.ts'
+import type { QualifiedName } from '../names/object-name.ts'
 import type { StatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 

@@ -1,6 +1,7 @@
 /** Syntax tree of the statements about views, databases, comments and owners. */
 
-import type { Name, Positioned, QualifiedName, QuerySyntax } from './query-syntax.ts'
+import type { QualifiedName } from '../names/object-name.ts'
+import type { Name, Positioned, QuerySyntax } from './query-syntax.ts'
 
 /** The object of COMMENT ON or OWNER TO. For a column or constraint, `name` is that of its table. */
 export type ObjectName =

@@ -1,8 +1,9 @@
 /** Parsers for parts of statements: the type names that catalog functions take, and stored expressions. */
 
 import { SqlFailure } from '../errors/failure.ts'
+import type { TypeSyntax } from '../types/type-syntax.ts'
 import { SqlTokens } from './lexer.ts'
-import type { ExpressionSyntax, Literal, TypeSyntax } from './query-syntax.ts'
+import type { ExpressionSyntax, Literal } from './query-syntax.ts'
 import { grammar } from './statements.ts'
 import { TokenReader } from './token-reader.ts'
 import { parseType } from './types.ts'

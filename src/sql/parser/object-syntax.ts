@@ -1,6 +1,8 @@
 /** Syntax tree of the statements about sequences, enums and index names, which the `postgres` dialect adds. */
 
-import type { Name, Positioned, QualifiedName, TypeSyntax } from './query-syntax.ts'
+import type { QualifiedName } from '../names/object-name.ts'
+import type { TypeSyntax } from '../types/type-syntax.ts'
+import type { Name, Positioned } from './query-syntax.ts'
 
 /** An option that the statement omits is absent. */
 export interface SequenceOptions {

@@ -2,8 +2,8 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { isVectorName } from '../functions/postgres/vectors.ts'
+import { STANDARD_FUNCTIONS, typeWords } from '../names/keywords.ts'
 import { isFunctionCall, isSpecialCall, parseCall, parseSpecialCall } from './calls.ts'
-import { STANDARD_FUNCTIONS, typeWords } from './keywords.ts'
 import { BYTES, INTEGER, PARAMETER, QUOTED_NAME, TEXT, WORD } from './lexer.ts'
 import type { ColumnQualifier, ExpressionSyntax, QuerySyntax, SubscriptSyntax } from './query-syntax.ts'
 import { misplacedFunction } from './routines.ts'

@@ -1,10 +1,10 @@
 /** Grammar of the session statements of the `postgres` dialect: BEGIN, SET, RESET, SHOW, DISCARD and the like. */
 
+import type { QualifiedName } from '../names/object-name.ts'
 import { parseConnectionAction } from './connection-statements.ts'
 import { parseCopy } from './copy.ts'
 import { TEXT } from './lexer.ts'
 import { parseDotted, parseOptions, parseValue } from './options.ts'
-import type { QualifiedName } from './query-syntax.ts'
 import { parseRoutineAction } from './routines.ts'
 import type { SessionAction, SessionSyntax, SettingChange, TaggedAction } from './session-syntax.ts'
 import { isListShown } from './sessions.ts'

@@ -1,25 +1,25 @@
 /** Grammar of queries: SELECT, VALUES, set operations, WITH, ORDER BY and LIMIT. */
 
+import { isBareAlias } from '../names/keywords.ts'
+import type { QualifiedName } from '../names/object-name.ts'
 import { parseWindow } from './calls.ts'
 import { parseSources } from './from-clause.ts'
 import { ordinalOf, parseGroupBy } from './group-by.ts'
-import { isBareAlias } from './keywords.ts'
 import { END, QUOTED_NAME, WORD } from './lexer.ts'
-import type {
-  CommonTableSyntax,
-  ExpressionSyntax,
-  LockingSyntax,
-  Name,
-  OrderSyntax,
-  QualifiedName,
-  QueryBody,
-  QuerySyntax,
-  SelectItem,
-  SelectSyntax,
-  WindowSyntax,
-  WithClause,
+import {
+  type CommonTableSyntax,
+  type ExpressionSyntax,
+  LOCK_STRENGTHS,
+  type LockingSyntax,
+  type Name,
+  type OrderSyntax,
+  type QueryBody,
+  type QuerySyntax,
+  type SelectItem,
+  type SelectSyntax,
+  type WindowSyntax,
+  type WithClause,
 } from './query-syntax.ts'
-import { LOCK_STRENGTHS } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
 export const NO_TABLES: WithClause = { with: [], isRecursive: false }

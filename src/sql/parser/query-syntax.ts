@@ -4,38 +4,13 @@
  * it to a line and column). Quoted names keep their case; others are folded to lower case.
  */
 
-import type { SqlType } from '../types/sql-type.ts'
+import type { QualifiedName } from '../names/object-name.ts'
+import type { TypeSyntax } from '../types/type-syntax.ts'
 
 export interface Name {
   readonly text: string
   readonly at: number
 }
-
-export interface QualifiedName {
-  /** The first of three parts. */
-  readonly database?: string
-  /** '' when none is given. */
-  readonly namespace: string
-  readonly name: string
-  readonly at: number
-}
-
-/** A type as written: VARCHAR(30), DOUBLE PRECISION (as 'double precision'), INT[]. */
-export interface TypeSyntax {
-  readonly name: string
-  /** In `postgres`: the schema, if the name is qualified. */
-  readonly namespace?: string
-  /** In `postgres`: the name is quoted or qualified, so it is not a key word such as INTEGER or CHAR. */
-  readonly isExact?: boolean
-  readonly parameters: readonly number[]
-  readonly isArray: boolean
-  /** Set if the type was not written, but is that of a result column: CREATE TABLE AS. */
-  readonly resolved?: SqlType
-  readonly at: number
-}
-
-export const VECTOR_METRICS = ['cosine', 'l2', 'dot'] as const
-export type VectorMetric = (typeof VECTOR_METRICS)[number]
 
 /** A literal value in the text. */
 export type Literal =

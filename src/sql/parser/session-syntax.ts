@@ -1,7 +1,8 @@
 /** Syntax tree of the statements that act on a session in the `postgres` dialect. */
 
 import type { CopyFormat } from '../copy/copy-format.ts'
-import type { Positioned, QualifiedName, QuerySyntax } from './query-syntax.ts'
+import type { QualifiedName } from '../names/object-name.ts'
+import type { Positioned, QuerySyntax } from './query-syntax.ts'
 
 export interface SettingChange {
   readonly name: string

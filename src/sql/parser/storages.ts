@@ -1,8 +1,9 @@
 /** Grammar of storage, flush and job statements, in KalamDB's syntax. */
 
+import type { QualifiedName } from '../names/object-name.ts'
 import { TEXT, WORD } from './lexer.ts'
 import { parseValue } from './options.ts'
-import type { Name, QualifiedName } from './query-syntax.ts'
+import type { Name } from './query-syntax.ts'
 import type { OptionSyntax, StatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 

@@ -3,9 +3,12 @@
  * query-syntax.ts for `at`, names and literals.
  */
 
+import type { QualifiedName } from '../names/object-name.ts'
+import type { KeyTiming, VectorMetric } from '../schema/definition-parts.ts'
+import type { TypeSyntax } from '../types/type-syntax.ts'
 import type { ClusterAction } from './cluster-syntax.ts'
 import type { ConsumerSyntax } from './consumers.ts'
-import type { KeyTiming, ReferenceSyntax, SetConstraintsSyntax } from './foreign-keys.ts'
+import type { ReferenceSyntax, SetConstraintsSyntax } from './foreign-keys.ts'
 import type { NameStatementSyntax } from './name-syntax.ts'
 import type { ObjectStatementSyntax, SequenceOptions } from './object-syntax.ts'
 import type {
@@ -14,10 +17,7 @@ import type {
   Name,
   OrderSyntax,
   Positioned,
-  QualifiedName,
   QuerySyntax,
-  TypeSyntax,
-  VectorMetric,
   WriteSyntax,
 } from './query-syntax.ts'
 import type { SessionSyntax, SettingChange } from './session-syntax.ts'

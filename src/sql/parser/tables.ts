@@ -1,8 +1,9 @@
 /** Grammar of table and index statements. */
 
+import type { QualifiedName } from '../names/object-name.ts'
 import { isConstraintNext, parseColumn, parseConstraint } from './columns.ts'
 import { parseLegacyClause, parseTableSettings } from './options.ts'
-import type { QualifiedName, QueryBody, QuerySyntax } from './query-syntax.ts'
+import type { QueryBody, QuerySyntax } from './query-syntax.ts'
 import type {
   ColumnSyntax,
   ConstraintSyntax,

@@ -4,8 +4,9 @@ import { nearestWord, suggestion } from '../../lib/suggest.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { truncateName } from '../schema/names.ts'
-import { isColumnWord, isFunctionWord, isReserved } from './keywords.ts'
+import { isColumnWord, isFunctionWord, isReserved } from '../names/keywords.ts'
+import { truncateName } from '../names/name-match.ts'
+import type { QualifiedName } from '../names/object-name.ts'
 import {
   BYTES,
   END,
@@ -24,7 +25,6 @@ import type {
   Literal,
   Name,
   OrderSyntax,
-  QualifiedName,
   QuerySyntax,
   WithClause,
   WriteSyntax,

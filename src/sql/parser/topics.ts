@@ -1,8 +1,8 @@
 /** Grammar of CREATE, ALTER, CLEAR and DROP TOPIC. */
 
+import type { QualifiedName } from '../names/object-name.ts'
 import { parseWritten } from './indexes.ts'
 import { parseOptions } from './options.ts'
-import type { QualifiedName } from './query-syntax.ts'
 import type { OptionSyntax, TopicChange, TopicSourceName, TopicStatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 

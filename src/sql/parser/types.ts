@@ -1,8 +1,8 @@
 /** Grammar of type names, in column definitions and casts. */
 
-import { isReserved, STANDARD_FUNCTIONS } from './keywords.ts'
+import { isReserved, STANDARD_FUNCTIONS } from '../names/keywords.ts'
+import type { TypeSyntax } from '../types/type-syntax.ts'
 import { QUOTED_NAME, WORD } from './lexer.ts'
-import type { TypeSyntax } from './query-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
 const PARAMETERS_MAX = 8

@@ -3,11 +3,11 @@
 import { assert } from '../../lib/assert.ts'
 import type { Dialect } from '../environment.ts'
 import { isSetReturning } from '../functions/set-returning.ts'
-import { localName } from '../schema/name-match.ts'
+import { localName } from '../names/name-match.ts'
+import type { QualifiedName } from '../names/object-name.ts'
 import type {
   ExpressionSyntax,
   LockingSyntax,
-  QualifiedName,
   QueryBody,
   QuerySyntax,
   SourceSyntax,

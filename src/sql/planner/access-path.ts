@@ -3,17 +3,12 @@
  * only narrow the scan: the whole condition is still evaluated on each row.
  */
 
-import type { SortDirection } from '../executor/row-order.ts'
-import { conjunctsOf, usesOuterValue } from '../expression/conditions.ts'
-import type { Expression } from '../expression/expression.ts'
+import type { Expression, SortKey } from '../expression/expression.ts'
+import { conjunctsOf, usesOuterValue } from '../expression-binder/conditions.ts'
 import type { IndexDefinition, TableDefinition } from '../schema/definition.ts'
 import { isPlainIndex } from '../schema/index-keys.ts'
 import { type ColumnConstraints, constraintsOf, type RangeBound, type ValueKnowledge } from './constraints.ts'
 import { coversRows, keyColumns, type ValueTest, withKeyColumns } from './index-matching.ts'
-
-export interface SortKey extends SortDirection {
-  readonly expression: Expression
-}
 
 export interface AccessPath {
   /** Null for the primary key. */

@@ -3,9 +3,9 @@
  * all of its branches require can be used earlier, as a join key or as the filter of a scan.
  */
 
-import { condition } from '../expression/coerce.ts'
-import { conjunction, conjunctsOf, isOr } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
+import { condition } from '../expression-binder/coerce.ts'
+import { conjunction, conjunctsOf, isOr } from '../expression-binder/conditions.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { equalSides, isMovable, relationsIn } from './conjuncts.ts'
 

@@ -5,9 +5,9 @@
 
 import { leavesOf, type Source, type TableSource } from '../binder/bound-query.ts'
 import { isPointLookup } from '../executor/key-ranges.ts'
-import { columnsOf, comparisonOf, usesOuterValue } from '../expression/conditions.ts'
-import type { CallExpression, Expression } from '../expression/expression.ts'
-import { hasSubquery, isVolatile } from '../expression/hoist.ts'
+import { type CallExpression, columnsOf, type Expression } from '../expression/expression.ts'
+import { comparisonOf, usesOuterValue } from '../expression-binder/conditions.ts'
+import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
 import { isNarrowed } from './access-path.ts'
 import { correlatedConditions, isMovable, relationsIn } from './conjuncts.ts'
 import type { LateralNode } from './plan.ts'

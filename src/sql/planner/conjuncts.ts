@@ -2,9 +2,9 @@
 
 import { leavesOf, queriesOf, type Source } from '../binder/bound-query.ts'
 import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
-import { columnsOf, usesOuterValue } from '../expression/conditions.ts'
-import type { Expression } from '../expression/expression.ts'
-import { hasSubquery, isVolatile } from '../expression/hoist.ts'
+import { columnsOf, type Expression } from '../expression/expression.ts'
+import { usesOuterValue } from '../expression-binder/conditions.ts'
+import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { JoinKey } from './plan.ts'
 import type { PlanScope } from './planning.ts'

@@ -1,7 +1,7 @@
 /** Column constraints: the values and ranges to which a condition limits each column. Access paths are made of them. */
 
-import { comparisonOf, conjunctsOf, isOr } from '../expression/conditions.ts'
 import type { CallExpression, Expression } from '../expression/expression.ts'
+import { comparisonOf, conjunctsOf, isOr } from '../expression-binder/conditions.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { CONTAINER } from '../functions/postgres/container-numbers.ts'
 import type { SqlType } from '../types/sql-type.ts'

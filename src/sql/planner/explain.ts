@@ -14,19 +14,20 @@ import {
 } from '../binder/column-numbers.ts'
 import { TABLE_OID_COLUMN } from '../binder/table-columns.ts'
 import type { NodeCounts } from '../executor/operators/operator-run.ts'
-import type { CallExpression, Expression } from '../expression/expression.ts'
-import { rewriteExpression } from '../expression/hoist.ts'
-import { Placeholder, type PrintedValue, printAggregate, printName, printOver } from '../expression/print.ts'
+import type { CallExpression, Expression, SortKey } from '../expression/expression.ts'
+import { rewriteExpression } from '../expression-binder/hoist.ts'
 import { functionOf } from '../functions/function-table.ts'
 import type { SetCall } from '../functions/set-function.ts'
 import { eachArgument } from '../functions/set-returning.ts'
+import { printName } from '../names/print-name.ts'
+import { Placeholder, type PrintedValue, printAggregate, printOver } from '../printer/expression.ts'
 import {
   DELETED_COLUMN,
   type IndexDefinition,
   SEQ_COLUMN,
   type TableDefinition,
 } from '../schema/definition.ts'
-import type { AccessPath, SortKey } from './access-path.ts'
+import type { AccessPath } from './access-path.ts'
 import type { RangeBound } from './constraints.ts'
 import {
   type AggregateNode,

@@ -2,10 +2,10 @@
 
 import { type JoinSource, leavesOf, type Source } from '../binder/bound-query.ts'
 import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
-import { columnsOf, comparisonOf, conjunctsOf } from '../expression/conditions.ts'
-import type { CallExpression, Expression } from '../expression/expression.ts'
-import { hasSubquery, isVolatile, rewriteExpression } from '../expression/hoist.ts'
-import { chargeCopies, nodesOf } from '../expression/plan-size.ts'
+import { type CallExpression, columnsOf, type Expression, nodesOf } from '../expression/expression.ts'
+import { comparisonOf, conjunctsOf } from '../expression-binder/conditions.ts'
+import { hasSubquery, isVolatile, rewriteExpression } from '../expression-binder/hoist.ts'
+import { chargeCopies } from '../expression-binder/plan-size.ts'
 import { SORT_COST } from './access-path.ts'
 import { withComputedKeys } from './computed-keys.ts'
 import {

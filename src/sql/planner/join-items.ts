@@ -6,10 +6,9 @@
 
 import { type BoundQuery, leavesOf, type Source, type Subquery } from '../binder/bound-query.ts'
 import { type ColumnExpression, relationOf } from '../binder/column-numbers.ts'
-import { condition } from '../expression/coerce.ts'
-import { columnsOf } from '../expression/conditions.ts'
-import type { CallExpression, Expression } from '../expression/expression.ts'
-import { assume } from '../expression/inputs.ts'
+import { type CallExpression, columnsOf, type Expression } from '../expression/expression.ts'
+import { condition } from '../expression-binder/coerce.ts'
+import { assume } from '../expression-binder/inputs.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import { withImpliedByOr } from './alternatives.ts'
 import {

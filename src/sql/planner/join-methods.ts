@@ -2,9 +2,9 @@
 
 import { columnAt, columnNumber, indexOf, relationOf } from '../binder/column-numbers.ts'
 import { isPointLookup } from '../executor/key-ranges.ts'
-import { condition } from '../expression/coerce.ts'
-import { columnsOf, conjunction, conjunctsOf, isOr, usesOuterValue } from '../expression/conditions.ts'
-import type { Expression } from '../expression/expression.ts'
+import { columnsOf, type Expression } from '../expression/expression.ts'
+import { condition } from '../expression-binder/coerce.ts'
+import { conjunction, conjunctsOf, isOr, usesOuterValue } from '../expression-binder/conditions.ts'
 import { FUNCTION } from '../functions/function-numbers.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import { plainIndexes } from '../schema/index-keys.ts'

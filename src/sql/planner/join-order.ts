@@ -6,7 +6,7 @@
 
 import type { ColumnExpression } from '../binder/column-numbers.ts'
 import type { Expression } from '../expression/expression.ts'
-import { hasSubquery, isVolatile } from '../expression/hoist.ts'
+import { hasSubquery, isVolatile } from '../expression-binder/hoist.ts'
 import { joinConditions, partition, relationsIn } from './conjuncts.ts'
 import { planJoin } from './join-methods.ts'
 import type { PlanNode } from './plan.ts'

@@ -2,10 +2,9 @@
 
 import type { BoundQuery, CommonTable } from '../binder/bound-query.ts'
 import { type ColumnExpression, columnAt, columnNumber, indexOf } from '../binder/column-numbers.ts'
-import { columnsOf } from '../expression/conditions.ts'
-import type { Expression } from '../expression/expression.ts'
-import { rewriteExpression } from '../expression/hoist.ts'
-import { chargeCopies, nodesOf } from '../expression/plan-size.ts'
+import { columnsOf, type Expression, nodesOf } from '../expression/expression.ts'
+import { rewriteExpression } from '../expression-binder/hoist.ts'
+import { chargeCopies } from '../expression-binder/plan-size.ts'
 import { SORT_COST } from './access-path.ts'
 import { isMovable, partition } from './conjuncts.ts'
 import { type PlannedFrom, planFrom } from './from-clause.ts'

@@ -2,20 +2,19 @@
 
 import type { JoinSource, RecursiveSource, SetSource, Source, TableSource } from '../binder/bound-query.ts'
 import { columnNumber, indexOf, MARKER_INDEX, relationOf, renumbered } from '../binder/column-numbers.ts'
-import { isSameType } from '../expression/coerce.ts'
+import { columnsOf, type Expression, nodesOf } from '../expression/expression.ts'
 import {
-  columnsOf,
   comparisonOf,
   conjunction,
   isSameExpression,
   usesOuterValue,
-} from '../expression/conditions.ts'
-import type { Expression } from '../expression/expression.ts'
-import { isVolatile } from '../expression/hoist.ts'
-import { assume } from '../expression/inputs.ts'
-import { chargeCopies, nodesOf } from '../expression/plan-size.ts'
+} from '../expression-binder/conditions.ts'
+import { isVolatile } from '../expression-binder/hoist.ts'
+import { assume } from '../expression-binder/inputs.ts'
+import { chargeCopies } from '../expression-binder/plan-size.ts'
 import { likePrefix } from '../functions/like.ts'
 import { plainIndexes } from '../schema/index-keys.ts'
+import { isSameType } from '../types/compatibility.ts'
 import { type AccessRequest, chooseAccessPath, LOOKUP_COST } from './access-path.ts'
 import { correlatedConditions, partition } from './conjuncts.ts'
 import { testOfInputs } from './index-matching.ts'

@@ -2,8 +2,8 @@
 
 import type { BoundQuery } from '../binder/bound-query.ts'
 import { columnAt, columnNumber, renumbered } from '../binder/column-numbers.ts'
-import { conjunction } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
+import { conjunction } from '../expression-binder/conditions.ts'
 import { chooseAccessPath } from './access-path.ts'
 import { inputsOf, type PlanNode, type TableQuery } from './plan.ts'
 

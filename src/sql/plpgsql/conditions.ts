@@ -1,7 +1,7 @@
 /** Exception conditions: PostgreSQL's names for SQLSTATEs, and the items of GET STACKED DIAGNOSTICS. */
 
-import type { ErrorReport } from '../errors/error-report.ts'
 import { SqlFailure } from '../errors/failure.ts'
+import type { ErrorReport } from '../printer/error-report.ts'
 
 const NAMES = `
   0A000 feature_not_supported, 21000 cardinality_violation, 22000 data_exception,

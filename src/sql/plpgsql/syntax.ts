@@ -1,7 +1,7 @@
 /** Syntax tree of PL/pgSQL (P26). The parser has already resolved the names of variables. */
 
 import type { SqlFailure } from '../errors/failure.ts'
-import type { QualifiedName } from '../parser/query-syntax.ts'
+import type { QualifiedName } from '../names/object-name.ts'
 import type { ParsedStatement } from '../parser/syntax.ts'
 
 /** Variables are compared by identity, since an inner block may use a name again. */

@@ -216,3 +216,11 @@ export function seqOfChange(storageKey: ByteString): number {
   const start = suffixStart(storageKey)
   return (readBigEndian32(storageKey, start - 1) % 2 ** 24) * 2 ** 32 + readBigEndian32(storageKey, start + 3)
 }
+
+/** The lowest key above all keys that start with `prefix`, or null if there is none. */
+export function endOfPrefix(prefix: ByteString): ByteString | null {
+  let length = prefix.length
+  while (length > 0 && prefix.charCodeAt(length - 1) === 0xff) length--
+  if (length === 0) return null
+  return prefix.slice(0, length - 1) + String.fromCharCode(prefix.charCodeAt(length - 1) + 1)
+}

@@ -4,8 +4,6 @@ import { assert, must } from '../../lib/assert.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { readExpression, writeExpression } from '../expression/codec.ts'
-import { KEY_ACTIONS, KEY_TIMINGS } from '../parser/foreign-keys.ts'
-import { VECTOR_METRICS } from '../parser/query-syntax.ts'
 import { readType, writeType } from '../types/type-codec.ts'
 import { readValue, writeValue } from '../types/value-codec.ts'
 import {
@@ -27,6 +25,7 @@ import {
   withKeys,
   withoutPending,
 } from './definition.ts'
+import { KEY_ACTIONS, KEY_TIMINGS, VECTOR_METRICS } from './definition-parts.ts'
 import {
   BOOLEAN,
   DEPENDENCY,

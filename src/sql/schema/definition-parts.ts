@@ -31,3 +31,15 @@ export interface SourceReference {
   /** The type of the string, with only the labels that it contains. */
   readonly type?: SqlType
 }
+
+/** Indexes into these lists are stored, so their order must never change. */
+export const KEY_ACTIONS = ['no action', 'restrict', 'cascade', 'set null', 'set default'] as const
+/** `deferrable` is DEFERRABLE INITIALLY IMMEDIATE. */
+export const KEY_TIMINGS = ['immediate', 'deferrable', 'deferred'] as const
+
+export const VECTOR_METRICS = ['cosine', 'l2', 'dot'] as const
+
+export type KeyAction = (typeof KEY_ACTIONS)[number]
+export type KeyTiming = (typeof KEY_TIMINGS)[number]
+
+export type VectorMetric = (typeof VECTOR_METRICS)[number]

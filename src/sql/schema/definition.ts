@@ -7,12 +7,16 @@
  */
 
 import type { Dialect } from '../environment.ts'
-import type { KeyAction, KeyTiming } from '../parser/foreign-keys.ts'
-import type { VectorMetric } from '../parser/query-syntax.ts'
+import type { Named } from '../names/name-match.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
-import type { SourceReference, StoredExpression } from './definition-parts.ts'
-import type { Named } from './name-match.ts'
+import type {
+  KeyAction,
+  KeyTiming,
+  SourceReference,
+  StoredExpression,
+  VectorMetric,
+} from './definition-parts.ts'
 import type { DatabaseDefinition, SchemaObject, TopicDefinition } from './objects.ts'
 
 export type { SourceReference, StoredExpression }
@@ -288,4 +292,9 @@ export function withoutPending(table: TableDefinition): TableDefinition {
 /** The columns that are not dropped, in the order of SELECT *. */
 export function liveColumns({ columns }: TableDefinition): readonly ColumnDefinition[] {
   return columns.filter(({ droppedIn }) => droppedIn === 0)
+}
+
+/** The definition after TRUNCATE: no entries of dropped indexes are left to remove. */
+export function emptied(table: TableDefinition): TableDefinition {
+  return { ...table, indexes: table.indexes.filter(({ state }) => state !== 'dropped') }
 }

@@ -1,6 +1,6 @@
 /** Index keys: what the columns, expressions and predicate of an index mean to those who write and read it. */
 
-import { columnsOf } from '../expression/conditions.ts'
+import { columnsOf } from '../expression/expression.ts'
 import { columnOf } from '../rows/layout.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { IndexDefinition, StoredExpression, TableDefinition } from './definition.ts'

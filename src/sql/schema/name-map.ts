@@ -2,7 +2,7 @@
 
 import { SharedMap } from '../../lib/shared-map.ts'
 import type { Dialect } from '../environment.ts'
-import { foldName, matchName, type Named, namesClash } from './name-match.ts'
+import { foldName, matchName, type Named, namesClash } from '../names/name-match.ts'
 
 export class NameMap<T extends Named> {
   /** Keyed by folded name. */

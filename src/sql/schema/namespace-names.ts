@@ -4,8 +4,8 @@
  */
 
 import { DEFAULT_DATABASE } from '../environment.ts'
+import { foldName } from '../names/name-match.ts'
 import type { Catalogue, NamespaceDefinition } from './definition.ts'
-import { foldName } from './name-match.ts'
 import { DEFAULT_DATABASE_OID } from './oids.ts'
 
 /** The namespace that `public` stands for in the default database, unless one is named `public`. */

@@ -1,6 +1,6 @@
 /** Reverse lookups: the views, sequences and topics that depend on a table or object. */
 
-import { columnsOf } from '../expression/conditions.ts'
+import { columnsOf } from '../expression/expression.ts'
 import type { Catalogue, TableDefinition } from './definition.ts'
 import type { Dependency, SchemaObject, SequenceDefinition, TopicSource } from './objects.ts'
 

@@ -4,9 +4,9 @@
  */
 
 import type { Dialect } from '../environment.ts'
+import type { Named } from '../names/name-match.ts'
 import type { EnumType, SqlType } from '../types/sql-type.ts'
 import type { Dependency, StoredExpression } from './definition-parts.ts'
-import type { Named } from './name-match.ts'
 
 export type { Dependency }
 

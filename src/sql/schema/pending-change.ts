@@ -8,12 +8,12 @@ import { SqlFailure } from '../errors/failure.ts'
 import { castValue } from '../types/cast.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import type { Tuple, Value } from '../types/value.ts'
-import { withNotNull } from './alter-table.ts'
 import {
   type CheckDefinition,
   type ForeignKeyDefinition,
   type IndexDefinition,
   keysOf,
+  liveColumns,
   type TableDefinition,
   withKeys,
 } from './definition.ts'
@@ -76,4 +76,23 @@ export function pendingView({ columns, version }: TableDefinition): (row: Tuple)
       return read === undefined ? row.at(column) : read(row)
     },
   })
+}
+
+/** A name that no statement can specify. */
+export function notNullName(column: string): string {
+  return `${column} NOT NULL`
+}
+
+/** Makes the columns NOT NULL whose checks are validated. Returns `table` itself when there are none. */
+export function withNotNull(table: TableDefinition): TableDefinition {
+  const ready = new Set(table.checks.filter(({ state }) => state === 'ready').map(({ name }) => name))
+  const done = liveColumns(table).filter(({ name }) => ready.has(notNullName(name)))
+  if (done.length === 0) return table
+  return {
+    ...table,
+    columns: table.columns.map((column) =>
+      done.includes(column) ? { ...column, isNullable: false } : column,
+    ),
+    checks: table.checks.filter(({ name }) => !done.some((column) => notNullName(column.name) === name)),
+  }
 }

@@ -2,7 +2,7 @@
 
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { QualifiedName } from '../parser/query-syntax.ts'
+import type { QualifiedName } from '../names/object-name.ts'
 import {
   type Catalogue,
   isPrimaryKeyName,

@@ -3,9 +3,10 @@
 import type { KvIdempotency } from '../../protocol/kv.ts'
 import { decodeIdempotency, encodeIdempotency } from '../../protocol/once.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
-import { readOptional, writeOptional } from '../write-plan/codec.ts'
-import { encodeSection, sectionReader } from '../write-plan/commit-request.ts'
-import { readCounter, writeCounter } from '../write-plan/draw-request.ts'
+import { readOptional, writeOptional } from '../write-format/codec.ts'
+import { encodeSection, sectionReader } from '../write-format/commit-request.ts'
+import { readCounter, writeCounter } from '../write-format/draw-request.ts'
+import type { Catalogue } from './definition.ts'
 import { decodeSchemaChange, encodeSchemaChange, type SchemaChange } from './schema-change.ts'
 
 export interface SchemaCommit {
@@ -39,4 +40,25 @@ export function decodeSchemaCommit(section: Buffer): SchemaCommit {
   const idempotency = readOptional(reader, () => decodeIdempotency(reader.bytes()))
   reader.end()
   return { change, counters, notes, idempotency }
+}
+
+/**
+ * Adapts the change of a draft to what can happen to a table despite its exclusive lock. A pending change can end,
+ * which does not matter if the table is dropped. And an index that the transaction began to build and then abandoned
+ * is listed as dropped, and must stay listed until its entries are removed.
+ */
+export function rebased(change: SchemaChange, catalogue: Catalogue): SchemaChange {
+  const tables = change.tables.map((replacement) => {
+    const { id, after } = replacement
+    const table = catalogue.tableById(id)
+    if (table === null) return replacement
+    if (after === null) return { ...replacement, before: table.version }
+    const abandoned = table.indexes.filter(
+      (index) =>
+        after.id === id && index.state === 'dropped' && after.indexes.every((own) => own.id !== index.id),
+    )
+    if (abandoned.length === 0) return replacement
+    return { ...replacement, after: { ...after, indexes: [...after.indexes, ...abandoned] } }
+  })
+  return { ...change, tables }
 }

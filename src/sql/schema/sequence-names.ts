@@ -2,10 +2,10 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { quoteIdentifier } from '../functions/postgres/strings.ts'
-import { parseObjectName } from '../parser/object-name.ts'
+import { matchName } from '../names/name-match.ts'
+import { parseObjectName } from '../names/object-name.ts'
 import { shortened } from '../types/value.ts'
 import { isTable, liveColumns, type NamespaceMember } from './definition.ts'
-import { matchName } from './name-match.ts'
 import { schemaName } from './namespace-names.ts'
 import { ownedSequences } from './object-users.ts'
 import type { SequenceDefinition } from './objects.ts'

@@ -1,7 +1,7 @@
 /** Topic lookups: by name, by OID, and by the table that feeds them. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { QualifiedName } from '../parser/query-syntax.ts'
+import type { QualifiedName } from '../names/object-name.ts'
 import type { Catalogue, TableDefinition } from './definition.ts'
 import { usersOf } from './object-users.ts'
 import type { TopicDefinition, TopicSource } from './objects.ts'
@@ -69,3 +69,6 @@ export function topicRefusal(
     hint,
   ])
 }
+
+/** Where reading starts, unless the consumer group already has a position. */
+export type StartPosition = 'earliest' | 'latest' | number

@@ -1,10 +1,10 @@
 /** Type names of the `classic` dialect: KalamDB's names, and their synonyms in PostgreSQL and MySQL. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import type { TypeSyntax } from '../parser/query-syntax.ts'
 import { MAX_PRECISION } from './decimal.ts'
 import { checkParameter } from './postgres/type-names.ts'
 import type { PlainKind, SqlType } from './sql-type.ts'
+import type { TypeSyntax } from './type-syntax.ts'
 
 const DIMENSIONS_MAX = 8_192
 /** FLOAT(n) with more binary digits than this is a DOUBLE. */

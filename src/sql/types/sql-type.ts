@@ -106,3 +106,7 @@ export function hasKind(type: SqlType, kind: TypeKind): boolean {
   if (type.kind === 'record') return type.fields.some((field) => hasKind(field.type, kind))
   return type.kind === 'array' ? hasKind(type.element, kind) : type.kind === kind
 }
+
+export const TEXT: SqlType = { kind: 'text' }
+export const BOOLEAN: SqlType = { kind: 'boolean' }
+export const UNKNOWN: SqlType = { kind: 'unknown' }

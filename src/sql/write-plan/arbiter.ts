@@ -1,17 +1,17 @@
 /** Arbiter inference: the primary key or unique index whose conflicts ON CONFLICT handles. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { bind, bindCondition } from '../expression/bind.ts'
-import { conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
-import { hoist } from '../expression/hoist.ts'
-import type { NameScope } from '../expression/scope.ts'
+import { bind, bindCondition } from '../expression-binder/bind.ts'
+import { conjunctsOf } from '../expression-binder/conditions.ts'
+import { hoist } from '../expression-binder/hoist.ts'
+import type { NameScope } from '../expression-binder/scope.ts'
+import { matchName, namesClash } from '../names/name-match.ts'
 import type { ConflictSyntax } from '../parser/query-syntax.ts'
 import { coversRows, isStored, testOfInputs } from '../planner/index-matching.ts'
 import { type IndexDefinition, primaryKeyName, type TableDefinition } from '../schema/definition.ts'
-import { matchName, namesClash } from '../schema/name-match.ts'
+import { ANY_CONSTRAINT, PRIMARY_KEY } from '../write-format/write-plan.ts'
 import { namedColumns } from './assigned-columns.ts'
-import { ANY_CONSTRAINT, PRIMARY_KEY } from './write-plan.ts'
 
 /** Throws SqlFailure if there is none. */
 export function arbiterOf(table: TableDefinition, syntax: ConflictSyntax, scope: NameScope): number {

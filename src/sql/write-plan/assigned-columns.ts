@@ -1,9 +1,9 @@
 /** The columns that a write assigns: resolving their names, and refusing those that accept no value. */
 
+import { findColumn } from '../ddl/columns.ts'
 import type { Dialect } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Assignment, Name } from '../parser/query-syntax.ts'
-import { findColumn } from '../schema/columns.ts'
 import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
 
 /** Resolves a SET list. If a column is assigned twice in `classic`, the last value wins, as in SQLite. */

@@ -4,14 +4,20 @@
  */
 
 import type { Expression } from '../expression/expression.ts'
-import { type PrintedValue, printName, printOver } from '../expression/print.ts'
+import { printName } from '../names/print-name.ts'
 import { chooseAccessPath } from '../planner/access-path.ts'
 import { nameOf, rowsText, scanText, shortened } from '../planner/explain.ts'
+import { checkText, columnTypeText, defaultText } from '../printer/describe.ts'
+import { type PrintedValue, printOver } from '../printer/expression.ts'
 import { type IndexDefinition, keysOf, liveColumns, type TableDefinition } from '../schema/definition.ts'
-import { checkText, columnTypeText, defaultText } from '../schema/describe.ts'
 import { indexedColumns } from '../schema/index-keys.ts'
+import {
+  ANY_CONSTRAINT,
+  type ColumnAssignment,
+  EXCLUDED_COLUMNS,
+  type OnConflictRule,
+} from '../write-format/write-plan.ts'
 import type { PreparedWrite, TargetAccess } from './prepared-write.ts'
-import { ANY_CONSTRAINT, type ColumnAssignment, EXCLUDED_COLUMNS, type OnConflictRule } from './write-plan.ts'
 
 export interface ExplainWriteInput {
   readonly plan: PreparedWrite

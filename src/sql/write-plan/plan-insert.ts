@@ -5,31 +5,43 @@ import { checkRowLengths } from '../binder/set-operations.ts'
 import type { PlanContext } from '../binder/statement.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { mapRows } from '../errors/rows.ts'
-import { bind, bindCondition } from '../expression/bind.ts'
-import { coerce, isSameType, TEXT, UNKNOWN } from '../expression/coerce.ts'
 import { compile, compileOutput } from '../expression/compile.ts'
-import { isSameExpression } from '../expression/conditions.ts'
 import type { Evaluate, Expression } from '../expression/expression.ts'
-import { isFrozen, isVolatile, rewriteExpression } from '../expression/hoist.ts'
-import type { StatementInputs } from '../expression/inputs.ts'
-import { OpenType } from '../expression/open-type.ts'
-import { emptyScope, type NameScope, tableScope } from '../expression/scope.ts'
+import { bind, bindCondition } from '../expression-binder/bind.ts'
+import { coerce } from '../expression-binder/coerce.ts'
+import { isSameExpression } from '../expression-binder/conditions.ts'
+import { isFrozen, isVolatile, rewriteExpression } from '../expression-binder/hoist.ts'
+import type { StatementInputs } from '../expression-binder/inputs.ts'
+import { OpenType } from '../expression-binder/open-type.ts'
+import { emptyScope, type NameScope, tableScope } from '../expression-binder/scope.ts'
 import type { ConflictSyntax, ExpressionSyntax, InsertSyntax, QuerySyntax } from '../parser/query-syntax.ts'
 import type { QueryPlan, TableQuery } from '../planner/plan.ts'
 import { planSelect } from '../planner/select.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { isCastable } from '../types/cast.ts'
-import type { SqlType } from '../types/sql-type.ts'
+import { isSameType } from '../types/compatibility.ts'
+import { type SqlType, TEXT, UNKNOWN } from '../types/sql-type.ts'
 import type { Value } from '../types/value.ts'
+import {
+  type ColumnAssignment,
+  EXCLUDED_COLUMNS,
+  type OnConflictRule,
+  type ReadBasis,
+  type WriteTarget,
+  type WriteTemplate,
+} from '../write-format/write-plan.ts'
 import { arbiterOf } from './arbiter.ts'
 import { namedColumns, refuseGenerated } from './assigned-columns.ts'
 import { checkValueCount, valuesOf } from './inserted-values.ts'
 import { hoistForReplicas, targetOf } from './plan-target.ts'
 import { planAssignments } from './plan-update-delete.ts'
-import type { ComputedRows, TargetAccess } from './prepared-write.ts'
-import { compileAll, type PlannedRow, type PreparedWrite } from './prepared-write.ts'
-import type { ReadBasis, WriteTarget, WriteTemplate } from './write-plan.ts'
-import { type ColumnAssignment, EXCLUDED_COLUMNS, type OnConflictRule } from './write-plan.ts'
+import {
+  type ComputedRows,
+  compileAll,
+  type PlannedRow,
+  type PreparedWrite,
+  type TargetAccess,
+} from './prepared-write.ts'
 import { planReturning, writableTable } from './written-table.ts'
 import { type ZonedDefault, zonedDefaults } from './zoned-defaults.ts'
 

@@ -1,16 +1,16 @@
 /** Planning of a write's target rows: by primary key if the condition specifies it, otherwise by a search. */
 
 import { SqlFailure } from '../errors/failure.ts'
-import { bindCondition } from '../expression/bind.ts'
-import { conjunctsOf } from '../expression/conditions.ts'
 import type { Expression } from '../expression/expression.ts'
-import { hoist, isFrozen, isVolatile } from '../expression/hoist.ts'
-import type { NameScope } from '../expression/scope.ts'
+import { bindCondition } from '../expression-binder/bind.ts'
+import { conjunctsOf } from '../expression-binder/conditions.ts'
+import { hoist, isFrozen, isVolatile } from '../expression-binder/hoist.ts'
+import type { NameScope } from '../expression-binder/scope.ts'
 import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { chooseAccessPath } from '../planner/access-path.ts'
 import type { TableDefinition } from '../schema/definition.ts'
+import type { WriteTarget } from '../write-format/write-plan.ts'
 import type { TargetAccess } from './prepared-write.ts'
-import type { WriteTarget } from './write-plan.ts'
 
 export interface PlannedTarget {
   readonly access: TargetAccess

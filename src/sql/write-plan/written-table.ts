@@ -1,14 +1,15 @@
 /** Planning steps that all writes share: resolving the table, refusing system tables, and RETURNING. */
 
+import { findRelation } from '../binder/find-table.ts'
 import { type PlannedItem, planItems } from '../binder/select-list.ts'
 import { tableNames } from '../binder/source-names.ts'
 import type { PlanContext } from '../binder/statement.ts'
 import { isPostgresCompatible } from '../binder/table-columns.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { tableScope } from '../expression/scope.ts'
-import type { Name, QualifiedName, SelectItem } from '../parser/query-syntax.ts'
+import { tableScope } from '../expression-binder/scope.ts'
+import type { QualifiedName } from '../names/object-name.ts'
+import type { Name, SelectItem } from '../parser/query-syntax.ts'
 import { isTable, type TableDefinition } from '../schema/definition.ts'
-import { findRelation } from '../schema/find-table.ts'
 import type { PreparedWrite } from './prepared-write.ts'
 
 interface Writing {

@@ -1,10 +1,10 @@
 /** Defaults that depend on the time zone. A definition holds them for UTC, so other sessions assign them explicitly. */
 
 import type { Expression } from '../expression/expression.ts'
-import { rewriteExpression } from '../expression/hoist.ts'
-import type { StatementInputs } from '../expression/inputs.ts'
-import { withSessionTimes } from '../expression/json-operands.ts'
-import { inSessionZone, usesSessionZone } from '../expression/session-zone.ts'
+import { rewriteExpression } from '../expression-binder/hoist.ts'
+import type { StatementInputs } from '../expression-binder/inputs.ts'
+import { withSessionTimes } from '../expression-binder/json-operands.ts'
+import { inSessionZone, usesSessionZone } from '../expression-binder/session-zone.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
 

@@ -5,8 +5,8 @@ import { Holder } from '../../query/locks/holder.ts'
 import { TransactionSchema } from '../../query/schema/transaction-schema.ts'
 import { TransactionSnapshot } from '../../query/transactions/snapshot.ts'
 import { Transaction } from '../../query/transactions/transaction.ts'
-import { Schema } from '../../sql/schema/catalogue.ts'
 import { keysOf } from '../../sql/schema/definition.ts'
+import { Schema } from '../../sql/schema/schema.ts'
 import { intercept, undoAll } from '../patch.ts'
 
 export const migrationBugs = {

@@ -20,7 +20,7 @@ import { LeaderState } from '../../replica/leader/leader-state.ts'
 import { CarriedTime } from '../../replica/time/carried-time.ts'
 import { LogTime } from '../../replica/time/log-time.ts'
 import { WatchHistory } from '../../services/watches/watch-history.ts'
-import type { SearchSnapshot } from '../../sql/write-plan/write-plan.ts'
+import type { SearchSnapshot } from '../../sql/write-format/write-plan.ts'
 import { Memtable } from '../../storage/lsm/memtable.ts'
 import {
   COMMIT_MARK,

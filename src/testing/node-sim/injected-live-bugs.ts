@@ -9,7 +9,7 @@ import { Subscription } from '../../query/live/subscription.ts'
 import { readTombstone } from '../../sql/rows/changes.ts'
 import { writeU56 } from '../../sql/rows/row-codec.ts'
 import { kindAt, kinds } from '../../sql/rows/storage-keys.ts'
-import { Schema } from '../../sql/schema/catalogue.ts'
+import { Schema } from '../../sql/schema/schema.ts'
 import { intercept, patch, undoAll } from '../patch.ts'
 
 /** Offset in the reply of internal|changedsince, after its length and the last `_seq`. */

@@ -9,7 +9,7 @@ import type {
 } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
 import { DEFAULT_DATABASE } from '../../sql/environment.ts'
-import type { ErrorReport } from '../../sql/errors/error-report.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { modifierOf, oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
 import type { Value } from '../../sql/types/value.ts'

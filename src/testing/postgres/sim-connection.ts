@@ -3,7 +3,7 @@
 import { ROOT } from '../../api/execute.ts'
 import type { CopyChannel, CopyReceiver, SqlConnection } from '../../api/sql-connection.ts'
 import { must } from '../../lib/assert.ts'
-import type { ErrorReport } from '../../sql/errors/error-report.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { Machine } from '../node-sim/machine.ts'
 import type { SmallCluster } from '../node-sim/small-cluster.ts'
 import { connectionOptions, RecordedOutput } from './local-session.ts'

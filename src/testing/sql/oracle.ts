@@ -3,7 +3,7 @@
  */
 
 import { PGlite, type Results } from '@electric-sql/pglite'
-import { printText } from '../../sql/expression/print.ts'
+import { printText } from '../../sql/printer/expression.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'

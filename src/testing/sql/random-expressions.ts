@@ -3,7 +3,6 @@
 import { must } from '../../lib/assert.ts'
 import type { Random } from '../../lib/random.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { isBinaryCoercible } from '../../sql/expression/coerce.ts'
 import type { Expression } from '../../sql/expression/expression.ts'
 import {
   type FunctionSignature,
@@ -15,6 +14,7 @@ import {
 import { FUNCTION } from '../../sql/functions/function-numbers.ts'
 import { allFunctions } from '../../sql/functions/function-table.ts'
 import { isCastable } from '../../sql/types/cast.ts'
+import { isBinaryCoercible } from '../../sql/types/compatibility.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { COLUMN_TYPES, pick, randomValue } from './random-values.ts'

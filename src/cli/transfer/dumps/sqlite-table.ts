@@ -1,6 +1,8 @@
 /** SqliteTable: a CREATE TABLE of SQLite, what its rows have shown about its columns, and its translation. */
+
+import { POSTGRES_SYSTEM_COLUMNS } from '../../../sql/ddl/names.ts'
 import { quoteLiteral, quoteName } from '../../../sql/functions/quotes.ts'
-import { NAME_BYTES, POSTGRES_SYSTEM_COLUMNS, truncateName } from '../../../sql/schema/names.ts'
+import { NAME_BYTES, truncateName } from '../../../sql/names/name-match.ts'
 import { type DumpToken, firstList, type LexedStatement, listAt, listText } from './dump-lexer.ts'
 import { declaredName, declaredText, keyOf, type SqliteScope, translated } from './sqlite-expressions.ts'
 import { inputText, SqliteColumnValues, type SqliteValue, sqliteValueOf, unquoted } from './sqlite-values.ts'

@@ -1,6 +1,6 @@
 /** Column names: how the names in a file match those of a table, and which names --create gives. */
 import { limits } from '../../../protocol/limits.ts'
-import { truncateName } from '../../../sql/schema/names.ts'
+import { truncateName } from '../../../sql/names/name-match.ts'
 import { normalizeName } from '../files/rows.ts'
 
 /** System columns in the files of FLUSH TABLE and in KalamDB-style `SELECT *` results. */

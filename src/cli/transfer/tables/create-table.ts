@@ -1,7 +1,7 @@
 /** Table creation for --create. It uses `classic`, which every node has, unless a name requires `postgres`. */
-import { printName } from '../../../sql/expression/print.ts'
+import { printName } from '../../../sql/names/print-name.ts'
+import { dialectOf } from '../../../sql/printer/object-ddl.ts'
 import { aliasStatement, PUBLIC_ALIAS, PUBLIC_SCHEMA } from '../../../sql/schema/namespace-names.ts'
-import { dialectOf } from '../../../sql/schema/object-ddl.ts'
 import { postgresTypeText } from '../../../sql/types/postgres/builtin-types.ts'
 import { typeText } from '../../../sql/types/print.ts'
 import { CliError, exitCodes } from '../../exit.ts'

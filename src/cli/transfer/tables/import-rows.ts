@@ -1,8 +1,9 @@
 /** The row import pipeline: loads CSV, JSON Lines or Parquet into a table. */
 
 import { limits } from '../../../protocol/limits.ts'
-import { printName, printText } from '../../../sql/expression/print.ts'
-import { dialectOf } from '../../../sql/schema/object-ddl.ts'
+import { printName } from '../../../sql/names/print-name.ts'
+import { printText } from '../../../sql/printer/expression.ts'
+import { dialectOf } from '../../../sql/printer/object-ddl.ts'
 import { usageError } from '../../exit.ts'
 import { targetFor } from '../../sql/infinity.ts'
 import { BadInput, mapRecords, quoteValue, withInputPosition } from '../bad-input.ts'

@@ -4,11 +4,12 @@
  */
 
 import { DEFAULT_DATABASE } from '../../../sql/environment.ts'
-import { printName, printText } from '../../../sql/expression/print.ts'
+import { printName } from '../../../sql/names/print-name.ts'
 import { SqlTokens, SYMBOL } from '../../../sql/parser/lexer.ts'
-import { columnTypeText } from '../../../sql/schema/describe.ts'
+import { columnTypeText } from '../../../sql/printer/describe.ts'
+import { printText } from '../../../sql/printer/expression.ts'
+import { type ObjectDdl, withDependencies } from '../../../sql/printer/object-ddl.ts'
 import { ALIAS_OFF, aliasStatement } from '../../../sql/schema/namespace-names.ts'
-import { type ObjectDdl, withDependencies } from '../../../sql/schema/object-ddl.ts'
 import { usageError } from '../../exit.ts'
 import { targetFor } from '../../sql/infinity.ts'
 import type { ClusterLink } from '../cluster-link.ts'

@@ -1,7 +1,7 @@
 /** The SQL requests of import and export, and the parts of the responses that they read. */
 import { isJsonObject, type Json, readJson } from '../../../lib/exact-json.ts'
 import type { DialectChoice } from '../../../sql/environment.ts'
-import { namedType } from '../../../sql/types/named-type.ts'
+import { namedType } from '../../../sql/expression-binder/named-type.ts'
 import type { PlainKind, SqlType } from '../../../sql/types/sql-type.ts'
 import { CliError, exitCodes } from '../../exit.ts'
 import type { SqlApiColumn, SqlApiResponse, SqlApiResult } from '../../sql/response.ts'

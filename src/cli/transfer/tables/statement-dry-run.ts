@@ -3,10 +3,11 @@
  * have changed their outcome. Values for tables that the file itself creates are validated locally.
  */
 import { SqlFailure } from '../../../sql/errors/failure.ts'
-import type { ExpressionSyntax, InsertSyntax, QualifiedName } from '../../../sql/parser/query-syntax.ts'
+import { namedType } from '../../../sql/expression-binder/named-type.ts'
+import type { QualifiedName } from '../../../sql/names/object-name.ts'
+import type { ExpressionSyntax, InsertSyntax } from '../../../sql/parser/query-syntax.ts'
 import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
 import type { CreateTableSyntax, ParsedStatement } from '../../../sql/parser/syntax.ts'
-import { namedType } from '../../../sql/types/named-type.ts'
 import { BadInput } from '../bad-input.ts'
 import type { ClusterLink } from '../cluster-link.ts'
 import { readCell } from './cell-reader.ts'

@@ -1,9 +1,9 @@
 /** The row source of an export, in SQL text form. A table is read in pages, and a query in one request. */
 import { exactInteger } from '../../../client/sql/cells.ts'
 import { type Json, writeJson } from '../../../lib/exact-json.ts'
-import { printName } from '../../../sql/expression/print.ts'
+import { printName } from '../../../sql/names/print-name.ts'
 import { parse } from '../../../sql/parser/parse.ts'
-import { dialectOf } from '../../../sql/schema/object-ddl.ts'
+import { dialectOf } from '../../../sql/printer/object-ddl.ts'
 import { storedFileIn } from '../../../sql/types/file-ref.ts'
 import { integerOf } from '../../../sql/types/integer.ts'
 import { printValue } from '../../../sql/types/print.ts'

@@ -1,7 +1,7 @@
 /** Table introspection, using only queries that any user who may read the table can run. */
 import { suggestion } from '../../../lib/suggest.ts'
-import { printName } from '../../../sql/expression/print.ts'
-import { GENERATED_PREFIX } from '../../../sql/schema/describe.ts'
+import { printName } from '../../../sql/names/print-name.ts'
+import { GENERATED_PREFIX } from '../../../sql/printer/describe.ts'
 import { DEFAULT_NAMESPACE, namespaceName, PUBLIC_SCHEMA } from '../../../sql/schema/namespace-names.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 import { CliError, exitCodes, usageError } from '../../exit.ts'

@@ -1,6 +1,7 @@
 /** Schema compatibility of Parquet files: whether those written before an ALTER TABLE are still right for readers. */
-import { isSameType } from '../../../sql/expression/coerce.ts'
+
 import { liveColumns, type TableDefinition } from '../../../sql/schema/definition.ts'
+import { isSameType } from '../../../sql/types/compatibility.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
 
 /**

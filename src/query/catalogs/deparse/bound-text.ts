@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../../../sql/errors/failure.ts'
 import type { Expression } from '../../../sql/expression/expression.ts'
-import type { StatementInputs } from '../../../sql/expression/inputs.ts'
+import type { StatementInputs } from '../../../sql/expression-binder/inputs.ts'
 import { SqlTokens } from '../../../sql/parser/lexer.ts'
 import type { ExpressionSyntax } from '../../../sql/parser/query-syntax.ts'
 

@@ -1,7 +1,6 @@
 /** Printing of calls as PostgreSQL does it: functions, their special spellings, aggregates and windows. */
 
-import { BOOLEAN } from '../../../sql/expression/coerce.ts'
-import type { CallSyntax } from '../../../sql/expression/scope.ts'
+import type { CallSyntax } from '../../../sql/expression-binder/scope.ts'
 import { quoteIdentifier } from '../../../sql/functions/postgres/strings.ts'
 import type {
   ExpressionSyntax,
@@ -9,7 +8,7 @@ import type {
   OrderSyntax,
   WindowSyntax,
 } from '../../../sql/parser/query-syntax.ts'
-import type { SqlType } from '../../../sql/types/sql-type.ts'
+import { BOOLEAN, type SqlType } from '../../../sql/types/sql-type.ts'
 import type { BoundText } from './bound-text.ts'
 import { separated, type TextLayout } from './layout.ts'
 import { argumentTypes } from './operand-types.ts'

@@ -3,22 +3,20 @@
  * It has more operators for mixed types than our binder, and fewer for integers.
  */
 
-import { comparisonNumbers } from '../../../sql/expression/bind-comparison.ts'
-import { callOperator } from '../../../sql/expression/call.ts'
-import { TEXT } from '../../../sql/expression/coerce.ts'
-import type { StatementInputs } from '../../../sql/expression/inputs.ts'
-import { operandType } from '../../../sql/expression/postgres-comparison.ts'
+import { comparisonNumbers } from '../../../sql/expression-binder/bind-comparison.ts'
+import { callOperator } from '../../../sql/expression-binder/call.ts'
+import type { StatementInputs } from '../../../sql/expression-binder/inputs.ts'
+import { operandType } from '../../../sql/expression-binder/postgres-comparison.ts'
 import { isIntegerType, parameterAt } from '../../../sql/functions/function.ts'
 import {
   aggregatesNamed,
   functionsNamed,
   windowFunctionsNamed,
 } from '../../../sql/functions/function-table.ts'
-import { targetTypes } from '../../../sql/functions/postgres/resolve.ts'
-import { resolveInPostgres } from '../../../sql/functions/resolve.ts'
+import { resolveInPostgres, targetTypes } from '../../../sql/functions/postgres/resolve.ts'
 import { setFunctionsNamed } from '../../../sql/functions/set-returning.ts'
 import { builtinOf } from '../../../sql/types/postgres/builtin-types.ts'
-import type { SqlType } from '../../../sql/types/sql-type.ts'
+import { type SqlType, TEXT } from '../../../sql/types/sql-type.ts'
 
 /** Any two types of a family are compared without a cast. The names are those of pg_type. */
 const FAMILIES: readonly (readonly string[])[] = [

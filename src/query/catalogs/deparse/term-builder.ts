@@ -1,11 +1,11 @@
 /** TermBuilder: makes the terms of constants, casts and operators, in the plain or the pretty style. */
 
-import { BOOLEAN, isSameType, TEXT, UNKNOWN } from '../../../sql/expression/coerce.ts'
-import type { StatementInputs } from '../../../sql/expression/inputs.ts'
+import type { StatementInputs } from '../../../sql/expression-binder/inputs.ts'
+import { isSameType } from '../../../sql/types/compatibility.ts'
 import { asPostgresType } from '../../../sql/types/postgres/builtin-types.ts'
 import { withoutModifiers } from '../../../sql/types/postgres/cast-rules.ts'
 import { postgresText, readPostgresText } from '../../../sql/types/postgres/text-form.ts'
-import type { SqlType } from '../../../sql/types/sql-type.ts'
+import { BOOLEAN, type SqlType, TEXT, UNKNOWN } from '../../../sql/types/sql-type.ts'
 import { separated, type TextLayout } from './layout.ts'
 import { isConversion, operatorTypes } from './operand-types.ts'
 import { type PrintedTerm, standsAlone, type TermKind, type TermParent } from './term.ts'

@@ -4,15 +4,14 @@
  */
 
 import { columnNumber } from '../../binder/column-numbers.ts'
-import type { Evaluate } from '../../expression/expression.ts'
-import { nodesOf } from '../../expression/plan-size.ts'
+import { type Evaluate, nodesOf } from '../../expression/expression.ts'
 import { type AggregateNode, expressionsOf, type SortNode } from '../../planner/plan.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 import { compileGrouping, HashAggregate, isPlainAggregate } from '../pipeline/hash-aggregate.ts'
 import type { ComputedRow, Operator } from '../pipeline/operator.ts'
+import { rowOrder } from '../pipeline/row-order.ts'
 import { FullSort } from '../pipeline/sort.ts'
 import { TopN } from '../pipeline/top-n.ts'
-import { rowOrder } from '../row-order.ts'
 import { type Batch, BatchBuilder, type Column } from './batch.ts'
 import { DistanceFilter, distanceKeyOf } from './distance-filter.ts'
 import { GroupingSetsRun } from './grouping-sets.ts'

@@ -2,8 +2,8 @@
 
 import type { Slice } from '../../../lib/slice.ts'
 import { columnAt, columnNumber } from '../../binder/column-numbers.ts'
-import type { StatementInputs } from '../../expression/inputs.ts'
-import { bytesOfBound, withPlanningLimit } from '../../expression/plan-size.ts'
+import type { StatementInputs } from '../../expression-binder/inputs.ts'
+import { bytesOfBound, withPlanningLimit } from '../../expression-binder/plan-size.ts'
 import type { PlanNode, QueryPlan } from '../../planner/plan.ts'
 import type { Value } from '../../types/value.ts'
 import { ComputedRow, type Operator } from '../pipeline/operator.ts'

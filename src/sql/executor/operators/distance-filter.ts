@@ -6,7 +6,7 @@
 
 import { indexOf } from '../../binder/column-numbers.ts'
 import type { Expression } from '../../expression/expression.ts'
-import { isVolatile } from '../../expression/hoist.ts'
+import { isVolatile } from '../../expression-binder/hoist.ts'
 import { type DistanceEstimate, negated } from '../../functions/distance-estimates.ts'
 import { functionOf } from '../../functions/function-table.ts'
 import type { SortNode } from '../../planner/plan.ts'

@@ -9,10 +9,10 @@ import { indexOf } from '../../binder/column-numbers.ts'
 import { isIntegerType } from '../../functions/function.ts'
 import type { AccessPath } from '../../planner/access-path.ts'
 import type { PlanNode } from '../../planner/plan.ts'
-import type { SpanReader } from '../../rows/span-reader.ts'
 import type { TableDefinition } from '../../schema/definition.ts'
 import { plainIndexes } from '../../schema/index-keys.ts'
 import type { Value } from '../../types/value.ts'
+import type { SpanReader } from '../span-reader.ts'
 import type { Column } from './batch.ts'
 
 const BITS_PER_KEY = 32

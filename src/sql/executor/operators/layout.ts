@@ -3,8 +3,7 @@
 import { must } from '../../../lib/assert.ts'
 import { renumbered } from '../../binder/column-numbers.ts'
 import { compileOutput } from '../../expression/compile.ts'
-import { columnsOf } from '../../expression/conditions.ts'
-import type { Evaluate, Expression } from '../../expression/expression.ts'
+import { columnsOf, type Evaluate, type Expression } from '../../expression/expression.ts'
 import type { PlanNode } from '../../planner/plan.ts'
 import type { CompiledNode } from './operator-run.ts'
 

@@ -4,16 +4,16 @@
  */
 
 import { SPAN_ROWS } from '../../../lib/row-span.ts'
-import { type ComparisonOperator, comparisonOf } from '../../expression/conditions.ts'
 import type { Expression } from '../../expression/expression.ts'
+import { type ComparisonOperator, comparisonOf } from '../../expression-binder/conditions.ts'
 import { FUNCTION } from '../../functions/function-numbers.ts'
 import { storedScale } from '../../rows/layout.ts'
-import type { SpanReader, TextTest } from '../../rows/span-reader.ts'
 import { powerOfTen } from '../../types/decimal.ts'
 import type { SqlType, TypeKind } from '../../types/sql-type.ts'
 import { DAY } from '../../types/times.ts'
 import type { Decimal, Integer, Value } from '../../types/value.ts'
 import { isWidening } from '../../types/widening.ts'
+import type { SpanReader, TextTest } from '../span-reader.ts'
 
 /** Narrows the selection to the rows that satisfy a conjunct. Returns false, and does nothing, if it cannot. */
 export type SpanFilter = (rows: SpanReader) => boolean

@@ -14,7 +14,7 @@ import type { EvalFrame } from '../../expression/expression.ts'
 import type { WriteNode } from '../../planner/plan.ts'
 import { ROW_KEY_COLUMN } from '../../schema/definition.ts'
 import type { Tuple, Value } from '../../types/value.ts'
-import { sizeOfValues } from '../retained-values.ts'
+import { sizeOfValues } from '../pipeline/retained-values.ts'
 import { BatchBuilder } from './batch.ts'
 import { type CompileNode, Layout, type Needed, withColumnsOf } from './layout.ts'
 import {

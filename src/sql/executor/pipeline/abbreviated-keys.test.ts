@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SeededRandom } from '../../../lib/random.ts'
 import { COLUMN_TYPES, pick, randomValue } from '../../../testing/sql/random-values.ts'
-import { rowOrder } from '../row-order.ts'
 import { AbbreviatedKeys } from './abbreviated-keys.ts'
+import { rowOrder } from './row-order.ts'
 
 test('every pair of rows compares alike, for all types, directions and NULLs', () => {
   const random = new SeededRandom(1)

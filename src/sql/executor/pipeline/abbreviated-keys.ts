@@ -5,7 +5,7 @@
 
 import { decimalToDouble } from '../../types/decimal.ts'
 import type { Value } from '../../types/value.ts'
-import type { CompareRows, SortDirection } from '../row-order.ts'
+import type { CompareRows, SortDirection } from './row-order.ts'
 
 const MAX_ABBREVIATED = 2
 /** A double holds this many ASCII characters. */

@@ -3,7 +3,7 @@
 import { GrowingMap } from '../../../lib/growing-map.ts'
 import type { Slice } from '../../../lib/slice.ts'
 import type { Value } from '../../types/value.ts'
-import { type HashKey, hashKeyOfRow } from '../hash-key.ts'
+import { type HashKey, hashKeyOfRow } from './hash-key.ts'
 import type { ComputedRow, MemoryAccount, Operator } from './operator.ts'
 
 /** The memory of one Map entry. */

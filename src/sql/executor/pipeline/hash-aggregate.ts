@@ -8,9 +8,9 @@ import type { Evaluate, Expression } from '../../expression/expression.ts'
 import type { Accumulator, Aggregate, Collector } from '../../functions/aggregate.ts'
 import { LONG_KINDS } from '../../types/sql-type.ts'
 import { extentOf, type Tuple, type Value } from '../../types/value.ts'
-import { type HashKey, hashKeyOfRow } from '../hash-key.ts'
-import { retainValue, sizeOfValues } from '../retained-values.ts'
+import { type HashKey, hashKeyOfRow } from './hash-key.ts'
 import { ComputedRow, type Operator, type RunContext } from './operator.ts'
+import { retainValue, sizeOfValues } from './retained-values.ts'
 
 /** What all groups share. */
 export interface CompiledGrouping {

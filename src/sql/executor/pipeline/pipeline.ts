@@ -5,15 +5,14 @@
  */
 
 import { compileOutput, evaluateOnce } from '../../expression/compile.ts'
-import type { EvalFrame, Evaluate, Expression } from '../../expression/expression.ts'
+import type { EvalFrame, Evaluate, Expression, SortKey } from '../../expression/expression.ts'
 import type { Aggregate } from '../../functions/aggregate.ts'
-import type { SortKey } from '../../planner/access-path.ts'
 import { isPostgresOnly } from '../../types/postgres/cast-rules.ts'
-import { rowOrder } from '../row-order.ts'
 import { Distinct } from './distinct.ts'
 import { type CompiledGrouping, compileGrouping, HashAggregate } from './hash-aggregate.ts'
 import type { ComputedRow, Operator, RunContext } from './operator.ts'
 import { Filter, Limit, Project, rowCountOf } from './row-operators.ts'
+import { rowOrder } from './row-order.ts'
 import { FullSort, type SortSpec } from './sort.ts'
 import { TopN } from './top-n.ts'
 

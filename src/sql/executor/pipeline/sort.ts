@@ -4,10 +4,10 @@ import type { Slice } from '../../../lib/slice.ts'
 import { StepSort } from '../../../lib/step-sort.ts'
 import type { EvalFrame, Evaluate } from '../../expression/expression.ts'
 import type { Tuple, Value } from '../../types/value.ts'
-import { retainValue, sizeOfValues } from '../retained-values.ts'
-import type { CompareRows, SortDirection } from '../row-order.ts'
 import { AbbreviatedKeys } from './abbreviated-keys.ts'
 import { ComputedRow, type Operator, type RunContext } from './operator.ts'
+import { retainValue, sizeOfValues } from './retained-values.ts'
+import type { CompareRows, SortDirection } from './row-order.ts'
 
 export interface SortSpec {
   readonly keys: readonly Evaluate[]

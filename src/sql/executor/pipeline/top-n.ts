@@ -4,8 +4,8 @@ import type { Slice } from '../../../lib/slice.ts'
 import type { Evaluate } from '../../expression/expression.ts'
 import { StoredRow } from '../../rows/row-codec.ts'
 import type { Tuple, Value } from '../../types/value.ts'
-import { sizeOfValues } from '../retained-values.ts'
 import { ComputedRow, type Operator, type RunContext } from './operator.ts'
+import { sizeOfValues } from './retained-values.ts'
 import { evaluateAndRetain, type SortSpec } from './sort.ts'
 
 interface HeapRow {

@@ -10,7 +10,7 @@ import { intervalMicros } from '../../types/interval.ts'
 import type { TypeKind } from '../../types/sql-type.ts'
 import { joinMicros } from '../../types/times.ts'
 import type { Decimal, Integer, Interval, Value } from '../../types/value.ts'
-import type { SortDirection } from '../row-order.ts'
+import type { SortDirection } from '../pipeline/row-order.ts'
 import type { WindowPartition } from './partition.ts'
 
 /** The ORDER BY key that RANGE offsets apply to. */

@@ -5,7 +5,7 @@ import type { Tuple, Value } from '../../types/value.ts'
 import { sizeOfValue } from '../../types/value-codec.ts'
 import { emptyColumns } from '../operators/batch.ts'
 import type { MemoryAccount } from '../pipeline/operator.ts'
-import { retainValue } from '../retained-values.ts'
+import { retainValue } from '../pipeline/retained-values.ts'
 
 const SLOT_BYTES = 8
 

@@ -2,8 +2,8 @@
 
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import { setKeyOf } from '../../executor/hash-key.ts'
-import { retainValue } from '../../executor/retained-values.ts'
+import { setKeyOf } from '../../executor/pipeline/hash-key.ts'
+import { retainValue } from '../../executor/pipeline/retained-values.ts'
 import { compareValues } from '../../types/compare.ts'
 import {
   checkElements,

@@ -8,7 +8,7 @@ import {
   type SizePart,
 } from '../../expression/catalog-lookup.ts'
 import type { CallExpression, StatementContext } from '../../expression/expression.ts'
-import { NAME_BYTES } from '../../schema/names.ts'
+import { NAME_BYTES } from '../../names/name-match.ts'
 import { decimalText, powerOfTen } from '../../types/decimal.ts'
 import { regVariant } from '../../types/postgres/builtin-types.ts'
 import type { TypeVariant } from '../../types/sql-type.ts'

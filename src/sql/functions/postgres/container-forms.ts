@@ -2,7 +2,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import { type HashKey, setKeyOf } from '../../executor/hash-key.ts'
+import { type HashKey, setKeyOf } from '../../executor/pipeline/hash-key.ts'
 import type { Evaluate, Expression } from '../../expression/expression.ts'
 import { checkElements, otherLowerBound } from '../../types/postgres/array-text.ts'
 import type { ArrayType } from '../../types/sql-type.ts'

@@ -1,6 +1,6 @@
 /** pg_get_keywords(): the keywords of PostgreSQL 15, from which drivers learn which names need quotes. */
 
-import { isBareAlias, isColumnWord, isFunctionWord, keywords } from '../../parser/keywords.ts'
+import { isBareAlias, isColumnWord, isFunctionWord, keywords } from '../../names/keywords.ts'
 import { declaredType, signature } from '../function.ts'
 import { defineSet, type SetFunction } from '../set-function.ts'
 

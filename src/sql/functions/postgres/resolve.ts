@@ -3,8 +3,12 @@
  * The order of the function table breaks a tie between signatures, because the dialect's own precede the classic ones.
  */
 
-import { isSameType } from '../../expression/coerce.ts'
-import { asPostgresType } from '../../types/postgres/builtin-types.ts'
+import type { SqlEnvironment } from '../../environment.ts'
+import { SqlFailure } from '../../errors/failure.ts'
+import type { Catalogue } from '../../schema/definition.ts'
+import { vectorExtension } from '../../schema/extensions.ts'
+import { isSameType } from '../../types/compatibility.ts'
+import { asPostgresType, postgresTypeText } from '../../types/postgres/builtin-types.ts'
 import {
   canCast,
   categoryOf,
@@ -191,4 +195,45 @@ function byKnownType<Kind extends Candidate>(all: readonly Kind[], types: readon
   if (known === undefined || !others.every((type) => isSameType(type, known))) return null
   const assumed = types.map(() => known)
   return all.find(({ signature }) => targetTypes(signature, assumed) !== null) ?? null
+}
+
+/** Where a call is bound, which determines the extensions that it sees. */
+interface CallSite {
+  readonly catalogue: Catalogue | null
+  readonly environment: SqlEnvironment
+}
+
+export interface Callable {
+  readonly names?: readonly string[]
+  readonly signatures: readonly FunctionSignature[]
+}
+
+export interface ResolvedCall<Kind> {
+  readonly callee: Kind
+  readonly signature: FunctionSignature
+}
+
+export function resolveInPostgres<Kind extends Callable>(
+  callees: readonly Kind[],
+  types: readonly SqlType[],
+  inputs?: CallSite,
+): ResolvedCall<Kind> | null {
+  const all = callees.flatMap((callee) => callee.signatures.map((signature) => ({ callee, signature })))
+  const others = all.filter(({ signature }) => signature.parameters[0] !== 'vector')
+  // The extension must not change what a call without a vector means, such as || or l2_distance() of embeddings.
+  const takesVectors =
+    types.some(({ kind }) => kind === 'vector') || (others.length === 0 && hasVectors(inputs))
+  const candidates = takesVectors ? all : others
+  const found = bestCandidate(candidates, types)
+  if (found !== 'ambiguous') return found
+  const name = callees[0]?.names?.[0] ?? ''
+  const shown = types.map(postgresTypeText)
+  const call = /^\w/.test(name)
+    ? `function ${name}(${shown.join(', ')})`
+    : `operator ${shown.join(` ${name} `)}`
+  throw new SqlFailure('AMBIGUOUS_CALL', [call])
+}
+
+function hasVectors(inputs: CallSite | undefined): boolean {
+  return inputs?.catalogue != null && vectorExtension(inputs.catalogue, inputs.environment.database) !== null
 }

@@ -2,7 +2,7 @@
 
 import { must } from '../../../lib/assert.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import { keywords } from '../../parser/keywords.ts'
+import { keywords } from '../../names/keywords.ts'
 import { postgresCast } from '../../types/postgres/cast-value.ts'
 import { postgresText } from '../../types/postgres/text-form.ts'
 import type { Value } from '../../types/value.ts'

@@ -2,8 +2,8 @@
 
 import { limits } from '../../../protocol/limits.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import type { TypeSyntax } from '../../parser/query-syntax.ts'
 import type { PlainType, SqlType } from '../sql-type.ts'
+import type { TypeSyntax } from '../type-syntax.ts'
 import { NUMERIC_DIGITS } from '../value.ts'
 import { builtinTypes } from './builtin-types.ts'
 import { VECTOR_DIMENSIONS_MAX } from './vector.ts'

@@ -4,7 +4,7 @@
  */
 
 import type { Random } from '../../../lib/random.ts'
-import type { ErrorReport } from '../../../sql/errors/error-report.ts'
+import type { ErrorReport } from '../../../sql/printer/error-report.ts'
 import { pick } from '../../random-choice.ts'
 import { check } from '../violation.ts'
 import { type ClientWorld, pickMachine } from '../workload.ts'

@@ -1,0 +1,105 @@
+/** Views (P10): what they read, and their text as it would be written today. */
+
+import { type Named, namedIn } from '../names/name-match.ts'
+import { printName } from '../names/print-name.ts'
+import { SqlTokens } from '../parser/lexer.ts'
+import { parseViewQuery } from '../parser/parse.ts'
+import type { SourceSyntax } from '../parser/query-syntax.ts'
+import { walkSyntax } from '../parser/walk.ts'
+import { type Catalogue, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
+import { schemaName } from '../schema/namespace-names.ts'
+import type { SourceColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
+
+export type ViewInput = TableDefinition | ViewDefinition
+
+/** The table or view that a source refers to; null if it is a view that `classic` has dropped without CASCADE. */
+export function inputOf(catalogue: Catalogue, { oid, namespace, name }: ViewSource): ViewInput | null {
+  if (oid === 0) return catalogue.table(namespace, name)
+  const object = catalogue.objectByOid(oid)
+  return object?.kind === 'view' ? object : catalogue.tableByOid(oid)
+}
+
+/** The columns of a view are numbered from 1. */
+export function sourceColumns(input: ViewInput): readonly SourceColumn[] {
+  const column = ({ name, dialect = 'classic' }: Named, id: number): SourceColumn => ({
+    id,
+    name,
+    ...namedIn(dialect),
+  })
+  return isTable(input)
+    ? liveColumns(input).map((each) => column(each, each.id))
+    : input.columns.map(({ name }, at) => column({ name, dialect: input.queryDialect }, at + 1))
+}
+
+/**
+ * Returns a function that reduces a view to one value: `ofTable` gives that of a table, and `combine` that of a view
+ * from those of its inputs. Results are kept for each catalogue. Views nest at most `sqlViewNesting` deep.
+ */
+export function foldViews<T>(
+  ofTable: (table: TableDefinition) => T,
+  combine: (inputs: readonly T[], view: ViewDefinition) => T,
+): (catalogue: Catalogue, view: ViewDefinition) => T {
+  const caches = new WeakMap<Catalogue, Map<ViewDefinition, T>>()
+  const fold = (catalogue: Catalogue, view: ViewDefinition): T => {
+    const cache = caches.get(catalogue) ?? new Map<ViewDefinition, T>()
+    caches.set(catalogue, cache)
+    if (cache.has(view)) return cache.get(view) as T
+    const inputs = view.sources.flatMap((source) => inputOf(catalogue, source) ?? [])
+    const result = combine(
+      inputs.map((input) => (isTable(input) ? ofTable(input) : fold(catalogue, input))),
+      view,
+    )
+    cache.set(view, result)
+    return result
+  }
+  return fold
+}
+
+/** Whether the view can be read: no view that it uses, directly or not, has been dropped. */
+export const isIntact = foldViews(
+  () => true,
+  (inputs, { sources }) => inputs.length === sources.length && !inputs.includes(false),
+)
+
+/** The view's query with the current, qualified name of each table. Creating a view from it gives the same view. */
+export function viewText(catalogue: Catalogue, view: ViewDefinition): string {
+  const { text, queryDialect } = view
+  const aliased = new Set<number>()
+  walkSyntax(parseViewQuery(text, queryDialect).query, null, (node) => {
+    const source = node as SourceSyntax
+    if (source.kind === 'table' && source.alias !== '') aliased.add(source.table.at)
+    return null
+  })
+  const tokens = new SqlTokens()
+  tokens.read(text)
+  let result = ''
+  let from = 0
+  for (const source of view.sources) {
+    const input = inputOf(catalogue, source)
+    if (input === null) continue
+    let last = source.at
+    while (last + 1 < tokens.count && tokens.slice(last + 1) === '.') last += 2
+    const schema = queryDialect === 'postgres' ? schemaName(catalogue, input.namespace) : input.namespace
+    const name = `${printName(schema)}.${printName(input.name)}`
+    const list = changedColumns(source, input)
+    const needsAlias = !aliased.has(source.at) && (list !== null || input.name !== source.name)
+    result += text.slice(from, tokens.starts[source.at])
+    result += list === null ? name : `(SELECT ${list} FROM ${name})`
+    if (needsAlias) result += ` AS ${tokens.slice(last)}`
+    from = tokens.ends[last] as number
+  }
+  return result + text.slice(from)
+}
+
+/** A select list that restores the columns of `source`; null if `input` still has exactly those. */
+function changedColumns({ columns }: ViewSource, input: ViewInput): string | null {
+  const now = new Map(sourceColumns(input).map(({ id, name }) => [id, name]))
+  if (now.size === columns.length && columns.every(({ id, name }) => now.get(id) === name)) return null
+  const items = columns.map(({ id, name }) => {
+    const current = now.get(id)
+    return current === name
+      ? printName(name)
+      : `${current === undefined ? 'NULL' : printName(current)} AS ${printName(name)}`
+  })
+  return items.join(', ')
+}

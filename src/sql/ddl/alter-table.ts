@@ -1,0 +1,504 @@
+/** ALTER TABLE: computes the new table definition, and a summary of the changes. */
+
+import { limits } from '../../protocol/limits.ts'
+import type { Dialect } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { columnsOf } from '../expression/expression.ts'
+import { coerce } from '../expression-binder/coerce.ts'
+import { isVolatile, rewriteExpression } from '../expression-binder/hoist.ts'
+import { foldName } from '../names/name-match.ts'
+import { printName } from '../names/print-name.ts'
+import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
+import type { TableChange } from '../parser/syntax.ts'
+import { columnTypeText } from '../printer/describe.ts'
+import { checkTextLength } from '../rows/text-length.ts'
+import {
+  type ColumnDefinition,
+  type IndexDefinition,
+  keysOf,
+  liveColumns,
+  primaryKeyName,
+  type StoredExpression,
+  type TableDefinition,
+  withKeys,
+} from '../schema/definition.ts'
+import { droppedIndex, indexedColumns } from '../schema/index-keys.ts'
+import { allowsPlainTables } from '../schema/namespace-names.ts'
+import { notNullName } from '../schema/pending-change.ts'
+import { castValue } from '../types/cast.ts'
+import { storedFileIn } from '../types/file-ref.ts'
+import { typeText } from '../types/print.ts'
+import { type SqlType, TEXT } from '../types/sql-type.ts'
+import { isSameInKeys, isWidening } from '../types/widening.ts'
+import { dropConstraint, renameConstraint, withoutPrimaryKey } from './alter-constraints.ts'
+import { isClassicColumn, withPostgresType } from './column-type.ts'
+import {
+  checkOrdered,
+  clashingColumn,
+  columnNamed,
+  declaredType,
+  embeddingNamed,
+  findColumn,
+  newColumn,
+  renamed,
+  withColumn,
+  withoutField,
+} from './columns.ts'
+import { type TableDdlContext, withCheck, withConstraint } from './constraints.ts'
+import { columnConstraints, isSameTable } from './create-table.ts'
+import { isRelationName } from './default-names.ts'
+import { withAlteredKey } from './foreign-keys.ts'
+import { changeIdentity, dropGeneration, withGeneration } from './generated-columns.ts'
+import { checkColumnName, checkName, checkQuotedName } from './names.ts'
+import { tableOptions } from './options.ts'
+import { storedDefault, valueForExistingRows } from './stored-expression.ts'
+
+const SOME_LOST = 'some values might not fit'
+
+type Of<Kind extends TableChange['kind']> = Extract<TableChange, { readonly kind: Kind }>
+
+export interface AlteredTable {
+  readonly table: TableDefinition
+  /** A summary for the user, such as ADD COLUMN c TEXT. */
+  readonly said: string
+  readonly isChanged: boolean
+}
+
+/** Applies all changes to `next`, which is `table` with a new version, or throws SqlFailure. */
+export function alteredTable(
+  table: TableDefinition,
+  next: TableDefinition,
+  changes: readonly TableChange[],
+  ddl: TableDdlContext,
+): AlteredTable {
+  if (changes.length > limits.sqlAlterActions) {
+    throw new SqlFailure('SCHEMA_LIMIT', [
+      'actions in one ALTER TABLE',
+      `${limits.sqlAlterActions}`,
+      'sqlAlterActions',
+    ])
+  }
+  let altered = next
+  const said = new Map<TableChange, string>()
+  for (const change of inExecutionOrder(table, changes, dialectOf(ddl))) {
+    const step = apply(altered, change, ddl)
+    altered = step.table
+    said.set(change, step.said)
+  }
+  if (ddl.hasRows && !ddl.effects.isRewritten) altered = withNotNullChecks(table, altered, ddl)
+  const isChanged =
+    altered.name !== table.name ||
+    !isSameTable(table, altered) ||
+    ddl.effects.objects.length > 0 ||
+    (ddl.hasRows && ddl.effects.isRewritten)
+  return { table: isChanged ? altered : table, said: changes.map((it) => said.get(it)).join(', '), isChanged }
+}
+
+type Step = Pick<AlteredTable, 'table' | 'said'>
+
+function dialectOf({ inputs }: TableDdlContext): Dialect {
+  return inputs.environment.dialect
+}
+
+function apply(table: TableDefinition, change: TableChange, ddl: TableDdlContext): Step {
+  switch (change.kind) {
+    case 'add column':
+      return addColumn(table, change, ddl)
+    case 'drop column':
+      return dropColumn(table, change, ddl)
+    case 'rename column':
+      return renameColumn(table, change, dialectOf(ddl))
+    case 'rename table':
+      return renameTable(table, change.to, ddl)
+    case 'column type':
+      return changeType(table, change, ddl)
+    case 'nullable':
+      return changeNullable(table, change.column, change.isNullable, dialectOf(ddl))
+    case 'default':
+      return changeDefault(table, change, ddl)
+    case 'add constraint': {
+      const { kind, name } = change.constraint
+      return {
+        table: withConstraint(table, change.constraint, ddl),
+        said: `ADD ${name === '' ? kind.toUpperCase() : name}`,
+      }
+    }
+    case 'drop constraint':
+      return { table: dropConstraint(table, change, ddl), said: `DROP CONSTRAINT ${change.name.text}` }
+    case 'rename constraint':
+      return { table: renameConstraint(table, change, ddl), said: `RENAME CONSTRAINT ${change.name.text}` }
+    case 'validate constraint':
+    case 'alter constraint':
+      return {
+        table: withAlteredKey(table, change, ddl),
+        said: `${change.kind.toUpperCase()} ${change.name.text}`,
+      }
+    case 'add identity':
+    case 'alter identity':
+      return { table: changeIdentity(table, change, ddl), said: `ALTER COLUMN ${change.column.text}` }
+    case 'drop identity':
+    case 'drop expression':
+      return { table: dropGeneration(table, change, ddl), said: `ALTER COLUMN ${change.column.text}` }
+    case 'vector index':
+      return changeMetric(table, change)
+    case 'no effect':
+      return { table, said: 'an option without effect' }
+    case 'options':
+      return changeOptions(table, change)
+  }
+}
+
+/** Searches are exact, so KalamDB's vector index is only the choice of a metric. */
+function changeMetric(table: TableDefinition, { column: name, metric }: Of<'vector index'>): Step {
+  const column = embeddingNamed(table, name, 'a vector index')
+  const changed = metric === null ? withoutField(column, 'metric') : { ...column, metric }
+  return {
+    table: { ...table, columns: table.columns.map((each) => (each === column ? changed : each)) },
+    said:
+      metric === null
+        ? `DROP INDEX ${column.name}`
+        : `CREATE INDEX ${column.name} USING ${metric.toUpperCase()}`,
+  }
+}
+
+function addColumn(
+  table: TableDefinition,
+  { column, ifNotExists, at }: Of<'add column'>,
+  ddl: TableDdlContext,
+): Step {
+  const known = clashingColumn(table.columns, column.name.text, dialectOf(ddl))
+  if (known !== null && ifNotExists)
+    return { table, said: `ADD COLUMN ${known.name} ${columnTypeText(known)}` }
+  if (known !== null) throw new SqlFailure('COLUMN_EXISTS', [known.name], column.name.at)
+  if (column.isPrimaryKey && dialectOf(ddl) === 'classic')
+    throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], column.at)
+  const made = newColumn(column, table.columns, table.version, ddl)
+  if (
+    ddl.effects.rows > 0 &&
+    !made.isNullable &&
+    made.default === null &&
+    !column.isGenerated &&
+    column.computed === null
+  ) {
+    throw new SqlFailure('NOT_NULL_WITHOUT_DEFAULT', [made.name], at)
+  }
+  // As in PostgreSQL, a default that does not fit is refused even if no row needs it yet.
+  const isConstant = made.default !== null && !isVolatile(made.default.expression)
+  const value = isConstant ? valueForExistingRows(made.default, ddl) : null
+  if (ddl.hasRows && !isConstant && (made.default !== null || column.isGenerated)) {
+    ddl.effects.rewrite('adding a column whose DEFAULT differs from row to row', at)
+    ddl.effects.newValues.set(made.id, null)
+  }
+  checkTextLength(value, made)
+  // Existing rows would get the reference without being written, so nothing would keep its file.
+  if (made.type.kind === 'file' && typeof value === 'string' && storedFileIn(value) !== null)
+    throw new SqlFailure('FILE_MISUSE', ['an uploaded file cannot be the DEFAULT of a new column'], at)
+  // The snapshot of another transaction may have rows that have been deleted since.
+  const initial = ddl.hasRows || dialectOf(ddl) === 'postgres' ? value : null
+  let altered = withGeneration({ ...table, columns: [...table.columns, { ...made, initial }] }, column, ddl)
+  for (const constraint of columnConstraints(column)) altered = withConstraint(altered, constraint, ddl)
+  return { table: altered, said: `ADD COLUMN ${made.name} ${columnTypeText(made)}` }
+}
+
+function dropColumn(table: TableDefinition, change: Of<'drop column'>, ddl: TableDdlContext): Step {
+  const { column: name, ifExists, isCascade } = change
+  const dialect = dialectOf(ddl)
+  const said = `DROP COLUMN ${name.text}`
+  refuseSystemColumn(table, name, 'drop', dialect)
+  if (ifExists && findColumn(table.columns, name.text, dialect) === null) return { table, said }
+  const column = columnNamed(table.columns, name, dialect)
+  const isKey = table.primaryKey.includes(column.id)
+  if (isKey && dialect === 'classic') {
+    throw new SqlFailure('COLUMN_IN_USE', ['drop', column.name, 'it is part of the primary key'], name.at)
+  }
+  if (liveColumns(table).length === 1 && dialect === 'classic') {
+    throw new SqlFailure('COLUMN_IN_USE', ['drop', column.name, "it is the table's only column"], name.at)
+  }
+  return {
+    table: withoutColumn(isKey ? withoutPrimaryKey(table, ddl, name.at) : table, column, isCascade),
+    said,
+  }
+}
+
+/** Its indexes and constraints go with it, and with `isCascade` also the columns that are generated from it. */
+export function withoutColumn(
+  table: TableDefinition,
+  { id, name }: ColumnDefinition,
+  isCascade: boolean,
+): TableDefinition {
+  const gone = { droppedIn: table.version, default: null, initial: null }
+  const rest: TableDefinition = {
+    ...withKeys(
+      table,
+      keysOf(table).filter(({ columns }) => !columns.includes(id)),
+    ),
+    columns: table.columns.map((column) =>
+      column.id === id ? { ...withoutField(column, 'generated'), ...gone } : column,
+    ),
+    indexes: table.indexes.map((index) => (indexedColumns(index).has(id) ? droppedIndex(index) : index)),
+    checks: table.checks.filter(({ condition }) => !columnsOf(condition.expression).has(id)),
+  }
+  const derived = rest.columns.filter(({ generated }) => generated && columnsOf(generated.expression).has(id))
+  const blocking = derived.find((column) => !isCascade || table.primaryKey.includes(column.id))
+  if (blocking === undefined) return derived.reduce((each, column) => withoutColumn(each, column, true), rest)
+  throw new SqlFailure('COLUMN_IN_USE', ['drop', name, `the generated column ${blocking.name} uses it`])
+}
+
+function renameColumn(
+  table: TableDefinition,
+  { column: name, to }: Of<'rename column'>,
+  dialect: Dialect,
+): Step {
+  refuseSystemColumn(table, name, 'rename', dialect)
+  const column = columnNamed(table.columns, name, dialect)
+  checkColumnName(to, dialect)
+  const other = clashingColumn(table.columns, to.text, dialect)
+  if (other !== null && (other !== column || (dialect === 'postgres' && other.name === to.text)))
+    throw new SqlFailure('COLUMN_EXISTS', [other.name], to.at)
+  const columns = table.columns.map((each) => (each === column ? renamed(column, to.text, dialect) : each))
+  const indexes = table.indexes.map((index) => withRenamedSources(index, column.name, to.text))
+  return { table: { ...table, columns, indexes }, said: `RENAME COLUMN ${column.name} TO ${to.text}` }
+}
+
+/** A string, or a name that no parenthesis follows. */
+const SOURCE_TOKEN = /'(?:[^']|'')*'|"((?:[^"]|"")*)"|([\w$\x80-\uffff]+)(\s*\()?/g
+
+/** Violations and EXPLAIN show the text of key expressions. */
+function withRenamedSources(index: IndexDefinition, from: string, to: string): IndexDefinition {
+  const rename = (token: string, quoted?: string, plain = '', call?: string): string =>
+    call === undefined && (quoted?.replaceAll('""', '"') ?? foldName(plain)) === from ? printName(to) : token
+  const keys = index.keys?.map((key) => {
+    const { expression } = key
+    if (expression?.source === undefined) return key
+    return { ...key, expression: { ...expression, source: expression.source.replace(SOURCE_TOKEN, rename) } }
+  })
+  return keys === undefined ? index : { ...index, keys }
+}
+
+function renameTable(table: TableDefinition, to: Name, ddl: TableDdlContext): Step {
+  const { catalogue } = ddl
+  const dialect = dialectOf(ddl)
+  const check = allowsPlainTables(catalogue.namespace(table.namespace)) ? checkQuotedName : checkName
+  check(to, dialect)
+  if (dialect === 'postgres' && isRelationName(catalogue, table.namespace, to.text, table))
+    throw new SqlFailure('NAME_TAKEN', [to.text], to.at)
+  const other = catalogue.member(table.namespace, to.text, dialect)
+  if (other === null && catalogue.isTaken(table.namespace, { name: to.text, dialect }))
+    throw new SqlFailure('NAME_TAKEN', [to.text], to.at)
+  if (other !== null && other !== catalogue.tableById(table.id)) {
+    throw new SqlFailure('TABLE_EXISTS', [other.namespace, other.name], to.at)
+  }
+  const key = dialect === 'postgres' &&
+    table.primaryKey.length > 0 && { primaryKeyName: primaryKeyName(table) }
+  return { table: { ...renamed(table, to.text, dialect), ...key }, said: `RENAME TO ${to.text}` }
+}
+
+function changeType(table: TableDefinition, change: Of<'column type'>, ddl: TableDdlContext): Step {
+  const dialect = dialectOf(ddl)
+  refuseSystemColumn(table, change.column, 'alter', dialect)
+  const column = columnNamed(table.columns, change.column, dialect)
+  const declared = declaredType(change.column, change.type, ddl.inputs)
+  const said = `MODIFY COLUMN ${column.name} ${columnTypeText(declared)}`
+  const isClassic = dialect === 'classic' && isClassicColumn(table, column)
+  const retyped = (isClassic ? withClassicType : withPostgresType)(table, column, declared, change, ddl)
+  if (change.isNullable === null) return { table: retyped, said }
+  const { table: altered } = changeNullable(retyped, change.column, change.isNullable, dialect)
+  return { table: altered, said: `${said}${change.isNullable ? ' NULL' : ' NOT NULL'}` }
+}
+
+function withClassicType(
+  table: TableDefinition,
+  column: ColumnDefinition,
+  { type, maxLength }: Pick<ColumnDefinition, 'type' | 'maxLength'>,
+  { at }: Of<'column type'>,
+  ddl: TableDdlContext,
+): TableDefinition {
+  const typed = typeText(type) === typeText(column.type) ? table : withType(table, column, type, ddl, at)
+  return maxLength === column.maxLength ? typed : withLength(typed, column, maxLength, ddl, at)
+}
+
+function withType(
+  table: TableDefinition,
+  column: ColumnDefinition,
+  type: SqlType,
+  { hasRows }: TableDdlContext,
+  at: number,
+): TableDefinition {
+  const { id, name, type: from, initial } = column
+  const refuse = (why: string): never => {
+    throw new SqlFailure('TYPE_CHANGE', [name, typeText(from), typeText(type), why], at)
+  }
+  const isKey = table.primaryKey.includes(id)
+  const isIndexed = table.indexes.some(({ columns, state }) => state !== 'dropped' && columns.includes(id))
+  if (hasRows && !isWidening(from, type)) refuse(SOME_LOST)
+  // A key column is restricted even without rows, because tombstones keep their keys.
+  if ((isKey || (isIndexed && hasRows)) && !isSameInKeys(from, type))
+    refuse('the new type is encoded differently in keys and indexes')
+  if (isKey || isIndexed) checkOrdered({ name, type }, at, 'classic')
+  const isChecked = table.checks.some(({ condition }) => columnsOf(condition.expression).has(id))
+  if (isChecked && !isSameInKeys(from, type)) refuse('a CHECK constraint uses the column')
+  const altered = withColumn(table, id, {
+    type,
+    earlier: [...column.earlier, { type: from, before: table.version }],
+    default: column.default === null ? null : retyped(column.default, type, at),
+    initial: initial === null ? null : castValue(initial, from, type),
+  })
+  return {
+    ...altered,
+    checks: table.checks.map((check) => {
+      const expression = rewriteExpression(check.condition.expression, (part) =>
+        part.kind === 'column' && part.column === id ? { ...part, type } : null,
+      )
+      return { ...check, condition: { ...check.condition, expression } }
+    }),
+  }
+}
+
+function withLength(
+  table: TableDefinition,
+  column: ColumnDefinition,
+  maxLength: number,
+  { hasRows }: TableDdlContext,
+  at: number,
+): TableDefinition {
+  const isShorter = maxLength > 0 && (column.maxLength === 0 || maxLength < column.maxLength)
+  if (!hasRows || !isShorter) return withColumn(table, column.id, { maxLength })
+  const to = columnTypeText({ type: TEXT, maxLength })
+  throw new SqlFailure('TYPE_CHANGE', [column.name, columnTypeText(column), to, SOME_LOST], at)
+}
+
+function retyped(stored: StoredExpression, type: SqlType, at: number): StoredExpression {
+  return { ...stored, expression: coerce(stored.expression, type, 'assignment', at) }
+}
+
+function changeNullable(table: TableDefinition, name: Name, isNullable: boolean, dialect: Dialect): Step {
+  refuseSystemColumn(table, name, 'alter', dialect)
+  const column = columnNamed(table.columns, name, dialect)
+  if (isNullable && column.identity !== undefined) refuseGenerated(table, column, name.at)
+  const said = `ALTER COLUMN ${column.name} ${isNullable ? 'DROP' : 'SET'} NOT NULL`
+  if (isNullable && table.primaryKey.includes(column.id)) {
+    if (dialect === 'postgres') throw new SqlFailure('COLUMN_IN_KEY', [column.name], name.at)
+    throw new SqlFailure('COLUMN_IN_USE', ['alter', column.name, 'it is part of the primary key'], name.at)
+  }
+  return { table: withColumn(table, column.id, { isNullable }), said }
+}
+
+/** A column that becomes NOT NULL is validated as a check. withNotNull() turns the check back into the flag. */
+function withNotNullChecks(
+  before: TableDefinition,
+  after: TableDefinition,
+  ddl: TableDdlContext,
+): TableDefinition {
+  const wasNullable = new Map(before.columns.map(({ id, isNullable }) => [id, isNullable]))
+  let table = after
+  for (const { id, name, isNullable, initial } of liveColumns(after)) {
+    if (isNullable || !(wasNullable.get(id) ?? initial === null)) continue
+    const at = -1
+    const operand: ExpressionSyntax = { kind: 'column', table: '', name, isQuoted: false, at }
+    const condition: ExpressionSyntax = { kind: 'is', operand, what: 'null', isNegated: true, at }
+    const checks = table.checks.filter((check) => check.name !== notNullName(name))
+    const nullable = { ...withColumn(table, id, { isNullable: true }), checks }
+    table = withCheck(nullable, { name: notNullName(name), condition, text: '' }, ddl)
+  }
+  return table
+}
+
+function changeDefault(
+  table: TableDefinition,
+  { column: name, value, text }: Of<'default'>,
+  ddl: TableDdlContext,
+): Step {
+  refuseSystemColumn(table, name, 'alter', dialectOf(ddl))
+  const column = columnNamed(table.columns, name, dialectOf(ddl))
+  if (column.identity !== undefined || column.generated !== undefined) refuseGenerated(table, column, name.at)
+  const stored = value === null ? null : storedDefault({ expression: value, text }, column.type, ddl)
+  const said = `ALTER COLUMN ${column.name} ${value === null ? 'DROP' : 'SET'} DEFAULT`
+  return { table: withColumn(table, column.id, { default: stored }), said }
+}
+
+function refuseGenerated(table: TableDefinition, { name, identity }: ColumnDefinition, at: number): never {
+  const kind = identity === undefined ? 'a generated' : 'an identity'
+  throw new SqlFailure(
+    'CONFLICTING_CLAUSES',
+    [`column "${name}" of relation "${table.name}" is ${kind} column`],
+    at,
+  )
+}
+
+export function withoutIndex(table: TableDefinition, index: IndexDefinition): TableDefinition {
+  return { ...table, indexes: table.indexes.map((each) => (each === index ? droppedIndex(each) : each)) }
+}
+
+function changeOptions(table: TableDefinition, { options }: Of<'options'>): Step {
+  const changed = tableOptions(table.kind, table.options, options)
+  const said = options.map(({ name, value }) =>
+    name === 'access_level'
+      ? `SET ACCESS LEVEL ${value.charAt(0).toUpperCase()}${value.slice(1).toLowerCase()}`
+      : `SET ${name.toUpperCase()} = '${value}'`,
+  )
+  return { table: { ...table, options: changed }, said: said.join(', ') }
+}
+
+function refuseSystemColumn(
+  table: TableDefinition,
+  { text, at }: Name,
+  action: string,
+  dialect: Dialect,
+): void {
+  if (!text.startsWith('_') || dialect === 'postgres' || findColumn(table.columns, text) !== null) return
+  throw new SqlFailure('COLUMN_IN_USE', [action, text, 'system column cannot be modified'], at)
+}
+
+const PASS = { drop: 0, type: 1, addColumn: 2, rest: 3, foreignKey: 4 } as const
+
+/**
+ * PostgreSQL runs the actions of one ALTER TABLE in passes, whatever their written order: drops, then type changes,
+ * then new columns, then the rest, and foreign keys last.
+ *
+ * Two cases that PostgreSQL refuses keep their written order: a statement that renames something, and an action on a
+ * column that an earlier action adds, as in ADD COLUMN c INT NOT NULL DEFAULT 0, ALTER COLUMN c DROP DEFAULT.
+ */
+function inExecutionOrder(
+  table: TableDefinition,
+  actions: readonly TableChange[],
+  dialect: Dialect,
+): readonly TableChange[] {
+  if (actions.some(({ kind }) => kind === 'rename column' || kind === 'rename table')) return actions
+  const added = new Set<string>()
+  const passes = actions.map((action) => {
+    if (action.kind === 'add column') {
+      const { text } = action.column.name
+      if (!action.ifNotExists || findColumn(table.columns, text, dialect) === null)
+        added.add(text.toLowerCase())
+      return { action, pass: PASS.addColumn }
+    }
+    const dropsOld =
+      action.kind === 'drop column' && findColumn(table.columns, action.column.text, dialect) !== null
+    const isOnAdded = 'column' in action && !dropsOld && added.has(action.column.text.toLowerCase())
+    return { action, pass: isOnAdded ? PASS.addColumn : passOf(action) }
+  })
+  return passes.sort((a, b) => a.pass - b.pass).map(({ action }) => action)
+}
+
+function passOf(action: TableChange): number {
+  switch (action.kind) {
+    case 'drop column':
+    case 'drop constraint':
+    case 'drop identity':
+    case 'drop expression':
+      return PASS.drop
+    case 'nullable':
+      return action.isNullable ? PASS.drop : PASS.rest
+    case 'default':
+      return action.value === null ? PASS.drop : PASS.rest
+    case 'column type':
+      return PASS.type
+    case 'add constraint':
+      return action.constraint.kind === 'foreign key' ? PASS.foreignKey : PASS.rest
+    case 'validate constraint':
+    case 'alter constraint':
+      return PASS.foreignKey
+    default:
+      return PASS.rest
+  }
+}

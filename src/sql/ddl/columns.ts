@@ -1,0 +1,179 @@
+/** Column definitions: lookup by name, and construction of a new column. */
+
+import { limits } from '../../protocol/limits.ts'
+import type { Dialect } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { namedType, type TypeScope } from '../expression-binder/named-type.ts'
+import { textLength } from '../expression-binder/text-length.ts'
+import { matchName, type Named, namedIn, namesClash } from '../names/name-match.ts'
+import { plainCall } from '../parser/calls.ts'
+import { EXACT_SEARCH } from '../parser/indexes.ts'
+import type { Name } from '../parser/query-syntax.ts'
+import type { ColumnSyntax } from '../parser/syntax.ts'
+import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
+import { typeText } from '../types/print.ts'
+import type { SqlType, TypeKind } from '../types/sql-type.ts'
+import { checkColumnName } from './names.ts'
+import { type DdlContext, storedDefault } from './stored-expression.ts'
+
+/** Types whose values have no sort order. */
+const WITHOUT_ORDER: readonly TypeKind[] = ['json', 'file', 'embedding']
+/** Types that are too narrow for generated ids. */
+const TOO_SMALL: readonly TypeKind[] = ['smallint', 'int']
+
+/** The types of `postgres` that SERIAL and its relatives stand for. */
+const SERIAL_TYPES: ReadonlyMap<string, SqlType> = new Map([
+  ['smallserial', { kind: 'smallint' }],
+  ['serial2', { kind: 'smallint' }],
+  ['serial', { kind: 'int' }],
+  ['serial4', { kind: 'int' }],
+  ['bigserial', { kind: 'bigint' }],
+  ['serial8', { kind: 'bigint' }],
+])
+const PSEUDO_TYPES: readonly TypeKind[] = ['void', 'record', 'unknown']
+
+/** `others` are the table's existing columns, including dropped ones. */
+export function newColumn(
+  syntax: ColumnSyntax,
+  others: readonly ColumnDefinition[],
+  version: number,
+  ddl: DdlContext,
+): ColumnDefinition {
+  const { name, at } = syntax
+  const { dialect } = ddl.inputs.environment
+  checkColumnName(name, dialect)
+  if (clashingColumn(others, name.text, dialect) !== null)
+    throw new SqlFailure('DUPLICATE_COLUMN', [name.text], name.at)
+  if (others.filter(({ droppedIn }) => droppedIn === 0).length >= limits.sqlColumns) {
+    throw new SqlFailure('SCHEMA_LIMIT', ['columns in a table', `${limits.sqlColumns}`, 'sqlColumns'], at)
+  }
+  if (others.length >= limits.sqlColumnSlots) {
+    const what = 'columns in a table, including dropped ones'
+    throw new SqlFailure('SCHEMA_LIMIT', [what, `${limits.sqlColumnSlots}`, 'sqlColumnSlots'], at)
+  }
+  const isClassic = dialect === 'classic'
+  const serial = isClassic ? undefined : SERIAL_TYPES.get(syntax.type.name)
+  if (serial !== undefined && syntax.type.isArray)
+    throw new SqlFailure('NOT_SUPPORTED', ['an array of serial', ''], at)
+  const declared =
+    serial === undefined ? declaredType(name, syntax.type, ddl.inputs) : { type: serial, maxLength: 0 }
+  // In `classic`, generated numbers have 64 bits. In `postgres`, withGeneration() adds their default.
+  const isSnowflake = isClassic && syntax.isGenerated
+  const type: SqlType =
+    isSnowflake && TOO_SMALL.includes(declared.type.kind) ? { kind: 'bigint' } : declared.type
+  const value = isSnowflake ? plainCall('snowflake_id', [], at) : syntax.default
+  return {
+    id: Math.max(0, ...others.map(({ id }) => id)) + 1,
+    name: name.text,
+    ...namedIn(dialect),
+    type,
+    maxLength: declared.maxLength,
+    earlier: [],
+    isNullable: syntax.isNullable ?? true,
+    isAlwaysGenerated: syntax.isAlwaysGenerated,
+    default:
+      value === null ? null : storedDefault({ expression: value, text: syntax.defaultText }, type, ddl),
+    addedIn: version,
+    initial: null,
+    droppedIn: 0,
+  }
+}
+
+/** Ignores dropped columns. */
+export function findColumn(
+  columns: readonly ColumnDefinition[],
+  name: string,
+  dialect: Dialect = 'classic',
+): ColumnDefinition | null {
+  return matchName(
+    columns.filter(({ droppedIn }) => droppedIn === 0),
+    name,
+    dialect,
+  )
+}
+
+/** The column that prevents giving another one this name. */
+export function clashingColumn(
+  columns: readonly ColumnDefinition[],
+  name: string,
+  dialect: Dialect,
+): ColumnDefinition | null {
+  return columns.find((column) => column.droppedIn === 0 && namesClash(column, { name, dialect })) ?? null
+}
+
+export function columnNamed(
+  columns: readonly ColumnDefinition[],
+  { text, at }: Name,
+  dialect: Dialect,
+): ColumnDefinition {
+  const column = findColumn(columns, text, dialect)
+  if (column === null) throw new SqlFailure('COLUMN_NOT_FOUND', [text], at)
+  return column
+}
+
+/** Finds a column for a key or index, and checks that its type is sortable. */
+export function keyColumn(
+  columns: readonly ColumnDefinition[],
+  name: Name,
+  dialect: Dialect,
+): ColumnDefinition {
+  const column = columnNamed(columns, name, dialect)
+  checkOrdered({ name: name.text, type: column.type }, name.at, dialect)
+  return column
+}
+
+export function checkOrdered(
+  { name, type }: Pick<ColumnDefinition, 'name' | 'type'>,
+  at: number,
+  dialect: Dialect,
+): void {
+  const { kind } = type.kind === 'array' ? type.element : type
+  if (kind === 'vector') throw new SqlFailure('NOT_SUPPORTED', ['an index on a vector', EXACT_SEARCH], at)
+  if (!WITHOUT_ORDER.includes(kind) && !PSEUDO_TYPES.includes(kind)) return
+  if (dialect === 'postgres') throw new SqlFailure('NO_OPERATOR_CLASS', [kind], at)
+  const why = 'values of this type cannot be ordered, so they cannot be part of a key or an index'
+  throw new SqlFailure('INVALID_COLUMN_TYPE', [name, kind.toUpperCase(), why], at)
+}
+
+/** Throws SqlFailure unless the column is an embedding. `user` names what requires that. */
+export function embeddingNamed({ columns }: TableDefinition, name: Name, user: string): ColumnDefinition {
+  const column = columnNamed(columns, name, 'classic')
+  if (column.type.kind === 'embedding') return column
+  throw new SqlFailure('NOT_AN_EMBEDDING', [column.name, typeText(column.type), user], name.at)
+}
+
+/** In `postgres`, a length limit is part of the type. */
+export function declaredType(
+  name: Name,
+  syntax: ColumnSyntax['type'],
+  scope: TypeScope,
+): Pick<ColumnDefinition, 'type' | 'maxLength'> {
+  const type = namedType(syntax, scope)
+  const refuse = (why: string): never => {
+    throw new SqlFailure('INVALID_COLUMN_TYPE', [name.text, type.kind.toUpperCase(), why], syntax.at)
+  }
+  if (PSEUDO_TYPES.includes((type.kind === 'array' ? type.element : type).kind)) refuse('it is a pseudo-type')
+  if (scope.environment.dialect === 'postgres') return { type, maxLength: 0 }
+  if (type.kind === 'interval') refuse('store durations in a BIGINT column')
+  return { type, maxLength: textLength(syntax) }
+}
+
+export function withColumn(
+  table: TableDefinition,
+  id: number,
+  changes: Partial<ColumnDefinition>,
+): TableDefinition {
+  const columns = table.columns.map((column) => (column.id === id ? { ...column, ...changes } : column))
+  return { ...table, columns }
+}
+
+/** A copy of a definition without one of its optional fields. */
+export function withoutField<T extends object>(definition: T, field: keyof T): T {
+  const { [field]: _removed, ...rest } = definition
+  return rest as T
+}
+
+/** The definition with a name that is given in `dialect`. */
+export function renamed<T extends Named>(definition: T, name: string, dialect: Dialect): T {
+  return { ...withoutField(definition, 'dialect'), name, ...namedIn(dialect) }
+}

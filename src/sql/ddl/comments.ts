@@ -1,0 +1,139 @@
+/** COMMENT ON: finds the object that a statement names, and makes its definition with another comment. */
+
+import { findRelation } from '../binder/find-table.ts'
+import { sourceColumns } from '../binder/view-inputs.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { matchName } from '../names/name-match.ts'
+import type { QualifiedName } from '../names/object-name.ts'
+import type { ObjectName } from '../parser/name-syntax.ts'
+import type { Name } from '../parser/query-syntax.ts'
+import {
+  isTable,
+  keysOf,
+  liveColumns,
+  type NamespaceDefinition,
+  type NamespaceMember,
+  primaryKeyName,
+  type TableDefinition,
+} from '../schema/definition.ts'
+import { hasDatabase } from '../schema/namespace-names.ts'
+import type { SchemaObject } from '../schema/objects.ts'
+import {
+  lookUp,
+  lookUpIndex,
+  lookUpNamespace,
+  lookUpPrimaryKey,
+  type NameResolution,
+} from '../schema/resolver.ts'
+import { systemNamespaces } from '../schema/system-tables.ts'
+
+export type Commented = NamespaceDefinition | TableDefinition | SchemaObject
+
+/** The new definition of `target`, or of the table that it is part of. An empty `text` removes the comment. */
+export function withComment(resolution: NameResolution, target: ObjectName, text: string): Commented {
+  switch (target.kind) {
+    case 'schema':
+      return noted(schemaNamed(resolution, target.name), 'comment', text)
+    case 'database':
+    case 'extension': {
+      const database = target.kind === 'database' ? databaseNamed(resolution, target.name) : null
+      if (database !== null) return noted(database, 'comment', text)
+      throw new SqlFailure(
+        'NOT_SUPPORTED',
+        [`a comment on the ${target.kind} ${target.name.text}`, ''],
+        target.name.at,
+      )
+    }
+    case 'index':
+      return withIndexComment(resolution, target.name, text)
+    case 'column':
+      return withColumnComment(resolution, relationNamed(resolution, target.name), target.part, text)
+    case 'constraint':
+      return withConstraintComment(resolution, relationNamed(resolution, target.name), target.part, text)
+    case 'type': {
+      const type = lookUp(resolution, target.name, ({ kind }) => kind === 'enum')
+      if (type === null) throw new SqlFailure('TYPE_NOT_FOUND', [target.name.name], target.name.at)
+      return noted(type, 'comment', text)
+    }
+    default: {
+      const found = relationNamed(resolution, target.name)
+      if ((isTable(found) ? 'table' : found.kind) === target.kind) return noted(found, 'comment', text)
+      throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, `a ${target.kind}`, ''], target.name.at)
+    }
+  }
+}
+
+/** Throws SqlFailure if it is missing or a system namespace. */
+export function schemaNamed(resolution: NameResolution, { text, at }: Name): NamespaceDefinition {
+  const known = lookUpNamespace(resolution, text)
+  if (known === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [text], at)
+  if (!systemNamespaces.has(known.name)) return known
+  throw new SqlFailure('INVALID_NAME', [`Namespace '${known.name}' is reserved and cannot be changed`], at)
+}
+
+/** Null for the default database. */
+export function databaseNamed({ catalogue }: NameResolution, { text, at }: Name): SchemaObject | null {
+  if (!hasDatabase(catalogue, text)) throw new SqlFailure('UNKNOWN_DATABASE', [text], at)
+  return catalogue.database(text)
+}
+
+function relationNamed(resolution: NameResolution, name: QualifiedName): NamespaceMember {
+  const found = findRelation(resolution, name)
+  if (found.kind !== 'system') return found
+  throw new SqlFailure('MANAGED_TABLE', [`${found.namespace}.${found.name}`], name.at)
+}
+
+function withIndexComment(resolution: NameResolution, name: QualifiedName, text: string): TableDefinition {
+  const found = lookUpIndex(resolution, name)
+  if (found !== null)
+    return { ...found.table, indexes: notedIn(found.table.indexes, found.index, 'comment', text) }
+  const table = lookUpPrimaryKey(resolution, name)
+  if (table !== null) return noted(table, 'primaryKeyIndexComment', text)
+  throw new SqlFailure('WRONG_OBJECT_KIND', [findRelation(resolution, name).name, 'an index', ''], name.at)
+}
+
+function withColumnComment(
+  { environment }: NameResolution,
+  owner: NamespaceMember,
+  name: Name,
+  text: string,
+): Commented {
+  if (isTable(owner)) {
+    const column = matchName(liveColumns(owner), name.text, environment.dialect)
+    if (column !== null) return { ...owner, columns: notedIn(owner.columns, column, 'comment', text) }
+  } else if (owner.kind === 'view') {
+    const column =
+      owner.columns[(matchName(sourceColumns(owner), name.text, environment.dialect)?.id ?? 0) - 1]
+    if (column !== undefined) return { ...owner, columns: notedIn(owner.columns, column, 'comment', text) }
+  } else throw new SqlFailure('WRONG_OBJECT_KIND', [owner.name, 'a table or view', ''], name.at)
+  throw new SqlFailure('COLUMN_NOT_FOUND', [name.text], name.at)
+}
+
+function withConstraintComment(
+  { environment }: NameResolution,
+  table: NamespaceMember,
+  name: Name,
+  text: string,
+): Commented {
+  if (isTable(table)) {
+    if (table.primaryKey.length > 0 && primaryKeyName(table) === name.text)
+      return noted(table, 'primaryKeyComment', text)
+    const check = matchName(table.checks, name.text, environment.dialect)
+    if (check !== null) return { ...table, checks: notedIn(table.checks, check, 'comment', text) }
+    const key = matchName(keysOf(table), name.text, environment.dialect)
+    if (key !== null) return { ...table, foreignKeys: notedIn(keysOf(table), key, 'comment', text) }
+    const index = matchName(table.indexes, name.text, environment.dialect)
+    if (index?.isConstraint === true)
+      return { ...table, indexes: notedIn(table.indexes, index, 'constraintComment', text) }
+  }
+  throw new SqlFailure('CONSTRAINT_NOT_FOUND', [name.text, table.name], name.at)
+}
+
+function noted<T extends object>(definition: T, field: keyof T, text: string): T {
+  const { [field]: _old, ...rest } = definition
+  return (text === '' ? rest : { ...rest, [field]: text }) as T
+}
+
+function notedIn<T extends object>(parts: readonly T[], part: T, field: keyof T, text: string): readonly T[] {
+  return parts.map((each) => (each === part ? noted(each, field, text) : each))
+}

@@ -1,0 +1,278 @@
+/** Indexes and constraints: adding them to a table definition, and generating their names. */
+
+import { limits } from '../../protocol/limits.ts'
+import { type Dialect, TRANSACTIONS_LEVEL } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import { columnsOf, type Expression } from '../expression/expression.ts'
+import type { SequenceCounter } from '../expression/sequence-access.ts'
+import { namedIn } from '../names/name-match.ts'
+import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
+import type { ConstraintSyntax, IndexKeySyntax, WrittenExpression } from '../parser/syntax.ts'
+import type {
+  Catalogue,
+  CheckDefinition,
+  IndexDefinition,
+  IndexKeyDefinition,
+  TableDefinition,
+} from '../schema/definition.ts'
+import type { SequenceDefinition } from '../schema/objects.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import { checkOrdered, columnNamed, keyColumn } from './columns.ts'
+import { defaultName, isConstraintName, isIndexNameOf, isRelationName } from './default-names.ts'
+import { withForeignKey } from './foreign-keys.ts'
+import { checkName } from './names.ts'
+import type { DdlSideEffects } from './side-effects.ts'
+import { type DdlContext, storedCheck, storedComputation } from './stored-expression.ts'
+
+/** The context for changing a table definition. */
+export interface TableDdlContext extends DdlContext {
+  readonly catalogue: Catalogue
+  /** Resolves unqualified names in `classic`. */
+  readonly namespace?: string
+  /** Existing rows must be validated before the change takes effect. */
+  readonly hasRows: boolean
+  readonly effects: DdlSideEffects
+  readonly counterOf: (sequence: SequenceDefinition) => SequenceCounter
+}
+
+interface IndexSyntax {
+  /** If '', the name is derived from the keys. */
+  readonly name: string
+  readonly columns: readonly IndexKeySyntax[]
+  readonly included?: readonly Name[]
+  readonly where?: WrittenExpression | null
+  readonly method?: 'btree' | 'hash'
+  readonly isUnique: boolean
+  readonly at: number
+}
+
+/** PostgreSQL's limit. */
+const KEYS_MAX = 32
+/** Dropped indexes stay listed until their entries are removed, which a transaction holds off. */
+const LISTED_INDEXES_MAX = 1_000
+
+/** Returns `table` with the constraint added. */
+export function withConstraint(
+  table: TableDefinition,
+  constraint: ConstraintSyntax,
+  ddl: TableDdlContext,
+): TableDefinition {
+  const { name, at } = constraint
+  const { dialect } = ddl.inputs.environment
+  switch (constraint.kind) {
+    case 'unique':
+      return withIndex(
+        table,
+        { ...constraint, columns: constraint.columns.map(plainKey), isUnique: true },
+        ddl,
+        'key',
+      )
+    case 'check':
+      if (name !== '') checkName({ text: name, at }, dialect)
+      if (isConstraintName(table, name, dialect)) throw new SqlFailure('CONSTRAINT_EXISTS', [name], at)
+      if (table.checks.length >= limits.sqlChecks) {
+        throw new SqlFailure(
+          'SCHEMA_LIMIT',
+          ['CHECK constraints on a table', `${limits.sqlChecks}`, 'sqlChecks'],
+          at,
+        )
+      }
+      return withCheck(table, constraint, ddl)
+    case 'primary key': {
+      if (table.primaryKey.length > 0) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], at)
+      const hint = 'create a new table with the primary key, then copy the rows with INSERT … SELECT'
+      if (dialect === 'classic') throw new SqlFailure('NOT_SUPPORTED', ['ADD PRIMARY KEY', hint], at)
+      const keyed = withPrimaryKey(table, constraint, ddl)
+      ddl.effects.rewrite('ADD PRIMARY KEY', at)
+      return keyed
+    }
+    case 'foreign key':
+      return withForeignKey(table, constraint, ddl)
+  }
+}
+
+function plainKey({ text, at }: Name): IndexKeySyntax {
+  const expression: ExpressionSyntax = { kind: 'column', table: '', name: text, isQuoted: false, at }
+  return { expression, text, isDescending: false, nullsFirst: null }
+}
+
+export function withPrimaryKey(
+  table: TableDefinition,
+  { name, columns, included = [], at }: ConstraintSyntax & { readonly kind: 'primary key' | 'unique' },
+  ddl: TableDdlContext,
+): TableDefinition {
+  const { dialect } = ddl.inputs.environment
+  const primaryKey = columns.map((column) => keyColumn(table.columns, column, dialect).id)
+  if (new Set(primaryKey).size < primaryKey.length) {
+    if (dialect === 'postgres') throw new SqlFailure('SAME_COLUMN', [columns.at(-1)?.text ?? ''], at)
+    throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once in the PRIMARY KEY'], at)
+  }
+  // The values of key columns are read back from the key, and that of jsonb cannot be decoded.
+  const isJsonb = (type: SqlType): boolean => (type.kind === 'array' ? type.element : type).kind === 'jsonb'
+  if (table.columns.some(({ id, type }) => primaryKey.includes(id) && isJsonb(type)))
+    throw new SqlFailure('NOT_SUPPORTED', ['jsonb in a primary key', 'use UNIQUE NOT NULL'], at)
+  if (included.length > 0) throw new SqlFailure('NOT_SUPPORTED', ['INCLUDE in a primary key', ''], at)
+  return {
+    ...table,
+    columns: table.columns.map((column) =>
+      primaryKey.includes(column.id) ? { ...column, isNullable: false } : column,
+    ),
+    primaryKey,
+    ...(dialect === 'postgres' && { primaryKeyName: indexName(table, { name, at }, [], 'pkey', ddl) }),
+  }
+}
+
+export function withIndex(
+  table: TableDefinition,
+  syntax: IndexSyntax,
+  ddl: TableDdlContext,
+  ending: 'key' | 'idx',
+): TableDefinition {
+  const { columns: keys, included = [], isUnique, at } = syntax
+  const { dialect } = ddl.inputs.environment
+  const ids = keys.map(({ expression }) => {
+    if (expression.kind === 'column')
+      return keyColumn(table.columns, { text: expression.name, at: expression.at }, dialect).id
+    if (dialect === 'postgres') return 0
+    const hint = 'store the value in a column and index that column'
+    throw new SqlFailure('NOT_SUPPORTED', ['an index on an expression', hint], expression.at)
+  })
+  if (new Set(ids).size < ids.length) {
+    if (dialect === 'classic')
+      throw new SqlFailure('INVALID_OPTION', ['a column is listed more than once'], at)
+    if (ending === 'key') throw new SqlFailure('SAME_COLUMN', [keys.at(-1)?.text ?? ''], at)
+  }
+  const declared = table.indexes.filter(({ isHidden, state }) => isHidden !== true && state !== 'dropped')
+  if (declared.length >= limits.sqlIndexes || table.indexes.length >= LISTED_INDEXES_MAX) {
+    throw new SqlFailure('SCHEMA_LIMIT', ['indexes on a table', `${limits.sqlIndexes}`, 'sqlIndexes'], at)
+  }
+  const names = [...keys.map(({ expression }) => keyName(expression)), ...included.map(({ text }) => text)]
+  const index: IndexDefinition = {
+    id: Math.max(0, ...table.indexes.map(({ id }) => id)) + 1,
+    ...(dialect === 'postgres' && postgresFields(table, syntax, ddl, ending)),
+    name: indexName(table, syntax, numbered(names), ending, ddl),
+    columns: ids,
+    isUnique,
+    state: ddl.hasRows ? 'filling' : 'ready',
+    problem: '',
+  }
+  return { ...table, indexes: [...table.indexes, index] }
+}
+
+/** The operator classes that are not the default of a type. */
+const OPTIONAL_CLASSES = /^(varchar|(text|varchar|bpchar)_pattern)_ops$/
+
+/** `classic` ignores directions, and has none of the rest. */
+function postgresFields(
+  table: TableDefinition,
+  { columns, included = [], where = null, method, isUnique, at }: IndexSyntax,
+  ddl: TableDdlContext,
+  ending: string,
+): Partial<IndexDefinition> {
+  const refuse = (what: string): never => {
+    throw new SqlFailure('NOT_SUPPORTED', [what, ''], at)
+  }
+  if (columns.length + included.length > KEYS_MAX)
+    throw new SqlFailure('SCHEMA_LIMIT', ['columns in an index', `${KEYS_MAX}`, 'of PostgreSQL'], at)
+  const keys = columns.map((key): IndexKeyDefinition => {
+    const direction = { isDescending: key.isDescending, isNullsFirst: key.nullsFirst ?? key.isDescending }
+    if (key.expression.kind === 'column') return direction
+    const expression = storedComputation(key, table, ddl, 'index expression')
+    checkOrdered({ name: key.text, type: expression.expression.type }, key.expression.at, 'postgres')
+    return { ...direction, expression }
+  })
+  const isOrdinary = keys.every(
+    (key) => !key.isDescending && !key.isNullsFirst && key.expression === undefined,
+  )
+  if (method === 'hash' && (isUnique || keys.length + included.length > 1 || keys[0]?.isDescending))
+    refuse('a hash index that is unique, ordered or on several columns')
+  // Expiry must remove index entries, and may neither fail nor take long.
+  if (table.kind === 'stream' && (where !== null || keys.some(({ expression }) => expression)))
+    refuse('a partial or expression index on a STREAM table')
+  const operatorClasses = columns.map(({ operatorClass = '' }) =>
+    OPTIONAL_CLASSES.test(operatorClass) ? operatorClass : '',
+  )
+  const hasClasses =
+    operatorClasses.some(Boolean) && ddl.inputs.environment.clusterVersion >= TRANSACTIONS_LEVEL
+  return {
+    dialect: 'postgres',
+    ...(hasClasses && { operatorClasses }),
+    ...(ending === 'key' && { isConstraint: true }),
+    ...(!isOrdinary && { keys }),
+    ...(where && { predicate: storedComputation(where, table, ddl, 'index predicate') }),
+    ...(included.length > 0 && {
+      included: included.map((name) => columnNamed(table.columns, name, 'postgres').id),
+    }),
+    ...(method === 'hash' && { isHash: true }),
+  }
+}
+
+/** What PostgreSQL calls the column of an index that has this key. */
+export function keyName(key: ExpressionSyntax): string {
+  if (key.kind === 'cast')
+    return key.operand.kind === 'column' || key.operand.kind === 'call' ? keyName(key.operand) : key.type.name
+  return key.kind === 'column' || key.kind === 'call' ? key.name : 'expr'
+}
+
+/** expr, expr1, expr2 … */
+export function numbered(names: readonly string[]): readonly string[] {
+  return names.map(
+    (name, at) => `${name}${names.slice(0, at).filter((other) => other === name).length || ''}`,
+  )
+}
+
+/** Checks the given name of a new index, or chooses one. */
+export function indexName(
+  table: TableDefinition,
+  { name, at }: { readonly name: string; readonly at: number },
+  columns: readonly string[],
+  ending: string,
+  { catalogue, inputs }: TableDdlContext,
+): string {
+  const { dialect } = inputs.environment
+  const isTaken = (candidate: string): boolean => {
+    if (dialect === 'postgres') return isRelationName(catalogue, table.namespace, candidate, table)
+    const other = catalogue.indexNamed(table.namespace, candidate)
+    return isIndexNameOf(table, candidate, dialect) || (other !== null && other.table.id !== table.id)
+  }
+  const isCheck = (candidate: string): boolean =>
+    dialect === 'postgres' && ending !== 'idx' && isConstraintName(table, candidate, dialect)
+  if (name === '')
+    return defaultName(table.name, columns, ending, dialect, (each) => isTaken(each) || isCheck(each))
+  checkName({ text: name, at }, dialect)
+  if (isTaken(name))
+    throw dialect === 'postgres'
+      ? new SqlFailure('NAME_TAKEN', [name], at)
+      : new SqlFailure('INDEX_EXISTS', [table.namespace, name], at)
+  if (isCheck(name)) throw new SqlFailure('CONSTRAINT_EXISTS', [name], at)
+  return name
+}
+
+interface CheckSyntax {
+  readonly name: string
+  readonly condition: ExpressionSyntax
+  readonly text: string
+}
+
+export function withCheck(
+  table: TableDefinition,
+  { name, condition, text }: CheckSyntax,
+  ddl: TableDdlContext,
+): TableDefinition {
+  const { dialect } = ddl.inputs.environment
+  const stored = storedCheck({ expression: condition, text }, table, ddl)
+  const check: CheckDefinition = {
+    name: name === '' ? checkNameFor(table, stored.expression, dialect) : name,
+    ...namedIn(dialect),
+    condition: stored,
+    state: ddl.hasRows ? 'checking' : 'ready',
+    problem: '',
+  }
+  return { ...table, checks: [...table.checks, check] }
+}
+
+function checkNameFor(table: TableDefinition, condition: Expression, dialect: Dialect): string {
+  const ids = columnsOf(condition)
+  const names = ids.size === 1 ? table.columns.filter(({ id }) => ids.has(id)).map(({ name }) => name) : []
+  return defaultName(table.name, names, 'check', dialect, (name) => isConstraintName(table, name, dialect))
+}

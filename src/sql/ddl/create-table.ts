@@ -1,0 +1,116 @@
+/** CREATE TABLE: builds the table definition. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { namedIn } from '../names/name-match.ts'
+import type { ColumnSyntax, ConstraintSyntax, CreateTableSyntax } from '../parser/syntax.ts'
+import type {
+  ColumnDefinition,
+  NamespaceDefinition,
+  TableDefinition,
+  TableKind,
+} from '../schema/definition.ts'
+import { encodeTableShape } from '../schema/definition-codec.ts'
+import { withKeyIndexes } from '../schema/key-indexes.ts'
+import { allowsPlainTables } from '../schema/namespace-names.ts'
+import { newColumn } from './columns.ts'
+import { type TableDdlContext, withConstraint, withPrimaryKey } from './constraints.ts'
+import { withGeneration } from './generated-columns.ts'
+import { checkName, checkQuotedName } from './names.ts'
+import { newTableOptions } from './options.ts'
+
+/**
+ * Throws SqlFailure. `id` is that of an existing table of this name, for comparison. A new table passes 0, and gets its
+ * id and times when the command is applied.
+ */
+export function newTable(
+  statement: CreateTableSyntax,
+  kind: TableKind,
+  namespace: NamespaceDefinition,
+  ddl: TableDdlContext,
+  id: number,
+): TableDefinition {
+  const { table, columns, constraints, at } = statement
+  const { dialect } = ddl.inputs.environment
+  const isPlain = namespace.isPlain || dialect === 'postgres'
+  const isLenient = isPlain || allowsPlainTables(namespace)
+  const check = isLenient ? checkQuotedName : checkName
+  check({ text: table.name, at: table.at }, dialect)
+  const options = newTableOptions(statement, kind, isPlain)
+  const all = [...columns.flatMap(columnConstraints), ...constraints]
+  const keys = all.filter(({ kind }) => kind === 'primary key')
+  if (keys.length > 1) throw new SqlFailure('MULTIPLE_PRIMARY_KEYS', [], at)
+  if (keys.length === 0 && !isLenient && kind !== 'stream') {
+    throw new SqlFailure('NO_PRIMARY_KEY', [namespace.name, kind === 'user' ? 'User' : 'Shared'], at)
+  }
+  const made: ColumnDefinition[] = []
+  for (const column of columns) made.push(newColumn(column, made, 1, ddl))
+  let definition: TableDefinition = {
+    id,
+    namespace: namespace.name,
+    name: table.name,
+    ...namedIn(dialect),
+    kind,
+    version: 1,
+    columns: made,
+    primaryKey: [],
+    indexes: [],
+    checks: [],
+    options,
+    floorSeq: 0,
+    expiredSeq: 0,
+    createdMs: 0,
+    updatedMs: 0,
+  }
+  const [key] = keys
+  if (key?.kind === 'primary key') definition = withPrimaryKey(definition, key, ddl)
+  for (const column of columns) definition = withGeneration(definition, column, ddl)
+  // PostgreSQL builds one index for keys on the same columns.
+  const indexed = new Set([columnsText(key)])
+  for (const constraint of all.filter((each) => !isForeignKey(each))) {
+    const isRepeated =
+      dialect === 'postgres' &&
+      constraint.kind === 'unique' &&
+      constraint.name === '' &&
+      indexed.has(columnsText(constraint))
+    if (constraint !== key && !isRepeated) definition = withConstraint(definition, constraint, ddl)
+    indexed.add(columnsText(constraint))
+  }
+  // A foreign key may reference any unique constraint of its own table.
+  for (const key of all.filter(isForeignKey)) definition = withConstraint(definition, key, ddl)
+  return withKeyIndexes(definition, null, false)
+}
+
+function isForeignKey({ kind }: ConstraintSyntax): boolean {
+  return kind === 'foreign key'
+}
+
+function columnsText(constraint: ConstraintSyntax | undefined): string {
+  return constraint === undefined || constraint.kind === 'check'
+    ? ''
+    : JSON.stringify(constraint.columns.map(({ text }) => text))
+}
+
+/** Whether the same statement would create both tables. */
+export function isSameTable(a: TableDefinition, b: TableDefinition): boolean {
+  const shape = (table: TableDefinition): Buffer =>
+    encodeTableShape({
+      ...table,
+      id: 0,
+      name: a.name,
+      version: 1,
+      floorSeq: 0,
+      expiredSeq: 0,
+      createdMs: 0,
+      updatedMs: 0,
+    })
+  return shape(a).equals(shape(b))
+}
+
+/** The constraints in a column definition. */
+export function columnConstraints(column: ColumnSyntax): readonly ConstraintSyntax[] {
+  const { name, isPrimaryKey, primaryKeyName, isUnique, uniqueName, checks, at } = column
+  const constraints: ConstraintSyntax[] = []
+  if (isPrimaryKey) constraints.push({ kind: 'primary key', name: primaryKeyName, columns: [name], at })
+  if (isUnique) constraints.push({ kind: 'unique', name: uniqueName, columns: [name], at })
+  return [...constraints, ...checks]
+}

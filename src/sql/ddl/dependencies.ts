@@ -1,0 +1,248 @@
+/**
+ * Dependencies between schema objects. The gateway node completes each change with what follows from it, and the
+ * change's epoch ensures that no dependency appears before it is applied (schema-change.ts).
+ */
+
+import { ByteWriter } from '../../lib/byte-writer.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import {
+  type Catalogue,
+  type ColumnDefinition,
+  isTable,
+  liveColumns,
+  type StoredExpression,
+  type TableDefinition,
+} from '../schema/definition.ts'
+import { databaseOf } from '../schema/namespace-names.ts'
+import { expressionsOf, neededBy, oidsIn, typeDependency } from '../schema/needed-objects.ts'
+import { dependenciesOf, reverseIndex, sourceDependencies, usersOf } from '../schema/object-users.ts'
+import type { Dependency, SchemaObject, TopicDefinition, ViewDefinition } from '../schema/objects.ts'
+import { busyFailure } from '../schema/pending-change.ts'
+import type { ObjectReplacement, SchemaChange, TableReplacement } from '../schema/schema-change.ts'
+import { topicName } from '../schema/topics.ts'
+import { VECTOR_TYPE } from '../types/postgres/builtin-types.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import { writeType } from '../types/type-codec.ts'
+import { withoutColumn, withoutIndex } from './alter-table.ts'
+import { LISTED_DEPENDENTS, withKeyDependents } from './key-dependencies.ts'
+
+type Replacements = Required<Pick<SchemaChange, 'tables' | 'objects'>>
+
+/**
+ * Adds the sequences that dropped tables and columns own and, with `isCascade`, everything else that depends on what
+ * `change` drops. Throws SqlFailure if something would be left without what it needs.
+ */
+export function withDependents(
+  catalogue: Catalogue,
+  change: Partial<Replacements>,
+  isCascade: boolean,
+): Replacements {
+  const { tables = [], objects = [] } = change
+  const all = withObjectDependents(catalogue, { tables, objects }, isCascade)
+  return { ...all, tables: withKeyDependents(catalogue, all.tables, isCascade) }
+}
+
+function withObjectDependents(catalogue: Catalogue, change: Replacements, isCascade: boolean): Replacements {
+  if (catalogue.objects.length === 0) return change
+  const cascade = new Cascade(catalogue, change)
+  const [first] = cascade.dropped
+  cascade.run()
+  if (isCascade || first === undefined || cascade.reasons.length === 0) return cascade.change
+  const what = describe(catalogue, first)
+  throw new SqlFailure('HAS_DEPENDENTS', [what, cascade.reasons.slice(0, LISTED_DEPENDENTS).join('\n')])
+}
+
+/** The views that use a table, view, sequence or enum. */
+export function viewsUsing(catalogue: Catalogue, oid: number): readonly ViewDefinition[] {
+  return usersOf(catalogue, oid).filter((user) => user.kind === 'view')
+}
+
+class Cascade {
+  /** A work list, which grows while it is processed. */
+  readonly dropped: Dependency[] = []
+  /** One line for each dependent that only CASCADE may drop. */
+  readonly reasons: string[] = []
+  readonly #catalogue: Catalogue
+  readonly #created: readonly TableReplacement[]
+  /** Keyed by table id. */
+  readonly #tables: Map<number, TableReplacement>
+  readonly #objects: Map<number, ObjectReplacement>
+
+  constructor(catalogue: Catalogue, { tables, objects }: Replacements) {
+    this.#catalogue = catalogue
+    this.#created = tables.filter(({ id }) => id === 0)
+    this.#tables = new Map(tables.filter(({ id }) => id !== 0).map((table) => [table.id, table]))
+    this.#objects = new Map(objects.map((object) => [object.oid, object]))
+    for (const { id, after } of this.#tables.values()) this.#noteTable(catalogue.tableById(id), after)
+    for (const { oid, after } of objects) this.#noteObject(catalogue.objectByOid(oid), after)
+  }
+
+  get change(): Replacements {
+    return { tables: [...this.#created, ...this.#tables.values()], objects: [...this.#objects.values()] }
+  }
+
+  run(): void {
+    const isTypeOrSequence = ({ oid }: Dependency): boolean =>
+      (this.#catalogue.objectByOid(oid)?.kind ?? 'view') !== 'view'
+    for (const gone of this.dropped) {
+      for (const user of usersOf(this.#catalogue, gone.oid)) this.#dropIfUsing(user, gone)
+      const object = this.#catalogue.objectByOid(gone.oid)
+      if (object?.kind === 'extension') this.#dropVectors(databaseOf(object.namespace))
+      if (!isTypeOrSequence(gone)) continue
+      for (const table of tablesUsing(this.#catalogue, gone.oid)) this.#strip(table, gone)
+    }
+  }
+
+  /** The type has the same OID in every database, and the others keep it. */
+  #dropVectors(database: string): void {
+    const gone = { oid: VECTOR_TYPE.oid, column: 0 }
+    for (const user of usersOf(this.#catalogue, gone.oid))
+      if (databaseOf(user.namespace) === database) this.#dropIfUsing(user, gone)
+    for (const table of tablesUsing(this.#catalogue, gone.oid))
+      if (databaseOf(table.namespace) === database) this.#strip(table, gone)
+  }
+
+  #noteTable(before: TableDefinition | null, after: TableDefinition | null): void {
+    if (before?.oid === undefined) return
+    const { oid } = before
+    if (after === null) this.dropped.push({ oid, column: 0 })
+    const kept = new Map(
+      after === null ? [] : liveColumns(after.pending ?? after).map((column) => [column.id, column]),
+    )
+    for (const column of after === null ? [] : liveColumns(before)) {
+      const next = kept.get(column.id)
+      const dependency = { oid, column: column.id }
+      if (next === undefined) this.dropped.push(dependency)
+      else if (isRetyped(column, next)) {
+        for (const user of usersOf(this.#catalogue, oid).filter((each) => uses(each, dependency))) {
+          if (user.kind === 'view') throw new SqlFailure('USED_BY_VIEW', [user.name, column.name])
+          if (user.kind === 'topic') throw new SqlFailure('USED_BY_TOPIC', [topicName(user), column.name])
+        }
+      }
+    }
+  }
+
+  /** The text of a view refers to types, labels and sequences by name. */
+  #noteObject(before: SchemaObject | null, after: SchemaObject | null): void {
+    if (before === null) return
+    if (after === null) this.dropped.push({ oid: before.oid, column: 0 })
+    if (after === null || before.kind === 'view' || keepsNames(before, after)) return
+    const [view] = viewsUsing(this.#catalogue, before.oid)
+    if (view === undefined) return
+    const what = `renaming ${describe(this.#catalogue, { oid: before.oid, column: 0 })} while a view uses it`
+    throw new SqlFailure('NOT_SUPPORTED', [what, `drop the view ${view.name} first, and create it again`])
+  }
+
+  #dropIfUsing(object: SchemaObject, gone: Dependency): void {
+    const { oid } = object
+    const replacement = this.#objects.get(oid)
+    const current = replacement === undefined ? object : replacement.after
+    if (current === null || !uses(current, gone)) return
+    if (current.kind === 'topic') return this.#dropSources(current, gone)
+    if (current.kind === 'view') this.#blame(`view ${current.name}`, gone)
+    this.#objects.set(oid, { oid, after: null })
+    this.dropped.push({ oid, column: 0 })
+  }
+
+  /** The topic and its messages stay. Sources go with their table, but need CASCADE for what only a filter uses. */
+  #dropSources(topic: TopicDefinition, gone: Dependency): void {
+    const sources = topic.sources.filter((source) => !includes(sourceDependencies(source), gone))
+    if (gone.column !== 0 || this.#catalogue.tableByOid(gone.oid) === null)
+      this.#blame(`a filter of topic ${topicName(topic)}`, gone)
+    this.#objects.set(topic.oid, { oid: topic.oid, after: { ...topic, sources } })
+  }
+
+  /** Removes the columns, defaults, checks and indexes of a table that need a dropped type or sequence. */
+  #strip(table: TableDefinition, gone: Dependency): void {
+    const replacement = this.#tables.get(table.id)
+    const current = replacement === undefined ? { ...table, version: table.version + 1 } : replacement.after
+    if (current === null || !neededBy(current).has(gone.oid)) return
+    if (current.pending !== undefined) throw busyFailure(table)
+    const needs = (stored: StoredExpression | null | undefined): boolean => oidsIn(stored).includes(gone.oid)
+    const blame = <T>(what: string, result: T): T => {
+      this.#blame(`${what} of table ${table.name}`, gone)
+      return result
+    }
+    const lost = liveColumns(current).filter(
+      (column) => typeDependency(column.type) === gone.oid || needs(column.generated),
+    )
+    for (const { id, name } of lost)
+      blame(`column ${name}`, this.dropped.push({ oid: table.oid ?? 0, column: id }))
+    const stripped: TableDefinition = {
+      ...current,
+      columns: current.columns.map((column) =>
+        needs(column.default) && !lost.includes(column)
+          ? blame(`default value for column ${column.name}`, { ...column, default: null })
+          : column,
+      ),
+      checks: current.checks.filter(
+        ({ name, condition }) => !needs(condition) || blame(`constraint ${name}`, false),
+      ),
+    }
+    const indexes = current.indexes.filter((index) => expressionsOf(index).some(needs))
+    for (const { name } of indexes) blame(`index ${name}`, null)
+    const after = lost.reduce(
+      (each, column) => withoutKeylessColumn(each, column),
+      indexes.reduce(withoutIndex, stripped),
+    )
+    this.#tables.set(table.id, {
+      id: table.id,
+      before: table.version,
+      isEmptied: false,
+      isEmpty: false,
+      ...replacement,
+      after,
+    })
+  }
+
+  #blame(dependent: string, gone: Dependency): void {
+    this.reasons.push(`${dependent} depends on ${describe(this.#catalogue, gone)}`)
+  }
+}
+
+function withoutKeylessColumn(table: TableDefinition, column: ColumnDefinition): TableDefinition {
+  if (!table.primaryKey.includes(column.id)) return withoutColumn(table, column, true)
+  throw new SqlFailure('COLUMN_IN_USE', ['drop', column.name, 'it is part of the primary key'])
+}
+
+function uses(object: SchemaObject, needed: Dependency): boolean {
+  return includes(dependenciesOf(object), needed)
+}
+
+function includes(dependencies: readonly Dependency[], { oid, column }: Dependency): boolean {
+  return dependencies.some((each) => each.oid === oid && (column === 0 || each.column === column))
+}
+
+function keepsNames(before: SchemaObject, after: SchemaObject): boolean {
+  if (before.name !== after.name || before.namespace !== after.namespace) return false
+  if (before.kind !== 'enum' || after.kind !== 'enum') return true
+  const labels = new Map(after.labels.map(({ label, value }) => [label, value]))
+  return before.labels.every(({ label, value }) => labels.get(label) === value)
+}
+
+export function isRetyped(before: ColumnDefinition, after: ColumnDefinition): boolean {
+  return (
+    after !== before &&
+    (after.maxLength !== before.maxLength || declaredType(after.type) !== declaredType(before.type))
+  )
+}
+
+/** A text that is equal for equal types. An enum is the same type whatever its name and labels are. */
+export function declaredType(type: SqlType): string {
+  if (type.kind === 'enum') return `${type.oid}`
+  if (type.kind === 'array') return `${declaredType(type.element)}[]`
+  const writer = new ByteWriter()
+  writeType(writer, type)
+  return `:${writer.finish().toString('hex')}`
+}
+
+export const tablesUsing = reverseIndex(({ tables }) => tables, neededBy)
+
+/** As PostgreSQL names an object in its messages. */
+function describe(catalogue: Catalogue, { oid, column }: Dependency): string {
+  const found = catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
+  if (found === null) return oid === VECTOR_TYPE.oid ? 'type vector' : `object ${oid}`
+  if (!isTable(found)) return `${found.kind === 'enum' ? 'type' : found.kind} ${found.name}`
+  const name = found.columns.find(({ id }) => id === column)?.name
+  return name === undefined ? `table ${found.name}` : `column ${name} of table ${found.name}`
+}

@@ -1,0 +1,133 @@
+/**
+ * Dependencies through foreign keys (P12). A new key gives its parent a new schema version, so a change of the parent
+ * that was planned without knowing of the key is refused at apply.
+ */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { columnOf } from '../rows/layout.ts'
+import {
+  type Catalogue,
+  type ForeignKeyDefinition,
+  keysOf,
+  primaryKeyName,
+  type TableDefinition,
+  withKeys,
+} from '../schema/definition.ts'
+import { withKeyIndexes } from '../schema/key-indexes.ts'
+import { busyFailure } from '../schema/pending-change.ts'
+import type { TableReplacement } from '../schema/schema-change.ts'
+import { checkKeyTypes } from './foreign-keys.ts'
+
+/** The most dependents that an error lists. */
+export const LISTED_DEPENDENTS = 20
+
+/** What a change takes from a key: as the statement names it, and as the key depends on it. */
+interface Loss {
+  readonly dropped: string
+  readonly needed: string
+}
+
+/**
+ * Completes a change: with `isCascade` it drops the keys that lose what they reference, and it adjusts the hidden
+ * indexes. Throws SqlFailure if a key would be left broken.
+ */
+export function withKeyDependents(
+  catalogue: Catalogue,
+  tables: readonly TableReplacement[],
+  isCascade: boolean,
+): readonly TableReplacement[] {
+  const changes = new Map(tables.map((change) => [change.id, change]))
+  const latest = (table: TableDefinition): TableDefinition | null =>
+    changes.has(table.id) ? (changes.get(table.id)?.after ?? null) : table
+  const affected = tables.flatMap(({ id }) => {
+    const table = catalogue.tableById(id)
+    return table === null ? [] : [table, ...catalogue.tablesReferencing(table.oid ?? 0)]
+  })
+  const losses: Loss[] = []
+  for (const before of new Set(affected)) {
+    const table = latest(before)
+    if (table === null) continue
+    const isBroken = (key: ForeignKeyDefinition): boolean => {
+      const old = catalogue.tableByOid(key.parent)
+      if (old === null) return false
+      const parent = latest(old)
+      const loss = lossOf(key, old, parent)
+      if (loss !== null)
+        losses.push({
+          ...loss,
+          needed: `constraint ${key.name} on table ${table.name} depends on ${loss.needed}`,
+        })
+      else if (parent !== null) checkKeyTypes(table.pending ?? table, key, parent)
+      return loss !== null
+    }
+    const keys = keysOf(table)
+    const kept = keys.filter((key) => !isBroken(key))
+    const isChanged = kept.length < keys.length
+    if (table.pending !== undefined && (isChanged || keysOf(table.pending).some(isBroken)))
+      throw busyFailure(table)
+    if (!isChanged) continue
+    const { id, version } = before
+    const after = { ...withKeys(table, kept), version: version + 1 }
+    changes.set(id, { id, before: version, isEmptied: false, isEmpty: false, ...changes.get(id), after })
+  }
+  const [first] = losses
+  if (first !== undefined && !isCascade) {
+    const reasons = losses.slice(0, LISTED_DEPENDENTS).map(({ needed }) => needed)
+    throw new SqlFailure('HAS_DEPENDENTS', [first.dropped, reasons.join('\n')])
+  }
+  changes.delete(0)
+  return [...tables.filter(({ id }) => id === 0), ...changes.values()].map((change) => {
+    const { id, after, isEmpty, isEmptied } = change
+    return {
+      ...change,
+      after: after && withKeyIndexes(after, catalogue.tableById(id), !isEmpty && !isEmptied),
+    }
+  })
+}
+
+function lossOf(
+  key: ForeignKeyDefinition,
+  before: TableDefinition,
+  after: TableDefinition | null,
+): Loss | null {
+  const both = (name: string): Loss => ({ dropped: name, needed: name })
+  if (after === null) return both(`table ${before.name}`)
+  const column = key.parentColumns.map((id) => columnOf(after, id)).find(({ droppedIn }) => droppedIn !== 0)
+  if (column !== undefined) return both(`column ${column.name} of table ${before.name}`)
+  const isKept =
+    key.parentIndex === 0
+      ? after.primaryKey.length === key.parentColumns.length &&
+        key.parentColumns.every((id) => after.primaryKey.includes(id))
+      : after.indexes.some(({ id, state }) => id === key.parentIndex && state !== 'dropped')
+  if (isKept) return null
+  const index = before.indexes.find(({ id }) => id === key.parentIndex)
+  const name = index?.name ?? primaryKeyName(before)
+  const isConstraint = index === undefined || index.isConstraint === true
+  return {
+    dropped: isConstraint ? `constraint ${name} on table ${before.name}` : `index ${name}`,
+    needed: `index ${name}`,
+  }
+}
+
+/** The other tables that the new keys of `table` reference. A key has no OID until its change is applied. */
+export function newParentsOf(catalogue: Catalogue, table: TableDefinition): readonly TableDefinition[] {
+  const added = keysOf(table).filter(({ oid, parent }) => oid === undefined && parent !== table.oid)
+  return [...new Set(added.flatMap(({ parent }) => catalogue.tableByOid(parent) ?? []))]
+}
+
+/** The tables that TRUNCATE empties. Throws SqlFailure if, without `isCascade`, it would leave orphans in another. */
+export function truncatedWith(
+  catalogue: Catalogue,
+  named: readonly TableDefinition[],
+  isCascade: boolean,
+): ReadonlySet<TableDefinition> {
+  const tables = new Set(named)
+  for (const parent of tables) {
+    for (const child of catalogue.tablesReferencing(parent.oid ?? 0)) {
+      if (!isCascade && !tables.has(child))
+        throw new SqlFailure('TRUNCATE_REFERENCED', [child.name, parent.name])
+      tables.add(child)
+    }
+  }
+  return tables
+}

@@ -1,0 +1,196 @@
+/**
+ * The source text of stored expressions (P25). A definition keeps the text as it was written, together with what each
+ * name in it meant, so that the text can be brought up to date after any rename.
+ */
+
+import { TRANSACTIONS_LEVEL } from '../environment.ts'
+import { columnsOf, type Expression } from '../expression/expression.ts'
+import type { StatementInputs } from '../expression-binder/inputs.ts'
+import { namedType } from '../expression-binder/named-type.ts'
+import { CASTS } from '../functions/function-numbers.ts'
+import { matchName } from '../names/name-match.ts'
+import { printName } from '../names/print-name.ts'
+import { SqlTokens, TEXT } from '../parser/lexer.ts'
+import { unquote } from '../parser/literals.ts'
+import { parseExpressionText } from '../parser/name-text.ts'
+import type { ExpressionSyntax } from '../parser/query-syntax.ts'
+import type { WrittenExpression } from '../parser/syntax.ts'
+import { walkSyntax } from '../parser/walk.ts'
+import { printText } from '../printer/expression.ts'
+import { DdlPrinter } from '../printer/expression-ddl.ts'
+import {
+  type Catalogue,
+  liveColumns,
+  type SourceReference,
+  type StoredExpression,
+  type TableDefinition,
+} from '../schema/definition.ts'
+import { vectorExtension } from '../schema/extensions.ts'
+import { sequenceNamed } from '../schema/sequence-names.ts'
+import { postgresText, readPostgresText } from '../types/postgres/text-form.ts'
+import type { SqlType } from '../types/sql-type.ts'
+
+/** `bound` is what the binder has made of the text. A default has no table. */
+export function sourceOf(
+  { expression: syntax, text }: WrittenExpression,
+  bound: Expression,
+  table: TableDefinition | null,
+  inputs: StatementInputs,
+): Pick<StoredExpression, 'source' | 'references'> {
+  const { dialect, clusterVersion, timeZone } = inputs.environment
+  if (dialect !== 'postgres' || text === '') return {}
+  if (clusterVersion < TRANSACTIONS_LEVEL) return { source: text }
+  const references = namesIn(syntax, table, inputs)
+  const instants = new Map<number, string>()
+  const first = syntax.at - parseExpressionText(text).expression.at
+  for (const [at, { literal, type }] of literalsIn(bound, inputs)) {
+    const element = elementOf(type)
+    if (element.kind !== 'enum' && element.kind !== 'datetime') continue
+    const value = readPostgresText(literal, type, timeZone)
+    if (element.kind === 'enum') {
+      const used = new Set([value].flat())
+      references.push({
+        at,
+        type: withElement(type, {
+          ...element,
+          labels: element.labels.filter((each) => used.has(each.value)),
+        }),
+      })
+    } else instants.set(at - first, printText(postgresText(value, type, 'UTC')))
+  }
+  return {
+    source: replaced(text, (at) => instants.get(at)),
+    references: references.map((each) => ({ ...each, at: each.at - first })),
+  }
+}
+
+function namesIn(
+  root: ExpressionSyntax,
+  table: TableDefinition | null,
+  inputs: StatementInputs,
+): SourceReference[] {
+  const { catalogue, environment } = inputs
+  const columns = table === null ? [] : liveColumns(table)
+  const ids = new Map<string, number | undefined>()
+  const found: SourceReference[] = []
+  walkSyntax(root, null, (node) => {
+    const syntax = node as ExpressionSyntax
+    if (syntax.kind === 'column') {
+      const column = ids.get(syntax.name) ?? matchName(columns, syntax.name, 'postgres')?.id
+      ids.set(syntax.name, column)
+      if (column !== undefined) found.push({ at: syntax.at, column })
+    } else if (syntax.kind === 'cast') {
+      const type = elementOf(namedType(syntax.type, inputs))
+      const owner =
+        type.kind === 'vector' && catalogue ? vectorExtension(catalogue, environment.database) : null
+      const oid = type.kind === 'enum' ? type.oid : owner?.oid
+      if (oid !== undefined) found.push({ at: syntax.type.at, oid })
+    } else if (syntax.kind === 'call' && syntax.name === 'nextval' && catalogue !== null) {
+      let [name] = syntax.args
+      while (name?.kind === 'cast') name = name.operand
+      const text = name?.kind === 'literal' ? inputs.values[name.index] : null
+      if (name !== undefined && typeof text === 'string')
+        found.push({ at: name.at, oid: sequenceNamed({ catalogue, environment }, text).oid })
+    }
+    return null
+  })
+  return found
+}
+
+/** The strings that are read as values of other types, by token number. */
+function literalsIn(
+  expression: Expression,
+  inputs: StatementInputs,
+  found = new Map<number, { readonly literal: string; readonly type: SqlType }>(),
+): typeof found {
+  if (expression.kind !== 'call') return found
+  const [operand] = expression.args
+  if (CASTS.has(expression.function) && operand?.kind === 'value' && operand.type.kind === 'unknown') {
+    const literal = inputs.values[operand.index]
+    if (typeof literal === 'string' && operand.at !== undefined)
+      found.set(operand.at, { literal, type: expression.type })
+  }
+  for (const arg of expression.args) literalsIn(arg, inputs, found)
+  return found
+}
+
+/** Text that means the expression today, in `postgres` and under any search path. */
+export function currentSource(
+  stored: StoredExpression,
+  table: TableDefinition,
+  catalogue: Catalogue,
+): string {
+  const { source, references, expression, values } = stored
+  const printer = new DdlPrinter(catalogue, 'postgres')
+  if (source !== undefined && references !== undefined) {
+    const byToken = new Map(references.map((reference) => [reference.at, reference]))
+    const names = new Map(table.columns.map(({ id, name }) => [id, printName(name)]))
+    return replaced(source, (at, tokens) => {
+      const { column, oid, type } = byToken.get(at) ?? {}
+      if (column !== undefined) return names.get(column)
+      if (type !== undefined) return relabeled(unquote(tokens.slice(at), at, 'postgres'), type, catalogue)
+      const object = catalogue.objectByOid(oid ?? 0)
+      if (object === null) return undefined
+      return tokens.kinds[at] === TEXT ? printText(printer.qualified(object)) : printer.qualified(object)
+    })
+  }
+  if (source !== undefined && isUpToDate(source, stored, table)) return source
+  const value = expression.kind === 'value' ? (values[expression.index] ?? null) : null
+  const text = value === null ? '' : postgresText(value, expression.type, 'UTC')
+  // A number needs no cast to be the default of a numeric column.
+  return /^-?\d+(\.\d+)?$/.test(text) && typeof value !== 'string' ? text : printer.expression(stored, table)
+}
+
+/** Cluster version 12 stored no references. Its text serves if it names only columns, and they still have the names. */
+function isUpToDate(
+  source: string,
+  { expression, dependsOn }: StoredExpression,
+  table: TableDefinition,
+): boolean {
+  const written: Extract<ExpressionSyntax, { readonly kind: 'column' }>[] = []
+  walkSyntax(parseExpressionText(source).expression, null, (node) => {
+    const syntax = node as ExpressionSyntax
+    if (syntax.kind === 'column') written.push(syntax)
+    return null
+  })
+  const names = new Set(written.sort((a, b) => a.at - b.at).map(({ name }) => name))
+  const used = [...columnsOf(expression)].map((id) => table.columns.find((column) => column.id === id)?.name)
+  return dependsOn === undefined && !hasInstant(expression) && [...names].join('\0') === used.join('\0')
+}
+
+/** Whether it has a constant that was read in the time zone of its creator. */
+function hasInstant(expression: Expression): boolean {
+  if (expression.kind === 'call') return expression.args.some(hasInstant)
+  return expression.kind === 'value' && elementOf(expression.type).kind === 'datetime'
+}
+
+/** `then` has the labels as they were written. */
+function relabeled(literal: string, then: SqlType, catalogue: Catalogue): string | undefined {
+  const element = elementOf(then)
+  const now = catalogue.objectByOid(element.kind === 'enum' ? element.oid : 0)
+  if (now?.kind !== 'enum') return undefined
+  return printText(postgresText(readPostgresText(literal, then, 'UTC'), withElement(then, now), 'UTC'))
+}
+
+/** Replaces tokens. The first token of a qualified name stands for the whole name. */
+function replaced(text: string, replacement: (at: number, tokens: SqlTokens) => string | undefined): string {
+  const tokens = new SqlTokens()
+  tokens.read(text, 'postgres')
+  let [result, from] = ['', 0]
+  for (let at = 0; at < tokens.count; at++) {
+    const other = replacement(at, tokens)
+    if (other === undefined) continue
+    result += `${text.slice(from, tokens.starts[at])} ${other} `
+    while (at + 2 < tokens.count && tokens.slice(at + 1) === '.') at += 2
+    from = tokens.ends[at] as number
+  }
+  return (result + text.slice(from)).trim()
+}
+
+function elementOf(type: SqlType): SqlType {
+  return type.kind === 'array' ? type.element : type
+}
+
+function withElement(type: SqlType, element: SqlType): SqlType {
+  return type.kind === 'array' ? { ...type, element } : element
+}

@@ -1,0 +1,211 @@
+/** Binding of calls by name: functions, and aggregates where the scope allows them. */
+
+import { must } from '../../lib/assert.ts'
+import { POSTGRES_LEVEL } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { CallExpression, Expression } from '../expression/expression.ts'
+import type { Aggregate, AggregateFunction, AggregateOrder } from '../functions/aggregate.ts'
+import { groupingFunction } from '../functions/aggregates.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { aggregatesNamed, functionsNamed, windowFunctionsNamed } from '../functions/function-table.ts'
+import { ADVISORY_FUNCTIONS, BACKEND_FUNCTIONS } from '../functions/postgres/locks.ts'
+import { CHANGED_SETTING } from '../functions/postgres/session.ts'
+import { isSetReturning } from '../functions/set-returning.ts'
+import type { OrderSyntax, WindowSyntax } from '../parser/query-syntax.ts'
+import { canCast, returnedType } from '../types/postgres/cast-rules.ts'
+import { builtinNamed } from '../types/postgres/type-names.ts'
+import { bindSequenceCall } from './bind-sequence-call.ts'
+import { bindSetCall } from './bind-set-call.ts'
+import {
+  callOf,
+  castArguments,
+  coerceForComparison,
+  dialectOf,
+  isRowIndependent,
+  refuseCall,
+  resultOf,
+} from './call.ts'
+import { bindAsPath, withOneJsonType } from './classic-json.ts'
+import { coerce } from './coerce.ts'
+import type { StatementInputs } from './inputs.ts'
+import { comparable, withText } from './json-operands.ts'
+import { resolve } from './overloads.ts'
+import { nullIfType } from './postgres-comparison.ts'
+import type { Binder, CallSyntax } from './scope.ts'
+import { refuseUnsupportedFunction } from './unsupported.ts'
+import { bindArgument } from './whole-row.ts'
+
+const ASCENDING = { isDescending: false, nullsFirst: null }
+
+export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
+  const { name, args, at } = syntax
+  if (syntax.window !== null) return bindWindowCall(binder, syntax, syntax.window)
+  const { dialect } = binder.scope.inputs.environment
+  const aggregates = aggregatesNamed(name, dialect)
+  if (aggregates.length > 0) return bindAggregate(binder, aggregates, syntax)
+  if (windowFunctionsNamed(name).length > 0 && !syntax.isWithinGroup)
+    throw new SqlFailure('NEEDS_OVER', [name], at)
+  // A write happens at one instant. Only queries have scope.row.
+  if (name === 'clock_timestamp' && dialect === 'postgres' && binder.scope.row === undefined)
+    return bindCall(binder, { ...syntax, name: 'now' })
+  const callees = functionsNamed(name, dialect)
+  // Refuse before binding the arguments, which may not bind at all, as in FILE("photo").
+  if (callees.length === 0 && !isSetReturning(name, dialect)) refuseUnsupportedFunction(name, at, dialect)
+  for (const [isPresent, what] of [
+    [syntax.isDistinct, 'DISTINCT'],
+    [syntax.filter !== null, 'FILTER'],
+    [syntax.order.length > 0, 'ORDER BY'],
+  ] as const) {
+    if (isPresent) throw new SqlFailure('NOT_AN_AGGREGATE', [what, name], at)
+  }
+  if (name === 'grouping') return bindAggregate(binder, [groupingFunction], syntax)
+  const ofSequence = bindSequenceCall(binder, syntax)
+  if (ofSequence !== null) return ofSequence
+  const { inputs, setCall } = binder.scope
+  if (isSetReturning(name, dialect)) {
+    if (setCall === undefined) throw new SqlFailure('NO_SET_HERE', [name, 'here'], at)
+    return setCall(bindSetCall(binder, syntax))
+  }
+  const given = args.map((arg, i) =>
+    i === 1 && /^jsonb?_set$/.test(name) ? bindAsPath(binder, arg) : bindArgument(binder, name, arg),
+  )
+  const bound = withOneJsonType(binder, name, given)
+  if (name === 'nullif' && dialect === 'postgres' && bound.length === 2) {
+    const operands = coerceForComparison(bound, '=', at, inputs)
+    const { type } = must(operands[0], 'operand')
+    const call: Expression = {
+      kind: 'call',
+      type,
+      function: must(callees[0], 'NULLIF').number,
+      args: operands,
+      at,
+    }
+    return coerce(call, nullIfType(must(bound[0], 'argument').type, type), 'explicit', at, inputs)
+  }
+  const call =
+    callOf(functionsNamed(name, dialectOf(bound, inputs)), bound, at, inputs) ??
+    castByName(name, bound, at, inputs) ??
+    refuseCall(name, bound, at, inputs)
+  if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
+  if (ADVISORY_FUNCTIONS.has(name)) inputs.bound.usesAdvisoryLocks = true
+  if (BACKEND_FUNCTIONS.has(name)) inputs.bound.usesBackends = true
+  if (name === 'set_config') inputs.bound.changesSettings = true
+  if (name === 'current_setting' && inputs.bound.changesSettings === true && call.kind === 'call')
+    return { ...call, function: CHANGED_SETTING }
+  const isSchema = call.kind === 'call' && call.function === FUNCTION.currentSchema
+  if (!isSchema || inputs.namespace === undefined) return call
+  return { kind: 'constant', type: call.type, value: inputs.namespace }
+}
+
+/** The functions and aggregates that compare values, and return one of them. */
+const COMPARING: ReadonlySet<string> = new Set([
+  'greatest',
+  'least',
+  'nullif',
+  'min',
+  'max',
+  'mode',
+  'percentile_disc',
+])
+
+function byValue(call: CallExpression, inputs: StatementInputs): Expression {
+  const args = call.args.map((arg) => comparable(arg, inputs))
+  return withText({ ...call, type: must(args[0], 'argument').type, args }, call.type)
+}
+
+/** In PostgreSQL, the name of a type is also a cast function: float8(n). Null for any other call. */
+function castByName(
+  name: string,
+  [arg, other]: readonly Expression[],
+  at: number,
+  inputs: StatementInputs,
+): Expression | null {
+  if (inputs.environment.dialect !== 'postgres' || arg === undefined || other !== undefined) return null
+  const type = builtinNamed({ name, isExact: true, parameters: [], isArray: false, at })
+  return type !== null && canCast(arg.type, type, 'explicit')
+    ? coerce(arg, type, 'explicit', at, inputs)
+    : null
+}
+
+/** P1: equal intervals are one value for DISTINCT. The declared precision tells accumulate.ts so. */
+function withEqualIntervals(arg: Expression, inputs: StatementInputs): Expression {
+  if (arg.type.kind !== 'interval' || inputs.environment.clusterVersion < POSTGRES_LEVEL) return arg
+  return coerce(arg, { kind: 'interval', modifiers: [6] }, 'implicit', -1, inputs)
+}
+
+function bindWindowCall(
+  { scope, takesAggregates }: Binder,
+  syntax: CallSyntax,
+  over: WindowSyntax,
+): Expression {
+  if (scope.window === undefined) throw new SqlFailure('NO_WINDOW_HERE', [syntax.name], syntax.at)
+  if (!takesAggregates) throw new SqlFailure('WINDOW_IN_AGGREGATE', [], syntax.at)
+  return scope.window(syntax, over)
+}
+
+export function orderBy(
+  expression: Expression,
+  { isDescending, nullsFirst }: Pick<OrderSyntax, 'isDescending' | 'nullsFirst'> = ASCENDING,
+): AggregateOrder {
+  return { expression, isDescending, nullsFirst: nullsFirst ?? isDescending }
+}
+
+function bindAggregate(binder: Binder, named: readonly AggregateFunction[], syntax: CallSyntax): Expression {
+  const { name, isDistinct, isWithinGroup, at } = syntax
+  const { scope } = binder
+  if (scope.aggregate === null || !binder.takesAggregates)
+    throw new SqlFailure('NO_AGGREGATE_HERE', [name], at)
+  if (isWithinGroup && !named.some(({ isOrderedSet }) => isOrderedSet))
+    throw new SqlFailure('NOT_WITHIN_GROUP', [name], at)
+  // The sorted expression becomes the first argument: PERCENTILE_CONT(0.5) WITHIN GROUP (ORDER BY x).
+  const args = isWithinGroup
+    ? [...syntax.order.map(({ expression }) => expression), ...syntax.args]
+    : syntax.args
+  const [first] = args
+  const isCountStar = name === 'count' && args.length === 1 && first?.kind === 'star' && first.table === ''
+  const inner = binder.inner()
+  const outerNames = scope.outerNames?.()
+  const bound = isCountStar ? [] : args.map((arg) => bindArgument(inner, name, arg, isDistinct))
+  const found = resolve(
+    name === 'grouping' ? named : aggregatesNamed(name, dialectOf(bound, scope.inputs)),
+    bound.map(({ type }) => type),
+    scope.inputs,
+  )
+  if (found === null || (name === 'count' && args.length === 0))
+    return refuseCall(name, bound, at, scope.inputs)
+  const typed = castArguments(found.signature, bound, name, at, scope.inputs)
+  const cast = typed.map((arg, i) =>
+    i === 0 && (isDistinct || COMPARING.has(name)) ? comparable(arg, scope.inputs) : arg,
+  )
+  // PostgreSQL finds distinct values by sorting them, and applications rely on that order.
+  const isSorted = isDistinct && syntax.order.length === 0 && dialectOf(bound, scope.inputs) === 'postgres'
+  const isPairs = isDistinct && !cast.slice(1).every(isRowIndependent)
+  if (isPairs && scope.inputs.environment.dialect === 'postgres')
+    throw new SqlFailure(
+      'NOT_SUPPORTED',
+      [`DISTINCT over two arguments of ${name}`, 'use SELECT DISTINCT in a subquery'],
+      at,
+    )
+  const { isOrderedSet } = found.callee
+  if (isOrderedSet && !isWithinGroup && syntax.order.length > 0) {
+    const hint = `use ${name}(…) WITHIN GROUP (ORDER BY …)`
+    throw new SqlFailure('NOT_SUPPORTED', [`ORDER BY in the arguments of ${name}`, hint], at)
+  }
+  if (isOrderedSet && !cast.slice(1).every(isRowIndependent)) throw new SqlFailure('SHARE_OF_ROW', [name], at)
+  const aggregate: Aggregate = {
+    aggregate: found.callee,
+    type: returnedType(resultOf(found.signature, cast, scope.inputs)),
+    args: isDistinct ? cast.map((arg) => withEqualIntervals(arg, scope.inputs)) : cast,
+    isDistinct,
+    filter:
+      syntax.filter === null
+        ? null
+        : binder.inner({ ...scope, window: undefined }).condition(syntax.filter, 'FILTER'),
+    order:
+      isOrderedSet || (isSorted && found.callee.dependsOnOrder)
+        ? [orderBy(must(cast[0], 'argument'), isWithinGroup ? syntax.order[0] : undefined)]
+        : syntax.order.map((key) => orderBy(comparable(inner.bind(key.expression), scope.inputs), key)),
+  }
+  const result = scope.aggregate(aggregate, scope.outerNames?.() !== outerNames)
+  return cast[0] === typed[0] ? result : withText(result, must(typed[0], 'argument').type)
+}

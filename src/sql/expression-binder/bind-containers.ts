@@ -1,0 +1,212 @@
+/** Binding of arrays and records in the `postgres` dialect: constructors, whole rows, subscripts and fields. */
+
+import { must } from '../../lib/assert.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { Expression } from '../expression/expression.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { arrayOf } from '../functions/postgres/arrays.ts'
+import { CONTAINER } from '../functions/postgres/container-numbers.ts'
+import type { ExpressionSyntax } from '../parser/query-syntax.ts'
+import { multidimensional } from '../types/postgres/array-text.ts'
+import { asPostgresType, postgresTypeText } from '../types/postgres/builtin-types.ts'
+import { canCast } from '../types/postgres/cast-rules.ts'
+import { type RowType, type SqlType, TEXT } from '../types/sql-type.ts'
+import { unifyTypes } from './call.ts'
+import { coerce, condition, resolveUnknown } from './coerce.ts'
+import type { StatementInputs } from './inputs.ts'
+import { chargeNodes } from './plan-size.ts'
+import { qualifierOf } from './qualifier.ts'
+import type { Binder, NameScope, WholeRow } from './scope.ts'
+
+type Of<Kind extends ExpressionSyntax['kind']> = Extract<ExpressionSyntax, { readonly kind: Kind }>
+type Fields = WholeRow['fields']
+
+const INT: SqlType = { kind: 'int' }
+const LAST_SUBSCRIPT = 0x7fff_ffff
+
+function integer(value: number): Expression {
+  return { kind: 'constant', type: INT, value }
+}
+
+/** Under a cast, each item is cast to the element type, so the items need no common type. */
+export function bindArray(binder: Binder, { items, at }: Of<'array' | 'row'>, element?: SqlType): Expression {
+  const { inputs } = binder.scope
+  const bound = items.map((item) => binder.bind(item))
+  if (bound.some(({ type }) => type.kind === 'array')) throw multidimensional(at)
+  const args =
+    element === undefined
+      ? unifyTypes(bound, 'ARRAY', at, inputs)
+      : bound.map((item) => coerce(item, element, 'explicit', at, inputs))
+  const type = element ?? args[0]?.type
+  if (type === undefined) throw new SqlFailure('EMPTY_ARRAY_TYPE', [], at)
+  return { kind: 'call', type: arrayOf(type), function: CONTAINER.array, args, at }
+}
+
+/** ROW(a, t.*) has the fields f1, f2 and so on. */
+export function bindRow(binder: Binder, { items, at }: Of<'array' | 'row'>): Expression {
+  const values = items.flatMap((item) =>
+    isExpanded(item)
+      ? expandedFields(binder, item).map(({ expression }) => expression)
+      : [resolveUnknown(binder.bind(item))],
+  )
+  return recordOf(
+    values.map((expression, i) => ({ name: `f${i + 1}`, expression })),
+    at,
+  )
+}
+
+export function isExpanded(syntax: ExpressionSyntax): syntax is Of<'star' | 'field'> {
+  return syntax.kind === 'star' || (syntax.kind === 'field' && syntax.name === null)
+}
+
+/** The values that t.* or (x).* stands for in a list. */
+export function expandedFields(binder: Binder, syntax: Of<'star' | 'field'>): Fields {
+  if (syntax.kind === 'star') return tableRow(binder.scope, syntax).fields
+  const record = binder.bind(syntax.operand)
+  return fieldsOf(record, '*', syntax.at).map(({ name }, i) => ({
+    name,
+    expression: fieldAt(isConstructor(record) ? record : binder.copy(record, syntax.at), i),
+  }))
+}
+
+/** The row of a table or alias. The scope of a write has the columns of one table, which has _seq. */
+export function rowNamed(scope: NameScope, table: string): WholeRow | null {
+  if (scope.row !== undefined) return scope.row(table)
+  if (scope.column(table, '_seq') === null) return null
+  const fields = Array.from(scope.columnNames(), (name) => ({
+    name,
+    expression: must(scope.column(table, name), 'column'),
+  }))
+  chargeNodes(scope.inputs, fields.length)
+  return { fields, marker: null, isScalar: false }
+}
+
+export function tableRow(scope: NameScope, syntax: Of<'star'>): WholeRow {
+  const row = rowNamed(scope, qualifierOf(scope, syntax))
+  if (row === null) throw new SqlFailure('UNKNOWN_SOURCE', [syntax.table], syntax.at)
+  return row
+}
+
+/** A whole row as a value. It is NULL where an outer join has no row. */
+export function recordOfRow({ fields, marker }: WholeRow, at: number): Expression {
+  const record = recordOf(fields, at)
+  if (marker === null) return record
+  const { type } = record
+  const args = [
+    condition(FUNCTION.isNull, [marker]),
+    { kind: 'constant', type, value: null } as const,
+    record,
+  ]
+  return { kind: 'call', type, function: FUNCTION.case, args }
+}
+
+export function recordOf(fields: Fields, at: number): Expression {
+  const type: RowType = {
+    kind: 'record',
+    fields: fields.map(({ name, expression }) => ({ name, type: expression.type })),
+  }
+  if (weightOf(type) > HEAVIEST_TYPE)
+    throw new SqlFailure('NOT_SUPPORTED', ['a record with so many nested fields', ''], at)
+  return { kind: 'call', type, function: CONTAINER.row, args: fields.map(({ expression }) => expression), at }
+}
+
+/** Each subquery can double the size of a record type. Counting each field once for each level bounds the depth too. */
+const HEAVIEST_TYPE = 10_000
+
+/** Units of the cost meter for each field. Binding, planning and compiling a call walk the types of its operands. */
+const FIELD_COST = 500
+
+export function chargeFields({ meter }: StatementInputs, type: SqlType): void {
+  const weight = weightOf(type)
+  if (weight > 0) meter.charge(FIELD_COST * weight)
+}
+
+function weightOf(type: SqlType, depth = 1): number {
+  if (type.kind === 'array') return weightOf(type.element, depth)
+  if (type.kind !== 'record') return 0
+  let weight = 0
+  for (const field of type.fields)
+    if (weight <= HEAVIEST_TYPE) weight += depth + weightOf(field.type, depth + 1)
+  return weight
+}
+
+export function bindField(binder: Binder, { operand, name, at }: Of<'field'>): Expression {
+  const record = binder.bind(operand)
+  if (name === null) return record
+  const index = fieldsOf(record, name, at).findIndex((field) => field.name === name)
+  if (index === -1) throw new SqlFailure('UNKNOWN_FIELD', [name], at)
+  return fieldAt(record, index)
+}
+
+function fieldsOf({ type }: Expression, name: string, at: number): RowType['fields'] {
+  if (type.kind === 'record') return type.fields
+  throw new SqlFailure('NOT_A_RECORD', [name, postgresTypeText(type)], at)
+}
+
+function isConstructor(record: Expression): record is Extract<Expression, { readonly kind: 'call' }> {
+  return record.kind === 'call' && record.function === CONTAINER.row
+}
+
+function fieldAt(record: Expression, index: number): Expression {
+  if (isConstructor(record)) return record.args[index] as Expression
+  const { type } = (record.type as RowType).fields[index] as RowType['fields'][number]
+  return { kind: 'call', type, function: CONTAINER.field, args: [record, integer(index)] }
+}
+
+export function bindSubscript(binder: Binder, syntax: Of<'subscript'>): Expression {
+  const { subscripts, assigned, at } = syntax
+  const given = binder.bind(syntax.operand)
+  const isVector = given.type.kind === 'embedding'
+  const operand = isVector ? coerce(given, asPostgresType(given.type), 'implicit', at) : given
+  const { type } = operand
+  if (type.kind === 'jsonb') return bindJsonbSubscript(binder, operand, syntax)
+  const [first, second] = subscripts
+  const isOneIndex = first?.isSlice === false && second === undefined && assigned === null
+  if (type.kind === 'text' && type.variant === 'name' && isOneIndex && first.from !== null) {
+    const args = [operand, arrayIndex(binder, first.from)]
+    return { kind: 'call', type: { kind: 'text', variant: 'char' }, function: FUNCTION.nameByte, args, at }
+  }
+  if (type.kind !== 'array')
+    throw new SqlFailure('CANNOT_SUBSCRIPT', [postgresTypeText(type), 'it does not support subscripting'], at)
+  if (first === undefined || second !== undefined) throw multidimensional(at)
+  const bound = (index: ExpressionSyntax | null, otherwise: number): Expression =>
+    index === null ? integer(otherwise) : arrayIndex(binder, index)
+  const args = [operand, bound(first.from, 0)]
+  if (assigned !== null) {
+    if (first.isSlice) throw new SqlFailure('NOT_SUPPORTED', ['assignment to an array slice', ''], at)
+    args.push(coerce(binder.bind(assigned), type.element, 'assignment', assigned.at, binder.scope.inputs))
+    return { kind: 'call', type, function: CONTAINER.withElement, args, at }
+  }
+  if (!first.isSlice) return { kind: 'call', type: type.element, function: CONTAINER.element, args, at }
+  args.push(bound(first.to, LAST_SUBSCRIPT))
+  return { kind: 'call', type: arrayOf(type.element), function: CONTAINER.slice, args, at }
+}
+
+function arrayIndex(binder: Binder, syntax: ExpressionSyntax): Expression {
+  const { at } = syntax
+  const index = binder.bind(syntax)
+  if (canCast(index.type, INT, 'assignment')) return coerce(index, INT, 'assignment', at, binder.scope.inputs)
+  throw new SqlFailure('CANNOT_SUBSCRIPT', ['array', 'a subscript must have type integer'], at)
+}
+
+function bindJsonbSubscript(
+  binder: Binder,
+  operand: Expression,
+  { subscripts, assigned, at }: Of<'subscript'>,
+): Expression {
+  if (assigned !== null)
+    throw new SqlFailure('NOT_SUPPORTED', ['assignment to a jsonb subscript', 'use jsonb_set()'], at)
+  const steps = subscripts.map(({ from, isSlice }) => {
+    const step = from === null || isSlice ? null : binder.bind(from)
+    if (step !== null && ['unknown', 'text', 'smallint', 'int'].includes(step.type.kind))
+      return coerce(step, TEXT, 'explicit', at, binder.scope.inputs)
+    throw new SqlFailure('CANNOT_SUBSCRIPT', ['jsonb', 'a subscript must be one integer or text'], at)
+  })
+  return {
+    kind: 'call',
+    type: operand.type,
+    function: CONTAINER.jsonbSubscript,
+    args: [operand, ...steps],
+    at,
+  }
+}

@@ -1,0 +1,228 @@
+/** Type coercion: which types are compatible, and the casts that convert expressions to a common type. */
+
+import type { Dialect, SqlEnvironment } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { CallExpression, Expression } from '../expression/expression.ts'
+import { FUNCTION } from '../functions/function-numbers.ts'
+import { CONTAINER } from '../functions/postgres/container-numbers.ts'
+import { isCastable } from '../types/cast.ts'
+import { isBinaryCoercible, isDeclared, isSameType, NUMERIC } from '../types/compatibility.ts'
+import { MAX_PRECISION } from '../types/decimal.ts'
+import { asPostgresType, postgresTypeText, regVariant } from '../types/postgres/builtin-types.ts'
+import {
+  type CastContext,
+  canCast,
+  isPostgresOnly,
+  postgresCommonType,
+  withoutModifiers,
+} from '../types/postgres/cast-rules.ts'
+import { usesTimeZone } from '../types/postgres/cast-value.ts'
+import { sessionZone } from '../types/postgres/time-zone.ts'
+import { typeText } from '../types/print.ts'
+import { BOOLEAN, type SqlType, TEXT, type TypeKind, UNKNOWN } from '../types/sql-type.ts'
+import { INTEGER_DIGITS } from '../types/widening.ts'
+import { OpenType } from './open-type.ts'
+
+/** The type of an array or object parameter. It is `unknown`, but a plan for strings is not reused for it. */
+export const STRUCTURED: SqlType = { kind: 'unknown' }
+
+/** What coercion needs of a statement's inputs. */
+interface CoercionInputs {
+  readonly environment: SqlEnvironment
+}
+
+export type DecimalType = Extract<SqlType, { readonly kind: 'decimal' }>
+
+const FRACTIONAL: readonly TypeKind[] = ['decimal', 'float', 'double']
+
+/** The dialect whose rules apply to values of these types. */
+export function dialectFor(types: readonly SqlType[], inputs?: CoercionInputs): Dialect {
+  return inputs?.environment.dialect === 'postgres' || types.some(isPostgresOnly) ? 'postgres' : 'classic'
+}
+
+function withoutDeclaration(type: SqlType): SqlType {
+  return isDeclared(type) ? ({ kind: type.kind } as SqlType) : type
+}
+
+/**
+ * Throws SqlFailure when `how` allows no such cast. Text literals and NULL fit every type. Without `inputs`, the
+ * dialect is classic.
+ */
+export function coerce(
+  expression: Expression,
+  type: SqlType,
+  how: CastContext,
+  at = -1,
+  inputs?: CoercionInputs,
+): Expression {
+  const from = expression.type
+  if (isSameType(from, type)) return expression
+  if (dialectFor([from, type], inputs) === 'postgres')
+    return coerceInPostgres(expression, type, how, at, inputs)
+  if (isDeclared(type))
+    return coerceInPostgres(coerce(expression, withoutDeclaration(type), how, at), type, how, at)
+  if (from instanceof OpenType) from.determine(type)
+  if (isBinaryCoercible(from, type) || isText(from, type)) return relabeled(expression, type, at)
+  if (from.kind !== 'unknown' && !isCastable(from, type, how)) {
+    throw new SqlFailure('CANNOT_CAST', [typeText(from), typeText(type)], at)
+  }
+  const isStrict = how === 'assignment' && INTEGER_DIGITS[type.kind] !== undefined
+  const isWhole = isStrict && FRACTIONAL.includes(from.kind)
+  return castTo(expression, type, at, isWhole ? FUNCTION.castWhole : FUNCTION.cast)
+}
+
+function relabeled(expression: Expression, type: SqlType, at: number): Expression {
+  return expression.kind === 'call' ? castTo(expression, type, at) : { ...expression, type }
+}
+
+function coerceInPostgres(
+  expression: Expression,
+  type: SqlType,
+  how: CastContext,
+  at: number,
+  inputs?: CoercionInputs,
+): Expression {
+  const from = expression.type
+  if (isSameType(from, type)) return expression
+  if (expression.kind === 'call' && expression.function === FUNCTION.array && type.kind === 'array') {
+    // The classic ARRAY[…] has cast its items for an embedding, which would round them.
+    const items = expression.args.map((arg) =>
+      arg.kind === 'call' && arg.function === FUNCTION.cast ? arg.args[0] : arg,
+    )
+    const args = items.map((item) => coerceInPostgres(item as Expression, type.element, how, at, inputs))
+    return { ...expression, type, function: CONTAINER.array, args }
+  }
+  // HTTP returns bytes as an array of numbers, which only the classic cast reads.
+  if (from === STRUCTURED && type.kind === 'bytes') return castTo(expression, type, at)
+  if (from === STRUCTURED && type.kind === 'array') {
+    const keepsJson: Expression = {
+      kind: 'constant',
+      type: BOOLEAN,
+      value: type.element.kind.startsWith('json'),
+    }
+    const texts = castTo(expression, { kind: 'array', element: UNKNOWN }, at, CONTAINER.arrayOfJson)
+    return coerceInPostgres(
+      { ...texts, args: [{ ...expression, type: TEXT }, keepsJson] },
+      type,
+      how,
+      at,
+      inputs,
+    )
+  }
+  const named = castOfName(expression, type, how, at, inputs)
+  if (named !== null) return named
+  if (from instanceof OpenType) from.determine(withoutModifiers(asPostgresType(type)))
+  if (!canCast(from, type, how)) {
+    const names = [from, type].map((each) => postgresTypeText(withoutModifiers(each)))
+    throw new SqlFailure(how === 'assignment' ? 'CANNOT_ASSIGN' : 'CANNOT_CAST', names, at)
+  }
+  const cast = castTo(
+    expression,
+    type,
+    at,
+    how === 'explicit' ? FUNCTION.explicitCast : FUNCTION.assignmentCast,
+  )
+  const { timeZone: session = 'UTC', literalZone = session } = inputs?.environment ?? {}
+  const timeZone = from.kind === 'unknown' ? literalZone : session
+  // Even in UTC, a call keeps its cast, which a default must repeat in the zone of each session.
+  if (usesTimeZone(from, type) && (timeZone !== 'UTC' || expression.kind === 'call'))
+    return castInZone(cast, timeZone)
+  const isRelabeled = isBinaryCoercible(from, type) || (isText(from, type) && isBinaryCoercible(TEXT, type))
+  return isRelabeled ? relabeled(expression, type, at) : cast
+}
+
+/** A cast between a reg type and text looks the object up on the gateway node (P5). Null for other casts. */
+function castOfName(
+  expression: Expression,
+  type: SqlType,
+  how: CastContext,
+  at: number,
+  inputs?: CoercionInputs,
+): Expression | null {
+  const from = expression.type
+  const toReg = regVariant(type) !== null
+  if (toReg === (regVariant(from) !== null) || !canCast(from, type, how)) return null
+  const other = toReg ? from : type
+  const { kind } = other.kind === 'array' ? other.element : other
+  if (kind !== 'text' && kind !== 'unknown') return null
+  const texts: SqlType = (toReg ? type : from).kind === 'array' ? { kind: 'array', element: TEXT } : TEXT
+  return toReg
+    ? castTo(coerceInPostgres(expression, texts, 'explicit', at, inputs), type, at, FUNCTION.nameToOid)
+    : coerceInPostgres(castTo(expression, texts, at, FUNCTION.oidToName), type, how, at, inputs)
+}
+
+/** Gives an explicit or assignment cast the session's zone. It is frozen unless the zone is a named one (P5). */
+export function castInZone(cast: CallExpression, timeZone: string): CallExpression {
+  const isExplicit = cast.function === FUNCTION.explicitCast || cast.function === FUNCTION.zonedCast
+  const [fixed, named] = isExplicit
+    ? [FUNCTION.explicitCast, FUNCTION.zonedCast]
+    : [FUNCTION.assignmentCast, FUNCTION.zonedAssignmentCast]
+  const zone: Expression[] = timeZone === 'UTC' ? [] : [{ kind: 'constant', type: TEXT, value: timeZone }]
+  const args = [...cast.args.slice(0, 1), ...zone]
+  return { ...cast, function: sessionZone(timeZone).isFixed ? fixed : named, args }
+}
+
+/** A text literal needs no cast to be text. */
+function isText(from: SqlType, to: SqlType): boolean {
+  return from.kind === 'unknown' && to.kind === 'text'
+}
+
+/** An error in casting a literal points at the literal, not at the construct that needs the cast. */
+export function castTo(
+  expression: Expression,
+  type: SqlType,
+  at = -1,
+  number: number = FUNCTION.cast,
+): CallExpression {
+  const position = expression.kind === 'value' ? (expression.at ?? at) : at
+  return { kind: 'call', type, function: number, args: [expression], at: position }
+}
+
+/** Builds a call with a boolean result. */
+export function condition(number: number, args: readonly Expression[]): Expression {
+  return { kind: 'call', type: BOOLEAN, function: number, args }
+}
+
+/** Resolves the type `unknown` to text, as a select list requires. It leaves a parameter's type open for other uses. */
+export function resolveUnknown(expression: Expression): Expression {
+  return expression.type.kind === 'unknown'
+    ? coerce({ ...expression, type: UNKNOWN }, TEXT, 'implicit')
+    : expression
+}
+
+/** The type that can hold all of `types`, or null if there is none. It is text if all are unknown. */
+export function commonType(types: readonly SqlType[], inputs?: CoercionInputs): SqlType | null {
+  if (dialectFor(types, inputs) === 'postgres') return postgresCommonType(types, isSameType)
+  let found = UNKNOWN
+  for (const type of types) {
+    const joined = join(found, withoutDeclaration(type))
+    if (joined === null) return null
+    found = joined
+  }
+  return found.kind === 'unknown' ? TEXT : found
+}
+
+function join(a: SqlType, b: SqlType): SqlType | null {
+  if (a.kind === 'unknown' || isSameType(a, b)) return b
+  if (b.kind === 'unknown') return a
+  const widest = Math.max(NUMERIC.indexOf(a.kind), NUMERIC.indexOf(b.kind))
+  if (NUMERIC.includes(a.kind) && NUMERIC.includes(b.kind)) {
+    const kind = NUMERIC[widest] as TypeKind
+    if (kind === 'decimal') return joinDecimals(decimalType(a), decimalType(b))
+    return { kind: kind === 'float' ? 'double' : kind } as SqlType
+  }
+  if (isBinaryCoercible(a, b) || isCastable(a, b, 'implicit')) return b
+  return isBinaryCoercible(b, a) || isCastable(b, a, 'implicit') ? a : null
+}
+
+function joinDecimals(a: DecimalType, b: DecimalType): SqlType {
+  const whole = Math.max(a.precision - a.scale, b.precision - b.scale)
+  const scale = Math.min(Math.max(a.scale, b.scale), MAX_PRECISION - whole)
+  return { kind: 'decimal', precision: whole + scale, scale }
+}
+
+/** The decimal type that holds all values of `type`. Other than for integers, that is the widest one with scale 0. */
+export function decimalType(type: SqlType): DecimalType {
+  if (type.kind === 'decimal') return type
+  return { kind: 'decimal', precision: INTEGER_DIGITS[type.kind] ?? MAX_PRECISION, scale: 0 }
+}

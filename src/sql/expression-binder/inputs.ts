@@ -1,0 +1,247 @@
+/** Statement inputs: the literals of a statement, followed by its parameters. */
+
+import { JsonNumber } from '../../lib/exact-json.ts'
+import { isWellFormed } from '../../lib/well-formed.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
+import { CLASSIC, type Dialect, type SqlEnvironment } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { Expression } from '../expression/expression.ts'
+import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
+import type { Catalogue } from '../schema/definition.ts'
+import { isSameType } from '../types/compatibility.ts'
+import { readDecimal } from '../types/decimal.ts'
+import { readDouble } from '../types/double.ts'
+import { integerOf } from '../types/integer.ts'
+import { readNumeric } from '../types/numeric.ts'
+import { checkNoNul } from '../types/postgres/bytes-input.ts'
+import { BOOLEAN, type SqlType, UNKNOWN } from '../types/sql-type.ts'
+import type { Decimal, Value } from '../types/value.ts'
+import { type DecimalType, STRUCTURED } from './coerce.ts'
+import { QueryMeter } from './query-meter.ts'
+
+export interface StatementInputs {
+  readonly environment: SqlEnvironment
+  /** Resolves the names of types and sequences in expressions. Null where there is no schema. */
+  readonly catalogue: Catalogue | null
+  readonly types: readonly SqlType[]
+  readonly values: readonly Value[]
+  /** The number of literals, which is also the index of $1. */
+  readonly literals: number
+  /** The facts about individual values that the binder relied on. */
+  readonly assumptions: Assumption[]
+  /** The nodes of the text that have been bound, and the calls among them. The meter is not charged for these. */
+  readonly bound: {
+    nodes: number
+    calls: number
+    usesSequences?: true
+    /** The OIDs of the sequences in calls of nextval(); null stands for a computed one. */
+    drawsFrom?: Set<number | null>
+    usesAdvisoryLocks?: true
+    usesBackends?: true
+    changesSettings?: true
+  }
+  /** The default namespace; a plan is valid only for this one. Undefined where it must not be used. */
+  readonly namespace?: string
+  /** Present only if the parameters have no values (P7). Collects the indexes of those that are used as lists. */
+  readonly listParameters?: Set<number>
+  /** Uses of parameters that must not determine their type (P7), with the type that they have while it is unknown. */
+  readonly laterUses?: ReadonlyMap<ExpressionSyntax, SqlType>
+  /** Is charged for planning work that can exceed what the length of the text suggests. */
+  readonly meter: Meter
+  /** Is told what each part of an expression has become. The catalogs print definitions with it. */
+  readonly onBound?: (syntax: ExpressionSyntax, expression: Expression) => void
+}
+
+interface Assumption {
+  readonly index: number
+  readonly probe: Probe
+  readonly found: Value
+}
+
+/** Extracts a property of a value. The result must be a primitive, so that === can compare it. */
+type Probe = (value: Value) => Value
+
+/** What a bound statement depends on, apart from the schema. Inputs that match it can share the plan. */
+export interface InputsKey extends Pick<StatementInputs, 'types' | 'assumptions'> {
+  /** False if the plan contains a long value, and so should not be cached. */
+  readonly isCacheable: boolean
+}
+
+/** A parameter as a frontend receives it. A JsonNumber is a number that no double can represent. */
+export type ParameterInput =
+  | null
+  | boolean
+  | number
+  | string
+  | JsonNumber
+  | { readonly json: string }
+  | TypedValue
+
+export interface TypedValue {
+  readonly type: SqlType
+  readonly value: Value
+}
+
+/** The maximum length of a string in a cached plan. */
+const MAX_CACHED_LENGTH = 1_024
+const INT_MAX = 0x7fff_ffff
+const BIGINT_MAX = 2n ** 63n - 1n
+/** Numbers outside this range become doubles, because a decimal has too few digits for them. */
+const DECIMAL_MAX = 1e38
+const DECIMAL_MIN = 1e-20
+
+export function inputsOf(
+  literals: readonly Literal[],
+  parameters: readonly ParameterInput[],
+  meter: Meter = new QueryMeter(),
+  environment: SqlEnvironment = CLASSIC,
+  catalogue: Catalogue | null = null,
+): StatementInputs {
+  const { dialect } = environment
+  const all = literals.map((literal) => literalInput(literal, dialect))
+  for (const parameter of parameters) all.push(parameterInput(parameter, dialect))
+  return {
+    environment,
+    catalogue,
+    types: all.map(({ type }) => type),
+    values: all.map(({ value }) => value),
+    literals: literals.length,
+    assumptions: [],
+    bound: { nodes: 0, calls: 0 },
+    meter,
+  }
+}
+
+/** Appends the literals of a view, which follow the parameters, and returns the index of the first. */
+export function addInputs(
+  inputs: StatementInputs,
+  types: readonly SqlType[],
+  values: readonly Value[],
+): number {
+  const first = inputs.values.length
+  for (const type of types) (inputs.types as SqlType[]).push(type)
+  for (const value of values) (inputs.values as Value[]).push(value)
+  return first
+}
+
+/** Returns the result of `probe` on a value, and records that the plan is valid only for that result. */
+export function assume(inputs: StatementInputs, index: number, probe: Probe = (value) => value): Value {
+  const found = probe(inputs.values[index] as Value)
+  inputs.assumptions.push({ index, probe, found })
+  return found
+}
+
+/** Whether it is a parameter that holds an array. Unlike an object, an array may have been meant as a list. */
+export function isArrayParameter(expression: Expression, inputs: StatementInputs): boolean {
+  if (expression.type !== STRUCTURED) return false
+  return (
+    expression.kind !== 'value' ||
+    assume(inputs, expression.index, (json) => (json as string)[0] === '[') === true
+  )
+}
+
+/** Records that the plan is valid only for the values that `expression` refers to. */
+export function assumeValues(expression: Expression, inputs: StatementInputs): void {
+  if (expression.kind === 'value') assume(inputs, expression.index)
+  if (expression.kind !== 'call') return
+  for (const arg of expression.args) assumeValues(arg, inputs)
+  assumeLiterals(expression.syntax, inputs)
+}
+
+function assumeLiterals(syntax: unknown, inputs: StatementInputs): void {
+  if (typeof syntax !== 'object' || syntax === null) return
+  if (isLiteral(syntax)) assume(inputs, syntax.index)
+  else for (const part of Object.values(syntax)) assumeLiterals(part, inputs)
+}
+
+/** For any node of a syntax tree. */
+export function isLiteral(syntax: object): syntax is Extract<ExpressionSyntax, { readonly kind: 'literal' }> {
+  return 'kind' in syntax && syntax.kind === 'literal'
+}
+
+/** Call this after the statement has been bound. Inputs from `given` on are literals of views, and never vary. */
+export function keyOfInputs(inputs: StatementInputs, given = inputs.types.length): InputsKey {
+  const types = inputs.types.slice(0, given)
+  const assumptions = inputs.assumptions.filter(({ index }) => index < given)
+  const isLong = ({ found }: Assumption): boolean =>
+    typeof found === 'string' && found.length > MAX_CACHED_LENGTH
+  return { types, assumptions, isCacheable: !assumptions.some(isLong) }
+}
+
+export function fitsInputs({ types, assumptions }: InputsKey, inputs: StatementInputs): boolean {
+  return (
+    types.length === inputs.types.length &&
+    types.every(
+      (type, at) =>
+        isSameType(type, inputs.types[at] as SqlType) &&
+        (type === STRUCTURED) === (inputs.types[at] === STRUCTURED),
+    ) &&
+    assumptions.every(({ index, probe, found }) => probe(inputs.values[index] as Value) === found)
+  )
+}
+
+function literalInput(literal: Literal, dialect: Dialect): TypedValue {
+  switch (literal.kind) {
+    case 'null':
+      return { type: UNKNOWN, value: null }
+    case 'boolean':
+      return { type: BOOLEAN, value: literal.value }
+    case 'text':
+      return { type: UNKNOWN, value: literal.text }
+    case 'bytes':
+      if (dialect === 'postgres')
+        throw new SqlFailure('NOT_SUPPORTED', ['a bit string literal', "write a bytea as '\\x1f'"])
+      return { type: { kind: 'bytes' }, value: literal.value }
+    default:
+      return numberInput(literal.text, dialect)
+  }
+}
+
+/** A string fits every type, like a quoted literal. So does the JSON text of an array or object. */
+function parameterInput(value: ParameterInput, dialect: Dialect): TypedValue {
+  if (typeof value === 'object' && value !== null && 'type' in value) return value
+  if (typeof value === 'boolean') return { type: BOOLEAN, value }
+  if (typeof value === 'number') return numberInput(String(value), dialect)
+  if (value instanceof JsonNumber) return numberInput(value.text, dialect)
+  if (typeof value === 'string' && dialect === 'postgres') checkNoNul(value)
+  if (typeof value === 'string' && !isWellFormed(value)) {
+    throw new SqlFailure('MALFORMED', ['unpaired UTF-16 surrogate in a parameter', '', ''])
+  }
+  return value === null || typeof value === 'string'
+    ? { type: UNKNOWN, value }
+    : { type: STRUCTURED, value: value.json }
+}
+
+/** Picks the first type that fits: INT, BIGINT, and then numeric, or in classic DECIMAL or DOUBLE. */
+function numberInput(text: string, dialect: Dialect): TypedValue {
+  const size = Math.abs(Number(text))
+  if (/^-?\d{1,19}$/.test(text)) {
+    // Most integers are small. Adding 0 turns -0 into 0.
+    if (size <= INT_MAX) return { type: { kind: 'int' }, value: Number(text) + 0 }
+    const value = BigInt(text)
+    if (value <= BIGINT_MAX && value >= -BIGINT_MAX) {
+      return { type: { kind: 'bigint' }, value: integerOf(value) }
+    }
+  }
+  if (dialect === 'postgres') return { type: { kind: 'numeric' }, value: readNumeric(text) }
+  const decimal = size !== 0 && (size >= DECIMAL_MAX || size < DECIMAL_MIN) ? null : readDecimal(text)
+  if (decimal === null) return { type: { kind: 'double' }, value: readDouble(text) }
+  return { type: typeOfDecimal(decimal), value: decimal }
+}
+
+/** The narrowest type that holds `value`. */
+export function typeOfDecimal({ units, scale }: Decimal): DecimalType {
+  const digits = (units < 0n ? -units : units).toString().length
+  return { kind: 'decimal', precision: Math.max(digits, scale, 1), scale }
+}
+
+/** The sign is part of a literal in PostgreSQL, so -2147483648 is an integer. Null for any other negated literal. */
+export function leastInteger(inputs: StatementInputs, index: number): Expression | null {
+  const { kind } = inputs.types[index] as SqlType
+  if (kind === 'bigint' && assume(inputs, index, (value) => value === INT_MAX + 1))
+    return { kind: 'constant', type: { kind: 'int' }, value: -INT_MAX - 1 }
+  const isLeast = (value: Value): boolean =>
+    (value as Decimal).units === BIGINT_MAX + 1n && (value as Decimal).scale === 0
+  if (kind !== 'numeric' || !assume(inputs, index, isLeast)) return null
+  return { kind: 'constant', type: { kind: 'bigint' }, value: -BIGINT_MAX - 1n }
+}

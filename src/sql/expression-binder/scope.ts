@@ -1,0 +1,141 @@
+/** Scopes: name resolution for expressions. */
+
+import type { Dialect } from '../environment.ts'
+import type { Expression } from '../expression/expression.ts'
+import type { Aggregate } from '../functions/aggregate.ts'
+import type { SetCall } from '../functions/set-function.ts'
+import { foldName, matchName, type Named, namesClash } from '../names/name-match.ts'
+import type { ExpressionSyntax, QuerySyntax, WindowSyntax } from '../parser/query-syntax.ts'
+import {
+  type ColumnDefinition,
+  DELETED_COLUMN,
+  liveColumns,
+  SEQ_COLUMN,
+  type TableDefinition,
+} from '../schema/definition.ts'
+import type { StatementInputs } from './inputs.ts'
+
+export interface NameScope {
+  /** `table` is '' for an unqualified name. Returns null if there is no such column. */
+  column(table: string, name: string, at?: number): Expression | null
+  /** For HAVING: resolves a select list alias. It is tried only if no column has the name. */
+  item?(name: string): Expression | null
+  /** For suggestions. */
+  columnNames(): Iterable<string>
+  readonly inputs: StatementInputs
+  /** Returns the expression that stands for an aggregate's result. Null where aggregates are not allowed. */
+  readonly aggregate: ((aggregate: Aggregate, hasOuterNames: boolean) => Expression) | null
+  /** How many names it has passed on to the enclosing query so far. */
+  outerNames?(): number
+  /**
+   * Each key of grouping sets is NULL in other rows, so expressions that differ as written must stay different even if
+   * their values are equal.
+   */
+  readonly hasGroupingSets?: boolean
+  /** Absent where subqueries are not allowed. */
+  subquery?(binder: Binder, syntax: SubquerySyntax): Expression
+  /** Returns the expression that stands for a window call's result. Absent where those are not allowed. */
+  readonly window?: ((syntax: CallSyntax, over: WindowSyntax) => Expression) | undefined
+  /** Returns the column for the values of a set-returning function. Absent where those are not allowed. */
+  readonly setCall?: ((call: SetCall) => Expression) | undefined
+  /** Resolves the name of a table or alias. Absent where whole rows are not allowed. */
+  row?(name: string): WholeRow | null
+}
+
+export interface WholeRow {
+  readonly fields: readonly { readonly name: string; readonly expression: Expression }[]
+  /** It is NULL where an outer join has no row for this side. Null if there always is a row. */
+  readonly marker: Expression | null
+  /** The name is that of a function in FROM with one value for each row, and stands for that value. */
+  readonly isScalar: boolean
+}
+
+export type CallSyntax = Extract<ExpressionSyntax, { readonly kind: 'call' }>
+
+/** A subquery and its use. `row` compares a row with the only row of the query: (a, b) = (SELECT …). */
+export type SubquerySyntax = { readonly query: QuerySyntax; readonly at: number } & (
+  | { readonly kind: 'scalar' | 'exists' | 'array' }
+  | { readonly kind: 'any' | 'all' | 'row'; readonly operand: ExpressionSyntax; readonly comparison: number }
+)
+
+/** Binds the parts of one expression within a scope. bind.ts implements it. */
+export interface Binder {
+  readonly scope: NameScope
+  /** False where no aggregate may appear: in WHERE, and in the arguments of an aggregate. */
+  readonly takesAggregates: boolean
+  bind(syntax: ExpressionSyntax): Expression
+  /** Resolves a name to a column or a select list item, but not to a whole row. */
+  column(syntax: Extract<ExpressionSyntax, { readonly kind: 'column' }>): Expression | null
+  condition(syntax: ExpressionSyntax, what: string): Expression
+  subquery(syntax: SubquerySyntax): Expression
+  /** A binder for the arguments of an aggregate. */
+  inner(scope?: NameScope): Binder
+  /** Returns `expression` for one more use in the result, and counts its nodes against the limit on copies. */
+  copy(expression: Expression, at: number): Expression
+  /** Counts the items of a list that was given as one value against the limit on parameters. */
+  countListed(count: number, at: number): void
+}
+
+/** The scope of one table: its columns by id, including system columns. `alias` is '' if there is none. */
+export function tableScope(
+  table: TableDefinition,
+  alias: string,
+  inputs: StatementInputs,
+  aggregate: NameScope['aggregate'] = null,
+): NameScope {
+  const { columns, names } = columnsOf(table)
+  const { dialect } = inputs.environment
+  const called = alias === '' ? table : { name: alias, dialect }
+  return {
+    column: (of, name) => {
+      if (of !== '' && !namesClash(called, { name: of, dialect })) return null
+      return (columns.get(name, dialect) ?? SYSTEM_COLUMNS.get(name, dialect))?.expression ?? null
+    },
+    columnNames: () => names,
+    inputs,
+    aggregate,
+  }
+}
+
+interface ScopeColumn extends Named {
+  readonly expression: Expression
+}
+
+/** P2: declared columns hide them. */
+const SYSTEM_COLUMNS = columnMap([
+  { id: SEQ_COLUMN, name: '_seq', type: { kind: 'bigint' } },
+  { id: DELETED_COLUMN, name: '_deleted', type: { kind: 'boolean' } },
+])
+
+function columnMap(
+  columns: readonly Pick<ColumnDefinition, 'id' | 'name' | 'type' | 'dialect'>[],
+): Columns['columns'] {
+  const byName = new Map<string, ScopeColumn[]>()
+  for (const { id, name, type, dialect = 'classic' } of columns) {
+    const column = { name, dialect, expression: { kind: 'column', type, column: id } } as const
+    if (byName.get(foldName(name))?.push(column) === undefined) byName.set(foldName(name), [column])
+  }
+  return { get: (name, dialect) => matchName(byName.get(foldName(name)) ?? [], name, dialect) }
+}
+
+interface Columns {
+  readonly columns: { get(name: string, dialect: Dialect): ScopeColumn | null }
+  readonly names: readonly string[]
+}
+
+const columnCache = new WeakMap<TableDefinition, Columns>()
+
+/** Table definitions are immutable, so the result is cached. */
+function columnsOf(table: TableDefinition): Columns {
+  const found = columnCache.get(table)
+  if (found !== undefined) return found
+  const living = liveColumns(table)
+  const made = { columns: columnMap(living), names: living.map(({ name }) => name) }
+  columnCache.set(table, made)
+  return made
+}
+
+/** A scope without columns, for VALUES, defaults and SELECT without FROM. */
+export function emptyScope(inputs: StatementInputs, aggregate: NameScope['aggregate'] = null): NameScope {
+  return { column: () => null, columnNames: () => [], inputs, aggregate }
+}

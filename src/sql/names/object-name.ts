@@ -1,0 +1,31 @@
+/** Parser for the names that reg types and sequence functions take as text, such as 'public."My table"'. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { foldName, truncateName } from './name-match.ts'
+
+const TEXT_MAX = 1_000
+const PART = /\s*(?:"((?:[^"]|"")+)"|([^\s".]+))\s*(\.|$)/y
+
+/** Unlike in a statement, keywords need no quotes. Throws SqlFailure. */
+export function parseObjectName(text: string): QualifiedName {
+  const parts: string[] = []
+  PART.lastIndex = 0
+  while (text.length <= TEXT_MAX && parts.length < 3) {
+    const [, quoted, plain = '', dot] = PART.exec(text) ?? []
+    if (dot === undefined) break
+    const name = truncateName(quoted?.replaceAll('""', '"') ?? foldName(plain))
+    const [namespace = '', database] = parts
+    if (dot === '') return { ...(database === undefined ? {} : { database }), namespace, name, at: -1 }
+    parts.unshift(name)
+  }
+  throw new SqlFailure('INVALID_NAME', ['invalid name syntax'])
+}
+
+export interface QualifiedName {
+  /** The first of three parts. */
+  readonly database?: string
+  /** '' when none is given. */
+  readonly namespace: string
+  readonly name: string
+  readonly at: number
+}

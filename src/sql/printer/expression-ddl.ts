@@ -1,0 +1,95 @@
+/** Printing of the types, names and expressions of a definition, such that a dialect reads them back unchanged. */
+
+import { DEFAULT_DATABASE, type Dialect } from '../environment.ts'
+import type { CallExpression, Expression } from '../expression/expression.ts'
+import { writtenArguments } from '../expression-binder/session-zone.ts'
+import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
+import { functionOf } from '../functions/function-table.ts'
+import { printName } from '../names/print-name.ts'
+import type { Catalogue, StoredExpression, TableDefinition } from '../schema/definition.ts'
+import { vectorExtension } from '../schema/extensions.ts'
+import { schemaName } from '../schema/namespace-names.ts'
+import { postgresTypeText } from '../types/postgres/builtin-types.ts'
+import { postgresText } from '../types/postgres/text-form.ts'
+import type { SqlType } from '../types/sql-type.ts'
+import type { Value } from '../types/value.ts'
+import { columnTypeText, storedText } from './describe.ts'
+import { printCall, printLiteral, printText } from './expression.ts'
+
+const KEYWORDS = /^(?:current_(?:date|time|timestamp|user|role|catalog)|session_user|localtime(?:stamp)?)$/
+const ASSIGNMENTS: readonly number[] = [FUNCTION.assignmentCast, FUNCTION.zonedAssignmentCast]
+
+/** Every name is qualified, so the text does not depend on the search path. */
+export class DdlPrinter {
+  readonly #catalogue: Catalogue
+  readonly dialect: Dialect
+  readonly #database: string
+
+  /** `database` determines the schema of the type `vector`. */
+  constructor(catalogue: Catalogue, dialect: Dialect, database = DEFAULT_DATABASE) {
+    this.#database = database
+    this.#catalogue = catalogue
+    this.dialect = dialect
+  }
+
+  qualified({ namespace, name }: { readonly namespace: string; readonly name: string }): string {
+    const schema = this.dialect === 'postgres' ? schemaName(this.#catalogue, namespace) : namespace
+    return `${printName(schema)}.${printName(name)}`
+  }
+
+  type(type: SqlType): string {
+    if (type.kind === 'array') return `${this.type(type.element)}[]`
+    const named = type.kind === 'enum' ? this.#catalogue.objectByOid(type.oid) : null
+    if (named !== null) return this.qualified(named)
+    const extension = type.kind === 'vector' ? vectorExtension(this.#catalogue, this.#database) : null
+    if (extension !== null)
+      return postgresTypeText(type).replace(extension.name, () => this.qualified(extension))
+    // CHARACTER without a length would mean CHARACTER(1).
+    if (type.kind === 'text' && type.variant === 'bpchar' && type.modifiers === undefined) return 'bpchar'
+    const isClassic = this.dialect === 'classic' || type.kind === 'embedding' || type.kind === 'file'
+    return isClassic ? columnTypeText({ type, maxLength: 0 }) : postgresTypeText(type)
+  }
+
+  expression(stored: StoredExpression, table: TableDefinition): string {
+    if (this.dialect === 'classic') return storedText(stored, table)
+    const print = (part: Expression): string => {
+      if (part.kind === 'column')
+        return printName(table.columns.find(({ id }) => id === part.column)?.name ?? '')
+      if (part.kind === 'value') return this.#literal(stored.values[part.index] ?? null, part.type)
+      if (part.kind === 'constant') return this.#literal(part.value, part.type)
+      if (CASTS.has(part.function))
+        return `CAST(${print(part.args[0] as Expression)} AS ${this.type(part.type)})`
+      const text = keywordCall(part, print) ?? printCall(part, print)
+      return part.args.length === 0 && part.type.kind === 'array'
+        ? `CAST(${text} AS ${this.type(part.type)})`
+        : text
+    }
+    // The column adds its cast again. An explicit one would cut a string that is too long, and not refuse it.
+    const { expression } = stored
+    const isAssigned = expression.kind === 'call' && ASSIGNMENTS.includes(expression.function)
+    return print(isAssigned ? (expression.args[0] as Expression) : expression)
+  }
+
+  #literal(value: Value, type: SqlType): string {
+    const { kind } = type
+    const isPlainText = kind === 'text' && type.variant !== 'bpchar'
+    if (isPlainText || kind === 'unknown' || (value !== null && (kind === 'boolean' || kind === 'int')))
+      return printLiteral(value, type)
+    if (value === null) return `CAST(NULL AS ${this.type(type)})`
+    const relation = kind === 'oid' && type.variant === 'regclass' ? this.#relation(value as number) : null
+    return `CAST(${printText(relation ?? postgresText(value, type, 'UTC'))} AS ${this.type(type)})`
+  }
+
+  #relation(oid: number): string | null {
+    const found = this.#catalogue.objectByOid(oid) ?? this.#catalogue.tableByOid(oid)
+    return found === null ? null : this.qualified(found)
+  }
+}
+
+/** Returns null unless the function has a syntax of its own in `postgres`. */
+function keywordCall(call: CallExpression, print: (part: Expression) => string): string | null {
+  const { name } = functionOf(call.function)
+  const args = writtenArguments(call)
+  if (name === 'extract') return `EXTRACT(${args.map(print).join(' FROM ')})`
+  return args.length === 0 && KEYWORDS.test(name) ? name.toUpperCase() : null
+}

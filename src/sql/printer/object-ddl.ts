@@ -1,0 +1,310 @@
+/**
+ * DDL generation for a whole schema: the statements that recreate each object. `system.definitions` shows them to
+ * `kvorum export`, and `restore --missing` generates them from a backup.
+ */
+
+import { must } from '../../lib/assert.ts'
+import { isIntact, viewText } from '../binder/view-inputs.ts'
+import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../environment.ts'
+import type { SequenceCounter } from '../expression/sequence-access.ts'
+import { printName } from '../names/print-name.ts'
+import {
+  type Catalogue,
+  type ForeignKeyDefinition,
+  keysOf,
+  liveColumns,
+  type NamespaceDefinition,
+  type TableDefinition,
+} from '../schema/definition.ts'
+import { definingOid } from '../schema/extensions.ts'
+import { DEFAULT_NAMESPACE, databaseOf, PUBLIC_SCHEMA, schemaName } from '../schema/namespace-names.ts'
+import { typeDependency } from '../schema/needed-objects.ts'
+import type {
+  DatabaseDefinition,
+  EnumDefinition,
+  ExtensionDefinition,
+  SchemaObject,
+  SequenceDefinition,
+  ViewDefinition,
+} from '../schema/objects.ts'
+import { isPostgresOnly } from '../types/postgres/cast-rules.ts'
+import { printText } from './expression.ts'
+import { DdlPrinter } from './expression-ddl.ts'
+import { foreignKeyText } from './foreign-key-text.ts'
+import { commentOn, expressionsOf, liveIndexes, sequenceOptionsText, TableDdl } from './table-ddl.ts'
+
+export interface ObjectDdl {
+  readonly kind: SchemaObject['kind'] | 'namespace' | 'table' | 'foreign key'
+  /** 0 in a schema from before cluster version 12. */
+  readonly oid: number
+  /** '' for a database or a namespace. */
+  readonly namespace: string
+  readonly name: string
+  /** The statements must run in this dialect and database. */
+  readonly dialect: Dialect
+  readonly database: string
+  /** The first creates the object. There are none for the sequence of an identity column, which its table creates. */
+  readonly statements: readonly string[]
+  /** The OIDs of the objects that it needs. For a foreign key they are its table and then the referenced one. */
+  readonly dependsOn: readonly number[]
+  /** A cluster version before 12 can run the statements. */
+  readonly isClassic: boolean
+  /** What the statements do not reproduce, or ''. */
+  readonly warning: string
+}
+
+export type DdlScript = Pick<ObjectDdl, 'statements' | 'dialect' | 'database'>
+
+/** The value that would be drawn next, if the sequence had no bounds. */
+export function nextValueAt({ increment }: SequenceDefinition, { value, isCalled }: SequenceCounter): bigint {
+  return isCalled ? value + increment : value
+}
+
+/** The fields of a request that runs the statements. */
+export function dialectOf({ dialect, database }: Pick<ObjectDdl, 'dialect' | 'database'>): DialectChoice {
+  return dialect === 'postgres' ? { dialect, database } : {}
+}
+
+/** The objects that those in `wanted` need, directly or not, and those themselves. The order of `all` is kept. */
+export function withDependencies<Item extends Pick<ObjectDdl, 'oid' | 'dependsOn'>>(
+  all: readonly Item[],
+  wanted: readonly Item[],
+): Item[] {
+  const byOid = new Map(all.map((item) => [item.oid, item]))
+  const found = new Set(wanted)
+  for (const { dependsOn } of found) {
+    for (const item of dependsOn.map((oid) => byOid.get(oid))) if (item !== undefined) found.add(item)
+  }
+  return all.filter((item) => found.has(item))
+}
+
+export class SchemaDdl {
+  readonly #catalogue: Catalogue
+  readonly #postgres: DdlPrinter
+  /** Keyed by the OID of the table that owns them. */
+  readonly #owned = new Map<number, SequenceDefinition[]>()
+
+  constructor(catalogue: Catalogue) {
+    this.#catalogue = catalogue
+    this.#postgres = new DdlPrinter(catalogue, 'postgres')
+    for (const sequence of this.#all('sequence')) {
+      const oid = sequence.owner?.oid
+      if (oid !== undefined) this.#owned.set(oid, [...(this.#owned.get(oid) ?? []), sequence])
+    }
+  }
+
+  /** Every object, in an order in which they can be created. */
+  *objects(): Generator<ObjectDdl> {
+    for (const database of this.#all('database')) yield this.#database(database)
+    for (const namespace of this.#catalogue.namespaces) yield this.#namespace(namespace)
+    for (const extension of this.#all('extension')) yield this.#extension(extension)
+    for (const type of this.#all('enum')) yield this.#enum(type)
+    for (const sequence of this.#all('sequence')) yield this.#sequence(sequence)
+    for (const table of this.#catalogue.tables) yield this.table(table)
+    for (const table of this.#catalogue.tables)
+      for (const key of keysOf(table)) yield this.foreignKey(table, key)
+    for (const view of inDependencyOrder(this.#all('view'))) yield this.#view(view)
+  }
+
+  table(table: TableDefinition): ObjectDdl {
+    const sequences = this.#owned.get(table.oid ?? 0) ?? []
+    const [columns, indexes, expressions] = [liveColumns(table), liveIndexes(table), expressionsOf(table)]
+    const types = columns.map(({ type }) => typeDependency(type)).filter((oid) => oid !== 0)
+    const parts = [table, ...columns, ...indexes, ...table.checks]
+    const isPostgres =
+      parts.some(({ dialect }) => dialect === 'postgres') ||
+      columns.some(({ type }) => isPostgresOnly(type) || 'variant' in type || 'modifiers' in type) ||
+      expressions.some(({ source }) => source !== undefined) ||
+      sequences.length > 0 ||
+      databaseOf(table.namespace) !== DEFAULT_DATABASE
+    const dialect = isPostgres ? 'postgres' : 'classic'
+    const ddl = new TableDdl(
+      new DdlPrinter(this.#catalogue, dialect, databaseOf(table.namespace)),
+      table,
+      sequences,
+    )
+    const needed = expressions.flatMap(({ dependsOn = [] }) => dependsOn.map(({ oid }) => oid))
+    const dependsOn = [...types, ...needed, ...sequences.map(({ oid }) => oid)]
+    const isExtended =
+      dependsOn.length + ddl.comments().length > 0 ||
+      table.primaryKeyName !== undefined ||
+      columns.some(({ generated, metric }) => (generated ?? metric) !== undefined) ||
+      indexes.some(
+        ({ keys, predicate, included, isHash }) => (keys ?? predicate ?? included ?? isHash) !== undefined,
+      )
+    const isMixed = isPostgres && columns.some((column) => column.dialect !== 'postgres')
+    return {
+      ...this.#member({ ...table, kind: 'table' }, ddl.statements(), dependsOn),
+      dialect,
+      isClassic: !isPostgres && !isExtended,
+      warning: isMixed ? 'its columns from the classic dialect get the types and rules of postgres' : '',
+    }
+  }
+
+  /** It is added after the rows of both tables. Even if some of them violate it, it holds for later writes. */
+  foreignKey(table: TableDefinition, key: ForeignKeyDefinition): ObjectDdl {
+    const parent = must(this.#catalogue.tableByOid(key.parent), 'referenced table')
+    const isPostgres = [key, table, parent].some(({ dialect }) => dialect === 'postgres')
+    const dialect = isPostgres ? 'postgres' : 'classic'
+    const printer = new DdlPrinter(this.#catalogue, dialect)
+    const [target, name] = [printer.qualified(table), printName(key.name)]
+    const text = foreignKeyText({ ...key, state: 'not valid' }, table, this.#catalogue, (each) =>
+      printer.qualified(each),
+    )
+    const statements = [
+      `ALTER TABLE ${target} ADD CONSTRAINT ${name} ${text}`,
+      ...(key.state === 'ready' ? [`ALTER TABLE ${target} VALIDATE CONSTRAINT ${name}`] : []),
+      ...commentOn(`CONSTRAINT ${name} ON ${target}`, key.comment),
+    ]
+    const member = {
+      kind: 'foreign key',
+      oid: key.oid ?? 0,
+      namespace: table.namespace,
+      name: key.name,
+    } as const
+    return { ...this.#member(member, statements), dialect, dependsOn: [table.oid ?? 0, key.parent] }
+  }
+
+  /** Gives the table `from`, which is in the same namespace, the name of `table`. */
+  rename(from: Pick<TableDefinition, 'namespace' | 'name'>, table: TableDefinition): DdlScript {
+    const { dialect, database } = this.table(table)
+    const name = new DdlPrinter(this.#catalogue, dialect).qualified(from)
+    return { dialect, database, statements: [`ALTER TABLE ${name} RENAME TO ${printName(table.name)}`] }
+  }
+
+  /** The statement that sets the counter of a sequence, in `postgres`. */
+  setCounter(sequence: SequenceDefinition, { value, isCalled }: SequenceCounter): string {
+    return `SELECT setval(${printText(this.#postgres.qualified(sequence))}, ${printText(`${value}`)}, ${isCalled})`
+  }
+
+  #all<Kind extends SchemaObject['kind']>(kind: Kind): Extract<SchemaObject, { kind: Kind }>[] {
+    return this.#catalogue.objects.filter(
+      (object): object is Extract<SchemaObject, { kind: Kind }> => object.kind === kind,
+    )
+  }
+
+  #member(
+    {
+      kind,
+      oid = 0,
+      namespace,
+      name,
+    }: Pick<ObjectDdl, 'kind' | 'namespace' | 'name'> & { readonly oid?: number },
+    statements: readonly string[],
+    others: readonly number[] = [],
+  ): ObjectDdl {
+    const parent = this.#catalogue.namespace(namespace)?.oid
+    const needed = others.map((each) => definingOid(this.#catalogue, databaseOf(namespace), each))
+    const dependsOn = [...new Set(parent === undefined ? needed : [parent, ...needed])]
+    const context = { dialect: 'postgres', database: databaseOf(namespace) } as const
+    return { kind, oid, namespace, name, ...context, statements, dependsOn, isClassic: false, warning: '' }
+  }
+
+  #database(database: DatabaseDefinition): ObjectDdl {
+    const target = `DATABASE ${printName(database.name)}`
+    return this.#member(database, [`CREATE ${target}`, ...commentOn(target, database.comment)])
+  }
+
+  #namespace({ oid = 0, name, options, dialect, comment }: NamespaceDefinition): ObjectDdl {
+    const database = databaseOf(name)
+    const parent = this.#catalogue.database(database)
+    const base = this.#member(
+      { kind: 'namespace', oid, namespace: '', name },
+      [],
+      parent === null ? [] : [parent.oid],
+    )
+    const pairs = Object.entries(options).map(
+      ([option, value]) => `${printText(option)} = ${printText(value)}`,
+    )
+    const list = `(${pairs.join(', ')})`
+    // In the default database, CREATE SCHEMA would take `public` for the namespace `default`.
+    const isPostgres =
+      parent !== null || (dialect === 'postgres' && name !== PUBLIC_SCHEMA && name !== DEFAULT_NAMESPACE)
+    const schema = printName(isPostgres ? schemaName(this.#catalogue, name) : name)
+    const hasOwnOptions = Object.keys(options).some((option) => !isPostgres || option !== 'compatibility')
+    const alter = hasOwnOptions ? [`ALTER NAMESPACE ${schema} SET OPTIONS ${list}`] : []
+    const create = isPostgres
+      ? [`CREATE SCHEMA IF NOT EXISTS ${schema}`, ...alter]
+      : name === DEFAULT_NAMESPACE
+        ? alter
+        : [`CREATE NAMESPACE IF NOT EXISTS ${schema}${hasOwnOptions ? ` WITH ${list}` : ''}`]
+    return {
+      ...base,
+      dialect: isPostgres ? 'postgres' : 'classic',
+      database,
+      statements: [...create, ...commentOn(`SCHEMA ${schema}`, comment)],
+      isClassic: !isPostgres && comment === undefined,
+    }
+  }
+
+  #extension(extension: ExtensionDefinition): ObjectDdl {
+    const schema = printName(schemaName(this.#catalogue, extension.namespace))
+    return this.#member(extension, [`CREATE EXTENSION IF NOT EXISTS ${extension.name} SCHEMA ${schema}`])
+  }
+
+  #enum(type: EnumDefinition): ObjectDdl {
+    const target = `TYPE ${this.#postgres.qualified(type)}`
+    const labels = type.labels.map(({ label }) => printText(label)).join(', ')
+    return this.#member(type, [`CREATE ${target} AS ENUM (${labels})`, ...commentOn(target, type.comment)])
+  }
+
+  #sequence(sequence: SequenceDefinition): ObjectDdl {
+    const { owner, type, comment } = sequence
+    const columns = owner === undefined ? [] : (this.#catalogue.tableByOid(owner.oid)?.columns ?? [])
+    if (columns.some(({ id, identity }) => id === owner?.column && identity !== undefined))
+      return this.#member(sequence, [])
+    const target = `SEQUENCE ${this.#postgres.qualified(sequence)}`
+    const create = `CREATE ${target} AS ${this.#postgres.type(type)} ${sequenceOptionsText(sequence)}`
+    return this.#member(sequence, [create, ...commentOn(target, comment)])
+  }
+
+  /** The text of a view qualifies its tables, but not its enums and sequences. USE sets a path of one schema. */
+  #inSearchPath({ dependsOn, searchPath, namespace }: ViewDefinition, create: string): string {
+    const schemas = dependsOn.flatMap(({ oid }) => {
+      const object = this.#catalogue.objectByOid(definingOid(this.#catalogue, databaseOf(namespace), oid))
+      return object === null || object.kind === 'view' ? [] : [schemaName(this.#catalogue, object.namespace)]
+    })
+    const schema = searchPath.find((name) => schemas.includes(name)) ?? PUBLIC_SCHEMA
+    return schema === PUBLIC_SCHEMA ? create : `USE ${printName(schema)}; ${create}\n; USE ${PUBLIC_SCHEMA}`
+  }
+
+  #view(view: ViewDefinition): ObjectDdl {
+    if (!isIntact(this.#catalogue, view))
+      return {
+        ...this.#member(view, [], []),
+        warning: 'it is left out, because a view that it reads was dropped',
+      }
+    const { queryDialect: dialect, columns, comment } = view
+    const name = new DdlPrinter(this.#catalogue, dialect).qualified(view)
+    const names = columns.map((column) => printName(column.name)).join(', ')
+    const create = `CREATE VIEW ${name} (${names}) AS ${viewText(this.#catalogue, view)}`
+    const statements = [
+      this.#inSearchPath(view, create),
+      ...commentOn(`VIEW ${name}`, comment),
+      ...columns.flatMap((column) => commentOn(`COLUMN ${name}.${printName(column.name)}`, column.comment)),
+    ]
+    return {
+      ...this.#member(
+        view,
+        statements,
+        view.dependsOn.map(({ oid }) => oid),
+      ),
+      dialect,
+    }
+  }
+}
+
+/** CREATE OR REPLACE VIEW can make a view depend on a younger one. */
+function inDependencyOrder(views: readonly ViewDefinition[]): ViewDefinition[] {
+  const waiting = new Map(views.map((view) => [view.oid, view]))
+  const ordered: ViewDefinition[] = []
+  const visit = (oid: number): void => {
+    const view = waiting.get(oid)
+    if (view === undefined) return
+    waiting.delete(oid)
+    for (const dependency of view.dependsOn) visit(dependency.oid)
+    ordered.push(view)
+  }
+  for (const { oid } of views) visit(oid)
+  return ordered
+}

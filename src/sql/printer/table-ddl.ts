@@ -1,0 +1,222 @@
+/** DDL generation for tables: the statements that recreate a definition with its indexes and comments. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import { printName } from '../names/print-name.ts'
+import type { LikeSyntax } from '../parser/syntax.ts'
+import {
+  type ColumnDefinition,
+  type IndexDefinition,
+  liveColumns,
+  primaryKeyName,
+  type StoredExpression,
+  type TableDefinition,
+} from '../schema/definition.ts'
+import type { SequenceDefinition } from '../schema/objects.ts'
+import { columnTypeText, optionsText } from './describe.ts'
+import { printText } from './expression.ts'
+import type { DdlPrinter } from './expression-ddl.ts'
+
+export function commentOn(target: string, comment: string | undefined): string[] {
+  return comment === undefined ? [] : [`COMMENT ON ${target} IS ${printText(comment)}`]
+}
+
+export function sequenceOptionsText({
+  start,
+  increment,
+  min,
+  max,
+  cache,
+  isCyclic,
+}: SequenceDefinition): string {
+  const cycle = isCyclic ? ' CYCLE' : ''
+  return `START WITH ${start} INCREMENT BY ${increment} MINVALUE ${min} MAXVALUE ${max} CACHE ${cache}${cycle}`
+}
+
+/** Without the hidden indexes of foreign keys. */
+export function liveIndexes({ indexes }: TableDefinition): readonly IndexDefinition[] {
+  return indexes.filter(
+    ({ state, isHidden }) => (state === 'ready' || state === 'filling') && isHidden !== true,
+  )
+}
+
+export function expressionsOf(table: TableDefinition): readonly StoredExpression[] {
+  return [
+    ...liveColumns(table).flatMap((column) => [column.default, column.generated]),
+    ...table.checks.map(({ state, condition }) => (state === 'failed' ? null : condition)),
+    ...liveIndexes(table).flatMap(({ predicate, keys = [] }) => [
+      predicate,
+      ...keys.map((key) => key.expression),
+    ]),
+  ].filter((expression) => expression != null)
+}
+
+export class TableDdl {
+  readonly #printer: DdlPrinter
+  readonly #table: TableDefinition
+  readonly #name: string
+  readonly #sequences: readonly SequenceDefinition[]
+
+  /** `sequences` are those that the table's columns own. */
+  constructor(printer: DdlPrinter, table: TableDefinition, sequences: readonly SequenceDefinition[]) {
+    this.#printer = printer
+    this.#table = table
+    this.#name = printer.qualified(table)
+    this.#sequences = sequences
+  }
+
+  /** CREATE TABLE with all constraints comes first. The other indexes follow, as their names may be taken by now. */
+  statements(): string[] {
+    const others = liveIndexes(this.#table).filter((index) => !this.#isConstraint(index))
+    return [
+      this.#create(),
+      ...others.map((index) => this.#index(index)),
+      ...this.#owners(),
+      ...this.#metrics(),
+      ...this.comments(),
+    ]
+  }
+
+  /** The columns and constraints that LIKE copies. Throws SqlFailure for what a CREATE TABLE cannot declare. */
+  likeElements({ included, table: { at } }: LikeSyntax): string[] {
+    const table = this.#table
+    const has = (option: string): boolean => included.includes(option)
+    const indexes = has('indexes') ? liveIndexes(table) : []
+    if (!indexes.every((index) => this.#isConstraint(index)))
+      throw new SqlFailure(
+        'NOT_SUPPORTED',
+        ['LIKE with an index that is no constraint', 'add EXCLUDING INDEXES'],
+        at,
+      )
+    if (has('comments') && this.comments().length > commentOn('', table.comment).length)
+      throw new SqlFailure('NOT_SUPPORTED', ['LIKE with comments', 'add EXCLUDING COMMENTS'], at)
+    const columns = liveColumns(table).map(({ generated, identity, ...column }) => {
+      const sequence = this.#sequences.find(({ owner }) => owner?.column === column.id)
+      const text = this.#columnDefinition({
+        ...column,
+        default: has('defaults') && identity === undefined ? column.default : null,
+        ...(has('generated') && generated !== undefined && { generated }),
+      })
+      if (!has('identity') || identity === undefined || sequence === undefined) return text
+      return `${text} GENERATED ${identity.toUpperCase()} AS IDENTITY (${sequenceOptionsText(sequence)})`
+    })
+    const list = (ids: readonly number[]): string => ids.map((id) => this.#column(id)).join(', ')
+    return [
+      ...columns,
+      ...(has('indexes') && table.primaryKey.length > 0 ? [`PRIMARY KEY (${list(table.primaryKey)})`] : []),
+      ...indexes.map((index) => `UNIQUE (${list(index.columns)})${this.#include(index.included)}`),
+      ...table.checks
+        .filter(({ state }) => has('constraints') && state !== 'failed')
+        .map(({ name, condition }) => `CONSTRAINT ${printName(name)} CHECK (${this.#expression(condition)})`),
+    ]
+  }
+
+  comments(): string[] {
+    const table = this.#table
+    const index = (name: string): string => `INDEX ${this.#printer.qualified({ ...table, name })}`
+    const constraint = (name: string): string => `CONSTRAINT ${printName(name)} ON ${this.#name}`
+    return [
+      commentOn(`TABLE ${this.#name}`, table.comment),
+      ...liveColumns(table).map(({ id, comment }) =>
+        commentOn(`COLUMN ${this.#name}.${this.#column(id)}`, comment),
+      ),
+      commentOn(constraint(primaryKeyName(table)), table.primaryKeyComment),
+      commentOn(index(primaryKeyName(table)), table.primaryKeyIndexComment),
+      ...table.checks.map(({ name, comment }) => commentOn(constraint(name), comment)),
+      ...liveIndexes(table).map(({ name, comment }) => commentOn(index(name), comment)),
+      ...liveIndexes(table).map(({ name, constraintComment }) =>
+        commentOn(constraint(name), constraintComment),
+      ),
+    ].flat()
+  }
+
+  /** Only `classic` has the statement. */
+  #metrics(): string[] {
+    return liveColumns(this.#table).flatMap(({ id, type, metric }) =>
+      metric === undefined || type.kind !== 'embedding' || this.#printer.dialect === 'postgres'
+        ? []
+        : `ALTER TABLE ${this.#name} CREATE INDEX ${this.#column(id)} USING ${metric.toUpperCase()}`,
+    )
+  }
+
+  #create(): string {
+    const table = this.#table
+    const named = (name: string | undefined): string =>
+      name === undefined ? '' : `CONSTRAINT ${printName(name)} `
+    const list = (ids: readonly number[]): string => ids.map((id) => this.#column(id)).join(', ')
+    const { primaryKey } = table
+    const parts = [
+      ...liveColumns(table).map((column) => this.#columnDefinition(column)),
+      ...(primaryKey.length === 0 ? [] : [`${named(table.primaryKeyName)}PRIMARY KEY (${list(primaryKey)})`]),
+      ...liveIndexes(table)
+        .filter((index) => this.#isConstraint(index))
+        .map(
+          ({ name, columns, included }) =>
+            `${named(name)}UNIQUE (${list(columns)})${this.#include(included)}`,
+        ),
+      ...table.checks
+        .filter(({ state }) => state !== 'failed')
+        .map(({ name, condition }) => `${named(name)}CHECK (${this.#expression(condition)})`),
+    ]
+    const options = Object.entries(JSON.parse(optionsText(table)) as Record<string, string | number>)
+    const settings = options.map(([option, value]) => `${option} = ${printText(String(value))}`)
+    return `CREATE TABLE ${this.#name} (\n  ${parts.join(',\n  ')}\n) WITH (${settings.join(', ')})`
+  }
+
+  #columnDefinition(column: ColumnDefinition): string {
+    const { id, name, type, maxLength, isNullable, generated, identity } = column
+    const typeName = maxLength === 0 ? this.#printer.type(type) : columnTypeText(column)
+    const head = `${printName(name)} ${typeName}${isNullable ? '' : ' NOT NULL'}`
+    if (generated !== undefined) return `${head} GENERATED ALWAYS AS (${this.#expression(generated)}) STORED`
+    const sequence = this.#sequences.find(({ owner }) => owner?.column === id)
+    if (identity !== undefined && sequence !== undefined) {
+      const options = `SEQUENCE NAME ${this.#printer.qualified(sequence)} ${sequenceOptionsText(sequence)}`
+      return `${head} GENERATED ${identity.toUpperCase()} AS IDENTITY (${options})`
+    }
+    // An identity column of `postgres` would count from 1, so one of `classic` keeps its default there.
+    if (column.isAlwaysGenerated && this.#printer.dialect === 'classic')
+      return `${head} GENERATED ALWAYS AS IDENTITY`
+    return column.default === null ? head : `${head} DEFAULT (${this.#expression(column.default)})`
+  }
+
+  /** `classic` does not tell a plain unique index from a constraint. */
+  #isConstraint({ isUnique, isConstraint, keys, predicate }: IndexDefinition): boolean {
+    if (this.#printer.dialect === 'postgres') return isConstraint === true
+    return isUnique && keys === undefined && predicate === undefined
+  }
+
+  #index(index: IndexDefinition): string {
+    const { name, columns, isUnique, keys, predicate, included, isHash, operatorClasses } = index
+    const items = columns.map((id, at) => {
+      const { expression, isDescending = false, isNullsFirst = false } = keys?.[at] ?? {}
+      const key = expression === undefined ? this.#column(id) : `(${this.#expression(expression)})`
+      const nulls = isNullsFirst === isDescending ? '' : isNullsFirst ? ' NULLS FIRST' : ' NULLS LAST'
+      const operatorClass = ` ${operatorClasses?.[at] ?? ''}`.trimEnd()
+      return `${key}${operatorClass}${isDescending ? ' DESC' : ''}${nulls}`
+    })
+    const where = predicate === undefined ? '' : ` WHERE ${this.#expression(predicate)}`
+    const head = `CREATE ${isUnique ? 'UNIQUE ' : ''}INDEX ${printName(name)} ON ${this.#name}`
+    return `${head}${isHash ? ' USING hash' : ''} (${items.join(', ')})${this.#include(included)}${where}`
+  }
+
+  #include(ids: readonly number[] = []): string {
+    return ids.length === 0 ? '' : ` INCLUDE (${ids.map((id) => this.#column(id)).join(', ')})`
+  }
+
+  #owners(): string[] {
+    return this.#sequences.flatMap((sequence) => {
+      const column = this.#table.columns.find(({ id }) => id === sequence.owner?.column)
+      if (column === undefined) return []
+      const name = this.#printer.qualified(sequence)
+      if (column.identity !== undefined) return commentOn(`SEQUENCE ${name}`, sequence.comment)
+      return [`ALTER SEQUENCE ${name} OWNED BY ${this.#name}.${printName(column.name)}`]
+    })
+  }
+
+  #expression(stored: StoredExpression): string {
+    return this.#printer.expression(stored, this.#table)
+  }
+
+  #column(id: number): string {
+    return printName(this.#table.columns.find((column) => column.id === id)?.name ?? '')
+  }
+}

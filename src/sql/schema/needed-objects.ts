@@ -1,0 +1,53 @@
+/** The schema objects that a definition needs: the types and sequences in its columns and expressions. */
+
+import { VECTOR_TYPE } from '../types/postgres/builtin-types.ts'
+import { hasKind, type SqlType } from '../types/sql-type.ts'
+import {
+  type IndexDefinition,
+  liveColumns,
+  type StoredExpression,
+  type TableDefinition,
+} from './definition.ts'
+
+export function oidsIn(stored: StoredExpression | null | undefined): readonly number[] {
+  return stored?.dependsOn?.map(({ oid }) => oid) ?? []
+}
+
+export function expressionsOf({
+  state,
+  keys = [],
+  predicate,
+}: IndexDefinition): (StoredExpression | undefined)[] {
+  return state === 'dropped' ? [] : [predicate, ...keys.map(({ expression }) => expression)]
+}
+
+const neededByTable = new WeakMap<TableDefinition, ReadonlySet<number>>()
+
+/** The types and sequences that a table or its pending change uses. */
+export function neededBy(table: TableDefinition): ReadonlySet<number> {
+  const known = neededByTable.get(table)
+  if (known !== undefined) return known
+  const needed = new Set([
+    ...liveColumns(table).flatMap((column) => [
+      typeDependency(column.type),
+      ...oidsIn(column.default),
+      ...oidsIn(column.generated),
+    ]),
+    ...table.checks.flatMap(({ condition }) => oidsIn(condition)),
+    ...table.indexes.flatMap(expressionsOf).flatMap(oidsIn),
+    ...(table.pending === undefined ? [] : neededBy(table.pending)),
+  ])
+  needed.delete(0)
+  neededByTable.set(table, needed)
+  return needed
+}
+
+/** The OID of the enum that a type is, or is an array of; otherwise 0. */
+export function enumOf(type: SqlType): number {
+  return type.kind === 'array' ? enumOf(type.element) : type.kind === 'enum' ? type.oid : 0
+}
+
+/** The OID that a definition with this type depends on: that of an enum or of `vector`; otherwise 0. */
+export function typeDependency(type: SqlType): number {
+  return hasKind(type, 'vector') ? VECTOR_TYPE.oid : enumOf(type)
+}

@@ -1,0 +1,548 @@
+/** Schema catalogue: an immutable snapshot of all definitions, and how a schema change produces the next one. */
+
+import { SharedMap } from '../../lib/shared-map.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { Dialect } from '../environment.ts'
+import { foldName, matchName, type Named, namedIn } from '../names/name-match.ts'
+import { isSameType } from '../types/compatibility.ts'
+import {
+  type Catalogue,
+  isTable,
+  keysOf,
+  liveColumns,
+  type NamedIndex,
+  type NamespaceDefinition,
+  type NamespaceMember,
+  primaryKeyName,
+  type TableDefinition,
+  withoutPending,
+} from './definition.ts'
+import { encodeTable } from './definition-codec.ts'
+import { NameMap } from './name-map.ts'
+import { encodeObject } from './object-codec.ts'
+import type { DatabaseDefinition, SchemaObject, TopicDefinition } from './objects.ts'
+import {
+  DEFAULT_NAMESPACE_OID,
+  FIRST_OID,
+  LAST_OID,
+  oidsFrom,
+  oidsOfObject,
+  oidsOfTable,
+  withOids,
+} from './oids.ts'
+import {
+  SCHEMA_LIMITS,
+  type SchemaChange,
+  type SchemaLimit,
+  type SchemaRefusal,
+  type TableReplacement,
+} from './schema-change.ts'
+import { systemNamespaces } from './system-tables.ts'
+
+/** What a schema change needs from the state that it is applied to. */
+export interface SchemaApplyContext {
+  readonly nowMs: number
+  readonly lastSeq: number
+  /** The `_seq` for a change of a table's name or columns; null before cluster version 10. */
+  readonly alterSeq: number | null
+  readonly rowsOf: (id: number) => number
+  readonly expiredSeqOf: (table: TableDefinition) => number
+  readonly takeId: (after: TableDefinition) => number
+}
+
+/** What a change stores for each definition that it carries. */
+interface Completion {
+  readonly namespace: (after: NamespaceDefinition, old: NamespaceDefinition | null) => NamespaceDefinition
+  readonly table: (replacement: TableReplacement, old: TableDefinition | null) => TableDefinition | null
+  readonly nextOid: () => number
+}
+
+export interface ChangedSchema {
+  readonly schema: Schema
+  /** The ids that no table has any more. Their rows must be removed. */
+  readonly left: readonly number[]
+  /** The newly assigned table ids. */
+  readonly made: readonly number[]
+}
+
+/** What the saved state holds besides namespaces and tables, from cluster version 12 on. */
+export interface SavedObjects {
+  readonly nextOid: number
+  /** The epoch of the last change of an object that other changes may depend on. */
+  readonly objectEpoch: number
+  readonly objects: readonly SchemaObject[]
+}
+
+const NO_TABLES: readonly TableDefinition[] = []
+const NO_OBJECTS: SavedObjects = { nextOid: 0, objectEpoch: 0, objects: [] }
+
+interface NamespaceEntry extends Named {
+  readonly definition: NamespaceDefinition
+  readonly members: NameMap<NamespaceMember>
+}
+
+type Versions = readonly TableDefinition[]
+
+/** The versions kept per table for DESCRIBE … HISTORY, as long as all definitions stay below HISTORY_BYTES. */
+const VERSIONS_MAX = 100
+const HISTORY_BYTES = limits.sqlSchemaBytes / 2
+
+const systemEntries = new NameMap<NamespaceEntry>()
+for (const { definition, tables } of systemNamespaces.values()) {
+  const members = new NameMap<NamespaceMember>()
+  for (const table of tables.values()) members.set(table)
+  systemEntries.set(entryOf(definition, members))
+}
+
+/** Immutable once it is returned: a change modifies a copy, which shares all that stays the same. */
+export class Schema implements Catalogue, SavedObjects {
+  readonly epoch: number
+  #objectEpoch: number
+  #nextOid: number
+  #bytes: number
+  #namespaceCount: number
+  readonly #namespaces: NameMap<NamespaceEntry>
+  readonly #databases: SharedMap<string, DatabaseDefinition>
+  /** Keyed by indexKey(). */
+  readonly #topics: SharedMap<string, TopicDefinition>
+  /** Keyed by table id. */
+  readonly #versions: SharedMap<number, Versions>
+  readonly #objectsByOid: SharedMap<number, SchemaObject>
+  /** Has an entry for every OID that a table or object occupies. */
+  readonly #byOid: SharedMap<number, TableDefinition | SchemaObject>
+  /** Keyed by indexKey(). */
+  readonly #byIndexName: SharedMap<string, readonly TableDefinition[]>
+  /** Keyed by the OID of the referenced table. */
+  readonly #byParent: SharedMap<number, readonly TableDefinition[]>
+  /** The members of namespaces that this schema shares with no earlier one. */
+  readonly #ownMembers = new WeakSet<NameMap<NamespaceMember>>()
+  /** Computed on first use. */
+  #sortedNamespaces: readonly NamespaceDefinition[] | null = null
+  #tables: readonly TableDefinition[] | null = null
+  #objects: readonly SchemaObject[] | null = null
+
+  private constructor(epoch: number, from: Schema | null) {
+    this.epoch = epoch
+    this.#objectEpoch = from?.objectEpoch ?? 0
+    this.#nextOid = from?.nextOid ?? 0
+    this.#bytes = from?.bytes ?? 0
+    this.#namespaceCount = from === null ? 0 : from.#namespaceCount
+    this.#namespaces = new NameMap(from === null ? null : from.#namespaces)
+    this.#databases = new SharedMap(from === null ? null : from.#databases)
+    this.#topics = new SharedMap(from === null ? null : from.#topics)
+    this.#versions = new SharedMap(from === null ? null : from.#versions)
+    this.#objectsByOid = new SharedMap(from === null ? null : from.#objectsByOid)
+    this.#byOid = new SharedMap(from === null ? null : from.#byOid)
+    this.#byIndexName = new SharedMap(from === null ? null : from.#byIndexName)
+    this.#byParent = new SharedMap(from === null ? null : from.#byParent)
+  }
+
+  /** Restores a saved schema from the versions of each table, with the current one last. */
+  static of(
+    epoch: number,
+    namespaces: readonly NamespaceDefinition[],
+    tables: readonly Versions[],
+    { nextOid, objectEpoch, objects }: SavedObjects = NO_OBJECTS,
+  ): Schema {
+    const schema = new Schema(epoch, null)
+    schema.#nextOid = nextOid
+    schema.#objectEpoch = objectEpoch
+    for (const definition of namespaces) schema.#putNamespace(definition, null)
+    for (const versions of tables) schema.#addTable(versions)
+    for (const object of objects) schema.#addObject(object)
+    return schema
+  }
+
+  /** P3: gives everything an OID, in the order of names, when cluster version 12 is activated. */
+  numbered(): Schema {
+    const take = oidsFrom(FIRST_OID)
+    const namespaces = this.namespaces.map((namespace) => ({
+      ...namespace,
+      oid: namespace.name === 'default' ? DEFAULT_NAMESPACE_OID : take(1),
+    }))
+    const tables = this.tables.map((table) => [
+      ...this.versionsOf(table.id).slice(0, -1),
+      withOids(table, null, take),
+    ])
+    return Schema.of(this.epoch + 1, namespaces, tables, { ...NO_OBJECTS, nextOid: take(0) })
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  get nextOid(): number {
+    return this.#nextOid
+  }
+
+  get objectEpoch(): number {
+    return this.#objectEpoch
+  }
+
+  get namespaces(): readonly NamespaceDefinition[] {
+    this.#sortedNamespaces ??= this.#namespaces.sorted().map(({ definition }) => definition)
+    return this.#sortedNamespaces
+  }
+
+  get tables(): readonly TableDefinition[] {
+    this.#tables ??= this.namespaces.flatMap(({ name }) => this.tablesOf(name))
+    return this.#tables
+  }
+
+  get objects(): readonly SchemaObject[] {
+    this.#objects ??= [...this.#objectsByOid.values()].sort((a, b) => a.oid - b.oid)
+    return this.#objects
+  }
+
+  get tableCount(): number {
+    return this.#versions.size
+  }
+
+  namespace(name: string, dialect: Dialect = 'classic'): NamespaceDefinition | null {
+    return this.#find(name, dialect)?.definition ?? null
+  }
+
+  database(name: string): DatabaseDefinition | null {
+    return this.#databases.get(name) ?? null
+  }
+
+  topic(namespace: string, name: string): TopicDefinition | null {
+    return this.#topics.get(indexKey(namespace, name)) ?? null
+  }
+
+  get hasTopics(): boolean {
+    return this.#topics.size > 0
+  }
+
+  membersOf(namespace: string): readonly NamespaceMember[] {
+    return this.#find(namespace, 'classic')?.members.sorted() ?? []
+  }
+
+  member(namespace: string, name: string, dialect: Dialect = 'classic'): NamespaceMember | null {
+    return this.#find(namespace, dialect)?.members.get(name, dialect) ?? null
+  }
+
+  isTaken(namespace: string, named: Named): boolean {
+    return (this.#find(namespace, 'classic')?.members.clashWith(named) ?? null) !== null
+  }
+
+  tablesOf(namespace: string): readonly TableDefinition[] {
+    return this.membersOf(namespace).filter(isTable)
+  }
+
+  tablesWithIndex(namespace: string, name: string): readonly TableDefinition[] {
+    return this.#byIndexName.get(indexKey(namespace, name)) ?? []
+  }
+
+  tablesReferencing(oid: number): readonly TableDefinition[] {
+    return this.#byParent.get(oid) ?? NO_TABLES
+  }
+
+  indexNamed(namespace: string, name: string, dialect: Dialect = 'classic'): NamedIndex | null {
+    const candidates: (NamedIndex & Named)[] = []
+    for (const table of this.tablesWithIndex(this.#find(namespace, dialect)?.name ?? '', name)) {
+      const index =
+        matchName(table.indexes, name, dialect) ?? matchName(table.pending?.indexes ?? [], name, dialect)
+      if (index !== null)
+        candidates.push({ name: index.name, ...namedIn(index.dialect ?? 'classic'), table, index })
+    }
+    const found = matchName(candidates, name, dialect)
+    return found && { table: found.table, index: found.index }
+  }
+
+  table(namespace: string, name: string, dialect: Dialect = 'classic'): TableDefinition | null {
+    const member = this.member(namespace, name, dialect)
+    return member !== null && isTable(member) ? member : null
+  }
+
+  tableById(id: number): TableDefinition | null {
+    return this.#versions.get(id)?.at(-1) ?? null
+  }
+
+  tableByOid(oid: number): TableDefinition | null {
+    const found = this.#byOid.get(oid)
+    return found !== undefined && isTable(found) ? found : null
+  }
+
+  objectByOid(oid: number): SchemaObject | null {
+    const found = this.#byOid.get(oid)
+    return found === undefined || isTable(found) ? null : found
+  }
+
+  versionsOf(id: number): Versions {
+    return this.#versions.get(id) ?? []
+  }
+
+  #find(namespace: string, dialect: Dialect): NamespaceEntry | null {
+    return this.#namespaces.get(namespace, dialect) ?? systemEntries.get(namespace, dialect)
+  }
+
+  /** Returns the schema after `change`, or the reason why the change is refused (Q5). */
+  changed(change: SchemaChange, context: SchemaApplyContext): ChangedSchema | SchemaRefusal {
+    if (!this.#isAsPlanned(change, context)) return 'again'
+    const take = this.#nextOid === 0 ? null : oidsFrom(firstFreeOid(change, this.#nextOid))
+    const changed = this.#replaced(change, {
+      namespace: (after, old) => ({
+        ...after,
+        createdMs: old?.createdMs ?? context.nowMs,
+        ...(take && { oid: after.oid ?? old?.oid ?? take(1) }),
+      }),
+      table: (replacement, old) => {
+        const final = finalDefinition(replacement, old, context)
+        return final && take ? withOids(final, old, take) : final
+      },
+      nextOid: () => take?.(0) ?? 0,
+    })
+    // A pending change must always be able to end. Both of its definitions were counted when it began.
+    const endsPending = change.tables.some(({ id }) => this.tableById(id)?.pending !== undefined)
+    return typeof changed === 'string' || endsPending ? changed : (changed.schema.excess(this) ?? changed)
+  }
+
+  /**
+   * P21: the schema with the uncommitted definitions of a transaction, which are complete and are stored as they are.
+   * Null if they do not fit this schema.
+   */
+  overlaid(change: SchemaChange, nextOid: number): Schema | null {
+    if (!this.#isAsPlanned(change, { rowsOf: () => 0 })) return null
+    const changed = this.#replaced(change, {
+      namespace: (after) => after,
+      table: ({ after }) => after,
+      nextOid: () => nextOid,
+    })
+    return typeof changed === 'string' ? null : changed.schema
+  }
+
+  /** Sets `count` OIDs aside. A change that was planned before may have counted on them, and is planned again. */
+  withReservedOids(count: number): Schema {
+    const next = new Schema(this.epoch + 1, this)
+    next.#objectEpoch = next.epoch
+    next.#nextOid += count
+    return next
+  }
+
+  #replaced(change: SchemaChange, complete: Completion): ChangedSchema | SchemaRefusal {
+    const { namespaces, tables, objects = [] } = change
+    const next = new Schema(this.epoch + 1, this)
+    if (!objects.every(({ after }) => this.#isIndependent(after))) next.#objectEpoch = next.epoch
+    for (const { name, before, after } of namespaces) {
+      const old = next.#namespaces.clashWith(after ?? { name, dialect: 'postgres' })
+      if ((old?.definition.revision ?? 0) !== before) return 'again'
+      if (after !== null) next.#putNamespace(complete.namespace(after, old?.definition ?? null), old)
+    }
+    // All old names are given up first, so that one change can pass a name on.
+    for (const old of tables.flatMap(({ id }) => this.tableById(id) ?? [])) next.#forgetTable(old)
+    for (const old of objects.flatMap(({ oid }) => this.objectByOid(oid) ?? [])) next.#removeObject(old)
+    const left: number[] = []
+    const made: number[] = []
+    for (const replacement of tables) {
+      const old = this.versionsOf(replacement.id)
+      const table = complete.table(replacement, old.at(-1) ?? null)
+      if (complete.nextOid() > LAST_OID) return 'sqlObjects'
+      next.#versions.delete(replacement.id)
+      next.#bytes -= bytesOf(old)
+      if (replacement.id !== 0 && table?.id !== replacement.id) left.push(replacement.id)
+      if (table === null) continue
+      if (table.id !== replacement.id) made.push(table.id)
+      const history = next.#bytes < HISTORY_BYTES ? old.filter(({ version }) => version < table.version) : []
+      if (!next.#addTable([...history.map(withoutPending), table].slice(-VERSIONS_MAX))) return 'again'
+    }
+    for (const { after } of objects) if (after !== null && !next.#addObject(after)) return 'again'
+    for (const { name, after } of namespaces)
+      if (after === null && !next.#removeNamespace(name)) return 'again'
+    next.#nextOid = complete.nextOid()
+    return next.#nextOid > LAST_OID ? 'sqlObjects' : { schema: next, left, made }
+  }
+
+  #isAsPlanned(
+    { tables, objects = [], epoch }: SchemaChange,
+    { rowsOf }: Pick<SchemaApplyContext, 'rowsOf'>,
+  ): boolean {
+    if (epoch !== undefined && epoch < (objects.length > 0 ? this.epoch : this.#objectEpoch)) return false
+    return tables.every(
+      ({ id, before, isEmpty }) =>
+        id === 0 || (this.tableById(id)?.version === before && !(isEmpty && rowsOf(id) > 0)),
+    )
+  }
+
+  /** Whether it is a new object that refers to nothing that exists, so that no other change needs to know of it. */
+  #isIndependent(object: SchemaObject | null): boolean {
+    if (object === null || this.objectByOid(object.oid) !== null) return false
+    if (object.kind === 'view' || object.kind === 'topic') return false
+    // A database has an extension only once, in whichever schema.
+    if (object.kind === 'extension') return false
+    return object.kind !== 'sequence' || this.tableByOid(object.owner?.oid ?? 0) === null
+  }
+
+  #putNamespace(definition: NamespaceDefinition, old: NamespaceEntry | null): void {
+    if (old === null) this.#namespaceCount++
+    else this.#namespaces.delete(old.name)
+    this.#bytes += commentBytes(definition) - commentBytes(old?.definition)
+    this.#namespaces.set(entryOf(definition, old?.members ?? new NameMap()))
+  }
+
+  /** Returns false if it is not empty. */
+  #removeNamespace(name: string): boolean {
+    const old = this.#namespaces.get(name, 'postgres')
+    if (old === null) return true
+    this.#namespaces.delete(old.name)
+    this.#namespaceCount--
+    this.#bytes -= commentBytes(old.definition)
+    return old.members.isEmpty
+  }
+
+  /** Returns false if its namespace is missing or its name is taken. */
+  #addTable(versions: Versions): boolean {
+    const table = versions.at(-1) as TableDefinition
+    this.#versions.set(table.id, versions)
+    this.#bytes += bytesOf(versions)
+    for (const key of indexKeys(table))
+      this.#byIndexName.set(key, [...(this.#byIndexName.get(key) ?? []), table])
+    for (const parent of parentsOf(table)) {
+      const children = this.tablesReferencing(parent)
+      const at = children.findLastIndex(({ oid = 0 }) => oid < (table.oid ?? 0)) + 1
+      this.#byParent.set(parent, children.toSpliced(at, 0, table))
+    }
+    return this.#register(table, oidsOfTable(table))
+  }
+
+  #forgetTable(table: TableDefinition): void {
+    for (const key of indexKeys(table)) {
+      const others = this.#byIndexName.get(key)?.filter((other) => other !== table) ?? []
+      if (others.length > 0) this.#byIndexName.set(key, others)
+      else this.#byIndexName.delete(key)
+    }
+    for (const parent of parentsOf(table)) {
+      const others = this.tablesReferencing(parent).filter((other) => other !== table)
+      if (others.length > 0) this.#byParent.set(parent, others)
+      else this.#byParent.delete(parent)
+    }
+    this.#forget(table, oidsOfTable(table))
+  }
+
+  #addObject(object: SchemaObject): boolean {
+    this.#objectsByOid.set(object.oid, object)
+    this.#bytes += encodeObject(object).length
+    return this.#register(object, oidsOfObject(object))
+  }
+
+  #removeObject(object: SchemaObject): void {
+    this.#objectsByOid.delete(object.oid)
+    this.#bytes -= encodeObject(object).length
+    this.#forget(object, oidsOfObject(object))
+  }
+
+  #register(definition: TableDefinition | SchemaObject, oids: readonly number[]): boolean {
+    for (const oid of oids) this.#byOid.set(oid, definition)
+    if (definition.kind === 'database') {
+      const isFree = this.database(definition.name) === null
+      this.#databases.set(definition.name, definition)
+      return isFree
+    }
+    if (definition.kind === 'topic') {
+      const { namespace, name } = definition
+      const isFree = this.topic(namespace, name) === null
+      this.#topics.set(indexKey(namespace, name), definition)
+      return isFree && this.#namespaces.get(namespace, 'postgres') !== null
+    }
+    const members = this.#mutableMembers(definition.namespace)
+    if (members === null || members.clashWith(definition) !== null) return false
+    members.set(definition)
+    return true
+  }
+
+  #forget(definition: TableDefinition | SchemaObject, oids: readonly number[]): void {
+    for (const oid of oids) this.#byOid.delete(oid)
+    if (definition.kind === 'database') this.#databases.delete(definition.name)
+    else if (definition.kind === 'topic') this.#topics.delete(indexKey(definition.namespace, definition.name))
+    else this.#mutableMembers(definition.namespace)?.delete(definition.name)
+  }
+
+  /** The members of a namespace are copied when they are first modified. */
+  #mutableMembers(namespace: string): NameMap<NamespaceMember> | null {
+    const entry = this.#namespaces.get(namespace, 'postgres')
+    if (entry === null || this.#ownMembers.has(entry.members)) return entry?.members ?? null
+    const members = new NameMap(entry.members)
+    this.#ownMembers.add(members)
+    this.#namespaces.set({ ...entry, members })
+    return members
+  }
+
+  /** The first limit that this schema exceeds while also having grown since `before`. */
+  excess(before: Schema): SchemaLimit | null {
+    const sizes = (schema: Schema): Readonly<Record<SchemaLimit, number>> => ({
+      sqlNamespaces: schema.#namespaceCount,
+      sqlTables: schema.tableCount,
+      sqlSchemaBytes: schema.bytes,
+      sqlObjects: schema.#objectsByOid.size,
+    })
+    const [now, then] = [sizes(this), sizes(before)]
+    return SCHEMA_LIMITS.find((name) => now[name] > limits[name] && now[name] > then[name]) ?? null
+  }
+}
+
+function entryOf(definition: NamespaceDefinition, members: NameMap<NamespaceMember>): NamespaceEntry {
+  return { name: definition.name, ...namedIn(definition.dialect ?? 'classic'), definition, members }
+}
+
+function indexKey(namespace: string, name: string): string {
+  return `${namespace}\0${foldName(name)}`
+}
+
+function indexKeys(table: TableDefinition): ReadonlySet<string> {
+  const { namespace, primaryKey, indexes, pending } = table
+  const names = [...indexes, ...(pending?.indexes ?? [])]
+    .map(({ name }) => name)
+    .filter((name) => name !== '')
+  if (primaryKey.length > 0) names.push(primaryKeyName(table))
+  return new Set(names.map((name) => indexKey(namespace, name)))
+}
+
+function parentsOf(table: TableDefinition): ReadonlySet<number> {
+  return new Set([table, table.pending ?? table].flatMap(keysOf).map(({ parent }) => parent))
+}
+
+/** The lowest OID from `next` on that the gateway node has not given to anything in the change. */
+function firstFreeOid({ namespaces, tables, objects = [] }: SchemaChange, next: number): number {
+  const given = [
+    ...namespaces.flatMap(({ after }) => after?.oid ?? []),
+    ...tables.flatMap(({ after }) => (after === null ? [] : oidsOfTable(after))),
+    ...objects.flatMap(({ after }) => (after === null ? [] : oidsOfObject(after))),
+  ]
+  return given.reduce((free, oid) => Math.max(free, oid + 1), next)
+}
+
+/** The new definition with its id, seqs and times filled in; null if the table is dropped. */
+function finalDefinition(
+  { id, after, isEmptied }: TableReplacement,
+  old: TableDefinition | null,
+  { nowMs, lastSeq, alterSeq, expiredSeqOf, takeId }: SchemaApplyContext,
+): TableDefinition | null {
+  if (after === null) return null
+  const isNew = old === null || isEmptied
+  return {
+    ...after,
+    id: isNew ? takeId(after) : id,
+    floorSeq: isNew ? lastSeq : alterSeq !== null && !looksSame(old, after) ? alterSeq : old.floorSeq,
+    expiredSeq: isNew ? 0 : expiredSeqOf(old),
+    createdMs: old?.createdMs ?? nowMs,
+    updatedMs: nowMs,
+  }
+}
+
+/** Whether both have the same name, and the same columns with the same names and types. */
+function looksSame(a: TableDefinition, b: TableDefinition): boolean {
+  const [ours, theirs] = [liveColumns(a), liveColumns(b)]
+  if (a.namespace !== b.namespace || a.name !== b.name || ours.length !== theirs.length) return false
+  return ours.every(({ id, name, type }, at) => {
+    const other = theirs[at]
+    return other?.id === id && other.name === name && isSameType(other.type, type)
+  })
+}
+
+function commentBytes(namespace: NamespaceDefinition | undefined): number {
+  return Buffer.byteLength(namespace?.comment ?? '')
+}
+
+function bytesOf(versions: Versions): number {
+  return versions.reduce((sum, table) => sum + encodeTable(table).length, 0)
+}

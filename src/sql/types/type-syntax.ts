@@ -1,0 +1,17 @@
+/** The name of a type as it is written, before it is looked up. */
+
+import type { SqlType } from './sql-type.ts'
+
+/** A type as written: VARCHAR(30), DOUBLE PRECISION (as 'double precision'), INT[]. */
+export interface TypeSyntax {
+  readonly name: string
+  /** In `postgres`: the schema, if the name is qualified. */
+  readonly namespace?: string
+  /** In `postgres`: the name is quoted or qualified, so it is not a key word such as INTEGER or CHAR. */
+  readonly isExact?: boolean
+  readonly parameters: readonly number[]
+  readonly isArray: boolean
+  /** Set if the type was not written, but is that of a result column: CREATE TABLE AS. */
+  readonly resolved?: SqlType
+  readonly at: number
+}
