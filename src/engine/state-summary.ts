@@ -25,6 +25,6 @@ export function summarizeState(state: Buffer): StateSummary {
     timeMs: wallTime.toWall(stampMs),
     engineLevel,
     keys: engine.keyspace().reduce((sum, { keys }) => sum + keys, 0),
-    rows: tables.catalogue.tables.reduce((sum, { id }) => sum + tables.rowsOf(id), 0),
+    rows: tables.definitions.tables.reduce((sum, { id }) => sum + tables.rowsOf(id), 0),
   }
 }

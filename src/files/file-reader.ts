@@ -39,7 +39,7 @@ export function openStoredFile(
     table.columns.length,
     (error, links) => {
       if (error !== null) return done(readError(error))
-      const now = group.state.tables.catalogue.tableByOid(table.oid ?? 0)
+      const now = group.state.tables.definitions.tableByOid(table.oid ?? 0)
       // A rewrite moves the links to the table's new id.
       if (now !== null && now.id !== table.id) return openStoredFile(group, now, owner, id, done)
       const columns = fileColumnIds(now)

@@ -156,7 +156,7 @@ export class FileStore implements FileService {
     const { namespace, table: name, user } = request
     const { tables, engineLevel } = this.#host.group.state
     const environment = requestEnvironment(request, namespace, engineLevel)
-    const table = findTable(tables.catalogue, namespace, { namespace: '', name, at: -1 }, [], environment)
+    const table = findTable(tables.definitions, namespace, { namespace: '', name, at: -1 }, [], environment)
     authorizeTableUse(role, table, 'read', -1)
     if (user !== undefined && table.kind === 'shared')
       throw new SqlFailure('SHARED_AS_USER', [`${table.namespace}:${table.name}`])

@@ -66,7 +66,7 @@ export function findUsableParts(
     if (caller === null) return then([])
     findImpersonatedUsers(host.accounts, names, caller, options, (users, error) => {
       if (error !== null) return then(error.kind === 'sql' ? [] : null)
-      const { tables } = host.group.state.tables.catalogue
+      const { tables } = host.group.state.tables.definitions
       if (preview.text === undefined)
         return then(tables.some((table) => takesFiles(table, caller)) ? null : [])
       const usable = readings.find((reading) => maySucceed(host, preview, reading, caller, users))
@@ -106,7 +106,7 @@ function maySucceed(
   users: ImpersonatedUsers,
 ): boolean {
   const {
-    tables: { catalogue },
+    tables: { definitions },
     engineLevel,
   } = host.group.state
   const { fileTargets = [], values } = given
@@ -115,12 +115,12 @@ function maySucceed(
   if (name === undefined || effective === null) return false
   const { parsed, actor, note } = effective
   const folded = foldName(name.name)
-  const resolutions = catalogue.tables.flatMap((table) => {
+  const resolutions = definitions.tables.flatMap((table) => {
     if (foldName(table.name) !== folded || !takesFiles(table, actor)) return []
-    const own = dialect === 'classic' ? table.namespace : schemaName(catalogue, table.namespace)
+    const own = dialect === 'classic' ? table.namespace : schemaName(definitions, table.namespace)
     const { namespace = own, database = databaseOf(table.namespace) } = preview
     const environment = requestEnvironment({ dialect, database }, namespace, engineLevel)
-    const resolution = { catalogue, namespace, environment }
+    const resolution = { definitions, namespace, environment }
     return unlessRefused(() => lookUpRelation(resolution, name)) === table ? [resolution] : []
   })
   // A qualified target leaves open which namespace the statement's other tables, types and sequences are in.

@@ -55,7 +55,8 @@ export class ParquetExportJob implements LeaderJob {
   *run(pass: JobPass): JobSteps {
     const { tables, clock } = this.#options
     const { epoch, flushes } = tables.parquet
-    const nextFlush = flushes.find(({ tableId }) => this.#serves(tables.catalogue.tableById(tableId))) ?? null
+    const nextFlush =
+      flushes.find(({ tableId }) => this.#serves(tables.definitions.tableById(tableId))) ?? null
     const beganMs = clock.monotonicMs()
     const pauseMs = nextFlush === null ? null : yield* this.#advance(pass, nextFlush)
     if (pauseMs === null && (beganMs < this.#policiesMs || !(yield* this.#beginDue(pass))))
@@ -78,7 +79,7 @@ export class ParquetExportJob implements LeaderJob {
       yield* this.#end(pass, job)
       return 0
     }
-    const table = tables.catalogue.tableById(job.tableId)
+    const table = tables.definitions.tableById(job.tableId)
     const storage = tables.parquet.storage(table?.options.storage ?? '')
     if (table === null || storage === null) return null
     const take: JobStep = { kind: 'take', job: number, node: self, folder: tableDirectory(storage, table) }
@@ -129,7 +130,7 @@ export class ParquetExportJob implements LeaderJob {
 
   /** Begins the flushes that policies ask for; false if there are none. */
   *#beginDue(pass: JobPass): JobSteps<boolean> {
-    const all = this.#options.tables.catalogue.tables.filter(
+    const all = this.#options.tables.definitions.tables.filter(
       (table) => hasPolicy(table) && this.#serves(table),
     )
     const due = all.filter((table) => this.#isDue(table)).map(({ id }) => id)

@@ -93,7 +93,7 @@ export class FlushLease {
       // The export job will take this flush again.
       if (typeof pin === 'string') return giveUp()
       const { job } = this
-      const table = tables.catalogue.tableById(job?.tableId ?? 0)
+      const table = tables.definitions.tableById(job?.tableId ?? 0)
       const archive = tables.parquet.directoryOf(job?.tableId ?? 0)
       if (job === null || table === null || archive === null) {
         pin.release()

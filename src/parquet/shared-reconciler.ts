@@ -124,7 +124,7 @@ export class SharedReconciler {
     if (archive === null) return done(null)
     const { next, version, tableId } = archive
     const writing = tables.parquet.flushOf(tableId)?.file ?? -1
-    const table = tables.catalogue.tableById(tableId)
+    const table = tables.definitions.tableById(tableId)
     const text = table === null ? '' : manifestText({ table, user: null, ...archive }, files)
     this.#cacheManifest(folder, text)
     const manifest = table === null ? null : { version, text }

@@ -6,7 +6,7 @@ import { type AccountRole, ROLES } from '../engine/accounts/account.ts'
 import { must } from '../lib/assert.ts'
 import { limits } from '../protocol/limits.ts'
 import { parse } from '../sql/parser/parse.ts'
-import type { Catalogue } from '../sql/schema/definition.ts'
+import type { Definitions } from '../sql/schema/definition.ts'
 import { TestAccount } from '../testing/queries/accounts.ts'
 import { SqlNode } from '../testing/queries/sql-node.ts'
 import { authorizeStatement } from './authorization.ts'
@@ -129,9 +129,9 @@ describe('what roles may do', () => {
     const [parsed] = parse('CREATE USER TABLE mine (id INT PRIMARY KEY)')
     const { statement } = must(parsed, 'statement')
     const tryWith = (role: AccountRole, tableCount: number, bytes: number): void => {
-      const catalogue = { tableCount, bytes, table: () => null } as unknown as Catalogue
+      const definitions = { tableCount, bytes, table: () => null } as unknown as Definitions
       const actor = { user: 'ann', owner: 'ann', role, revision: 1 }
-      authorizeStatement(actor, statement, { catalogue, namespace: 'default' })
+      authorizeStatement(actor, statement, { definitions, namespace: 'default' })
     }
     const { sqlTables, sqlSchemaBytes } = limits
     tryWith('user', sqlTables / 2 - 1, 0)

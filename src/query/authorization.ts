@@ -27,10 +27,10 @@ import type {
 import { callsFunction, tablesInFrom, writesInWith } from '../sql/parser/walk.ts'
 import {
   type AccessLevel,
-  type Catalogue,
+  type Definitions,
+  foreignKeysOf,
   isOwned,
   isTable,
-  keysOf,
   liveColumns,
   type NamespaceMember,
   type TableDefinition,
@@ -179,7 +179,7 @@ export function authorizeStatement(
   }
   const resolution = { environment: CLASSIC, ...names }
   const isGrowth = statement.kind === 'create table' || statement.kind === 'alter table'
-  const overQuota = isGrowth ? schemaQuotaFailure(actor, resolution.catalogue, statement.at) : null
+  const overQuota = isGrowth ? schemaQuotaFailure(actor, resolution.definitions, statement.at) : null
   if (overQuota !== null) throw overQuota
   if (statement.kind === 'create table' && !isAtLeast(role, WRITER)) {
     const namespace = (): string =>
@@ -206,7 +206,7 @@ export function authorizeStatement(
       if (role === 'user' && !isEarly && (use === 'read' || use === 'write to'))
         findRelation(resolution, name)
     } else if (isTable(found)) authorizeTableUse(role, found, use, name.at)
-    else authorizeObjectUse(role, resolution.catalogue, found, use, name.at)
+    else authorizeObjectUse(role, resolution.definitions, found, use, name.at)
   }
 }
 
@@ -243,7 +243,7 @@ function drawsValues(statement: StatementSyntax): boolean {
 /** R20: ordinary users may fill only half of the schema limits, which leaves room for operators. */
 export function schemaQuotaFailure(
   { role }: Actor,
-  { tableCount, bytes }: Catalogue,
+  { tableCount, bytes }: Definitions,
   at = -1,
 ): SqlFailure | null {
   if (isAtLeast(role, WRITER) || (tableCount < limits.sqlTables / 2 && bytes < limits.sqlSchemaBytes / 2))
@@ -261,7 +261,7 @@ export function checkOwned(statement: StatementSyntax, names: Names): void {
   const resolution = { environment: CLASSIC, ...names }
   for (const { name } of usesOf(statement, resolution.environment.dialect)) {
     const found = lookUpRelation(resolution, name)
-    if (found?.kind === 'shared' || (found?.kind === 'view' && readsShared(names.catalogue, found)))
+    if (found?.kind === 'shared' || (found?.kind === 'view' && readsShared(names.definitions, found)))
       throw new SqlFailure('SHARED_AS_USER', [`${found.namespace}:${found.name}`], name.at)
   }
 }
@@ -289,8 +289,8 @@ export function authorizeRowLocks({ role }: Actor, tables: readonly TableDefinit
 export function authorizeSchemaChange(
   { role }: Actor,
   { tables = [], objects = [] }: Partial<SchemaChange>,
-  catalogue: Catalogue,
-  committed: Catalogue | null,
+  definitions: Definitions,
+  committed: Definitions | null,
   at: number,
 ): void {
   if (isAtLeast(role, 'dba')) return
@@ -298,11 +298,11 @@ export function authorizeSchemaChange(
   if (objects.some(({ after }) => after?.kind === 'topic'))
     throw new SqlFailure('ADMIN_ONLY', ['ALTER TOPIC'], at)
   for (const { id, after } of tables) {
-    const table = catalogue.tableById(id)
-    if (after !== null) authorizeDefaults(role, catalogue, table, after, at)
+    const table = definitions.tableById(id)
+    if (after !== null) authorizeDefaults(role, definitions, table, after, at)
     if (table === null) continue
     // CASCADE drops the foreign keys of tables that the statement does not name.
-    if (after !== null && keysOf(after).length < keysOf(table).length)
+    if (after !== null && foreignKeysOf(after).length < foreignKeysOf(table).length)
       authorizeTableUse(role, table, 'alter', at)
     // P13: the lock would keep all other users from writing until the transaction ends.
     if (!isAtLeast(role, WRITER) && committed?.tableById(id) != null)
@@ -317,14 +317,14 @@ export function authorizeSchemaChange(
 /** P6: a default draws values without a privilege, so a new one must not open a sequence to the role. */
 function authorizeDefaults(
   role: AccountRole,
-  catalogue: Catalogue,
+  definitions: Definitions,
   before: TableDefinition | null,
   after: TableDefinition,
   at: number,
 ): void {
-  const closed = new Set(defaultSequences(after).filter((oid) => !mayDrawFrom(role, catalogue, oid)))
+  const closed = new Set(defaultSequences(after).filter((oid) => !mayDrawFrom(role, definitions, oid)))
   if (closed.size === 0) return
-  for (const table of catalogue.tables) {
+  for (const table of definitions.tables) {
     const shared = defaultSequences(table).filter((oid) => closed.has(oid))
     if (shared.length > 0 && (table === before || mayWrite(role, table)))
       for (const oid of shared) closed.delete(oid)
@@ -354,35 +354,35 @@ export function mayRead(role: AccountRole, table: TableDefinition): boolean {
 }
 
 /** Q12: a view grants no privileges. Its reader must be able to read all of its tables. */
-export function mayReadView(role: AccountRole, catalogue: Catalogue, view: ViewDefinition): boolean {
-  return isAtLeast(role, viewReaderOf(catalogue, view))
+export function mayReadView(role: AccountRole, definitions: Definitions, view: ViewDefinition): boolean {
+  return isAtLeast(role, viewReaderOf(definitions, view))
 }
 
 /** A sequence that a column owns is protected like its table. */
 export function mayUseSequence(
   role: AccountRole,
-  catalogue: Catalogue,
+  definitions: Definitions,
   { owner }: SequenceDefinition,
 ): boolean {
-  const table = catalogue.tableByOid(owner?.oid ?? 0)
+  const table = definitions.tableByOid(owner?.oid ?? 0)
   return isAtLeast(role, WRITER) && (table === null || mayRead(role, table))
 }
 
 /** A null `oid` stands for a computed name, which could be that of any sequence. */
-export function mayDrawFrom(role: AccountRole, catalogue: Catalogue, oid: number | null): boolean {
+export function mayDrawFrom(role: AccountRole, definitions: Definitions, oid: number | null): boolean {
   if (isAtLeast(role, 'dba')) return true
-  const objects = oid === null ? catalogue.objects : [catalogue.objectByOid(oid)]
-  return objects.every((object) => object?.kind !== 'sequence' || mayUseSequence(role, catalogue, object))
+  const objects = oid === null ? definitions.objects : [definitions.objectByOid(oid)]
+  return objects.every((object) => object?.kind !== 'sequence' || mayUseSequence(role, definitions, object))
 }
 
 /** The counter of a shared table tells nothing that its rows would hide, and a dump needs it. */
 export function mayReadSequence(
   role: AccountRole,
-  catalogue: Catalogue,
+  definitions: Definitions,
   sequence: SequenceDefinition,
 ): boolean {
-  const table = catalogue.tableByOid(sequence.owner?.oid ?? 0)
-  return table?.kind === 'shared' ? mayRead(role, table) : mayUseSequence(role, catalogue, sequence)
+  const table = definitions.tableByOid(sequence.owner?.oid ?? 0)
+  return table?.kind === 'shared' ? mayRead(role, table) : mayUseSequence(role, definitions, sequence)
 }
 
 /** As in PostgreSQL, a query fails under `row_security = off` if it would silently miss rows. pg_dump sets that. */
@@ -404,16 +404,16 @@ const viewReaderOf = foldViews(readerOf, (roles) =>
 
 function authorizeObjectUse(
   role: AccountRole,
-  catalogue: Catalogue,
+  definitions: Definitions,
   object: Exclude<NamespaceMember, TableDefinition>,
   use: TableUse['use'],
   at: number,
 ): void {
   const isReadable =
     object.kind === 'view'
-      ? mayReadView(role, catalogue, object)
+      ? mayReadView(role, definitions, object)
       : object.kind === 'sequence'
-        ? mayReadSequence(role, catalogue, object)
+        ? mayReadSequence(role, definitions, object)
         : isAtLeast(role, WRITER)
   if (!isReadable && role === 'user') throw new SqlFailure('TABLE_HIDDEN', [], at)
   if (isReadable && (use === 'read' || isAtLeast(role, WRITER))) return

@@ -22,7 +22,7 @@ import type { KvIdempotency } from '../protocol/kv.ts'
 import type { SqlEnvironment } from '../sql/environment.ts'
 import type { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
-import type { Catalogue } from '../sql/schema/definition.ts'
+import type { Definitions } from '../sql/schema/definition.ts'
 import type { TopicHost } from '../topics/consumption.ts'
 import type { HolderRegistry } from './locks/holder-registry.ts'
 import type { SqlMemoryPool } from './reads/query-memory.ts'
@@ -67,7 +67,7 @@ export interface CheckProgress {
 export interface StatementCall {
   readonly parsed: ParsedStatement
   readonly parameters: readonly ParameterValue[]
-  readonly catalogue: Catalogue
+  readonly definitions: Definitions
   /** The newest schema and row counts that the statement may see, with the changes of its transaction. */
   readonly tables: TablesView
   /** Null if the statement is a transaction by itself and has no write set. */

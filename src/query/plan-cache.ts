@@ -19,7 +19,7 @@ import {
 } from '../sql/expression-binder/inputs.ts'
 import { bytesOfBound } from '../sql/expression-binder/plan-size.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
-import type { Catalogue } from '../sql/schema/definition.ts'
+import type { Definitions } from '../sql/schema/definition.ts'
 import type { StatementCall } from './host.ts'
 
 /** A short text can have a large plan, so the parser's bound on texts is not enough. */
@@ -39,7 +39,7 @@ interface CacheEntry<Plan> {
 /** The inputs of planning. */
 export type PlannedCall = Pick<
   StatementCall,
-  'parsed' | 'parameters' | 'catalogue' | 'namespace' | 'environment'
+  'parsed' | 'parameters' | 'definitions' | 'namespace' | 'environment'
 >
 
 export interface BoundPlan<Plan> {
@@ -50,8 +50,8 @@ export interface BoundPlan<Plan> {
 export class PlanCache<Plan> {
   readonly #make: (call: PlannedCall, inputs: StatementInputs) => Plan
   readonly #isUsable: (plan: Plan) => boolean
-  /** The catalogue of all cached plans. Installing a snapshot creates an equal one with new objects. */
-  #catalogue: Catalogue | null = null
+  /** The definitions of all cached plans. Installing a snapshot creates an equal one with new objects. */
+  #definitions: Definitions | null = null
   #entries = new WeakMap<StatementSyntax, CacheEntry<Plan>>()
   /** The estimated memory of the plans made since the cache was last emptied. */
   #bytes = 0
@@ -67,11 +67,11 @@ export class PlanCache<Plan> {
 
   /** `meter` is charged for planning; the statements of a transaction share one. */
   get(call: PlannedCall, meter?: Meter): BoundPlan<Plan> {
-    const { parsed, parameters, catalogue, namespace, environment } = call
-    const inputs = inputsOf(parsed.literals, parameters, meter, environment, catalogue)
-    if (catalogue !== this.#catalogue || this.#bytes > CACHE_BYTES) {
+    const { parsed, parameters, definitions, namespace, environment } = call
+    const inputs = inputsOf(parsed.literals, parameters, meter, environment, definitions)
+    if (definitions !== this.#definitions || this.#bytes > CACHE_BYTES) {
       this.#bytes = 0
-      this.#catalogue = catalogue
+      this.#definitions = definitions
       this.#entries = new WeakMap()
     }
     const cached = this.#entries.get(parsed.statement)

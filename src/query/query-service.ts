@@ -87,7 +87,7 @@ export class QueryService implements SqlExecutor {
 
   connect(client: SqlConnectionOptions, done: ConnectDone): void {
     const { state } = this.#host.group
-    const hasItsDatabase = (): boolean => hasDatabase(state.tables.catalogue, client.database)
+    const hasItsDatabase = (): boolean => hasDatabase(state.tables.definitions, client.database)
     const refuse = (error: StatementError): void => done(null, { ...reportOf(error), severity: 'FATAL' })
     const open = (error: StatementError | null): void => {
       if (error !== null) return refuse(error)

@@ -474,23 +474,23 @@ export class RequestRun {
   /** The name as it is stored, or in `postgres` as the database knows the schema. Null if there is none. */
   #namespaceNamed(name: string): string | null {
     const resolution = {
-      catalogue: this.#tables.catalogue,
+      definitions: this.#tables.definitions,
       environment: this.#environment(),
     }
     const isClassic = resolution.environment.dialect === 'classic'
-    if (isClassic && aliasMode(resolution.catalogue, name) !== undefined) return PUBLIC_SCHEMA
+    if (isClassic && aliasMode(resolution.definitions, name) !== undefined) return PUBLIC_SCHEMA
     const found = lookUpNamespace(resolution, name)?.name ?? null
-    return found === null || isClassic ? found : schemaName(resolution.catalogue, found)
+    return found === null || isClassic ? found : schemaName(resolution.definitions, found)
   }
 
   /** Resolves impersonation and authorizes the statement. Throws SqlFailure if it is denied. */
   #authorize(given: ParsedStatement, caller: Actor, namespace: string, isEarly = false): EffectiveStatement {
-    const { catalogue } = this.#tables
+    const { definitions } = this.#tables
     const effective = effectiveStatement(given, caller, this.#impersonated, this.#request.address ?? '')
     const { statement } = effective.parsed
-    const resolution = { catalogue, namespace, environment: this.#environment(namespace) }
+    const resolution = { definitions, namespace, environment: this.#environment(namespace) }
     const { database } = resolution.environment
-    if (!hasDatabase(catalogue, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database])
+    if (!hasDatabase(definitions, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database])
     if (effective.note !== null) checkOwned(statement, resolution)
     authorizeStatement(effective.actor, statement, resolution, isEarly)
     return effective
@@ -503,16 +503,16 @@ export class RequestRun {
     const { session, control, describe } = this.#scope
     if (session.isReadOnly && describe === null && isChange(parsed))
       throw new SqlFailure('READ_ONLY', [commandOf(parsed)])
-    const { catalogue } = this.#tables
+    const { definitions } = this.#tables
     const { address = '', isRootOpen = false, isSecure = false } = this.#request
     const environment = this.#environment()
-    const about = { actor: actor.user, address, catalogue, environment, namespace: this.#namespace }
+    const about = { actor: actor.user, address, definitions, environment, namespace: this.#namespace }
     if (fileTargets !== undefined) checkFileTargets(fileTargets, about)
     const note = acting === null ? auditNoteOf(parsed.statement, about) : encodeNote(acting)
     return {
       parsed,
       parameters: values,
-      catalogue,
+      definitions,
       tables: this.#tables,
       transaction: session.transaction,
       isRequest: this.#ownsSession,

@@ -124,7 +124,7 @@ test('Q15: without any write rows end at every node, and are removed everywhere'
   for (const text of [...READ, 'SELECT id FROM default.t ORDER BY n'])
     for (const machine of machines) assert.deepEqual(runSql(cluster, machine, text), [], text)
   const tables = machines.map(({ node }) => must(node, 'node').engine.tables)
-  const table = must(tables[0]?.catalogue.table('default', 't'), 'table')
+  const table = must(tables[0]?.definitions.table('default', 't'), 'table')
   const stored = (): number[] => tables.map((one) => one.rowsOf(table.id))
   assert.deepEqual(stored(), [1_500, 1_500, 1_500])
   cluster.pass(100_000)

@@ -18,7 +18,7 @@ import type { Timer } from '../lib/clock.ts'
 import { limits } from '../protocol/limits.ts'
 import { CLASSIC } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
-import type { Catalogue } from '../sql/schema/definition.ts'
+import type { Definitions } from '../sql/schema/definition.ts'
 import type { TopicDefinition } from '../sql/schema/objects.ts'
 import { findTopic } from '../sql/schema/topics.ts'
 import { Consumption, type PolledBatch, rangeOf, type TopicHost } from './consumption.ts'
@@ -123,7 +123,7 @@ export class TopicService implements TopicApi {
     if (actor === null) return fail({ error: clusterError('UNAUTHENTICATED') })
     try {
       if (!isAtLeast(actor.role, 'service')) throw new SqlFailure('NOT_PERMITTED', ['consume topics'])
-      const topic = topicNamed(group.state.tables.catalogue, call.topic)
+      const topic = topicNamed(group.state.tables.definitions, call.topic)
       run(new Consumption(this.#host, topic, { options, memory: call.memory }), topic)
     } catch (error) {
       if (isConfirmed || !(error instanceof SqlFailure)) return fail({ error: errorOf(this.#host, error) })
@@ -135,19 +135,19 @@ export class TopicService implements TopicApi {
 }
 
 /** `text` is a name as system.topics shows it. Without a namespace, it is in `default`. */
-function topicNamed(catalogue: Catalogue, text: string): TopicDefinition {
+function topicNamed(definitions: Definitions, text: string): TopicDefinition {
   // A quoted name or namespace may contain dots.
   for (
     let dot = text.indexOf('.');
     dot >= 0 && dot <= limits.sqlNameLength;
     dot = text.indexOf('.', dot + 1)
   ) {
-    const exact = catalogue.topic(text.slice(0, dot), text.slice(dot + 1))
+    const exact = definitions.topic(text.slice(0, dot), text.slice(dot + 1))
     if (exact !== null) return exact
   }
   const dot = text.lastIndexOf('.')
   const name = { namespace: text.slice(0, Math.max(0, dot)), name: text.slice(dot + 1), at: -1 }
-  return findTopic({ catalogue, namespace: 'default', environment: CLASSIC }, name)
+  return findTopic({ definitions, namespace: 'default', environment: CLASSIC }, name)
 }
 
 /** A consumer without a group competes with nobody, so it has a queue of its own. */

@@ -26,7 +26,7 @@ function copyRows(cluster: SmallCluster, first: number, count: number): void {
 /** The stored messages of each partition, after the node has caught up. */
 function messagesOn(cluster: SmallCluster, machine: Machine): (readonly Row[])[] {
   run(cluster, machine, 'SELECT count(*) FROM t')
-  const { oid } = must(machine.node?.engine.tables.catalogue.topic('default', 'feed') ?? null, 'topic')
+  const { oid } = must(machine.node?.engine.tables.definitions.topic('default', 'feed') ?? null, 'topic')
   return PARTITIONS.map((partition) => {
     const { from, to } = messageRange(oid, partition, 0, Number.MAX_SAFE_INTEGER)
     return cluster.ask<readonly Row[]>(machine, ({ storage }, answer) =>

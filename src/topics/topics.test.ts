@@ -22,7 +22,7 @@ function sources(table: string, rest = ''): string {
 }
 
 function oidOf({ executor }: SqlNode): number {
-  return must(executor.engine.tables.catalogue.topic('default', 'feed'), 'topic').oid
+  return must(executor.engine.tables.definitions.topic('default', 'feed'), 'topic').oid
 }
 
 /** What the store has, whatever the partition's state says. */

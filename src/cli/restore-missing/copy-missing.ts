@@ -95,15 +95,15 @@ export async function copyMissing(
 }
 
 function tablesOf(node: OfflineNode, name: string | undefined): readonly TableDefinition[] {
-  const { catalogue } = node
-  if (name === undefined) return catalogue.tables
+  const { definitions } = node
+  if (name === undefined) return definitions.tables
   const [first = '', ...rest] = name.split('.')
-  const namespace = aliasMode(catalogue, first) === undefined ? first : 'default'
+  const namespace = aliasMode(definitions, first) === undefined ? first : 'default'
   const table =
-    rest.length === 0 ? catalogue.table('default', first) : catalogue.table(namespace, rest.join('.'))
-  const found = table ?? catalogue.tables.find((one) => `${one.namespace}.${one.name}` === name)
+    rest.length === 0 ? definitions.table('default', first) : definitions.table(namespace, rest.join('.'))
+  const found = table ?? definitions.tables.find((one) => `${one.namespace}.${one.name}` === name)
   if (found !== undefined) return [found]
-  const known = catalogue.tables.slice(0, 10).map((one) => `${one.namespace}.${one.name}`)
+  const known = definitions.tables.slice(0, 10).map((one) => `${one.namespace}.${one.name}`)
   const remedy =
     known.length === 0 ? 'the backup contains no tables' : `use one of its tables: ${known.join(', ')}`
   throw usageError(`The backup has no table '${name}'`, remedy)

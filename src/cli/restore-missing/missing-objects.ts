@@ -55,7 +55,7 @@ export class MissingObjects {
     const schemas = (await sql.rows('SELECT schema_name FROM information_schema.schemata')).map(
       ([name]) => name ?? '',
     )
-    if (node.catalogue.objects.length > 0) await this.#read()
+    if (node.definitions.objects.length > 0) await this.#read()
     const needed = new Set(
       withDependencies(
         this.#all,
@@ -110,9 +110,9 @@ export class MissingObjects {
     const isUsed = this.#all.some(
       ({ namespace, dialect }) => namespace === DEFAULT_NAMESPACE && dialect === 'postgres',
     )
-    if (isUsed && isDefaultPublic(node.catalogue) && !isDryRun)
+    if (isUsed && isDefaultPublic(node.definitions) && !isDryRun)
       await sql.run('CREATE SCHEMA IF NOT EXISTS public', [], '', { dialect: 'postgres' })
-    const mode = aliasMode(node.catalogue, PUBLIC_SCHEMA)
+    const mode = aliasMode(node.definitions, PUBLIC_SCHEMA)
     if (mode !== undefined && !isDryRun && (await sql.run(`USE ${PUBLIC_SCHEMA}`)).kind !== 'done')
       await sql.run(aliasStatement(mode === 'postgresql' ? mode : 'kalamdb'))
   }
@@ -124,7 +124,7 @@ export class MissingObjects {
   }
 
   #sequence(oid: number): SequenceDefinition | null {
-    const object = this.#task.node.catalogue.objectByOid(oid)
+    const object = this.#task.node.definitions.objectByOid(oid)
     return object?.kind === 'sequence' ? object : null
   }
 

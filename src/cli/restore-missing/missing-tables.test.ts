@@ -73,7 +73,7 @@ afterEach(async () => {
 function nodeOf({ executor }: SqlNode): OfflineNode {
   const { tables, wallTime } = executor.engine
   const node: Omit<OfflineNode, 'lost' | 'keyspace' | 'command' | 'keys' | 'close'> = {
-    catalogue: tables.catalogue,
+    definitions: tables.definitions,
     storages: tables.parquet.storages,
     rowsOf: ({ id }) => tables.rowsOf(id),
     counterOf: (sequence) => tables.sequences.counterOf(sequence),
@@ -110,13 +110,13 @@ async function bring(): Promise<{ made: string[]; notes: string[]; counts: Resto
   const common = { ...found, node, sql: sql as SqlLink, isDryRun: false }
   const users = new MissingUsers({ ...common, redis })
   await users.run()
-  await new MissingTables({ ...common, users, onProgress: () => {} }).run(node.catalogue.tables, false)
+  await new MissingTables({ ...common, users, onProgress: () => {} }).run(node.definitions.tables, false)
   return found
 }
 
 /** Tables with their rows and indexes. */
 async function contentsOf(node: SqlNode): Promise<unknown> {
-  const { tables } = node.executor.engine.tables.catalogue
+  const { tables } = node.executor.engine.tables.definitions
   const found = tables.map(async ({ namespace, name, indexes }) => {
     const rows = await node.rows(`SELECT * FROM ${namespace}.${name}`)
     return [name, indexes.map((index) => index.name).toSorted(), rows.map((row) => row.join()).toSorted()]

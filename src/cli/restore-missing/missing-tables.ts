@@ -9,7 +9,7 @@ import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { printName } from '../../sql/names/print-name.ts'
 import { type DdlScript, dialectOf, SchemaDdl } from '../../sql/printer/object-ddl.ts'
 import type { StoredRow } from '../../sql/rows/row-codec.ts'
-import { isOwned, keysOf, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { foreignKeysOf, isOwned, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { printValue } from '../../sql/types/print.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import type { RestoreCounts } from './counts.ts'
@@ -67,18 +67,18 @@ export class MissingTables {
 
   constructor(task: TableTask) {
     this.#task = task
-    this.#ddl = new SchemaDdl(task.node.catalogue)
+    this.#ddl = new SchemaDdl(task.node.definitions)
     this.#objects = new MissingObjects(task, this.#ddl, (what, ddl) => this.#create(what, ddl))
   }
 
   /** `isNamed`: only these tables were requested, so unrelated namespaces and storages are skipped. */
   async run(tables: readonly TableDefinition[], isNamed: boolean): Promise<void> {
     const { sql, node, counts } = this.#task
-    const { storages, catalogue } = node
-    const hasOids = catalogue.nextOid > 0
+    const { storages, definitions } = node
+    const hasOids = definitions.nextOid > 0
     const running = await runningTables(sql, hasOids)
     const known = (table: TableDefinition): KnownTable => ({ ...table, createdAt: node.createdAt(table) })
-    const present = currentTables(catalogue.tables.map(known), running)
+    const present = currentTables(definitions.tables.map(known), running)
     const presentOf = (table: TableDefinition): CurrentTable => present.get(nameOf(table)) ?? null
     const gone = tables.filter((table) => presentOf(table) === null)
     const wanted = (list: readonly string[], name: string): boolean => !isNamed || list.includes(name)
@@ -115,8 +115,8 @@ export class MissingTables {
   /** Dropping a table drops the keys from and to it. An interrupted run may have recreated it without them. */
   async #addForeignKeys(recreated: ReadonlySet<number | undefined>): Promise<void> {
     const { sql, node } = this.#task
-    const lost = node.catalogue.tables.flatMap((table) =>
-      keysOf(table).flatMap((key) =>
+    const lost = node.definitions.tables.flatMap((table) =>
+      foreignKeysOf(table).flatMap((key) =>
         recreated.has(table.oid) || recreated.has(key.parent) ? { table, key } : [],
       ),
     )

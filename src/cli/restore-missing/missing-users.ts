@@ -17,7 +17,7 @@ const PAGE = 5_000
 const LISTED_NAMES_MAX = 10
 
 export interface UserTask {
-  readonly node: Pick<OfflineNode, 'accounts' | 'account' | 'catalogue' | 'createdAt'>
+  readonly node: Pick<OfflineNode, 'accounts' | 'account' | 'definitions' | 'createdAt'>
   readonly sql: SqlLink
   readonly redis: Pick<RedisLink, 'ask'>
   /** Descriptions of the objects that were recreated. */
@@ -78,8 +78,8 @@ export class MissingUsers {
    */
   #isSame(before: Account, now: RunningUser, users: ReadonlyMap<string, RunningUser>): boolean {
     const { node } = this.#task
-    const createdMs = node.catalogue.namespace('default')?.createdMs ?? 0
-    // root has the same creation time as the cluster's catalogue.
+    const createdMs = node.definitions.namespace('default')?.createdMs ?? 0
+    // root has the same creation time as the cluster's schema.
     const isSameCluster = users.get('root')?.createdAt === node.createdAt({ createdMs })
     return !isSameCluster || now.createdAt === node.createdAt(before)
   }

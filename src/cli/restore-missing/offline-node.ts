@@ -29,7 +29,7 @@ import { RealRandom } from '../../server/seams/real-random.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import type { FileRef } from '../../sql/types/file-ref.ts'
 import { printValue } from '../../sql/types/print.ts'
@@ -135,8 +135,8 @@ export class OfflineNode {
     }
   }
 
-  get catalogue(): Catalogue {
-    return this.#node.engine.tables.catalogue
+  get definitions(): Definitions {
+    return this.#node.engine.tables.definitions
   }
 
   get storages(): readonly StorageDefinition[] {

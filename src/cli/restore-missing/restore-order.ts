@@ -1,6 +1,6 @@
 /** Restore order (P12): a foreign key accepts a row only after the row that it references. */
 
-import { keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
+import { foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 
 /** Referenced tables come before those that reference them, as far as cycles allow. */
 export function parentsFirst(tables: readonly TableDefinition[]): readonly TableDefinition[] {
@@ -14,7 +14,7 @@ export function parentsFirst(tables: readonly TableDefinition[]): readonly Table
   for (const oid of waiting.keys()) {
     enter(oid)
     for (let table = path.at(-1); table !== undefined; table = path.at(-1)) {
-      const key = keysOf(table).find(({ parent }) => waiting.has(parent))
+      const key = foreignKeysOf(table).find(({ parent }) => waiting.has(parent))
       if (key === undefined) ordered.push(path.pop() as TableDefinition)
       else enter(key.parent)
     }

@@ -143,7 +143,7 @@ class UserPurge {
 
   /** Purges the tables after `doneId`. Returns the last one that is complete, or null if all are. */
   run(doneId: number): number | null {
-    const { tables } = this.#context.tables.catalogue
+    const { tables } = this.#context.tables.definitions
     const ids = tables.filter((table) => isOwned(table) && table.id > doneId).map(({ id }) => id)
     ids.sort((a, b) => a - b)
     let done = doneId
@@ -158,7 +158,7 @@ class UserPurge {
   #purgeTable(table: number): boolean {
     const { rows } = this.#context
     let { from, to } = TableKeyspace.ofRecord(table, accountOf(this.#owner).name).allNamed
-    const isInFiles = this.#context.tables.catalogue.tableById(table)?.kind === 'user'
+    const isInFiles = this.#context.tables.definitions.tableById(table)?.kind === 'user'
     let owner = this.#owner
     for (;;) {
       const keyspace = TableKeyspace.ofRecord(table, owner)

@@ -83,7 +83,7 @@ function sweepLinks(context: CommandContext, [arg]: readonly Buffer[]): Buffer {
   const cursor = rows.get(sweepKey(table))
   if (cursor === null) return OK_REPLY
   const keys = rows.range(toByteString(cursor), linksOfTable(table).to, SWEPT_LINKS, 0).map(({ key }) => key)
-  const kept = fileColumnIds(tables.catalogue.tableById(table))
+  const kept = fileColumnIds(tables.definitions.tableById(table))
   removeLinks(
     context,
     keys.filter((key) => !kept.has(parseLinkKey(key).column)),

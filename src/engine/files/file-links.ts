@@ -138,7 +138,7 @@ export function unlinkOwner(
   keyspace: TableKeyspace,
   limit: number,
 ): number {
-  const definition = context.tables.catalogue.tableById(table)
+  const definition = context.tables.definitions.tableById(table)
   if (context.engineLevel < FILES_LEVEL || definition === null || fileColumnsOf(definition).length === 0)
     return 0
   const { from, to } = linksOfOwner(keyspace)
@@ -153,7 +153,7 @@ export function scheduleLinkSweep(
   before: TableDefinition | null,
 ): void {
   if (engineLevel < FILES_LEVEL || before === null || tables.changesOf(before.id) === 0) return
-  const kept = fileColumnIds(tables.catalogue.tableById(before.id))
+  const kept = fileColumnIds(tables.definitions.tableById(before.id))
   if (fileColumnsOf(before).every(({ id }) => kept.has(id))) return
   rows.put(sweepKey(before.id), fromByteString(linksOfTable(before.id).from))
 }

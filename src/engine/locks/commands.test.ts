@@ -94,16 +94,16 @@ test('P14: a schema change conflicts with writers, and releases only when it is 
 
 test('P13: a schema change locks what it replaces, the names that it takes and what it newly needs', () => {
   const cluster = new LockingEngine()
-  const { catalogue } = cluster.engine.tables
+  const { definitions } = cluster.engine.tables
   const { table } = cluster
   const locksOf = (id: number, after: TableDefinition | null): readonly LockRequest[] =>
-    locksOfSchemaChange(catalogue, {
+    locksOfSchemaChange(definitions, {
       namespaces: [],
       tables: [{ id, before: 1, after, isEmptied: false, isEmpty: false }],
     })
   const renamed = { ...table, name: 'Other' }
   const names = [nameLock('default', 'other'), nameLock('default', 'other_pkey')]
-  const namespace = objectLock(must(catalogue.namespace('default')?.oid, 'OID'), 'shared')
+  const namespace = objectLock(must(definitions.namespace('default')?.oid, 'OID'), 'shared')
   assert.deepEqual(locksOf(0, renamed), [namespace, ...names])
   assert.deepEqual(locksOf(table.id, renamed), [cluster.tableLock('exclusive'), ...names])
   assert.deepEqual(locksOf(table.id, null), [cluster.tableLock('exclusive')])

@@ -1,7 +1,7 @@
 /** The locks of a schema change (P13). A transaction takes them, and any other change is checked against them (P14). */
 
 import { foldName } from '../../sql/names/name-match.ts'
-import { type Catalogue, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type Definitions, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import { neededBy } from '../../sql/schema/needed-objects.ts'
 import { dependenciesOf } from '../../sql/schema/object-users.ts'
@@ -19,10 +19,10 @@ interface Footprint {
 
 /**
  * Locks what the change replaces in `mode`, the names that it takes exclusively, and what it newly depends on in shared
- * mode. Each name appears once. `catalogue` is the schema before the change.
+ * mode. Each name appears once. `definitions` is the schema before the change.
  */
 export function locksOfSchemaChange(
-  catalogue: Catalogue,
+  definitions: Definitions,
   { namespaces, tables, objects = [] }: SchemaChange,
   mode: ObjectLockMode = 'exclusive',
 ): readonly LockRequest[] {
@@ -38,18 +38,18 @@ export function locksOfSchemaChange(
   ): void => {
     if (oid !== undefined) add(objectLock(oid, mode))
     if (after !== null)
-      for (const request of newLocks(catalogue, before && of(before), of(after))) add(request)
+      for (const request of newLocks(definitions, before && of(before), of(after))) add(request)
   }
   for (const { name, after } of namespaces) {
-    const before = catalogue.namespace(name, 'postgres')
-    replace(before?.oid, before, after, (namespace) => namespaceFootprint(catalogue, namespace))
+    const before = definitions.namespace(name, 'postgres')
+    replace(before?.oid, before, after, (namespace) => namespaceFootprint(definitions, namespace))
   }
   for (const { id, after } of tables) {
-    const before = catalogue.tableById(id)
+    const before = definitions.tableById(id)
     replace(before?.oid, before, after, tableFootprint)
   }
   for (const { oid, after } of objects) {
-    const before = catalogue.objectByOid(oid)
+    const before = definitions.objectByOid(oid)
     replace(before?.oid, before, after, objectFootprint)
     // It may need other columns than before of the same table.
     if (before !== null && after !== null)
@@ -59,21 +59,24 @@ export function locksOfSchemaChange(
 }
 
 /** Names are locked in lower case, because names that differ only in case can clash (P2). */
-function newLocks(catalogue: Catalogue, before: Footprint | null, after: Footprint): LockRequest[] {
+function newLocks(definitions: Definitions, before: Footprint | null, after: Footprint): LockRequest[] {
   const { namespace } = after
   const isInSameNamespace = before?.namespace === namespace
   const hadNames = new Set(isInSameNamespace ? before.names : [])
   const hadNeeds = new Set(before?.needs)
   const needs = after.needs.filter((oid) => !hadNeeds.has(oid))
-  if (!isInSameNamespace && namespace !== '') needs.push(catalogue.namespace(namespace, 'postgres')?.oid)
+  if (!isInSameNamespace && namespace !== '') needs.push(definitions.namespace(namespace, 'postgres')?.oid)
   return [
     ...needs.flatMap((oid) => (oid === undefined ? [] : [objectLock(oid, 'shared')])),
     ...after.names.filter((name) => !hadNames.has(name)).map((name) => nameLock(namespace, foldName(name))),
   ]
 }
 
-function namespaceFootprint(catalogue: Catalogue, { name }: Pick<NamespaceReplacement, 'name'>): Footprint {
-  return { namespace: '', names: [name], needs: [catalogue.database(databaseOf(name))?.oid] }
+function namespaceFootprint(
+  definitions: Definitions,
+  { name }: Pick<NamespaceReplacement, 'name'>,
+): Footprint {
+  return { namespace: '', names: [name], needs: [definitions.database(databaseOf(name))?.oid] }
 }
 
 function tableFootprint(table: TableDefinition): Footprint {

@@ -51,7 +51,7 @@ export function wasFull(reply: Buffer): boolean {
 function sweepOwner(context: CommandContext, entry: ByteString, limit: number): number {
   const { rows, tables, stampMs } = context
   const { minute, table: id, keyspace } = parseDueEntry(entry)
-  const table = tables.catalogue.tableById(id)
+  const table = tables.definitions.tableById(id)
   // Dropping a table also dropped the owner's state.
   const facts = table === null ? null : readOwnerState(rows, keyspace)
   rows.putIndex(entry, null)

@@ -5,7 +5,7 @@
 
 import { must } from '../../lib/assert.ts'
 import { namesClash } from '../../sql/names/name-match.ts'
-import type { Catalogue, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Definitions, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import { committed, rolledBack } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, SchemaRefusal, TableReplacement } from '../../sql/schema/schema-change.ts'
 import { topicOf } from '../../sql/schema/topics.ts'
@@ -36,16 +36,16 @@ export function changeSchema(
   change: SchemaChange,
   mode: ObjectLockMode = 'exclusive',
 ): SchemaRefusal | TableJob | null {
-  const { catalogue, parquet } = context.tables
+  const { definitions, parquet } = context.tables
   if (context.locks.isChecking) {
-    for (const request of locksOfSchemaChange(catalogue, change, mode)) context.locks.require(request)
+    for (const request of locksOfSchemaChange(definitions, change, mode)) context.locks.require(request)
   }
   if (context.engineLevel >= ATOMIC_SCHEMA_LEVEL && conflicts(context, change)) return 'again'
   const refusal = replaceDefinitions(context, change)
   if (refusal !== null) return refusal
   const begun = change.tables.find(({ after }) => after?.pending !== undefined)
   if (begun === undefined) return null
-  const { id: tableId, namespace, name: table } = must(catalogue.tableById(begun.id), 'table')
+  const { id: tableId, namespace, name: table } = must(definitions.tableById(begun.id), 'table')
   return parquet.addJob(
     { kind: 'schema', state: 'running', tableId, namespace, table, folder: '' },
     context.stampMs,
@@ -57,8 +57,8 @@ export function changeSchema(
  * transaction that has locked the table exclusively waits for it.
  */
 export function endSchemaJob(context: CommandContext, job: TableJob, state: EndState, message: string): void {
-  const { catalogue, parquet } = context.tables
-  const table = must(catalogue.tableById(job.tableId), 'table of a schema job')
+  const { definitions, parquet } = context.tables
+  const table = must(definitions.tableById(job.tableId), 'table of a schema job')
   const replaceWith = (after: TableDefinition): SchemaRefusal | null => {
     const replacement = { id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }
     return replaceDefinitions(context, { namespaces: [], tables: [replacement] })
@@ -77,7 +77,7 @@ export function replaceDefinitions(
   takeId: (after: TableDefinition) => number = () => context.databases.takeId(),
 ): SchemaRefusal | null {
   const { tables } = context
-  const { catalogue, parquet } = tables
+  const { definitions, parquet } = tables
   context.meter.charge(
     change.tables.length * REPLACED_TABLE_COST + (change.objects?.length ?? 0) * REPLACED_OBJECT_COST,
   )
@@ -88,13 +88,13 @@ export function replaceDefinitions(
   if (typeof left === 'string') return left
   for (const id of left) {
     if (tables.changesOf(id) > 0) context.rows.drop(id)
-    const table = catalogue.tableById(id)
+    const table = definitions.tableById(id)
     if (table !== null) parquet.release(table, context.stampMs, context.engineLevel)
   }
-  for (const { id, after } of change.tables) parquet.alter(catalogue.tableById(id), after)
-  for (const { id } of change.tables) scheduleLinkSweep(context, catalogue.tableById(id))
+  for (const { id, after } of change.tables) parquet.alter(definitions.tableById(id), after)
+  for (const { id } of change.tables) scheduleLinkSweep(context, definitions.tableById(id))
   for (const { oid, after } of change.objects ?? []) {
-    const topic = topicOf(catalogue, oid)
+    const topic = topicOf(definitions, oid)
     if (topic === null) continue
     if (after?.kind !== 'topic') context.rows.dropRange(topicRange(oid))
     else if (after.clears !== topic.clears) clearPartitions(context.rows, topic)
@@ -106,30 +106,30 @@ export function replaceDefinitions(
 
 /** Conflicts that a table's version does not reveal. A table with a pending change can only be dropped. */
 function conflicts(context: CommandContext, { tables }: SchemaChange): boolean {
-  const { catalogue } = context.tables
+  const { definitions } = context.tables
   return tables.some(
     (replacement) =>
-      (replacement.after !== null && catalogue.tableById(replacement.id)?.pending !== undefined) ||
-      reusesIndexName(context, catalogue, replacement),
+      (replacement.after !== null && definitions.tableById(replacement.id)?.pending !== undefined) ||
+      reusesIndexName(context, definitions, replacement),
   )
 }
 
 /** Index names are unique in a namespace, so statements on different tables can compete for one. */
 function reusesIndexName(
   { meter }: CommandContext,
-  catalogue: Catalogue,
+  definitions: Definitions,
   { id, after }: TableReplacement,
 ): boolean {
   if (after === null) return false
-  const before = catalogue.tableById(id)
+  const before = definitions.tableById(id)
   const kept = before?.namespace === after.namespace ? namedIndexes(before) : []
   const added = namedIndexes(after).filter((index) => !kept.some((old) => namesClash(index, old)))
   if (added.length === 0) return false
   // Before cluster version 12, the check cost as much as listing the namespace.
-  const listed = catalogue.nextOid === 0 ? catalogue.tablesOf(after.namespace) : []
+  const listed = definitions.nextOid === 0 ? definitions.tablesOf(after.namespace) : []
   meter.charge(listed.reduce((sum, { indexes }) => sum + TABLE_LISTING_COST + indexes.length * NAME_COST, 0))
   return added.some((index) =>
-    catalogue
+    definitions
       .tablesWithIndex(after.namespace, index.name)
       .some((other) => namedIndexes(other).some((taken) => namesClash(index, taken))),
   )

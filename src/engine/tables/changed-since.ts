@@ -78,7 +78,7 @@ function execute(context: CommandContext, [bytes]: readonly Buffer[]): Buffer {
   const { rows, tables } = context
   const reader = new ByteReader(bytes as Buffer)
   const [id, owner, afterSeq] = [reader.u32(), reader.text(), reader.u64()]
-  const table = tables.catalogue.tableById(id)
+  const table = tables.definitions.tableById(id)
   if (table === null) return EMPTY_ARRAY_REPLY
   const keyspace = TableKeyspace.visibleTo(owner, table)
   const isStream = table.kind === 'stream'
@@ -105,7 +105,7 @@ function execute(context: CommandContext, [bytes]: readonly Buffer[]): Buffer {
   const writer = new ByteWriter()
   writer.u64(tables.lastSeq)
   const gcFloorSeq = isStream ? 0 : floorOf(rows.get(keyspace.metadataKey))
-  const { floorSeq } = tables.catalogue.versionsOf(id).find((version) => version.id === id) ?? table
+  const { floorSeq } = tables.definitions.versionsOf(id).find((version) => version.id === id) ?? table
   writer.u64(Math.max(floorSeq, gcFloorSeq, floorOf(rows.get(RESTORE_FLOOR_KEY))))
   writer.u8(found.length === changes.length ? 1 : 0)
   writer.u32(found.length)

@@ -29,12 +29,12 @@ export function commitSchema(context: CommandContext, section: Buffer): void {
     ...rest,
     after: after && after.id !== rest.id && !locks.holds(privateTableLock(after.id)) ? emptied(after) : after,
   }))
-  const change = rebased({ ...drafted, tables: replacements }, tables.catalogue)
+  const change = rebased({ ...drafted, tables: replacements }, tables.definitions)
   if (locks.isChecking)
-    for (const request of locksOfSchemaChange(tables.catalogue, change)) locks.require(request)
+    for (const request of locksOfSchemaChange(tables.definitions, change)) locks.require(request)
   const refusal = replaceDefinitions(context, change, ({ id }) => id)
   if (refusal !== null) throw refusal === 'again' ? new SqlFailure('SCHEMA_CONFLICT') : limitFailure(refusal)
-  for (const [oid, counter] of counters) tables.sequences.put(sequenceOf(tables.catalogue, oid), counter)
+  for (const [oid, counter] of counters) tables.sequences.put(sequenceOf(tables.definitions, oid), counter)
   for (const note of notes) writeAuditRecord(context, note)
   if (idempotency !== null) context.idempotency.remember(context, idempotency, CHANGED, CHANGED)
 }

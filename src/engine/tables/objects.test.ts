@@ -53,9 +53,9 @@ function upgraded(): {
     return typeof outcome === 'string' ? outcome : 'done'
   }
   for (const name of ['b', 'a']) apply({ tables: [replacing(null, table(name))] })
-  assert.equal(encodeTable(must(tables.catalogue.table('default', 'a'), 'table'))[0], 1)
+  assert.equal(encodeTable(must(tables.definitions.table('default', 'a'), 'table'))[0], 1)
   tables.assignOids()
-  return { tables, apply, named: (name) => must(tables.catalogue.table('default', name), name) }
+  return { tables, apply, named: (name) => must(tables.definitions.table('default', name), name) }
 }
 
 test('P3: existing tables get OIDs in the order of their names, and keep them through RENAME and TRUNCATE', () => {
@@ -71,22 +71,22 @@ test('P3: existing tables get OIDs in the order of their names, and keep them th
   // As a node sends it that planned the change before the activation.
   assert.equal(apply({ tables: [replacing(named('a'), { ...table('c'), version: 2 }, true)] }), 'done')
   assert.deepEqual(oids(named('c')), [16_384, 16_388])
-  assert.equal(tables.catalogue.tableByOid(16_389), named('c'))
+  assert.equal(tables.definitions.tableByOid(16_389), named('c'))
   apply({ tables: [replacing(named('c'), null), replacing(null, table('a'))] })
-  assert.equal(tables.catalogue.tableByOid(16_384), null)
+  assert.equal(tables.definitions.tableByOid(16_384), null)
   assert.equal(named('a').oid, 16_396)
 })
 
 test('a change is refused if an object that it could not know of may matter to it', () => {
   const { tables, apply, named } = upgraded()
-  const { epoch, nextOid: oid } = tables.catalogue
+  const { epoch, nextOid: oid } = tables.definitions
   assert.equal(apply({ epoch, objects: [{ oid, after: mood(oid) }] }), 'done')
   assert.equal(apply({ epoch, objects: [{ oid, after: mood(oid, 'other') }] }), 'again')
   assert.equal(apply({ epoch, tables: [replacing(null, table('mood'))] }), 'again')
   assert.equal(apply({ epoch, tables: [replacing(null, table('c'))] }), 'done')
   assert.equal(named('c').oid, oid + 2)
 
-  const planned = tables.catalogue
+  const planned = tables.definitions
   const view: ViewDefinition = {
     kind: 'view',
     oid: planned.nextOid,
@@ -107,9 +107,12 @@ test('a change is refused if an object that it could not know of may matter to i
   tables.save(writer, format)
   const loaded = new Tables()
   loaded.load(new ByteReader(writer.finish()), format)
-  assert.deepEqual(loaded.catalogue.objects, [mood(oid), view])
-  assert.deepEqual(loaded.catalogue.tables, tables.catalogue.tables)
-  assert.deepEqual([loaded.catalogue.nextOid, loaded.catalogue.bytes], [view.oid + 1, tables.catalogue.bytes])
+  assert.deepEqual(loaded.definitions.objects, [mood(oid), view])
+  assert.deepEqual(loaded.definitions.tables, tables.definitions.tables)
+  assert.deepEqual(
+    [loaded.definitions.nextOid, loaded.definitions.bytes],
+    [view.oid + 1, tables.definitions.bytes],
+  )
   const stale = { namespaces: [], tables: [replacing(named('a'), null)], epoch: planned.epoch }
   assert.equal(
     loaded.change(stale, 1, () => 0),

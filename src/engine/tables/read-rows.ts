@@ -110,7 +110,7 @@ function rowsIn({ rows }: CommandContext, bounds: readonly Buffer[], limit: numb
 /** Q15. All rows belong to one owner in one table. */
 function withoutExpired(context: CommandContext, found: readonly Row[]): readonly Row[] {
   const { key } = found[0] as Row
-  const table = context.tables.catalogue.tableById(tableAt(key))
+  const table = context.tables.definitions.tableById(tableAt(key))
   if (table?.kind !== 'stream') return found
   const hidden = hiddenSeq(context, table, TableKeyspace.of(table, ownerAt(key)))
   return found.filter(({ value }) => seqOf(value) > hidden)

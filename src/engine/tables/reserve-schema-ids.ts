@@ -23,7 +23,7 @@ export const reserveSchemaIds = internalCommand(67, 'internal|reserveschemaids',
     const [oids, tableIds] = args.map((count) => Number(count.toString('latin1'))) as [number, number]
     meter.charge(ID_COST * tableIds)
     const firstTableId = databases.takeId()
-    if (tables.catalogue.nextOid + oids > LAST_OID || firstTableId + tableIds > PHYSICAL_DATABASE_MAX)
+    if (tables.definitions.nextOid + oids > LAST_OID || firstTableId + tableIds > PHYSICAL_DATABASE_MAX)
       throw new CommandAborted(failedReply(new SqlFailure('IDS_EXHAUSTED'), 0))
     for (let taken = 1; taken < tableIds; taken++) databases.takeId()
     context.touch()

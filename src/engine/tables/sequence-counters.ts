@@ -3,7 +3,7 @@
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { readCounter, writeCounter } from '../../sql/write-format/draw-request.ts'
 
@@ -37,9 +37,9 @@ export class SequenceCounters {
   }
 
   /** Forgets the counters of dropped sequences. */
-  keepOnly(catalogue: Catalogue): void {
+  keepOnly(definitions: Definitions): void {
     for (const oid of this.#committed.keys())
-      if (catalogue.objectByOid(oid) === null) this.#committed.delete(oid)
+      if (definitions.objectByOid(oid) === null) this.#committed.delete(oid)
   }
 
   save(writer: ByteWriter): void {

@@ -68,17 +68,17 @@ describe('changes of the schema', () => {
   test('Q5: of two that create one table, one wins; the other changes nothing', () => {
     const client = withApp()
     assert.equal(apply(client, { tables: [created(table('T'))] }), ':1\r\n')
-    const { catalogue } = client.engine.tables
+    const { definitions } = client.engine.tables
     assert.equal(apply(client, { tables: [created(table('t'))] }), ':0\r\n')
-    assert.equal(client.engine.tables.catalogue, catalogue)
-    assert.equal(catalogue.table('APP', 't')?.name, 'T')
+    assert.equal(client.engine.tables.definitions, definitions)
+    assert.equal(definitions.table('APP', 't')?.name, 'T')
     assert.equal(client.engine.revision, 2)
   })
 
   test('Q5: a change made from an older definition changes nothing', () => {
     const client = withApp()
     apply(client, { tables: [created(table('t'))] })
-    const { id } = client.engine.tables.catalogue.table('app', 't') as TableDefinition
+    const { id } = client.engine.tables.definitions.table('app', 't') as TableDefinition
     const next = (name: string): TableReplacement => ({
       id,
       before: 1,
@@ -88,13 +88,13 @@ describe('changes of the schema', () => {
     })
     assert.equal(apply(client, { tables: [next('renamed')] }), ':1\r\n')
     assert.equal(apply(client, { tables: [next('late')] }), ':0\r\n')
-    const { catalogue } = client.engine.tables
+    const { definitions } = client.engine.tables
     assert.deepEqual(
-      catalogue.tablesOf('app').map(({ name }) => name),
+      definitions.tablesOf('app').map(({ name }) => name),
       ['renamed'],
     )
     assert.deepEqual(
-      catalogue.versionsOf(id).map(({ version }) => version),
+      definitions.versionsOf(id).map(({ version }) => version),
       [1, 2],
     )
   })
@@ -102,7 +102,7 @@ describe('changes of the schema', () => {
   test('a table that is emptied gets another id, and nothing of the old one stays in the store', () => {
     const client = withApp()
     apply(client, { tables: [created(table('t'))] })
-    const old = client.engine.tables.catalogue.table('app', 't') as TableDefinition
+    const old = client.engine.tables.definitions.table('app', 't') as TableDefinition
     client.engine.tables.takeSeq(client.nowMs)
     client.engine.tables.count(old.id, 1)
     const again = {
@@ -118,11 +118,11 @@ describe('changes of the schema', () => {
       'has rows',
     )
     assert.equal(apply(client, { tables: [again] }), ':1\r\n')
-    const { catalogue, rowsOf } = client.engine.tables
-    const next = catalogue.table('app', 't') as TableDefinition
+    const { definitions, rowsOf } = client.engine.tables
+    const next = definitions.table('app', 't') as TableDefinition
     assert.ok(next.id > old.id)
     assert.equal(next.floorSeq, 2, 'Q14: emptying takes a _seq of its own')
-    assert.equal(catalogue.tableById(old.id), null)
+    assert.equal(definitions.tableById(old.id), null)
     assert.equal(rowsOf.call(client.engine.tables, next.id), 0)
   })
 
@@ -138,18 +138,18 @@ describe('changes of the schema', () => {
     apply(client, { tables: [created(table('t'))] })
     const gone = { name: 'app', before: 1, after: null }
     assert.equal(apply(client, { namespaces: [gone] }), ':0\r\n')
-    const { id } = client.engine.tables.catalogue.table('app', 't') as TableDefinition
+    const { id } = client.engine.tables.definitions.table('app', 't') as TableDefinition
     const without = { id, before: 1, after: null, isEmptied: false, isEmpty: false }
     assert.equal(apply(client, { namespaces: [gone], tables: [without] }), ':1\r\n')
-    assert.equal(client.engine.tables.catalogue.namespace('app'), null)
-    assert.equal(client.engine.tables.catalogue.tableCount, 0)
+    assert.equal(client.engine.tables.definitions.namespace('app'), null)
+    assert.equal(client.engine.tables.definitions.tableCount, 0)
   })
 
   test('R7: the state holds them from the level of SQL on, and loads as it was', () => {
     const client = withApp()
     apply(client, { tables: [created(table('t')), created(table('u'))] })
     const { tables } = client.engine
-    const [{ id }] = tables.catalogue.tablesOf('app') as [TableDefinition]
+    const [{ id }] = tables.definitions.tablesOf('app') as [TableDefinition]
     tables.count(id, 1)
     tables.takeIds(client.nowMs, 5)
     tables.commit()
@@ -157,15 +157,15 @@ describe('changes of the schema', () => {
     const loaded = new KvEngine(client.store)
     loaded.load(state)
     assert.deepEqual(loaded.save(), state)
-    assert.deepEqual(loaded.tables.catalogue.tablesOf('app'), tables.catalogue.tablesOf('app'))
-    assert.deepEqual(loaded.tables.catalogue.namespaces, tables.catalogue.namespaces)
+    assert.deepEqual(loaded.tables.definitions.tablesOf('app'), tables.definitions.tablesOf('app'))
+    assert.deepEqual(loaded.tables.definitions.namespaces, tables.definitions.namespaces)
     assert.equal(loaded.tables.rowsOf(id), 1)
 
     const older = new EngineClient(undefined, undefined, SQL_LEVEL - 1)
     assert.match(apply(older, { namespaces: [{ name: 'app', before: 0, after: APP }] }), /^-TRYAGAIN/)
     loaded.load(older.engine.save())
     assert.deepEqual(
-      loaded.tables.catalogue.namespaces.map(({ name }) => name),
+      loaded.tables.definitions.namespaces.map(({ name }) => name),
       ['default'],
     )
   })
@@ -176,13 +176,13 @@ test('R20: there are as many tables as the limit says, and the answer names it',
   const many = Array.from({ length: limits.sqlTables }, (_, i) => created({ ...table(`t${i}`), indexes: [] }))
   assert.equal(apply(client, { tables: many }), ':1\r\n')
   assert.equal(apply(client, { tables: [created(table('more'))] }), ':3\r\n')
-  const { catalogue } = client.engine.tables
+  const { definitions } = client.engine.tables
   const gone = (name: string): TableReplacement => {
-    const { id } = catalogue.table('app', name) as TableDefinition
+    const { id } = definitions.table('app', name) as TableDefinition
     return { id, before: 1, after: null, isEmptied: false, isEmpty: false }
   }
   assert.equal(apply(client, { tables: [gone('t7'), created(table('more'))] }), ':1\r\n')
-  assert.equal(client.engine.tables.catalogue.tableCount, limits.sqlTables)
+  assert.equal(client.engine.tables.definitions.tableCount, limits.sqlTables)
 })
 
 test('R2: what a command counted is gone when it is rolled back', () => {

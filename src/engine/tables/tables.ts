@@ -6,7 +6,7 @@
 import { assert } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
-import type { Catalogue, NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Definitions, NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import {
   decodeNamespace,
   decodeTable,
@@ -64,7 +64,10 @@ export interface TablesFormat {
 
 /** The read-only part of Tables, for code outside the engine. */
 export interface TablesView
-  extends Pick<Tables, 'catalogue' | 'lastSeq' | 'rowsOf' | 'changesOf' | 'seqAt' | 'timeOf' | 'expiredSeq'> {
+  extends Pick<
+    Tables,
+    'definitions' | 'lastSeq' | 'rowsOf' | 'changesOf' | 'seqAt' | 'timeOf' | 'expiredSeq'
+  > {
   readonly sequences: Pick<SequenceCounters, 'counterOf'>
   readonly parquet: Pick<
     ExportState,
@@ -131,7 +134,7 @@ export class Tables {
   }
 
   /** Immutable: a schema change replaces it. */
-  get catalogue(): Catalogue {
+  get definitions(): Definitions {
     return this.#schema
   }
 

@@ -227,7 +227,7 @@ function consumerCommand(
     summary,
     execute: (context, args) => {
       const [topic = 0, partition = 0] = numbersOf(args.slice(0, 2))
-      const length = topicOf(context.tables.catalogue, topic)?.partitions ?? 0
+      const length = topicOf(context.tables.definitions, topic)?.partitions ?? 0
       if (length === 0) return TOPIC_GONE
       const partitions = partition === ANY_PARTITION ? Array.from({ length }, (_, at) => at) : [partition]
       try {

@@ -26,7 +26,7 @@ export function isTrimDue(
 /** The argument is the key of the partition. Replies 1 if more messages are due, and otherwise 0. */
 function execute({ rows, tables, stampMs }: CommandContext, [arg]: readonly Buffer[]): Buffer {
   const key = toByteString(arg as Buffer)
-  const topic = topicOf(tables.catalogue, topicAt(key))
+  const topic = topicOf(tables.definitions, topicAt(key))
   if (topic === null) return integerReply(0)
   const before = decodePartition(rows.get(key))
   if (!isTrimDue(topic, before, stampMs)) return integerReply(0)

@@ -154,7 +154,7 @@ function duplicateFailure(
 
 /** P12: the parents are locked exclusively. Deferred keys, and those to the table itself, are checked later. */
 function checkReferences(context: PrivateContext, { table }: TableShape, rows: readonly Tuple[]): void {
-  const links = linksOf(context.tables.catalogue, table).outgoing.filter(
+  const links = linksOf(context.tables.definitions, table).outgoing.filter(
     ({ key }) => context.isDeferred?.(key) !== true,
   )
   if (links.length === 0) return

@@ -17,7 +17,7 @@ import {
   TableKeyspace,
   withTablePrefix,
 } from '../../sql/rows/storage-keys.ts'
-import { isOwned, keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
+import { foreignKeysOf, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import { failedReply, PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
@@ -93,7 +93,7 @@ export function backfillRows(context: CommandContext, [head, ...args]: readonly 
   const reader = new ByteReader(head as Buffer)
   const [id, version] = [reader.u32(), reader.u32()]
   const work = { kind: KINDS[reader.u8()] ?? 'fill', position: reader.u32() }
-  const table = context.tables.catalogue.tableById(id)
+  const table = context.tables.definitions.tableById(id)
   if (table?.version !== version) return PLAN_AGAIN
   // P21: a transaction that has locked the table may be filling a dropped index. It waits for a pending change.
   if (table.oid !== undefined && table.pending === undefined)
@@ -184,8 +184,8 @@ function run(
     return keys.length
   }
   if (kind === 'key') {
-    const key = keysOf(table.pending ?? table)[position]
-    const links = linksOf(context.tables.catalogue, table).outgoing.filter((link) => link.key === key)
+    const key = foreignKeysOf(table.pending ?? table)[position]
+    const links = linksOf(context.tables.definitions, table).outgoing.filter((link) => link.key === key)
     const referencing = links.flatMap((link) => found.map(({ row }) => ({ link, row })))
     const orphan = new KeyLookups(context, owner).firstOrphan(referencing, false)
     if (orphan !== null) throw orphan.link.orphanFailure(orphan.row)

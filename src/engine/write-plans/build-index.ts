@@ -37,7 +37,7 @@ export function buildIndex(context: CommandContext, [definition, ...keys]: reado
   context.meter.charge((definition as Buffer).length * DEFINITION_BYTE_COST)
   const drafted = decodeTable(definition as Buffer)
   const { id } = must(drafted.indexes[0], 'index of a build')
-  const table = context.tables.catalogue.tableById(drafted.id)
+  const table = context.tables.definitions.tableById(drafted.id)
   const listed = table?.indexes.find((index) => index.id === id)
   try {
     if (table === null || listed?.state !== (keys.length === 0 ? undefined : 'dropped'))

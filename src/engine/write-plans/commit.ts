@@ -9,7 +9,7 @@ import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import { decodeHeader } from '../../sql/write-format/codec.ts'
 import {
   type CommittedTable,
@@ -43,7 +43,7 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
   const budget = new WriteBudget()
   const tables = new WritePlanTables(context, head, budget)
   const statement = new ApplyStatementContext(context, head, budget)
-  const earlier = context.tables.catalogue
+  const earlier = context.tables.definitions
   try {
     for (const section of sections) {
       context.meter.charge(COST.statement + COST.inputByte * section.length)
@@ -96,10 +96,10 @@ function storeRows(
   tables: WritePlanTables,
   { table: id, rows, lost }: CommittedTable,
   statement: StatementContext,
-  earlier: Catalogue,
+  earlier: Definitions,
 ): void {
   const { meter } = context
-  const table = context.tables.catalogue.tableById(id)
+  const table = context.tables.definitions.tableById(id)
   if (table === null) throw new SqlFailure('COMMIT_OUTDATED', [`${id}`])
   if (context.growthRefused && rows.some(({ bytes }) => bytes !== null)) throw new CommandAborted(DISK_FULL)
   meter.charge(COST.foundRow * (rows.length + lost.length))

@@ -33,9 +33,9 @@ export class WritePlanSequences implements SequenceAccess {
   }
 
   next(oid: number): Integer {
-    const { catalogue, sequences } = this.#context.tables
+    const { definitions, sequences } = this.#context.tables
     if (!this.drawn.has(oid)) requireLock(this.#context, oid)
-    const sequence = sequenceOf(catalogue, oid)
+    const sequence = sequenceOf(definitions, oid)
     const counter = advanced(sequence, sequences.counterOf(sequence))
     if (counter === null) throw exhausted(sequence)
     sequences.put(sequence, counter)
@@ -47,25 +47,25 @@ export class WritePlanSequences implements SequenceAccess {
 
 /** With `drafted`, the sender's transaction has altered a sequence, and its own definitions count (P21). */
 export function drawValues(context: CommandContext, [request, drafted]: readonly Buffer[]): Buffer {
-  const { catalogue, sequences } = context.tables
+  const { definitions, sequences } = context.tables
   const draws = decodeDraws(request as Buffer)
   for (const { oid } of draws.filter(changesCounter)) requireLock(context, oid)
-  const definitions: SequenceDefinition[] = []
+  const drawnFrom: SequenceDefinition[] = []
   for (const { oid, definition, count } of draws) {
     context.meter.charge(SEQUENCE_COST + VALUE_COST * count)
-    const stored = catalogue.objectByOid(oid)
+    const stored = definitions.objectByOid(oid)
     const sequence = drafted === undefined ? stored : decodeObject(definition)
     if (stored?.kind !== 'sequence' || sequence?.kind !== 'sequence') return PLAN_AGAIN
     if (stored.restarts !== sequence.restarts || !encodeObject(sequence).equals(definition)) return PLAN_AGAIN
-    definitions.push(sequence)
+    drawnFrom.push(sequence)
   }
-  const counters = definitions.map((sequence) => sequences.counterOf(sequence))
+  const counters = drawnFrom.map((sequence) => sequences.counterOf(sequence))
   const isApplied = draws.every(
     ({ expected }, at) => expected === null || isSameCounter(expected, counters[at]),
   )
   for (const [at, { replacement, count }] of isApplied ? draws.entries() : []) {
     if (!changesCounter({ replacement, count })) continue
-    const sequence = definitions[at] as SequenceDefinition
+    const sequence = drawnFrom[at] as SequenceDefinition
     sequences.put(sequence, afterDraw(sequence, sequences.counterOf(sequence), { replacement, count }))
     context.touch()
   }

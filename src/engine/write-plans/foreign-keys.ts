@@ -73,7 +73,7 @@ export class ForeignKeys {
 
   note({ shape: { table }, keyspace }: TableRows, changes: readonly KeyedChange[]): void {
     const { meter, tables, replicated } = this.#context
-    const { outgoing, incoming } = linksOf(tables.catalogue, table, replicated === null)
+    const { outgoing, incoming } = linksOf(tables.definitions, table, replicated === null)
     if (!this.#resolved.has(table)) meter.charge(RESOLVE_COST * (outgoing.length + incoming.length))
     this.#resolved.add(table)
     this.#isAdministrator ||= !this.#isCascading && isRestricted(table)

@@ -14,11 +14,11 @@ import {
   TableKeyspace,
 } from '../../sql/rows/storage-keys.ts'
 import {
-  type Catalogue,
   type ColumnDefinition,
+  type Definitions,
   type ForeignKeyDefinition,
+  foreignKeysOf,
   type IndexDefinition,
-  keysOf,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { indexTypes } from '../../sql/schema/index-keys.ts'
@@ -104,7 +104,7 @@ export class KeyLink {
     this.table = table
     this.key = key
     this.parent = parent
-    const pending = keysOf(table).includes(key) ? undefined : table.pending
+    const pending = foreignKeysOf(table).includes(key) ? undefined : table.pending
     this.isPending = pending !== undefined
     this.view = pending === undefined ? (row) => row : pendingView(pending)
     this.columns = key.columns.map((id) => columnOf(pending ?? table, id))
@@ -180,26 +180,29 @@ export interface TableLinks {
   readonly incoming: readonly KeyLink[]
 }
 
-export function hasLinks(catalogue: Catalogue, { oid = 0, foreignKeys, pending }: TableDefinition): boolean {
-  return (foreignKeys ?? pending?.foreignKeys) !== undefined || catalogue.tablesReferencing(oid).length > 0
+export function hasLinks(
+  definitions: Definitions,
+  { oid = 0, foreignKeys, pending }: TableDefinition,
+): boolean {
+  return (foreignKeys ?? pending?.foreignKeys) !== undefined || definitions.tablesReferencing(oid).length > 0
 }
 
-const replicatedCache = new WeakMap<Catalogue, Map<TableDefinition, TableLinks>>()
+const replicatedCache = new WeakMap<Definitions, Map<TableDefinition, TableLinks>>()
 const localCache: typeof replicatedCache = new WeakMap()
 
 /** `isLocal` is for a write of a transaction, which may commit after a pending change has. */
-export function linksOf(catalogue: Catalogue, table: TableDefinition, isLocal = false): TableLinks {
+export function linksOf(definitions: Definitions, table: TableDefinition, isLocal = false): TableLinks {
   const cache = isLocal ? localCache : replicatedCache
-  const known = cache.get(catalogue) ?? new Map<TableDefinition, TableLinks>()
-  const links = known.get(table) ?? resolve(catalogue, table, isLocal)
-  cache.set(catalogue, known.set(table, links))
+  const known = cache.get(definitions) ?? new Map<TableDefinition, TableLinks>()
+  const links = known.get(table) ?? resolve(definitions, table, isLocal)
+  cache.set(definitions, known.set(table, links))
   return links
 }
 
-function resolve(catalogue: Catalogue, table: TableDefinition, isLocal: boolean): TableLinks {
+function resolve(definitions: Definitions, table: TableDefinition, isLocal: boolean): TableLinks {
   const parentOf = ({ parent }: ForeignKeyDefinition): TableDefinition =>
-    must(catalogue.tableByOid(parent), 'referenced table')
-  const incoming = catalogue.tablesReferencing(table.oid ?? 0).flatMap((child) =>
+    must(definitions.tableByOid(parent), 'referenced table')
+  const incoming = definitions.tablesReferencing(table.oid ?? 0).flatMap((child) =>
     enforcedKeys(child, isLocal)
       // A key that is being validated is also in force as NOT VALID.
       .filter(
@@ -215,7 +218,7 @@ function resolve(catalogue: Catalogue, table: TableDefinition, isLocal: boolean)
 
 /** Q18: writes also obey the keys that a pending change is validating, and local ones those that it adds NOT VALID. */
 function enforcedKeys(table: TableDefinition, isLocal: boolean): readonly ForeignKeyDefinition[] {
-  const keys = keysOf(table)
+  const keys = foreignKeysOf(table)
   const isEnforced = ({ state, oid }: ForeignKeyDefinition): boolean =>
     state === 'checking' || (isLocal && keys.every((old) => old.oid !== oid))
   return [...keys, ...(table.pending?.foreignKeys ?? []).filter(isEnforced)]

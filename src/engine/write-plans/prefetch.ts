@@ -29,7 +29,7 @@ export function writePlanKeys(
     const template = decodeTemplate(args[at] as Buffer)
     const inputs = decodeInputs(args[at + 1] as Buffer)
     const target = template.kind === 'insert' ? template.source : template.target
-    const searched = target === null ? null : tables.catalogue.tableById(target.table)
+    const searched = target === null ? null : tables.definitions.tableById(target.table)
     if (searched !== null) {
       // Rows that the gateway node found by a search are known not to be too large in total.
       const known = inputs.found === null ? sampleOf(inputs.keys) : inputs.keys
@@ -37,12 +37,12 @@ export function writePlanKeys(
       keys.push(...known.map((key) => keyspace.row(key)), ...countsOf(searched, keyspace))
     }
     if (template.kind !== 'insert') continue
-    const table = tables.catalogue.tableById(template.table)
+    const table = tables.definitions.tableById(template.table)
     if (table?.version === template.version) {
       const keyspace = TableKeyspace.visibleTo(owner, table)
       keys.push(...insertedKeys(table, keyspace, template, inputs), ...countsOf(table, keyspace))
       if (table.foreignKeys !== undefined)
-        keys.push(...parentKeys(linksOf(tables.catalogue, table), owner, template, inputs))
+        keys.push(...parentKeys(linksOf(tables.definitions, table), owner, template, inputs))
     }
   }
   return keys

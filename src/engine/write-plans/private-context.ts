@@ -11,7 +11,7 @@ import { encodeKey } from '../../sql/rows/key-codec.ts'
 import { keyTypesOf } from '../../sql/rows/layout.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kindAt, kinds, type TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import { type CommandRow, internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
@@ -54,7 +54,7 @@ export function localRead(run: (context: CommandContext) => void): Command {
 
 export interface PrivateState extends Pick<WriteContext, 'snapshot' | 'isDeferred'> {
   readonly writeSet: WriteSet
-  readonly catalogue: Catalogue
+  readonly definitions: Definitions
   readonly hasChangedSchema: boolean
   /** Returns the next provisional number. */
   readonly takeNumber: () => number
@@ -80,7 +80,7 @@ export class PrivateContext implements WriteContext {
 
   constructor(
     base: CommandContext,
-    { writeSet, catalogue, snapshot = null, isDeferred, hasChangedSchema, takeNumber }: PrivateState,
+    { writeSet, definitions, snapshot = null, isDeferred, hasChangedSchema, takeNumber }: PrivateState,
     locks: LockCheck,
   ) {
     this.#store = new LayeredStore(base.rows, writeSet)
@@ -97,7 +97,7 @@ export class PrivateContext implements WriteContext {
     this.committed = base.rows
     this.stampMs = base.stampMs
     this.tables = {
-      catalogue,
+      definitions,
       rowsOf: (id) => base.tables.rowsOf(id) + writeSet.addedRows(id),
       changesOf: (id) => base.tables.changesOf(id),
       count: () => {},

@@ -25,7 +25,7 @@ export function checkReads(context: CommandContext, owner: string, reads: TableR
 
 function hasChanged(context: CommandContext, owner: string, { table: id, seq, ranges }: TableReads): boolean {
   const { rows, tables, meter } = context
-  const table = tables.catalogue.tableById(id)
+  const table = tables.definitions.tableById(id)
   if (table === null) return true
   const keyspace = TableKeyspace.visibleTo(owner, table)
   // Tombstone GC may have removed the only trace of a deletion.

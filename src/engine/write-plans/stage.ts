@@ -104,7 +104,7 @@ export function stageRecords(context: CommandContext, args: readonly Buffer[]): 
   const [head, count, records] = args as [Buffer, Buffer, Buffer]
   const { rows, tables, stampMs } = context
   const id = head.readUInt32LE()
-  if (!context.locks.holds(privateTableLock(id)) || tables.catalogue.tableById(id) !== null)
+  if (!context.locks.holds(privateTableLock(id)) || tables.definitions.tableById(id) !== null)
     throw new CommandAborted(failedReply(new SqlFailure('COMMIT_OUTDATED', [`${id}`]), 0))
   context.meter.charge(COST.inputByte * records.length)
   const keyspace = TableKeyspace.ofRecord(id, '')

@@ -76,7 +76,7 @@ export class WritePlanTables {
     const known = this.#rows.get(id)
     if (known?.shape.table.version === version) return known
     const { tables, snapshot } = this.#context
-    const table = tables.catalogue.tableById(id)
+    const table = tables.definitions.tableById(id)
     if (table === null || (table.version !== version && !snapshot?.suits(table, version)))
       throw new CommandAborted(PLAN_AGAIN)
     if (known?.shape.table === table) return known
@@ -89,14 +89,14 @@ export class WritePlanTables {
       this.#budget,
       this.#isPostgres,
     )
-    if (hasLinks(tables.catalogue, table)) {
+    if (hasLinks(tables.definitions, table)) {
       this.#keys ??= new ForeignKeys(this.#context, this.#owner, (other) =>
         this.open(other.id, other.version),
       )
       rows.onChange = (changes) => this.#keys?.note(rows, changes)
     }
     const { replicated } = this.#context
-    const routes = routesOf(tables.catalogue, table)
+    const routes = routesOf(tables.definitions, table)
     if (replicated !== null && routes.length > 0) {
       const user = isOwned(table) ? accountOf(this.#owner).name : this.#user
       rows.feed = new TableFeed(replicated, rows.shape, routes, user)

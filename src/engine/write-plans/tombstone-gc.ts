@@ -22,7 +22,7 @@ export function removeTombstones(context: CommandContext, [bytes]: readonly Buff
   const reader = new ByteReader(bytes as Buffer)
   const id = reader.u32()
   const { rows, tables } = context
-  const table = tables.catalogue.tableById(id)
+  const table = tables.definitions.tableById(id)
   if (table === null) return integerReply(0)
   const keyspace = TableKeyspace.of(table, '')
   const seqs = Array.from({ length: ((bytes as Buffer).length - 4) / 8 }, () => reader.u64())

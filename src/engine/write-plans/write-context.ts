@@ -13,7 +13,7 @@ export interface WriteContext
   extends Pick<CommandContext, 'rows' | 'meter' | 'work' | 'stampMs' | 'isMetered'> {
   readonly tables: Pick<
     Tables,
-    'catalogue' | 'rowsOf' | 'changesOf' | 'count' | 'expiredSeq' | 'takeSeq' | 'takeIds'
+    'definitions' | 'rowsOf' | 'changesOf' | 'count' | 'expiredSeq' | 'takeSeq' | 'takeIds'
   >
   readonly locks: LockCheck
   /** P12: the choice of SET CONSTRAINTS. If absent, each key has the timing that it was declared with. */

@@ -185,11 +185,11 @@ function storeReport(manifest: Manifest, path: string, findings: InspectionFindi
       revision: engine.revision,
       members,
       databases: engine.keyspace().map(({ database, keys }) => ({ database, keys })),
-      tables: tables.catalogue.tables.map(({ id, namespace, name }) => ({
+      tables: tables.definitions.tables.map(({ id, namespace, name }) => ({
         name: `${namespace}.${name}`,
         rows: tables.rowsOf(id),
       })),
-      objects: tables.catalogue.objects.map(({ kind, namespace, name }) => ({
+      objects: tables.definitions.objects.map(({ kind, namespace, name }) => ({
         kind,
         name: namespace === '' ? name : `${namespace}.${name}`,
       })),

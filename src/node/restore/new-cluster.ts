@@ -55,7 +55,7 @@ export function startNewCluster(options: NewClusterOptions, done: Callback): voi
   }
   const { store, engine, configuration } = state
   const written = [...engine.tables.parquet.directories].map(({ tableId }) =>
-    engine.tables.catalogue.tableById(tableId),
+    engine.tables.definitions.tableById(tableId),
   )
   const tables = written.filter((table) => table !== null)
   steps(

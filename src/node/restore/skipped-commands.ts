@@ -123,7 +123,7 @@ function changesOf(section: Buffer, engine: Engine): string[] {
 }
 
 function tableText(id: number, { tables }: Engine): string {
-  const table = tables.catalogue.tableById(id)
+  const table = tables.definitions.tableById(id)
   return table === null ? `table ${id}` : `${table.namespace}.${table.name}`
 }
 

@@ -207,7 +207,7 @@ export class OwnersReconciler {
       group.readRange({ from, to }, FILES_MAX, (failure, rows) => {
         if (failure !== null) return done(failure)
         const archive = tables.parquet.directory(folder)
-        const table = tables.catalogue.tableById(tableId)
+        const table = tables.definitions.tableById(tableId)
         if (archive?.tableId !== tableId || table === null) return done(null)
         this.#dirty.delete(path)
         const files = rows.map(({ value }) => decodeFile(value))
@@ -227,7 +227,7 @@ export class OwnersReconciler {
   /** Reconciles the directories of all owners with files, and then clears the orphaned directories. */
   #reconcileAll(folder: string, folders: TableDirectories, done: Callback): void {
     const { destination, group, tables } = this.#options
-    const { parquet, catalogue } = tables
+    const { parquet, definitions } = tables
     const { tableId } = folders
     const archive = parquet.directory(folder)
     if (archive === null) return done(null)
@@ -265,7 +265,7 @@ export class OwnersReconciler {
     findOwnerDirectories(destination, folder, (error, paths) => {
       if (error !== null) return done(error)
       for (const path of paths) left.add(path)
-      if (catalogue.tableById(tableId) === null) clear()
+      if (definitions.tableById(tableId) === null) clear()
       else next(from)
     })
   }

@@ -92,7 +92,7 @@ export class ExportAttempt {
     // This node has applied the command that began the job, and with it all of the user's earlier writes.
     group.snapshot(group.ownReadOptions('stale'), (pin) => {
       if (typeof pin === 'string') return done(codedError('GONE', pin))
-      const tables = group.state.tables.catalogue.tables.filter(({ kind }) => kind === 'user')
+      const tables = group.state.tables.definitions.tables.filter(({ kind }) => kind === 'user')
       const zip = new ZipFile({ file, timeMs: createdMs, mayGrow: this.#growthCheck() })
       const contents = new ArchiveContents({ pin, owner, zip, jobs, fileLimits })
       eachInSeries(

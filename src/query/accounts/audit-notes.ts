@@ -93,7 +93,9 @@ function targetName(
   const isNew = statement.kind.startsWith('create') && statement.kind !== 'create index'
   const find = statement.kind.endsWith(' topic') ? lookUpTopic : lookUp
   const found = isNew ? null : (find(resolution, target) ?? lookUpIndex(resolution, target)?.table)
-  const schema = found ? schemaName(resolution.catalogue, found.namespace) : searchedName(resolution, target)
+  const schema = found
+    ? schemaName(resolution.definitions, found.namespace)
+    : searchedName(resolution, target)
   return [database, schema, target.name].map(printName).join('.')
 }
 

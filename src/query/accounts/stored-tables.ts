@@ -25,7 +25,7 @@ export const storedTables: { readonly [N in SystemTableName<'system'>]?: StoredS
 
 /** The row of root, whose creation time is that of the default namespace. */
 function root(host: QueryHost): SystemRow {
-  const sinceMs = host.group.state.tables.catalogue.namespace('default')?.createdMs ?? 0
+  const sinceMs = host.group.state.tables.definitions.namespace('default')?.createdMs ?? 0
   const since = timestampOf(host, sinceMs)
   return userRow('root', {
     role: 'system',

@@ -49,7 +49,9 @@ export function* dependencyRows(objects: CatalogObjects): Generator<SystemRow> {
 
 function* ofSequence(objects: CatalogObjects, { oid, owner }: SequenceDefinition): Generator<SystemRow> {
   if (owner === undefined) return
-  const column = objects.reader.catalogue.tableByOid(owner.oid)?.columns.find(({ id }) => id === owner.column)
+  const column = objects.reader.definitions
+    .tableByOid(owner.oid)
+    ?.columns.find(({ id }) => id === owner.column)
   yield dependency(['pg_class', oid], ['pg_class', owner.oid, owner.column], column?.identity ? 'i' : 'a')
 }
 
@@ -58,8 +60,8 @@ function* ofView(objects: CatalogObjects, view: ViewDefinition): Generator<Syste
   const rule: Address = ['pg_rewrite', view.oid]
   yield dependency(rule, ['pg_class', view.oid], 'i')
   yield* onObjects(objects, rule, view.dependsOn)
-  const { catalogue, environment } = objects.reader
-  const bound = mayGroup(view) ? bindStoredView(view, catalogue, environment, objects.meter) : null
+  const { definitions, environment } = objects.reader
+  const bound = mayGroup(view) ? bindStoredView(view, definitions, environment, objects.meter) : null
   // A view that no longer binds must not make the catalog unreadable.
   if (bound === null || bound instanceof SqlFailure) return
   for (const table of bound.groupingKeys)

@@ -14,7 +14,7 @@ export interface ObjectDescription {
 
 /** Without PostgreSQL's comment on `public`, a dump would have a statement that removes it. */
 export function schemaDescriptions(objects: CatalogObjects, namespace: string): ObjectDescription[] {
-  const { oid = 0, comment } = objects.reader.catalogue.namespace(namespace, 'postgres') ?? {}
+  const { oid = 0, comment } = objects.reader.definitions.namespace(namespace, 'postgres') ?? {}
   const text = comment ?? (objects.schemaName(namespace) === PUBLIC_SCHEMA ? 'standard public schema' : null)
   return text === null ? [] : [{ catalog: 'pg_namespace', oid, column: 0, text }]
 }

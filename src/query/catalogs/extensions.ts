@@ -26,7 +26,7 @@ export function* extensionRows(objects: CatalogObjects): Generator<SystemRow> {
     return { oid, extname, extowner: ROOT_OID, extnamespace: objects.namespaceOid(namespace), extversion }
   }
   yield row(PLPGSQL_OID, 'plpgsql', PG_CATALOG, '1.0')
-  const vector = vectorExtension(objects.reader.catalogue, objects.reader.environment.database)
+  const vector = vectorExtension(objects.reader.definitions, objects.reader.environment.database)
   if (vector !== null)
     yield { ...row(vector.oid, vector.name, vector.namespace, VECTOR_VERSION), extrelocatable: true }
   if ([...objects.members()].some(callsUuidFunction))

@@ -98,8 +98,8 @@ function typeFacts(objects: CatalogObjects, type: SqlType): SystemRow {
   const { kind } = type
   const [first = null, second = null] = 'modifiers' in type ? (type.modifiers ?? []) : []
   const element = kind === 'array' ? type.element : type
-  const { catalogue, environment } = objects.reader
-  const extension = element.kind === 'vector' ? vectorExtension(catalogue, environment.database) : null
+  const { definitions, environment } = objects.reader
+  const extension = element.kind === 'vector' ? vectorExtension(definitions, environment.database) : null
   const namespace = (element.kind === 'enum' ? objects.owner(element.oid) : extension)?.namespace
   const name = element.kind === 'enum' ? element.name : builtinOf(element)?.name
   const digits = TIME_DIGITS[kind]

@@ -3,7 +3,7 @@
  * lookup finds those that can have a matching row, and only their rows are built. The scan's filter drops the rest.
  */
 
-import type { Catalogue, ColumnDefinition, NamespaceMember } from '../../sql/schema/definition.ts'
+import type { ColumnDefinition, Definitions, NamespaceMember } from '../../sql/schema/definition.ts'
 import { VECTOR_EXTENSION } from '../../sql/schema/extensions.ts'
 import { isVectorOid } from '../../sql/types/postgres/builtin-types.ts'
 import { CATALOGS, constraintsOf, FIRST_DEFAULT_OID, relationsOf } from './objects.ts'
@@ -17,7 +17,7 @@ const NOT_NULL = /^\d+_(\d+)_\d+_not_null$/
 
 /** The result may contain members that the user must not see. It is undefined if any member may match. */
 export function candidatesFor(
-  catalogue: Catalogue,
+  definitions: Definitions,
   catalog: string,
   { name, type }: ColumnDefinition,
   keys: readonly string[],
@@ -28,36 +28,36 @@ export function candidatesFor(
   if (type.kind === 'oid' && keys.some(isOpen)) return undefined
   const found = new Set<NamespaceMember>()
   const addOwner = (oid: number): void => {
-    const owner = CATALOGS.get(oid) ?? catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
+    const owner = CATALOGS.get(oid) ?? definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
     if (owner !== null && owner.kind !== 'database' && owner.kind !== 'topic') found.add(owner)
   }
   for (const key of keys) {
     addOwner(Number(type.kind === 'oid' ? key : NOT_NULL.exec(key)?.[1]))
     if (type.kind === 'oid' && isVectorOid(Number(key)))
-      for (const extension of nameIndexOf(catalogue).get(VECTOR_EXTENSION) ?? []) found.add(extension)
+      for (const extension of nameIndexOf(definitions).get(VECTOR_EXTENSION) ?? []) found.add(extension)
     if (type.kind === 'oid') continue
     // The name of an array type is that of its elements with an underscore.
     for (const each of name === 'typname' ? [key, key.slice(1)] : [key])
-      for (const member of nameIndexOf(catalogue).get(each) ?? []) found.add(member)
+      for (const member of nameIndexOf(definitions).get(each) ?? []) found.add(member)
   }
   if (OF_PARENT.test(`${catalog}.${name}`))
     for (const { oid = 0 } of [...found])
-      for (const child of catalogue.tablesReferencing(oid)) found.add(child)
+      for (const child of definitions.tablesReferencing(oid)) found.add(child)
   return found
 }
 
 /** Each transaction with DDL has a schema of its own, so only the indexes of a few are kept. The newest is last. */
-const nameIndexes = new Map<Catalogue, NameIndex>()
+const nameIndexes = new Map<Definitions, NameIndex>()
 const INDEXES_KEPT = 4
 
 /** The members by their own names, and by those of their indexes and constraints. */
-function nameIndexOf(catalogue: Catalogue): NameIndex {
-  const known = nameIndexes.get(catalogue)
+function nameIndexOf(definitions: Definitions): NameIndex {
+  const known = nameIndexes.get(definitions)
   if (known !== undefined) return known
   const index = new Map<string, NamespaceMember[]>()
   for (const member of [
     ...CATALOGS.values(),
-    ...catalogue.namespaces.flatMap(({ name }) => catalogue.membersOf(name)),
+    ...definitions.namespaces.flatMap(({ name }) => definitions.membersOf(name)),
   ]) {
     for (const { name } of [member, ...relationsOf(member), ...constraintsOf(member)]) {
       const members = index.get(name)
@@ -66,6 +66,6 @@ function nameIndexOf(catalogue: Catalogue): NameIndex {
     }
   }
   for (const oldest of nameIndexes.keys()) if (nameIndexes.size >= INDEXES_KEPT) nameIndexes.delete(oldest)
-  nameIndexes.set(catalogue, index)
+  nameIndexes.set(definitions, index)
   return index
 }

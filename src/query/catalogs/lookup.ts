@@ -145,8 +145,8 @@ export class SchemaLookup implements CatalogLookup {
   }
 
   #typeOwner(oid: number): NamespaceMember | null {
-    const { catalogue, environment } = this.#objects.reader
-    if (isVectorOid(oid)) return vectorExtension(catalogue, environment.database)
+    const { definitions, environment } = this.#objects.reader
+    if (isVectorOid(oid)) return vectorExtension(definitions, environment.database)
     const owner = this.#objects.owner(oid)
     const isRowType = owner !== null && isTable(owner) && oid === (owner.oid ?? 0) + TABLE_OIDS.rowType
     return isRowType || owner?.kind === 'enum' ? owner : null
@@ -167,7 +167,7 @@ export class SchemaLookup implements CatalogLookup {
         ? [...objects.namespaces()].find((name) => objects.namespaceOid(name) === oid)
         : undefined
     if (catalog === 'pg_database') {
-      const database = objects.reader.catalogue.objectByOid(oid)
+      const database = objects.reader.definitions.objectByOid(oid)
       return database?.kind === 'database' ? (database.comment ?? null) : null
     }
     const described =
@@ -260,11 +260,11 @@ export class SchemaLookup implements CatalogLookup {
       return `CHECK (${this.storedText(condition, found.table, isPretty)})${state === 'ready' ? '' : ' NOT VALID'}`
     }
     if (found.kind === 'f') {
-      const { catalogue } = this.#objects.reader
+      const { definitions } = this.#objects.reader
       return foreignKeyText(
         found.key,
         found.table,
-        catalogue,
+        definitions,
         (parent) => this.#qualified(parent),
         quoteIdentifier,
       )

@@ -10,13 +10,13 @@ import { parseExpressionText } from '../../sql/parser/name-text.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import { FIRST_VIEW_OID } from '../../sql/schema/catalog-columns.ts'
 import {
-  type Catalogue,
   type CheckDefinition,
   type ColumnDefinition,
+  type Definitions,
   type ForeignKeyDefinition,
+  foreignKeysOf,
   type IndexDefinition,
   isTable,
-  keysOf,
   liveColumns,
   type NamespaceMember,
   primaryKeyName,
@@ -38,7 +38,10 @@ import type { SqlType } from '../../sql/types/sql-type.ts'
 import { mayRead, mayReadView } from '../authorization.ts'
 import type { StatementCall } from '../host.ts'
 
-export type CatalogReader = Pick<StatementCall, 'catalogue' | 'environment' | 'actor' | 'session' | 'tables'>
+export type CatalogReader = Pick<
+  StatementCall,
+  'definitions' | 'environment' | 'actor' | 'session' | 'tables'
+>
 
 /** Root owns every object. */
 export const ROOT_OID = 10
@@ -106,46 +109,46 @@ export class CatalogObjects {
 
   /** The role `user` sees `public`, and the schemas that have something for it. */
   *namespaces(): Generator<string> {
-    const { catalogue, actor } = this.reader
+    const { definitions, actor } = this.reader
     yield* SYSTEM_SCHEMAS
     for (const { name } of schemasOf(this.reader)) {
       const isShown = actor.role !== 'user' || this.schemaName(name) === 'public'
-      if (isShown || catalogue.membersOf(name).some((member) => this.maySee(member))) yield name
+      if (isShown || definitions.membersOf(name).some((member) => this.maySee(member))) yield name
     }
   }
 
   schemaName(namespace: string): string {
-    return schemaName(this.reader.catalogue, namespace)
+    return schemaName(this.reader.definitions, namespace)
   }
 
   namespaceOid(namespace: string): number {
-    return this.reader.catalogue.namespace(namespace, 'postgres')?.oid ?? 0
+    return this.reader.definitions.namespace(namespace, 'postgres')?.oid ?? 0
   }
 
   maySee(member: NamespaceMember): boolean {
-    const { catalogue, environment, actor } = this.reader
+    const { definitions, environment, actor } = this.reader
     if (member.kind === 'system') return SYSTEM_SCHEMAS.includes(member.namespace)
     if (databaseOf(member.namespace) !== canonicalDatabase(environment.database)) return false
     if (isTable(member)) return mayRead(actor.role, member)
-    if (member.kind === 'view') return mayReadView(actor.role, catalogue, member)
+    if (member.kind === 'view') return mayReadView(actor.role, definitions, member)
     if (isTypeObject(member)) return true
-    const table = catalogue.tableByOid(member.owner?.oid ?? 0)
+    const table = definitions.tableByOid(member.owner?.oid ?? 0)
     return table === null ? isAtLeast(actor.role, 'service') : mayRead(actor.role, table)
   }
 
   *members(): Generator<NamespaceMember> {
-    const { catalogue } = this.reader
+    const { definitions } = this.reader
     const lists =
       this.#candidates === undefined
-        ? Array.from(this.namespaces(), (name) => catalogue.membersOf(name))
+        ? Array.from(this.namespaces(), (name) => definitions.membersOf(name))
         : [this.#candidates]
     for (const members of lists) for (const member of members) if (this.maySee(member)) yield member
   }
 
   /** The table, view, sequence or enum that has this OID, or of which a part has it. */
   owner(oid: number): NamespaceMember | null {
-    const { catalogue } = this.reader
-    const found = CATALOGS.get(oid) ?? catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
+    const { definitions } = this.reader
+    const found = CATALOGS.get(oid) ?? definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
     return found !== null && found.kind !== 'database' && found.kind !== 'topic' && this.maySee(found)
       ? found
       : null
@@ -178,12 +181,12 @@ export class CatalogObjects {
 
   /** It is unique in pg_attrdef, but another schema may number the same default differently. */
   defaultOid({ oid = 0 }: TableDefinition, column: number): number {
-    return (firstDefaultOids(this.reader.catalogue).get(oid) ?? 0) + column
+    return (firstDefaultOids(this.reader.definitions).get(oid) ?? 0) + column
   }
 
   /** The unique index that a foreign key refers to. */
   referencedIndex({ parent, parentIndex }: ForeignKeyDefinition): CatalogIndex {
-    const table = must(this.reader.catalogue.tableByOid(parent), 'referenced table')
+    const table = must(this.reader.definitions.tableByOid(parent), 'referenced table')
     return must(
       indexesOf(table).find(({ id }) => id === parentIndex),
       'referenced index',
@@ -192,31 +195,34 @@ export class CatalogObjects {
 
   /** PostgreSQL enforces a foreign key with triggers on both tables. psql looks for keys only if there are some. */
   hasTriggers(table: TableDefinition): boolean {
-    const children = this.reader.catalogue.tablesReferencing(table.oid ?? 0)
-    return keysOf(table).length > 0 || children.some((child) => this.maySee(child))
+    const children = this.reader.definitions.tablesReferencing(table.oid ?? 0)
+    return foreignKeysOf(table).length > 0 || children.some((child) => this.maySee(child))
   }
 }
 
-const defaultOids = new WeakMap<Catalogue, Map<number, number>>()
+const defaultOids = new WeakMap<Definitions, Map<number, number>>()
 
 /** By the OIDs of the tables. */
-function firstDefaultOids(catalogue: Catalogue): ReadonlyMap<number, number> {
-  let firsts = defaultOids.get(catalogue)
+function firstDefaultOids(definitions: Definitions): ReadonlyMap<number, number> {
+  let firsts = defaultOids.get(definitions)
   if (firsts === undefined) {
     const take = oidsFrom(FIRST_DEFAULT_OID)
-    firsts = new Map(catalogue.tables.map(({ oid = 0, columns }) => [oid, take(columns.length)]))
-    defaultOids.set(catalogue, firsts)
+    firsts = new Map(definitions.tables.map(({ oid = 0, columns }) => [oid, take(columns.length)]))
+    defaultOids.set(definitions, firsts)
   }
   return firsts
 }
 
 /** The default database has the name that the session has connected with, which current_database() returns. */
 export function databasesOf({
-  catalogue,
+  definitions,
   environment: { database },
 }: CatalogReader): readonly { readonly oid: number; readonly name: string }[] {
   const name = canonicalDatabase(database) === DEFAULT_DATABASE ? database : DEFAULT_DATABASE
-  return [{ oid: DEFAULT_DATABASE_OID, name }, ...catalogue.objects.filter(({ kind }) => kind === 'database')]
+  return [
+    { oid: DEFAULT_DATABASE_OID, name },
+    ...definitions.objects.filter(({ kind }) => kind === 'database'),
+  ]
 }
 
 /**
@@ -275,7 +281,7 @@ export const constraintsOf = cached((member): readonly CatalogConstraint[] => {
   const checks = table.checks.map(
     (check): CatalogConstraint => ({ ...check, oid: check.oid ?? 0, table, kind: 'c', check }),
   )
-  const foreignKeys = keysOf(table).map(
+  const foreignKeys = foreignKeysOf(table).map(
     (key): CatalogConstraint => ({ ...key, oid: key.oid ?? 0, table, kind: 'f', key }),
   )
   return [...keys, ...checks, ...foreignKeys]

@@ -9,10 +9,10 @@ test('P25: text without references is used only while its names are right', asyn
   const session = new LocalSession()
   const afterwards = async (statement: string): Promise<string> => {
     assert.ok('rows' in (await session.query(statement)), statement)
-    const { catalogue } = session.node.executor.engine.tables
-    const table = must(catalogue.table('default', 't'), 'table')
+    const { definitions } = session.node.executor.engine.tables
+    const table = must(definitions.table('default', 't'), 'table')
     const { references: _, ...stored } = must(table.checks[0], 'check').condition
-    return currentSource(stored, table, catalogue)
+    return currentSource(stored, table, definitions)
   }
   assert.equal(
     await afterwards('CREATE TABLE t (a integer, b integer, CHECK (a < b + 2 * 3))'),

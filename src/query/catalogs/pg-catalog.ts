@@ -309,7 +309,7 @@ function* sequences(objects: CatalogObjects): Generator<SystemRow> {
 
 /** As in PostgreSQL, last_value is NULL before the first draw, and for a user who may not read the sequence. */
 function* sequenceView(objects: CatalogObjects): Generator<SystemRow> {
-  const { actor, catalogue, tables } = objects.reader
+  const { actor, definitions, tables } = objects.reader
   for (const member of objects.members()) {
     if (member.kind !== 'sequence') continue
     const { value, isCalled } = tables.sequences.counterOf(member)
@@ -324,7 +324,7 @@ function* sequenceView(objects: CatalogObjects): Generator<SystemRow> {
       increment_by: integerOf(member.increment),
       cycle: member.isCyclic,
       cache_size: integerOf(member.cache),
-      last_value: isCalled && mayReadSequence(actor.role, catalogue, member) ? integerOf(value) : null,
+      last_value: isCalled && mayReadSequence(actor.role, definitions, member) ? integerOf(value) : null,
     }
   }
 }

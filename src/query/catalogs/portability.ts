@@ -49,17 +49,17 @@ export function checkSchemaName(session: SessionState, name: string): void {
 export function withDumpChecks(
   sink: Pick<RowSink, 'add'>,
   columns: readonly OutputColumn[],
-  { session, catalogue }: CatalogReader,
+  { session, definitions }: CatalogReader,
 ): Pick<RowSink, 'add'> {
   if (!isDump(session)) return sink
   const refuse = ({ name, origin }: OutputColumn, reason: string, hint: string): never => {
-    const table = catalogue.tableByOid(origin?.tableOid ?? 0)
+    const table = definitions.tableByOid(origin?.tableOid ?? 0)
     throw new SqlFailure('COLUMN_NOT_DUMPED', [name, table?.name ?? '', reason, hint])
   }
   for (const column of columns)
     if (
       POSTGRES_SYSTEM_COLUMNS.has(column.name) &&
-      catalogue.tableByOid(column.origin?.tableOid ?? 0) !== null
+      definitions.tableByOid(column.origin?.tableOid ?? 0) !== null
     )
       refuse(column, 'it has the name of a system column', 'rename the column')
   return {

@@ -51,13 +51,13 @@ function findObject(
   objects: CatalogObjects,
   lookup: CatalogLookup,
 ): 'owned' | 'shared' | null {
-  const { catalogue } = objects.reader
+  const { definitions } = objects.reader
   if (kind === 'database') {
     if (typeof object === 'number')
-      return object === DEFAULT_DATABASE_OID || catalogue.objectByOid(object)?.kind === 'database'
+      return object === DEFAULT_DATABASE_OID || definitions.objectByOid(object)?.kind === 'database'
         ? 'shared'
         : null
-    if (object === DEFAULT_DATABASE || catalogue.database(object) !== null) return 'shared'
+    if (object === DEFAULT_DATABASE || definitions.database(object) !== null) return 'shared'
     throw new SqlFailure('UNKNOWN_DATABASE', [object])
   }
   if (kind === 'schema') {

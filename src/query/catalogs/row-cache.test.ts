@@ -9,12 +9,12 @@ import { CATALOGS, type CatalogReader } from './objects.ts'
 import { CatalogCache } from './row-cache.ts'
 
 const table = must(CATALOGS.get(CATALOG_OIDS.pg_class), 'pg_class')
-const catalogue = Schema.of(1, [], [])
+const definitions = Schema.of(1, [], [])
 
 /** Reads up to `limit` of `count` rows of 1,000 characters, and says whether they had to be built. */
 function builds(cache: CatalogCache, changes: object, count = 3, limit = count + 1): boolean {
   const reader = {
-    catalogue,
+    definitions,
     environment: POSTGRES,
     actor: { role: 'dba' },
     ...changes,
@@ -32,7 +32,7 @@ function builds(cache: CatalogCache, changes: object, count = 3, limit = count +
 test('P10, Q12: rows are reused only for the same schema, role and environment', () => {
   const cache = new CatalogCache(100_000)
   assert.deepEqual([builds(cache, {}), builds(cache, {})], [true, false])
-  assert.ok(builds(cache, { catalogue: Schema.of(1, [], []) }))
+  assert.ok(builds(cache, { definitions: Schema.of(1, [], []) }))
   assert.ok(builds(cache, { actor: { role: 'user' } }))
   assert.ok(builds(cache, { environment: { ...POSTGRES, searchPath: [] } }))
 })

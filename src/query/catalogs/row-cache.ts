@@ -10,7 +10,7 @@ import type { CatalogReader } from './objects.ts'
 
 type Values = readonly Value[]
 
-interface Entry extends Pick<CatalogReader, 'catalogue' | 'environment'> {
+interface Entry extends Pick<CatalogReader, 'definitions' | 'environment'> {
   readonly table: TableDefinition
   readonly role: string
   rows: Values[]
@@ -35,13 +35,13 @@ export class CatalogCache {
   /** Unless the rows are cached, `build` makes them one at a time, and they are kept as they pass. */
   *rows(
     table: TableDefinition,
-    { catalogue, environment, actor: { role } }: CatalogReader,
+    { definitions, environment, actor: { role } }: CatalogReader,
     build: () => Iterable<Values>,
   ): Generator<Values> {
     const known = [...this.#entries].find(
       (each) =>
         each.table === table &&
-        each.catalogue === catalogue &&
+        each.definitions === definitions &&
         each.role === role &&
         isSameEnvironment(each.environment, environment),
     )
@@ -52,7 +52,7 @@ export class CatalogCache {
     }
     // The scan that began the entry may have stopped early.
     if (known !== undefined) this.#evict(known)
-    const entry: Entry = { table, catalogue, environment, role, rows: [], bytes: 0, isComplete: false }
+    const entry: Entry = { table, definitions, environment, role, rows: [], bytes: 0, isComplete: false }
     this.#entries.add(entry)
     for (const row of build()) {
       if (this.#entries.has(entry)) this.#add(entry, row)

@@ -43,13 +43,13 @@ export function* catalogTuples(
 
 function candidatesOf(
   table: TableDefinition,
-  { catalogue }: CatalogReader,
+  { definitions }: CatalogReader,
   { access, ranges, frame }: ReadRequest,
 ): Iterable<NamespaceMember> | undefined {
   const [column] = access.index?.columns ?? []
   if (column === undefined || access.points.length === 0) return undefined
   const keys = (ranges ?? keyRanges(table, access, frame)).map(({ from }) => from)
-  return candidatesFor(catalogue, table.name, columnOf(table, column), keys)
+  return candidatesFor(definitions, table.name, columnOf(table, column), keys)
 }
 
 export function catalogTuple(table: TableDefinition, row: SystemRow): Tuple {

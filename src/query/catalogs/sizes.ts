@@ -29,13 +29,13 @@ export function estimatedSize(objects: CatalogObjects, oid: number, part: SizePa
 
 /** Counts the tables that the user may see. As in PostgreSQL, an unknown name is an error. */
 export function databaseSize({ reader, meter }: CatalogObjects, given: string | number): number | null {
-  const { catalogue, environment } = reader
+  const { definitions, environment } = reader
   const database =
     typeof given === 'string' ? given : databasesOf(reader).find(({ oid }) => oid === given)?.name
   if (database === undefined) return null
-  if (!hasDatabase(catalogue, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database])
+  if (!hasDatabase(definitions, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database])
   const objects = new CatalogObjects({ ...reader, environment: { ...environment, database } })
-  meter?.charge(MEMBER_COST * (catalogue.tableCount + catalogue.objects.length))
+  meter?.charge(MEMBER_COST * (definitions.tableCount + definitions.objects.length))
   let bytes = 0
   for (const { oid = 0 } of objects.members()) bytes += estimatedSize(objects, oid, 'total') ?? 0
   return bytes

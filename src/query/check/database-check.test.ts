@@ -39,7 +39,7 @@ class Database extends LocalSession {
     const table = this.node.table(name)
     const tables = [replaced(table, { ...nextVersion(table), ...change(table) })]
     const args = [
-      encodeSchemaChange({ namespaces: [], tables, epoch: executor.engine.tables.catalogue.epoch }),
+      encodeSchemaChange({ namespaces: [], tables, epoch: executor.engine.tables.definitions.epoch }),
     ]
     return new Promise((resolve) =>
       executor.execute(

@@ -53,7 +53,7 @@ class DatabaseCheck implements CheckProgress {
     this.#reads = reads
     // The time limit of a request would make a large table impossible to check.
     const options = { ...call.options, deadlineMs: Number.POSITIVE_INFINITY }
-    this.#call = { ...call, options, transaction: null, catalogue: host.group.state.tables.catalogue }
+    this.#call = { ...call, options, transaction: null, definitions: host.group.state.tables.definitions }
     this.#done = done
     this.#sink = call.rows(CHECK_COLUMNS)
     this.#memory = reads.memory.open(call.options.principal)
@@ -66,9 +66,9 @@ class DatabaseCheck implements CheckProgress {
   /** A null `name` stands for all tables and views. */
   start(name: QualifiedName | null): void {
     this.#continueAfter(() => {
-      const { catalogue } = this.#call
-      const tables = name === null ? catalogue.tables : [tableOf(this.#call, name)]
-      const views = name === null ? catalogue.objects.filter((object) => object.kind === 'view') : []
+      const { definitions } = this.#call
+      const tables = name === null ? definitions.tables : [tableOf(this.#call, name)]
+      const views = name === null ? definitions.objects.filter((object) => object.kind === 'view') : []
       this.#left = [...tables, ...views].reverse()
       for (const { id } of tables) this.totalRows += this.#host.group.state.tables.rowsOf(id)
       this.#host.checks.add(this)
@@ -98,7 +98,8 @@ class DatabaseCheck implements CheckProgress {
       (state, ready) => {
         const { tables, stampMs } = this.#host.group.state
         // A rewrite changes the id, but tables have an OID only from cluster version 12 on.
-        const table = oid === undefined ? tables.catalogue.tableById(id) : tables.catalogue.tableByOid(oid)
+        const table =
+          oid === undefined ? tables.definitions.tableById(id) : tables.definitions.tableByOid(oid)
         const context = new GatewayContext(this.#host, this.#call)
         this.#table = table && new TableCheck(table, { state, ready, tables, stampMs }, context)
         return this.#table ?? FINISHED
@@ -115,9 +116,9 @@ class DatabaseCheck implements CheckProgress {
   #checkView({ oid }: ViewDefinition): void {
     let found: DatabaseProblem | null = null
     const step = (): 'done' => {
-      const { catalogue } = this.#host.group.state.tables
-      const view = catalogue.objectByOid(oid)
-      if (view?.kind === 'view') found = checkView(view, catalogue, this.#call.environment)
+      const { definitions } = this.#host.group.state.tables
+      const view = definitions.objectByOid(oid)
+      if (view?.kind === 'view') found = checkView(view, definitions, this.#call.environment)
       return 'done'
     }
     this.#reads.run(

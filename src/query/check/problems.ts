@@ -1,7 +1,7 @@
 /** The problems that the database check reports, each with its description and remedy. */
 
 import { printName } from '../../sql/names/print-name.ts'
-import { type IndexDefinition, keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
+import { foreignKeysOf, type IndexDefinition, type TableDefinition } from '../../sql/schema/definition.ts'
 import { servesKey } from '../../sql/schema/key-indexes.ts'
 
 export interface DatabaseProblem {
@@ -113,7 +113,7 @@ function rebuildText(table: TableDefinition, index: IndexDefinition): string {
 }
 
 function keysServedBy(table: TableDefinition, index: IndexDefinition): string {
-  return keysOf(table)
+  return foreignKeysOf(table)
     .filter((key) => servesKey(index, key))
     .map(({ name }) => printName(name))
     .join(' and ')

@@ -29,8 +29,8 @@ import {
 } from '../../sql/rows/storage-keys.ts'
 import {
   type ForeignKeyDefinition,
+  foreignKeysOf,
   isOwned,
-  keysOf,
   type TableDefinition,
   withoutPending,
 } from '../../sql/schema/definition.ts'
@@ -116,8 +116,8 @@ export class TableCheck implements QueryExecution {
     this.#expiredSeq = tables.expiredSeq(table, stampMs)
     this.#row = new StoredRow(context.meter)
     for (const { id } of table.indexes) this.#unclaimed.set(id, 0)
-    for (const key of keysOf(table)) {
-      const parent = tables.catalogue.tableByOid(key.parent)
+    for (const key of foreignKeysOf(table)) {
+      const parent = tables.definitions.tableByOid(key.parent)
       if (parent === null || !hasReferencedKey(parent, key))
         this.problems.push(problems.danglingKey(key.name))
       else if (isReady(key)) this.#links.push(new KeyLink(table, key, parent))

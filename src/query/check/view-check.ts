@@ -5,23 +5,23 @@ import { bindStoredView } from '../../sql/binder/stored-view.ts'
 import { declaredType } from '../../sql/ddl/dependencies.ts'
 import type { SqlEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { type Catalogue, liveColumns } from '../../sql/schema/definition.ts'
+import { type Definitions, liveColumns } from '../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { brokenView, type DatabaseProblem, objectName } from './problems.ts'
 
 /** Returns null if the view works. */
 export function checkView(
   view: ViewDefinition,
-  catalogue: Catalogue,
+  definitions: Definitions,
   around: SqlEnvironment,
 ): DatabaseProblem | null {
   // A dropped column still binds, but shows stale values.
   for (const { oid, column } of view.dependsOn) {
-    const table = column === 0 ? null : catalogue.tableByOid(oid)
+    const table = column === 0 ? null : definitions.tableByOid(oid)
     if (table !== null && !liveColumns(table).some(({ id }) => id === column))
       return brokenView(`it reads a column that was dropped from ${objectName(table)}`)
   }
-  const bound = bindStoredView(view, catalogue, around)
+  const bound = bindStoredView(view, definitions, around)
   if (bound instanceof SqlFailure) return brokenView(bound.message)
   const { columns } = bound
   const changed = view.columns.find(

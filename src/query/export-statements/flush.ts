@@ -60,8 +60,8 @@ function beginJobs(
   group.execute({ spec, database: 0, args }, call.options, (result) => {
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
-    const { catalogue, parquet } = group.state.tables
-    if (tables.some(({ id }) => catalogue.tableById(id) === null)) return done({ kind: 'again' })
+    const { definitions, parquet } = group.state.tables
+    if (tables.some(({ id }) => definitions.tableById(id) === null)) return done({ kind: 'again' })
     const jobs = numbersOf(result.reply).map((number, at) => ({
       table: tables[at] as TableDefinition,
       // A flush may be left to a compaction that is already queued.
@@ -93,14 +93,14 @@ function tablesOf(
   call: StatementCall,
   { kind, table, namespace, at }: FlushSyntax,
 ): readonly TableDefinition[] {
-  const { catalogue } = call
+  const { definitions } = call
   if (table === null) {
     const named = namespace === '' ? null : lookUpNamespace(call, namespace)
     if (namespace !== '' && named === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [namespace], at)
-    const all = named === null ? catalogue.tables : catalogue.tablesOf(named.name)
+    const all = named === null ? definitions.tables : definitions.tablesOf(named.name)
     return all.filter((each) => each.kind !== 'stream')
   }
-  const found = findTable(catalogue, call.namespace, { ...table, at }, [], call.environment)
+  const found = findTable(definitions, call.namespace, { ...table, at }, [], call.environment)
   if (kind === 'compact' && (found.kind === 'system' || found.kind === 'stream'))
     throw new SqlFailure('CANNOT_COMPACT', [`${found.namespace}.${found.name}`, found.kind.toUpperCase()], at)
   if (found.kind === 'system') throw new SqlFailure('CANNOT_FLUSH', [`${found.namespace}.${found.name}`], at)

@@ -110,7 +110,7 @@ export const dropStorage: SchemaRunner<'drop storage'> = (host, call, { name, if
   if (storage.name === LOCAL_STORAGE) {
     throw new SqlFailure('INVALID_STORAGE', [storage.name, 'the built-in storage cannot be dropped'], name.at)
   }
-  const tables = tablesIn(host.group.state.tables.catalogue, storage.name)
+  const tables = tablesIn(host.group.state.tables.definitions, storage.name)
   if (tables > 0) throw new SqlFailure('STORAGE_IN_USE', [storage.name, `${tables}`], name.at)
   const dropped = messageResult(`Storage '${name.text}' dropped successfully`)
   change(host, call, { storage, isRemoved: true, replacedMs: storage.updatedMs }, dropped, done)

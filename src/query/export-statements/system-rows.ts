@@ -59,10 +59,10 @@ export const exportTables = {
 
   manifest: (host) => {
     const files = host.files()
-    const { parquet, catalogue } = host.group.state.tables
+    const { parquet, definitions } = host.group.state.tables
     const rows: SystemRow[] = []
     for (const archive of parquet.directories) {
-      const table = catalogue.tableById(archive.tableId)
+      const table = definitions.tableById(archive.tableId)
       if (table === null || files === null) continue
       const { namespace, name } = table
       rows.push({

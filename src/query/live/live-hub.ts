@@ -212,9 +212,9 @@ export class LiveHub implements EffectsListener, LiveQueries, SubscriptionHost {
 
   /** Q5: queries on tables whose definition has changed are planned again. */
   #adoptSchema(): void {
-    const { catalogue } = this.host.group.state.tables
+    const { definitions } = this.host.group.state.tables
     const isOutdated = ({ definition }: LiveTable): boolean =>
-      catalogue.tableById(definition.id) !== definition
+      definitions.tableById(definition.id) !== definition
     this.#detach(
       [...this.#tables].filter(([, table]) => isOutdated(table)),
       this.#deliveredSeq,

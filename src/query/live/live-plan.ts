@@ -127,7 +127,7 @@ export class LivePlans {
       throw new SqlFailure('MISSING_PARAMETER', [`${parsed.parameters}`, `${parameters.length}`])
     const namespace = requested.namespace || DEFAULT_NAMESPACE
     const environment = requestEnvironment(requested, namespace, engineLevel)
-    const resolution = { catalogue: tables.catalogue, namespace, environment }
+    const resolution = { definitions: tables.definitions, namespace, environment }
     authorizeStatement(actor, parsed.statement, resolution)
     const { plan: form, inputs } = this.#templates.get({
       parsed,
@@ -152,14 +152,17 @@ export class LivePlans {
     return { form, owner, keyspace, frame: { values, context }, identity }
   }
 
-  #bind({ parsed: { statement }, catalogue, namespace }: PlannedCall, inputs: StatementInputs): LiveTemplate {
+  #bind(
+    { parsed: { statement }, definitions, namespace }: PlannedCall,
+    inputs: StatementInputs,
+  ): LiveTemplate {
     if (statement.kind !== 'select') throw new LiveFailure('INVALID_SQL', SYNTAX_HINT)
     const feature = firstFeature(statement)
     if (feature !== null)
       throw new LiveFailure('INVALID_SQL', `${feature.name} in a live query is not supported: ${SYNTAX_HINT}`)
     const { tables } = this.#host.group.state
     const rowsOf = (table: number): number => tables.rowsOf(table)
-    const plan = planSelect(simpleQuery(statement.query), { catalogue, namespace, inputs, rowsOf })
+    const plan = planSelect(simpleQuery(statement.query), { definitions, namespace, inputs, rowsOf })
     const { tableQuery: query, taken } = plan
     if ([...plan.tables.keys()].some(({ kind }) => kind === 'system'))
       throw new LiveFailure('UNSUPPORTED', 'Live queries on system tables are not supported')

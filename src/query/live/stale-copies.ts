@@ -27,7 +27,7 @@ export function isStale({ table, usedColumns }: LiveTemplate, earlier: TableDefi
 /** Whether a copy from `seq` is still valid: no TRUNCATE or ALTER TABLE since then affects it. */
 export function canResume(form: LiveTemplate, tables: TablesView, seq: number): boolean {
   const { id, createdMs } = form.table
-  const versions = tables.catalogue.versionsOf(id).filter((version) => version.id === id)
+  const versions = tables.definitions.versionsOf(id).filter((version) => version.id === id)
   // Below DROP_SEQ_LEVEL, TRUNCATE takes no `_seq`, so a client at the floor may still have the rows from before.
   if (seq === versions[0]?.floorSeq && seq > tables.seqAt(createdMs + 1)) return false
   const earlier = versions.findLast(({ floorSeq }) => floorSeq <= seq)

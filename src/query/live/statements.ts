@@ -4,7 +4,7 @@ import { errorOfResult } from '../../api/command-error.ts'
 import type { LiveQueryStatus } from '../../api/live.ts'
 import type { AccountRole } from '../../engine/accounts/account.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult, type SchemaRunner, type StatementKind } from '../schema/runner.ts'
 import { type SystemRow, timestampOf } from '../system/system-row.ts'
@@ -17,7 +17,7 @@ export function liveId(node: string, { user, request }: LiveQueryStatus): string
 /** Lists this node's live queries. Query texts contain values, so other users' texts show only the table. */
 function* live(
   host: QueryHost,
-  _catalogue: Catalogue,
+  _definitions: Definitions,
   _role: AccountRole,
   caller: string,
 ): Generator<SystemRow> {

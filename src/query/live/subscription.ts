@@ -242,10 +242,11 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
 
   /** Q5: plans the query again if the schema or the privileges have changed. */
   #currentQuery(): LiveQuery {
-    const { catalogue } = this.#hub.host.group.state.tables
+    const { definitions } = this.#hub.host.group.state.tables
     const before = this.#reader
     const known = before?.plan.form.table
-    if (before !== null && catalogue.tableById(known?.id ?? 0) === known && this.#isAuthorized) return before
+    if (before !== null && definitions.tableById(known?.id ?? 0) === known && this.#isAuthorized)
+      return before
     const { principal } = this.#options
     const actor = actorOf(principal)
     if (actor === null) throw new LiveFailure('UNAUTHORIZED', 'the user no longer exists')
@@ -266,7 +267,7 @@ export class Subscription implements Task, LiveMember, LiveSubscription {
     const { host } = this.#hub
     const { tables } = host.group.state
     const { table } = reader.plan.form
-    const isSame = changed !== null && tables.catalogue.tableById(table.id) === table
+    const isSame = changed !== null && tables.definitions.tableById(table.id) === table
     if (!isSame || !this.#isAuthorized) return 'again'
     const { from } = this.#request
     if (this.#beginSeq === null && this.#mayLag && from !== null && from > changed.lastSeq) {

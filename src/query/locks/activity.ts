@@ -40,7 +40,7 @@ const LOCK_TYPES: Readonly<Record<string, string>> = {
   [LOCK_KINDS.privateTable]: 'extend',
 }
 
-type Reader = Pick<StatementCall, 'actor' | 'catalogue' | 'options'>
+type Reader = Pick<StatementCall, 'actor' | 'definitions' | 'options'>
 
 function isVisible({ actor }: Reader, { client }: HolderRecord): boolean {
   return isAtLeast(actor.role, 'dba') || client.account === actor.user
@@ -96,14 +96,14 @@ function* lockRows(host: QueryHost, reader: Reader): Generator<SystemRow> {
   }
 }
 
-function lockColumns(request: LockRequest, { catalogue }: Reader): SystemRow {
+function lockColumns(request: LockRequest, { definitions }: Reader): SystemRow {
   const { name, mode } = request
   const unused = { relation: null, page: null, tuple: null, transactionid: null }
   const row = { ...unused, locktype: LOCK_TYPES[name[0] ?? ''] ?? '', mode: MODE_NAMES[mode] }
   if (name[0] === LOCK_KINDS.advisory)
     return { ...row, ...advisoryColumns(name), ...(mode === 'shared' && { mode: 'ShareLock' }) }
-  const object = lockedObject(request, catalogue)
-  const database = object === null ? null : databaseOid(catalogue, databaseOf(object.namespace))
+  const object = lockedObject(request, definitions)
+  const database = object === null ? null : databaseOid(definitions, databaseOf(object.namespace))
   return { ...row, database, relation: object?.oid ?? null, classid: null, objid: null, objsubid: null }
 }
 
@@ -162,7 +162,7 @@ export class ClusterActivity implements BackendAccess {
       if (copy === undefined) continue
       yield {
         pid: processId,
-        datid: databaseOid(this.#reader.catalogue, database),
+        datid: databaseOid(this.#reader.definitions, database),
         datname: database,
         relid: copy.tableOid,
         command: copy.command,
@@ -176,7 +176,7 @@ export class ClusterActivity implements BackendAccess {
   }
 
   *rows(): Generator<SystemRow> {
-    const { catalogue } = this.#reader
+    const { definitions } = this.#reader
     for (const backend of this.#visible()) {
       const waiting = this.#holders.get(backend.processId)?.waiting ?? null
       const [wait_event_type, wait_event] =
@@ -186,7 +186,7 @@ export class ClusterActivity implements BackendAccess {
             ? [null, null]
             : ['Lock', LOCK_TYPES[waiting.name[0] ?? ''] ?? null]
       yield {
-        datid: databaseOid(catalogue, backend.database),
+        datid: databaseOid(definitions, backend.database),
         datname: backend.database,
         pid: backend.processId,
         usesysid: roleOid(backend.user),

@@ -110,8 +110,8 @@ class AdvisoryRun {
   }
 
   #newCalls(): AdvisoryCalls {
-    const { actor, catalogue, environment } = this.#query.call
-    const database = databaseOid(catalogue, environment.database)
+    const { actor, definitions, environment } = this.#query.call
+    const database = databaseOid(definitions, environment.database)
     return new AdvisoryCalls(this.#holder, this.#memory, this.#performed, (key) =>
       advisoryName(database, key, actor),
     )

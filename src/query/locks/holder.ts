@@ -26,7 +26,7 @@ import type { Command } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
 import type { RunControl } from '../run-control.ts'
 import { StepLoop } from '../step-loop.ts'
@@ -314,7 +314,7 @@ export class Holder implements RegisteredHolder {
       const request = requests[index] as LockRequest
       if (status !== 'queued')
         return done(
-          sqlError(failureOfResult(record.result, request, group.state.tables.catalogue, role === 'user')),
+          sqlError(failureOfResult(record.result, request, group.state.tables.definitions, role === 'user')),
         )
       this.#awaitGrant(call, requests, (stopped) => {
         if (stopped === null) return this.#take(call, requests.slice(index + 1), wait, scope, done)
@@ -441,7 +441,7 @@ export class Holder implements RegisteredHolder {
     control.heldBytes += commandBytes
     // P13: all other users of a table would queue behind a request for its exclusive lock.
     const mayWait = call.actor.role !== 'user' || conflicts.every(({ mode }) => mode !== 'exclusive')
-    const requests = withTableLocks(conflicts, this.#registry.group.state.tables.catalogue)
+    const requests = withTableLocks(conflicts, this.#registry.group.state.tables.definitions)
     this.#take(call, requests, mayWait ? 'wait' : 'nowait', 'transaction', (error) => {
       control.heldBytes -= commandBytes
       if (error === null) return resend()
@@ -492,11 +492,11 @@ const UNKNOWN: ExecuteResult = { reply: errorCodeReply('UNKNOWN_OUTCOME'), error
  * P13: whoever has a table exclusively takes no row locks there, so nobody may have one without the table's lock. That
  * also precedes the lock of a sequence, in the order in which TRUNCATE takes the two.
  */
-function withTableLocks(requests: readonly LockRequest[], catalogue: Catalogue): LockRequest[] {
+function withTableLocks(requests: readonly LockRequest[], definitions: Definitions): LockRequest[] {
   const used = requests
     .filter(({ mode }) => mode !== 'exclusive')
-    .map((it) => lockedObject(it, catalogue)?.oid ?? 0)
-  const tables = new Set(used.filter((oid) => catalogue.tableByOid(oid) !== null))
+    .map((it) => lockedObject(it, definitions)?.oid ?? 0)
+  const tables = new Set(used.filter((oid) => definitions.tableByOid(oid) !== null))
   return [...[...tables].map((oid) => objectLock(oid, 'shared')), ...requests]
 }
 

@@ -6,7 +6,7 @@ import { readBigEndian32 } from '../../lib/big-endian.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
-import type { Catalogue, NamespaceMember } from '../../sql/schema/definition.ts'
+import type { Definitions, NamespaceMember } from '../../sql/schema/definition.ts'
 
 const LIMITS: Readonly<Record<LockLimit, string>> = {
   holder: `a session may have ${limits.sqlHolderLocks} locks with ${limits.sqlHolderLockBytes} bytes (limits sqlHolderLocks, sqlHolderLockBytes)`,
@@ -30,10 +30,10 @@ export function tooManyHolders(): SqlFailure {
 export function failureOfResult(
   { status, cycle }: LockResult,
   request: LockRequest,
-  catalogue: Catalogue,
+  definitions: Definitions,
   isLimited: boolean,
 ): SqlFailure {
-  const target = targetText(request, catalogue)
+  const target = targetText(request, definitions)
   if (status === 'busy') return new SqlFailure('LOCK_BUSY', [target])
   if (status !== 'deadlock') return new SqlFailure('TOO_MANY_LOCKS', [LIMITS[status as LockLimit]])
   const waits = cycle.slice(1).map((id, at) => `Process ${cycle[at]} is blocked by process ${id}.`)
@@ -44,18 +44,18 @@ export function failureOfResult(
 /** The table of a row lock, or the object of an object lock. Null if it is neither, or not committed yet. */
 export function lockedObject(
   { name }: LockRequest,
-  catalogue: Catalogue,
+  definitions: Definitions,
 ): Pick<NamespaceMember, 'namespace' | 'name' | 'oid'> | null {
-  if (name[0] === LOCK_KINDS.row) return catalogue.tableById(tableAt(name.slice(1)))
+  if (name[0] === LOCK_KINDS.row) return definitions.tableById(tableAt(name.slice(1)))
   if (name[0] !== LOCK_KINDS.object) return null
   const oid = readBigEndian32(name, 1)
-  const object = catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
+  const object = definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
   return object?.kind === 'database' ? null : object
 }
 
-function targetText(request: LockRequest, catalogue: Catalogue): string {
+function targetText(request: LockRequest, definitions: Definitions): string {
   if (request.name[0] === LOCK_KINDS.advisory) return 'an advisory key'
-  const object = lockedObject(request, catalogue)
+  const object = lockedObject(request, definitions)
   if (object === null) return 'a schema object'
   return `${request.name[0] === LOCK_KINDS.row ? 'row in ' : ''}relation "${object.name}"`
 }

@@ -36,7 +36,7 @@ export const lockTable: SchemaRunner<'lock table'> = (host, call, statement, don
   holderOf(host, call.session).lock(call, requests, isNowait ? 'nowait' : 'wait', (error) => {
     if (error !== null) return done({ kind: 'error', error })
     // The names may have come to mean other tables during the wait.
-    const now = { ...call, catalogue: call.tables.catalogue }
+    const now = { ...call, definitions: call.tables.definitions }
     const isCurrent = tables.every((name) => lookUpRelation(now, name) === lookUpRelation(call, name))
     done(isCurrent ? messageResult('LOCK TABLE') : { kind: 'again' })
   })
@@ -44,7 +44,7 @@ export const lockTable: SchemaRunner<'lock table'> = (host, call, statement, don
 
 function oidsOf(call: StatementCall, name: QualifiedName): readonly number[] {
   const found = findRelation(call, name)
-  if (found.kind === 'view') return oidsOfView(call.catalogue, found)
+  if (found.kind === 'view') return oidsOfView(call.definitions, found)
   if (!isTable(found) || found.kind === 'system' || found.oid === undefined)
     throw new SqlFailure('NOT_LOCKABLE', [found.name], name.at)
   return [found.oid]

@@ -81,7 +81,7 @@ export function pointRead(
   host.group.execute(command, options, (result) => {
     const error = errorOfResult(result)
     if (error !== null) return done({ kind: 'error', error })
-    if (!isCurrent(table, tables.catalogue)) return done({ kind: 'again' })
+    if (!isCurrent(table, tables.definitions)) return done({ kind: 'again' })
     const rows = decodeRows(result.reply)
     done(rows === null ? { kind: 'many' } : { kind: 'rows', rows })
   })

@@ -20,7 +20,7 @@ import { chooseAccessPath } from '../../sql/planner/access-path.ts'
 import { testOfValues } from '../../sql/planner/index-matching.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
 import { failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
 import { SchemaIdPool } from '../schema/id-pool.ts'
@@ -266,8 +266,8 @@ export class SqlReads {
   ): void {
     const { caller, tables, begin, done } = read
     const { transaction } = caller
-    const { catalogue } = transaction?.tables ?? this.#host.group.state.tables
-    if (!tables.every((table) => isCurrent(table, catalogue))) {
+    const { definitions } = transaction?.tables ?? this.#host.group.state.tables
+    if (!tables.every((table) => isCurrent(table, definitions))) {
       release()
       return done({ kind: 'again' })
     }
@@ -318,6 +318,6 @@ interface PinnedRead {
 }
 
 /** Whether `table` is still the definition that a statement was planned with (Q5). */
-export function isCurrent(table: TableDefinition, catalogue: Catalogue): boolean {
-  return catalogue.tableById(table.id) === table
+export function isCurrent(table: TableDefinition, definitions: Definitions): boolean {
+  return definitions.tableById(table.id) === table
 }

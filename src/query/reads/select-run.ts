@@ -14,7 +14,7 @@ import { QueryPipeline } from '../../sql/executor/pipeline/pipeline.ts'
 import { ResultSink } from '../../sql/executor/result-sink.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { QueryPlan, TableQuery } from '../../sql/planner/plan.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import { extentOf, type Tuple } from '../../sql/types/value.ts'
 import { withDumpChecks } from '../catalogs/portability.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
@@ -53,7 +53,7 @@ export class SelectRun {
    * Set it before the run starts if any schema change can alter the meaning of the query, as a new table earlier on the
    * search path does. The query is then planned again if the read barrier has brought a newer schema.
    */
-  schema: { readonly catalogue: Catalogue } | null = null
+  schema: { readonly definitions: Definitions } | null = null
   openWriter: OpenWriter | undefined
   /** The stored rows that a query on one table keeps reachable. They are counted when it pauses. */
   storedBytes = 0
@@ -186,8 +186,8 @@ export class SelectRun {
   /** Each attempt gets a new result, so that no output of a failed attempt is returned. */
   #begin(): ResultSink {
     const { columns } = this.plan
-    const { catalogue, control } = this.call
-    if (this.schema !== null && this.schema.catalogue !== catalogue && !control.hasRecentSchema) {
+    const { definitions, control } = this.call
+    if (this.schema !== null && this.schema.definitions !== definitions && !control.hasRecentSchema) {
       control.hasRecentSchema = true
       throw new SqlFailure('SCHEMA_CHANGES')
     }

@@ -36,10 +36,10 @@ export type SelectPlans = PlanCache<CompiledPlan>
 export function selectPlans(host: QueryHost): SelectPlans {
   const rowsOf = (table: number): number => host.group.state.tables.rowsOf(table)
   return new PlanCache(
-    ({ parsed: { statement }, catalogue, namespace }, inputs) => {
+    ({ parsed: { statement }, definitions, namespace }, inputs) => {
       const held = inputs.meter.heldBytes
       return new CompiledPlan(
-        planSelect(queryOf(statement), { catalogue, namespace, inputs, rowsOf }),
+        planSelect(queryOf(statement), { definitions, namespace, inputs, rowsOf }),
         inputs,
         held,
       )
@@ -148,9 +148,9 @@ function readViews(
   end: (outcome: SqlReadOutcome) => void,
 ): void {
   reads.confirm(run.call.options, (error) => {
-    const { catalogue } = run.call.tables
+    const { definitions } = run.call.tables
     if (error !== null) end({ kind: 'error', error })
-    else if (run.plan.views.some((view) => catalogue.objectByOid(view.oid) !== view)) end({ kind: 'again' })
+    else if (run.plan.views.some((view) => definitions.objectByOid(view.oid) !== view)) end({ kind: 'again' })
     else readTables(host, reads, run, end)
   })
 }
@@ -215,7 +215,7 @@ function readOneTable(
   if (query.isCounted) {
     return reads.confirm(call.options, (error) => {
       if (error !== null) end({ kind: 'error', error })
-      else if (!isCurrent(table, tables.catalogue)) end({ kind: 'again' })
+      else if (!isCurrent(table, tables.definitions)) end({ kind: 'again' })
       else answer(fetchedSource(table, [], tables.rowsOf(table.id)))
     })
   }

@@ -94,11 +94,11 @@ export function systemSource(
   const stored = storedSystemTable(table, actor)
   const isCatalog = SYSTEM_SCHEMAS.includes(table.namespace)
   if (stored === undefined || pinned === null) {
-    const { catalogue } = tables
+    const { definitions } = tables
     const tuples = (request: ReadRequest): Iterable<Tuple> =>
       isCatalog
-        ? catalogTuples(table, { catalogue, environment, actor, session, tables }, request)
-        : systemTuples(table, host, actor, catalogue)
+        ? catalogTuples(table, { definitions, environment, actor, session, tables }, request)
+        : systemTuples(table, host, actor, definitions)
     return { rowCount: 0, read: (request, visit) => new InMemoryRows(tuples(request), visit) }
   }
   const toTuple = isCatalog ? catalogTuple : tupleOf

@@ -228,6 +228,6 @@ export class CopyLoad {
   }
 }
 
-function inputsFor({ environment, catalogue }: StatementCall): ReturnType<typeof inputsOf> {
-  return inputsOf([], [], undefined, environment, catalogue)
+function inputsFor({ environment, definitions }: StatementCall): ReturnType<typeof inputsOf> {
+  return inputsOf([], [], undefined, environment, definitions)
 }

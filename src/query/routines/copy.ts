@@ -65,8 +65,8 @@ function* targetOf(
 ): Routine<LoadedTable> {
   const written = must(writeOf(statement)?.table ?? tablesInFrom(statement.statement, 'postgres')[0], 'table')
   let target: LoadedTable | null = null
-  const lookUp: RunStatement = ({ catalogue, namespace, environment }, done) => {
-    const table = findTable(catalogue, namespace, written, [], environment)
+  const lookUp: RunStatement = ({ definitions, namespace, environment }, done) => {
+    const table = findTable(definitions, namespace, written, [], environment)
     const named = namedColumns(
       table,
       action.columns.map((text) => ({ text, at: -1 })),

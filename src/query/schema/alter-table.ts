@@ -13,7 +13,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { TableChange } from '../../sql/parser/syntax.ts'
 import {
-  type Catalogue,
+  type Definitions,
   type IndexDefinition,
   liveColumns,
   type TableDefinition,
@@ -57,7 +57,7 @@ export function alterTable(
     return confirmSchema(
       host,
       call,
-      (catalogue) => lookUpRelation({ ...call, catalogue }, name),
+      (definitions) => lookUpRelation({ ...call, definitions }, name),
       missing,
       done,
     )
@@ -131,15 +131,15 @@ function checkRestrictedDrops(
   const drops = changes.filter((change) => 'isCascade' in change && !change.isCascade)
   if (drops.length === 0) return
   const { table: after } = alteredTable(table, nextVersion(table), drops, ddlContext(host, call, table))
-  withDependents(call.catalogue, { tables: [replaced(table, after)] }, false)
+  withDependents(call.definitions, { tables: [replaced(table, after)] }, false)
   viewsLosingKey(call, table, after, false)
 }
 
 export const createIndex: SchemaRunner<'create index'> = (host, call, statement, done) => {
   const { name, table: wanted, ifNotExists } = statement
-  const { catalogue, environment } = call
+  const { definitions, environment } = call
   const table = tableOf(call, wanted)
-  const known = name === '' ? null : catalogue.indexNamed(table.namespace, name, environment.dialect)
+  const known = name === '' ? null : definitions.indexNamed(table.namespace, name, environment.dialect)
   // The name is taken only if the statement that is building that index succeeds.
   const busy = known?.index.state === 'filling' ? known.table : table
   const isSkipped = ifNotExists && known?.index.state === 'ready'
@@ -148,7 +148,7 @@ export const createIndex: SchemaRunner<'create index'> = (host, call, statement,
     const exists = messageResult(`Index ${name} already exists (IF NOT EXISTS)`)
     return confirmSchema(host, call, (newest) => newest.tableById(known.table.id), exists, done)
   }
-  if (ifNotExists && environment.dialect === 'postgres' && isRelationName(catalogue, table.namespace, name))
+  if (ifNotExists && environment.dialect === 'postgres' && isRelationName(definitions, table.namespace, name))
     return confirmUnchanged(host, call, `Relation ${name} already exists (skipped)`, done)
   const ddl = ddlContext(host, call, table)
   const after = withIndex(nextVersion(table), statement, ddl, 'idx')
@@ -208,11 +208,11 @@ export const dropIndex: SchemaRunner<'drop index'> = (host, call, { indexes, ifE
   }
   const answer = messageResult(messages.join('; '))
   const dropped = [...changed].map(([table, after]) => replaced(table, after))
-  const { tables } = withDependents(call.catalogue, { tables: dropped }, isCascade)
+  const { tables } = withDependents(call.definitions, { tables: dropped }, isCascade)
   const drop = (): void => changeSchema(host, call, { tables }, done, () => done(answer))
   if (indexes.every((name) => lookUpIndex(call, name) !== null)) return drop()
-  const existing = (catalogue: Catalogue): number =>
-    indexes.filter((name) => lookUpIndex({ ...call, catalogue }, name)).length
+  const existing = (definitions: Definitions): number =>
+    indexes.filter((name) => lookUpIndex({ ...call, definitions }, name)).length
   confirmSchema(host, call, existing, answer, (outcome) =>
     outcome.kind === 'result' && tables.length > 0 ? drop() : done(outcome),
   )

@@ -24,14 +24,14 @@ export const createDatabase: SchemaRunner<'create database'> = (
   { name: { text: name, at }, locale },
   done,
 ) => {
-  const { catalogue } = call
-  if (hasDatabase(catalogue, name)) throw new SqlFailure('DATABASE_EXISTS', [name], at)
+  const { definitions } = call
+  if (hasDatabase(definitions, name)) throw new SqlFailure('DATABASE_EXISTS', [name], at)
   // A system namespace is named as if it were in this database.
   if (foldName(name) === PG_CATALOG)
     throw new SqlFailure('INVALID_NAME', [`The name '${name}' is reserved`], at)
   const database: DatabaseDefinition = {
     kind: 'database',
-    oid: catalogue.nextOid,
+    oid: definitions.nextOid,
     namespace: '',
     name,
     dialect: 'postgres',
@@ -63,18 +63,18 @@ export const dropDatabase: SchemaRunner<'drop database'> = (
   { name: { text: name, at }, ifExists },
   done,
 ) => {
-  const { catalogue, environment } = call
+  const { definitions, environment } = call
   if (canonicalDatabase(name) === canonicalDatabase(environment.database))
     throw new SqlFailure('DATABASE_IN_USE', ['the currently open database'], at)
   if (canonicalDatabase(name) === DEFAULT_DATABASE)
     throw new SqlFailure('DATABASE_IN_USE', ['the default database'], at)
-  const database = catalogue.database(name)
+  const database = definitions.database(name)
   if (database === null) {
     if (!ifExists) throw new SqlFailure('UNKNOWN_DATABASE', [name], at)
     const missing = messageResult(`Database '${name}' does not exist (skipped)`)
     return confirmSchema(host, call, (newest) => newest.database(name), missing, done)
   }
-  const namespaces = catalogue.namespaces.filter((namespace) => databaseOf(namespace.name) === name)
+  const namespaces = definitions.namespaces.filter((namespace) => databaseOf(namespace.name) === name)
   const dropped = messageResult(`Database '${name}' dropped successfully`)
   dropNamespaces(host, call, namespaces, [database], done, () => done(dropped))
 }

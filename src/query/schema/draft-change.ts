@@ -14,10 +14,10 @@ import { type IdBlock, SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import {
-  type Catalogue,
+  type Definitions,
   emptied,
   type ForeignKeyDefinition,
-  keysOf,
+  foreignKeysOf,
   type TableDefinition,
 } from '../../sql/schema/definition.ts'
 import { committed, isUnvalidated, unvalidatedOf } from '../../sql/schema/pending-change.ts'
@@ -57,7 +57,7 @@ export function draftChange(
   const { state } = transaction
   const again = (error: StatementError | null): void =>
     done(error === null ? { kind: 'again' } : { kind: 'error', error })
-  if (call.catalogue !== transaction.schema.newest) return again(null)
+  if (call.definitions !== transaction.schema.newest) return again(null)
   const applied = host.group.state.tables
   const tables = planned.tables.map((table) =>
     finished(table, applied.rowsOf(table.id) > 0 || state.writeSet.isPrivate(table.id)),
@@ -83,10 +83,10 @@ export function draftChange(
     const { rewrite } = planned
     if (rewrite !== undefined && !mayBeLarge(call))
       checkRewritable(rewrite, call.tables.rowsOf(rewrite.table.id))
-    const draft = state.draft.with(applied.catalogue, change, note, Math.floor(host.group.logTimeMs()))
+    const draft = state.draft.with(applied.definitions, change, note, Math.floor(host.group.logTimeMs()))
     if (!(draft instanceof SchemaDraft))
       return () => transaction.schema.nextBlock(draft, call.options, useBlock)
-    const locks = locksOf(call, change, draft.over(applied.catalogue))
+    const locks = locksOf(call, change, draft.over(applied.definitions))
     const missing = locks.filter((lock) => !holder.holds(lock))
     if (missing.length > 0) return () => holder.lock(call, missing, 'wait', again)
     const applyDraft = (): (() => void) => {
@@ -98,7 +98,7 @@ export function draftChange(
   }
   const useBlock = (block: IdBlock | StatementError): void => {
     if ('kind' in block) return again(block)
-    transaction.restore({ ...state, draft: state.draft.withBlock(applied.catalogue, block) })
+    transaction.restore({ ...state, draft: state.draft.withBlock(applied.definitions, block) })
     again(null)
   }
   const perform = (prepare: () => () => void): void => {
@@ -130,9 +130,9 @@ function finished(replacement: TableReplacement, hasStoredRows: boolean): TableR
  * whose keys must not be validated against the old rows meanwhile.
  */
 function locksOf(
-  { catalogue, environment }: TransactionCall,
+  { definitions, environment }: TransactionCall,
   change: PlannedChange,
-  schema: Catalogue,
+  schema: Definitions,
 ): readonly LockRequest[] {
   const created = change.tables.flatMap(({ id, after }) =>
     id === 0 && after !== null ? must(schema.table(after.namespace, after.name)?.oid, 'OID of a table') : [],
@@ -140,14 +140,14 @@ function locksOf(
   // Until replicas check the locks of sequences, only that of its table stops a write plan from drawing a default.
   const drawing = (environment.clusterVersion < SEQUENCE_LOCKS_LEVEL ? (change.objects ?? []) : [])
     .filter(({ oid, after }) => {
-      const before = catalogue.objectByOid(oid)
+      const before = definitions.objectByOid(oid)
       return before?.kind === 'sequence' && after?.kind === 'sequence' && before.restarts !== after.restarts
     })
-    .flatMap(({ oid }) => tablesUsing(catalogue, oid).flatMap((table) => table.oid ?? []))
-  const children = catalogue.tablesReferencing(change.rewrite?.table.oid ?? 0)
+    .flatMap(({ oid }) => tablesUsing(definitions, oid).flatMap((table) => table.oid ?? []))
+  const children = definitions.tablesReferencing(change.rewrite?.table.oid ?? 0)
   return [
     ...[...new Set(drawing)].map((oid) => objectLock(oid, 'exclusive')),
-    ...locksOfSchemaChange(catalogue, change),
+    ...locksOfSchemaChange(definitions, change),
     ...created.map((oid) => objectLock(oid, 'exclusive')),
     ...children.map(({ oid = 0 }) => objectLock(oid, 'shared')),
   ]
@@ -158,25 +158,25 @@ function locksOf(
  * checked, and does not know which rows a parent had lost under an earlier id.
  */
 function settleKeys(run: DdlRun, { tables, rewrite }: PlannedChange): DdlStep {
-  const { catalogue, transaction } = run.call
+  const { definitions, transaction } = run.call
   const { constraints, writeSet } = transaction.state
   const changes = new Map(tables.map((change) => [change.id, change]))
   const remainingKeys = (table: TableDefinition): readonly ForeignKeyDefinition[] => {
     const { after = table, isEmptied = false } = changes.get(table.id) ?? {}
-    return after === null || (isEmptied && table !== rewrite?.table) ? [] : keysOf(after)
+    return after === null || (isEmptied && table !== rewrite?.table) ? [] : foreignKeysOf(after)
   }
   const isDeferred = (key: ForeignKeyDefinition): boolean => isDeferredIn(constraints, key)
   const due = new Set<number | undefined>()
   for (const { id, isEmptied } of tables) {
-    const table = catalogue.tableById(id)
+    const table = definitions.tableById(id)
     if (table === null) continue
     const deferred = new Set(
-      keysOf(table)
+      foreignKeysOf(table)
         .filter(isDeferred)
         .map(({ oid }) => oid),
     )
     for (const key of remainingKeys(table)) if (deferred.has(key.oid) && !isDeferred(key)) due.add(key.oid)
-    const children = isEmptied && writeSet.has(id) ? catalogue.tablesReferencing(table.oid ?? 0) : []
+    const children = isEmptied && writeSet.has(id) ? definitions.tablesReferencing(table.oid ?? 0) : []
     for (const key of children.flatMap(remainingKeys))
       if (key.parent === table.oid && isDeferred(key)) due.add(key.oid)
   }
@@ -191,17 +191,17 @@ function settleKeys(run: DdlRun, { tables, rewrite }: PlannedChange): DdlStep {
 
 /** Makes `draft` the transaction's, and returns what remains to be done to the rows. Throws SqlFailure. */
 function adopt(run: DdlRun, planned: PlannedChange, draft: SchemaDraft): readonly DdlStep[] {
-  const { catalogue, transaction, session } = run.call
+  const { definitions, transaction, session } = run.call
   const { rewrite, objects = [] } = planned
-  const schema = draft.over(run.host.group.state.tables.catalogue)
+  const schema = draft.over(run.host.group.state.tables.definitions)
   const { snapshot } = transaction
-  if (snapshot !== null && draft.overSnapshot(snapshot.catalogue, snapshot.rowCounts) === null)
+  if (snapshot !== null && draft.overSnapshot(snapshot.definitions, snapshot.rowCounts) === null)
     throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
   const steps: DdlStep[] = []
   const keyed: [TableDefinition, ForeignKeyDefinition][] = []
   let { writeSet } = transaction.state
   for (const { id, after, isEmptied, isEmpty } of planned.tables) {
-    const before = catalogue.tableById(id)
+    const before = definitions.tableById(id)
     const table = schema.tableByOid(before?.oid ?? 0)
     const isWritten = writeSet.has(id)
     if (table?.id !== id) writeSet = writeSet.withWrites(id, null)
@@ -229,10 +229,10 @@ function adopt(run: DdlRun, planned: PlannedChange, draft: SchemaDraft): readonl
     const isConverted = (columns: readonly number[]): boolean =>
       own?.effects.isRewritten === true &&
       columns.some((column) => own.effects.newValues.has(column) || columnOf(table, column).generated)
-    for (const key of keysOf(after))
+    for (const key of foreignKeysOf(after))
       if (isUnvalidated(key) || (key.state === 'ready' && isConverted(key.columns))) keyed.push([table, key])
     for (const child of table.id === id ? [] : schema.tablesReferencing(must(table.oid, 'OID of a table'))) {
-      for (const key of keysOf(child))
+      for (const key of foreignKeysOf(child))
         if (key.parent === table.oid && key.state === 'ready' && isConverted(key.parentColumns))
           keyed.push([child, key])
     }
@@ -240,6 +240,6 @@ function adopt(run: DdlRun, planned: PlannedChange, draft: SchemaDraft): readonl
   transaction.schema.beginCounters(objects)
   transaction.update({ draft, writeSet })
   // A statement that was rolled back may have used the same OID.
-  for (const { oid } of objects) if (catalogue.objectByOid(oid) === null) session.sequenceValues.delete(oid)
+  for (const { oid } of objects) if (definitions.objectByOid(oid) === null) session.sequenceValues.delete(oid)
   return [...steps, ...keyed.map(([table, key]) => keyValidation(run, table, key))]
 }

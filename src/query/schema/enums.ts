@@ -11,7 +11,7 @@ import {
 } from '../../sql/ddl/enums.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import { usersOf } from '../../sql/schema/object-users.ts'
 import type { EnumDefinition } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
@@ -22,8 +22,8 @@ import { waitForTable } from './table-wait.ts'
 
 export const createType: SchemaRunner<'create type'> = (host, call, { name, labels }, done) => {
   const namespace = creationNamespace(call, name).name
-  checkTypeNameFree(call.catalogue, namespace, { text: name.name, at: name.at })
-  const oid = call.catalogue.nextOid
+  checkTypeNameFree(call.definitions, namespace, { text: name.name, at: name.at })
+  const oid = call.definitions.nextOid
   const after = {
     kind: 'enum',
     oid,
@@ -37,32 +37,32 @@ export const createType: SchemaRunner<'create type'> = (host, call, { name, labe
 
 /** P4: the types of columns and expressions carry the labels, so their definitions change in the same step. */
 export const alterType: SchemaRunner<'alter type'> = (host, call, { name, change }, done) => {
-  const { catalogue } = call
+  const { definitions } = call
   const old = enumNamed(call, name)
   let after: EnumDefinition = old
   if (change.kind === 'rename') {
-    checkTypeNameFree(catalogue, old.namespace, change.to)
+    checkTypeNameFree(definitions, old.namespace, change.to)
     after = { ...old, name: change.to.text }
   } else if (change.kind !== 'no effect') after = { ...old, labels: changedLabels(old, change) }
   if (after.name === old.name && after.labels === old.labels)
     return confirmUnchanged(host, call, `Type ${old.name} unchanged`, done)
-  const users = tablesUsing(catalogue, old.oid)
+  const users = tablesUsing(definitions, old.oid)
   const busy = users.find(isBeingChanged)
   if (busy !== undefined) return waitForTable(host, call, busy, done)
   const type = enumTypeOf(after)
   const tables = users.map((table) => replaced(table, tableWithEnum(nextVersion(table), type)))
-  const views = viewsUsing(catalogue, old.oid).map((view) => ({
+  const views = viewsUsing(definitions, old.oid).map((view) => ({
     ...view,
     columns: view.columns.map((column) => ({ ...column, type: typeWithEnum(column.type, type) })),
   }))
-  const topics = usersOf(catalogue, old.oid).flatMap((user) =>
+  const topics = usersOf(definitions, old.oid).flatMap((user) =>
     user.kind === 'topic' ? topicWithEnum(user, type) : [],
   )
   const objects = [after, ...views, ...topics].map((object) => ({ oid: object.oid, after: object }))
   changeObjects(host, call, { tables, objects }, `Type ${old.name} altered`, done)
 }
 
-export function checkTypeNameFree(catalogue: Catalogue, namespace: string, { text, at }: Name): void {
-  if (catalogue.member(namespace, text, 'postgres') !== null)
+export function checkTypeNameFree(definitions: Definitions, namespace: string, { text, at }: Name): void {
+  if (definitions.member(namespace, text, 'postgres') !== null)
     throw new SqlFailure('OBJECT_EXISTS', ['type', text], at)
 }

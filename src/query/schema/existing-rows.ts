@@ -175,8 +175,8 @@ export function keyValidation(
     const table = currentTable(run, planned)
     new TableWalk(run, table).eachBatch((rows) =>
       locally(run, (context) => {
-        const { catalogue } = context.tables
-        const { outgoing } = linksOf(catalogue, must(catalogue.tableById(table.id), 'referencing table'))
+        const { definitions } = context.tables
+        const { outgoing } = linksOf(definitions, must(definitions.tableById(table.id), 'referencing table'))
         const link = must(
           outgoing.find(({ key }) => key.name === name),
           'foreign key',

@@ -12,9 +12,9 @@ import { messageResult, type SchemaRunner } from './runner.ts'
 
 export const createExtension: SchemaRunner<'create extension'> = (host, call, statement, done) => {
   const { name, ifNotExists } = statement
-  const { catalogue, environment } = call
+  const { definitions, environment } = call
   if (name.name !== VECTOR_EXTENSION) return done(messageResult('The extension is built in'))
-  if (vectorExtension(catalogue, environment.database) !== null) {
+  if (vectorExtension(definitions, environment.database) !== null) {
     if (!ifNotExists) throw new SqlFailure('OBJECT_EXISTS', ['extension', name.name], name.at)
     return confirmUnchanged(host, call, `Extension ${name.name} already exists (skipped)`, done)
   }
@@ -22,15 +22,15 @@ export const createExtension: SchemaRunner<'create extension'> = (host, call, st
     throw new SqlFailure('NOT_PERMITTED', ['create extensions'], name.at)
   if (environment.clusterVersion < VECTORS_LEVEL) return done(refusedWith('UPGRADING'))
   const namespace = creationNamespace(call, name).name
-  checkTypeNameFree(catalogue, namespace, { text: name.name, at: name.at })
-  const oid = catalogue.nextOid
+  checkTypeNameFree(definitions, namespace, { text: name.name, at: name.at })
+  const oid = definitions.nextOid
   const after = { kind: 'extension', oid, namespace, name: name.name, dialect: 'postgres' } as const
   changeObjects(host, call, { objects: [{ oid, after }] }, `Extension ${name.name} created`, done)
 }
 
 export const dropExtension: SchemaRunner<'drop extension'> = (host, call, statement, done) => {
   const { name, ifExists, isCascade } = statement
-  const found = vectorExtension(call.catalogue, call.environment.database)
+  const found = vectorExtension(call.definitions, call.environment.database)
   if (found === null) {
     if (!ifExists) throw new SqlFailure('UNKNOWN_OBJECT', ['extension', name.text], name.at)
     return confirmUnchanged(host, call, `Extension ${name.text} does not exist (skipped)`, done)

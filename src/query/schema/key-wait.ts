@@ -22,6 +22,6 @@ export function waitsForJob(
   if (!oid) return false
   // P21: the backfill skips a table that is locked exclusively.
   if (code === 'KEY_NOT_READY' && caller.session.holder?.holds(objectLock(oid, 'exclusive'))) return false
-  waitForChange(host, caller, (catalogue) => catalogue.tableByOid(oid), error.failure, then)
+  waitForChange(host, caller, (definitions) => definitions.tableByOid(oid), error.failure, then)
   return true
 }

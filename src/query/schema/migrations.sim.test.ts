@@ -26,14 +26,14 @@ function runAll(client: SimSqlConnection, ...statements: string[]): void {
   for (const statement of statements) assert.doesNotMatch(client.run(statement), /^(ERROR|FATAL)/, statement)
 }
 
-const catalogueOf = ({ node }: Machine) => must(node, 'node').engine.tables.catalogue
+const definitionsOf = ({ node }: Machine) => must(node, 'node').engine.tables.definitions
 
 test('P21: a migration commits across a failover, and all nodes have its schema after a restart', () => {
   const { cluster, client } = setUp(1_500)
   runAll(client, 'BEGIN', 'CREATE TABLE c (id serial PRIMARY KEY, v text)', "INSERT INTO c (v) VALUES ('7')")
   const { leader } = cluster
   client.send('CREATE UNIQUE INDEX ON t (v)')
-  cluster.until('the build to begin', () => catalogueOf(leader).table('default', 't')?.indexes.length === 1)
+  cluster.until('the build to begin', () => definitionsOf(leader).table('default', 't')?.indexes.length === 1)
   leader.kill()
   assert.equal(client.wait(), 'CREATE INDEX')
   runAll(client, 'ALTER TABLE c ADD FOREIGN KEY (v) REFERENCES t (v)', 'COMMIT')
@@ -43,7 +43,7 @@ test('P21: a migration commits across a failover, and all nodes have its schema 
     const reader = new SimSqlConnection(cluster, machine)
     assert.equal(reader.run("INSERT INTO c (v) VALUES ('1500') RETURNING id"), `${at + 2}`)
     assert.equal(reader.run("INSERT INTO t VALUES (0, '1499')"), 'ERROR 23505')
-    return catalogueOf(machine).tables.map(encodeTable)
+    return definitionsOf(machine).tables.map(encodeTable)
   })
   for (const schema of schemas) assert.deepEqual(schema, schemas[0])
 })
@@ -55,7 +55,7 @@ test('P21: a transaction that has locked a table waits for its pending change, a
   other.send('ALTER TABLE t ADD a int DEFAULT 1, ADD UNIQUE (v)')
   cluster.until(
     'the validation to begin',
-    () => catalogueOf(gateway).table('default', 't')?.pending !== undefined,
+    () => definitionsOf(gateway).table('default', 't')?.pending !== undefined,
   )
   runAll(client, 'LOCK TABLE t; ALTER TABLE t ADD b int DEFAULT 2', 'COMMIT')
   assert.equal(other.wait(), 'ALTER TABLE')
@@ -69,7 +69,7 @@ test('P22: the leader removes the entries that a dead node has built', () => {
   const { leader } = cluster
   cluster.until(
     'the index to be removed',
-    () => catalogueOf(leader).table('default', 't')?.indexes.length === 0,
+    () => definitionsOf(leader).table('default', 't')?.indexes.length === 0,
   )
   // The next index gets the same id.
   runAll(

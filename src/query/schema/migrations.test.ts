@@ -36,12 +36,12 @@ test('P21: rollbacks use up neither OIDs nor table ids', async () => {
   const { tables } = session.node.executor.engine
   const create = ['BEGIN', 'CREATE TABLE t (id serial PRIMARY KEY)']
   await run(session, ...create, 'ROLLBACK')
-  const { nextOid } = tables.catalogue
+  const { nextOid } = tables.definitions
   for (let round = 0; round < 60; round++) await run(session, ...create, 'ROLLBACK')
   await run(session, 'BEGIN', 'SAVEPOINT s')
   for (let round = 0; round < 60; round++) await run(session, 'CREATE TABLE t (id serial)', 'ROLLBACK TO s')
   assert.equal(await run(session, 'CREATE TABLE t (id serial)', 'COMMIT'), '')
-  assert.equal(tables.catalogue.nextOid, nextOid)
+  assert.equal(tables.definitions.nextOid, nextOid)
 })
 
 test('P21: a statement may need more OIDs than a block has left', async () => {

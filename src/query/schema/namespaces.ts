@@ -10,7 +10,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { foldName, namedIn, namesClash } from '../../sql/names/name-match.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import {
-  type Catalogue,
+  type Definitions,
   isTable,
   type NamespaceDefinition,
   type NamespaceMember,
@@ -49,9 +49,9 @@ type Properties = Omit<NamespaceDefinition, 'name' | 'revision' | 'createdMs'>
 
 export const createNamespace: SchemaRunner<'create namespace'> = (host, call, statement, done) => {
   const { name, ifNotExists } = statement
-  const find = (catalogue: Catalogue): NamespaceDefinition | null =>
-    lookUpNamespace({ ...call, catalogue }, name.text)
-  const known = find(call.catalogue)
+  const find = (definitions: Definitions): NamespaceDefinition | null =>
+    lookUpNamespace({ ...call, definitions }, name.text)
+  const known = find(call.definitions)
   const created = messageResult(
     `Namespace '${known === null || isAlias(call, name) ? name.text : known.name}' created successfully`,
   )
@@ -62,7 +62,7 @@ export const createNamespace: SchemaRunner<'create namespace'> = (host, call, st
     changeSchema(host, call, { namespaces: [change] }, done, () => done(created))
   if (call.environment.dialect !== 'classic' || foldName(name.text) !== PUBLIC_SCHEMA)
     return apply(creation(call, name.text, properties))
-  const change = needsAlias(call.catalogue)
+  const change = needsAlias(call.definitions)
     ? aliasChange(call, modeOf(properties))
     : creation(call, name.text, properties)
   confirmSchema(host, call, needsAlias, created, (outcome) =>
@@ -71,12 +71,12 @@ export const createNamespace: SchemaRunner<'create namespace'> = (host, call, st
 }
 
 /** P3: whether a namespace named `public` would hide objects that PostgreSQL clients find under that name now. */
-function isDefaultInUse(catalogue: Catalogue): boolean {
-  return isDefaultPublic(catalogue) && contentsOf(catalogue, { name: DEFAULT_NAMESPACE }).length > 0
+function isDefaultInUse(definitions: Definitions): boolean {
+  return isDefaultPublic(definitions) && contentsOf(definitions, { name: DEFAULT_NAMESPACE }).length > 0
 }
 
-function needsAlias(catalogue: Catalogue): boolean {
-  return isDefaultInUse(catalogue) && aliasOption(catalogue) !== ALIAS_OFF
+function needsAlias(definitions: Definitions): boolean {
+  return isDefaultInUse(definitions) && aliasOption(definitions) !== ALIAS_OFF
 }
 
 function modeOf({ isPlain }: Properties): string {
@@ -84,21 +84,21 @@ function modeOf({ isPlain }: Properties): string {
 }
 
 /** Makes `public` an alias of `default` in `classic`. The mode '' removes the alias. */
-function aliasChange({ catalogue }: StatementCall, mode: string): NamespaceReplacement {
-  const known = must(catalogue.namespace(DEFAULT_NAMESPACE), 'default namespace')
+function aliasChange({ definitions }: StatementCall, mode: string): NamespaceReplacement {
+  const known = must(definitions.namespace(DEFAULT_NAMESPACE), 'default namespace')
   return replacement(known, {
     ...known,
     ...namespaceOptions(known.options, [{ name: PUBLIC_ALIAS, value: mode, at: -1 }]),
   })
 }
 
-function isAlias({ catalogue, environment }: StatementCall, { text }: Name): boolean {
-  return environment.dialect === 'classic' && aliasMode(catalogue, text) !== undefined
+function isAlias({ definitions, environment }: StatementCall, { text }: Name): boolean {
+  return environment.dialect === 'classic' && aliasMode(definitions, text) !== undefined
 }
 
 /** Nothing records which tables were created through the alias, so it is dropped without any. */
 const dropAlias: SchemaRunner<'drop namespace'> = (host, call, { name, isCascade }, done) => {
-  if (isCascade && isDefaultInUse(call.catalogue)) {
+  if (isCascade && isDefaultInUse(call.definitions)) {
     const message =
       "Namespace 'public' is an alias of 'default'. Use DROP TABLE to remove its tables, and drop it without CASCADE."
     throw new SqlFailure('INVALID_NAME', [message], name.at)
@@ -122,10 +122,10 @@ export const alterNamespace: SchemaRunner<'alter namespace'> = (host, call, { na
 
 /** Every member records its namespace, so all of them are replaced. */
 export const renameNamespace: SchemaRunner<'alter schema'> = (host, call, { name, to }, done) => {
-  const { catalogue } = call
+  const { definitions } = call
   const known = schemaNamed(call, name)
   checkNewName(call, to)
-  const members = contentsOf(catalogue, known)
+  const members = contentsOf(definitions, known)
   const busy = members.filter(isTable).find(isBeingChanged)
   if (busy !== undefined) return waitForTable(host, call, busy, done)
   // `default` stays, and keeps its OID.
@@ -142,7 +142,7 @@ export const renameNamespace: SchemaRunner<'alter schema'> = (host, call, { name
   )
   const change = {
     namespaces: [removal(known), made],
-    ...withDependents(catalogue, { tables, objects }, false),
+    ...withDependents(definitions, { tables, objects }, false),
   }
   changeSchema(host, call, change, done, () =>
     done(messageResult(`Namespace '${known.name}' renamed to '${namespace}'`)),
@@ -153,10 +153,10 @@ export const renameNamespace: SchemaRunner<'alter schema'> = (host, call, { name
 export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statement, done) => {
   const { name, others = [], ifExists, isCascade } = statement
   if (isAlias(call, name)) return dropAlias(host, call, statement, done)
-  const existing = (catalogue: Catalogue): readonly Name[] =>
-    [name, ...others].filter(({ text }) => lookUpNamespace({ ...call, catalogue }, text) !== null)
-  const count = (catalogue: Catalogue): number => existing(catalogue).length
-  const names = ifExists ? existing(call.catalogue) : [name, ...others]
+  const existing = (definitions: Definitions): readonly Name[] =>
+    [name, ...others].filter(({ text }) => lookUpNamespace({ ...call, definitions }, text) !== null)
+  const count = (definitions: Definitions): number => existing(definitions).length
+  const names = ifExists ? existing(call.definitions) : [name, ...others]
   if (names.length === 0) {
     const missing = messageResult(`Namespace '${name.text}' does not exist`)
     return confirmSchema(host, call, count, missing, done)
@@ -179,9 +179,9 @@ export function dropNamespaces(
   done: StatementCallback,
   then: () => void,
 ): void {
-  const { catalogue } = call
+  const { definitions } = call
   const namespaces = dropped.map(removal)
-  const members = dropped.flatMap((namespace) => contentsOf(catalogue, namespace))
+  const members = dropped.flatMap((namespace) => contentsOf(definitions, namespace))
   if (host.group.state.engineLevel < POSTGRES_LEVEL)
     return dropTables(host, call, members.filter(isTable), namespaces, done, then)
   const tables = members.filter(isTable).map((table) => replaced(table, null))
@@ -191,23 +191,26 @@ export function dropNamespaces(
   changeSchema(
     host,
     call,
-    { namespaces, ...withDependents(catalogue, { tables, objects }, true) },
+    { namespaces, ...withDependents(definitions, { tables, objects }, true) },
     done,
     then,
   )
 }
 
 function contentsOf(
-  catalogue: Catalogue,
+  definitions: Definitions,
   { name }: Pick<NamespaceDefinition, 'name'>,
 ): readonly (NamespaceMember | TopicDefinition)[] {
-  return [...catalogue.membersOf(name), ...topicsOf(catalogue).filter(({ namespace }) => namespace === name)]
+  return [
+    ...definitions.membersOf(name),
+    ...topicsOf(definitions).filter(({ namespace }) => namespace === name),
+  ]
 }
 
 function droppable(call: StatementCall, name: Name, isCascade: boolean): NamespaceDefinition {
-  const { catalogue, environment } = call
+  const { definitions, environment } = call
   const known = schemaNamed(call, name)
-  const shown = environment.dialect === 'postgres' ? schemaName(catalogue, known.name) : known.name
+  const shown = environment.dialect === 'postgres' ? schemaName(definitions, known.name) : known.name
   if (shown === DEFAULT_NAMESPACE && known.name === DEFAULT_NAMESPACE) {
     throw new SqlFailure(
       'INVALID_NAME',
@@ -215,17 +218,17 @@ function droppable(call: StatementCall, name: Name, isCascade: boolean): Namespa
       name.at,
     )
   }
-  const { length } = contentsOf(catalogue, known)
+  const { length } = contentsOf(definitions, known)
   if (length > 0 && !isCascade) throw new SqlFailure('NAMESPACE_NOT_EMPTY', [shown, `${length}`], name.at)
   return known
 }
 
 function checkNewName(call: StatementCall, name: Name): void {
-  const { catalogue, environment } = call
+  const { definitions, environment } = call
   const { text, at } = name
   const { dialect, database } = environment
   if (dialect === 'classic') {
-    const known = catalogue.namespaces.find((other) => namesClash(other, { name: text }))
+    const known = definitions.namespaces.find((other) => namesClash(other, { name: text }))
     if (known !== undefined) throw new SqlFailure('NAMESPACE_EXISTS', [known.name], at)
     if (isAlias(call, name)) throw new SqlFailure('NAMESPACE_EXISTS', [PUBLIC_SCHEMA], at)
     return checkNamespaceName(name)
@@ -237,19 +240,19 @@ function checkNewName(call: StatementCall, name: Name): void {
       at,
     )
   if (lookUpNamespace(call, text) !== null) throw new SqlFailure('NAMESPACE_EXISTS', [text], at)
-  if (!hasDatabase(catalogue, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database], at)
+  if (!hasDatabase(definitions, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database], at)
 }
 
 /** If `public` was dropped from the default database, creating it makes `default` stand for it again. */
 function creation(
-  { catalogue, environment }: StatementCall,
+  { definitions, environment }: StatementCall,
   schema: string,
   properties: Properties,
 ): NamespaceReplacement {
   const { dialect, database } = environment
   const name = dialect === 'classic' ? schema : namespaceName(database, schema)
   const standIn =
-    dialect === 'postgres' && name === PUBLIC_SCHEMA ? catalogue.namespace(DEFAULT_NAMESPACE) : null
+    dialect === 'postgres' && name === PUBLIC_SCHEMA ? definitions.namespace(DEFAULT_NAMESPACE) : null
   if (standIn !== null) return replacement(standIn, { ...standIn, isDropped: false })
   return { name, before: 0, after: { ...properties, ...namedIn(dialect), name, revision: 1, createdMs: 0 } }
 }

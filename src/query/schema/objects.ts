@@ -5,7 +5,7 @@ import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ObjectStatementSyntax } from '../../sql/parser/object-syntax.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { EnumDefinition, SequenceDefinition } from '../../sql/schema/objects.ts'
 import { lookUp, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
@@ -20,7 +20,7 @@ export function changeObjects(
   done: StatementCallback,
   isCascade = false,
 ): void {
-  changeSchema(host, call, withDependents(call.catalogue, change, isCascade), done, () =>
+  changeSchema(host, call, withDependents(call.definitions, change, isCascade), done, () =>
     done(messageResult(message)),
   )
 }
@@ -32,16 +32,16 @@ export function confirmUnchanged(
   message: string,
   done: StatementCallback,
 ): void {
-  confirmSchema(host, call, (catalogue) => catalogue, messageResult(message), done)
+  confirmSchema(host, call, (definitions) => definitions, messageResult(message), done)
 }
 
 /** The sequence of an identity column is part of that column. */
 export function checkNotIdentity(
-  catalogue: Catalogue,
+  definitions: Definitions,
   { oid, name, owner }: SequenceDefinition,
   code: 'NOT_SUPPORTED' | 'OBJECT_REQUIRED',
 ): void {
-  const table = catalogue.tableByOid(owner?.oid ?? 0)
+  const table = definitions.tableByOid(owner?.oid ?? 0)
   const column = table?.columns.find(({ id }) => id === owner?.column)
   if (column?.identity === undefined || column.default?.dependsOn?.[0]?.oid !== oid) return
   if (code === 'NOT_SUPPORTED') throw new SqlFailure(code, ['changing the owner of an identity sequence', ''])
@@ -71,7 +71,7 @@ export function dropObjects(
       const found = findRelation(call, name)
       if (found.kind !== 'sequence')
         throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a sequence', ''], name.at)
-      checkNotIdentity(call.catalogue, found, 'OBJECT_REQUIRED')
+      checkNotIdentity(call.definitions, found, 'OBJECT_REQUIRED')
       oids.add(found.oid)
     }
   }

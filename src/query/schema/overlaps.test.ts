@@ -38,7 +38,7 @@ class PausedNode extends SqlNode {
   /** Starts a pending change. The function that it returns runs the job to its end, and gives the outcome. */
   async begin(text: string): Promise<() => Promise<string>> {
     const outcome = this.connect()(text)
-    await until(() => this.executor.engine.tables.catalogue.tables.some(({ pending }) => pending))
+    await until(() => this.executor.engine.tables.definitions.tables.some(({ pending }) => pending))
     return () => this.runJobs().then(() => outcome)
   }
 

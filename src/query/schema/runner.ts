@@ -15,7 +15,7 @@ import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
-import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import {
   encodeSchemaChange,
   limitFailure,
@@ -73,7 +73,7 @@ export function bindRunners(
 /** A schema change must know all that depends on what it changes, so it ignores its transaction's snapshot. */
 export function withNewestSchema<Call extends StatementCall>(call: Call): Call {
   const tables = call.transaction?.newestTables
-  return tables === undefined ? call : { ...call, tables, catalogue: tables.catalogue }
+  return tables === undefined ? call : { ...call, tables, definitions: tables.definitions }
 }
 
 /**
@@ -87,14 +87,14 @@ export function changeSchema(
   done: StatementCallback,
   then: (job: string) => void,
 ): void {
-  const { transaction, actor, catalogue, parsed } = call
+  const { transaction, actor, definitions, parsed } = call
   try {
-    const committed = transaction && host.group.state.tables.catalogue
-    authorizeSchemaChange(actor, change, catalogue, committed, parsed.statement.at)
+    const committed = transaction && host.group.state.tables.definitions
+    authorizeSchemaChange(actor, change, definitions, committed, parsed.statement.at)
   } catch (error) {
     return done({ kind: 'error', error: errorOf(host, error) })
   }
-  const busy = busyDependency(catalogue, change)
+  const busy = busyDependency(definitions, change)
   if (busy !== undefined) return waitForTable(host, call, busy, done)
   if (transaction !== null) {
     if (host.group.state.engineLevel < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
@@ -105,7 +105,7 @@ export function changeSchema(
       (outcome) => (outcome === null ? then('') : done(outcome)),
     )
   }
-  const { epoch, nextOid } = call.catalogue
+  const { epoch, nextOid } = call.definitions
   const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change, ...(nextOid > 0 && { epoch }) })]
   const record = call.record?.isStoredBySchemaChange ? call.record : null
   if (record !== null) args.push(encodeIdempotency(record.idempotency))
@@ -157,20 +157,20 @@ export function submit(
 }
 
 /**
- * For results that depend only on the catalogue. Reports `outcome` if `select` finds the same in the cluster's newest
+ * For results that depend only on the schema. Reports `outcome` if `select` finds the same in the cluster's newest
  * schema. Otherwise the statement is planned again.
  */
 export function confirmSchema(
   host: QueryHost,
   call: StatementCall,
-  select: (catalogue: Catalogue) => unknown,
+  select: (definitions: Definitions) => unknown,
   outcome: StatementOutcome,
   done: StatementCallback,
 ): void {
-  const planned = select(call.catalogue)
+  const planned = select(call.definitions)
   host.group.readBarrier(call.options, (code) => {
     if (code !== null) return done(refusedWith(code))
-    done(select(call.tables.catalogue) === planned ? withSkipNotice(call, outcome) : { kind: 'again' })
+    done(select(call.tables.definitions) === planned ? withSkipNotice(call, outcome) : { kind: 'again' })
   })
 }
 
@@ -213,10 +213,10 @@ export function checkStorage({ group }: QueryHost, { options }: TableDefinition,
 
 /** The table that a statement changes. */
 export function tableOf(
-  { catalogue, namespace, environment }: StatementCall,
+  { definitions, namespace, environment }: StatementCall,
   name: QualifiedName,
 ): TableDefinition {
-  const table = findTable(catalogue, namespace, name, [], environment)
+  const table = findTable(definitions, namespace, name, [], environment)
   if (table.kind !== 'system') return table
   throw new SqlFailure('MANAGED_TABLE', [`${table.namespace}.${table.name}`], name.at)
 }
@@ -227,15 +227,15 @@ export function ddlContext(
   call: StatementCall,
   table: TableDefinition | null,
 ): TableDdlContext {
-  const { parsed, parameters, catalogue, environment } = call
+  const { parsed, parameters, definitions, environment } = call
   const context = new GatewayContext(host, call)
-  const inputs = inputsOf(parsed.literals, parameters, undefined, environment, catalogue)
+  const inputs = inputsOf(parsed.literals, parameters, undefined, environment, definitions)
   const { sequences } = call.tables
   const rows = table === null ? 0 : call.tables.rowsOf(table.id)
   const mayRewriteRows = table?.kind === 'shared' && environment.clusterVersion >= TRANSACTIONS_LEVEL
-  const effects = new DdlSideEffects(catalogue, rows, mayRewriteRows, call.control.mustRewrite)
+  const effects = new DdlSideEffects(definitions, rows, mayRewriteRows, call.control.mustRewrite)
   return {
-    catalogue,
+    definitions,
     namespace: call.namespace,
     inputs,
     context,

@@ -347,7 +347,7 @@ test('DROP, TRUNCATE and DROP NAMESPACE leave no row of a table in the store', a
     await node.rows('CREATE TABLE IF NOT EXISTS n.t (id INT PRIMARY KEY, a INT UNIQUE)')
     await node.rows('INSERT INTO n.t VALUES (1, 1), (2, 2), (3, 3)')
     await node.rows('DELETE FROM n.t WHERE id = 2')
-    const id = node.executor.engine.tables.catalogue.table('n', 't')?.id ?? 0
+    const id = node.executor.engine.tables.definitions.table('n', 't')?.id ?? 0
     assert.ok(left(id) > 0)
     await node.rows(end)
     assert.equal(left(id), 0, end)

@@ -18,14 +18,14 @@ export const createSequence: SchemaRunner<'create sequence'> = (
   { name, ifNotExists, settings: options },
   done,
 ) => {
-  const { catalogue } = call
+  const { definitions } = call
   const namespace = creationNamespace(call, name).name
-  if (isRelationName(catalogue, namespace, name.name)) {
+  if (isRelationName(definitions, namespace, name.name)) {
     if (!ifNotExists) throw new SqlFailure('NAME_TAKEN', [name.name], name.at)
     return confirmUnchanged(host, call, `Relation ${name.name} already exists (skipped)`, done)
   }
   const made = newSequence(
-    { oid: catalogue.nextOid, namespace, name: name.name },
+    { oid: definitions.nextOid, namespace, name: name.name },
     withResolvedType(options, call),
   )
   const objects = [{ oid: made.oid, after: withOwner(call, made, options) }]
@@ -46,7 +46,7 @@ export const alterSequence: SchemaRunner<'alter sequence'> = (
   let after: SequenceDefinition
   if (change.kind === 'rename') {
     const { text, at } = change.to
-    if (isRelationName(call.catalogue, sequence.namespace, text))
+    if (isRelationName(call.definitions, sequence.namespace, text))
       throw new SqlFailure('NAME_TAKEN', [text], at)
     after = { ...sequence, name: text }
   } else {
@@ -68,7 +68,7 @@ function withOwner(
   if (name !== undefined)
     throw new SqlFailure('CONFLICTING_CLAUSES', ['invalid sequence option SEQUENCE NAME'], name.at)
   if (owner === undefined) return sequence
-  checkNotIdentity(call.catalogue, sequence, 'NOT_SUPPORTED')
+  checkNotIdentity(call.definitions, sequence, 'NOT_SUPPORTED')
   const { owner: _old, ...unowned } = sequence
   if (owner === null) return unowned
   const table = tableOf(call, owner.table)

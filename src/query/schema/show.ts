@@ -5,7 +5,7 @@ import { findRelation, findTable } from '../../sql/binder/find-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { columnTypeText, defaultText, indexKeysText } from '../../sql/printer/describe.ts'
-import { type Catalogue, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type Definitions, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { aliasMode, DEFAULT_NAMESPACE, PUBLIC_SCHEMA } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { isUnvalidated } from '../../sql/schema/pending-change.ts'
@@ -60,15 +60,15 @@ const LISTS: ReadonlyMap<string, string> = new Map([
 
 export const describe: SchemaRunner<'describe'> = (host, call, { table: name, isHistory }, done) =>
   answerAfterBarrier(host, call, done, () => {
-    const { catalogue } = call.tables
-    const found = findRelation({ ...call, catalogue }, name)
+    const { definitions } = call.tables
+    const found = findRelation({ ...call, definitions }, name)
     if (found.kind === 'view') return answerOf(call, DESCRIBED, viewColumns(found))
     const table = currentTable(call, name)
-    const versions = isHistory && table.kind !== 'system' ? catalogue.versionsOf(table.id) : [table]
+    const versions = isHistory && table.kind !== 'system' ? definitions.versionsOf(table.id) : [table]
     return answerOf(
       call,
       DESCRIBED,
-      versions.flatMap((table) => describedColumns(table, call.tables.catalogue)),
+      versions.flatMap((table) => describedColumns(table, call.tables.definitions)),
     )
   })
 
@@ -77,16 +77,16 @@ export const show: SchemaRunner<'show'> = (host, call, { what, table: name, name
     if (name !== null) return showTable(host, call, what, currentTable(call, name))
     const list = LISTS.get(what)
     if (list === undefined) return answerOf(call, { [what]: 'text' }, [[settingValue(host, call, what, at)]])
-    const { catalogue } = call.tables
-    const table = must(catalogue.table('system', list), 'system table')
+    const { definitions } = call.tables
+    const table = must(definitions.table('system', list), 'system table')
     const position = table.columns.findIndex((column) => column.name === 'namespace_id')
-    const wanted = namespace === '' ? null : lookUpNamespace({ ...call, catalogue }, namespace)
+    const wanted = namespace === '' ? null : lookUpNamespace({ ...call, definitions }, namespace)
     if (namespace !== '' && wanted === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [namespace], at)
     const columns = table.columns.map(({ name: title, type, isNullable }) =>
       resultColumn(title, type, !isNullable),
     )
     const rows = [...systemRows(table, host, call.actor)]
-    if (list === 'namespaces' && aliasMode(catalogue, PUBLIC_SCHEMA) !== undefined) {
+    if (list === 'namespaces' && aliasMode(definitions, PUBLIC_SCHEMA) !== undefined) {
       const aliased = rows.find((row) => row[position] === DEFAULT_NAMESPACE)
       if (aliased) rows.push(aliased.map((value) => (value === DEFAULT_NAMESPACE ? PUBLIC_SCHEMA : value)))
     }
@@ -103,7 +103,7 @@ function showTable(
   what: string,
   table: TableDefinition,
 ): StatementOutcome {
-  if (what === 'columns') return answerOf(call, DESCRIBED, describedColumns(table, call.tables.catalogue))
+  if (what === 'columns') return answerOf(call, DESCRIBED, describedColumns(table, call.tables.definitions))
   if (what === 'indexes') return answerOf(call, INDEXES, describedIndexes(table))
   const { tables } = host.group.state
   const archive = tables.parquet.directoryOf(table.id)
@@ -112,7 +112,7 @@ function showTable(
   return answerOf(call, STATS, [[name, namespace, version, tables.rowsOf(id), files, 0, null]])
 }
 
-function describedColumns(table: TableDefinition, catalogue: Catalogue): Value[][] {
+function describedColumns(table: TableDefinition, definitions: Definitions): Value[][] {
   return liveColumns(table).map((column, position) => [
     column.name,
     position + 1,
@@ -120,7 +120,7 @@ function describedColumns(table: TableDefinition, catalogue: Catalogue): Value[]
     columnTypeText(column),
     column.isNullable,
     table.primaryKey.includes(column.id),
-    defaultText(column, table, catalogue),
+    defaultText(column, table, definitions),
     column.comment ?? null,
     table.version,
   ])
@@ -178,5 +178,5 @@ function currentTable(
   { namespace, environment, tables }: StatementCall,
   name: QualifiedName,
 ): TableDefinition {
-  return findTable(tables.catalogue, namespace, name, [], environment)
+  return findTable(tables.definitions, namespace, name, [], environment)
 }

@@ -39,7 +39,7 @@ export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql: text, op
     let sql = text
     try {
       if (dialect === 'classic') sql = withNamespace(text, call.namespace)
-      else namespace = schemaFor(text, { catalogue: host.group.state.tables.catalogue, environment })
+      else namespace = schemaFor(text, { definitions: host.group.state.tables.definitions, environment })
       new LivePlans(host).get(
         { sql, namespace, ...choice },
         new GatewayContext(host, call.actor.user),

@@ -50,11 +50,15 @@ function createAndFill(
   const { name: namespace } = creationNamespace(call, statement.table, statement.at)
   const isPostgres = call.environment.dialect === 'postgres'
   // In `classic`, CREATE TABLE accepts an equal table, but its rows would not be those of the query.
-  if (!isPostgres && !statement.ifNotExists && call.catalogue.table(namespace, statement.table.name) !== null)
+  if (
+    !isPostgres &&
+    !statement.ifNotExists &&
+    call.definitions.table(namespace, statement.table.name) !== null
+  )
     throw new SqlFailure('TABLE_EXISTS', [namespace, statement.table.name], statement.table.at)
   const table = {
     ...statement.table,
-    namespace: isPostgres ? schemaName(call.catalogue, namespace) : namespace,
+    namespace: isPostgres ? schemaName(call.definitions, namespace) : namespace,
   }
   createTable(deps.host, call, { ...statement, columns: columnsOf(call, contents) }, (created) => {
     if (created.kind !== 'result' || !contents.hasData || transaction.state.draft === state.draft)
@@ -69,9 +73,9 @@ function createAndFill(
 }
 
 function columnsOf(call: StatementCall, { query, names }: TableContents): readonly ColumnSyntax[] {
-  const { parsed, parameters, catalogue, namespace, environment } = call
-  const inputs = inputsOf(parsed.literals, parameters, undefined, environment, catalogue)
-  const context = { catalogue, namespace, inputs, rowsOf: () => 0 }
+  const { parsed, parameters, definitions, namespace, environment } = call
+  const inputs = inputsOf(parsed.literals, parameters, undefined, environment, definitions)
+  const context = { definitions, namespace, inputs, rowsOf: () => 0 }
   const { columns } = bindStatement({ ...query, omitsSystemColumns: true }, context).query
   const { at } = query
   if (names.length > columns.length) throw new SqlFailure('TOO_MANY_NAMES', [], at)
@@ -117,7 +121,7 @@ function fill(deps: WriteDeps, before: TransactionCall, insert: InsertSyntax, do
   const call = {
     ...before,
     tables,
-    catalogue: tables.catalogue,
+    definitions: tables.definitions,
     parsed: { ...before.parsed, statement: insert },
   }
   const created = must(lookUpRelation(call, insert.table), 'created table')

@@ -20,8 +20,8 @@ export function createTableLike(
   let { text } = call.parsed
   for (const like of likes.toReversed()) {
     const table = tableOf(call, like.table)
-    const printer = new DdlPrinter(call.catalogue, 'postgres')
-    const elements = new TableDdl(printer, table, ownedSequences(call.catalogue, table)).likeElements(like)
+    const printer = new DdlPrinter(call.definitions, 'postgres')
+    const elements = new TableDdl(printer, table, ownedSequences(call.definitions, table)).likeElements(like)
     text = text.slice(0, like.start) + elements.join(', ') + text.slice(like.end)
     if (text.length > limits.sqlBytes) throw new SqlFailure('STATEMENT_TOO_LONG', [`${limits.sqlBytes}`])
   }

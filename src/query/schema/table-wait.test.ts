@@ -10,7 +10,7 @@ test('R15: a request stops waiting for a job when its client is gone', async () 
   await node.rows('CREATE TABLE t (id INT PRIMARY KEY, u INT); INSERT INTO t VALUES (1, 1)')
   const options = node.options({ deadlineMs: realClock.monotonicMs() + 10_000 })
   const answer = node.answer('CREATE UNIQUE INDEX by_u ON t (u)', [], options)
-  await until(() => node.executor.engine.tables.catalogue.tables.some(({ pending }) => pending))
+  await until(() => node.executor.engine.tables.definitions.tables.some(({ pending }) => pending))
   node.executor.closeSession(options.session)
   await answer
   assert.ok(realClock.monotonicMs() < options.deadlineMs)

@@ -4,7 +4,7 @@ import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
 import { isRetyped } from '../../sql/ddl/dependencies.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import { dependenciesOf } from '../../sql/schema/object-users.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { failed, type QueryHost, type StatementCall } from '../host.ts'
@@ -22,16 +22,16 @@ export type WaitingCaller = Pick<QueryCaller, 'options' | 'control'>
  * The end of a job checks nothing, so no change may undermine its validation, or rely on a column that it alters.
  */
 export function busyDependency(
-  catalogue: Catalogue,
+  definitions: Definitions,
   { objects = [], rewrite }: Partial<PlannedChange>,
 ): TableDefinition | undefined {
   for (const { oid, column } of objects.flatMap(({ after }) => (after ? dependenciesOf(after) : []))) {
-    const table = catalogue.tableByOid(oid)
+    const table = definitions.tableByOid(oid)
     if (table?.pending === undefined) continue
     const [now, next] = [table, table.pending].map(({ columns }) => columns.find(({ id }) => id === column))
     if (now && next && (next.droppedIn !== 0 || isRetyped(now, next))) return table
   }
-  return catalogue.tablesReferencing(rewrite?.table.oid ?? 0).find(({ pending }) => pending !== undefined)
+  return definitions.tablesReferencing(rewrite?.table.oid ?? 0).find(({ pending }) => pending !== undefined)
 }
 
 /** Waits for another statement's change of `table` to end, then has the statement planned again. */
@@ -45,7 +45,7 @@ export function waitForTable(
   waitForChange(
     host,
     call,
-    (catalogue) => catalogue.tableById(table.id),
+    (definitions) => definitions.tableById(table.id),
     busy,
     (failure) => done(failure === null ? { kind: 'again' } : failed(failure)),
   )
@@ -58,7 +58,7 @@ export function waitForTable(
 export function waitForChange(
   host: QueryHost,
   caller: Pick<StatementCall, 'options' | 'control' | 'session'>,
-  find: (catalogue: Catalogue) => TableDefinition | null,
+  find: (definitions: Definitions) => TableDefinition | null,
   busy: SqlFailure,
   done: (failure: SqlFailure | null) => void,
 ): void {
@@ -67,7 +67,7 @@ export function waitForChange(
   const untilMs = clock.monotonicMs() + (session.lockTimeoutMs || Number.POSITIVE_INFINITY)
   let failure: SqlFailure | null = busy
   const isOver = (): boolean => {
-    const table = find(group.state.tables.catalogue)
+    const table = find(group.state.tables.definitions)
     if (table === null || !isBeingChanged(table)) failure = null
     else if (control.failure?.code === 'CANCELED') failure = control.failure
     else if (clock.monotonicMs() >= untilMs) failure = new SqlFailure('LOCK_TIMEOUT')
@@ -92,7 +92,7 @@ function mayDeadlock({ group }: QueryHost, holder: Holder | null, table: TableDe
     return false
   return (
     locks.holders().some((other) => other.waiting !== null && locks.holds(other, exclusive(table))) ||
-    tables.catalogue.tables.some((each) => isBeingChanged(each) && holder.holds(exclusive(each)))
+    tables.definitions.tables.some((each) => isBeingChanged(each) && holder.holds(exclusive(each)))
   )
 }
 

@@ -10,7 +10,7 @@ import { restarted } from '../../sql/ddl/sequences.ts'
 import { checkUserTable } from '../../sql/ddl/user-quota.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
-import { type Catalogue, emptied, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type Definitions, emptied, type TableDefinition } from '../../sql/schema/definition.ts'
 import { ownedSequences } from '../../sql/schema/object-users.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
@@ -35,15 +35,15 @@ import { referencedTables } from './validation.ts'
 
 export const createTable: SchemaRunner<'create table'> = (host, call, statement, done) => {
   const { table, at } = statement
-  const { catalogue } = call
+  const { definitions } = call
   const namespace = creationNamespace(call, table, at)
   const namespaceName = namespace.name
   const isPostgres = call.environment.dialect === 'postgres'
-  const known = isPostgres ? null : catalogue.table(namespaceName, table.name)
+  const known = isPostgres ? null : definitions.table(namespaceName, table.name)
   if (
     isPostgres
-      ? isRelationName(catalogue, namespaceName, table.name)
-      : known === null && catalogue.isTaken(namespaceName, table)
+      ? isRelationName(definitions, namespaceName, table.name)
+      : known === null && definitions.isTaken(namespaceName, table)
   ) {
     if (!statement.ifNotExists) throw new SqlFailure('NAME_TAKEN', [table.name], table.at)
     return confirmUnchanged(host, call, `Relation ${table.name} already exists (skipped)`, done)
@@ -63,7 +63,8 @@ export const createTable: SchemaRunner<'create table'> = (host, call, statement,
     const exists = messageResult(`Table ${known.namespace}.${known.name} already exists (IF NOT EXISTS)`)
     return confirmSchema(host, call, (newest) => newest.table(namespaceName, table.name), exists, done)
   }
-  if (!isAtLeast(call.actor.role, 'service')) checkUserTable(catalogue, after, ddl.effects.objects.length, at)
+  if (!isAtLeast(call.actor.role, 'service'))
+    checkUserTable(definitions, after, ddl.effects.objects.length, at)
   const created = messageResult(
     `${kind[0]?.toUpperCase()}${kind.slice(1)} table ${after.namespace}.${after.name} created successfully`,
   )
@@ -93,7 +94,7 @@ export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, don
     (name) => `Table ${searchedName(call, name)}.${name.name} does not exist (skipped)`,
   )
   const change = withDependents(
-    call.catalogue,
+    call.definitions,
     { tables: [...found].map((table) => replaced(table, null)) },
     statement.isCascade,
   )
@@ -110,8 +111,8 @@ export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, don
       done(messageResult([...dropped, ...skipped].join('; ')))
     })
   if (missing.length === 0) return drop()
-  const anyExists = (catalogue: Catalogue): boolean =>
-    missing.some((name) => lookUpRelation({ ...call, catalogue }, name) !== null)
+  const anyExists = (definitions: Definitions): boolean =>
+    missing.some((name) => lookUpRelation({ ...call, definitions }, name) !== null)
   const answer = messageResult(skipped.join('; '))
   confirmSchema(host, call, anyExists, answer, (outcome) => {
     if (outcome.kind === 'result' && found.size > 0) drop()
@@ -142,7 +143,7 @@ export function dropTables(
 /** Each table gets a new id, so the time does not depend on the number of rows. */
 export const truncate: SchemaRunner<'truncate'> = (host, call, statement, done) => {
   const named = statement.tables.map((name) => tableOf(call, name))
-  const tables = truncatedWith(call.catalogue, named, statement.isCascade)
+  const tables = truncatedWith(call.definitions, named, statement.isCascade)
   const busy = [...tables].find(isBeingChanged)
   if (busy !== undefined) return waitForTable(host, call, busy, done)
   const changes = [...tables].map((table) => {
@@ -151,7 +152,7 @@ export const truncate: SchemaRunner<'truncate'> = (host, call, statement, done) 
   const names = [...tables].map(({ namespace, name }) => `${namespace}.${name}`)
   const answer = messageResult(`Table ${names.join(', ')} truncated successfully`)
   const sequences = statement.restartsIdentity
-    ? [...tables].flatMap((table) => ownedSequences(call.catalogue, table))
+    ? [...tables].flatMap((table) => ownedSequences(call.definitions, table))
     : []
   const objects = sequences.map((sequence) => ({ oid: sequence.oid, after: restarted(sequence) }))
   changeSchema(host, call, { tables: changes, objects }, done, () => done(answer))

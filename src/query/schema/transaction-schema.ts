@@ -10,7 +10,7 @@ import type { KvIdempotency } from '../../protocol/kv.ts'
 import { hasRoom, type IdBlock, type IdCounts, type SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SequenceCounter } from '../../sql/expression/sequence-access.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
 import type { SchemaCommit } from '../../sql/schema/schema-commit.ts'
@@ -37,8 +37,8 @@ export class TransactionSchema {
   }
 
   /** The node's current schema with the transaction's changes. */
-  get newest(): Catalogue {
-    return this.#draft().over(this.#applied.catalogue)
+  get newest(): Definitions {
+    return this.#draft().over(this.#applied.definitions)
   }
 
   /** Finds the draft's next block of ids. */
@@ -61,7 +61,7 @@ export class TransactionSchema {
   /** P6: whether the transaction has created or restarted the sequence, so that it counts here until the commit. */
   countsHere(oid: number): boolean {
     const own = this.#draft().replacesObject(oid) ? this.newest.objectByOid(oid) : null
-    const committed = this.#applied.catalogue.objectByOid(oid)
+    const committed = this.#applied.definitions.objectByOid(oid)
     return own?.kind === 'sequence' && (committed?.kind !== 'sequence' || committed.restarts !== own.restarts)
   }
 

@@ -13,7 +13,7 @@ import { withDependents } from '../../sql/ddl/dependencies.ts'
 import { newParentsOf } from '../../sql/ddl/key-dependencies.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { emptied, keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
+import { emptied, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import {
   type Constraint,
   isBeingChanged,
@@ -57,7 +57,7 @@ export function replaceTable(
     isEmptied: isRewritten,
     isEmpty: !hasRows,
   }
-  const change = withDependents(call.catalogue, { tables: [own], objects }, isCascade)
+  const change = withDependents(call.definitions, { tables: [own], objects }, isCascade)
   const after = change.tables.find(({ id }) => id === table.id)?.after ?? planned
   const parents = referencedTables(host, call, after, done)
   if (parents === null) return
@@ -67,14 +67,14 @@ export function replaceTable(
     const tables = [...change.tables, ...parents]
     return changeSchema(host, call, { ...change, tables, ...rewrite }, done, () => then(after.version))
   }
-  const needsNewIndex = keysOf(after).some(
+  const needsNewIndex = foreignKeysOf(after).some(
     (key) =>
       key.parent === table.oid &&
       after.indexes.some((index) => index.id === key.parentIndex && isUnvalidated(index)),
   )
   // Open transactions rely on the timing of a key, and the end of a job does not wait for them.
-  const changesTiming = keysOf(after).some(({ oid, timing }) =>
-    keysOf(table).some((old) => old.oid === oid && old.timing !== timing),
+  const changesTiming = foreignKeysOf(after).some(({ oid, timing }) =>
+    foreignKeysOf(table).some((old) => old.oid === oid && old.timing !== timing),
   )
   // Only the table's own definition can be pending, and writes must be able to check its new keys at once.
   if (
@@ -112,9 +112,9 @@ export function referencedTables(
   table: TableDefinition,
   done: StatementCallback,
 ): readonly TableReplacement[] | null {
-  const parents = newParentsOf(call.catalogue, table)
+  const parents = newParentsOf(call.definitions, table)
   const busy = parents.find(isBeingChanged)
-  if (keysOf(table).length > 0 && host.group.state.engineLevel < TRANSACTIONS_LEVEL)
+  if (foreignKeysOf(table).length > 0 && host.group.state.engineLevel < TRANSACTIONS_LEVEL)
     done(refusedWith('UPGRADING'))
   else if (busy !== undefined) waitForTable(host, call, busy, done)
   else return parents.map((parent) => replaced(parent, nextVersion(parent)))
@@ -193,7 +193,7 @@ function addConstraintAtLevel9(
     return done(failed(new SqlFailure('NEEDS_ATOMIC_CHANGES', [what])))
   }
   const find = (): FoundConstraint | null =>
-    findSame(host.group.state.tables.catalogue.tableById(table.id), added)
+    findSame(host.group.state.tables.definitions.tableById(table.id), added)
   const isOver = (): boolean => {
     const found = find()
     return found === null || !isUnvalidated(found.constraint)

@@ -56,9 +56,9 @@ test('the text of a view follows its tables, and creates the same view again', a
   await node.rows(
     'ALTER TABLE item ADD COLUMN more INT; ALTER TABLE item RENAME name TO label; ALTER TABLE item RENAME TO thing',
   )
-  const { catalogue } = node.executor.engine.tables
+  const { definitions } = node.executor.engine.tables
   await node.rows(
-    `CREATE VIEW w AS ${viewText(catalogue, catalogue.member('default', 'v') as ViewDefinition)}`,
+    `CREATE VIEW w AS ${viewText(definitions, definitions.member('default', 'v') as ViewDefinition)}`,
   )
   for (const view of ['v', 'w'])
     assert.deepEqual(await node.rows(`SELECT * FROM ${view} WHERE name = 'b'`), [[2, 'b', 2]])
@@ -124,5 +124,5 @@ test('classic drops a view that only its own views use, unless RESTRICT is writt
 test('concurrent changes of objects all succeed', async () => {
   const node = new SqlNode()
   await Promise.all(Array.from({ length: 50 }, (_, n) => node.rows(`CREATE VIEW v${n} AS SELECT 1 AS n`)))
-  assert.equal(new Set(node.executor.engine.tables.catalogue.objects.map(({ oid }) => oid)).size, 50)
+  assert.equal(new Set(node.executor.engine.tables.definitions.objects.map(({ oid }) => oid)).size, 50)
 })

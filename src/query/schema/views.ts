@@ -15,7 +15,7 @@ import { matchName } from '../../sql/names/name-match.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import type { ViewChange } from '../../sql/parser/name-syntax.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
-import { type Catalogue, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type Definitions, primaryKeyName, type TableDefinition } from '../../sql/schema/definition.ts'
 import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
@@ -27,19 +27,19 @@ import { changeSchema, confirmSchema, messageResult, replaced, type SchemaRunner
 const LISTED = 20
 
 export const createView: SchemaRunner<'create view'> = (host, call, statement, done) => {
-  const { catalogue, environment } = call
+  const { definitions, environment } = call
   const { dialect } = environment
   if (environment.clusterVersion < POSTGRES_LEVEL) return done(refusedWith('UPGRADING'))
   const { name, at } = statement.view
   const { name: namespace } = creationNamespace(call, statement.view)
-  const known = statement.isReplace ? catalogue.member(namespace, name, dialect) : null
+  const known = statement.isReplace ? definitions.member(namespace, name, dialect) : null
   if (known !== null && known.kind !== 'view')
     throw new SqlFailure('WRONG_OBJECT_KIND', [known.name, 'a view', ''], at)
   const query = defineView(statement, call, known)
   if (known === null) checkNewName(call, namespace, { text: name, at })
   const after: ViewDefinition = {
     kind: 'view',
-    oid: catalogue.nextOid,
+    oid: definitions.nextOid,
     namespace,
     name,
     dialect,
@@ -53,8 +53,8 @@ export const createView: SchemaRunner<'create view'> = (host, call, statement, d
 }
 
 export const alterView: SchemaRunner<'alter view'> = (host, call, { view: name, ifExists, change }, done) => {
-  const find = (catalogue: Catalogue): unknown => lookUpRelation({ ...call, catalogue }, name)
-  if (ifExists && find(call.catalogue) === null)
+  const find = (definitions: Definitions): unknown => lookUpRelation({ ...call, definitions }, name)
+  if (ifExists && find(call.definitions) === null)
     return confirmSchema(host, call, find, messageResult(`View ${name.name} does not exist (skipped)`), done)
   const view = viewNamed(call, name)
   const answer = messageResult(`View ${view.namespace}.${view.name} altered successfully`)
@@ -68,18 +68,18 @@ export const dropView: SchemaRunner<'drop view'> = (
   { views: names, ifExists, isCascade, isRestrict },
   done,
 ) => {
-  const existing = (catalogue: Catalogue): readonly QualifiedName[] =>
-    names.filter((name) => lookUpRelation({ ...call, catalogue }, name) !== null)
+  const existing = (definitions: Definitions): readonly QualifiedName[] =>
+    names.filter((name) => lookUpRelation({ ...call, definitions }, name) !== null)
   const views = [
-    ...new Set((ifExists ? existing(call.catalogue) : names).map((name) => viewNamed(call, name))),
+    ...new Set((ifExists ? existing(call.definitions) : names).map((name) => viewNamed(call, name))),
   ]
   if (views.length === 0) {
     const skipped = messageResult(`View ${names.map(({ name }) => name).join(', ')} does not exist (skipped)`)
-    return confirmSchema(host, call, (catalogue) => existing(catalogue).length, skipped, done)
+    return confirmSchema(host, call, (definitions) => existing(definitions).length, skipped, done)
   }
   const objects = views.map(({ oid }) => ({ oid, after: null }))
   const dropped = new Set(views)
-  const users = [...new Set(views.flatMap(({ oid }) => viewsUsing(call.catalogue, oid)))].filter(
+  const users = [...new Set(views.flatMap(({ oid }) => viewsUsing(call.definitions, oid)))].filter(
     (user) => !dropped.has(user),
   )
   // As in SQLite and MySQL, `classic` lets views be dropped in any order. Those that are left fail when they are read.
@@ -88,7 +88,7 @@ export const dropView: SchemaRunner<'drop view'> = (
     !isCascade &&
     !isRestrict &&
     users.every(({ queryDialect }) => queryDialect === 'classic')
-  const change = isLenient ? { objects } : withDependents(call.catalogue, { objects }, isCascade)
+  const change = isLenient ? { objects } : withDependents(call.definitions, { objects }, isCascade)
   const warning = isLenient && users.length > 0 ? `. These views no longer work: ${listed(users)}` : ''
   changeSchema(host, call, change, done, () =>
     done(messageResult(`View ${listed(views)} dropped successfully${warning}`)),
@@ -100,18 +100,18 @@ export const dropView: SchemaRunner<'drop view'> = (
  * they are bound again. Throws SqlFailure if there are some, unless `isCascade` is set.
  */
 export function viewsLosingKey(
-  { catalogue, environment }: StatementCall,
+  { definitions, environment }: StatementCall,
   table: TableDefinition,
   after: TableDefinition,
   isCascade: boolean,
 ): readonly ObjectReplacement[] {
   if (table.primaryKey.length === 0 || `${table.primaryKey}` === `${after.primaryKey}`) return []
-  const changed = withTable(catalogue, replaced(table, after)) ?? catalogue
+  const changed = withTable(definitions, replaced(table, after)) ?? definitions
   const meter = new QueryMeter()
-  const fails = (view: ViewDefinition, schema: Catalogue): boolean =>
+  const fails = (view: ViewDefinition, schema: Definitions): boolean =>
     bindStoredView(view, schema, environment, meter) instanceof SqlFailure
-  const lost = viewsUsing(catalogue, table.oid ?? 0).filter(
-    (view) => mayGroup(view) && fails(view, changed) && !fails(view, catalogue),
+  const lost = viewsUsing(definitions, table.oid ?? 0).filter(
+    (view) => mayGroup(view) && fails(view, changed) && !fails(view, definitions),
   )
   if (isCascade || lost.length === 0) return lost.map(({ oid }) => ({ oid, after: null }))
   const key = `constraint ${primaryKeyName(table)} on table ${table.name}`
@@ -155,14 +155,14 @@ function viewNamed(call: StatementCall, name: QualifiedName): ViewDefinition {
 }
 
 function checkNewName(
-  { catalogue, environment: { dialect } }: StatementCall,
+  { definitions, environment: { dialect } }: StatementCall,
   namespace: string,
   name: Name,
 ): void {
   checkQuotedName(name, dialect)
   if (
-    catalogue.isTaken(namespace, { name: name.text, dialect }) ||
-    isRelationName(catalogue, namespace, name.text)
+    definitions.isTaken(namespace, { name: name.text, dialect }) ||
+    isRelationName(definitions, namespace, name.text)
   )
     throw new SqlFailure('NAME_TAKEN', [name.text], name.at)
 }

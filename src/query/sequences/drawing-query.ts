@@ -159,7 +159,7 @@ class DrawingRun {
   #newSequences(): TentativeSequences {
     const { call } = this.#query
     return new TentativeSequences(
-      call.catalogue,
+      call.definitions,
       call.actor.role,
       (sequence) => this.#granted.get(sequence.oid)?.start ?? call.tables.sequences.counterOf(sequence),
     )

@@ -3,7 +3,7 @@
 import type { AccountRole } from '../../engine/accounts/account.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SequenceAccess, SequenceCounter } from '../../sql/expression/sequence-access.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import {
@@ -40,7 +40,7 @@ export interface Reservation {
 }
 
 export class TentativeSequences implements SequenceAccess {
-  readonly #catalogue: Catalogue
+  readonly #definitions: Definitions
   readonly #role: AccountRole
   readonly #startOf: (sequence: SequenceDefinition) => SequenceCounter
   readonly #uses = new Map<number, SequenceUse>()
@@ -49,11 +49,11 @@ export class TentativeSequences implements SequenceAccess {
   beforeStoring: (() => void) | undefined
 
   constructor(
-    catalogue: Catalogue,
+    definitions: Definitions,
     role: AccountRole,
     startOf: (sequence: SequenceDefinition) => SequenceCounter,
   ) {
-    this.#catalogue = catalogue
+    this.#definitions = definitions
     this.#role = role
     this.#startOf = startOf
   }
@@ -109,9 +109,9 @@ export class TentativeSequences implements SequenceAccess {
     let use = this.#uses.get(oid)
     if (++this.#calls > USES_MAX || (use === undefined && this.#uses.size === SEQUENCES_MAX))
       throw new SqlFailure('TOO_MANY_DRAWS', [`${SEQUENCES_MAX}`, `${USES_MAX}`])
-    const sequence = use?.sequence ?? sequenceOf(this.#catalogue, oid)
+    const sequence = use?.sequence ?? sequenceOf(this.#definitions, oid)
     // Authorization sees neither the views that a statement reads nor the names that it computes.
-    if (!isAllowed(this.#role, this.#catalogue, sequence))
+    if (!isAllowed(this.#role, this.#definitions, sequence))
       throw new SqlFailure('NOT_PERMITTED', ['use this sequence directly'])
     if (use === undefined) {
       const start = this.#startOf(sequence)

@@ -9,7 +9,7 @@ import { type SqlEnvironment, TRANSACTIONS_LEVEL } from '../../sql/environment.t
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { QueryHost, RunStatement } from '../host.ts'
 import { ENDS, parseMessage, type RequestStatement } from '../parse-request.ts'
 import type { QueryMemory } from '../reads/query-memory.ts'
@@ -112,8 +112,8 @@ export class ConnectionState {
     return this.host.group.state.engineLevel >= TRANSACTIONS_LEVEL
   }
 
-  get catalogue(): Catalogue {
-    return (this.session.transaction?.tables ?? this.host.group.state.tables).catalogue
+  get definitions(): Definitions {
+    return (this.session.transaction?.tables ?? this.host.group.state.tables).definitions
   }
 
   get environment(): SqlEnvironment {

@@ -10,7 +10,7 @@ import { isSameEnvironment, type SqlEnvironment } from '../../sql/environment.ts
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementInputs } from '../../sql/expression-binder/inputs.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import { vectorExtension } from '../../sql/schema/extensions.ts'
 import { typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
 import { hasKind, type SqlType, TEXT } from '../../sql/types/sql-type.ts'
@@ -27,7 +27,7 @@ export interface Description {
   readonly parameters: readonly SqlType[]
   readonly columns: readonly DescribedColumn[] | null
   /** It is valid only for these. */
-  readonly catalogue: Catalogue
+  readonly definitions: Definitions
   readonly environment: SqlEnvironment
 }
 
@@ -49,7 +49,7 @@ export class Describer {
   /** By declared types and text. Some drivers parse a statement each time that they run it. */
   readonly #cache = new Map<string, Description>()
   #cachedTypes = 0
-  #catalogue: Catalogue | null = null
+  #definitions: Definitions | null = null
 
   constructor(runners: Runners) {
     this.#runners = runners
@@ -62,7 +62,7 @@ export class Describer {
     found: (description: Description) => void,
     done: (outcome: StatementOutcome) => void,
   ): void {
-    const { parsed, catalogue, environment } = call
+    const { parsed, definitions, environment } = call
     const { statement } = parsed
     if (PLANNED.has(statement.kind) || 'contents' in statement) {
       found(this.#cached(call, oids))
@@ -71,7 +71,7 @@ export class Describer {
     const parameters = declaredTypes(call, oids).map((type) => type ?? TEXT)
     if (statement.kind === 'cluster' || statement.kind === 'check') {
       const columns = statement.kind === 'check' ? CHECK_COLUMNS : clusterColumns(statement.action)
-      found({ parameters, columns, catalogue, environment })
+      found({ parameters, columns, definitions, environment })
       return done(messageResult(''))
     }
     const isListing = statement.kind === 'session' ? statement.tag === 'SHOW' : LISTINGS.has(statement.kind)
@@ -80,7 +80,7 @@ export class Describer {
         outcome.kind === 'result' && outcome.result.kind === 'rows'
           ? outcome.result.columns
           : consumerColumnsOf(statement.kind)
-      found({ parameters, columns, catalogue, environment })
+      found({ parameters, columns, definitions, environment })
       done(outcome)
     }
     if (isListing) this.#runners.statements.get(statement.kind)?.(call, onOutcome)
@@ -88,14 +88,14 @@ export class Describer {
   }
 
   #cached(call: StatementCall, oids: readonly number[]): Description {
-    const { parsed, catalogue, environment } = call
+    const { parsed, definitions, environment } = call
     if (parsed.text.length > limits.sqlShapeLength) return this.#plan(call, oids)
     if (
-      catalogue !== this.#catalogue ||
+      definitions !== this.#definitions ||
       this.#cache.size >= limits.sqlShapes ||
       this.#cachedTypes > CACHED_TYPES
     ) {
-      this.#catalogue = catalogue
+      this.#definitions = definitions
       this.#cache.clear()
       this.#cachedTypes = 0
     }
@@ -109,11 +109,11 @@ export class Describer {
   }
 
   #plan(call: StatementCall, oids: readonly number[]): Description {
-    const { parsed, catalogue, namespace, environment } = call
+    const { parsed, definitions, namespace, environment } = call
     const statement = parsed.statement.kind === 'explain' ? parsed.statement.statement : parsed.statement
     const rowsOf = (table: number): number => call.tables.rowsOf(table)
     const columnsOf = (inputs: StatementInputs): readonly DescribedColumn[] | null => {
-      const context = { catalogue, namespace, inputs, rowsOf }
+      const context = { definitions, namespace, inputs, rowsOf }
       if (statement.kind === 'create table') {
         bindStatement(must(statement.contents, 'query of CREATE TABLE AS').query, context)
         return null
@@ -133,7 +133,7 @@ export class Describer {
         isList && type.kind !== 'array' ? { kind: 'array', element: type } : type,
       ),
       columns: columns?.map(({ name, type, origin }) => ({ name, type, origin })) ?? null,
-      catalogue,
+      definitions,
       environment,
     }
   }
@@ -141,26 +141,26 @@ export class Describer {
 
 /** One for each parameter; null where the client has left the type open. */
 function declaredTypes(
-  { parsed, catalogue, environment }: StatementCall,
+  { parsed, definitions, environment }: StatementCall,
   oids: readonly number[],
 ): (SqlType | null)[] {
   return Array.from({ length: Math.max(parsed.parameters, oids.length) }, (_, at) => {
     const oid = oids[at] ?? 0
     if (oid === 0 || oid === UNKNOWN_OID) return null
-    const type = typeOfOid(oid) ?? enumOfOid(catalogue, oid)
+    const type = typeOfOid(oid) ?? enumOfOid(definitions, oid)
     // Without the extension, the cluster version may not have the type yet.
     if (
       type !== null &&
-      (!hasKind(type, 'vector') || vectorExtension(catalogue, environment.database) !== null)
+      (!hasKind(type, 'vector') || vectorExtension(definitions, environment.database) !== null)
     )
       return type
-    const element = enumOfOid(catalogue, oid - 1)
+    const element = enumOfOid(definitions, oid - 1)
     if (element === null) throw new SqlFailure('UNKNOWN_TYPE_OID', [`${oid}`])
     return { kind: 'array', element }
   })
 }
 
-function enumOfOid(catalogue: Catalogue, oid: number): SqlType | null {
-  const object = catalogue.objectByOid(oid)
+function enumOfOid(definitions: Definitions, oid: number): SqlType | null {
+  const object = definitions.objectByOid(oid)
   return object?.kind === 'enum' && object.oid === oid ? enumTypeOf(object) : null
 }

@@ -56,8 +56,9 @@ export function validate(state: ConnectionState, statement: Prepared, done: Repo
   } catch (error) {
     return done(state.reportOf(error))
   }
-  const { catalogue, environment, parameters } = statement.description
-  if (catalogue === state.catalogue && isSameEnvironment(environment, state.environment)) return done(null)
+  const { definitions, environment, parameters } = statement.description
+  if (definitions === state.definitions && isSameEnvironment(environment, state.environment))
+    return done(null)
   const replace = (description: Description): void => {
     statement.resultType?.check(description.columns ?? [])
     statement.description = description
@@ -95,8 +96,8 @@ function describe(
     }
     return describe(state, '', query, oids, (description) => use({ ...description, columns: null }), done)
   }
-  const { catalogue, environment } = state
-  let found: Description = { parameters: [], columns: null, catalogue, environment }
+  const { definitions, environment } = state
+  let found: Description = { parameters: [], columns: null, definitions, environment }
   const finish = ({ error }: { readonly error: StatementError | null }): void => {
     if (state.isClosed) return
     if (error !== null) return done(reportOf(error, text))

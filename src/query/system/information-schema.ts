@@ -4,10 +4,10 @@ import type { AccountRole } from '../../engine/accounts/account.ts'
 import { CATALOG } from '../../sql/functions/context-functions.ts'
 import { defaultText, standardTypeName } from '../../sql/printer/describe.ts'
 import {
-  type Catalogue,
   type ColumnDefinition,
+  type Definitions,
+  foreignKeysOf,
   type IndexDefinition,
-  keysOf,
   liveColumns,
   primaryKeyName,
   type TableDefinition,
@@ -40,22 +40,22 @@ const TIME_DIGITS = 6
 
 /** The tables that `role` may read, grouped by namespace. */
 function* readable(
-  catalogue: Catalogue,
+  definitions: Definitions,
   role: AccountRole,
 ): Generator<readonly [namespace: string, tables: readonly TableDefinition[]]> {
-  const names = catalogue.namespaces.map(({ name }) => name)
+  const names = definitions.namespaces.map(({ name }) => name)
   for (const name of [...names, 'system', 'information_schema']) {
-    yield [name, catalogue.tablesOf(name).filter((table) => mayRead(role, table))]
+    yield [name, definitions.tablesOf(name).filter((table) => mayRead(role, table))]
   }
 }
 
-function* allTables(catalogue: Catalogue, role: AccountRole): Generator<TableDefinition> {
-  for (const [, found] of readable(catalogue, role)) yield* found
+function* allTables(definitions: Definitions, role: AccountRole): Generator<TableDefinition> {
+  for (const [, found] of readable(definitions, role)) yield* found
 }
 
-function* allViews(catalogue: Catalogue, role: AccountRole): Generator<ViewDefinition> {
-  for (const view of catalogue.objects)
-    if (view.kind === 'view' && mayReadView(role, catalogue, view)) yield view
+function* allViews(definitions: Definitions, role: AccountRole): Generator<ViewDefinition> {
+  for (const view of definitions.objects)
+    if (view.kind === 'view' && mayReadView(role, definitions, view)) yield view
 }
 
 function namesOf({ namespace, name }: TableDefinition | ViewDefinition): SystemRow {
@@ -63,33 +63,33 @@ function namesOf({ namespace, name }: TableDefinition | ViewDefinition): SystemR
 }
 
 /** Role `user` does not see namespaces without readable tables. */
-function* schemata(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
-  for (const [schema_name, found] of readable(catalogue, role)) {
+function* schemata(_host: QueryHost, definitions: Definitions, role: AccountRole): Generator<SystemRow> {
+  for (const [schema_name, found] of readable(definitions, role)) {
     if (found.length > 0 || role !== 'user')
       yield { catalog_name: CATALOG, schema_name, schema_owner: 'root' }
   }
 }
 
-function* tables(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
-  for (const table of allTables(catalogue, role)) {
+function* tables(_host: QueryHost, definitions: Definitions, role: AccountRole): Generator<SystemRow> {
+  for (const table of allTables(definitions, role)) {
     const [table_type, is_insertable_into] =
       table.kind === 'system' ? ['SYSTEM VIEW', 'NO'] : ['BASE TABLE', 'YES']
     yield { ...namesOf(table), table_type, is_insertable_into }
   }
-  for (const view of allViews(catalogue, role))
+  for (const view of allViews(definitions, role))
     yield { ...namesOf(view), table_type: 'VIEW', is_insertable_into: 'NO' }
 }
 
-function* columns(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
-  for (const table of allTables(catalogue, role)) {
+function* columns(_host: QueryHost, definitions: Definitions, role: AccountRole): Generator<SystemRow> {
+  for (const table of allTables(definitions, role)) {
     for (const [at, column] of liveColumns(table).entries())
       yield {
         ...namesOf(table),
         ...columnRow(column, at),
-        column_default: defaultText(column, table, catalogue),
+        column_default: defaultText(column, table, definitions),
       }
   }
-  for (const view of allViews(catalogue, role)) {
+  for (const view of allViews(definitions, role)) {
     for (const [at, column] of view.columns.entries())
       yield { ...namesOf(view), ...columnRow({ ...column, isNullable: true, maxLength: 0 }, at) }
   }
@@ -131,16 +131,16 @@ function constraintOf(table: TableDefinition, name: string): SystemRow {
   }
 }
 
-function* constraints(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
+function* constraints(_host: QueryHost, definitions: Definitions, role: AccountRole): Generator<SystemRow> {
   const always = { is_deferrable: 'NO', initially_deferred: 'NO' }
-  for (const table of allTables(catalogue, role)) {
+  for (const table of allTables(definitions, role)) {
     for (const { name, columns: ids } of uniqueKeysOf(table)) {
       const constraint_type = ids === table.primaryKey ? 'PRIMARY KEY' : 'UNIQUE'
       yield { ...constraintOf(table, name), constraint_type, ...always }
     }
     for (const { name } of table.checks.filter(({ state }) => state === 'ready'))
       yield { ...constraintOf(table, name), constraint_type: 'CHECK', ...always }
-    for (const { name, timing } of keysOf(table)) {
+    for (const { name, timing } of foreignKeysOf(table)) {
       const is_deferrable = timing === 'immediate' ? 'NO' : 'YES'
       const initially_deferred = timing === 'deferred' ? 'YES' : 'NO'
       yield {
@@ -153,9 +153,9 @@ function* constraints(_host: QueryHost, catalogue: Catalogue, role: AccountRole)
   }
 }
 
-function* keyColumns(_host: QueryHost, catalogue: Catalogue, role: AccountRole): Generator<SystemRow> {
-  for (const table of allTables(catalogue, role)) {
-    for (const key of [...uniqueKeysOf(table), ...keysOf(table)]) {
+function* keyColumns(_host: QueryHost, definitions: Definitions, role: AccountRole): Generator<SystemRow> {
+  for (const table of allTables(definitions, role)) {
+    for (const key of [...uniqueKeysOf(table), ...foreignKeysOf(table)]) {
       for (const [position, id] of key.columns.entries()) {
         const column = table.columns.find((each) => each.id === id)
         const column_name = column?.name ?? null

@@ -10,7 +10,7 @@ import {
   SPARSE_LIMIT,
 } from '../../engine/cluster/settings.ts'
 import { limits } from '../../protocol/limits.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { QueryHost } from '../host.ts'
 import type { SystemRow } from './system-row.ts'
 
@@ -85,21 +85,21 @@ function checkProgress({ checks }: QueryHost): readonly SystemRow[] {
   }))
 }
 
-function* stats(host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
+function* stats(host: QueryHost, definitions: Definitions): Generator<SystemRow> {
   const { tables, revision, engineLevel } = host.group.state
   let [count, rows] = [0, 0]
-  for (const { name } of catalogue.namespaces) {
-    for (const { id } of catalogue.tablesOf(name)) {
+  for (const { name } of definitions.namespaces) {
+    for (const { id } of definitions.tablesOf(name)) {
       count++
       rows += tables.rowsOf(id)
     }
   }
   const status = host.status()
   const own = {
-    total_namespaces: catalogue.namespaces.length,
+    total_namespaces: definitions.namespaces.length,
     total_tables: count,
     total_rows: rows,
-    schema_bytes: catalogue.bytes,
+    schema_bytes: definitions.bytes,
     last_seq: tables.lastSeq,
     revision,
     engine_level: engineLevel,

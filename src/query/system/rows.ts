@@ -2,7 +2,7 @@
 
 import type { Actor } from '../../api/actor.ts'
 import { must } from '../../lib/assert.ts'
-import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { SystemNamespaceName, SystemTableName } from '../../sql/schema/system-tables.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { exportTables } from '../export-statements/system-rows.ts'
@@ -29,11 +29,11 @@ export function* systemRows(
   { namespace, name, columns }: TableDefinition,
   host: QueryHost,
   { role, user }: Actor,
-  catalogue: Catalogue = host.group.state.tables.catalogue,
+  definitions: Definitions = host.group.state.tables.definitions,
 ): Generator<readonly Value[]> {
   const known: Readonly<Record<string, SystemRows>> = sources[namespace as SystemNamespaceName]
   const rows = must(known[name], 'source of a system table')
-  for (const row of rows(host, catalogue, role, user)) {
+  for (const row of rows(host, definitions, role, user)) {
     yield columns.map((column) => row[column.name] ?? null)
   }
 }
@@ -47,8 +47,8 @@ export function* systemTuples(
   table: TableDefinition,
   host: QueryHost,
   actor: Actor,
-  catalogue: Catalogue,
+  definitions: Definitions,
 ): Generator<Tuple> {
-  for (const row of systemRows(table, host, actor, catalogue))
+  for (const row of systemRows(table, host, actor, definitions))
     yield { at: (column) => row[column - 1] ?? null }
 }

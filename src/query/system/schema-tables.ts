@@ -3,34 +3,34 @@
 import { viewText } from '../../sql/binder/view-inputs.ts'
 import { columnTypeText, defaultText, optionsText } from '../../sql/printer/describe.ts'
 import { nextValueAt, SchemaDdl } from '../../sql/printer/object-ddl.ts'
-import { type Catalogue, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type Definitions, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, timestampOf } from './system-row.ts'
 
-export const schemaTables = { namespaces, tables, schemas, columns, definitions } as const
+export const schemaTables = { namespaces, tables, schemas, columns, definitions: definitionRows } as const
 
-function* namespaces(host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
-  for (const { name, createdMs, options } of catalogue.namespaces) {
+function* namespaces(host: QueryHost, definitions: Definitions): Generator<SystemRow> {
+  for (const { name, createdMs, options } of definitions.namespaces) {
     yield {
       namespace_id: name,
       name,
       created_at: timestampOf(host, createdMs),
       options: Object.keys(options).length === 0 ? null : JSON.stringify(options),
-      table_count: catalogue.tablesOf(name).length,
+      table_count: definitions.tablesOf(name).length,
     }
   }
 }
 
-function* tables(host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
-  for (const table of catalogue.tables) yield { ...tableRow(host, table), is_latest: true }
-  for (const view of catalogue.objects) if (view.kind === 'view') yield viewRow(host, catalogue, view)
+function* tables(host: QueryHost, definitions: Definitions): Generator<SystemRow> {
+  for (const table of definitions.tables) yield { ...tableRow(host, table), is_latest: true }
+  for (const view of definitions.objects) if (view.kind === 'view') yield viewRow(host, definitions, view)
 }
 
 /** A view has no history, so it shows the time of its namespace. */
-function viewRow(host: QueryHost, catalogue: Catalogue, view: ViewDefinition): SystemRow {
+function viewRow(host: QueryHost, definitions: Definitions, view: ViewDefinition): SystemRow {
   const { namespace, name, comment = null } = view
-  const time = timestampOf(host, catalogue.namespace(namespace)?.createdMs ?? 0)
+  const time = timestampOf(host, definitions.namespace(namespace)?.createdMs ?? 0)
   return {
     table_id: `${namespace}:${name}`,
     table_name: name,
@@ -41,17 +41,17 @@ function viewRow(host: QueryHost, catalogue: Catalogue, view: ViewDefinition): S
     schema_version: 1,
     version: 1,
     is_latest: true,
-    options: JSON.stringify({ DIALECT: view.queryDialect, QUERY: viewText(catalogue, view) }),
+    options: JSON.stringify({ DIALECT: view.queryDialect, QUERY: viewText(definitions, view) }),
     table_comment: comment,
     comment,
   }
 }
 
 /** One row for each version. */
-function* schemas(host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
-  for (const { id, version } of catalogue.tables) {
-    for (const table of catalogue.versionsOf(id)) {
-      const all = columnRows(table, catalogue).map(
+function* schemas(host: QueryHost, definitions: Definitions): Generator<SystemRow> {
+  for (const { id, version } of definitions.tables) {
+    for (const table of definitions.versionsOf(id)) {
+      const all = columnRows(table, definitions).map(
         ({ namespace_id, table_name, version: _, ...column }) => column,
       )
       yield { ...tableRow(host, table), is_latest: table.version === version, columns: JSON.stringify(all) }
@@ -79,11 +79,11 @@ function tableRow(host: QueryHost, table: TableDefinition): SystemRow {
   }
 }
 
-function* columns(_host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
-  for (const table of catalogue.tables) yield* columnRows(table, catalogue)
+function* columns(_host: QueryHost, definitions: Definitions): Generator<SystemRow> {
+  for (const table of definitions.tables) yield* columnRows(table, definitions)
 }
 
-function columnRows(table: TableDefinition, catalogue: Catalogue): SystemRow[] {
+function columnRows(table: TableDefinition, definitions: Definitions): SystemRow[] {
   const { namespace, name, version, primaryKey } = table
   return liveColumns(table).map((column, index) => {
     const inKey = primaryKey.indexOf(column.id)
@@ -95,7 +95,7 @@ function columnRows(table: TableDefinition, catalogue: Catalogue): SystemRow[] {
       column_name: column.name,
       ...(column.comment !== undefined && { comment: column.comment }),
       data_type: columnTypeText(column),
-      default_value: defaultText(column, table, catalogue),
+      default_value: defaultText(column, table, definitions),
       ordinal: index + 1,
       nullable: column.isNullable,
       primary_key: inKey >= 0,
@@ -105,11 +105,11 @@ function columnRows(table: TableDefinition, catalogue: Catalogue): SystemRow[] {
 }
 
 /** The SQL that recreates each object. `set_counter` is the statement that restores the counter of a sequence. */
-function* definitions({ group }: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
-  const ddl = new SchemaDdl(catalogue)
+function* definitionRows({ group }: QueryHost, definitions: Definitions): Generator<SystemRow> {
+  const ddl = new SchemaDdl(definitions)
   let ordinal = 0
   for (const object of ddl.objects()) {
-    const sequence = catalogue.objectByOid(object.oid)
+    const sequence = definitions.objectByOid(object.oid)
     const counter = sequence?.kind === 'sequence' ? group.state.tables.sequences.counterOf(sequence) : null
     yield {
       ordinal: ++ordinal,

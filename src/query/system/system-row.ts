@@ -1,7 +1,7 @@
 /** The types of system table sources. */
 
 import type { AccountRole } from '../../engine/accounts/account.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
 
@@ -11,7 +11,7 @@ export type SystemRow = Readonly<Record<string, Value>>
 /** Rows are produced lazily, because there may be many. `role` is the caller's; most tables are admin-only. */
 export type SystemRows = (
   host: QueryHost,
-  catalogue: Catalogue,
+  definitions: Definitions,
   role: AccountRole,
   user: string,
 ) => Iterable<SystemRow>

@@ -28,7 +28,7 @@ export const createTopic: SchemaRunner<'create topic'> = (host, call, statement,
   if (host.group.state.engineLevel < TOPICS_LEVEL) return done(refusedWith('UPGRADING'))
   const { name, ifNotExists, partitions, options, at } = statement
   const namespace = creationNamespace(call, name).name
-  const known = call.catalogue.topic(namespace, name.name)
+  const known = call.definitions.topic(namespace, name.name)
   if (known !== null) {
     if (!ifNotExists) throw new SqlFailure('TOPIC_EXISTS', [topicName(known)], name.at)
     return confirmUnchanged(host, call, `Topic ${topicName(known)} already exists (IF NOT EXISTS)`, done)
@@ -37,7 +37,7 @@ export const createTopic: SchemaRunner<'create topic'> = (host, call, statement,
   const createdMs = nowMs(host)
   const topic: TopicDefinition = {
     kind: 'topic',
-    oid: call.catalogue.nextOid,
+    oid: call.definitions.nextOid,
     namespace,
     name: name.name,
     dialect: call.environment.dialect,
@@ -145,7 +145,9 @@ function addSource(
     const hint = 'add the source first, or in a transaction of its own'
     throw new SqlFailure('NOT_SUPPORTED', ['ADD SOURCE in a transaction that has changed the table', hint])
   }
-  if (routesOf(call.catalogue, table).filter((route) => route.source.op === op).length >= limits.tableTopics)
+  if (
+    routesOf(call.definitions, table).filter((route) => route.source.op === op).length >= limits.tableTopics
+  )
     throw new SqlFailure('SCHEMA_LIMIT', [
       'topics for one operation on a table',
       `${limits.tableTopics}`,

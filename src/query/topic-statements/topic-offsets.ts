@@ -8,10 +8,10 @@ import type { StoredSystemTable } from '../accounts/stored-tables.ts'
 import { timestampOf } from '../system/system-row.ts'
 
 export const topicOffsets: StoredSystemTable = {
-  ranges: ({ group }) => topicsOf(group.state.tables.catalogue).map(({ oid }) => groupRange(oid)),
+  ranges: ({ group }) => topicsOf(group.state.tables.definitions).map(({ oid }) => groupRange(oid)),
   first: () => [],
   rowOf: (host, { key, value }) => {
-    const definition = topicOf(host.group.state.tables.catalogue, topicAt(key))
+    const definition = topicOf(host.group.state.tables.definitions, topicAt(key))
     if (definition === null) return null
     const { committed, updatedMs, next, pending, skipped } = GroupCursor.decode(value)
     return {

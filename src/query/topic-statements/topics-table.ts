@@ -3,33 +3,33 @@
 import { must } from '../../lib/assert.ts'
 import { currentSource } from '../../sql/ddl/source-text.ts'
 import { DdlPrinter } from '../../sql/printer/expression-ddl.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { TopicSource } from '../../sql/schema/objects.ts'
 import { topicName, topicsOf } from '../../sql/schema/topics.ts'
 import type { QueryHost } from '../host.ts'
 import { type SystemRow, timestampOf } from '../system/system-row.ts'
 
-export function* topicRows(host: QueryHost, catalogue: Catalogue): Generator<SystemRow> {
-  for (const topic of topicsOf(catalogue)) {
+export function* topicRows(host: QueryHost, definitions: Definitions): Generator<SystemRow> {
+  for (const topic of topicsOf(definitions)) {
     yield {
       topic_id: topicName(topic),
       name: topicName(topic),
       partitions: topic.partitions,
       retention_seconds: topic.retentionSeconds ?? null,
       retention_max_bytes: topic.retentionBytes ?? null,
-      routes: JSON.stringify(topic.sources.map((source) => routeOf(catalogue, source))),
+      routes: JSON.stringify(topic.sources.map((source) => routeOf(definitions, source))),
       created_at: timestampOf(host, topic.createdMs),
       updated_at: timestampOf(host, topic.updatedMs),
     }
   }
 }
 
-function routeOf(catalogue: Catalogue, { table: oid, op, payload, filter }: TopicSource): object {
-  const table = must(catalogue.tableByOid(oid), 'source table of a topic')
+function routeOf(definitions: Definitions, { table: oid, op, payload, filter }: TopicSource): object {
+  const table = must(definitions.tableByOid(oid), 'source table of a topic')
   const text =
     filter?.source === undefined
-      ? filter && new DdlPrinter(catalogue, 'classic').expression(filter, table)
-      : currentSource(filter, table, catalogue)
+      ? filter && new DdlPrinter(definitions, 'classic').expression(filter, table)
+      : currentSource(filter, table, definitions)
   return {
     table_id: `${table.namespace}.${table.name}`,
     op: capitalized(op),

@@ -14,10 +14,10 @@ import { committedTables } from './send-commit.ts'
 
 export function checkDeferred(run: DdlRun, isDue: (key: ForeignKeyDefinition) => boolean): DdlStep {
   const { transaction, actor } = run.call
-  const catalogue = transaction.schema.newest
+  const definitions = transaction.schema.newest
   const changed = committedTables(transaction, actor.owner).filter(({ table: id }) => {
-    const table = catalogue.tableById(id)
-    const { outgoing = [], incoming = [] } = table === null ? {} : linksOf(catalogue, table)
+    const table = definitions.tableById(id)
+    const { outgoing = [], incoming = [] } = table === null ? {} : linksOf(definitions, table)
     return [...outgoing, ...incoming].some(({ key }) => isDue(key))
   })
   const verify = (context: PrivateContext): void => {
@@ -35,7 +35,7 @@ function noteChanges(
   { table: id, rows, lost }: CommittedTable,
 ): void {
   const { committed, meter } = context
-  const table = must(context.tables.catalogue.tableById(id), 'table of a write set')
+  const table = must(context.tables.definitions.tableById(id), 'table of a write set')
   const { keyspace, onChange } = tables.open(id, table.version)
   committed.need(rows.filter(({ replacedSeq }) => replacedSeq > 0).map(({ key }) => keyspace.row(key)))
   onChange?.(lost.map((before) => ({ key: '', before, after: null })))

@@ -49,7 +49,7 @@ export function inTransaction(
   }
   transaction.start(call.session.isolation, options, (error) => {
     if (error !== null) return end({ kind: 'error', error })
-    if (own.tables.catalogue !== call.catalogue) return end({ kind: 'again' })
+    if (own.tables.definitions !== call.definitions) return end({ kind: 'again' })
     try {
       runWithinLimits(own, end)
     } catch (thrown) {

@@ -103,7 +103,7 @@ test('P23: a load waits for an index that is being built, and then fills it', ()
   const builder = new SimSqlConnection(cluster, cluster.leader)
   const { tables } = must(cluster.leader.node, 'node').engine
   builder.send('CREATE INDEX CONCURRENTLY ON t (v)')
-  cluster.until('the job', () => tables.catalogue.table('default', 't')?.pending !== undefined)
+  cluster.until('the job', () => tables.definitions.table('default', 't')?.pending !== undefined)
   run(LOAD)
   assert.equal(builder.wait(), 'CREATE INDEX')
   assert.equal(run("SELECT count(*) FROM t WHERE v = 'new'"), `${ROWS}`)
@@ -147,7 +147,7 @@ test('P23: tombstone GC removes the deletions that follow a load', () => {
   run(`${LOAD}; DELETE FROM t WHERE id = 1`)
   run('DELETE FROM t WHERE id = 2')
   const { engine, storage } = must(cluster.leader.node, 'node')
-  const table = must(engine.tables.catalogue.table('default', 't'), 'table')
+  const table = must(engine.tables.definitions.table('default', 't'), 'table')
   const { from, to } = TableKeyspace.of(table, '').range(kinds.deleted)
   const tombstones = (): number =>
     cluster.ask(cluster.leader, (_node, answer) =>

@@ -17,7 +17,7 @@ import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
 import { afterDraw, noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
@@ -46,8 +46,8 @@ export interface LocalRunOptions<T> {
   readonly work: LocalWork<T>
   /** The state of the transaction at the time of an attempt. */
   readonly state: () => PrivateState
-  /** Adds the changes, which were made with `catalogue`, to the write set. Throws SqlFailure. */
-  readonly keep: (records: WrittenRecords, catalogue: Catalogue) => void
+  /** Adds the changes, which were made with `definitions`, to the write set. Throws SqlFailure. */
+  readonly keep: (records: WrittenRecords, definitions: Definitions) => void
   /** The statement has already passed a read barrier. */
   readonly isFresh: boolean
 }
@@ -106,11 +106,11 @@ export class LocalRun<T> {
   #attempt(base: CommandContext): LocalAttempt<T> {
     const { host, call, work } = this.#options
     const state = this.#options.state()
-    const locks = new NeededLocks(this.#holder, state.catalogue)
+    const locks = new NeededLocks(this.#holder, state.definitions)
     const context = new PrivateContext(base, state, locks)
     // The statement has been authorized, and a column's default needs no privilege on its sequence.
     const sequences = new TentativeSequences(
-      state.catalogue,
+      state.definitions,
       'system',
       (sequence) => this.#reserved.get(sequence.oid)?.start ?? call.tables.sequences.counterOf(sequence),
     )
@@ -160,7 +160,7 @@ export class LocalRun<T> {
     if (!this.#isFresh && !locks.protect(context.storedReads)) return this.#next(null, true)
     for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
     try {
-      if (outcome.kind === 'done') keep(context.finish(), context.tables.catalogue)
+      if (outcome.kind === 'done') keep(context.finish(), context.tables.definitions)
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
       return this.#done(failed(error))
@@ -207,7 +207,7 @@ export class LocalRun<T> {
   /** False if the sequence has been altered or set back since the draw. */
   #isStillReserved(draw: SequenceDraw): boolean {
     const { call, state } = this.#options
-    const sequence = state().catalogue.objectByOid(draw.oid)
+    const sequence = state().definitions.objectByOid(draw.oid)
     const start = this.#reserved.get(draw.oid)?.start
     if (!start || sequence?.kind !== 'sequence' || !encodeObject(sequence).equals(draw.definition))
       return false

@@ -11,7 +11,7 @@ import {
 import { hasProvisionalKey } from '../../engine/write-plans/private-context.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { Holder } from '../locks/holder.ts'
 
 export class NeededLocks implements LockCheck {
@@ -21,11 +21,11 @@ export class NeededLocks implements LockCheck {
   readonly #required = new Set<ByteString>()
   readonly #momentary = new Set<ByteString>()
   readonly #holder: Holder
-  readonly #catalogue: Catalogue
+  readonly #definitions: Definitions
 
-  constructor(holder: Holder, catalogue: Catalogue) {
+  constructor(holder: Holder, definitions: Definitions) {
     this.#holder = holder
-    this.#catalogue = catalogue
+    this.#definitions = definitions
   }
 
   require(request: LockRequest, isMomentary = false): void {
@@ -59,7 +59,7 @@ export class NeededLocks implements LockCheck {
 
   /** No other session can lock or change a new row's hidden key, or a table that this one has locked exclusively. */
   #isPrivate(storageKey: ByteString): boolean {
-    const table = this.#catalogue.tableById(tableAt(storageKey))
+    const table = this.#definitions.tableById(tableAt(storageKey))
     if (table?.oid === undefined) return false
     return hasProvisionalKey(table, storageKey) || this.#holder.holds(objectLock(table.oid, 'exclusive'))
   }

@@ -76,7 +76,7 @@ const LOADS: Record<string, Load> = {
 const nodeOf = ({ node }: Machine) => must(node, 'node')
 const logOf = (machine: Machine) => nodeOf(machine).storage.log.group(DEFAULT_GROUP)
 const appliedOn = (machine: Machine): number => must(nodeOf(machine).group.replica, 'replica').applier.index
-const tableIdOn = (machine: Machine) => nodeOf(machine).engine.tables.catalogue.table('default', 't')?.id
+const tableIdOn = (machine: Machine) => nodeOf(machine).engine.tables.definitions.table('default', 't')?.id
 
 function run(cluster: SmallCluster, machine: Machine, text: string, input = ''): string {
   const client = new SimSqlConnection(cluster, machine)

@@ -18,7 +18,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import {
-  type Catalogue,
+  type Definitions,
   emptied,
   type ForeignKeyDefinition,
   type TableDefinition,
@@ -61,9 +61,9 @@ export function copyRefusal({ host, call }: DdlRun, table: TableDefinition): Sql
 }
 
 /** Q20: replicas do not evaluate staged rows, so they could not publish them. */
-function sourceRefusal(catalogue: Catalogue, table: TableDefinition): SqlFailure | null {
+function sourceRefusal(definitions: Definitions, table: TableDefinition): SqlFailure | null {
   const hint = `change at most ${limits.sqlChangedRows} rows and ${limits.sqlChangedBytes} bytes in one transaction`
-  return topicRefusal(catalogue, table, 'a large transaction', hint)
+  return topicRefusal(definitions, table, 'a large transaction', hint)
 }
 
 /**
@@ -115,12 +115,12 @@ export function makePrivate(run: DdlRun, oid: number): DdlStep {
   const { transaction } = call
   const holder = holderOf(host, call.session)
   const step: DdlStep = (done) => {
-    const catalogue = transaction.schema.newest
-    const table = catalogue.tableByOid(oid)
+    const definitions = transaction.schema.newest
+    const table = definitions.tableByOid(oid)
     if (table === null) return done(failed(new SqlFailure('SCHEMA_CONFLICT')))
     if (transaction.state.writeSet.isPrivate(table.id)) return done(null)
     // With the exclusive locks, a write could no longer wait for a key that is not ready.
-    const unready = linksOf(catalogue, table).incoming.filter(
+    const unready = linksOf(definitions, table).incoming.filter(
       (link) => link.isPending || link.children === null,
     )
     const busy = [table, ...unready.map((link) => link.table)].find(isBeingChanged)
@@ -133,7 +133,7 @@ export function makePrivate(run: DdlRun, oid: number): DdlStep {
           done(failed(new SqlFailure('SCHEMA_CONFLICT')))
         else step(done)
       })
-    const missing = linkedTables(catalogue, table)
+    const missing = linkedTables(definitions, table)
       .map((each) => objectLock(must(each.oid, 'OID of a table'), 'exclusive'))
       .filter((lock) => !holder.holds(lock))
     if (missing.length > 0)
@@ -158,8 +158,8 @@ export function makePrivate(run: DdlRun, oid: number): DdlStep {
 }
 
 /** The table itself and those that foreign keys link it to, in one order for all transactions. */
-function linkedTables(catalogue: Catalogue, table: TableDefinition): readonly TableDefinition[] {
-  const { outgoing, incoming } = linksOf(catalogue, table)
+function linkedTables(definitions: Definitions, table: TableDefinition): readonly TableDefinition[] {
+  const { outgoing, incoming } = linksOf(definitions, table)
   const tables = new Set([
     table,
     ...outgoing.map(({ parent }) => parent),
@@ -181,8 +181,8 @@ function beginCopy(run: DdlRun, table: TableDefinition, id: number): DdlStep {
   if (snapshot !== null && (snapshot.rowCounts.get(table.id) ?? 0) !== applied.rowsOf(table.id))
     throw new SqlFailure('CONCURRENT_UPDATE', ['update'])
   const walk = new TableWalk(run, table)
-  const next = draft.withCopy(applied.catalogue, table, { ...emptied(table), id })
-  if (snapshot !== null && next.overSnapshot(snapshot.catalogue, snapshot.rowCounts) === null)
+  const next = draft.withCopy(applied.definitions, table, { ...emptied(table), id })
+  if (snapshot !== null && next.overSnapshot(snapshot.definitions, snapshot.rowCounts) === null)
     throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
   const writes = { ...NO_WRITES, hasReplaced: writeSet.writesOf(table.id).hasReplaced, stagings: 0 }
   transaction.update({ draft: next, writeSet: writeSet.withWrites(table.id, null).withWrites(id, writes) })

@@ -137,10 +137,10 @@ export class RequestTransaction {
 
   /** P13: an account may not block writers that it could not block with row locks. The order prevents deadlocks. */
   #lockableOids(actor: Actor): number[] {
-    const { catalogue } = this.#request.host.group.state.tables
+    const { definitions } = this.#request.host.group.state.tables
     const oids: number[] = []
     for (const id of this.#readTables) {
-      const table = catalogue.tableById(id)
+      const table = definitions.tableById(id)
       if (table?.oid !== undefined && !isOwned(table) && mayWrite(actor.role, table)) oids.push(table.oid)
     }
     return oids.sort((a, b) => a - b)

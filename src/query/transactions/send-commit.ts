@@ -59,7 +59,7 @@ export function sendCommit(
   if (changes.length + answer.length === 0) return done('empty')
   // The statements did not see what other transactions have added to the schema since.
   const failure =
-    control.failure ?? (content.schema && schemaQuotaFailure(actor, host.group.state.tables.catalogue))
+    control.failure ?? (content.schema && schemaQuotaFailure(actor, host.group.state.tables.definitions))
   if (failure !== null) return done({ kind: 'sql', failure })
   const isPostgres = environment.dialect === 'postgres'
   const header = encodeHeader({
@@ -94,7 +94,7 @@ export function committedTables(
   const committed: CommittedTable[] = []
   for (const id of writeSet.tableIds) {
     if (writeSet.isPrivate(id)) continue
-    const table = tables.catalogue.tableById(id)
+    const table = tables.definitions.tableById(id)
     // If the table is gone, its lock was lost, and apply must refuse the commit.
     if (table === null) {
       committed.push({ table: id, rows: [], lost: [] })

@@ -4,7 +4,7 @@ import { isConstraintName } from '../../sql/ddl/default-names.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { matchName } from '../../sql/names/name-match.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
-import { type ForeignKeyDefinition, keysOf } from '../../sql/schema/definition.ts'
+import { type ForeignKeyDefinition, foreignKeysOf } from '../../sql/schema/definition.ts'
 import { lookUpNamespace, pathNamespaces } from '../../sql/schema/resolver.ts'
 import { mayRead } from '../authorization.ts'
 import type { StatementCall } from '../host.ts'
@@ -42,14 +42,14 @@ function keysNamed(
   { namespace, name, at }: QualifiedName,
   isDeferred: boolean,
 ): readonly ForeignKeyDefinition[] {
-  const { catalogue, environment, actor } = call
+  const { definitions, environment, actor } = call
   const named = namespace === '' ? undefined : lookUpNamespace(call, namespace)
   if (named === null) throw new SqlFailure('SCHEMA_NOT_FOUND', [namespace], at)
   for (const schema of named === undefined ? pathNamespaces(call) : [named]) {
-    const keys = catalogue
+    const keys = definitions
       .tablesOf(schema.name)
       .filter((table) => isConstraintName(table, name, environment.dialect) && mayRead(actor.role, table))
-      .map((table) => matchName(keysOf(table), name, environment.dialect))
+      .map((table) => matchName(foreignKeysOf(table), name, environment.dialect))
     if (isDeferred && keys.some((key) => key === null || key.timing === 'immediate'))
       throw new SqlFailure('WRONG_CONSTRAINT_KIND', [name, 'is not deferrable'], at)
     if (keys.length > 0) return keys.filter((key) => key !== null)

@@ -15,7 +15,7 @@ import { isSameTable } from '../../sql/ddl/create-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
-import type { Catalogue, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Definitions, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
 import type { PausedQueries, PausedQuery } from '../reads/paused-queries.ts'
 import type { ReadLog } from './read-log.ts'
@@ -23,7 +23,7 @@ import type { ReadLog } from './read-log.ts'
 export class TransactionSnapshot implements PausedQuery {
   readonly hasSnapshot = true
   readonly heldBytes = 0
-  readonly catalogue: Catalogue
+  readonly definitions: Definitions
   readonly lastSeq: number
   readonly rowCounts: ReadonlyMap<number, number>
   /** Null under repeatable read. */
@@ -46,9 +46,9 @@ export class TransactionSnapshot implements PausedQuery {
     clock: Clock,
     principal: Principal,
   ) {
-    this.catalogue = tables.catalogue
+    this.definitions = tables.definitions
     this.lastSeq = tables.lastSeq
-    this.rowCounts = new Map(tables.catalogue.tables.map(({ id }) => [id, tables.rowsOf(id)]))
+    this.rowCounts = new Map(tables.definitions.tables.map(({ id }) => [id, tables.rowsOf(id)]))
     this.reads = reads
     this.#state = state
     this.#paused = paused
@@ -85,7 +85,7 @@ export class TransactionSnapshot implements PausedQuery {
   }
 
   /** The check of a local run. It skips private tables, which no other transaction can have changed (P23). */
-  checkFor(writeSet: WriteSet, visible: Catalogue): SnapshotCheck {
+  checkFor(writeSet: WriteSet, visible: Definitions): SnapshotCheck {
     return {
       lastSeq: this.lastSeq,
       isSerializable: this.isSerializable,

@@ -8,7 +8,7 @@
 import type { TablesView } from '../../engine/tables/tables.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import type { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
-import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { TransactionSchema } from '../schema/transaction-schema.ts'
 import type { TransactionSnapshot } from './snapshot.ts'
 
@@ -33,10 +33,10 @@ export class TransactionTables implements TablesView {
     this.#usesSnapshot = usesSnapshot
   }
 
-  get catalogue(): Catalogue {
+  get definitions(): Definitions {
     const { schema, state } = this.#transaction
     const snapshot = this.#snapshot
-    return (snapshot && state.draft.overSnapshot(snapshot.catalogue, snapshot.rowCounts)) ?? schema.newest
+    return (snapshot && state.draft.overSnapshot(snapshot.definitions, snapshot.rowCounts)) ?? schema.newest
   }
 
   get lastSeq(): number {

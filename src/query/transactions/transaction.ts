@@ -162,7 +162,7 @@ export class Transaction {
   /** Whether a read of the table may skip the snapshot, and use the applied state and the write set directly. */
   allowsFastPath(table: number): boolean {
     const isPublic =
-      this.schema.newest.tableById(table) === this.#host.group.state.tables.catalogue.tableById(table)
+      this.schema.newest.tableById(table) === this.#host.group.state.tables.definitions.tableById(table)
     return isPublic && this.#snapshot === null
   }
 
@@ -193,15 +193,15 @@ export class Transaction {
       isFresh,
       state: () => ({
         writeSet: this.#state.writeSet,
-        catalogue: this.schema.newest,
+        definitions: this.schema.newest,
         hasChangedSchema: !this.#state.draft.isEmpty,
-        snapshot: this.#snapshot?.checkFor(this.#state.writeSet, this.tables.catalogue) ?? null,
+        snapshot: this.#snapshot?.checkFor(this.#state.writeSet, this.tables.definitions) ?? null,
         isDeferred: (key) => isDeferredIn(this.#state.constraints, key),
         takeNumber: () => ++this.#lastNumber,
       }),
-      keep: (records, catalogue) => {
+      keep: (records, definitions) => {
         const writeSet = this.#state.writeSet.with(records)
-        this.update({ writeSet, unbuilt: withUnbuilt(this.#state.unbuilt, writeSet, catalogue) })
+        this.update({ writeSet, unbuilt: withUnbuilt(this.#state.unbuilt, writeSet, definitions) })
       },
     }
     new LocalRun(options, (outcome) => {
@@ -253,7 +253,7 @@ export class Transaction {
     const snapshot = this.#snapshot
     const logged = snapshot?.reads?.toValidate(snapshot.lastSeq) ?? []
     // Tables that the transaction has created are not in its snapshot.
-    const reads = logged.filter(({ table }) => snapshot?.catalogue.tableById(table) !== null)
+    const reads = logged.filter(({ table }) => snapshot?.definitions.tableById(table) !== null)
     snapshot?.evict()
     const schema = this.schema.toCommit()
     this.schema.end(this.#state.draft)

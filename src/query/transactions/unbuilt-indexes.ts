@@ -12,7 +12,7 @@ import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kinds } from '../../sql/rows/storage-keys.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { StatementCall, StatementOutcome } from '../host.ts'
 
 /** By their ids. */
@@ -21,15 +21,15 @@ export interface UnbuiltIndex {
   readonly index: number
 }
 
-/** Adds those that `catalogue` has on the tables of the write set. */
+/** Adds those that `definitions` has on the tables of the write set. */
 export function withUnbuilt(
   known: readonly UnbuiltIndex[],
   writeSet: WriteSet,
-  catalogue: Catalogue,
+  definitions: Definitions,
 ): readonly UnbuiltIndex[] {
   let all = known
   for (const table of writeSet.tableIds) {
-    const pending = catalogue.tableById(table)?.pending
+    const pending = definitions.tableById(table)?.pending
     if (pending === undefined || known.some((each) => each.table === table)) continue
     const filling = pending.indexes.filter(({ isUnique, state }) => isUnique && state === 'filling')
     all = all.concat(filling.map(({ id }) => ({ table, index: id })))
@@ -74,7 +74,7 @@ function deriveEntries(
   unbuilt: UnbuiltIndex,
 ): void {
   const { committed, meter } = context
-  const table = context.tables.catalogue.tableById(unbuilt.table)
+  const table = context.tables.definitions.tableById(unbuilt.table)
   if (!table?.indexes.some(({ id, state }) => id === unbuilt.index && state === 'ready')) return
   const header = { owner, isPostgres: environment.dialect === 'postgres' }
   const rows = new WritePlanTables(context, header, new WriteBudget()).open(table.id, table.version)

@@ -18,10 +18,10 @@ import { planWrite } from './write-plans.ts'
 
 /** `call` has the explained statement. Throws SqlFailure. */
 export function explainGeneric(host: QueryHost, call: StatementCall): readonly string[] {
-  const { parsed, catalogue, namespace } = call
+  const { parsed, definitions, namespace } = call
   const { statement } = parsed
   const rowsOf = (table: number): number => host.group.state.tables.rowsOf(table)
-  const contextOf = (inputs: StatementInputs): PlanContext => ({ catalogue, namespace, inputs, rowsOf })
+  const contextOf = (inputs: StatementInputs): PlanContext => ({ definitions, namespace, inputs, rowsOf })
   const context = new GatewayContext(host, call)
   /** Hoisted expressions are evaluated, unless they depend on a parameter. */
   const valuesOf = (

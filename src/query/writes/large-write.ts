@@ -10,7 +10,7 @@ import { must } from '../../lib/assert.ts'
 import type { BoundWrite } from '../../sql/binder/bound-write.ts'
 import type { SqlErrorName } from '../../sql/errors/failure.ts'
 import { WRITE_OPERATOR } from '../../sql/executor/operators/write-rows.ts'
-import { type Catalogue, keysOf, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type Definitions, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { failed } from '../host.ts'
 import { isHolderLimit } from '../locks/lock-failures.ts'
@@ -38,7 +38,7 @@ export function isSizeError(error: StatementError): boolean {
  * The other tables that the write's referential actions reach. Null if an action or a RESTRICT leads back to its own
  * table, where one batch would act on the rows of the next.
  */
-export function cascadesOf(catalogue: Catalogue, write: BoundWrite): readonly TableDefinition[] | null {
+export function cascadesOf(definitions: Definitions, write: BoundWrite): readonly TableDefinition[] | null {
   const { table, verb } = write
   const forms = verb === 'update' ? write.forms : (write.conflict?.update?.forms ?? [])
   const assigned = new Set(forms.flat().map(({ column }) => column))
@@ -48,7 +48,7 @@ export function cascadesOf(catalogue: Catalogue, write: BoundWrite): readonly Ta
   // Two keys may reach one table, of which one deletes rows and the other updates them. The loop visits what it adds.
   const reached = [{ parent: table, isDeleted: verb === 'delete' }]
   for (const { parent, isDeleted } of reached) {
-    for (const link of linksOf(catalogue, parent).incoming) {
+    for (const link of linksOf(definitions, parent).incoming) {
       const action = isDeleted ? link.key.onDelete : link.key.onUpdate
       if (action === 'no action' || (parent === table && !isAffected(link))) continue
       if (link.table === table) return null
@@ -84,7 +84,7 @@ export function beginLargeWrite(
       .map(({ oid = 0 }) => must(transaction.schema.newest.tableByOid(oid), 'locked table'))
       .filter(({ id }) => transaction.state.writeSet.isPrivate(id))
       .flatMap((own) =>
-        keysOf(own).filter(
+        foreignKeysOf(own).filter(
           ({ parent, onDelete }) => parent === own.oid || (changed.has(parent) && onDelete === 'no action'),
         ),
       )

@@ -91,7 +91,7 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
     const { write, usesSequences, usesAdvisoryLocks } = query.prepared.plan
     if (outcome.kind !== 'error' || write === null || !isSizeError(outcome.error)) return done(outcome)
     const run = ddlRunOf(deps.host, call)
-    const cascades = cascadesOf(call.catalogue, write)
+    const cascades = cascadesOf(call.definitions, write)
     // Such functions make a query run several times, but staged rows cannot be taken back.
     const runsOnce = !usesSequences && !usesAdvisoryLocks && !hasWritingWith(call.parsed)
     if (cascades === null || !runsOnce || !mayBePrivate(run, write.table)) return done(outcome)
@@ -116,7 +116,7 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
 
 function runLarge(deps: WriteDeps, planned: TransactionCall, first: BoundWrite, done: Done): void {
   const { tables } = planned.transaction
-  const call = { ...planned, tables, catalogue: tables.catalogue }
+  const call = { ...planned, tables, definitions: tables.definitions }
   let query: PreparedQuery
   try {
     query = { ...prepareQuery(deps, call), isLarge: true }
@@ -125,7 +125,7 @@ function runLarge(deps: WriteDeps, planned: TransactionCall, first: BoundWrite, 
   }
   // While it waited for the lock, another table may have taken the name, or a new key may have closed a cycle.
   const write = must(query.prepared.plan.write, 'write')
-  if (write.table.oid !== first.table.oid || cascadesOf(call.catalogue, write) === null)
+  if (write.table.oid !== first.table.oid || cascadesOf(call.definitions, write) === null)
     return done({ kind: 'again' })
   lockTables(deps, call, query, (outcome) => {
     if (outcome.kind !== 'result') return done(outcome)

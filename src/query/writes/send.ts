@@ -11,7 +11,7 @@ import { limits } from '../../protocol/limits.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
 import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { type Catalogue, isOwned } from '../../sql/schema/definition.ts'
+import { type Definitions, isOwned } from '../../sql/schema/definition.ts'
 import { noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import { checkEncodedSize } from '../../sql/types/type-codec.ts'
 import { encodeHeader, encodeWritePlan, type ResultsSection } from '../../sql/write-format/codec.ts'
@@ -56,9 +56,9 @@ export type WritePlansOutcome =
   | { readonly kind: 'error'; readonly error: StatementError; readonly statement: number }
 
 /** Whether the template touches a USER or STREAM table. */
-function reachesOwned(template: WriteTemplate, catalogue: Catalogue): boolean {
+function reachesOwned(template: WriteTemplate, definitions: Definitions): boolean {
   const isOwnedOne = (part: { readonly table: number } | null): boolean => {
-    const table = part === null ? null : catalogue.tableById(part.table)
+    const table = part === null ? null : definitions.tableById(part.table)
     return table !== null && isOwned(table)
   }
   if (template.kind !== 'insert') return isOwnedOne(template.target)
@@ -72,14 +72,14 @@ export function sendWritePlans(
   done: (outcome: WritePlansOutcome) => void,
 ): void {
   const { group } = host
-  const { actor, catalogue, options, record, control, environment, session } = call
+  const { actor, definitions, options, record, control, environment, session } = call
   // The privileges may have changed since the rows were found. From here on, the authorization stamp covers that.
   if (actorOf(options.principal)?.revision !== actor.revision) return done({ kind: 'plan' })
   const { failure } = control
   if (failure !== null) return done({ kind: 'error', error: { kind: 'sql', failure }, statement: 0 })
   const isPostgres = environment.dialect === 'postgres'
   const rowsFor = wantsRows || isPostgres ? group.returnedRows.nextNumber() : 0
-  const isOwners = plans.some(({ template }) => reachesOwned(template, catalogue))
+  const isOwners = plans.some(({ template }) => reachesOwned(template, definitions))
   const owner = isOwners ? actor.owner : ''
   // In the field order of decodeHeader(), V8 would share its hidden class and migrate every decoded header.
   const args = [encodeHeader({ rowsFor, nowMs, isKept, isPostgres, user: actor.user, owner, results })]

@@ -21,8 +21,8 @@ export class WritePlans {
 
   constructor({ group }: QueryHost) {
     const rowsOf = (table: number): number => group.state.tables.rowsOf(table)
-    this.#cache = new PlanCache(({ parsed: { statement }, catalogue, namespace }, inputs) => {
-      const plan = planWrite(statement, { catalogue, namespace, inputs, rowsOf })
+    this.#cache = new PlanCache(({ parsed: { statement }, definitions, namespace }, inputs) => {
+      const plan = planWrite(statement, { definitions, namespace, inputs, rowsOf })
       const { drawsFrom } = inputs.bound
       return plan === null || drawsFrom === undefined ? plan : { ...plan, drawsFrom: [...drawsFrom] }
     })
@@ -32,7 +32,7 @@ export class WritePlans {
   get(call: PlannedCall & Pick<StatementCall, 'actor'>, meter?: Meter): BoundPlan<PreparedWrite> | null {
     const planned = this.#cache.get(call, meter)
     // P6: replicas do not authorize the use of a sequence, whereas a query does so for each value.
-    if (planned.plan?.drawsFrom?.some((oid) => !mayDrawFrom(call.actor.role, call.catalogue, oid)))
+    if (planned.plan?.drawsFrom?.some((oid) => !mayDrawFrom(call.actor.role, call.definitions, oid)))
       return null
     return planned.plan === null ? null : (planned as BoundPlan<PreparedWrite>)
   }

@@ -185,8 +185,8 @@ export class SqlWrites {
       // Foreign keys may cascade into other tables. The loop also visits the ids that it adds.
       if (planned.plan.template.kind !== 'insert' || planned.plan.template.conflict !== null) {
         for (const id of written) {
-          const oid = call.catalogue.tableById(id)?.oid
-          for (const child of oid === undefined ? [] : call.catalogue.tablesReferencing(oid))
+          const oid = call.definitions.tableById(id)?.oid
+          for (const child of oid === undefined ? [] : call.definitions.tablesReferencing(oid))
             written.add(child.id)
         }
       }

@@ -24,7 +24,7 @@ import {
   TableKeyspace,
   tableRange,
 } from '../../sql/rows/storage-keys.ts'
-import { type Catalogue, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import { type Definitions, isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { readOutcome } from '../../sql/write-format/outcome.ts'
 
@@ -61,7 +61,7 @@ export class IndexBackfill implements LeaderJob {
   /** By table id, in the order of their next batches. */
   readonly #backfills = new Map<number, Backfill>()
   /** The schema that the backfills were derived from. */
-  #catalogue: Catalogue | null = null
+  #definitions: Definitions | null = null
 
   constructor(state: Pick<AppliedState, 'tables' | 'locks' | 'engineLevel'>) {
     this.#state = state
@@ -81,8 +81,8 @@ export class IndexBackfill implements LeaderJob {
 
   /** The backfill that has waited longest. It moves to the end of the order. */
   #rotate(): Backfill | undefined {
-    const { catalogue } = this.#tables
-    if (catalogue !== this.#catalogue) this.#update(catalogue)
+    const { definitions } = this.#tables
+    if (definitions !== this.#definitions) this.#update(definitions)
     for (const backfill of this.#backfills.values()) {
       if (this.#isLocked(backfill.table)) continue
       this.#backfills.delete(backfill.table.id)
@@ -99,10 +99,10 @@ export class IndexBackfill implements LeaderJob {
     )
   }
 
-  #update(catalogue: Catalogue): void {
-    this.#catalogue = catalogue
+  #update(definitions: Definitions): void {
+    this.#definitions = definitions
     for (const [id, { table }] of this.#backfills) if (!this.#isCurrent(table)) this.#backfills.delete(id)
-    for (const table of catalogue.tables) {
+    for (const table of definitions.tables) {
       if (this.#backfills.has(table.id)) continue
       const scans = workOf(table).map((work) => scanOf(table, work))
       if (scans.length > 0) this.#backfills.set(table.id, { table, scans, batchRows: BATCH_ROWS })
@@ -110,7 +110,7 @@ export class IndexBackfill implements LeaderJob {
   }
 
   #isCurrent(table: TableDefinition): boolean {
-    return this.#tables.catalogue.tableById(table.id) === table
+    return this.#tables.definitions.tableById(table.id) === table
   }
 
   *#submitBatch(pass: JobPass, backfill: Backfill, scan: Scan, scanned: readonly ByteString[]): JobSteps {
@@ -141,7 +141,7 @@ export class IndexBackfill implements LeaderJob {
     const job = this.#tables.parquet.schemaJobOf(table.id)
     yield* pass.submit(
       job === null
-        ? endInDefinition(table, work, problem, this.#state.engineLevel, this.#tables.catalogue.epoch)
+        ? endInDefinition(table, work, problem, this.#state.engineLevel, this.#tables.definitions.epoch)
         : endOfJob(job.number, work, problem),
     )
     if (this.#isCurrent(table)) yield* pass.sleep(RETRY_MS)

@@ -17,7 +17,7 @@ import { IndexBackfill } from './index-backfill.ts'
 test('P21: the removal of an index waits for an exclusive lock, but not for writers', () => {
   const cluster = new LockingEngine()
   const { engine, table } = cluster
-  const current = (): TableDefinition => must(engine.tables.catalogue.tableById(table.id), 'table')
+  const current = (): TableDefinition => must(engine.tables.definitions.tableById(table.id), 'table')
   const index = { id: 1, name: '', columns: [], isUnique: false, state: 'dropped', problem: '' } as const
   cluster.send(cluster.alter({ indexes: [index] }))
   cluster.other(lock(1, [cluster.tableLock('exclusive')]))

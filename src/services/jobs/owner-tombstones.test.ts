@@ -20,7 +20,7 @@ test('what an owner has deleted is forgotten at every node when its time is over
   const remembered = (): number[] =>
     machines.map(({ node }) => {
       const { engine, storage } = must(node, 'node')
-      const table = must(engine.tables.catalogue.table('default', 't'), 'table')
+      const table = must(engine.tables.definitions.table('default', 't'), 'table')
       const { from, to } = TableKeyspace.of(table, 'root').range(kinds.deleted)
       return storage.store.range(from, to, 10).length
     })

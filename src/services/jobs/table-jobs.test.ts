@@ -65,7 +65,7 @@ function withIndex(leader: Leader, isUnique: boolean): TableDefinition {
 }
 
 function currentTable({ sql }: Leader, { id }: TableDefinition): TableDefinition {
-  return must(sql.engine.tables.catalogue.tableById(id), 'table')
+  return must(sql.engine.tables.definitions.tableById(id), 'table')
 }
 
 test('an index fills while rows change, and is ready then', () => {

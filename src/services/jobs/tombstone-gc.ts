@@ -31,9 +31,9 @@ export class TombstoneGc implements LeaderJob {
   }
 
   *run(pass: JobPass): JobSteps {
-    const { catalogue } = this.#tables
-    this.#queue ??= catalogue.tables.filter((table) => !isOwned(table))
-    for (const id of this.#cursors.keys()) if (catalogue.tableById(id) === null) this.#cursors.delete(id)
+    const { definitions } = this.#tables
+    this.#queue ??= definitions.tables.filter((table) => !isOwned(table))
+    for (const id of this.#cursors.keys()) if (definitions.tableById(id) === null) this.#cursors.delete(id)
     for (let table = this.#queue.shift(); table !== undefined; table = this.#queue.shift()) {
       yield* this.#collect(pass, table)
       yield* pass.sleep(0)

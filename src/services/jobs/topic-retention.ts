@@ -22,7 +22,7 @@ export function topicRetention({ tables }: Pick<AppliedState, 'tables'>): Leader
     name: 'topic_retention',
     intervalMs: INTERVAL_MS,
     *run(pass: JobPass): JobSteps {
-      for (let hasMore = tables.catalogue.hasTopics; hasMore; ) {
+      for (let hasMore = tables.definitions.hasTopics; hasMore; ) {
         let due = yield* duePartitions(pass, tables)
         // A partition that stays due must not keep the others from being checked again.
         const endMs = pass.nowMs() + INTERVAL_MS
@@ -36,9 +36,9 @@ export function topicRetention({ tables }: Pick<AppliedState, 'tables'>): Leader
 function* duePartitions(pass: JobPass, tables: AppliedState['tables']): JobSteps<ByteString[]> {
   const due: ByteString[] = []
   let checks = 0
-  for (const { oid } of topicsOf(tables.catalogue)) {
+  for (const { oid } of topicsOf(tables.definitions)) {
     // The rows of a topic that has been dropped meanwhile must not be read.
-    const topic = topicOf(tables.catalogue, oid)
+    const topic = topicOf(tables.definitions, oid)
     if (topic === null) continue
     const partitions: Row[] = yield* pass.read(partitionRange(oid), topic.partitions)
     for (const { key, value } of partitions)

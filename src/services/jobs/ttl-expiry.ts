@@ -48,7 +48,7 @@ export function ttlExpiryJobs({ tables }: Pick<AppliedState, 'tables'>): LeaderJ
       command: (rows) => ({ code: expireFields.code, args: encodeDueFields(rows) }),
     }),
     expiryJob('owner_row_expiry', {
-      range: (nowMs) => (tables.catalogue.tables.some(isOwned) ? dueRange(nowMs) : null),
+      range: (nowMs) => (tables.definitions.tables.some(isOwned) ? dueRange(nowMs) : null),
       command: (rows) => ({ code: sweep.code, args: rows.map(({ key }) => fromByteString(key)) }),
       hasMore: wasFull,
     }),

@@ -1,4 +1,4 @@
-/** The binder's entry point (P7): resolves the names and types of a query against one snapshot of the catalogue. */
+/** The binder's entry point (P7): resolves the names and types of a query against one snapshot of the schema. */
 
 import { withPlanningLimit } from '../expression-binder/plan-size.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'

@@ -8,7 +8,7 @@ import { inputsOf } from '../expression-binder/inputs.ts'
 import { localName } from '../names/name-match.ts'
 import type { CreateViewSyntax } from '../parser/name-syntax.ts'
 import { parseViewQuery } from '../parser/parse.ts'
-import { type Catalogue, SEQ_COLUMN } from '../schema/definition.ts'
+import { type Definitions, SEQ_COLUMN } from '../schema/definition.ts'
 import { typeDependency } from '../schema/needed-objects.ts'
 import type { Dependency, ViewColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
 import { bindStatement } from './bind-query.ts'
@@ -22,7 +22,7 @@ export type ViewQuery = Pick<
 >
 
 interface ViewContext {
-  readonly catalogue: Catalogue
+  readonly definitions: Definitions
   readonly environment: SqlEnvironment
   readonly namespace: string
 }
@@ -43,7 +43,7 @@ export function defineView(
     )
   const { columns, sources, dependsOn } = bindText(statement, context)
   const named = withNames(columns, statement, context.environment)
-  checkNesting(context.catalogue, sources, replaced, statement.view.at)
+  checkNesting(context.definitions, sources, replaced, statement.view.at)
   return {
     text,
     queryDialect: dialect,
@@ -58,7 +58,7 @@ export function defineView(
 /** The text is parsed by itself, as it will be for every use, because sources are identified by token numbers. */
 function bindText(
   { text, textAt }: CreateViewSyntax,
-  { catalogue, environment, namespace }: ViewContext,
+  { definitions, environment, namespace }: ViewContext,
 ): Pick<ViewQuery, 'columns' | 'sources' | 'dependsOn'> {
   const sources = new Map<number, ViewSource>()
   const tables = new Map<number, number>()
@@ -85,14 +85,14 @@ function bindText(
         depend(tables.get(relationOf(expression.column)) ?? 0, indexOf(expression.column))
       const oid =
         expression.kind === 'constant' && expression.type.kind === 'oid' ? Number(expression.value) : 0
-      if (catalogue.objectByOid(oid)?.kind === 'sequence') depend(oid, 0)
+      if (definitions.objectByOid(oid)?.kind === 'sequence') depend(oid, 0)
     },
   }
   try {
     const { query, literals } = parseViewQuery(text, environment.dialect)
-    const inputs = inputsOf(literals, [], undefined, environment, catalogue)
+    const inputs = inputsOf(literals, [], undefined, environment, definitions)
     const bound = bindStatement(query, {
-      catalogue,
+      definitions,
       namespace,
       inputs,
       rowsOf: () => 0,
@@ -151,21 +151,21 @@ const depthOf = foldViews(
 
 /** No chain of views may be longer than the limit, or lead back to its start. */
 function checkNesting(
-  catalogue: Catalogue,
+  definitions: Definitions,
   sources: readonly ViewSource[],
   replaced: ViewDefinition | null,
   at: number,
 ): void {
   const inner = sources
-    .flatMap((source) => inputOf(catalogue, source) ?? [])
+    .flatMap((source) => inputOf(definitions, source) ?? [])
     .filter((input) => input.kind === 'view')
-  let nesting = Math.max(0, ...inner.map((view) => depthOf(catalogue, view)))
+  let nesting = Math.max(0, ...inner.map((view) => depthOf(definitions, view)))
   // Each round holds the views that are one step further from the new one.
   let outer = new Set(replaced === null ? [] : [replaced])
   do {
     if (inner.some((view) => outer.has(view)))
       throw new SqlFailure('RECURSIVE_VIEW', [replaced?.name ?? ''], at)
-    outer = new Set([...outer].flatMap(({ oid }) => viewsUsing(catalogue, oid)))
+    outer = new Set([...outer].flatMap(({ oid }) => viewsUsing(definitions, oid)))
     nesting++
   } while (outer.size > 0)
   if (nesting > limits.sqlViewNesting)

@@ -6,7 +6,12 @@ import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import { printName } from '../names/print-name.ts'
 import type { Name } from '../parser/query-syntax.ts'
-import { type Catalogue, isTable, type NamespaceMember, type TableDefinition } from '../schema/definition.ts'
+import {
+  type Definitions,
+  isTable,
+  type NamespaceMember,
+  type TableDefinition,
+} from '../schema/definition.ts'
 import { schemaName } from '../schema/namespace-names.ts'
 import {
   lookUpNamespace,
@@ -41,32 +46,32 @@ export function findRelation(
 
 /** Like findRelation(), but only a table will do. `namespace` is the default for unqualified names in `classic`. */
 export function findTable(
-  catalogue: Catalogue,
+  definitions: Definitions,
   namespace: string,
   name: QualifiedName,
   columns: readonly Name[] = [],
   environment: SqlEnvironment = CLASSIC,
 ): TableDefinition {
-  const found = findRelation({ catalogue, namespace, environment }, name, columns)
+  const found = findRelation({ definitions, namespace, environment }, name, columns)
   if (isTable(found)) return found
   throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a table', `It is a ${found.kind}.`], name.at)
 }
 
 /** The most similar name in the namespace, or else the same name in another namespace; otherwise null. */
 function nearestTable(resolution: NameResolution, schema: string, name: string): string | null {
-  const { catalogue, environment } = resolution
+  const { definitions, environment } = resolution
   const namespace = lookUpNamespace(resolution, schema)
-  const others = namespace === null ? [] : catalogue.tablesOf(namespace.name).slice(0, COMPARED)
+  const others = namespace === null ? [] : definitions.tablesOf(namespace.name).slice(0, COMPARED)
   const near = nearestWord(
     name,
     others.map((table) => table.name),
   )
   if (near !== null) return `${printName(schema)}.${printName(near)}`
   const isClassic = environment.dialect === 'classic'
-  const namespaces = isClassic ? catalogue.namespaces : schemasOf(resolution)
-  const other = namespaces.find((one) => catalogue.table(one.name, name, environment.dialect) !== null)
+  const namespaces = isClassic ? definitions.namespaces : schemasOf(resolution)
+  const other = namespaces.find((one) => definitions.table(one.name, name, environment.dialect) !== null)
   if (other === undefined) return null
-  return `${printName(isClassic ? other.name : schemaName(catalogue, other.name))}.${printName(name)}`
+  return `${printName(isClassic ? other.name : schemaName(definitions, other.name))}.${printName(name)}`
 }
 
 function createTableHint(name: string, columns: readonly Name[]): string {

@@ -100,15 +100,15 @@ class FromBinder {
     const hint = namespace.toLowerCase() === 'system' ? ABSENT.get(name.toLowerCase()) : undefined
     if (hint !== undefined)
       throw new SqlFailure('NOT_SUPPORTED', [`system.${name.toLowerCase()}`, hint], syntax.at)
-    const { catalogue, inputs } = context
+    const { definitions, inputs } = context
     const former = viewSource?.(syntax.table)
     const table =
       former === undefined
         ? findRelation(
-            { catalogue, namespace: context.namespace, environment: inputs.environment },
+            { definitions, namespace: context.namespace, environment: inputs.environment },
             syntax.table,
           )
-        : inputOf(catalogue, former)
+        : inputOf(definitions, former)
     if (table === null)
       throw new SqlFailure(
         'TABLE_NOT_FOUND',
@@ -152,7 +152,7 @@ class FromBinder {
     let { namespace } = viewSource?.(syntax.table) ?? input
     if (statement.dialect === 'postgres') {
       const wasPublic = namespace === DEFAULT_NAMESPACE && namespace !== input.namespace
-      namespace = wasPublic ? PUBLIC_SCHEMA : schemaName(statement.context.catalogue, namespace)
+      namespace = wasPublic ? PUBLIC_SCHEMA : schemaName(statement.context.definitions, namespace)
     }
     return { ...syntax, table: { ...syntax.table, namespace } }
   }
@@ -213,13 +213,13 @@ class FromBinder {
   }
 
   #vectorSearch(syntax: Of<'vector search'>): BoundSource {
-    const { catalogue, namespace, inputs, isInView } = this.#environment.statement.context
+    const { definitions, namespace, inputs, isInView } = this.#environment.statement.context
     // A view could not follow a renamed table or column, because their names are strings.
     if (isInView === true)
       throw new SqlFailure('NOT_SUPPORTED', ['VECTOR_SEARCH(…) in a view', ''], syntax.at)
     const query = searchQuery(
       syntax,
-      findRelation({ catalogue, namespace, environment: inputs.environment }, syntax.table),
+      findRelation({ definitions, namespace, environment: inputs.environment }, syntax.table),
     )
     const { alias, columns, at } = syntax
     return this.#query(

@@ -38,11 +38,11 @@ type OpenInputs = StatementInputs & { readonly types: SqlType[]; readonly listPa
 export function planGeneric<Plan>(
   { statement, literals, parameters: count }: Pick<ParsedStatement, 'statement' | 'literals' | 'parameters'>,
   plan: Planner<Plan>,
-  { environment, catalogue }: Partial<Pick<StatementInputs, 'environment' | 'catalogue'>> = {},
+  { environment, definitions }: Partial<Pick<StatementInputs, 'environment' | 'definitions'>> = {},
   declared: DeclaredTypes = [],
 ): GenericPlan<Plan> {
   const open = (known: DeclaredTypes): OpenInputs => {
-    const given = inputsOf(literals, new Array<null>(count).fill(null), undefined, environment, catalogue)
+    const given = inputsOf(literals, new Array<null>(count).fill(null), undefined, environment, definitions)
     const types = [...given.types]
     for (let index = literals.length; index < types.length; index++)
       types[index] = known[index - literals.length] ?? new OpenType(types, index)

@@ -10,7 +10,7 @@ import type { NameScope } from '../expression-binder/scope.ts'
 import { functionOf } from '../functions/function-table.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
-import type { Catalogue, TableDefinition } from '../schema/definition.ts'
+import type { Definitions, TableDefinition } from '../schema/definition.ts'
 import type { ViewDefinition, ViewSource } from '../schema/objects.ts'
 import {
   type BoundQuery,
@@ -27,7 +27,7 @@ import type { NamedColumn, SourceNames } from './source-names.ts'
 import type { ViewInput } from './view-inputs.ts'
 
 export interface PlanContext {
-  readonly catalogue: Catalogue
+  readonly definitions: Definitions
   /** The default namespace for unqualified names. */
   readonly namespace: string
   readonly inputs: StatementInputs

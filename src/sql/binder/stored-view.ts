@@ -6,7 +6,7 @@ import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { inputsOf } from '../expression-binder/inputs.ts'
 import { parseViewQuery } from '../parser/parse.ts'
-import type { Catalogue, TableDefinition } from '../schema/definition.ts'
+import type { Definitions, TableDefinition } from '../schema/definition.ts'
 import type { ViewDefinition } from '../schema/objects.ts'
 import { bindStatement } from './bind-query.ts'
 import type { BoundQuery } from './bound-query.ts'
@@ -20,7 +20,7 @@ export interface StoredViewBinding extends Pick<BoundQuery, 'columns'> {
 /** Returns the failure if the view no longer binds. Throws SqlFailure only if `meter` runs out. */
 export function bindStoredView(
   view: ViewDefinition,
-  catalogue: Catalogue,
+  definitions: Definitions,
   around: SqlEnvironment,
   meter?: Meter,
 ): StoredViewBinding | SqlFailure {
@@ -31,8 +31,8 @@ export function bindStoredView(
   meter?.charge(CHARACTER_COST * text.length)
   try {
     const { query, literals } = parseViewQuery(text, queryDialect)
-    const inputs = inputsOf(literals, [], meter, viewEnvironment(view, around), catalogue)
-    const context = { catalogue, namespace, inputs, rowsOf: () => 0, isInView: true, onGroupedByKey }
+    const inputs = inputsOf(literals, [], meter, viewEnvironment(view, around), definitions)
+    const context = { definitions, namespace, inputs, rowsOf: () => 0, isInView: true, onGroupedByKey }
     const bound = bindStatement(query, context, ({ at }) => must(sources.get(at), 'source of a view'))
     return { columns: bound.query.columns, groupingKeys }
   } catch (error) {

@@ -2,9 +2,9 @@
 
 import type { SqlEnvironment } from '../environment.ts'
 import {
-  type Catalogue,
   type ColumnDefinition,
   DELETED_COLUMN,
+  type Definitions,
   liveColumns,
   SEQ_COLUMN,
   type TableDefinition,
@@ -21,7 +21,7 @@ export interface VisibleColumn extends OutputColumn {
 export const COMPUTED = { isKey: false, isRequired: false, isUnique: false, origin: undefined }
 
 interface CompatibilityContext {
-  readonly catalogue: Catalogue
+  readonly definitions: Definitions
   readonly namespace: string
   readonly inputs: { readonly environment: SqlEnvironment }
   readonly isInView?: boolean
@@ -33,14 +33,14 @@ interface CompatibilityContext {
  */
 export function isPostgresCompatible(
   table: TableDefinition | null,
-  { catalogue, namespace, inputs, isInView }: CompatibilityContext,
+  { definitions, namespace, inputs, isInView }: CompatibilityContext,
   written?: string,
 ): boolean {
   if (inputs.environment.dialect === 'postgres' || isInView === true) return true
-  const mode = written === undefined ? undefined : aliasMode(catalogue, written || namespace)
+  const mode = written === undefined ? undefined : aliasMode(definitions, written || namespace)
   if (mode !== undefined) return mode === 'postgresql'
   const isOwn = table !== null && table.kind !== 'system'
-  return catalogue.namespace(isOwn ? table.namespace : namespace)?.isPlain === true
+  return definitions.namespace(isOwn ? table.namespace : namespace)?.isPlain === true
 }
 
 /** The visible columns of a table in declaration order, with system columns last. */

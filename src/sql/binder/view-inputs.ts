@@ -6,17 +6,17 @@ import { SqlTokens } from '../parser/lexer.ts'
 import { parseViewQuery } from '../parser/parse.ts'
 import type { SourceSyntax } from '../parser/query-syntax.ts'
 import { walkSyntax } from '../parser/walk.ts'
-import { type Catalogue, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
+import { type Definitions, isTable, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { schemaName } from '../schema/namespace-names.ts'
 import type { SourceColumn, ViewDefinition, ViewSource } from '../schema/objects.ts'
 
 export type ViewInput = TableDefinition | ViewDefinition
 
 /** The table or view that a source refers to; null if it is a view that `classic` has dropped without CASCADE. */
-export function inputOf(catalogue: Catalogue, { oid, namespace, name }: ViewSource): ViewInput | null {
-  if (oid === 0) return catalogue.table(namespace, name)
-  const object = catalogue.objectByOid(oid)
-  return object?.kind === 'view' ? object : catalogue.tableByOid(oid)
+export function inputOf(definitions: Definitions, { oid, namespace, name }: ViewSource): ViewInput | null {
+  if (oid === 0) return definitions.table(namespace, name)
+  const object = definitions.objectByOid(oid)
+  return object?.kind === 'view' ? object : definitions.tableByOid(oid)
 }
 
 /** The columns of a view are numbered from 1. */
@@ -33,20 +33,20 @@ export function sourceColumns(input: ViewInput): readonly SourceColumn[] {
 
 /**
  * Returns a function that reduces a view to one value: `ofTable` gives that of a table, and `combine` that of a view
- * from those of its inputs. Results are kept for each catalogue. Views nest at most `sqlViewNesting` deep.
+ * from those of its inputs. Results are kept for each schema. Views nest at most `sqlViewNesting` deep.
  */
 export function foldViews<T>(
   ofTable: (table: TableDefinition) => T,
   combine: (inputs: readonly T[], view: ViewDefinition) => T,
-): (catalogue: Catalogue, view: ViewDefinition) => T {
-  const caches = new WeakMap<Catalogue, Map<ViewDefinition, T>>()
-  const fold = (catalogue: Catalogue, view: ViewDefinition): T => {
-    const cache = caches.get(catalogue) ?? new Map<ViewDefinition, T>()
-    caches.set(catalogue, cache)
+): (definitions: Definitions, view: ViewDefinition) => T {
+  const caches = new WeakMap<Definitions, Map<ViewDefinition, T>>()
+  const fold = (definitions: Definitions, view: ViewDefinition): T => {
+    const cache = caches.get(definitions) ?? new Map<ViewDefinition, T>()
+    caches.set(definitions, cache)
     if (cache.has(view)) return cache.get(view) as T
-    const inputs = view.sources.flatMap((source) => inputOf(catalogue, source) ?? [])
+    const inputs = view.sources.flatMap((source) => inputOf(definitions, source) ?? [])
     const result = combine(
-      inputs.map((input) => (isTable(input) ? ofTable(input) : fold(catalogue, input))),
+      inputs.map((input) => (isTable(input) ? ofTable(input) : fold(definitions, input))),
       view,
     )
     cache.set(view, result)
@@ -62,7 +62,7 @@ export const isIntact = foldViews(
 )
 
 /** The view's query with the current, qualified name of each table. Creating a view from it gives the same view. */
-export function viewText(catalogue: Catalogue, view: ViewDefinition): string {
+export function viewText(definitions: Definitions, view: ViewDefinition): string {
   const { text, queryDialect } = view
   const aliased = new Set<number>()
   walkSyntax(parseViewQuery(text, queryDialect).query, null, (node) => {
@@ -75,11 +75,11 @@ export function viewText(catalogue: Catalogue, view: ViewDefinition): string {
   let result = ''
   let from = 0
   for (const source of view.sources) {
-    const input = inputOf(catalogue, source)
+    const input = inputOf(definitions, source)
     if (input === null) continue
     let last = source.at
     while (last + 1 < tokens.count && tokens.slice(last + 1) === '.') last += 2
-    const schema = queryDialect === 'postgres' ? schemaName(catalogue, input.namespace) : input.namespace
+    const schema = queryDialect === 'postgres' ? schemaName(definitions, input.namespace) : input.namespace
     const name = `${printName(schema)}.${printName(input.name)}`
     const list = changedColumns(source, input)
     const needsAlias = !aliased.has(source.at) && (list !== null || input.name !== source.name)

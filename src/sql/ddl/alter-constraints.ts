@@ -4,11 +4,11 @@ import { SqlFailure } from '../errors/failure.ts'
 import { matchName, type Named } from '../names/name-match.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import {
+  foreignKeysOf,
   type IndexDefinition,
   isPrimaryKeyName,
-  keysOf,
   type TableDefinition,
-  withKeys,
+  withForeignKeys,
 } from '../schema/definition.ts'
 import { droppedIndex } from '../schema/index-keys.ts'
 import { renamed } from './columns.ts'
@@ -35,11 +35,11 @@ export function dropConstraint(
   const { dialect } = ddl.inputs.environment
   const check = matchName(table.checks, name.text, dialect)
   if (check !== null) return { ...table, checks: table.checks.filter((each) => each !== check) }
-  const key = matchName(keysOf(table), name.text, dialect)
+  const key = matchName(foreignKeysOf(table), name.text, dialect)
   if (key !== null)
-    return withKeys(
+    return withForeignKeys(
       table,
-      keysOf(table).filter((each) => each !== key),
+      foreignKeysOf(table).filter((each) => each !== key),
     )
   const index = uniqueConstraint(table, name.text, ddl)
   if (index !== null)
@@ -65,13 +65,13 @@ export function renameConstraint(
   { name, to }: { readonly name: Name; readonly to: Name },
   ddl: TableDdlContext,
 ): TableDefinition {
-  const found = matchName<Named>([...table.checks, ...keysOf(table)], name.text, 'postgres')
+  const found = matchName<Named>([...table.checks, ...foreignKeysOf(table)], name.text, 'postgres')
   if (found !== null) {
     if (isConstraintName(table, to.text, 'postgres'))
       throw new SqlFailure('CONSTRAINT_EXISTS', [to.text], to.at)
     const rename = <T extends Named>(each: T): T =>
       each === found ? renamed(each, to.text, 'postgres') : each
-    return withKeys({ ...table, checks: table.checks.map(rename) }, keysOf(table).map(rename))
+    return withForeignKeys({ ...table, checks: table.checks.map(rename) }, foreignKeysOf(table).map(rename))
   }
   const index = uniqueConstraint(table, name.text, ddl)
   if (index !== null || isPrimaryKeyName(table, name.text)) return renameIndex(table, index, to, ddl)

@@ -14,13 +14,13 @@ import { columnTypeText } from '../printer/describe.ts'
 import { checkTextLength } from '../rows/text-length.ts'
 import {
   type ColumnDefinition,
+  foreignKeysOf,
   type IndexDefinition,
-  keysOf,
   liveColumns,
   primaryKeyName,
   type StoredExpression,
   type TableDefinition,
-  withKeys,
+  withForeignKeys,
 } from '../schema/definition.ts'
 import { droppedIndex, indexedColumns } from '../schema/index-keys.ts'
 import { allowsPlainTables } from '../schema/namespace-names.ts'
@@ -228,9 +228,9 @@ export function withoutColumn(
 ): TableDefinition {
   const gone = { droppedIn: table.version, default: null, initial: null }
   const rest: TableDefinition = {
-    ...withKeys(
+    ...withForeignKeys(
       table,
-      keysOf(table).filter(({ columns }) => !columns.includes(id)),
+      foreignKeysOf(table).filter(({ columns }) => !columns.includes(id)),
     ),
     columns: table.columns.map((column) =>
       column.id === id ? { ...withoutField(column, 'generated'), ...gone } : column,
@@ -276,16 +276,16 @@ function withRenamedSources(index: IndexDefinition, from: string, to: string): I
 }
 
 function renameTable(table: TableDefinition, to: Name, ddl: TableDdlContext): Step {
-  const { catalogue } = ddl
+  const { definitions } = ddl
   const dialect = dialectOf(ddl)
-  const check = allowsPlainTables(catalogue.namespace(table.namespace)) ? checkQuotedName : checkName
+  const check = allowsPlainTables(definitions.namespace(table.namespace)) ? checkQuotedName : checkName
   check(to, dialect)
-  if (dialect === 'postgres' && isRelationName(catalogue, table.namespace, to.text, table))
+  if (dialect === 'postgres' && isRelationName(definitions, table.namespace, to.text, table))
     throw new SqlFailure('NAME_TAKEN', [to.text], to.at)
-  const other = catalogue.member(table.namespace, to.text, dialect)
-  if (other === null && catalogue.isTaken(table.namespace, { name: to.text, dialect }))
+  const other = definitions.member(table.namespace, to.text, dialect)
+  if (other === null && definitions.isTaken(table.namespace, { name: to.text, dialect }))
     throw new SqlFailure('NAME_TAKEN', [to.text], to.at)
-  if (other !== null && other !== catalogue.tableById(table.id)) {
+  if (other !== null && other !== definitions.tableById(table.id)) {
     throw new SqlFailure('TABLE_EXISTS', [other.namespace, other.name], to.at)
   }
   const key = dialect === 'postgres' &&

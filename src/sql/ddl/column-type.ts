@@ -74,7 +74,7 @@ export function withPostgresType(
     throw new SqlFailure('NOT_SUPPORTED', ['USING for a generated column', ''], at)
   if (ddl.hasRows && (effects.newValues.has(id) || effects.narrowings.has(id)))
     throw new SqlFailure('NOT_SUPPORTED', [`changing the type of column "${name}" twice`, ''], at)
-  const original = ddl.catalogue.tableById(table.id) ?? table
+  const original = ddl.definitions.tableById(table.id) ?? table
   const isAdded = original.columns.every((each) => each.id !== id)
   const value = newValue(column, type, change, isAdded ? table : original, ddl)
   const isSameForm = from.kind === type.kind && holdsAll(unlimited(type), unlimited(from))
@@ -146,8 +146,8 @@ function rebound(
   column: number,
   ddl: TableDdlContext,
 ): TableDefinition {
-  const { catalogue, inputs: given } = ddl
-  const printer = new DdlPrinter(catalogue, 'postgres')
+  const { definitions, inputs: given } = ddl
+  const printer = new DdlPrinter(definitions, 'postgres')
   const again = (stored: StoredExpression, what: 'check' | 'index expression' | 'index predicate') => {
     if (!columnsOf(stored.expression).has(column)) return stored
     const text = printer.expression(stored, before)
@@ -158,7 +158,7 @@ function rebound(
         [],
         given.meter,
         { ...given.environment, dialect: 'postgres' },
-        catalogue,
+        definitions,
       )
       const written = { expression, text: '' }
       const bound =

@@ -8,8 +8,8 @@ import type { QualifiedName } from '../names/object-name.ts'
 import type { ObjectName } from '../parser/name-syntax.ts'
 import type { Name } from '../parser/query-syntax.ts'
 import {
+  foreignKeysOf,
   isTable,
-  keysOf,
   liveColumns,
   type NamespaceDefinition,
   type NamespaceMember,
@@ -72,9 +72,9 @@ export function schemaNamed(resolution: NameResolution, { text, at }: Name): Nam
 }
 
 /** Null for the default database. */
-export function databaseNamed({ catalogue }: NameResolution, { text, at }: Name): SchemaObject | null {
-  if (!hasDatabase(catalogue, text)) throw new SqlFailure('UNKNOWN_DATABASE', [text], at)
-  return catalogue.database(text)
+export function databaseNamed({ definitions }: NameResolution, { text, at }: Name): SchemaObject | null {
+  if (!hasDatabase(definitions, text)) throw new SqlFailure('UNKNOWN_DATABASE', [text], at)
+  return definitions.database(text)
 }
 
 function relationNamed(resolution: NameResolution, name: QualifiedName): NamespaceMember {
@@ -120,8 +120,8 @@ function withConstraintComment(
       return noted(table, 'primaryKeyComment', text)
     const check = matchName(table.checks, name.text, environment.dialect)
     if (check !== null) return { ...table, checks: notedIn(table.checks, check, 'comment', text) }
-    const key = matchName(keysOf(table), name.text, environment.dialect)
-    if (key !== null) return { ...table, foreignKeys: notedIn(keysOf(table), key, 'comment', text) }
+    const key = matchName(foreignKeysOf(table), name.text, environment.dialect)
+    if (key !== null) return { ...table, foreignKeys: notedIn(foreignKeysOf(table), key, 'comment', text) }
     const index = matchName(table.indexes, name.text, environment.dialect)
     if (index?.isConstraint === true)
       return { ...table, indexes: notedIn(table.indexes, index, 'constraintComment', text) }

@@ -9,8 +9,8 @@ import { namedIn } from '../names/name-match.ts'
 import type { ExpressionSyntax, Name } from '../parser/query-syntax.ts'
 import type { ConstraintSyntax, IndexKeySyntax, WrittenExpression } from '../parser/syntax.ts'
 import type {
-  Catalogue,
   CheckDefinition,
+  Definitions,
   IndexDefinition,
   IndexKeyDefinition,
   TableDefinition,
@@ -26,7 +26,7 @@ import { type DdlContext, storedCheck, storedComputation } from './stored-expres
 
 /** The context for changing a table definition. */
 export interface TableDdlContext extends DdlContext {
-  readonly catalogue: Catalogue
+  readonly definitions: Definitions
   /** Resolves unqualified names in `classic`. */
   readonly namespace?: string
   /** Existing rows must be validated before the change takes effect. */
@@ -227,12 +227,12 @@ export function indexName(
   { name, at }: { readonly name: string; readonly at: number },
   columns: readonly string[],
   ending: string,
-  { catalogue, inputs }: TableDdlContext,
+  { definitions, inputs }: TableDdlContext,
 ): string {
   const { dialect } = inputs.environment
   const isTaken = (candidate: string): boolean => {
-    if (dialect === 'postgres') return isRelationName(catalogue, table.namespace, candidate, table)
-    const other = catalogue.indexNamed(table.namespace, candidate)
+    if (dialect === 'postgres') return isRelationName(definitions, table.namespace, candidate, table)
+    const other = definitions.indexNamed(table.namespace, candidate)
     return isIndexNameOf(table, candidate, dialect) || (other !== null && other.table.id !== table.id)
   }
   const isCheck = (candidate: string): boolean =>

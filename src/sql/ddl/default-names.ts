@@ -4,9 +4,9 @@ import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { NAME_BYTES, namesClash, truncateName } from '../names/name-match.ts'
 import {
-  type Catalogue,
+  type Definitions,
+  foreignKeysOf,
   isPrimaryKeyName,
-  keysOf,
   primaryKeyName,
   type TableDefinition,
 } from '../schema/definition.ts'
@@ -48,26 +48,27 @@ export function isIndexNameOf(table: TableDefinition, name: string, dialect: Dia
 
 /**
  * In `postgres`, tables, views, sequences and indexes share the names of a namespace. `changed` is a table that is
- * newer than the catalogue's.
+ * newer than the schema's.
  */
 export function isRelationName(
-  catalogue: Catalogue,
+  definitions: Definitions,
   namespace: string,
   name: string,
   changed?: TableDefinition,
 ): boolean {
   const hasName = (table: TableDefinition): boolean => isIndexNameOf(table, name, 'postgres')
   if (changed !== undefined && (changed.name === name || hasName(changed))) return true
-  const member = catalogue.member(namespace, name, 'postgres')
+  const member = definitions.member(namespace, name, 'postgres')
   if (member !== null && (changed?.oid === undefined || member.oid !== changed.oid)) return true
-  return catalogue
+  return definitions
     .tablesWithIndex(namespace, name)
     .some((table) => table.id !== changed?.id && [table, table.pending ?? table].some(hasName))
 }
 
 /** In `postgres`, the checks and keys of a table share one set of names. */
 export function isConstraintName(table: TableDefinition, name: string, dialect: Dialect): boolean {
-  if ([...table.checks, ...keysOf(table)].some((each) => namesClash(each, { name, dialect }))) return true
+  if ([...table.checks, ...foreignKeysOf(table)].some((each) => namesClash(each, { name, dialect })))
+    return true
   if (dialect === 'classic' || name === '') return false
   const isKey = table.primaryKey.length > 0 && primaryKeyName(table) === name
   return isKey || table.indexes.some((index) => index.isConstraint === true && index.name === name)

@@ -6,8 +6,8 @@
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import {
-  type Catalogue,
   type ColumnDefinition,
+  type Definitions,
   isTable,
   liveColumns,
   type StoredExpression,
@@ -33,28 +33,32 @@ type Replacements = Required<Pick<SchemaChange, 'tables' | 'objects'>>
  * `change` drops. Throws SqlFailure if something would be left without what it needs.
  */
 export function withDependents(
-  catalogue: Catalogue,
+  definitions: Definitions,
   change: Partial<Replacements>,
   isCascade: boolean,
 ): Replacements {
   const { tables = [], objects = [] } = change
-  const all = withObjectDependents(catalogue, { tables, objects }, isCascade)
-  return { ...all, tables: withKeyDependents(catalogue, all.tables, isCascade) }
+  const all = withObjectDependents(definitions, { tables, objects }, isCascade)
+  return { ...all, tables: withKeyDependents(definitions, all.tables, isCascade) }
 }
 
-function withObjectDependents(catalogue: Catalogue, change: Replacements, isCascade: boolean): Replacements {
-  if (catalogue.objects.length === 0) return change
-  const cascade = new Cascade(catalogue, change)
+function withObjectDependents(
+  definitions: Definitions,
+  change: Replacements,
+  isCascade: boolean,
+): Replacements {
+  if (definitions.objects.length === 0) return change
+  const cascade = new Cascade(definitions, change)
   const [first] = cascade.dropped
   cascade.run()
   if (isCascade || first === undefined || cascade.reasons.length === 0) return cascade.change
-  const what = describe(catalogue, first)
+  const what = describe(definitions, first)
   throw new SqlFailure('HAS_DEPENDENTS', [what, cascade.reasons.slice(0, LISTED_DEPENDENTS).join('\n')])
 }
 
 /** The views that use a table, view, sequence or enum. */
-export function viewsUsing(catalogue: Catalogue, oid: number): readonly ViewDefinition[] {
-  return usersOf(catalogue, oid).filter((user) => user.kind === 'view')
+export function viewsUsing(definitions: Definitions, oid: number): readonly ViewDefinition[] {
+  return usersOf(definitions, oid).filter((user) => user.kind === 'view')
 }
 
 class Cascade {
@@ -62,19 +66,19 @@ class Cascade {
   readonly dropped: Dependency[] = []
   /** One line for each dependent that only CASCADE may drop. */
   readonly reasons: string[] = []
-  readonly #catalogue: Catalogue
+  readonly #definitions: Definitions
   readonly #created: readonly TableReplacement[]
   /** Keyed by table id. */
   readonly #tables: Map<number, TableReplacement>
   readonly #objects: Map<number, ObjectReplacement>
 
-  constructor(catalogue: Catalogue, { tables, objects }: Replacements) {
-    this.#catalogue = catalogue
+  constructor(definitions: Definitions, { tables, objects }: Replacements) {
+    this.#definitions = definitions
     this.#created = tables.filter(({ id }) => id === 0)
     this.#tables = new Map(tables.filter(({ id }) => id !== 0).map((table) => [table.id, table]))
     this.#objects = new Map(objects.map((object) => [object.oid, object]))
-    for (const { id, after } of this.#tables.values()) this.#noteTable(catalogue.tableById(id), after)
-    for (const { oid, after } of objects) this.#noteObject(catalogue.objectByOid(oid), after)
+    for (const { id, after } of this.#tables.values()) this.#noteTable(definitions.tableById(id), after)
+    for (const { oid, after } of objects) this.#noteObject(definitions.objectByOid(oid), after)
   }
 
   get change(): Replacements {
@@ -83,22 +87,22 @@ class Cascade {
 
   run(): void {
     const isTypeOrSequence = ({ oid }: Dependency): boolean =>
-      (this.#catalogue.objectByOid(oid)?.kind ?? 'view') !== 'view'
+      (this.#definitions.objectByOid(oid)?.kind ?? 'view') !== 'view'
     for (const gone of this.dropped) {
-      for (const user of usersOf(this.#catalogue, gone.oid)) this.#dropIfUsing(user, gone)
-      const object = this.#catalogue.objectByOid(gone.oid)
+      for (const user of usersOf(this.#definitions, gone.oid)) this.#dropIfUsing(user, gone)
+      const object = this.#definitions.objectByOid(gone.oid)
       if (object?.kind === 'extension') this.#dropVectors(databaseOf(object.namespace))
       if (!isTypeOrSequence(gone)) continue
-      for (const table of tablesUsing(this.#catalogue, gone.oid)) this.#strip(table, gone)
+      for (const table of tablesUsing(this.#definitions, gone.oid)) this.#strip(table, gone)
     }
   }
 
   /** The type has the same OID in every database, and the others keep it. */
   #dropVectors(database: string): void {
     const gone = { oid: VECTOR_TYPE.oid, column: 0 }
-    for (const user of usersOf(this.#catalogue, gone.oid))
+    for (const user of usersOf(this.#definitions, gone.oid))
       if (databaseOf(user.namespace) === database) this.#dropIfUsing(user, gone)
-    for (const table of tablesUsing(this.#catalogue, gone.oid))
+    for (const table of tablesUsing(this.#definitions, gone.oid))
       if (databaseOf(table.namespace) === database) this.#strip(table, gone)
   }
 
@@ -114,7 +118,7 @@ class Cascade {
       const dependency = { oid, column: column.id }
       if (next === undefined) this.dropped.push(dependency)
       else if (isRetyped(column, next)) {
-        for (const user of usersOf(this.#catalogue, oid).filter((each) => uses(each, dependency))) {
+        for (const user of usersOf(this.#definitions, oid).filter((each) => uses(each, dependency))) {
           if (user.kind === 'view') throw new SqlFailure('USED_BY_VIEW', [user.name, column.name])
           if (user.kind === 'topic') throw new SqlFailure('USED_BY_TOPIC', [topicName(user), column.name])
         }
@@ -127,9 +131,9 @@ class Cascade {
     if (before === null) return
     if (after === null) this.dropped.push({ oid: before.oid, column: 0 })
     if (after === null || before.kind === 'view' || keepsNames(before, after)) return
-    const [view] = viewsUsing(this.#catalogue, before.oid)
+    const [view] = viewsUsing(this.#definitions, before.oid)
     if (view === undefined) return
-    const what = `renaming ${describe(this.#catalogue, { oid: before.oid, column: 0 })} while a view uses it`
+    const what = `renaming ${describe(this.#definitions, { oid: before.oid, column: 0 })} while a view uses it`
     throw new SqlFailure('NOT_SUPPORTED', [what, `drop the view ${view.name} first, and create it again`])
   }
 
@@ -147,7 +151,7 @@ class Cascade {
   /** The topic and its messages stay. Sources go with their table, but need CASCADE for what only a filter uses. */
   #dropSources(topic: TopicDefinition, gone: Dependency): void {
     const sources = topic.sources.filter((source) => !includes(sourceDependencies(source), gone))
-    if (gone.column !== 0 || this.#catalogue.tableByOid(gone.oid) === null)
+    if (gone.column !== 0 || this.#definitions.tableByOid(gone.oid) === null)
       this.#blame(`a filter of topic ${topicName(topic)}`, gone)
     this.#objects.set(topic.oid, { oid: topic.oid, after: { ...topic, sources } })
   }
@@ -196,7 +200,7 @@ class Cascade {
   }
 
   #blame(dependent: string, gone: Dependency): void {
-    this.reasons.push(`${dependent} depends on ${describe(this.#catalogue, gone)}`)
+    this.reasons.push(`${dependent} depends on ${describe(this.#definitions, gone)}`)
   }
 }
 
@@ -239,8 +243,8 @@ export function declaredType(type: SqlType): string {
 export const tablesUsing = reverseIndex(({ tables }) => tables, neededBy)
 
 /** As PostgreSQL names an object in its messages. */
-function describe(catalogue: Catalogue, { oid, column }: Dependency): string {
-  const found = catalogue.tableByOid(oid) ?? catalogue.objectByOid(oid)
+function describe(definitions: Definitions, { oid, column }: Dependency): string {
+  const found = definitions.tableByOid(oid) ?? definitions.objectByOid(oid)
   if (found === null) return oid === VECTOR_TYPE.oid ? 'type vector' : `object ${oid}`
   if (!isTable(found)) return `${found.kind === 'enum' ? 'type' : found.kind} ${found.name}`
   const name = found.columns.find(({ id }) => id === column)?.name

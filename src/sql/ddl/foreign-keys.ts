@@ -10,13 +10,13 @@ import type { Name } from '../parser/query-syntax.ts'
 import type { ConstraintSyntax, TableChange } from '../parser/syntax.ts'
 import { columnOf } from '../rows/layout.ts'
 import {
-  type Catalogue,
   type ColumnDefinition,
+  type Definitions,
   type ForeignKeyDefinition,
+  foreignKeysOf,
   isTable,
-  keysOf,
   type TableDefinition,
-  withKeys,
+  withForeignKeys,
 } from '../schema/definition.ts'
 import { isPlainIndex } from '../schema/index-keys.ts'
 import { databaseOf } from '../schema/namespace-names.ts'
@@ -28,7 +28,7 @@ import { findColumn } from './columns.ts'
 import { defaultName, isConstraintName } from './default-names.ts'
 import { checkName } from './names.ts'
 
-interface KeyContext extends Pick<NameResolution, 'catalogue' | 'namespace'> {
+interface KeyContext extends Pick<NameResolution, 'definitions' | 'namespace'> {
   readonly inputs: StatementInputs
   readonly hasRows: boolean
 }
@@ -43,7 +43,7 @@ export function withForeignKey(
 ): TableDefinition {
   const { dialect } = ddl.inputs.environment
   const parent = referencedTable(table, references, ddl)
-  checkLimits(table, parent, names.length, ddl.catalogue)
+  checkLimits(table, parent, names.length, ddl.definitions)
   const columns = names.map((each) => keyColumnNamed(table, each, ddl))
   const deleteColumns = references.deleteColumns.map((each) => keyColumnNamed(table, each, ddl))
   const stray = deleteColumns.find((column) => !columns.includes(column))
@@ -55,15 +55,16 @@ export function withForeignKey(
   if (new Set(columns).size < columns.length)
     throw new SqlFailure('NOT_SUPPORTED', ['a foreign key that lists a column twice', ''], at)
   const isTaken = (candidate: string): boolean =>
-    isConstraintName(table, candidate, dialect) || matchName(keysOf(table), candidate, dialect) !== null
+    isConstraintName(table, candidate, dialect) ||
+    matchName(foreignKeysOf(table), candidate, dialect) !== null
   if (name !== '') checkName({ text: name, at }, dialect)
   if (name !== '' && isTaken(name)) throw new SqlFailure('CONSTRAINT_EXISTS', [name, table.name], at)
   // PostgreSQL avoids all names in the schema. A clash comes from a table that has been renamed and created again.
-  const siblings = ddl.catalogue
+  const siblings = ddl.definitions
     .tablesReferencing(parent.oid ?? 0)
     .filter(({ id, namespace }) => id !== table.id && namespace === table.namespace)
   const isUsed = (candidate: string): boolean =>
-    isTaken(candidate) || siblings.some((other) => keysOf(other).some((key) => key.name === candidate))
+    isTaken(candidate) || siblings.some((other) => foreignKeysOf(other).some((key) => key.name === candidate))
   const { isMatchFull, onUpdate, onDelete, timing, isNotValid } = references
   // CREATE TABLE ignores NOT VALID.
   const isSkipped = isNotValid && table.version > 1
@@ -89,22 +90,22 @@ export function withForeignKey(
     state: isSkipped ? 'not valid' : ddl.hasRows ? 'checking' : 'ready',
   }
   checkKeyTypes(table, key, parent)
-  return withKeys(table, [...keysOf(table), key])
+  return withForeignKeys(table, [...foreignKeysOf(table), key])
 }
 
 function invalid(message: string): never {
   throw new SqlFailure('INVALID_FOREIGN_KEY', [message])
 }
 
-/** `table` itself if the key refers to it, because the catalogue has an older version of it or none. */
+/** `table` itself if the key refers to it, because the schema has an older version of it or none. */
 function referencedTable(
   table: TableDefinition,
   { table: name }: ReferenceSyntax,
   ddl: KeyContext,
 ): TableDefinition {
-  const { catalogue, namespace, inputs } = ddl
-  const resolution = { catalogue, namespace, environment: inputs.environment }
-  const isNew = table.oid === undefined || catalogue.tableByOid(table.oid) === null
+  const { definitions, namespace, inputs } = ddl
+  const resolution = { definitions, namespace, environment: inputs.environment }
+  const isNew = table.oid === undefined || definitions.tableByOid(table.oid) === null
   const isSelf =
     isNew &&
     matchName([table], name.name, inputs.environment.dialect) !== null &&
@@ -124,16 +125,16 @@ function checkLimits(
   table: TableDefinition,
   parent: TableDefinition,
   columns: number,
-  catalogue: Catalogue,
+  definitions: Definitions,
 ): void {
   const refuse = (what: string, most: number, limit: string): never => {
     throw new SqlFailure('SCHEMA_LIMIT', [what, `${most}`, limit])
   }
   if (columns > COLUMNS_MAX) refuse('columns in a foreign key', COLUMNS_MAX, 'of PostgreSQL')
-  if (keysOf(table).length >= limits.sqlForeignKeys)
+  if (foreignKeysOf(table).length >= limits.sqlForeignKeys)
     refuse('foreign keys of a table', limits.sqlForeignKeys, 'sqlForeignKeys')
-  const keys = [table, ...catalogue.tablesReferencing(parent.oid ?? 0).filter(({ id }) => id !== table.id)]
-  if (keys.flatMap(keysOf).filter((key) => key.parent === parent.oid).length >= limits.sqlReferences)
+  const keys = [table, ...definitions.tablesReferencing(parent.oid ?? 0).filter(({ id }) => id !== table.id)]
+  if (keys.flatMap(foreignKeysOf).filter((key) => key.parent === parent.oid).length >= limits.sqlReferences)
     refuse('foreign keys that reference a table', limits.sqlReferences, 'sqlReferences')
 }
 
@@ -210,7 +211,7 @@ export function withAlteredKey(
 ): TableDefinition {
   const { text, at } = change.name
   const { dialect } = inputs.environment
-  const key = matchName(keysOf(table), text, dialect)
+  const key = matchName(foreignKeysOf(table), text, dialect)
   const isValidation = change.kind === 'validate constraint'
   if (key === null) {
     if (isValidation && matchName(table.checks, text, dialect) !== null) return table
@@ -226,8 +227,8 @@ export function withAlteredKey(
   const validated = key.state !== 'not valid' ? key.state : hasRows ? 'checking' : 'ready'
   const altered: ForeignKeyDefinition =
     change.kind === 'alter constraint' ? { ...key, timing: change.timing } : { ...key, state: validated }
-  return withKeys(
+  return withForeignKeys(
     table,
-    keysOf(table).map((each) => (each === key ? altered : each)),
+    foreignKeysOf(table).map((each) => (each === key ? altered : each)),
   )
 }

@@ -54,11 +54,11 @@ function withSequence(
   column: ColumnDefinition,
   identity: ColumnDefinition['identity'] | null,
   options: SequenceOptions,
-  { catalogue, effects }: TableDdlContext,
+  { definitions, effects }: TableDdlContext,
 ): TableDefinition {
   const { namespace, oid = effects.takeOids(TABLE_OIDS.count) } = table
   const isTaken = (name: string): boolean =>
-    isRelationName(catalogue, namespace, name, table) ||
+    isRelationName(definitions, namespace, name, table) ||
     effects.objects.some(({ after }) => after?.name === name)
   const name = options.name?.name ?? defaultName(table.name, [column.name], 'seq', 'postgres', isTaken)
   if (options.name !== undefined && isTaken(name)) throw new SqlFailure('NAME_TAKEN', [name], options.name.at)

@@ -6,12 +6,12 @@
 import { SqlFailure } from '../errors/failure.ts'
 import { columnOf } from '../rows/layout.ts'
 import {
-  type Catalogue,
+  type Definitions,
   type ForeignKeyDefinition,
-  keysOf,
+  foreignKeysOf,
   primaryKeyName,
   type TableDefinition,
-  withKeys,
+  withForeignKeys,
 } from '../schema/definition.ts'
 import { withKeyIndexes } from '../schema/key-indexes.ts'
 import { busyFailure } from '../schema/pending-change.ts'
@@ -32,7 +32,7 @@ interface Loss {
  * indexes. Throws SqlFailure if a key would be left broken.
  */
 export function withKeyDependents(
-  catalogue: Catalogue,
+  definitions: Definitions,
   tables: readonly TableReplacement[],
   isCascade: boolean,
 ): readonly TableReplacement[] {
@@ -40,15 +40,15 @@ export function withKeyDependents(
   const latest = (table: TableDefinition): TableDefinition | null =>
     changes.has(table.id) ? (changes.get(table.id)?.after ?? null) : table
   const affected = tables.flatMap(({ id }) => {
-    const table = catalogue.tableById(id)
-    return table === null ? [] : [table, ...catalogue.tablesReferencing(table.oid ?? 0)]
+    const table = definitions.tableById(id)
+    return table === null ? [] : [table, ...definitions.tablesReferencing(table.oid ?? 0)]
   })
   const losses: Loss[] = []
   for (const before of new Set(affected)) {
     const table = latest(before)
     if (table === null) continue
     const isBroken = (key: ForeignKeyDefinition): boolean => {
-      const old = catalogue.tableByOid(key.parent)
+      const old = definitions.tableByOid(key.parent)
       if (old === null) return false
       const parent = latest(old)
       const loss = lossOf(key, old, parent)
@@ -60,14 +60,14 @@ export function withKeyDependents(
       else if (parent !== null) checkKeyTypes(table.pending ?? table, key, parent)
       return loss !== null
     }
-    const keys = keysOf(table)
+    const keys = foreignKeysOf(table)
     const kept = keys.filter((key) => !isBroken(key))
     const isChanged = kept.length < keys.length
-    if (table.pending !== undefined && (isChanged || keysOf(table.pending).some(isBroken)))
+    if (table.pending !== undefined && (isChanged || foreignKeysOf(table.pending).some(isBroken)))
       throw busyFailure(table)
     if (!isChanged) continue
     const { id, version } = before
-    const after = { ...withKeys(table, kept), version: version + 1 }
+    const after = { ...withForeignKeys(table, kept), version: version + 1 }
     changes.set(id, { id, before: version, isEmptied: false, isEmpty: false, ...changes.get(id), after })
   }
   const [first] = losses
@@ -80,7 +80,7 @@ export function withKeyDependents(
     const { id, after, isEmpty, isEmptied } = change
     return {
       ...change,
-      after: after && withKeyIndexes(after, catalogue.tableById(id), !isEmpty && !isEmptied),
+      after: after && withKeyIndexes(after, definitions.tableById(id), !isEmpty && !isEmptied),
     }
   })
 }
@@ -110,20 +110,20 @@ function lossOf(
 }
 
 /** The other tables that the new keys of `table` reference. A key has no OID until its change is applied. */
-export function newParentsOf(catalogue: Catalogue, table: TableDefinition): readonly TableDefinition[] {
-  const added = keysOf(table).filter(({ oid, parent }) => oid === undefined && parent !== table.oid)
-  return [...new Set(added.flatMap(({ parent }) => catalogue.tableByOid(parent) ?? []))]
+export function newParentsOf(definitions: Definitions, table: TableDefinition): readonly TableDefinition[] {
+  const added = foreignKeysOf(table).filter(({ oid, parent }) => oid === undefined && parent !== table.oid)
+  return [...new Set(added.flatMap(({ parent }) => definitions.tableByOid(parent) ?? []))]
 }
 
 /** The tables that TRUNCATE empties. Throws SqlFailure if, without `isCascade`, it would leave orphans in another. */
 export function truncatedWith(
-  catalogue: Catalogue,
+  definitions: Definitions,
   named: readonly TableDefinition[],
   isCascade: boolean,
 ): ReadonlySet<TableDefinition> {
   const tables = new Set(named)
   for (const parent of tables) {
-    for (const child of catalogue.tablesReferencing(parent.oid ?? 0)) {
+    for (const child of definitions.tablesReferencing(parent.oid ?? 0)) {
       if (!isCascade && !tables.has(child))
         throw new SqlFailure('TRUNCATE_REFERENCED', [child.name, parent.name])
       tables.add(child)

@@ -8,7 +8,7 @@ import { assert, must } from '../../lib/assert.ts'
 import { SharedMap } from '../../lib/shared-map.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Catalogue, IndexDefinition, TableDefinition } from '../schema/definition.ts'
+import type { Definitions, IndexDefinition, TableDefinition } from '../schema/definition.ts'
 import { encodeTable } from '../schema/definition-codec.ts'
 import { encodeObject } from '../schema/object-codec.ts'
 import { oidsFrom, oidsOfObject, oidsOfTable, TABLE_OIDS, withOids } from '../schema/oids.ts'
@@ -61,7 +61,7 @@ export class SchemaDraft {
   #ids: IdBlock
   #blocks: number
   /** Caches. Only the empty draft has no overlay. */
-  #overlay: { readonly base: Catalogue; readonly schema: Schema } | null = null
+  #overlay: { readonly base: Definitions; readonly schema: Schema } | null = null
   #inSnapshot: Schema | null = null
 
   private constructor(from: SchemaDraft | null) {
@@ -121,7 +121,7 @@ export class SchemaDraft {
    * The schema that the transaction sees. If the draft no longer fits, because its locks were lost or a pending change
    * has taken one of its names, the last overlay stays. The commit then fails.
    */
-  over(base: Catalogue): Schema {
+  over(base: Definitions): Schema {
     const last = this.#overlay
     if (last === null) return schemaOf(base)
     if (last.base === base) return last.schema
@@ -133,7 +133,7 @@ export class SchemaDraft {
    * Like over(), for the snapshot of a transaction (P17). Null if the draft does not fit. The snapshot lacks the
    * entries that were built since it was taken, so its queries must not use those indexes.
    */
-  overSnapshot(base: Catalogue, rowCounts: ReadonlyMap<number, number>): Catalogue | null {
+  overSnapshot(base: Definitions, rowCounts: ReadonlyMap<number, number>): Definitions | null {
     if (this.isEmpty) return base
     const withoutBuilds = (replacement: TableReplacement): TableReplacement => {
       const { id, before, after } = replacement
@@ -162,12 +162,12 @@ export class SchemaDraft {
     return this.#inSnapshot
   }
 
-  #overlaid(base: Catalogue, change: SchemaChange): Schema | null {
+  #overlaid(base: Definitions, change: SchemaChange): Schema | null {
     return schemaOf(base).overlaid(rebased(change, base), this.#ids.firstOid || base.nextOid)
   }
 
   /** From now on, new objects are numbered from `block`. */
-  withBlock(base: Catalogue, block: IdBlock): SchemaDraft {
+  withBlock(base: Definitions, block: IdBlock): SchemaDraft {
     const next = new SchemaDraft(this)
     const schema = this.over(base).overlaid({ namespaces: [], tables: [] }, block.firstOid)
     next.#ids = block
@@ -181,7 +181,7 @@ export class SchemaDraft {
    * instead, and the statement must be planned again with a new block. Throws SqlFailure.
    */
   with(
-    base: Catalogue,
+    base: Definitions,
     planned: SchemaChange,
     note: Buffer | undefined,
     nowMs: number,
@@ -206,7 +206,7 @@ export class SchemaDraft {
   }
 
   /** P23: replaces `table` with `after`, whose id has been reserved and has no records yet. */
-  withCopy(base: Catalogue, table: TableDefinition, after: TableDefinition): SchemaDraft {
+  withCopy(base: Definitions, table: TableDefinition, after: TableDefinition): SchemaDraft {
     const current = this.over(base)
     const tables = [{ id: table.id, before: table.version, after, isEmptied: true, isEmpty: false }]
     const next = new SchemaDraft(this)
@@ -217,7 +217,7 @@ export class SchemaDraft {
   }
 
   /** What the transaction has both created and dropped leaves no trace. */
-  #merge({ namespaces, tables, objects = [] }: SchemaChange, current: Catalogue, base: Catalogue): void {
+  #merge({ namespaces, tables, objects = [] }: SchemaChange, current: Definitions, base: Definitions): void {
     for (const { name, before: own, after } of namespaces) {
       const before = this.#namespaces.get(name)?.before ?? own
       const net = before === 0 && after === null ? null : { name, before, after }
@@ -254,13 +254,13 @@ export class SchemaDraft {
 }
 
 /** The schema as it would be with one table replaced. Null if its new name is taken. */
-export function withTable(catalogue: Catalogue, replacement: TableReplacement): Catalogue | null {
-  return schemaOf(catalogue).overlaid({ namespaces: [], tables: [replacement] }, catalogue.nextOid)
+export function withTable(definitions: Definitions, replacement: TableReplacement): Definitions | null {
+  return schemaOf(definitions).overlaid({ namespaces: [], tables: [replacement] }, definitions.nextOid)
 }
 
-function schemaOf(catalogue: Catalogue): Schema {
-  assert(catalogue instanceof Schema, 'Only a schema can be overlaid')
-  return catalogue
+function schemaOf(definitions: Definitions): Schema {
+  assert(definitions instanceof Schema, 'Only a schema can be overlaid')
+  return definitions
 }
 
 export function hasRoom(block: IdCounts, needed: IdCounts): boolean {
@@ -279,7 +279,7 @@ function remainder(block: IdBlock, { oids, tableIds }: IdCounts): IdBlock {
 /** Gives the new definitions the ids and OIDs that a change outside a transaction gets at apply. */
 function numbered(
   { namespaces, tables, objects = [] }: SchemaChange,
-  current: Catalogue,
+  current: Definitions,
   { firstOid, oids, firstTableId }: IdBlock,
   nowMs: number,
 ): { readonly change: SchemaChange; readonly used: IdCounts } {

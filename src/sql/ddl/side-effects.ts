@@ -3,13 +3,13 @@
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
-import type { Catalogue } from '../schema/definition.ts'
+import type { Definitions } from '../schema/definition.ts'
 import type { SchemaObject, SequenceDefinition } from '../schema/objects.ts'
 import { oidsFrom, type TakeOids } from '../schema/oids.ts'
 import type { ObjectReplacement } from '../schema/schema-change.ts'
 
 export class DdlSideEffects {
-  readonly #catalogue: Catalogue
+  readonly #definitions: Definitions
   /** The number of rows in the newest state. */
   readonly rows: number
   readonly #mayRewriteRows: boolean
@@ -24,12 +24,12 @@ export class DdlSideEffects {
   /** By column id: conversions that need no rewrite, provided that they change no value of any row. */
   readonly narrowings = new Map<number, Expression>()
 
-  constructor(catalogue: Catalogue, rows: number, mayRewriteRows = false, mustRewrite = false) {
+  constructor(definitions: Definitions, rows: number, mayRewriteRows = false, mustRewrite = false) {
     this.#mustRewrite = mustRewrite
     this.#mayRewriteRows = mayRewriteRows
-    this.#catalogue = catalogue
+    this.#definitions = definitions
     this.rows = rows
-    this.takeOids = oidsFrom(catalogue.nextOid)
+    this.takeOids = oidsFrom(definitions.nextOid)
   }
 
   get objects(): readonly ObjectReplacement[] {
@@ -42,7 +42,7 @@ export class DdlSideEffects {
 
   /** Includes the changes made so far. */
   sequence(oid: number): SequenceDefinition | null {
-    const found = this.#objects.has(oid) ? this.#objects.get(oid) : this.#catalogue.objectByOid(oid)
+    const found = this.#objects.has(oid) ? this.#objects.get(oid) : this.#definitions.objectByOid(oid)
     return found?.kind === 'sequence' ? found : null
   }
 

@@ -19,7 +19,7 @@ import { walkSyntax } from '../parser/walk.ts'
 import { printText } from '../printer/expression.ts'
 import { DdlPrinter } from '../printer/expression-ddl.ts'
 import {
-  type Catalogue,
+  type Definitions,
   liveColumns,
   type SourceReference,
   type StoredExpression,
@@ -69,7 +69,7 @@ function namesIn(
   table: TableDefinition | null,
   inputs: StatementInputs,
 ): SourceReference[] {
-  const { catalogue, environment } = inputs
+  const { definitions, environment } = inputs
   const columns = table === null ? [] : liveColumns(table)
   const ids = new Map<string, number | undefined>()
   const found: SourceReference[] = []
@@ -82,15 +82,15 @@ function namesIn(
     } else if (syntax.kind === 'cast') {
       const type = elementOf(namedType(syntax.type, inputs))
       const owner =
-        type.kind === 'vector' && catalogue ? vectorExtension(catalogue, environment.database) : null
+        type.kind === 'vector' && definitions ? vectorExtension(definitions, environment.database) : null
       const oid = type.kind === 'enum' ? type.oid : owner?.oid
       if (oid !== undefined) found.push({ at: syntax.type.at, oid })
-    } else if (syntax.kind === 'call' && syntax.name === 'nextval' && catalogue !== null) {
+    } else if (syntax.kind === 'call' && syntax.name === 'nextval' && definitions !== null) {
       let [name] = syntax.args
       while (name?.kind === 'cast') name = name.operand
       const text = name?.kind === 'literal' ? inputs.values[name.index] : null
       if (name !== undefined && typeof text === 'string')
-        found.push({ at: name.at, oid: sequenceNamed({ catalogue, environment }, text).oid })
+        found.push({ at: name.at, oid: sequenceNamed({ definitions, environment }, text).oid })
     }
     return null
   })
@@ -118,18 +118,18 @@ function literalsIn(
 export function currentSource(
   stored: StoredExpression,
   table: TableDefinition,
-  catalogue: Catalogue,
+  definitions: Definitions,
 ): string {
   const { source, references, expression, values } = stored
-  const printer = new DdlPrinter(catalogue, 'postgres')
+  const printer = new DdlPrinter(definitions, 'postgres')
   if (source !== undefined && references !== undefined) {
     const byToken = new Map(references.map((reference) => [reference.at, reference]))
     const names = new Map(table.columns.map(({ id, name }) => [id, printName(name)]))
     return replaced(source, (at, tokens) => {
       const { column, oid, type } = byToken.get(at) ?? {}
       if (column !== undefined) return names.get(column)
-      if (type !== undefined) return relabeled(unquote(tokens.slice(at), at, 'postgres'), type, catalogue)
-      const object = catalogue.objectByOid(oid ?? 0)
+      if (type !== undefined) return relabeled(unquote(tokens.slice(at), at, 'postgres'), type, definitions)
+      const object = definitions.objectByOid(oid ?? 0)
       if (object === null) return undefined
       return tokens.kinds[at] === TEXT ? printText(printer.qualified(object)) : printer.qualified(object)
     })
@@ -165,9 +165,9 @@ function hasInstant(expression: Expression): boolean {
 }
 
 /** `then` has the labels as they were written. */
-function relabeled(literal: string, then: SqlType, catalogue: Catalogue): string | undefined {
+function relabeled(literal: string, then: SqlType, definitions: Definitions): string | undefined {
   const element = elementOf(then)
-  const now = catalogue.objectByOid(element.kind === 'enum' ? element.oid : 0)
+  const now = definitions.objectByOid(element.kind === 'enum' ? element.oid : 0)
   if (now?.kind !== 'enum') return undefined
   return printText(postgresText(readPostgresText(literal, then, 'UTC'), withElement(then, now), 'UTC'))
 }

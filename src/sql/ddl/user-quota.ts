@@ -6,7 +6,7 @@
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import { type Catalogue, liveColumns, type TableDefinition } from '../schema/definition.ts'
+import { type Definitions, liveColumns, type TableDefinition } from '../schema/definition.ts'
 import { encodeTable } from '../schema/definition-codec.ts'
 import { paddedLength } from '../types/postgres/text-growth.ts'
 import { isList } from '../types/value.ts'
@@ -14,7 +14,7 @@ import { writeValue } from '../types/value-codec.ts'
 
 /** Throws SqlFailure when a new table would take the schema beyond the half that users may fill. */
 export function checkUserTable(
-  { bytes, objects }: Catalogue,
+  { bytes, objects }: Definitions,
   table: TableDefinition,
   sequences: number,
   at: number,

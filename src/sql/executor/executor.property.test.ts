@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { must } from '../../lib/assert.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { CountedSlice } from '../../testing/counted-slice.ts'
-import { catalogueOf } from '../../testing/queries/direct-select.ts'
+import { definitionsOf } from '../../testing/queries/direct-select.ts'
 import { MODEL_COLUMNS, randomQuery, randomRows } from '../../testing/queries/query-model.ts'
 import { fixedStatementContext } from '../../testing/sql/expressions.ts'
 import { tableOf } from '../../testing/sql/tables.ts'
@@ -20,14 +20,14 @@ import { ResultSink } from './result-sink.ts'
 
 const TYPES = ['int', 'int', 'int', 'text'] as const
 const table = tableOf(MODEL_COLUMNS.map((name, i) => ({ name, type: { kind: TYPES[i] ?? 'text' } })))
-const catalogue = catalogueOf(table)
+const definitions = definitionsOf(table)
 
 function run(text: string, rows: readonly (readonly Value[])[], random: SeededRandom): Value[][] {
   const [parsed] = parse(text)
   assert(parsed?.statement.kind === 'select')
   const inputs = inputsOf(parsed.literals, [])
   const plan = planSelect(parsed.statement.query, {
-    catalogue,
+    definitions,
     namespace: 'app',
     inputs,
     rowsOf: () => rows.length,

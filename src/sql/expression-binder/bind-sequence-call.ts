@@ -83,16 +83,16 @@ export function bindSequenceCall(binder: Binder, { name, args, at }: CallSyntax)
 
 function bindSequence(binder: Binder, syntax: ExpressionSyntax): Expression {
   const { inputs } = binder.scope
-  const { catalogue, environment } = inputs
+  const { definitions, environment } = inputs
   // The OID of a sequence in FROM.
   if (syntax.kind === 'symbol') return sequenceConstant(Number(syntax.text))
   let operand: ExpressionSyntax = syntax
   while (operand.kind === 'cast' && ['regclass', 'text'].includes(operand.type.name))
     operand = operand.operand
   const name = operand.kind === 'literal' ? assume(inputs, operand.index) : null
-  if (typeof name === 'string' && catalogue !== null) {
+  if (typeof name === 'string' && definitions !== null) {
     try {
-      return sequenceConstant(sequenceNamed({ catalogue, environment }, name).oid)
+      return sequenceConstant(sequenceNamed({ definitions, environment }, name).oid)
     } catch (error) {
       throw error instanceof SqlFailure ? error.withPosition(operand.at) : error
     }

@@ -7,7 +7,7 @@ import { CLASSIC, type Dialect, type SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import type { ExpressionSyntax, Literal } from '../parser/query-syntax.ts'
-import type { Catalogue } from '../schema/definition.ts'
+import type { Definitions } from '../schema/definition.ts'
 import { isSameType } from '../types/compatibility.ts'
 import { readDecimal } from '../types/decimal.ts'
 import { readDouble } from '../types/double.ts'
@@ -22,7 +22,7 @@ import { QueryMeter } from './query-meter.ts'
 export interface StatementInputs {
   readonly environment: SqlEnvironment
   /** Resolves the names of types and sequences in expressions. Null where there is no schema. */
-  readonly catalogue: Catalogue | null
+  readonly definitions: Definitions | null
   readonly types: readonly SqlType[]
   readonly values: readonly Value[]
   /** The number of literals, which is also the index of $1. */
@@ -95,14 +95,14 @@ export function inputsOf(
   parameters: readonly ParameterInput[],
   meter: Meter = new QueryMeter(),
   environment: SqlEnvironment = CLASSIC,
-  catalogue: Catalogue | null = null,
+  definitions: Definitions | null = null,
 ): StatementInputs {
   const { dialect } = environment
   const all = literals.map((literal) => literalInput(literal, dialect))
   for (const parameter of parameters) all.push(parameterInput(parameter, dialect))
   return {
     environment,
-    catalogue,
+    definitions,
     types: all.map(({ type }) => type),
     values: all.map(({ value }) => value),
     literals: literals.length,

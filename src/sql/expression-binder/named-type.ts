@@ -3,7 +3,7 @@
 import { enumTypeOf } from '../ddl/enums.ts'
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Catalogue } from '../schema/definition.ts'
+import type { Definitions } from '../schema/definition.ts'
 import { isTypeObject } from '../schema/objects.ts'
 import { lookUp } from '../schema/resolver.ts'
 import { classicType } from '../types/classic-type.ts'
@@ -14,7 +14,7 @@ import type { TypeSyntax } from '../types/type-syntax.ts'
 
 export interface TypeScope {
   readonly environment: SqlEnvironment
-  readonly catalogue: Catalogue | null
+  readonly definitions: Definitions | null
 }
 
 /** Without a scope, the dialect is classic. Throws SqlFailure when there is no such type. */
@@ -29,9 +29,9 @@ export function namedType(syntax: TypeSyntax, scope?: TypeScope): SqlType {
 }
 
 /** The enum or the extension's type of that name, or null. */
-function userType(syntax: TypeSyntax, { catalogue, environment }: TypeScope): SqlType | null {
+function userType(syntax: TypeSyntax, { definitions, environment }: TypeScope): SqlType | null {
   const { namespace = '', name, at } = syntax
-  const found = catalogue && lookUp({ catalogue, environment }, { namespace, name, at }, isTypeObject)
+  const found = definitions && lookUp({ definitions, environment }, { namespace, name, at }, isTypeObject)
   if (found?.kind === 'extension') return vectorType(syntax)
   return found?.kind === 'enum' ? enumTypeOf(found) : null
 }

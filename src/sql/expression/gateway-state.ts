@@ -2,7 +2,7 @@
 
 import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
-import type { Catalogue } from '../schema/definition.ts'
+import type { Definitions } from '../schema/definition.ts'
 import type { Integer } from '../types/value.ts'
 import type { StatementContext } from './expression.ts'
 
@@ -11,7 +11,7 @@ export const SERVER_VERSION = '15.18'
 
 export interface GatewayState {
   readonly environment: SqlEnvironment
-  readonly catalogue: Catalogue
+  readonly definitions: Definitions
   readonly actor: { readonly user: string; readonly owner: string; readonly role: string }
   readonly session: GatewaySession
   readonly transaction: { notify(channel: string, payload: string): void } | null

@@ -3,9 +3,9 @@
 import { rewriteExpression } from '../expression-binder/hoist.ts'
 import { printName } from '../names/print-name.ts'
 import type {
-  Catalogue,
   CheckDefinition,
   ColumnDefinition,
+  Definitions,
   IndexDefinition,
   StoredExpression,
   TableDefinition,
@@ -35,24 +35,24 @@ export function columnTypeText({ type, maxLength }: Pick<ColumnDefinition, 'type
 /** How the default of a generated column starts. */
 export const GENERATED_PREFIX = 'GENERATED ALWAYS AS ('
 
-/** Without `catalogue`, a sequence is shown by its OID. */
+/** Without `definitions`, a sequence is shown by its OID. */
 export function defaultText(
   column: ColumnDefinition,
   table: TableDefinition,
-  catalogue?: Catalogue,
+  definitions?: Definitions,
 ): string | null {
   if (column.generated !== undefined)
     return `${GENERATED_PREFIX}${storedText(column.generated, table)}) STORED`
   if (column.identity !== undefined) return `GENERATED ${column.identity.toUpperCase()} AS IDENTITY`
-  return column.default === null ? null : storedText(withSequenceNames(column.default, catalogue), table)
+  return column.default === null ? null : storedText(withSequenceNames(column.default, definitions), table)
 }
 
-function withSequenceNames(stored: StoredExpression, catalogue: Catalogue | undefined): StoredExpression {
+function withSequenceNames(stored: StoredExpression, definitions: Definitions | undefined): StoredExpression {
   const expression = rewriteExpression(stored.expression, (part) => {
     if (part.type.kind !== 'oid' || part.type.variant !== 'regclass') return null
     const oid =
       part.kind === 'value' ? stored.values[part.index] : part.kind === 'constant' ? part.value : null
-    const sequence = catalogue?.objectByOid(Number(oid))
+    const sequence = definitions?.objectByOid(Number(oid))
     return sequence ? { kind: 'constant', type: { kind: 'text' }, value: printName(sequence.name) } : null
   })
   return { ...stored, expression }

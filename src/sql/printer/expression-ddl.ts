@@ -6,7 +6,7 @@ import { writtenArguments } from '../expression-binder/session-zone.ts'
 import { CASTS, FUNCTION } from '../functions/function-numbers.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { printName } from '../names/print-name.ts'
-import type { Catalogue, StoredExpression, TableDefinition } from '../schema/definition.ts'
+import type { Definitions, StoredExpression, TableDefinition } from '../schema/definition.ts'
 import { vectorExtension } from '../schema/extensions.ts'
 import { schemaName } from '../schema/namespace-names.ts'
 import { postgresTypeText } from '../types/postgres/builtin-types.ts'
@@ -21,27 +21,27 @@ const ASSIGNMENTS: readonly number[] = [FUNCTION.assignmentCast, FUNCTION.zonedA
 
 /** Every name is qualified, so the text does not depend on the search path. */
 export class DdlPrinter {
-  readonly #catalogue: Catalogue
+  readonly #definitions: Definitions
   readonly dialect: Dialect
   readonly #database: string
 
   /** `database` determines the schema of the type `vector`. */
-  constructor(catalogue: Catalogue, dialect: Dialect, database = DEFAULT_DATABASE) {
+  constructor(definitions: Definitions, dialect: Dialect, database = DEFAULT_DATABASE) {
     this.#database = database
-    this.#catalogue = catalogue
+    this.#definitions = definitions
     this.dialect = dialect
   }
 
   qualified({ namespace, name }: { readonly namespace: string; readonly name: string }): string {
-    const schema = this.dialect === 'postgres' ? schemaName(this.#catalogue, namespace) : namespace
+    const schema = this.dialect === 'postgres' ? schemaName(this.#definitions, namespace) : namespace
     return `${printName(schema)}.${printName(name)}`
   }
 
   type(type: SqlType): string {
     if (type.kind === 'array') return `${this.type(type.element)}[]`
-    const named = type.kind === 'enum' ? this.#catalogue.objectByOid(type.oid) : null
+    const named = type.kind === 'enum' ? this.#definitions.objectByOid(type.oid) : null
     if (named !== null) return this.qualified(named)
-    const extension = type.kind === 'vector' ? vectorExtension(this.#catalogue, this.#database) : null
+    const extension = type.kind === 'vector' ? vectorExtension(this.#definitions, this.#database) : null
     if (extension !== null)
       return postgresTypeText(type).replace(extension.name, () => this.qualified(extension))
     // CHARACTER without a length would mean CHARACTER(1).
@@ -81,7 +81,7 @@ export class DdlPrinter {
   }
 
   #relation(oid: number): string | null {
-    const found = this.#catalogue.objectByOid(oid) ?? this.#catalogue.tableByOid(oid)
+    const found = this.#definitions.objectByOid(oid) ?? this.#definitions.tableByOid(oid)
     return found === null ? null : this.qualified(found)
   }
 }

@@ -3,7 +3,7 @@
 import { must } from '../../lib/assert.ts'
 import { printName } from '../names/print-name.ts'
 import { columnOf } from '../rows/layout.ts'
-import type { Catalogue, ForeignKeyDefinition, TableDefinition } from '../schema/definition.ts'
+import type { Definitions, ForeignKeyDefinition, TableDefinition } from '../schema/definition.ts'
 
 const TIMINGS = {
   immediate: '',
@@ -15,11 +15,11 @@ const TIMINGS = {
 export function foreignKeyText(
   key: ForeignKeyDefinition,
   table: TableDefinition,
-  catalogue: Catalogue,
+  definitions: Definitions,
   qualify: (parent: TableDefinition) => string,
   quote: (name: string) => string = printName,
 ): string {
-  const parent = must(catalogue.tableByOid(key.parent), 'referenced table')
+  const parent = must(definitions.tableByOid(key.parent), 'referenced table')
   const list = (owner: TableDefinition, ids: readonly number[]): string =>
     `(${ids.map((id) => quote(columnOf(owner, id).name)).join(', ')})`
   return [

@@ -9,9 +9,9 @@ import { DEFAULT_DATABASE, type Dialect, type DialectChoice } from '../environme
 import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { printName } from '../names/print-name.ts'
 import {
-  type Catalogue,
+  type Definitions,
   type ForeignKeyDefinition,
-  keysOf,
+  foreignKeysOf,
   liveColumns,
   type NamespaceDefinition,
   type TableDefinition,
@@ -79,14 +79,14 @@ export function withDependencies<Item extends Pick<ObjectDdl, 'oid' | 'dependsOn
 }
 
 export class SchemaDdl {
-  readonly #catalogue: Catalogue
+  readonly #definitions: Definitions
   readonly #postgres: DdlPrinter
   /** Keyed by the OID of the table that owns them. */
   readonly #owned = new Map<number, SequenceDefinition[]>()
 
-  constructor(catalogue: Catalogue) {
-    this.#catalogue = catalogue
-    this.#postgres = new DdlPrinter(catalogue, 'postgres')
+  constructor(definitions: Definitions) {
+    this.#definitions = definitions
+    this.#postgres = new DdlPrinter(definitions, 'postgres')
     for (const sequence of this.#all('sequence')) {
       const oid = sequence.owner?.oid
       if (oid !== undefined) this.#owned.set(oid, [...(this.#owned.get(oid) ?? []), sequence])
@@ -96,13 +96,13 @@ export class SchemaDdl {
   /** Every object, in an order in which they can be created. */
   *objects(): Generator<ObjectDdl> {
     for (const database of this.#all('database')) yield this.#database(database)
-    for (const namespace of this.#catalogue.namespaces) yield this.#namespace(namespace)
+    for (const namespace of this.#definitions.namespaces) yield this.#namespace(namespace)
     for (const extension of this.#all('extension')) yield this.#extension(extension)
     for (const type of this.#all('enum')) yield this.#enum(type)
     for (const sequence of this.#all('sequence')) yield this.#sequence(sequence)
-    for (const table of this.#catalogue.tables) yield this.table(table)
-    for (const table of this.#catalogue.tables)
-      for (const key of keysOf(table)) yield this.foreignKey(table, key)
+    for (const table of this.#definitions.tables) yield this.table(table)
+    for (const table of this.#definitions.tables)
+      for (const key of foreignKeysOf(table)) yield this.foreignKey(table, key)
     for (const view of inDependencyOrder(this.#all('view'))) yield this.#view(view)
   }
 
@@ -119,7 +119,7 @@ export class SchemaDdl {
       databaseOf(table.namespace) !== DEFAULT_DATABASE
     const dialect = isPostgres ? 'postgres' : 'classic'
     const ddl = new TableDdl(
-      new DdlPrinter(this.#catalogue, dialect, databaseOf(table.namespace)),
+      new DdlPrinter(this.#definitions, dialect, databaseOf(table.namespace)),
       table,
       sequences,
     )
@@ -143,12 +143,12 @@ export class SchemaDdl {
 
   /** It is added after the rows of both tables. Even if some of them violate it, it holds for later writes. */
   foreignKey(table: TableDefinition, key: ForeignKeyDefinition): ObjectDdl {
-    const parent = must(this.#catalogue.tableByOid(key.parent), 'referenced table')
+    const parent = must(this.#definitions.tableByOid(key.parent), 'referenced table')
     const isPostgres = [key, table, parent].some(({ dialect }) => dialect === 'postgres')
     const dialect = isPostgres ? 'postgres' : 'classic'
-    const printer = new DdlPrinter(this.#catalogue, dialect)
+    const printer = new DdlPrinter(this.#definitions, dialect)
     const [target, name] = [printer.qualified(table), printName(key.name)]
-    const text = foreignKeyText({ ...key, state: 'not valid' }, table, this.#catalogue, (each) =>
+    const text = foreignKeyText({ ...key, state: 'not valid' }, table, this.#definitions, (each) =>
       printer.qualified(each),
     )
     const statements = [
@@ -168,7 +168,7 @@ export class SchemaDdl {
   /** Gives the table `from`, which is in the same namespace, the name of `table`. */
   rename(from: Pick<TableDefinition, 'namespace' | 'name'>, table: TableDefinition): DdlScript {
     const { dialect, database } = this.table(table)
-    const name = new DdlPrinter(this.#catalogue, dialect).qualified(from)
+    const name = new DdlPrinter(this.#definitions, dialect).qualified(from)
     return { dialect, database, statements: [`ALTER TABLE ${name} RENAME TO ${printName(table.name)}`] }
   }
 
@@ -178,7 +178,7 @@ export class SchemaDdl {
   }
 
   #all<Kind extends SchemaObject['kind']>(kind: Kind): Extract<SchemaObject, { kind: Kind }>[] {
-    return this.#catalogue.objects.filter(
+    return this.#definitions.objects.filter(
       (object): object is Extract<SchemaObject, { kind: Kind }> => object.kind === kind,
     )
   }
@@ -193,8 +193,8 @@ export class SchemaDdl {
     statements: readonly string[],
     others: readonly number[] = [],
   ): ObjectDdl {
-    const parent = this.#catalogue.namespace(namespace)?.oid
-    const needed = others.map((each) => definingOid(this.#catalogue, databaseOf(namespace), each))
+    const parent = this.#definitions.namespace(namespace)?.oid
+    const needed = others.map((each) => definingOid(this.#definitions, databaseOf(namespace), each))
     const dependsOn = [...new Set(parent === undefined ? needed : [parent, ...needed])]
     const context = { dialect: 'postgres', database: databaseOf(namespace) } as const
     return { kind, oid, namespace, name, ...context, statements, dependsOn, isClassic: false, warning: '' }
@@ -207,7 +207,7 @@ export class SchemaDdl {
 
   #namespace({ oid = 0, name, options, dialect, comment }: NamespaceDefinition): ObjectDdl {
     const database = databaseOf(name)
-    const parent = this.#catalogue.database(database)
+    const parent = this.#definitions.database(database)
     const base = this.#member(
       { kind: 'namespace', oid, namespace: '', name },
       [],
@@ -220,7 +220,7 @@ export class SchemaDdl {
     // In the default database, CREATE SCHEMA would take `public` for the namespace `default`.
     const isPostgres =
       parent !== null || (dialect === 'postgres' && name !== PUBLIC_SCHEMA && name !== DEFAULT_NAMESPACE)
-    const schema = printName(isPostgres ? schemaName(this.#catalogue, name) : name)
+    const schema = printName(isPostgres ? schemaName(this.#definitions, name) : name)
     const hasOwnOptions = Object.keys(options).some((option) => !isPostgres || option !== 'compatibility')
     const alter = hasOwnOptions ? [`ALTER NAMESPACE ${schema} SET OPTIONS ${list}`] : []
     const create = isPostgres
@@ -238,7 +238,7 @@ export class SchemaDdl {
   }
 
   #extension(extension: ExtensionDefinition): ObjectDdl {
-    const schema = printName(schemaName(this.#catalogue, extension.namespace))
+    const schema = printName(schemaName(this.#definitions, extension.namespace))
     return this.#member(extension, [`CREATE EXTENSION IF NOT EXISTS ${extension.name} SCHEMA ${schema}`])
   }
 
@@ -250,7 +250,7 @@ export class SchemaDdl {
 
   #sequence(sequence: SequenceDefinition): ObjectDdl {
     const { owner, type, comment } = sequence
-    const columns = owner === undefined ? [] : (this.#catalogue.tableByOid(owner.oid)?.columns ?? [])
+    const columns = owner === undefined ? [] : (this.#definitions.tableByOid(owner.oid)?.columns ?? [])
     if (columns.some(({ id, identity }) => id === owner?.column && identity !== undefined))
       return this.#member(sequence, [])
     const target = `SEQUENCE ${this.#postgres.qualified(sequence)}`
@@ -261,23 +261,25 @@ export class SchemaDdl {
   /** The text of a view qualifies its tables, but not its enums and sequences. USE sets a path of one schema. */
   #inSearchPath({ dependsOn, searchPath, namespace }: ViewDefinition, create: string): string {
     const schemas = dependsOn.flatMap(({ oid }) => {
-      const object = this.#catalogue.objectByOid(definingOid(this.#catalogue, databaseOf(namespace), oid))
-      return object === null || object.kind === 'view' ? [] : [schemaName(this.#catalogue, object.namespace)]
+      const object = this.#definitions.objectByOid(definingOid(this.#definitions, databaseOf(namespace), oid))
+      return object === null || object.kind === 'view'
+        ? []
+        : [schemaName(this.#definitions, object.namespace)]
     })
     const schema = searchPath.find((name) => schemas.includes(name)) ?? PUBLIC_SCHEMA
     return schema === PUBLIC_SCHEMA ? create : `USE ${printName(schema)}; ${create}\n; USE ${PUBLIC_SCHEMA}`
   }
 
   #view(view: ViewDefinition): ObjectDdl {
-    if (!isIntact(this.#catalogue, view))
+    if (!isIntact(this.#definitions, view))
       return {
         ...this.#member(view, [], []),
         warning: 'it is left out, because a view that it reads was dropped',
       }
     const { queryDialect: dialect, columns, comment } = view
-    const name = new DdlPrinter(this.#catalogue, dialect).qualified(view)
+    const name = new DdlPrinter(this.#definitions, dialect).qualified(view)
     const names = columns.map((column) => printName(column.name)).join(', ')
-    const create = `CREATE VIEW ${name} (${names}) AS ${viewText(this.#catalogue, view)}`
+    const create = `CREATE VIEW ${name} (${names}) AS ${viewText(this.#definitions, view)}`
     const statements = [
       this.#inSearchPath(view, create),
       ...commentOn(`VIEW ${name}`, comment),

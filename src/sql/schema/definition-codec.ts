@@ -13,16 +13,16 @@ import {
   type ColumnDefinition,
   type Compression,
   type ForeignKeyDefinition,
+  foreignKeysOf,
   type IndexDefinition,
   type IndexKeyDefinition,
   isOwned,
-  keysOf,
   type NamespaceDefinition,
   type SourceReference,
   type StoredExpression,
   type TableDefinition,
   type TableOptions,
-  withKeys,
+  withForeignKeys,
   withoutPending,
 } from './definition.ts'
 import { KEY_ACTIONS, KEY_TIMINGS, VECTOR_METRICS } from './definition-parts.ts'
@@ -179,10 +179,10 @@ export function encodeTable(table: TableDefinition): Buffer {
 
 /** For comparing definitions: it leaves out OIDs, comments and other notes, and a pending change. */
 export function encodeTableShape(table: TableDefinition): Buffer {
-  const keys = keysOf(table).map(({ oid, dialect, comment, ...key }) =>
+  const keys = foreignKeysOf(table).map(({ oid, dialect, comment, ...key }) =>
     key.parent === table.oid ? { ...key, parent: 0 } : key,
   )
-  return encodeCurrent(withKeys(table, keys), false)
+  return encodeCurrent(withForeignKeys(table, keys), false)
 }
 
 function encodeBoth(table: TableDefinition, pending: TableDefinition): Buffer {

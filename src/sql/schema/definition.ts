@@ -180,7 +180,7 @@ export interface TableDefinition extends Numbered {
   readonly primaryKeyIndexComment?: string
   readonly indexes: readonly IndexDefinition[]
   readonly checks: readonly CheckDefinition[]
-  /** Absent if there are none. Read it with keysOf(). */
+  /** Absent if there are none. Read it with foreignKeysOf(). */
   readonly foreignKeys?: readonly ForeignKeyDefinition[]
   readonly options: TableOptions
   /**
@@ -213,7 +213,7 @@ export interface NamedIndex {
 export type NamespaceMember = TableDefinition | Exclude<SchemaObject, DatabaseDefinition | TopicDefinition>
 
 /** A snapshot of the schema. Names match as in `dialect`, or else as in `classic` (name-match.ts). */
-export interface Catalogue {
+export interface Definitions {
   /** Increases with every change. */
   readonly epoch: number
   readonly tableCount: number
@@ -268,11 +268,11 @@ export function isPrimaryKeyName(table: TableDefinition, name: string): boolean 
   return table.primaryKey.length > 0 && primaryKeyName(table) === name
 }
 
-export function keysOf({ foreignKeys = [] }: TableDefinition): readonly ForeignKeyDefinition[] {
+export function foreignKeysOf({ foreignKeys = [] }: TableDefinition): readonly ForeignKeyDefinition[] {
   return foreignKeys
 }
 
-export function withKeys(
+export function withForeignKeys(
   table: TableDefinition,
   foreignKeys: readonly ForeignKeyDefinition[],
 ): TableDefinition {

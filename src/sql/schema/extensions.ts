@@ -1,7 +1,7 @@
 /** The extension `vector`, which a database installs in one of its schemas. */
 
 import { VECTOR_TYPE } from '../types/postgres/builtin-types.ts'
-import type { Catalogue } from './definition.ts'
+import type { Definitions } from './definition.ts'
 import { canonicalDatabase, databaseOf } from './namespace-names.ts'
 import type { ExtensionDefinition } from './objects.ts'
 
@@ -10,7 +10,7 @@ export const VECTOR_EXTENSION = 'vector'
 /** The version of pgvector whose behavior it follows. */
 export const VECTOR_VERSION = '0.8.1'
 
-export function vectorExtension({ objects }: Catalogue, database: string): ExtensionDefinition | null {
+export function vectorExtension({ objects }: Definitions, database: string): ExtensionDefinition | null {
   const wanted = canonicalDatabase(database)
   for (const object of objects)
     if (object.kind === 'extension' && databaseOf(object.namespace) === wanted) return object
@@ -18,6 +18,6 @@ export function vectorExtension({ objects }: Catalogue, database: string): Exten
 }
 
 /** The OID of the object that a dependency on `oid` requires: for the type `vector`, that is its extension. */
-export function definingOid(catalogue: Catalogue, database: string, oid: number): number {
-  return (oid === VECTOR_TYPE.oid ? vectorExtension(catalogue, database)?.oid : undefined) ?? oid
+export function definingOid(definitions: Definitions, database: string, oid: number): number {
+  return (oid === VECTOR_TYPE.oid ? vectorExtension(definitions, database)?.oid : undefined) ?? oid
 }

@@ -2,8 +2,8 @@
 
 import {
   type ForeignKeyDefinition,
+  foreignKeysOf,
   type IndexDefinition,
-  keysOf,
   type TableDefinition,
 } from './definition.ts'
 import { droppedIndex, isPlainIndex } from './index-keys.ts'
@@ -32,7 +32,7 @@ export function withKeyIndexes(
   hasRows: boolean,
 ): TableDefinition {
   const declared = table.indexes.filter(({ isHidden }) => isHidden !== true)
-  const unserved = keysOf(table).filter(
+  const unserved = foreignKeysOf(table).filter(
     (key) => !leadsWith(table.primaryKey, key) && !declared.some((index) => servesKey(index, key)),
   )
   const isUnused = (index: IndexDefinition): boolean =>

@@ -5,7 +5,7 @@
 
 import { DEFAULT_DATABASE } from '../environment.ts'
 import { foldName } from '../names/name-match.ts'
-import type { Catalogue, NamespaceDefinition } from './definition.ts'
+import type { Definitions, NamespaceDefinition } from './definition.ts'
 import { DEFAULT_DATABASE_OID } from './oids.ts'
 
 /** The namespace that `public` stands for in the default database, unless one is named `public`. */
@@ -25,14 +25,14 @@ export function canonicalDatabase(database: string): string {
   return database === DEFAULT_DATABASE_ALIAS ? DEFAULT_DATABASE : database
 }
 
-export function hasDatabase(catalogue: Catalogue, database: string): boolean {
-  return canonicalDatabase(database) === DEFAULT_DATABASE || catalogue.database(database) !== null
+export function hasDatabase(definitions: Definitions, database: string): boolean {
+  return canonicalDatabase(database) === DEFAULT_DATABASE || definitions.database(database) !== null
 }
 
 /** 0 if there is no such database. */
-export function databaseOid(catalogue: Catalogue, database: string): number {
+export function databaseOid(definitions: Definitions, database: string): number {
   if (canonicalDatabase(database) === DEFAULT_DATABASE) return DEFAULT_DATABASE_OID
-  return catalogue.database(database)?.oid ?? 0
+  return definitions.database(database)?.oid ?? 0
 }
 
 /** The first dot ends the database, so dots in its name are escaped. Different pairs never give the same name. */
@@ -48,21 +48,21 @@ export function databaseOf(namespace: string): string {
 }
 
 /** The name of a namespace within its database, as `postgres` shows it. */
-export function schemaName(catalogue: Catalogue, namespace: string): string {
-  if (namespace === DEFAULT_NAMESPACE && isDefaultPublic(catalogue)) return PUBLIC_SCHEMA
+export function schemaName(definitions: Definitions, namespace: string): string {
+  if (namespace === DEFAULT_NAMESPACE && isDefaultPublic(definitions)) return PUBLIC_SCHEMA
   return namespace.slice(namespace.indexOf('.') + 1)
 }
 
 /** The value of PUBLIC_ALIAS, if `classic` takes this name for `default`. */
-export function aliasMode(catalogue: Catalogue, name: string): string | undefined {
+export function aliasMode(definitions: Definitions, name: string): string | undefined {
   const isAlias =
-    foldName(name) === PUBLIC_SCHEMA && isDefaultPublic(catalogue) && catalogue.namespace(name) === null
-  const mode = isAlias ? aliasOption(catalogue) : undefined
+    foldName(name) === PUBLIC_SCHEMA && isDefaultPublic(definitions) && definitions.namespace(name) === null
+  const mode = isAlias ? aliasOption(definitions) : undefined
   return mode === ALIAS_OFF ? undefined : mode
 }
 
-export function aliasOption(catalogue: Catalogue): string | undefined {
-  return catalogue.namespace(DEFAULT_NAMESPACE)?.options[PUBLIC_ALIAS]?.toLowerCase()
+export function aliasOption(definitions: Definitions): string | undefined {
+  return definitions.namespace(DEFAULT_NAMESPACE)?.options[PUBLIC_ALIAS]?.toLowerCase()
 }
 
 /** Whether tables may lack a key and have any quoted name. Exports recreate the tables of the alias under `default`. */
@@ -75,9 +75,9 @@ export function aliasStatement(value: string): string {
   return `ALTER NAMESPACE "${DEFAULT_NAMESPACE}" SET OPTIONS (${PUBLIC_ALIAS} = '${value}')`
 }
 
-export function isDefaultPublic(catalogue: Catalogue): boolean {
+export function isDefaultPublic(definitions: Definitions): boolean {
   return (
-    catalogue.namespace(PUBLIC_SCHEMA, 'postgres') === null &&
-    catalogue.namespace(DEFAULT_NAMESPACE)?.isDropped !== true
+    definitions.namespace(PUBLIC_SCHEMA, 'postgres') === null &&
+    definitions.namespace(DEFAULT_NAMESPACE)?.isDropped !== true
   )
 }

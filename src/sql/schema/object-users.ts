@@ -1,7 +1,7 @@
 /** Reverse lookups: the views, sequences and topics that depend on a table or object. */
 
 import { columnsOf } from '../expression/expression.ts'
-import type { Catalogue, TableDefinition } from './definition.ts'
+import type { Definitions, TableDefinition } from './definition.ts'
 import type { Dependency, SchemaObject, SequenceDefinition, TopicSource } from './objects.ts'
 
 export function dependenciesOf(object: SchemaObject): readonly Dependency[] {
@@ -15,20 +15,20 @@ export function sourceDependencies({ table: oid, filter }: TopicSource): readonl
   return [...[0, ...columns].map((column) => ({ oid, column })), ...(filter?.dependsOn ?? [])]
 }
 
-/** Returns a lookup of the items that need an OID. Its index is built once for each catalogue. */
+/** Returns a lookup of the items that need an OID. Its index is built once for each schema. */
 export function reverseIndex<T>(
-  items: (catalogue: Catalogue) => readonly T[],
+  items: (definitions: Definitions) => readonly T[],
   oidsOf: (item: T) => Iterable<number>,
-): (catalogue: Catalogue, oid: number) => readonly T[] {
-  const indexes = new WeakMap<Catalogue, Map<number, T[]>>()
-  const build = (catalogue: Catalogue): Map<number, T[]> => {
+): (definitions: Definitions, oid: number) => readonly T[] {
+  const indexes = new WeakMap<Definitions, Map<number, T[]>>()
+  const build = (definitions: Definitions): Map<number, T[]> => {
     const index = new Map<number, T[]>()
-    for (const item of items(catalogue))
+    for (const item of items(definitions))
       for (const oid of oidsOf(item)) if (index.get(oid)?.push(item) === undefined) index.set(oid, [item])
-    indexes.set(catalogue, index)
+    indexes.set(definitions, index)
     return index
   }
-  return (catalogue, oid) => (indexes.get(catalogue) ?? build(catalogue)).get(oid) ?? []
+  return (definitions, oid) => (indexes.get(definitions) ?? build(definitions)).get(oid) ?? []
 }
 
 export const usersOf = reverseIndex(
@@ -38,8 +38,8 @@ export const usersOf = reverseIndex(
 
 /** The sequences that the table's columns own. */
 export function ownedSequences(
-  catalogue: Catalogue,
+  definitions: Definitions,
   { oid = 0 }: TableDefinition,
 ): readonly SequenceDefinition[] {
-  return usersOf(catalogue, oid).filter((user) => user.kind === 'sequence')
+  return usersOf(definitions, oid).filter((user) => user.kind === 'sequence')
 }

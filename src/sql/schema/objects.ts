@@ -11,7 +11,7 @@ import type { Dependency, StoredExpression } from './definition-parts.ts'
 export type { Dependency }
 
 interface ObjectBase {
-  /** The gateway node takes it from `Catalogue.nextOid`. */
+  /** The gateway node takes it from `Definitions.nextOid`. */
   readonly oid: number
   /** '' for a database. */
   readonly namespace: string

@@ -1,6 +1,6 @@
 /** OIDs (P3): which numbers a definition occupies, and how a table gets those that it lacks. */
 
-import { keysOf, type TableDefinition, withKeys } from './definition.ts'
+import { foreignKeysOf, type TableDefinition, withForeignKeys } from './definition.ts'
 import type { SchemaObject } from './objects.ts'
 
 /** As in PostgreSQL, lower OIDs belong to built-in objects. */
@@ -42,8 +42,12 @@ export function withOids(
     ...check,
     oid: check.oid ?? old?.checks.find(({ name }) => name === check.name)?.oid ?? take(1),
   }))
-  const keys = keysOf(table).map((key) => ({ ...key, oid: key.oid ?? take(1), parent: key.parent || oid }))
-  const numbered = withKeys({ ...table, oid, indexes, checks }, keys)
+  const keys = foreignKeysOf(table).map((key) => ({
+    ...key,
+    oid: key.oid ?? take(1),
+    parent: key.parent || oid,
+  }))
+  const numbered = withForeignKeys({ ...table, oid, indexes, checks }, keys)
   return table.pending === undefined
     ? numbered
     : { ...numbered, pending: withOids(table.pending, numbered, take) }

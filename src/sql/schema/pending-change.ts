@@ -11,11 +11,11 @@ import type { Tuple, Value } from '../types/value.ts'
 import {
   type CheckDefinition,
   type ForeignKeyDefinition,
+  foreignKeysOf,
   type IndexDefinition,
-  keysOf,
   liveColumns,
   type TableDefinition,
-  withKeys,
+  withForeignKeys,
 } from './definition.ts'
 import { droppedIndex } from './index-keys.ts'
 
@@ -27,7 +27,7 @@ export function isUnvalidated({ state }: Constraint | ForeignKeyDefinition): boo
 }
 
 export function unvalidatedOf(table: TableDefinition): readonly (Constraint | ForeignKeyDefinition)[] {
-  return [...table.indexes, ...table.checks, ...keysOf(table)].filter(isUnvalidated)
+  return [...table.indexes, ...table.checks, ...foreignKeysOf(table)].filter(isUnvalidated)
 }
 
 /** Whether another change of the table has to wait. Cluster version 9 validates in the definition itself. */
@@ -44,7 +44,7 @@ export function busyFailure({ namespace, name, oid }: TableDefinition): SqlFailu
 export function committed(pending: TableDefinition): TableDefinition {
   const ready = <T extends Constraint | ForeignKeyDefinition>(each: T): T =>
     isUnvalidated(each) ? { ...each, state: 'ready' } : each
-  const keyed = withKeys(pending, keysOf(pending).map(ready))
+  const keyed = withForeignKeys(pending, foreignKeysOf(pending).map(ready))
   return withNotNull({ ...keyed, indexes: pending.indexes.map(ready), checks: pending.checks.map(ready) })
 }
 

@@ -4,7 +4,7 @@ import type { SqlEnvironment } from '../environment.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import {
-  type Catalogue,
+  type Definitions,
   isPrimaryKeyName,
   type NamedIndex,
   type NamespaceDefinition,
@@ -27,7 +27,7 @@ import { isTypeObject } from './objects.ts'
 import { systemNamespaces } from './system-tables.ts'
 
 export interface NameResolution {
-  readonly catalogue: Catalogue
+  readonly definitions: Definitions
   readonly environment: SqlEnvironment
   /** Resolves unqualified names in `classic`, and is `default` if absent. `postgres` uses the search path. */
   readonly namespace?: string | undefined
@@ -35,28 +35,28 @@ export interface NameResolution {
 
 /** The namespace that a schema name refers to. The system namespaces are part of every database. */
 export function lookUpNamespace(
-  { catalogue, environment }: NameResolution,
+  { definitions, environment }: NameResolution,
   schema: string,
 ): NamespaceDefinition | null {
   if (environment.dialect === 'classic')
     return (
-      catalogue.namespace(schema) ??
-      (aliasMode(catalogue, schema) === undefined ? null : catalogue.namespace(DEFAULT_NAMESPACE))
+      definitions.namespace(schema) ??
+      (aliasMode(definitions, schema) === undefined ? null : definitions.namespace(DEFAULT_NAMESPACE))
     )
   if (schema === 'information_schema')
-    return catalogue.namespace(POSTGRES_INFORMATION_SCHEMA) ?? catalogue.namespace(schema)
+    return definitions.namespace(POSTGRES_INFORMATION_SCHEMA) ?? definitions.namespace(schema)
   const name = namespaceName(environment.database, schema)
-  if (name === PUBLIC_SCHEMA && isDefaultPublic(catalogue)) return catalogue.namespace(DEFAULT_NAMESPACE)
-  const own = catalogue.namespace(name, 'postgres')
+  if (name === PUBLIC_SCHEMA && isDefaultPublic(definitions)) return definitions.namespace(DEFAULT_NAMESPACE)
+  const own = definitions.namespace(name, 'postgres')
   return own ?? (schema.includes('.') ? null : (systemNamespaces.get(schema)?.definition ?? null))
 }
 
 /** The schemas of the session's database, without the system namespaces. schemaName() gives their names. */
-export function schemasOf({ catalogue, environment }: NameResolution): readonly NamespaceDefinition[] {
+export function schemasOf({ definitions, environment }: NameResolution): readonly NamespaceDefinition[] {
   const database = canonicalDatabase(environment.database)
   const isGone = ({ name, isDropped }: NamespaceDefinition): boolean =>
-    isDropped === true && catalogue.membersOf(name).length === 0
-  return catalogue.namespaces.filter((each) => databaseOf(each.name) === database && !isGone(each))
+    isDropped === true && definitions.membersOf(name).length === 0
+  return definitions.namespaces.filter((each) => databaseOf(each.name) === database && !isGone(each))
 }
 
 /** The schemas of the search path that exist, without the implicit `pg_catalog`. */
@@ -79,11 +79,11 @@ export function searchedFor(resolution: NameResolution, name: QualifiedName): re
 }
 
 /** `classic` ignores the first of three parts unless it names a database, as it always has. */
-function writtenSchema({ catalogue, environment }: NameResolution, name: QualifiedName): string {
+function writtenSchema({ definitions, environment }: NameResolution, name: QualifiedName): string {
   const { database, namespace, at } = name
   if (database === undefined) return namespace
   if (environment.dialect === 'classic')
-    return catalogue.database(database) === null ? namespace : namespaceName(database, namespace)
+    return definitions.database(database) === null ? namespace : namespaceName(database, namespace)
   if (canonicalDatabase(database) === canonicalDatabase(environment.database)) return namespace
   throw new SqlFailure('OTHER_DATABASE', [`${database}.${namespace}.${name.name}`], at)
 }
@@ -94,10 +94,10 @@ export function lookUp(
   name: QualifiedName,
   accepts: (member: NamespaceMember) => boolean = () => true,
 ): NamespaceMember | null {
-  const { catalogue, environment } = resolution
+  const { definitions, environment } = resolution
   let first: NamespaceMember | null = null
   for (const namespace of searchedFor(resolution, name)) {
-    const member = catalogue.member(namespace.name, name.name, environment.dialect)
+    const member = definitions.member(namespace.name, name.name, environment.dialect)
     if (member === null || !accepts(member)) continue
     if (environment.dependsOn?.some(({ oid }) => oid === member.oid) ?? true) return member
     first ??= member
@@ -111,9 +111,9 @@ export function lookUpRelation(resolution: NameResolution, name: QualifiedName):
 }
 
 export function lookUpIndex(resolution: NameResolution, name: QualifiedName): NamedIndex | null {
-  const { catalogue, environment } = resolution
+  const { definitions, environment } = resolution
   for (const namespace of searchedFor(resolution, name)) {
-    const found = catalogue.indexNamed(namespace.name, name.name, environment.dialect)
+    const found = definitions.indexNamed(namespace.name, name.name, environment.dialect)
     if (found !== null) return found
   }
   return null
@@ -122,7 +122,7 @@ export function lookUpIndex(resolution: NameResolution, name: QualifiedName): Na
 /** The table whose primary key has this name. */
 export function lookUpPrimaryKey(resolution: NameResolution, name: QualifiedName): TableDefinition | null {
   const tables = searchedFor(resolution, name).flatMap((each) =>
-    resolution.catalogue.tablesWithIndex(each.name, name.name),
+    resolution.definitions.tablesWithIndex(each.name, name.name),
   )
   return tables.find((table) => isPrimaryKeyName(table, name.name)) ?? null
 }
@@ -132,9 +132,9 @@ export function isVisible(
   resolution: NameResolution,
   { namespace, name }: Pick<NamespaceMember, 'namespace' | 'name'>,
 ): boolean {
-  const { catalogue, environment } = resolution
+  const { definitions, environment } = resolution
   const first = searchedFor(resolution, { namespace: '', name, at: -1 }).find(
-    (each) => each.name === namespace || catalogue.member(each.name, name, environment.dialect) !== null,
+    (each) => each.name === namespace || definitions.member(each.name, name, environment.dialect) !== null,
   )
   return first?.name === namespace
 }
@@ -155,7 +155,7 @@ export function creationNamespace(
 ): NamespaceDefinition {
   const found = targetNamespace(resolution, name)
   if (found !== undefined && !systemNamespaces.has(found.name)) {
-    const isPlain = aliasMode(resolution.catalogue, searchedName(resolution, name)) === 'postgresql'
+    const isPlain = aliasMode(resolution.definitions, searchedName(resolution, name)) === 'postgresql'
     return isPlain ? { ...found, isPlain } : found
   }
   if (found !== undefined) throw new SqlFailure('MANAGED_TABLE', [`${found.name}.${name.name}`], name.at)
@@ -168,7 +168,7 @@ export function creationNamespace(
 /** For messages about a name that was not found: the namespace as written, or else the default one. */
 export function searchedName(resolution: NameResolution, name: QualifiedName): string {
   if (name.namespace !== '') return name.namespace
-  const { catalogue, environment, namespace = DEFAULT_NAMESPACE } = resolution
+  const { definitions, environment, namespace = DEFAULT_NAMESPACE } = resolution
   if (environment.dialect === 'classic') return namespace
-  return schemaName(catalogue, pathNamespaces(resolution)[0]?.name ?? PUBLIC_SCHEMA)
+  return schemaName(definitions, pathNamespaces(resolution)[0]?.name ?? PUBLIC_SCHEMA)
 }

@@ -44,7 +44,7 @@ export interface SchemaChange {
   /** Requires `epoch`. */
   readonly objects?: readonly ObjectReplacement[]
   /**
-   * From cluster version 12 on: the epoch of the catalogue that the change was planned with. A change of objects
+   * From cluster version 12 on: the epoch of the schema that the change was planned with. A change of objects
    * requires that nothing has changed since, and any other change that no object has. Dependencies, names and new OIDs
    * that the gateway node has checked therefore still hold at apply.
    */

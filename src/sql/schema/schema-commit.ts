@@ -6,7 +6,7 @@ import type { SequenceCounter } from '../expression/sequence-access.ts'
 import { readOptional, writeOptional } from '../write-format/codec.ts'
 import { encodeSection, sectionReader } from '../write-format/commit-request.ts'
 import { readCounter, writeCounter } from '../write-format/draw-request.ts'
-import type { Catalogue } from './definition.ts'
+import type { Definitions } from './definition.ts'
 import { decodeSchemaChange, encodeSchemaChange, type SchemaChange } from './schema-change.ts'
 
 export interface SchemaCommit {
@@ -47,10 +47,10 @@ export function decodeSchemaCommit(section: Buffer): SchemaCommit {
  * which does not matter if the table is dropped. And an index that the transaction began to build and then abandoned
  * is listed as dropped, and must stay listed until its entries are removed.
  */
-export function rebased(change: SchemaChange, catalogue: Catalogue): SchemaChange {
+export function rebased(change: SchemaChange, definitions: Definitions): SchemaChange {
   const tables = change.tables.map((replacement) => {
     const { id, after } = replacement
-    const table = catalogue.tableById(id)
+    const table = definitions.tableById(id)
     if (table === null) return replacement
     if (after === null) return { ...replacement, before: table.version }
     const abandoned = table.indexes.filter(

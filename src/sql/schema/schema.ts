@@ -1,4 +1,4 @@
-/** Schema catalogue: an immutable snapshot of all definitions, and how a schema change produces the next one. */
+/** Schema: an immutable snapshot of all definitions, and how a schema change produces the next one. */
 
 import { SharedMap } from '../../lib/shared-map.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -6,9 +6,9 @@ import type { Dialect } from '../environment.ts'
 import { foldName, matchName, type Named, namedIn } from '../names/name-match.ts'
 import { isSameType } from '../types/compatibility.ts'
 import {
-  type Catalogue,
+  type Definitions,
+  foreignKeysOf,
   isTable,
-  keysOf,
   liveColumns,
   type NamedIndex,
   type NamespaceDefinition,
@@ -95,7 +95,7 @@ for (const { definition, tables } of systemNamespaces.values()) {
 }
 
 /** Immutable once it is returned: a change modifies a copy, which shares all that stays the same. */
-export class Schema implements Catalogue, SavedObjects {
+export class Schema implements Definitions, SavedObjects {
   readonly epoch: number
   #objectEpoch: number
   #nextOid: number
@@ -498,7 +498,7 @@ function indexKeys(table: TableDefinition): ReadonlySet<string> {
 }
 
 function parentsOf(table: TableDefinition): ReadonlySet<number> {
-  return new Set([table, table.pending ?? table].flatMap(keysOf).map(({ parent }) => parent))
+  return new Set([table, table.pending ?? table].flatMap(foreignKeysOf).map(({ parent }) => parent))
 }
 
 /** The lowest OID from `next` on that the gateway node has not given to anything in the change. */

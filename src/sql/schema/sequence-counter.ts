@@ -3,11 +3,11 @@
 import { SqlFailure } from '../errors/failure.ts'
 import type { SequenceCounter } from '../expression/sequence-access.ts'
 import type { Integer } from '../types/value.ts'
-import type { Catalogue } from './definition.ts'
+import type { Definitions } from './definition.ts'
 import type { SequenceDefinition } from './objects.ts'
 
-export function sequenceOf(catalogue: Catalogue, oid: number): SequenceDefinition {
-  const found = catalogue.objectByOid(oid) ?? catalogue.tableByOid(oid)
+export function sequenceOf(definitions: Definitions, oid: number): SequenceDefinition {
+  const found = definitions.objectByOid(oid) ?? definitions.tableByOid(oid)
   if (found?.kind === 'sequence') return found
   if (found === null) throw new SqlFailure('NO_SUCH_RELATION', [`${oid}`])
   throw new SqlFailure('WRONG_OBJECT_KIND', [found.name, 'a sequence', ''])

@@ -29,12 +29,12 @@ export function serialSequenceName(
   tableName: string,
   columnName: string,
 ): string | null {
-  const { catalogue } = resolution
+  const { definitions } = resolution
   const table = relationNamed(resolution, tableName)
   if (!isTable(table)) return null
   const column = matchName(liveColumns(table), columnName, 'postgres')
   if (column === null) throw new SqlFailure('COLUMN_NOT_FOUND', [shortened(columnName)])
-  const sequence = ownedSequences(catalogue, table).find(({ owner }) => owner?.column === column.id)
+  const sequence = ownedSequences(definitions, table).find(({ owner }) => owner?.column === column.id)
   if (sequence === undefined) return null
-  return `${quoteIdentifier(schemaName(catalogue, sequence.namespace))}.${quoteIdentifier(sequence.name)}`
+  return `${quoteIdentifier(schemaName(definitions, sequence.namespace))}.${quoteIdentifier(sequence.name)}`
 }

@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { QualifiedName } from '../names/object-name.ts'
-import type { Catalogue, TableDefinition } from './definition.ts'
+import type { Definitions, TableDefinition } from './definition.ts'
 import { usersOf } from './object-users.ts'
 import type { TopicDefinition, TopicSource } from './objects.ts'
 import { type NameResolution, searchedFor, searchedName } from './resolver.ts'
@@ -18,19 +18,19 @@ export function topicName({ namespace, name }: Pick<TopicDefinition, 'namespace'
   return `${namespace}.${name}`
 }
 
-export function topicOf(catalogue: Catalogue, oid: number): TopicDefinition | null {
-  const object = catalogue.objectByOid(oid)
+export function topicOf(definitions: Definitions, oid: number): TopicDefinition | null {
+  const object = definitions.objectByOid(oid)
   return object?.kind === 'topic' ? object : null
 }
 
 /** Sorted by OID. */
-export function topicsOf(catalogue: Catalogue): readonly TopicDefinition[] {
-  return catalogue.objects.filter((object) => object.kind === 'topic')
+export function topicsOf(definitions: Definitions): readonly TopicDefinition[] {
+  return definitions.objects.filter((object) => object.kind === 'topic')
 }
 
 export function lookUpTopic(resolution: NameResolution, name: QualifiedName): TopicDefinition | null {
   for (const namespace of searchedFor(resolution, name)) {
-    const topic = resolution.catalogue.topic(namespace.name, name.name)
+    const topic = resolution.definitions.topic(namespace.name, name.name)
     if (topic !== null) return topic
   }
   return null
@@ -44,9 +44,9 @@ export function findTopic(resolution: NameResolution, name: QualifiedName): Topi
 }
 
 /** The sources that read a table, in the order of their topics' OIDs. */
-export function routesOf(catalogue: Catalogue, { oid = 0 }: TableDefinition): readonly TopicRoute[] {
-  if (!catalogue.hasTopics) return NO_ROUTES
-  return usersOf(catalogue, oid).flatMap((topic) =>
+export function routesOf(definitions: Definitions, { oid = 0 }: TableDefinition): readonly TopicRoute[] {
+  if (!definitions.hasTopics) return NO_ROUTES
+  return usersOf(definitions, oid).flatMap((topic) =>
     topic.kind === 'topic'
       ? topic.sources.filter(({ table }) => table === oid).map((source) => ({ topic, source }))
       : [],
@@ -55,12 +55,12 @@ export function routesOf(catalogue: Catalogue, { oid = 0 }: TableDefinition): re
 
 /** The error for something that would change the table's rows without their messages; null if it has no topics. */
 export function topicRefusal(
-  catalogue: Catalogue,
+  definitions: Definitions,
   table: TableDefinition,
   what: string,
   hint: string,
 ): SqlFailure | null {
-  const [route] = routesOf(catalogue, table)
+  const [route] = routesOf(definitions, table)
   if (route === undefined) return null
   return new SqlFailure('TABLE_HAS_TOPIC', [
     what,

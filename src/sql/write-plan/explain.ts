@@ -9,7 +9,12 @@ import { chooseAccessPath } from '../planner/access-path.ts'
 import { nameOf, rowsText, scanText, shortened } from '../planner/explain.ts'
 import { checkText, columnTypeText, defaultText } from '../printer/describe.ts'
 import { type PrintedValue, printOver } from '../printer/expression.ts'
-import { type IndexDefinition, keysOf, liveColumns, type TableDefinition } from '../schema/definition.ts'
+import {
+  foreignKeysOf,
+  type IndexDefinition,
+  liveColumns,
+  type TableDefinition,
+} from '../schema/definition.ts'
 import { indexedColumns } from '../schema/index-keys.ts'
 import {
   ANY_CONSTRAINT,
@@ -166,7 +171,7 @@ function constraintsOf(plan: PreparedWrite): readonly string[] {
       .filter(({ id, maxLength }) => maxLength > 0 && isTouched([id]))
       .map((column) => `${nameOf(table, column.id)} ${columnTypeText(column)}`),
     ...table.checks.filter(({ state }) => state !== 'failed').map((check) => checkText(check, table)),
-    ...keysOf(table)
+    ...foreignKeysOf(table)
       .filter(({ columns }) => isTouched(columns))
       .map(
         ({ name, columns }) =>

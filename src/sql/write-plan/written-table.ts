@@ -23,10 +23,10 @@ interface Writing {
 export function writableTable(
   command: PreparedWrite['verb'],
   name: QualifiedName,
-  { catalogue, namespace, inputs }: PlanContext,
+  { definitions, namespace, inputs }: PlanContext,
   columns: readonly Name[] = [],
 ): TableDefinition {
-  const table = findRelation({ catalogue, namespace, environment: inputs.environment }, name, columns)
+  const table = findRelation({ definitions, namespace, environment: inputs.environment }, name, columns)
   if (table.kind === 'view') throw new SqlFailure('READ_ONLY_VIEW', [table.name], name.at)
   if (!isTable(table)) throw new SqlFailure('WRONG_OBJECT_KIND', [table.name, 'a table', ''], name.at)
   if (table.kind !== 'system') return table

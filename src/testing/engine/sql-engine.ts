@@ -73,14 +73,14 @@ export class SqlEngine {
   create(text: string): TableDefinition {
     const { statement, literals } = must(parse(text)[0], 'statement')
     if (statement.kind !== 'create table') throw new Error('not CREATE TABLE')
-    const { catalogue } = this.engine.tables
+    const { definitions } = this.engine.tables
     const making = this.ddlContext(literals, false)
     return this.replace(
       0,
       newTable(
         statement,
         requestedKind(statement) || 'shared',
-        must(catalogue.namespace('default'), 'namespace'),
+        must(definitions.namespace('default'), 'namespace'),
         making,
         0,
       ),
@@ -88,26 +88,26 @@ export class SqlEngine {
   }
 
   ddlContext(literals: readonly Literal[], hasRows: boolean): TableDdlContext {
-    const { catalogue, sequences } = this.engine.tables
+    const { definitions, sequences } = this.engine.tables
     return {
-      catalogue,
+      definitions,
       inputs: inputsOf(literals, []),
       context: statementContext,
       hasRows,
-      effects: new DdlSideEffects(catalogue, Number(hasRows)),
+      effects: new DdlSideEffects(definitions, Number(hasRows)),
       counterOf: (sequence) => sequences.counterOf(sequence),
     }
   }
 
   /** Replaces the definition of table `id`, or creates a table if `id` is 0. */
   replace(id: number, after: TableDefinition): TableDefinition {
-    const before = id === 0 ? 0 : must(this.engine.tables.catalogue.tableById(id), 'table').version
+    const before = id === 0 ? 0 : must(this.engine.tables.definitions.tableById(id), 'table').version
     const tables = [{ id, before, after, isEmptied: false, isEmpty: false }]
     const reply = this.write(internalCommands.changeSchema.code, [
       encodeSchemaChange({ namespaces: [], tables }),
     ])
     if (reply !== ':1\r\n') throw new Error(`schema: ${reply}`)
-    return must(this.engine.tables.catalogue.table(after.namespace, after.name), 'table')
+    return must(this.engine.tables.definitions.table(after.namespace, after.name), 'table')
   }
 
   write(code: number, args: readonly Buffer[]): string {
@@ -199,7 +199,7 @@ export class SqlEngine {
   /** Rows in the order of their keys, as the values of their columns. */
   rows(table: TableDefinition): Value[][] {
     const row = new StoredRow()
-    const current = must(this.engine.tables.catalogue.tableById(table.id), 'table')
+    const current = must(this.engine.tables.definitions.tableById(table.id), 'table')
     const { from, to } = TableKeyspace.visibleTo(this.owner, table).range(kinds.row)
     return this.store.range(from, to, Number.POSITIVE_INFINITY).map(({ key, value }) => {
       row.set(current, key, value)
@@ -211,7 +211,7 @@ export class SqlEngine {
     const inputs = inputsOf(parsed.literals, parameters)
     const { tables } = this.engine
     const context = {
-      catalogue: tables.catalogue,
+      definitions: tables.definitions,
       namespace: 'default',
       inputs,
       rowsOf: (id: number) => tables.rowsOf(id),

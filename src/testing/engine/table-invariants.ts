@@ -78,11 +78,11 @@ export function checkAllTables(records: readonly Row[], tables: TablesView): rea
   for (const { key } of shared) {
     const [id, kind] = [tableAt(key), key.charCodeAt(SHARED_START - 1)]
     assert.ok(
-      tables.catalogue.tableById(id) !== null,
+      tables.definitions.tableById(id) !== null,
       `A record of kind ${kind} belongs to no table: id ${id}`,
     )
   }
-  for (const table of tables.catalogue.tables)
+  for (const table of tables.definitions.tables)
     assert.equal(
       checkTable({ range }, table),
       tables.rowsOf(table.id),

@@ -5,7 +5,7 @@ import { Holder } from '../../query/locks/holder.ts'
 import { TransactionSchema } from '../../query/schema/transaction-schema.ts'
 import { TransactionSnapshot } from '../../query/transactions/snapshot.ts'
 import { Transaction } from '../../query/transactions/transaction.ts'
-import { keysOf } from '../../sql/schema/definition.ts'
+import { foreignKeysOf } from '../../sql/schema/definition.ts'
 import { Schema } from '../../sql/schema/schema.ts'
 import { intercept, undoAll } from '../patch.ts'
 
@@ -32,7 +32,7 @@ export const migrationBugs = {
   /** P12: changes of a parent overlook the keys that are still being validated. */
   pendingKeysOverlooked: () =>
     intercept(Schema.prototype, 'tablesReferencing', ({ original }, oid) =>
-      original(oid).filter((table) => keysOf(table).some(({ parent }) => parent === oid)),
+      original(oid).filter((table) => foreignKeysOf(table).some(({ parent }) => parent === oid)),
     ),
   /** P6: a transaction restarts a sequence without locking it. */
   restartWithoutLock: () => {

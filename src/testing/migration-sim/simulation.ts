@@ -6,7 +6,7 @@
 
 import { workOf } from '../../engine/write-plans/backfill.ts'
 import { must } from '../../lib/assert.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { Machine } from '../node-sim/machine.ts'
 import { SmallCluster } from '../node-sim/small-cluster.ts'
 import { lowerRowLimit } from '../node-sim/transactions/row-limit.ts'
@@ -213,12 +213,12 @@ class MigrationSimulation {
     return this.#clients.filter(({ call }) => call === null)
   }
 
-  #catalogue(): Catalogue {
-    return must(this.#cluster.machines[0]?.node, 'node').engine.tables.catalogue
+  #definitions(): Definitions {
+    return must(this.#cluster.machines[0]?.node, 'node').engine.tables.definitions
   }
 
   #hasJob(): boolean {
-    return this.#catalogue().tables.some((table) => workOf(table).length > 0)
+    return this.#definitions().tables.some((table) => workOf(table).length > 0)
   }
 
   #permit(steps: number): void {
@@ -256,7 +256,7 @@ class MigrationSimulation {
     const unanswered = (): number =>
       this.#clients.filter(({ connection }) => connection.answer === null).length
     const isBusy = (): boolean => unanswered() > 0 || (this.#gate.permits > 0 && this.#hasJob())
-    const progress = (): unknown[] => [unanswered(), this.#gate.steps, this.#catalogue()]
+    const progress = (): unknown[] => [unanswered(), this.#gate.steps, this.#definitions()]
     for (let quietMs = 0; quietMs < QUIET_MS && isBusy(); ) {
       const before = progress()
       const stepMs = 1 + quietMs / 4

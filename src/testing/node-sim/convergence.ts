@@ -292,7 +292,7 @@ export class Convergence {
     this.#await(EXPIRED_MS, 'expired rows are removed at every member', () =>
       this.#members().every(({ node }) => {
         const tables = node?.engine.tables
-        const table = tables?.catalogue.table('default', 'live') ?? null
+        const table = tables?.definitions.table('default', 'live') ?? null
         return table === null || tables?.rowsOf(table.id) === 0
       }),
     )

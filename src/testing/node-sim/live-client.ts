@@ -213,7 +213,7 @@ export class LiveClient {
   /** Advances #expiredSeq to the current time of the client's node. */
   #expire(): void {
     const node = this.#node
-    const table = node?.engine.tables.catalogue.table('default', 'live') ?? null
+    const table = node?.engine.tables.definitions.table('default', 'live') ?? null
     if (node === null || node.group.replica === null || table === null) return
     const nowMs = node.group.replica.time.staleMs()
     this.#expiredSeq = Math.max(this.#expiredSeq, node.engine.tables.expiredSeq(table, nowMs))

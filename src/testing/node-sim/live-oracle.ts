@@ -45,7 +45,7 @@ export class LiveOracle {
     const executeWrite = engine.executeWrite.bind(engine)
     const stored = new StoredRow()
     observePuts(store, (storageKey, value) => {
-      const table = tables.catalogue.table('default', NAME)
+      const table = tables.definitions.table('default', NAME)
       if (table === null || value === null || readBigEndian32(storageKey, 0) !== table.id) return
       const kind = kindAt(storageKey)
       if (kind !== kinds.row && kind !== kinds.deleted) return
@@ -61,7 +61,7 @@ export class LiveOracle {
     // Reads run between the commands of an entry, so they can see a truncation before the entry ends.
     engine.executeWrite = (...write) => {
       const reply = executeWrite(...write)
-      const table = tables.catalogue.table('default', NAME)
+      const table = tables.definitions.table('default', NAME)
       if (table !== null) this.#table(table)
       return reply
     }

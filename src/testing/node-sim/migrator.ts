@@ -132,5 +132,5 @@ export function hasNoPendingChange(machine: Machine): boolean {
 }
 
 function tableOn({ node }: Machine): TableDefinition | null {
-  return node?.engine.tables.catalogue.table('default', 'migrated') ?? null
+  return node?.engine.tables.definitions.table('default', 'migrated') ?? null
 }

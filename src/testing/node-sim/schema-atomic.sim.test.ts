@@ -24,7 +24,7 @@ function setUp(options: SmallClusterOptions = {}) {
   run(`CREATE SCHEMA app; CREATE TABLE t (id INT PRIMARY KEY, n INT, note TEXT, CONSTRAINT lim CHECK (n < 100));
     INSERT INTO t VALUES (1, -1, 'precious'), (2, 5, 'precious')`)
   const isChanging = ({ node }: Machine) => {
-    const table = node?.engine.tables.catalogue.table('app', 't')
+    const table = node?.engine.tables.definitions.table('app', 't')
     return table != null && isBeingChanged(table)
   }
   /** Sends a statement. The result waits for its answer: 'ok', or the code of its error. */
@@ -201,9 +201,9 @@ test('DROP NAMESPACE CASCADE drops any number of tables in one step', () => {
   const { cluster, run, send } = setUp()
   run(Array.from({ length: 70 }, (_, i) => `CREATE TABLE t${i} (id INT)`).join(';'))
   const { tables } = must(cluster.leader.node, 'node').engine
-  const { epoch } = tables.catalogue
+  const { epoch } = tables.definitions
   assert.equal(send(cluster.follower, 'DROP NAMESPACE app CASCADE')(), 'ok')
-  assert.deepEqual([tables.catalogue.epoch, tables.catalogue.tableCount], [epoch + 1, 0])
+  assert.deepEqual([tables.definitions.epoch, tables.definitions.tableCount], [epoch + 1, 0])
 })
 
 test('IF EXISTS and IF NOT EXISTS of storages do not trust a node that lags', () => {

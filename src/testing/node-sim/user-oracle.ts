@@ -132,8 +132,8 @@ export class UserOracle {
       const name = nameAt(storageKey)
       return this.#accountChanged(name, value === null ? null : decodeAccount(name, value))
     }
-    const { catalogue } = engine.tables
-    const table = catalogue.tableById(readBigEndian32(storageKey, 0))
+    const { definitions } = engine.tables
+    const table = definitions.tableById(readBigEndian32(storageKey, 0))
     if (table === null) {
       if (value !== null && storageKey.includes(KEYS)) this.#checkPrivilege(value.toString('latin1'), 'keys')
       return

@@ -165,7 +165,7 @@ class TransactionComparison {
   }
 
   #versions(): string {
-    return this.#ours.node.executor.engine.tables.catalogue.tables.map(({ version }) => version).join()
+    return this.#ours.node.executor.engine.tables.definitions.tables.map(({ version }) => version).join()
   }
 
   async #both(sql: string, isShown = true): Promise<WireAnswer> {

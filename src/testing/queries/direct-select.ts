@@ -18,7 +18,7 @@ import { parse } from '../../sql/parser/parse.ts'
 import type { AccessPath } from '../../sql/planner/access-path.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
 import { planSelect } from '../../sql/planner/select.ts'
-import type { Catalogue, TableDefinition } from '../../sql/schema/definition.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
 import { fixedStatementContext } from '../sql/expressions.ts'
@@ -33,9 +33,9 @@ export interface StartedSelect {
   readonly work: QueryExecution
 }
 
-/** A catalogue in which every name refers to `table`. */
-export function catalogueOf(table: TableDefinition): Catalogue {
-  return { member: () => table, namespace: (name: string) => ({ name }) } as unknown as Catalogue
+/** A definitions in which every name refers to `table`. */
+export function definitionsOf(table: TableDefinition): Definitions {
+  return { member: () => table, namespace: (name: string) => ({ name }) } as unknown as Definitions
 }
 
 /** Plans a SELECT and opens its operators on `sources`. Throws SqlFailure. */
@@ -74,7 +74,7 @@ export class DirectSelect {
   ) {
     const { plan, rows, work } = startSelect(
       text,
-      { catalogue: catalogueOf(table), namespace: 'app', rowsOf: () => tableRows },
+      { definitions: definitionsOf(table), namespace: 'app', rowsOf: () => tableRows },
       () => storedSource(table, 'root', tableRows, { state, ready }),
     )
     assert(plan.tableQuery !== null, 'Expected a SELECT from one table')

@@ -42,11 +42,11 @@ export class SqlNode {
         execute({ spec: commandRow(code), database: 0, args }, this.options(), done),
     })
     executor.execute = (command, options, done) => {
-      const { catalogue } = executor.engine.tables
+      const { definitions } = executor.engine.tables
       execute(command, options, (result) => {
         // A schema change that has waited for a lock is wrapped.
         const isHeldChange =
-          command.spec === internalCommands.held && executor.engine.tables.catalogue !== catalogue
+          command.spec === internalCommands.held && executor.engine.tables.definitions !== definitions
         if (command.spec !== internalCommands.changeSchema && !isHeldChange) return done(result)
         jobs.tick(0)
         setImmediate(done, result)
@@ -118,7 +118,7 @@ export class SqlNode {
   }
 
   table(name: string): TableDefinition {
-    return must(this.executor.engine.tables.catalogue.table('default', name), 'table')
+    return must(this.executor.engine.tables.definitions.table('default', name), 'table')
   }
 }
 

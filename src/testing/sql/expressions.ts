@@ -15,7 +15,7 @@ import { inputsOf, type ParameterInput, type StatementInputs } from '../../sql/e
 import { emptyScope, type NameScope } from '../../sql/expression-binder/scope.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { ExpressionSyntax } from '../../sql/parser/query-syntax.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { Tuple } from '../../sql/types/value.ts'
 import { writeValue } from '../../sql/types/value-codec.ts'
@@ -46,10 +46,10 @@ export function boundExpression(
   parameters: readonly ParameterInput[] = [],
   scopeOf: (inputs: StatementInputs) => NameScope = emptyScope,
   environment: SqlEnvironment = CLASSIC,
-  catalogue: Catalogue | null = null,
+  definitions: Definitions | null = null,
 ): BoundTestExpression {
   const parsed = must(parse(`SELECT ${text}`, environment.dialect)[0], 'statement')
-  const inputs = inputsOf(parsed.literals, parameters, undefined, environment, catalogue)
+  const inputs = inputsOf(parsed.literals, parameters, undefined, environment, definitions)
   return { expression: resolveUnknown(bind(expressionOf(parsed.statement), scopeOf(inputs))), inputs }
 }
 

@@ -8,7 +8,7 @@ import { NO_ROW } from '../../sql/expression/compile.ts'
 import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
 import { postgresFunctions } from '../../sql/functions/function-table.ts'
 import { sequenceSet } from '../../sql/functions/postgres/sequences.ts'
-import type { Catalogue } from '../../sql/schema/definition.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { readValue, writeValue } from '../../sql/types/value-codec.ts'
 import {
@@ -47,9 +47,13 @@ export function goldenCalls(path = GOLDEN_CALLS): readonly GoldenCall[] {
     })
 }
 
-/** Builds the line for a SQL expression. One with vectors needs a catalogue that has the extension. */
-export function goldenLine(text: string, environment = CLASSIC, catalogue: Catalogue | null = null): string {
-  const { expression, inputs } = boundExpression(text, [], undefined, environment, catalogue)
+/** Builds the line for a SQL expression. One with vectors needs a schema that has the extension. */
+export function goldenLine(
+  text: string,
+  environment = CLASSIC,
+  definitions: Definitions | null = null,
+): string {
+  const { expression, inputs } = boundExpression(text, [], undefined, environment, definitions)
   const values = new ByteWriter()
   values.u32(inputs.values.length)
   for (const value of inputs.values) writeValue(values, value)

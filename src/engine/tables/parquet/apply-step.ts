@@ -44,8 +44,8 @@ export function applyStep(context: CommandContext, step: JobStep): boolean {
 
 /** Takes a new file number, so that a file that the previous worker is still writing is never committed. */
 function take({ tables, stampMs }: CommandContext, job: TableJob, { node, folder }: StepOf<'take'>): boolean {
-  const { parquet, catalogue } = tables
-  const table = catalogue.tableById(job.tableId)
+  const { parquet, definitions } = tables
+  const table = definitions.tableById(job.tableId)
   if (!isFlush(job) || table === null) return false
   const directory =
     parquet.directoryOf(job.tableId) ??

@@ -33,7 +33,7 @@ class Flushes {
     this.change({ namespaces: [{ name: 'app', before: 0, after: APP }] })
     const after = tableOf([{}], { id: 0 })
     this.change({ tables: [{ id: 0, before: 0, after, isEmptied: false, isEmpty: false }] })
-    this.id = this.tables.catalogue.table('app', 't')?.id ?? 0
+    this.id = this.tables.definitions.table('app', 't')?.id ?? 0
     this.writeRows()
   }
 
@@ -145,7 +145,7 @@ describe('flushes in the log', () => {
   test('are wanted again when the columns of the table change, also under a flush', () => {
     const flushes = new Flushes()
     const rename = (name: string): void => {
-      const table = flushes.tables.catalogue.tableById(flushes.id) as TableDefinition
+      const table = flushes.tables.definitions.tableById(flushes.id) as TableDefinition
       const columns = table.columns.map((column) => ({ ...column, name }))
       const after = { ...table, columns }
       flushes.change({
@@ -212,14 +212,14 @@ describe('flushes in the log', () => {
     const flushes = new Flushes()
     flushes.begin()
     flushes.take('a')
-    const before = flushes.tables.catalogue.tableById(flushes.id)
+    const before = flushes.tables.definitions.tableById(flushes.id)
     flushes.change({
       tables: [{ id: flushes.id, before: 1, after: before, isEmptied: true, isEmpty: false }],
     })
     assert.deepEqual([flushes.job.kind, flushes.job.state], ['cleanup', 'running'])
     const [flush] = flushes.tables.parquet.jobs
     assert.equal(flush?.state, 'cancelled')
-    const { id } = flushes.tables.catalogue.table('app', 't') ?? { id: 0 }
+    const { id } = flushes.tables.definitions.table('app', 't') ?? { id: 0 }
     Object.assign(flushes, { id })
     flushes.writeRows()
     flushes.begin()

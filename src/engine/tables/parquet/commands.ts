@@ -5,7 +5,7 @@ import { ByteWriter } from '../../../lib/byte-writer.ts'
 import { readU32 } from '../../../lib/bytes.ts'
 import { bulkReply, integerReply } from '../../../protocol/reply.ts'
 import { MAINTENANCE_LEVEL } from '../../../sql/environment.ts'
-import type { Catalogue, TableDefinition } from '../../../sql/schema/definition.ts'
+import type { Definitions, TableDefinition } from '../../../sql/schema/definition.ts'
 import { internalCommand } from '../../commands/command.ts'
 import type { CommandContext } from '../../context.ts'
 import { SQL_LEVEL } from '../../level.ts'
@@ -40,14 +40,14 @@ const changeStorage = internalCommand(36, 'internal|storage', {
   level: SQL_LEVEL,
   summary: 'Creates, changes or drops a Parquet export destination.',
   execute: (context, args) => {
-    const { parquet, catalogue } = context.tables
+    const { parquet, definitions } = context.tables
     const reader = new ByteReader(args[0] as Buffer)
     const isRemoved = reader.u8() === 1
     const replacedMs = reader.u64()
     const storage = readStorage(reader)
     const before = parquet.storage(storage.name)
     if ((before?.updatedMs ?? 0) !== replacedMs) return integerReply(0)
-    if (isRemoved && tablesIn(catalogue, storage.name) > 0) return integerReply(0)
+    if (isRemoved && tablesIn(definitions, storage.name) > 0) return integerReply(0)
     // The time serves as a version, so it must increase even within one millisecond.
     const updatedMs = Math.max(context.stampMs, replacedMs + 1)
     if (isRemoved) parquet.removeStorage(storage.name)
@@ -59,10 +59,11 @@ const changeStorage = internalCommand(36, 'internal|storage', {
 })
 
 /** The number of tables that use the storage. */
-export function tablesIn(catalogue: Catalogue, storage: string): number {
+export function tablesIn(definitions: Definitions, storage: string): number {
   let count = 0
-  for (const { name } of catalogue.namespaces) {
-    for (const { options } of catalogue.tablesOf(name)) if (options.storage.toLowerCase() === storage) count++
+  for (const { name } of definitions.namespaces) {
+    for (const { options } of definitions.tablesOf(name))
+      if (options.storage.toLowerCase() === storage) count++
   }
   return count
 }
@@ -88,8 +89,8 @@ const beginFlushes = internalCommand(37, 'internal|flush', {
 
 function beginFlush(context: CommandContext, tableId: number, isOnlyDue: boolean): number {
   const { tables, stampMs } = context
-  const { parquet, catalogue } = tables
-  const table = catalogue.tableById(tableId)
+  const { parquet, definitions } = tables
+  const table = definitions.tableById(tableId)
   if (table === null) return 0
   const changes = tables.changesOf(tableId)
   const last = parquet.lastFlushOf(tableId)
@@ -141,8 +142,8 @@ const beginCompactions = internalCommand(89, 'internal|compact', {
 })
 
 function beginCompaction({ tables, stampMs }: CommandContext, tableId: number): number {
-  const { parquet, catalogue } = tables
-  const table = catalogue.tableById(tableId)
+  const { parquet, definitions } = tables
+  const table = definitions.tableById(tableId)
   if (table === null) return 0
   const current = parquet.flushOf(tableId)
   const last = parquet.lastFlushOf(tableId)

@@ -80,7 +80,7 @@ function commitOwnerFile(
   version: number,
 ): Held | null {
   const { rows, tables, stampMs } = context
-  const table = tables.catalogue.tableById(tableId)
+  const table = tables.definitions.tableById(tableId)
   const records = new OwnerRecords(tableId)
   const part = ownerPart(owner)
   const folder = readOwnerDirectory(rows.get(records.folder(part)))

@@ -115,7 +115,7 @@ test('a file counts only for who still has what it was made of', () => {
 test('who is due is judged by the policy as it is', () => {
   const owners = new Owners()
   const alter = (flushRows: number): void => {
-    const table = must(owners.engine.tables.catalogue.tableById(owners.table.id), 'table')
+    const table = must(owners.engine.tables.definitions.tableById(owners.table.id), 'table')
     const options = { ...table.options, flushRows }
     owners.replace(table.id, { ...table, version: table.version + 1, options })
   }

@@ -20,15 +20,15 @@ import type { PrintStyle } from './term-builder.ts'
 export function printStored(
   stored: StoredExpression,
   table: TableDefinition,
-  { reader: { catalogue, environment }, meter }: CatalogObjects,
+  { reader: { definitions, environment }, meter }: CatalogObjects,
   style: PrintStyle,
 ): { readonly text: string; readonly kind: TermKind } {
-  const text = currentSource(stored, table, catalogue)
+  const text = currentSource(stored, table, definitions)
   try {
     const { expression, literals } = parseExpressionText(text)
     const source = new BoundText(
       text,
-      inputsOf(literals, [], meter, { ...environment, dialect: 'postgres' }, catalogue),
+      inputsOf(literals, [], meter, { ...environment, dialect: 'postgres' }, definitions),
     )
     bind(expression, tableScope(table, '', source.inputs))
     const printer = new ExpressionPrinter(source, style, {

@@ -21,7 +21,7 @@ import type {
   SelectSyntax,
   SourceSyntax,
 } from '../../../sql/parser/query-syntax.ts'
-import type { Catalogue } from '../../../sql/schema/definition.ts'
+import type { Definitions } from '../../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../../sql/schema/objects.ts'
 import { BOOLEAN, type SqlType, TEXT } from '../../../sql/types/sql-type.ts'
 import type { CatalogObjects } from '../objects.ts'
@@ -47,17 +47,17 @@ export function printView(view: ViewDefinition, objects: CatalogObjects, style: 
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
   }
-  return `${text ?? ` ${viewText(objects.reader.catalogue, view)}`};`
+  return `${text ?? ` ${viewText(objects.reader.definitions, view)}`};`
 }
 
 function bindQueryOf(
   { namespace, sources }: ViewDefinition,
   query: QuerySyntax,
-  catalogue: Catalogue,
+  definitions: Definitions,
   inputs: StatementInputs,
   listeners: Pick<Parameters<typeof bindStatement>[1], 'onSource'>,
 ): void {
-  const context = { catalogue, namespace, inputs, rowsOf: () => 0, isInView: true, ...listeners }
+  const context = { definitions, namespace, inputs, rowsOf: () => 0, isInView: true, ...listeners }
   bindStatement(query, context, (name) => sources.find(({ at }) => at === name.at) ?? unprintable())
 }
 
@@ -82,7 +82,7 @@ const UNNAMED = '?column?'
 
 class ViewPrinter {
   readonly #view: ViewDefinition
-  readonly #catalogue: Catalogue
+  readonly #definitions: Definitions
   readonly #style: ViewStyle
   readonly #query: QuerySyntax
   readonly #source: BoundText
@@ -100,17 +100,17 @@ class ViewPrinter {
 
   constructor(
     view: ViewDefinition,
-    { reader: { catalogue, environment }, meter }: CatalogObjects,
+    { reader: { definitions, environment }, meter }: CatalogObjects,
     style: ViewStyle,
   ) {
     const { query, literals } = parseViewQuery(view.text, 'postgres')
     this.#view = view
-    this.#catalogue = catalogue
+    this.#definitions = definitions
     this.#style = style
     this.#query = query
     this.#source = new BoundText(
       view.text,
-      inputsOf(literals, [], meter, viewEnvironment(view, environment), catalogue),
+      inputsOf(literals, [], meter, viewEnvironment(view, environment), definitions),
     )
     this.#printer = new ExpressionPrinter(this.#source, style, {
       column: (syntax) => this.#column(syntax),
@@ -120,7 +120,7 @@ class ViewPrinter {
 
   text(): TextLayout {
     const { columns } = this.#view
-    bindQueryOf(this.#view, this.#query, this.#catalogue, this.#source.inputs, {
+    bindQueryOf(this.#view, this.#query, this.#definitions, this.#source.inputs, {
       onSource: (syntax, names) => this.#names.set(syntax, names),
     })
     return this.#queryText(this.#query, { names: columns.map(({ name }) => name), isNamed: true }).text
@@ -353,7 +353,7 @@ class ViewPrinter {
   /** Null unless it is a table or a view. */
   #inputOf(leaf: Leaf): ViewInput | null {
     const source = this.#view.sources.find(({ at }) => leaf.kind === 'table' && at === leaf.table.at)
-    return source === undefined ? null : inputOf(this.#catalogue, source)
+    return source === undefined ? null : inputOf(this.#definitions, source)
   }
 
   /** The merged column of a FULL JOIN belongs to neither side. */
@@ -384,7 +384,8 @@ class ViewPrinter {
       const { text } = this.#queryText(source.query, { isNamed: true })
       return [source.isLateral ? 'LATERAL (' : '(', text, ')', alias, renamed]
     }
-    if (source.kind === 'function') return [this.#function(source), alias, this.#definitions(source, names)]
+    if (source.kind === 'function')
+      return [this.#function(source), alias, this.#columnDefinitions(source, names)]
     const input = this.#inputOf(source)
     const name = input === null ? quoteIdentifier(source.table.name) : this.#style.input(input)
     return [name, source.alias === '' && label === (input ?? source.table).name ? '' : alias, renamed]
@@ -400,7 +401,7 @@ class ViewPrinter {
     return [isLateral ? 'LATERAL ' : '', text, hasOrdinality ? ' WITH ORDINALITY' : '']
   }
 
-  #definitions(source: Of<'function'>, names: readonly string[]): TextLayout {
+  #columnDefinitions(source: Of<'function'>, names: readonly string[]): TextLayout {
     if (source.types.length === 0) return nameList(names)
     const columns = this.#columnsOf(source).map(
       ({ shown }) => `${quoteIdentifier(shown.name)} ${this.#style.type(shown.type)}`,

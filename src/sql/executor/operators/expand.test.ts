@@ -3,13 +3,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Slice, WeighedSlice } from '../../../lib/slice.ts'
 import { startSelect } from '../../../testing/queries/direct-select.ts'
-import type { Catalogue } from '../../schema/definition.ts'
+import type { Definitions } from '../../schema/definition.ts'
 import type { Value } from '../../types/value.ts'
 
-const catalogue = { namespace: () => null } as unknown as Catalogue
+const definitions = { namespace: () => null } as unknown as Definitions
 
 function run(text: string, newSlice: () => Slice): { rows: Value[][]; slices: number } {
-  const { rows, work } = startSelect(text, { catalogue, namespace: 'app', rowsOf: () => 0 }, () =>
+  const { rows, work } = startSelect(text, { definitions, namespace: 'app', rowsOf: () => 0 }, () =>
     assert.fail('The query reads no table'),
   )
   let slices = 1

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CountedSlice } from '../../../testing/counted-slice.ts'
-import { catalogueOf } from '../../../testing/queries/direct-select.ts'
+import { definitionsOf } from '../../../testing/queries/direct-select.ts'
 import { SqlNode } from '../../../testing/queries/sql-node.ts'
 import { fixedStatementContext } from '../../../testing/sql/expressions.ts'
 import { tableOf } from '../../../testing/sql/tables.ts'
@@ -16,7 +16,7 @@ import { CompiledPlan } from './compile-plan.ts'
 import { InMemoryRows, type RowSource } from './row-source.ts'
 
 const table = tableOf(['id', 'g', 'n'].map((name) => ({ name, type: { kind: 'int' } })))
-const catalogue = catalogueOf(table)
+const definitions = definitionsOf(table)
 
 /** Runs a query over `count` rows in slices of `steps` steps. */
 function run(text: string, count: number, steps = 1_000) {
@@ -24,7 +24,7 @@ function run(text: string, count: number, steps = 1_000) {
   assert(parsed?.statement.kind === 'select')
   const inputs = inputsOf(parsed.literals, [])
   const plan = planSelect(parsed.statement.query, {
-    catalogue,
+    definitions,
     namespace: 'app',
     inputs,
     rowsOf: () => count,

@@ -5,7 +5,7 @@
 
 import type { SqlEnvironment } from '../../environment.ts'
 import { SqlFailure } from '../../errors/failure.ts'
-import type { Catalogue } from '../../schema/definition.ts'
+import type { Definitions } from '../../schema/definition.ts'
 import { vectorExtension } from '../../schema/extensions.ts'
 import { isSameType } from '../../types/compatibility.ts'
 import { asPostgresType, postgresTypeText } from '../../types/postgres/builtin-types.ts'
@@ -199,7 +199,7 @@ function byKnownType<Kind extends Candidate>(all: readonly Kind[], types: readon
 
 /** Where a call is bound, which determines the extensions that it sees. */
 interface CallSite {
-  readonly catalogue: Catalogue | null
+  readonly definitions: Definitions | null
   readonly environment: SqlEnvironment
 }
 
@@ -235,5 +235,7 @@ export function resolveInPostgres<Kind extends Callable>(
 }
 
 function hasVectors(inputs: CallSite | undefined): boolean {
-  return inputs?.catalogue != null && vectorExtension(inputs.catalogue, inputs.environment.database) !== null
+  return (
+    inputs?.definitions != null && vectorExtension(inputs.definitions, inputs.environment.database) !== null
+  )
 }

@@ -93,8 +93,8 @@ export const sequenceSet: FunctionSet = {
       'session_sequence_value',
       'oid -> bigint',
       withContext(1, (context, oid: number) => {
-        const { session, catalogue } = gatewayOf(context, 'currval')
-        return lastDrawn(session.sequenceValues, oid === 0 ? 0 : sequenceOf(catalogue, oid).oid)
+        const { session, definitions } = gatewayOf(context, 'currval')
+        return lastDrawn(session.sequenceValues, oid === 0 ? 0 : sequenceOf(definitions, oid).oid)
       }),
       { ...STABLE, isSpecialForm: true },
     ),

@@ -32,8 +32,8 @@ export function onGateway(
 }
 
 function schemasOnPath(gateway: GatewayState, withImplicit: boolean): string[] {
-  const { catalogue, environment } = gateway
-  const names = pathNamespaces(gateway).map(({ name }) => schemaName(catalogue, name))
+  const { definitions, environment } = gateway
+  const names = pathNamespaces(gateway).map(({ name }) => schemaName(definitions, name))
   const isImplicit = !environment.searchPath.includes(PG_CATALOG)
   const explicit = isImplicit ? names.filter((name) => name !== PG_CATALOG) : names
   return [...new Set(withImplicit && isImplicit ? [PG_CATALOG, ...explicit] : explicit)]

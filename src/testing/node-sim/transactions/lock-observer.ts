@@ -33,7 +33,7 @@ export class LockObserver {
     const load = engine.load.bind(engine)
     engine.executeWrite = (command, ...rest) => {
       const { locks, tables } = engine
-      const { lastSeq, catalogue } = tables
+      const { lastSeq, definitions } = tables
       const privateTables = privateTablesOf(locks)
       const { holders } = locks.stats
       const unfounded = [...this.beliefs]
@@ -50,7 +50,7 @@ export class LockObserver {
       if (command.code === lockCommands.endHolders.code && locks.stats.holders < holders)
         this.#oracle.count('leases expired')
       if (privateTables > privateTablesOf(locks))
-        this.#oracle.count(tables.catalogue === catalogue ? 'loads dropped' : 'loads committed')
+        this.#oracle.count(tables.definitions === definitions ? 'loads dropped' : 'loads committed')
       if (command.code === lockCommands.endHolders.code && privateTables > privateTablesOf(locks))
         this.#oracle.count('loads expired')
       if (LOCK_CODES.has(command.code)) checkLocks(locks, name)

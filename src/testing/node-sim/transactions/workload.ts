@@ -143,7 +143,7 @@ export function leftoversOf({ name, node }: Machine): string {
     )
   if (memoryBytes > 0) left.push(`${memoryBytes} bytes of query memory`)
   if (node.storage.store.status().pins > 0) left.push('a pinned state')
-  for (const { name: table, indexes, pending } of tables.catalogue.tables)
+  for (const { name: table, indexes, pending } of tables.definitions.tables)
     if (pending !== undefined || indexes.some(({ state }) => state !== 'ready'))
       left.push(`a job on ${table}`)
   return left.length === 0 ? '' : `${name} has ${left.join(', ')}`

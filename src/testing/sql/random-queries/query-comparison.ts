@@ -114,7 +114,7 @@ export class QueryComparison {
       results.push(await oracle.ours(text))
     for (const result of results) if (result.kind === 'error') throw new Error(result.message)
     const { engine, store } = oracle.node.executor
-    const idOf = (name: string): number => engine.tables.catalogue.table('o', name)?.id ?? -1
+    const idOf = (name: string): number => engine.tables.definitions.table('o', name)?.id ?? -1
     this.#tables = tables
     this.#plannedRows = new Map(tables.map(({ name, plannedRows }) => [idOf(name), plannedRows]))
     this.#state = store.pin()
@@ -152,7 +152,7 @@ export class QueryComparison {
     const rowsOf = (table: number): number => this.#plannedRows.get(table) ?? 0
     return startSelect(
       text,
-      { catalogue: tables.catalogue, namespace: 'o', rowsOf, rewrites },
+      { definitions: tables.definitions, namespace: 'o', rowsOf, rewrites },
       (table: TableDefinition) => wrap(storedSource(table, 'root', tables.rowsOf(table.id), pinned)),
     )
   }
