@@ -1,6 +1,6 @@
 /**
- * Runs the result queries of one command at apply (sql/write-format/result-query.ts). Every replica does so, because all
- * of them must undo the command if a query fails or its result is too large (R16), and all store a small result.
+ * Runs the result queries of one command at apply (sql/write-format/result-query.ts). Every replica does so, because
+ * all of them must undo the command if a query fails or its result is too large (R16), and all store a small result.
  */
 
 import type { Slice } from '../../lib/slice.ts'

@@ -5,7 +5,7 @@ export type ErrorFields = {
 }
 
 export interface SqlErrorSpec {
-  /** Must never change: the replies of replicated commands carry it. */
+  /** Any that was never used. It must never change, because the replies of replicated commands carry it. */
   readonly number: number
   /** The five-character SQLSTATE, as in PostgreSQL. */
   readonly state: string

@@ -4,65 +4,71 @@
  */
 
 import { assert, must } from '../../lib/assert.ts'
-import { accountErrors } from './account-errors.ts'
-import { catalogErrors } from './catalog-errors.ts'
-import { connectionErrors } from './connection-errors.ts'
-import { consumerErrors } from './consumer-errors.ts'
-import { containerErrors } from './container-errors.ts'
 import type { ErrorFields, SqlErrorSpec } from './error-spec.ts'
-import { expressionErrors } from './expression-errors.ts'
-import { fileErrors } from './file-errors.ts'
-import { jobErrors } from './job-errors.ts'
-import { keyErrors } from './key-errors.ts'
-import { lockWaitErrors } from './lock-wait-errors.ts'
-import { lockingErrors } from './locking-errors.ts'
-import { migrationErrors } from './migration-errors.ts'
-import { objectErrors } from './object-errors.ts'
-import { queryErrors } from './query-errors.ts'
-import { relationErrors } from './relation-errors.ts'
-import { requestErrors } from './request-errors.ts'
-import { routineErrors } from './routine-errors.ts'
-import { scalarErrors } from './scalar-errors.ts'
-import { schemaErrors } from './schema-errors.ts'
-import { sessionErrors } from './session-errors.ts'
-import { syntaxErrors } from './syntax-errors.ts'
-import { tableErrors } from './table-errors.ts'
-import { topicErrors } from './topic-errors.ts'
-import { typeErrors } from './type-errors.ts'
-import { valueErrors } from './value-errors.ts'
-import { wireErrors } from './wire-errors.ts'
-import { writeErrors } from './write-errors.ts'
-import { writeSetErrors } from './write-set-errors.ts'
+import { accountErrors } from './subjects/accounts.ts'
+import { aggregateErrors } from './subjects/aggregates.ts'
+import { constraintErrors } from './subjects/constraints.ts'
+import { containerErrors } from './subjects/containers.ts'
+import { copyErrors } from './subjects/copy.ts'
+import { executionErrors } from './subjects/execution.ts'
+import { expressionErrors } from './subjects/expressions.ts'
+import { fileErrors } from './subjects/files.ts'
+import { foreignKeyErrors } from './subjects/foreign-keys.ts'
+import { jobErrors } from './subjects/jobs.ts'
+import { lockErrors } from './subjects/locks.ts'
+import { migrationErrors } from './subjects/migrations.ts'
+import { namespaceErrors } from './subjects/namespaces.ts'
+import { numberErrors } from './subjects/numbers.ts'
+import { objectErrors } from './subjects/objects.ts'
+import { parameterErrors } from './subjects/parameters.ts'
+import { protocolErrors } from './subjects/protocols.ts'
+import { queryErrors } from './subjects/queries.ts'
+import { routineErrors } from './subjects/routines.ts'
+import { sequenceErrors } from './subjects/sequences.ts'
+import { sessionErrors } from './subjects/sessions.ts'
+import { stringErrors } from './subjects/strings.ts'
+import { syntaxErrors } from './subjects/syntax.ts'
+import { tableErrors } from './subjects/tables.ts'
+import { timeErrors } from './subjects/times.ts'
+import { topicErrors } from './subjects/topics.ts'
+import { transactionErrors } from './subjects/transactions.ts'
+import { typeErrors } from './subjects/types.ts'
+import { vectorErrors } from './subjects/vectors.ts'
+import { viewErrors } from './subjects/views.ts'
+import { writeErrors } from './subjects/writes.ts'
 
 const forms = {
   ...syntaxErrors,
-  ...valueErrors,
+  ...parameterErrors,
   ...typeErrors,
+  ...numberErrors,
+  ...stringErrors,
+  ...timeErrors,
   ...containerErrors,
+  ...vectorErrors,
   ...expressionErrors,
-  ...schemaErrors,
-  ...writeErrors,
-  ...writeSetErrors,
-  ...requestErrors,
+  ...aggregateErrors,
   ...queryErrors,
-  ...relationErrors,
-  ...lockingErrors,
-  ...jobErrors,
-  ...consumerErrors,
-  ...fileErrors,
-  ...keyErrors,
-  ...accountErrors,
-  ...sessionErrors,
-  ...wireErrors,
-  ...connectionErrors,
-  ...objectErrors,
-  ...migrationErrors,
-  ...topicErrors,
+  ...executionErrors,
+  ...writeErrors,
+  ...constraintErrors,
+  ...foreignKeyErrors,
   ...tableErrors,
+  ...namespaceErrors,
+  ...objectErrors,
+  ...viewErrors,
+  ...sequenceErrors,
+  ...migrationErrors,
+  ...transactionErrors,
+  ...lockErrors,
+  ...sessionErrors,
+  ...protocolErrors,
+  ...accountErrors,
   ...routineErrors,
-  ...scalarErrors,
-  ...catalogErrors,
-  ...lockWaitErrors,
+  ...copyErrors,
+  ...topicErrors,
+  ...fileErrors,
+  ...jobErrors,
 } as const
 
 export type SqlErrorName = keyof typeof forms

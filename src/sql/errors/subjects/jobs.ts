@@ -1,6 +1,6 @@
-/** SQL errors about storages, flushes and other jobs: numbers 600 to 699 and 1950 to 1979. */
+/** SQL errors about storages, flushes, backups and exports. */
 
-import type { SqlErrorSpecs } from './error-spec.ts'
+import type { SqlErrorSpecs } from '../error-spec.ts'
 
 export const jobErrors = {
   STORAGE_NOT_FOUND: {
@@ -8,12 +8,6 @@ export const jobErrors = {
     state: '42704',
     text: "Storage '{0}' not found",
     hint: 'SHOW STORAGES lists the existing storages',
-  },
-  UNKNOWN_STORAGE: {
-    number: 611,
-    state: '42704',
-    text: "Storage '{0}' does not exist",
-    hint: 'create it with CREATE STORAGE',
   },
   STORAGE_EXISTS: { number: 601, state: '42710', text: "Storage '{0}' already exists" },
   STORAGE_IN_USE: {
@@ -36,13 +30,19 @@ export const jobErrors = {
     text: "Job '{0}' cannot be killed: it is removing the files of a dropped or truncated table",
   },
   TOO_MANY_STORAGES: { number: 608, state: '54000', text: 'more than {0} storages (limit storages)' },
+  CANNOT_FLUSH: { number: 609, state: '42809', text: "Cannot flush system table '{0}'" },
   NO_FILES: {
     number: 610,
     state: '0A000',
     text: "Cannot flush {1} table '{0}': its rows are not written to files",
     hint: 'backups include these rows',
   },
-  CANNOT_FLUSH: { number: 609, state: '42809', text: "Cannot flush system table '{0}'" },
+  UNKNOWN_STORAGE: {
+    number: 611,
+    state: '42704',
+    text: "Storage '{0}' does not exist",
+    hint: 'create it with CREATE STORAGE',
+  },
   CANNOT_COMPACT: {
     number: 1950,
     state: '42809',

@@ -1,6 +1,6 @@
-/** SQL errors about the contents of FILE columns: numbers 1870 to 1899. */
+/** SQL errors about the contents of FILE columns. */
 
-import type { SqlErrorSpecs } from './error-spec.ts'
+import type { SqlErrorSpecs } from '../error-spec.ts'
 
 export const fileErrors = {
   FILE_TOO_LARGE: {

@@ -1,8 +1,8 @@
-/** SQL errors of statements that take locks: numbers 1270 to 1299. */
+/** SQL errors about locks and locking clauses. */
 
-import type { SqlErrorSpecs } from './error-spec.ts'
+import type { SqlErrorSpecs } from '../error-spec.ts'
 
-export const lockWaitErrors = {
+export const lockErrors = {
   LOCK_TIMEOUT: { number: 1270, state: '55P03', text: 'canceling statement due to lock timeout' },
   LOCK_BUSY: { number: 1271, state: '55P03', text: 'could not obtain lock on {0}' },
   DEADLOCK: {
@@ -34,4 +34,11 @@ export const lockWaitErrors = {
     text: 'other sessions took or released the advisory locks of this statement in each of {0} attempts',
   },
   NOT_LOCKABLE: { number: 1277, state: '42809', text: 'cannot lock relation "{0}"' },
+  LOCKING_CONFLICTS: { number: 1350, state: '0A000', text: '{0} is not allowed with {1}' },
+  LOCKED_SOURCE: { number: 1351, state: '0A000', text: '{0} cannot be applied to {1}' },
+  LOCKED_UNKNOWN: {
+    number: 1352,
+    state: '42P01',
+    text: 'relation "{0}" in {1} clause not found in FROM clause',
+  },
 } as const satisfies SqlErrorSpecs

@@ -1,8 +1,36 @@
-/** SQL errors about joins, subqueries, WITH, sets of rows and grouping sets: numbers 579 to 599. */
+/** SQL errors about the clauses of a query: its sources, joins, subqueries, set operations and order. */
 
-import type { SqlErrorSpecs } from './error-spec.ts'
+import type { SqlErrorSpecs } from '../error-spec.ts'
 
-export const relationErrors = {
+export const queryErrors = {
+  UNKNOWN_SOURCE: { number: 509, state: '42P01', text: 'missing FROM-clause entry for table "{0}"' },
+  STAR_WITHOUT_TABLE: { number: 510, state: '42601', text: 'SELECT * with no tables specified is not valid' },
+  UNEVEN_VALUES: { number: 511, state: '42601', text: 'VALUES lists must all be the same length' },
+  VALUES_TYPES: { number: 512, state: '42804', text: 'VALUES types of column {0} cannot be matched' },
+  NOT_IN_LIST: { number: 513, state: '42P10', text: '{0} position {1} is not in select list' },
+  AMBIGUOUS_NAME: { number: 514, state: '42702', text: '{0} "{1}" is ambiguous' },
+  DISTINCT_ORDER: {
+    number: 516,
+    state: '42P10',
+    text: 'for SELECT DISTINCT, ORDER BY expressions must appear in select list',
+  },
+  DISTINCT_ON_ORDER: {
+    number: 517,
+    state: '42P10',
+    text: 'SELECT DISTINCT ON expressions must match initial ORDER BY expressions',
+  },
+  NEGATIVE_LIMIT: { number: 518, state: '2201W', text: '{0} must not be negative' },
+  TOO_MANY_ALIASES: {
+    number: 521,
+    state: '42P10',
+    text: 'table "{0}" has {1} columns available but {2} columns specified',
+  },
+  PLAN_TOO_COMPLEX: {
+    number: 579,
+    state: '54001',
+    text: 'the query is too complex to plan (limit sqlPlanningCost)',
+    hint: 'use fewer tables, subqueries and join conditions, and list the columns that you need instead of *',
+  },
   DUPLICATE_ALIAS: {
     number: 580,
     state: '42712',
@@ -49,12 +77,6 @@ export const relationErrors = {
     state: '54001',
     text: 'the statement has too many tables and subqueries: more than {0} relations (limit sqlRelations)',
   },
-  PLAN_TOO_COMPLEX: {
-    number: 579,
-    state: '54001',
-    text: 'the query is too complex to plan (limit sqlPlanningCost)',
-    hint: 'use fewer tables, subqueries and join conditions, and list the columns that you need instead of *',
-  },
   NO_SET_HERE: {
     number: 593,
     state: '0A000',
@@ -67,16 +89,4 @@ export const relationErrors = {
     text: 'a column definition list, such as AS x (a INT, b TEXT), is {0} for {1}',
   },
   DEFINITION_REPEATED: { number: 595, state: '42701', text: 'column name "{0}" specified more than once' },
-  TOO_MANY_GROUPING_SETS: {
-    number: 596,
-    state: '54001',
-    text: 'more than {0} grouping sets (limit sqlGroupingSets)',
-  },
-  CUBE_TOO_LARGE: { number: 597, state: '54011', text: 'CUBE is limited to {0} elements' },
-  GROUPING_ARGUMENT: {
-    number: 598,
-    state: '42803',
-    text: 'arguments to GROUPING must be grouping expressions of the associated query level',
-  },
-  GROUPING_TOO_WIDE: { number: 599, state: '54023', text: 'GROUPING is limited to {0} arguments' },
 } as const satisfies SqlErrorSpecs

@@ -1,10 +1,10 @@
-/** SQL errors about foreign keys: numbers 1300 to 1349. */
+/** SQL errors about foreign keys. */
 
-import type { SqlErrorSpecs } from './error-spec.ts'
+import type { SqlErrorSpecs } from '../error-spec.ts'
 
 const VIOLATED = { schema: '{0}', table: '{1}', constraint: '{2}', detail: '{3}' } as const
 
-export const keyErrors = {
+export const foreignKeyErrors = {
   ORPHAN_ROW: {
     number: 1300,
     state: '23503',

@@ -1,24 +1,31 @@
-/** SQL errors about times, strings and regular expressions in the `postgres` dialect: numbers 900 to 949. */
+/** SQL errors about strings, bytes, patterns and regular expressions. */
 
-import type { SqlErrorSpecs } from './error-spec.ts'
+import type { SqlErrorSpecs } from '../error-spec.ts'
 
-export const scalarErrors = {
-  INVALID_TIME_TEXT: { number: 900, state: '22007', text: 'invalid input syntax for type {0}: "{1}"' },
-  TIME_OUT_OF_RANGE: { number: 901, state: '22008', text: '{0}' },
-  ZONE_OFFSET_OUT_OF_RANGE: {
-    number: 902,
-    state: '22009',
-    text: 'time zone displacement out of range: "{0}"',
+export const stringErrors = {
+  PATTERN_ENDS_IN_ESCAPE: {
+    number: 210,
+    state: '22025',
+    text: 'LIKE pattern must not end with escape character',
   },
-  UNKNOWN_TIME_ZONE: { number: 903, state: '22023', text: 'time zone "{0}" not recognized' },
-  INTERVAL_FIELD_OUT_OF_RANGE: {
-    number: 904,
-    state: '22015',
-    text: 'interval field value out of range: "{0}"',
+  INVALID_ESCAPE: { number: 211, state: '22019', text: 'invalid escape string: "{0}"' },
+  PATTERN_TOO_SLOW: {
+    number: 212,
+    state: '54000',
+    text: 'the LIKE pattern is too complex: it needs more than {0} comparisons per character',
+    hint: 'shorten the parts of the pattern between % signs',
   },
-  TIME_UNIT_NOT_SUPPORTED: { number: 905, state: '0A000', text: 'unit "{0}" not supported for type {1}' },
-  INVALID_TIME_FORMAT: { number: 906, state: '22007', text: '{0}' },
-  INVALID_NUMBER_FORMAT: { number: 907, state: '42601', text: '{0}' },
+  TEXT_TOO_LONG: {
+    number: 213,
+    state: '54000',
+    text: 'the string would be longer than {0} characters (limit sqlTextLength)',
+  },
+  NEGATIVE_LENGTH: { number: 214, state: '22011', text: 'negative substring length not allowed' },
+  TEXT_TOO_LONG_FOR: {
+    number: 222,
+    state: '54000',
+    text: '{0} accepts strings of at most {1} characters, but got {2} (limit sqlCallSteps)',
+  },
   INVALID_REGEX: { number: 910, state: '2201B', text: 'invalid regular expression: {0}' },
   REGEX_TOO_SLOW: {
     number: 911,

@@ -1,31 +1,11 @@
-/** SQL errors of INSERT, UPDATE and DELETE: numbers 400 to 499. */
+/** SQL errors about INSERT, UPDATE and DELETE. */
 
-import type { SqlErrorSpecs } from './error-spec.ts'
+import type { SqlErrorSpecs } from '../error-spec.ts'
 
 const WIDE =
   "add a condition such as AND key < value to change fewer rows, or start the request with SET wide_statements = 'batches'; TRUNCATE empties a table of any size"
 
 export const writeErrors = {
-  DUPLICATE_KEY: {
-    number: 400,
-    state: '23505',
-    text: "Primary key violation: value '{1}' already exists in column '{0}'",
-  },
-  DUPLICATE_VALUE: {
-    number: 401,
-    state: '23505',
-    text: "Unique constraint violation: value '{1}' already exists in column '{0}'",
-  },
-  NULL_VALUE: {
-    number: 402,
-    state: '23502',
-    text: "NOT NULL constraint violation: column '{0}' cannot be NULL",
-  },
-  CHECK_VIOLATION: {
-    number: 403,
-    state: '23514',
-    text: "CHECK constraint violation: a row of '{0}' violates '{1}'",
-  },
   TOO_MANY_ROWS: {
     number: 405,
     state: '54000',
@@ -76,18 +56,6 @@ export const writeErrors = {
     text: 'the statement was applied and changed {0} row(s), but its result rows are no longer available',
     hint: 'read the rows with SELECT',
   },
-  NOT_IN_TRANSACTION: {
-    number: 415,
-    state: '25001',
-    text: '{0} cannot run inside a transaction block',
-    hint: 'a transaction may contain only INSERT, UPDATE, DELETE and SELECT',
-  },
-  INTERNAL: {
-    number: 416,
-    state: 'XX000',
-    text: 'internal error while evaluating an expression: nothing was changed',
-    hint: 'please report the statement',
-  },
   ANSWER_FAILED: {
     number: 417,
     state: '02000',
@@ -100,21 +68,25 @@ export const writeErrors = {
     text: 'a query may generate at most {0} ids',
     hint: 'this limit does not apply to ids generated for inserted rows',
   },
-  OLD_ROW_VIOLATION: {
-    number: 419,
-    state: '23514',
-    text: "CHECK constraint violation: the row of '{0}' with {2} = {3} violates '{1}'",
-  },
   TOO_MANY_READ: {
     number: 420,
     state: '54000',
     text: 'a SELECT inside a transaction would read {0} rows; the maximum is {1}',
     hint: 'read fewer rows, or run the SELECT outside the transaction',
   },
-  VALUE_TOO_LONG: {
-    number: 424,
-    state: '22001',
-    text: "value too long for column '{0}': the maximum is {1} characters, but {2} were given",
+  TOO_MANY_STEPS: {
+    number: 421,
+    state: '54000',
+    text: 'the function calls of the statement would take more than {0} steps (limit sqlSteps): nothing was changed',
+    hint: 'change fewer rows at once, or use shorter strings',
+    isStatementLevel: true,
+  },
+  TOO_MUCH_FOUND: {
+    number: 422,
+    state: '54000',
+    text: 'the matching rows total {0} bytes; the maximum is {1} (limit sqlFoundBytes): nothing was changed',
+    hint: WIDE,
+    isStatementLevel: true,
   },
   STEPS_ENDED: {
     number: 425,
@@ -128,26 +100,42 @@ export const writeErrors = {
     text: "column '{0}' is GENERATED ALWAYS and cannot be given a value",
     hint: 'omit the column, or use INSERT … OVERRIDING SYSTEM VALUE',
   },
-  /** It names neither the user nor the row, which other users may not see. */
-  ROW_OF_ONE_USER: { number: 427, state: '23514', text: 'a row of one of the users violates the constraint' },
   STREAM_CHANGE: {
     number: 428,
     state: '0A000',
     text: '{0} not supported for STREAM tables',
     hint: 'insert a new row instead; rows are removed when their TTL expires',
   },
-  TOO_MUCH_FOUND: {
-    number: 422,
+  WRITE_TOO_LARGE: {
+    number: 542,
     state: '54000',
-    text: 'the matching rows total {0} bytes; the maximum is {1} (limit sqlFoundBytes): nothing was changed',
-    hint: WIDE,
+    text: 'the values and keys of the statement or transaction total more than {0} bytes (limit requestBytes)',
+    hint: 'change fewer rows per statement or transaction; a parameter counts each time that it is used',
     isStatementLevel: true,
   },
-  TOO_MANY_STEPS: {
-    number: 421,
-    state: '54000',
-    text: 'the function calls of the statement would take more than {0} steps (limit sqlSteps): nothing was changed',
-    hint: 'change fewer rows at once, or use shorter strings',
-    isStatementLevel: true,
+  NOT_DEFAULT: {
+    number: 1025,
+    state: '428C9',
+    text: 'cannot assign a non-DEFAULT value to column "{0}"',
+    fields: { detail: 'Column "{0}" is a generated column.' },
+  },
+  NESTED_WRITE: {
+    number: 1353,
+    state: '0A000',
+    text: 'WITH clause containing a data-modifying statement must be at the top level',
+  },
+  NO_RETURNING: { number: 1354, state: '0A000', text: 'WITH query "{0}" does not have a RETURNING clause' },
+  FIELD_COUNT: { number: 1355, state: '42601', text: 'number of columns does not match number of values' },
+  NO_WRITE_PLAN: {
+    number: 1356,
+    state: '0A000',
+    text: 'this {0} needs a write set, which a transaction that runs as one command does not have',
+    hint: 'send the statement by itself',
+  },
+  INSERTED_IN_PART: {
+    number: 1691,
+    state: '57014',
+    text: '{0} row(s) were inserted and committed in {1} batch(es) before this error: {2}',
+    hint: 'the batches ran in the order of the input',
   },
 } as const satisfies SqlErrorSpecs

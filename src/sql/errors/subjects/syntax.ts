@@ -1,6 +1,6 @@
-/** SQL errors of the lexer and parser: numbers 1 to 99. */
+/** SQL errors about the text of a statement, and features that are not supported. */
 
-import type { SqlErrorSpecs } from './error-spec.ts'
+import type { SqlErrorSpecs } from '../error-spec.ts'
 
 export const syntaxErrors = {
   SYNTAX: { number: 1, state: '42601', text: 'syntax error at or near "{0}"', hint: '{1}' },
@@ -31,4 +31,11 @@ export const syntaxErrors = {
     state: '54001',
     text: 'more than {0} statements in one request (limit sqlStatements)',
   },
+  STATEMENT_TOO_LONG: {
+    number: 501,
+    state: '54000',
+    text: 'SQL query too long: more than {0} bytes (limit sqlBytes)',
+  },
+  CONFLICTING_CLAUSES: { number: 1015, state: '42601', text: '{0}' },
+  MISPLACED_INTO: { number: 1357, state: '42601', text: 'SELECT ... INTO is not allowed here' },
 } as const satisfies SqlErrorSpecs

@@ -1,8 +1,18 @@
-/** SQL errors about arrays, records and JSON values: numbers 850 to 899. */
+/** SQL errors about arrays, records and JSON values. */
 
-import type { SqlErrorSpecs } from './error-spec.ts'
+import type { SqlErrorSpecs } from '../error-spec.ts'
 
 export const containerErrors = {
+  JSON_TOO_DEEP: {
+    number: 109,
+    state: '54001',
+    text: 'JSON is nested more than {0} levels deep (limit sqlJsonDepth)',
+  },
+  JSON_TOO_LARGE: {
+    number: 219,
+    state: '54000',
+    text: 'the JSON comparison needs more than {0} steps (limit sqlJsonSteps)',
+  },
   INVALID_JSON: { number: 850, state: '22P02', text: 'invalid input syntax for type json' },
   NUL_IN_JSON: {
     number: 851,
@@ -31,12 +41,6 @@ export const containerErrors = {
     number: 860,
     state: '22P02',
     text: 'path element at position {0} is not an integer: "{1}"',
-  },
-  NOT_COMPARABLE: {
-    number: 861,
-    state: '42883',
-    text: 'could not identify an equality operator for type {0}',
-    hint: 'cast it to jsonb',
   },
   ARRAY_TOO_LONG: {
     number: 862,

@@ -1,0 +1,21 @@
+/** SQL errors about PL/pgSQL. */
+
+import type { SqlErrorSpecs } from '../error-spec.ts'
+
+export const routineErrors = {
+  ROUTINE_SYNTAX: { number: 1550, state: '42601', text: '{0}' },
+  NO_DATA_FOUND: { number: 1551, state: 'P0002', text: 'query returned no rows' },
+  SEVERAL_ROWS_FOUND: { number: 1552, state: 'P0003', text: 'query returned more than one row' },
+  SEVERAL_VALUES: { number: 1553, state: '21000', text: 'query returned more than one row' },
+  NULL_IN_ROUTINE: { number: 1554, state: '22004', text: '{0} cannot be null' },
+  UNASSIGNED_RECORD: { number: 1555, state: '55000', text: 'record "{0}" is not assigned yet' },
+  UNKNOWN_RECORD_FIELD: { number: 1556, state: '42703', text: 'record "{0}" has no field "{1}"' },
+  CONSTANT_ASSIGNED: { number: 1557, state: '22005', text: 'variable "{0}" is declared CONSTANT' },
+  OUTSIDE_HANDLER: { number: 1558, state: '0Z002', text: '{0} cannot be used outside an exception handler' },
+  FUNCTION_EXISTS: {
+    number: 1559,
+    state: '42723',
+    text: 'function "{0}" already exists with same argument types',
+  },
+  ROUTINE_TYPE: { number: 1561, state: '42804', text: '{0}' },
+} as const satisfies SqlErrorSpecs
