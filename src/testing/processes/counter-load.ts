@@ -10,6 +10,7 @@ import type { RedisClientType } from 'redis5'
 import { replyText } from '../../client/reply.ts'
 import { ClientLoad, type LoadClient, replyTimesOf } from './client-load.ts'
 import type { NodeProcess } from './node-process.ts'
+import { pace } from './throttle.ts'
 import { pause } from './wait.ts'
 
 export const clientKinds = ['ioredis5', 'redis5', 'ioredis6', 'redis6'] as const
@@ -156,6 +157,7 @@ export class CounterClient implements LoadClient {
         await this.#driver.increment(this.key)
         this.acknowledged++
         this.#stamps.push(performance.now())
+        await pace()
       } catch (error) {
         await this.#failed(error as Error)
       }

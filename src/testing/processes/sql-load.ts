@@ -8,6 +8,7 @@ import { must } from '../../lib/assert.ts'
 import { askSql, rowsOf, runSql, type SqlReply, type SqlRequestOptions } from '../clients/sql-request.ts'
 import { ClientLoad, type LoadClient, replyTimesOf } from './client-load.ts'
 import type { NodeProcess } from './node-process.ts'
+import { pace } from './throttle.ts'
 import { pause } from './wait.ts'
 
 const ACCOUNTS = 8
@@ -106,6 +107,7 @@ class SqlClient implements LoadClient {
       const options = hasKey ? { idempotencyKey: `${this.#number}:${this.acknowledged}` } : {}
       if ((await this.#send(0, write(this.#number, this.acknowledged), options)) === null) return
       this.acknowledged++
+      await pace()
       if (this.acknowledged % WRITES_PER_CHECK !== 0) continue
       const [sql, rows] = look(this.#number, this.acknowledged)
       const reply = await this.#send(1, sql)

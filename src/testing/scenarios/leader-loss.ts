@@ -9,6 +9,7 @@ import { CounterLoad } from '../processes/counter-load.ts'
 import { LiveCopy } from '../processes/live-copy.ts'
 import { SqlLoad } from '../processes/sql-load.ts'
 import { machineInfo, type Summary, summarize } from '../processes/statistics.ts'
+import { throttled } from '../processes/throttle.ts'
 
 export interface LeaderLossOptions {
   readonly signal: 'SIGKILL' | 'SIGSTOP' | 'SIGTERM'
@@ -103,7 +104,7 @@ async function loseLeader(
     assert.deepEqual(counter.errors, [], `${counter.key} (${counter.kind}) of a survivor saw an error`)
   }
   if (signal === 'SIGSTOP') leader.signal('SIGCONT')
-  else leader.start()
+  else await throttled(() => leader.restart())
   await leader.ready()
   load.mark()
   await load.answers([leader], ANSWERS_BEFORE)

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict'
 import { must } from '../../lib/assert.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { throttled } from '../processes/throttle.ts'
 import { type PostgresCluster, transfersDuring } from './transactions.ts'
 
 /** Calls `restart`, which stops the node and starts it again. */
@@ -20,9 +21,11 @@ export async function withOpenTransactions<Report extends object>(
   const transfers = await transfersDuring(cluster, clients, async (load) => {
     report = await run(async (node, restart) => {
       const others = cluster.nodes.others(node)
-      const open = await Promise.all(others.map((other) => beginMigration(cluster, other, ++migrations)))
+      const open = await throttled(() =>
+        Promise.all(others.map((other) => beginMigration(cluster, other, ++migrations))),
+      )
       await load.through(node, restart)
-      for (const finish of open) await finish(node)
+      for (const finish of open) await throttled(() => finish(node))
     })
   })
   return { ...must(report, 'report'), transactions: `${transfers}, ${migrations} migrations` }

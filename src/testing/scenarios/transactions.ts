@@ -6,6 +6,7 @@ import { freePorts } from '../free-ports.ts'
 import { answerText, WireClient } from '../postgres/wire-client.ts'
 import { type ClusterOptions, type TestCluster, withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { pace, throttled } from '../processes/throttle.ts'
 import { pause, until } from '../processes/wait.ts'
 
 const ACCOUNTS = 20
@@ -95,7 +96,7 @@ class Load {
     await nodes.leader(nodes.running, leader)
     // The restart closes the node's session, which frees its clients' locks before their lease expires.
     leader.start()
-    await nodes.ready()
+    await throttled(() => nodes.ready())
   }
 
   /** Runs `restart`, which stops the node and starts it again, and waits until every node makes progress. */
@@ -132,6 +133,7 @@ class Load {
         while (client !== null && !this.#isStopping) {
           await transaction(client)
           this.#finished.set(node, (this.#finished.get(node) ?? 0) + 1)
+          await pace()
         }
       } catch (error) {
         if (!(error instanceof Disconnected) || this.#kills.get(node) === kills) throw error

@@ -18,6 +18,7 @@ import { NO_REFUSALS, type TestCluster, withCluster } from '../processes/cluster
 import { CounterLoad } from '../processes/counter-load.ts'
 import { ENTRY, type NodeProcess } from '../processes/node-process.ts'
 import { SqlLoad } from '../processes/sql-load.ts'
+import { throttled } from '../processes/throttle.ts'
 import { until } from '../processes/wait.ts'
 import { type KeyWriter, writeAll } from '../processes/writer.ts'
 import { type Release, releasedEntry } from '../released/released-build.ts'
@@ -92,7 +93,7 @@ async function upgradeNodes(
     })
     load.mark()
     await load.answers(cluster.nodes, ANSWERS)
-    await traffic.run(isMixed)
+    await throttled(() => traffic.run(isMixed))
     for (const one of cluster.nodes) assert.ok(one.isRunning, `${one.name} ended`)
   }
   await Promise.all([load.stop(), tables.stop()])
@@ -115,7 +116,7 @@ async function switchBinary(node: NodeProcess, entry: string): Promise<void> {
   node.signal('SIGTERM')
   await node.exited()
   node.entry = entry
-  await node.restart()
+  await throttled(() => node.restart())
 }
 
 /** Once the last older node is gone, every node must reach this build's cluster version. */
