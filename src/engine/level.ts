@@ -29,7 +29,8 @@
  *      a password can be set by its hash; streams have larger nodes
  *  16  topics, files in tables, the type `vector`, and maintenance jobs (TOPICS_LEVEL and others in sql/environment.ts)
  *  17  (open) draws respect the locks of sequences; expensive commands extend the leases of lock holders (code 99);
- *      a command that is certain to exceed the cost limit ends early; a large MSET counts less memory
+ *      a command that is certain to exceed the cost limit ends early; a large MSET counts less memory;
+ *      a failed schema job keeps its error's number and values
  */
 
 /** The version of a new cluster, and of a node that reports none. */
@@ -40,7 +41,7 @@ export const ENGINE_LEVEL = 17
  * The draft of ENGINE_LEVEL while that version is open, and 0 once it is closed. It must rise whenever the version's
  * formats or behavior change, because data and nodes of another draft are refused.
  */
-export const ENGINE_DRAFT = 1
+export const ENGINE_DRAFT = 2
 
 /** The only draft of a cluster version that this binary executes. */
 export function draftOf(level: number): number {
@@ -115,3 +116,5 @@ export const SEQUENCE_LOCKS_LEVEL = 17
 export const BUSY_PERIOD_LEVEL = 17
 /** A command ends as soon as it is certain to exceed the cost limit, and a large MSET counts less memory. */
 export const COST_FORECAST_LEVEL = 17
+/** A schema job that a row has failed keeps the number and values of the error. */
+export const JOB_CAUSE_LEVEL = 17

@@ -21,9 +21,6 @@ const BATCH_KEYS = 2_000
 /** Give up on a table that has accepted no row and refused this many, each sent on its own. */
 const REFUSED_MAX = 100
 
-/** The message of the error FOREIGN_FILE. */
-const NO_SUCH_FILE = /has no such file/
-
 /** Values in SQL text form, in column order. */
 export type RowTexts = readonly (string | null)[]
 
@@ -116,7 +113,7 @@ export class MissingRows {
         rows.length,
       )
     let outcome = await this.#insert(rows)
-    if (outcome.kind === 'refused' && rows.length === 1 && NO_SUCH_FILE.test(outcome.reason))
+    if (outcome.kind === 'refused' && rows.length === 1 && outcome.cause.name === 'FOREIGN_FILE')
       outcome = await this.#insert(rows, await this.#files.of(rows[0] as RowTexts))
     if (outcome.kind === 'done') {
       const inserted = outcome.results[0]?.row_count ?? 0
@@ -124,7 +121,8 @@ export class MissingRows {
       counts.brought += inserted
       counts.present += rows.length - inserted
     } else if (rows.length === 1) {
-      if (this.#postponed.add(outcome.reason, rows.join().length, () => this.#write(rows))) return
+      const isOrphan = outcome.cause.name === 'ORPHAN_ROW'
+      if (isOrphan && this.#postponed.add(rows.join().length, () => this.#write(rows))) return
       this.#refused++
       counts.fail(outcome.reason, `a row of ${this.#table}`)
     } else {

@@ -11,6 +11,7 @@ import { type DdlScript, dialectOf, SchemaDdl } from '../../sql/printer/object-d
 import type { StoredRow } from '../../sql/rows/row-codec.ts'
 import { foreignKeysOf, isOwned, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { printValue } from '../../sql/types/print.ts'
+import { DUPLICATE_STATES, MISSING_STATES } from '../sql/error-cause.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import type { RestoreCounts } from './counts.ts'
 import {
@@ -141,7 +142,7 @@ export class MissingTables {
     for (const [at, text] of isDryRun ? [] : ddl.statements.entries()) {
       const outcome = await sql.run(text, [], '', dialectOf(ddl))
       // An earlier unanswered attempt may have created it.
-      if (outcome.kind === 'done' || (outcome.isRepeated && /already exists/i.test(outcome.reason))) continue
+      if (outcome.kind === 'done' || (outcome.isRepeated && DUPLICATE_STATES.test(outcome.state))) continue
       if (at === 0) {
         counts.failToCreate(outcome.reason, what, rows)
         return false
@@ -334,8 +335,7 @@ class StagingTables {
   async finish(rename: DdlScript): Promise<string | null> {
     const outcome = await this.#sql.run(rename.statements.join(';'), [], '', dialectOf(rename))
     // An earlier unanswered attempt may have renamed it.
-    const isDone =
-      outcome.kind === 'done' || (outcome.isRepeated && /not found|does not exist/i.test(outcome.reason))
+    const isDone = outcome.kind === 'done' || (outcome.isRepeated && MISSING_STATES.test(outcome.state))
     return isDone ? null : outcome.reason
   }
 }

@@ -33,9 +33,8 @@ export class PostponedRows {
   #isLastPass = false
 
   /** Returns false if the row will not be tried again. */
-  add(reason: string, length: number, write: () => Promise<void>): boolean {
-    if (this.#isLastPass || this.#length > POSTPONED_LENGTH || !reason.includes('violates foreign key'))
-      return false
+  add(length: number, write: () => Promise<void>): boolean {
+    if (this.#isLastPass || this.#length > POSTPONED_LENGTH) return false
     this.#length += ROW_OVERHEAD + length
     this.#writes.push(write)
     return true

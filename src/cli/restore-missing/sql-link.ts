@@ -1,6 +1,7 @@
 /** The SQL client of `restore --missing`. */
 import type { DialectChoice } from '../../sql/environment.ts'
 import { CliError, exitCodes } from '../exit.ts'
+import { causeOf, type ErrorCause } from '../sql/error-cause.ts'
 import type { SqlApiResponse, SqlApiResult } from '../sql/response.ts'
 import type { HttpLink } from './http-link.ts'
 
@@ -9,6 +10,8 @@ export type SqlLinkResult =
   | {
       readonly kind: 'refused'
       readonly code: string
+      readonly state: string
+      readonly cause: ErrorCause
       readonly reason: string
       /** An earlier unanswered attempt may have succeeded. */
       readonly isRepeated: boolean
@@ -37,7 +40,8 @@ export class SqlLink {
     )
     const { results, error } = value.body as SqlApiResponse
     if (error == null) return { kind: 'done', results }
-    return { kind: 'refused', code: error.code, reason: error.message, isRepeated }
+    const { code, sqlstate: state = '', message: reason } = error
+    return { kind: 'refused', code, state, cause: causeOf(error), reason, isRepeated }
   }
 
   /** Runs a query whose columns are all text, and returns its rows. */

@@ -5,7 +5,6 @@
 
 import { ATOMIC_SCHEMA_LEVEL } from '../../engine/level.ts'
 import { isUnfinished, jobNumber, type TableJob } from '../../engine/tables/parquet/definitions.ts'
-import { schemaOf } from '../../engine/write-plans/violations.ts'
 import { withoutIndex } from '../../sql/ddl/alter-table.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
 import { isSameTable } from '../../sql/ddl/create-table.ts'
@@ -23,6 +22,7 @@ import {
 } from '../../sql/schema/pending-change.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
 import { type FailedOutcome, failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
+import { asPostgresFailure, failureOfJob } from './job-failure.ts'
 import {
   changeSchema,
   nextVersion,
@@ -92,7 +92,11 @@ export function replaceTable(
     return addConstraintAtLevel9(host, call, table, after, done, then)
   }
   const fail = (outcome: FailedOutcome): void =>
-    done(call.environment.dialect === 'postgres' ? asPostgresFailure(outcome, after) : outcome)
+    done(
+      call.environment.dialect === 'postgres' && outcome.error.kind === 'sql'
+        ? failed(asPostgresFailure(outcome.error.failure, after))
+        : outcome,
+    )
   changeSchema(
     host,
     call,
@@ -121,22 +125,6 @@ export function referencedTables(
   return null
 }
 
-/** A job knows only failed indexes and checks. That covers NOT NULL (alter-table.ts), and errors in expressions. */
-function asPostgresFailure(outcome: FailedOutcome, table: TableDefinition): FailedOutcome {
-  const { error } = outcome
-  if (error.kind !== 'sql' || !['ROW_BREAKS_CHECK', 'ROW_BREAKS_INDEX'].includes(error.failure.code))
-    return outcome
-  const [problem = ''] = error.failure.values
-  if (!/constraint violation|violates/.test(problem))
-    return failed(SqlFailure.ofMessage(problem) ?? new SqlFailure('ROW_NOT_EVALUATED', [problem]))
-  const column = table.columns.find(({ name }) =>
-    error.failure.message.endsWith(`violates '${name} NOT NULL'`),
-  )
-  return column === undefined
-    ? outcome
-    : failed(new SqlFailure('COLUMN_HAS_NULLS', [column.name, table.name]))
-}
-
 /** Waits for the job of a pending change, until the deadline at most. `then` runs if it has committed. */
 export function awaitJob(
   host: QueryHost,
@@ -151,22 +139,9 @@ export function awaitJob(
     const job = currentJob()
     if (job === null) return fail(unknownOutcome(`job ${id} has ended and is no longer in system.jobs`))
     if (job.state === 'completed') return then()
-    if (!isUnfinished(job)) return fail(failed(failureOf(job)))
+    if (!isUnfinished(job)) return fail(failed(failureOfJob(job)))
     fail(stillValidating({ namespace: job.namespace, name: job.table }, `job ${id} in system.jobs`))
   })
-}
-
-/** If a row made the job fail, its message starts with the SQLSTATE (index-backfill.ts). */
-function failureOf({ message, namespace }: TableJob): SqlFailure {
-  const [, state, problem = ''] = /^(23503|23505|23514): (.*)/s.exec(message) ?? []
-  if (state === undefined) return new SqlFailure('CHANGE_ROLLED_BACK', [message])
-  if (state === '23503') {
-    const values = /"(.*?)" violates foreign key constraint "(.*?)": (.*)/s.exec(problem)?.slice(1)
-    return values
-      ? new SqlFailure('ORPHAN_ROW', [schemaOf(namespace), ...values])
-      : new SqlFailure('HIDDEN_ORPHAN', [problem])
-  }
-  return new SqlFailure(state === '23505' ? 'ROW_BREAKS_INDEX' : 'ROW_BREAKS_CHECK', [problem])
 }
 
 /**

@@ -6,6 +6,7 @@
 
 import type { AppliedState, JobPass, JobSteps, LeaderJob, OwnCommand } from '../../api/group.ts'
 import { internalCommands } from '../../engine/commands/command-table.ts'
+import { JOB_CAUSE_LEVEL } from '../../engine/level.ts'
 import { objectLock } from '../../engine/locks/lock-request.ts'
 import { encodeStep } from '../../engine/tables/parquet/job-steps.ts'
 import { encodeBackfill, type TableWork, workOf } from '../../engine/write-plans/backfill.ts'
@@ -132,17 +133,17 @@ export class IndexBackfill implements LeaderJob {
     const failure = failureOf(reply)
     if (failure === null) yield* pass.sleep(RETRY_MS)
     else if (failure.isOfBatch && keys.length > 1) backfill.batchRows = scanned.length >> 1
-    else yield* this.#end(pass, backfill.table, scan.work, failure.problem)
+    else yield* this.#end(pass, backfill.table, scan.work, failure.problem, reply)
   }
 
-  /** Proposes the outcome of the scans: `problem` is '' if all rows have passed. */
-  *#end(pass: JobPass, table: TableDefinition, work: TableWork, problem: string): JobSteps {
+  /** Proposes the outcome of the scans: `problem` is '' if all rows have passed, and `cause` is its reply. */
+  *#end(pass: JobPass, table: TableDefinition, work: TableWork, problem: string, cause?: Buffer): JobSteps {
     if (!this.#isCurrent(table)) return
     const job = this.#tables.parquet.schemaJobOf(table.id)
     yield* pass.submit(
       job === null
         ? endInDefinition(table, work, problem, this.#state.engineLevel, this.#tables.definitions.epoch)
-        : endOfJob(job.number, work, problem),
+        : endOfJob(job.number, work, problem, this.#state.engineLevel >= JOB_CAUSE_LEVEL ? cause : undefined),
     )
     if (this.#isCurrent(table)) yield* pass.sleep(RETRY_MS)
   }
@@ -173,11 +174,11 @@ function scanOf(table: TableDefinition, work: TableWork): Scan {
 }
 
 /** Commits or rolls back a pending change. The message of a failure starts with its SQLSTATE. */
-function endOfJob(job: number, { kind }: TableWork, problem: string): OwnCommand {
+function endOfJob(job: number, { kind }: TableWork, problem: string, cause?: Buffer): OwnCommand {
   const state = problem === '' ? 'completed' : 'failed'
   const message =
     problem === '' ? '' : `${kind === 'fill' ? '23505' : kind === 'key' ? '23503' : '23514'}: ${problem}`
-  const step = encodeStep({ kind: 'end', job, file: -1, state, message })
+  const step = encodeStep({ kind: 'end', job, file: -1, state, message, ...(cause && { cause }) })
   return { code: internalCommands.stepJob.code, args: [step] }
 }
 

@@ -78,6 +78,10 @@ const names = new Map<number, SqlErrorName>(
 )
 assert(names.size === Object.keys(forms).length, 'Two SQL errors have the same number')
 
+export function errorNameOf(number: number): SqlErrorName | undefined {
+  return names.get(number)
+}
+
 export class SqlFailure extends Error {
   readonly code: SqlErrorName
   readonly values: readonly string[]
@@ -85,6 +89,8 @@ export class SqlFailure extends Error {
   readonly at: number
   /** The zero-based index of the offending row, or -1 if there is none. */
   readonly row: number
+  /** The error of an existing row, if this one reports a schema change that failed on it. */
+  declare cause?: SqlFailure | undefined
 
   constructor(code: SqlErrorName, values: readonly string[] = [], at = -1, row = -1) {
     super(fill(forms[code].text, values) + (row === -1 ? '' : ` (row ${row + 1})`))
@@ -99,14 +105,16 @@ export class SqlFailure extends Error {
     return new SqlFailure(must(names.get(number), 'name of an SQL error'), values, -1, row)
   }
 
-  /** Rebuilds a data exception (class 22) from its message, which is all that a failed job keeps. Null for others. */
-  static ofMessage(message: string): SqlFailure | null {
+  /** Rebuilds the error of a row from its message, which is all that a job keeps below cluster version 17. */
+  static ofMessage(message: string): SqlFailure | undefined {
     const matches = [...names.values()]
-      .filter((name) => forms[name].state.startsWith('22') && forms[name].text !== '{0}')
+      .filter(
+        (name) => (/^2[23]/.test(forms[name].state) || name === 'KEY_TOO_LONG') && forms[name].text !== '{0}',
+      )
       .map((name) => new SqlFailure(name, valuesIn(message, forms[name].text)))
       .filter((failure) => failure.message === message)
     // The most specific text leaves the least to its values.
-    return matches.sort((a, b) => a.values.join('').length - b.values.join('').length)[0] ?? null
+    return matches.sort((a, b) => a.values.join('').length - b.values.join('').length)[0]
   }
 
   /** Returns a copy with a row index. An error about the whole statement is returned unchanged. */
@@ -117,6 +125,11 @@ export class SqlFailure extends Error {
   /** Returns a copy with a source position, unless the error already has one. */
   withPosition(at: number): SqlFailure {
     return this.at === -1 ? new SqlFailure(this.code, this.values, at, this.row) : this
+  }
+
+  causedBy(cause: SqlFailure | undefined): SqlFailure {
+    this.cause = cause
+    return this
   }
 
   get form(): SqlErrorSpec {

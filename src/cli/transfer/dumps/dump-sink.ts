@@ -4,6 +4,7 @@ import { SqlFailure } from '../../../sql/errors/failure.ts'
 import { asPostgresType } from '../../../sql/types/postgres/builtin-types.ts'
 import { readPostgresText } from '../../../sql/types/postgres/text-form.ts'
 import type { SqlType } from '../../../sql/types/sql-type.ts'
+import { DUPLICATE_STATES } from '../../sql/error-cause.ts'
 import type { ImportSink, RecordRejection, SendResult } from '../loader.ts'
 import { runSql, type SqlText, type TransferSqlResult, textsOf, typeIn } from '../tables/sql-requests.ts'
 import { type FileContext, requestContext, withLine } from '../tables/statement-file.ts'
@@ -17,7 +18,7 @@ import {
 } from './dump-records.ts'
 import { isLong } from './long-rows.ts'
 import type { Rehearsal } from './rehearsal.ts'
-import { DUPLICATE_STATES, type Omission, type OmittedObjects, SchemaRestorer } from './schema-restorer.ts'
+import { type Omission, type OmittedObjects, SchemaRestorer } from './schema-restorer.ts'
 
 /** Statements are bounded, because a node does nothing else while it applies one. */
 const STATEMENT_VALUES = 20_000

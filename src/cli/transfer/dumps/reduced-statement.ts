@@ -11,15 +11,15 @@ export interface ReducedStatement {
 
 type Tokens = readonly DumpToken[]
 
-/** A key, index or column is kept in a weaker form: the refusal, the words that cause it, and what replaces them. */
-const WEAKER_FORMS: readonly (readonly [refusal: RegExp, words: RegExp, by: string, consequence: string])[] =
+/** A key, index or column is kept in a weaker form: the missing feature, its words, and what replaces them. */
+const WEAKER_FORMS: readonly (readonly [feature: RegExp, words: RegExp, by: string, consequence: string])[] =
   [
-    [/^DEFERRABLE /, /\bdeferrable(?:\s+initially\s+\w+)?/, '', 'is checked after each statement'],
+    [/^DEFERRABLE$/, /\bdeferrable(?:\s+initially\s+\w+)?/, '', 'is checked after each statement'],
     [/^INCLUDE /, /\binclude\s*\([^)]*\)/, '', 'is created without INCLUDE'],
-    [/^NULLS NOT DISTINCT /, /\bnulls\s+not\s+distinct\b/, '', 'allows duplicates that contain NULL'],
-    [/ in a primary key /, /\bprimary\s+key\b/, 'UNIQUE', 'becomes a unique constraint'],
+    [/^NULLS NOT DISTINCT$/, /\bnulls\s+not\s+distinct\b/, '', 'allows duplicates that contain NULL'],
+    [/ in a primary key$/, /\bprimary\s+key\b/, 'UNIQUE', 'becomes a unique constraint'],
     [/^COLLATE /, /\bcollate\s+[\w."]+/, '', 'compares text by its bytes'],
-    [/^a virtual generated column /, /(?<=\))(?=[^)]*$)/, ' STORED', 'is stored'],
+    [/^a virtual generated column$/, /(?<=\))(?=[^)]*$)/, ' STORED', 'is stored'],
   ]
 
 /** The type that a CREATE DOMAIN is based on. */
@@ -94,7 +94,8 @@ export function reduced(
 }
 
 function weakened(text: string, part: Tokens, subject: string, refusal: SqlRefusal): ReducedStatement | null {
-  const [, words, by = '', consequence] = WEAKER_FORMS.find(([cause]) => cause.test(refusal.message)) ?? []
+  const [, words, by = '', consequence] =
+    WEAKER_FORMS.find(([feature]) => feature.test(refusal.cause?.feature ?? '')) ?? []
   // The words are at their offsets, and strings and quoted names cannot match.
   let masked = ''
   for (const token of part)

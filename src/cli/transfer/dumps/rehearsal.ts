@@ -9,12 +9,13 @@ import { quoteLiteral } from '../../../sql/functions/quotes.ts'
 import { parse } from '../../../sql/parser/parse.ts'
 import { sourcePositionOf } from '../../../sql/parser/source-position.ts'
 import type { StatementSyntax } from '../../../sql/parser/syntax.ts'
+import { DUPLICATE_STATES } from '../../sql/error-cause.ts'
 import { runSql, type SqlRefusal, type TransferSqlResult } from '../tables/sql-requests.ts'
 import { type FileContext, requestContext } from '../tables/statement-file.ts'
 import type { TransferTask } from '../task.ts'
 import { type DumpRow, insertText } from './dump-records.ts'
 import { LongRows } from './long-rows.ts'
-import { DUPLICATE_STATES, type DumpSession, isKeyTooLong } from './schema-restorer.ts'
+import { type DumpSession, isKeyTooLong } from './schema-restorer.ts'
 
 const ACCEPTED: TransferSqlResult = { results: [], refusal: null, bytes: 0 }
 const ONLY_PARSED = /^(?:select|insert|update|delete|truncate|\w+ (?:database|user))$/
@@ -165,6 +166,7 @@ function statementOf(text: string): StatementSyntax | SqlRefusal {
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
     const { line, column } = error.at < 0 ? { line: 0, column: 0 } : sourcePositionOf(text, error.at)
-    return { message: error.message, hint: error.hint, state: error.form.state, line, column }
+    const cause = { name: error.code, feature: error.code === 'NOT_SUPPORTED' ? error.values[0] : undefined }
+    return { message: error.message, hint: error.hint, state: error.form.state, cause, line, column }
   }
 }

@@ -2,6 +2,8 @@
  * SchemaRestorer: runs the statements of a dump, and tells what Kvorum lacks from other errors. The source accepted
  * each statement, so an unknown type, function or syntax is an unsupported feature, and no mistake of the user.
  */
+
+import { DUPLICATE_STATES, MISSING_STATES } from '../../sql/error-cause.ts'
 import type { SqlRefusal, TransferSqlResult } from '../tables/sql-requests.ts'
 import type { FileContext } from '../tables/statement-file.ts'
 import type { TransferStats } from '../task.ts'
@@ -22,8 +24,6 @@ export interface Omission {
   readonly consequence: string
 }
 
-export const DUPLICATE_STATES = /^(?:42P04|42P06|42P07|42710|42701)$/
-const MISSING_STATES = /^(?:42P01|3F000|3D000|42704)$/
 const UNSUPPORTED_STATES = /^(?:0A000|(?!42P01|42P04|42P06|42P07|42P16|42710|42701)42)/
 /** Dumps write keywords in upper case, and names in lower case or in quotes. */
 const SUBJECT = new RegExp(
@@ -171,7 +171,7 @@ function describe(text: string): string {
 }
 
 export function isKeyTooLong(refusal: SqlRefusal | null): boolean {
-  return refusal?.message.endsWith('(limit sqlKeyBytes)') === true
+  return refusal?.cause?.name === 'KEY_TOO_LONG'
 }
 
 function reworded(refusal: SqlRefusal | null): SqlRefusal | null {

@@ -4,6 +4,7 @@ import type { DialectChoice } from '../../../sql/environment.ts'
 import { namedType } from '../../../sql/expression-binder/named-type.ts'
 import type { PlainKind, SqlType } from '../../../sql/types/sql-type.ts'
 import { CliError, exitCodes } from '../../exit.ts'
+import { causeOf, type ErrorCause } from '../../sql/error-cause.ts'
 import type { SqlApiColumn, SqlApiResponse, SqlApiResult } from '../../sql/response.ts'
 import type { ClusterLink, RetryMode } from '../cluster-link.ts'
 
@@ -15,6 +16,7 @@ export interface SqlRefusal {
   readonly hint: string
   /** The SQLSTATE. */
   readonly state: string
+  readonly cause?: ErrorCause
   /** The line within the request, or 0 if there is none. */
   readonly line: number
   readonly column?: number
@@ -47,9 +49,9 @@ export async function runSql(
   const { results = [], error, transaction } = readJson(text) as unknown as SqlApiResponse
   const result = { results, bytes: text.length, transaction: transaction?.id }
   if (error == null || isLost) return { ...result, refusal: null }
-  const { hint = '', line = 0, column = 0, sqlstate = '' } = error as typeof error & { sqlstate?: string }
+  const { hint = '', line = 0, column = 0, sqlstate = '' } = error
   const message = error.message.replace(/^Statement \d+ failed: /, '').replace(/ \(row 1\)$/, '')
-  return { ...result, refusal: { message, hint, state: sqlstate, line, column } }
+  return { ...result, refusal: { message, hint, state: sqlstate, cause: causeOf(error), line, column } }
 }
 
 /** Returns the single result of a statement, and throws if it fails. */

@@ -24,7 +24,8 @@ export function applyStep(context: CommandContext, step: JobStep): boolean {
   const job = context.tables.parquet.job(step.job)
   if (job === null || !isUnfinished(job)) return false
   if (job.kind === 'schema') {
-    if (step.kind === 'end') endSchemaJob(context, job, step.state, step.message)
+    if (step.kind === 'end')
+      endSchemaJob(context, { ...job, ...(step.cause && { cause: step.cause }) }, step.state, step.message)
     return step.kind === 'end'
   }
   if (isTask(job)) return stepTask(context, job, step)

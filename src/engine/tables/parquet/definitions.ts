@@ -61,6 +61,8 @@ export interface TableJob {
   readonly changes: number
   /** A description of the outcome. */
   readonly message: string
+  /** From JOB_CAUSE_LEVEL on, if a row has failed a schema job: the error reply (sql/write-format/outcome.ts). */
+  readonly cause?: Buffer
   /** The name of the node that runs the job, and of the nodes that had all its files when it ended. */
   readonly node: string
   readonly holders: readonly string[]

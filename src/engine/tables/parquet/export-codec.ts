@@ -13,6 +13,8 @@ import {
 /** The positions in these lists are part of the format. */
 const STATES: readonly TableJobState[] = ['queued', 'running', 'completed', 'failed', 'cancelled', 'skipped']
 const KINDS = ['flush', 'cleanup', 'schema', 'compact', 'backup', 'user_export'] as const
+/** Added to the state of a job whose cause follows it. */
+const HAS_CAUSE = 0x80
 
 export function writeStorage(writer: ByteWriter, storage: StorageDefinition): void {
   const { name, title, description, folder, sharedTemplate, userTemplate } = storage
@@ -37,7 +39,8 @@ export function readStorage(reader: ByteReader): StorageDefinition {
 export function writeJob(writer: ByteWriter, job: TableJob): void {
   writer.u64(job.number)
   writer.u8(KINDS.indexOf(job.kind))
-  writer.u8(STATES.indexOf(job.state))
+  writer.u8(STATES.indexOf(job.state) + (job.cause === undefined ? 0 : HAS_CAUSE))
+  if (job.cause !== undefined) writer.bytes(job.cause)
   writer.u32(job.tableId)
   for (const text of [job.namespace, job.table, job.folder]) writer.text(text)
   for (const count of [job.file + 1, job.files, job.rows]) writer.u64(count)
@@ -58,7 +61,7 @@ export function readJob(reader: ByteReader): TableJob {
   const job = {
     number: reader.u64(),
     kind: KINDS[reader.u8()] as TableJob['kind'],
-    state: STATES[reader.u8()] as TableJobState,
+    ...readState(reader),
     tableId: reader.u32(),
     namespace: reader.text(),
     table: reader.text(),
@@ -82,6 +85,12 @@ export function readJob(reader: ByteReader): TableJob {
   return isUnfinished(job)
     ? { ...job, ...task, changes: last, finishedMs: 0 }
     : { ...job, ...task, changes: 0, finishedMs: last }
+}
+
+function readState(reader: ByteReader): Pick<TableJob, 'state' | 'cause'> {
+  const byte = reader.u8()
+  const state = STATES[byte % HAS_CAUSE] as TableJobState
+  return byte < HAS_CAUSE ? { state } : { state, cause: Buffer.from(reader.bytes()) }
 }
 
 export function writeExportDirectory(writer: ByteWriter, directory: ExportDirectory): void {

@@ -78,6 +78,8 @@ export type JobStep =
       readonly file: number
       readonly state: EndState
       readonly message: string
+      /** As in TableJob. */
+      readonly cause?: Buffer
     }
   /** Commits the files of several owners, which share one number. They are on `holders`, as in `enter`. */
   | {
@@ -120,6 +122,7 @@ export function encodeStep(step: JobStep): Buffer {
       writer.u64(step.file + 1)
       writer.u8(END_STATES.indexOf(step.state))
       writer.text(step.message)
+      if (step.cause !== undefined) writer.raw(step.cause)
       break
     case 'owners':
       writer.u64(step.file)
@@ -157,7 +160,9 @@ export function decodeStep(bytes: Buffer): JobStep {
     }
     case 'end': {
       const file = reader.u64() - 1
-      return { kind, job, file, state: END_STATES[reader.u8()] as EndState, message: reader.text() }
+      const step = { kind, job, file, state: END_STATES[reader.u8()] as EndState, message: reader.text() }
+      const cause = reader.rest()
+      return cause.length === 0 ? step : { ...step, cause: Buffer.from(cause) }
     }
     case 'owners': {
       const [file, changes] = [reader.u64(), reader.u64() - 1]

@@ -137,7 +137,7 @@ function sqlFailure(
   text: string,
   effect: RequestEffect,
 ): SqlHttpFailure {
-  const { message, hint, form, at } = failure
+  const { message, hint, form, at, cause = failure } = failure
   const isDenied = form.state === DENIED_STATE
   const position = at < 0 ? null : sourcePositionOf(text, at)
   return {
@@ -148,6 +148,10 @@ function sqlFailure(
       message: `${prefix}${message}`,
       details: text,
       hint: hint === '' ? undefined : hint,
+      cause: {
+        number: cause.form.number,
+        feature: cause.code === 'NOT_SUPPORTED' ? cause.values[0] : undefined,
+      },
       sqlstate: form.state,
       line: position?.line,
       column: position?.column,

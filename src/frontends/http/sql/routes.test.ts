@@ -219,7 +219,7 @@ describe('POST /v1/api/sql', () => {
     assert.equal(
       await ask({ sql: 'A;\nB C' }),
       '400 {"status":"error","results":[],"took":0,"error":{"code":"SQL_EXECUTION_ERROR",' +
-        '"message":"Statement 2 failed: Namespace \'a\\"b\' not found","details":"A;\\nB C","sqlstate":"3F000","line":2,"column":3,"effect":"none"}}',
+        '"message":"Statement 2 failed: Namespace \'a\\"b\' not found","details":"A;\\nB C","cause":{"number":301},"sqlstate":"3F000","line":2,"column":3,"effect":"none"}}',
     )
   })
 

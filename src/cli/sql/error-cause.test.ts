@@ -1,0 +1,30 @@
+/** Tests that the command line recognizes an error by its number, and by its text only if an older node sent it. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { statementFailure } from '../../frontends/http/sql/failures.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { causeOf } from './error-cause.ts'
+
+const sent = (failure: SqlFailure) => statementFailure({ kind: 'sql', failure }, 0, '', 'none').error
+const tooLong = new SqlFailure('KEY_TOO_LONG', ['9000', '4096'])
+
+test('an error has the same cause without its text as without its number', () => {
+  for (const [failure, name, feature] of [
+    [tooLong.inRow(0), 'KEY_TOO_LONG'],
+    [new SqlFailure('ROW_NOT_EVALUATED', [tooLong.message]).causedBy(tooLong), 'KEY_TOO_LONG'],
+    [new SqlFailure('ORPHAN_ROW', ['public', 't', 'k', '']), 'ORPHAN_ROW'],
+    [new SqlFailure('FOREIGN_FILE', ['f', '1', 't']), 'FOREIGN_FILE'],
+    [new SqlFailure('NOT_SUPPORTED', ['DEFERRABLE', '']), 'NOT_SUPPORTED', 'DEFERRABLE'],
+  ] as const) {
+    const error = sent(failure)
+    assert.deepEqual(causeOf({ ...error, message: '' }), { name, feature })
+    assert.deepEqual(causeOf({ message: error.message }), { name, feature })
+  }
+})
+
+test('a value in a message is not taken for another error', () => {
+  assert.equal(
+    causeOf(sent(new SqlFailure('DUPLICATE_KEY', ['id', 'has no such file']))).name,
+    'DUPLICATE_KEY',
+  )
+})
