@@ -3,20 +3,24 @@ import { spawn } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { outputOf, ROOT } from './prepare.mjs'
 
-/** The number of concurrent jobs. It exceeds the number of cores because many tests wait for other processes. */
-export const CONCURRENCY = Math.min(2 * availableParallelism(), 8)
-const JOB_TIMEOUT_MS = 600_000
 /**
- * Files that share a process, by tier. Loading and warming up a thousand modules takes longer than most test files do.
- * Larger groups would leave a core idle at the end of a run.
+ * What one file of each tier may cost, in seconds. The cost of a file in a worker is its CPU time. A file with its own
+ * process usually starts others, so its cost is the elapsed time.
  */
-const GROUP_SIZE = { fast: 56, sim: 8 }
-/** A file with a top-level await cannot be loaded by require(), and one that sets a variable affects the others. */
-const CANNOT_SHARE = /^((const|let) [^=]+= )?await |^process\.env\./m
-/** These start first, each in its own process, so that no run ends with one long file. See .tmp/test-durations. */
+export const BUDGETS = { fast: 3, long: 20, sim: 60, process: 120, docs: 240, timing: 120 }
+export const TIERS = Object.keys(BUDGETS)
+
+const CORES = Math.min(availableParallelism(), 4)
+const FILE_TIMEOUT_MS = 600_000
+/** A file that sets a variable affects the others, and one that measures the heap is slowed down by them. */
+const CANNOT_SHARE = /^process\.env\.|\bliveBytes\b/m
+const V8_FLAGS = [
+  // The other jobs keep all cores busy, so parallel garbage collection would only add CPU time.
+  '--single-threaded-gc',
+]
+/** These start first, so that no run ends with one long file. See .tmp/test-durations. */
 const LONGEST = [
   'src/cli/manual.docs.test.ts',
   'src/cli/disasters.docs.test.ts',
@@ -40,87 +44,110 @@ const LONGEST = [
   'src/testing/isolation/isolation.sim.test.ts',
 ]
 
-export const TIERS = ['fast', 'process', 'docs', 'sim', 'timing']
-
 export function tierOf(file) {
-  return /\.(process|docs|sim|timing)\.test\.ts$/.exec(file)?.[1] ?? 'fast'
+  return /\.(long|sim|process|docs|timing)\.test\.ts$/.exec(file)?.[1] ?? 'fast'
 }
 
-/** Divides test files (paths below src/) into jobs, in starting order. A job is a list of files. */
-export function planJobs(files) {
-  const missing = LONGEST.find((file) => !existsSync(join(ROOT, file)))
-  if (missing !== undefined)
-    throw new Error(`LONGEST in scripts/test-jobs.mjs names ${missing}, which does not exist`)
-  const others = files.filter((file) => !LONGEST.includes(file))
-  const alone = others.filter(needsOwnProcess)
-  const groups = ['sim', 'fast'].flatMap((tier) => {
-    const all = others.filter((file) => tierOf(file) === tier && !alone.includes(file))
-    const size = Math.min(GROUP_SIZE[tier], Math.ceil(all.length / CONCURRENCY))
-    return all.flatMap((_, index) => (index % size === 0 ? [all.slice(index, index + size)] : []))
-  })
-  const longest = LONGEST.filter((file) => files.includes(file))
-  return [...longest.map((file) => [file]), ...groups, ...alone.map((file) => [file])]
-}
-
-function needsOwnProcess(file) {
-  if (GROUP_SIZE[tierOf(file)] === undefined || file.endsWith('.smoke.test.ts')) return true
-  return CANNOT_SHARE.test(readFileSync(join(ROOT, file), 'utf8'))
-}
-
-/** Runs jobs in their order. Output is printed as each job ends, or at once if they run one at a time. */
-export async function runJobs(jobs, concurrency) {
-  const waiting = [...jobs]
+/**
+ * Runs test files (paths below src/), and returns the outcome of each job, which is one process. Files that need their
+ * own process wait for the promise `installed`.
+ *
+ * Loading and compiling the product takes longer than most files do, so the others share a few long-lived workers, and
+ * simulations stay together. There are two lanes for each core, because many tests wait. A lane empties its queues in
+ * order.
+ */
+export async function runFiles(files, installed) {
+  const ordered = longestFirst(files)
+  const alone = ordered.filter(needsOwnProcess)
+  const shared = (tier) => ordered.filter((file) => tierOf(file) === tier && !alone.includes(file))
+  const [simulations, others] = [shared('sim'), [...shared('long'), ...shared('fast')]]
+  const isLive = files.length === 1
   const outcomes = []
-  const work = async () => {
-    while (waiting.length > 0) outcomes.push(await runJob(waiting.shift(), concurrency === 1))
+  const runAlone = async () => {
+    await installed
+    while (alone.length > 0) outcomes.push(await runJob(alone.shift(), { isLive }))
   }
-  await Promise.all(Array.from({ length: concurrency }, work))
+  const runShared = async (first, second) => {
+    const next = () => first.shift() ?? second.shift() ?? null
+    for (let file = next(); file !== null; file = next()) outcomes.push(await runJob(file, { isLive, next }))
+  }
+  const lanes = Array.from({ length: CORES }, (_, core) => [
+    (core % 2 === 0 ? runShared(simulations, others) : runShared(others, simulations)).then(runAlone),
+    // One more worker uses the time in which the others wait.
+    runAlone().then(() => core === 0 && runShared(others, [])),
+  ])
+  await Promise.all(lanes.flat())
   return outcomes
 }
 
-async function runJob(files, isLive) {
+function longestFirst(files) {
+  const missing = LONGEST.find((file) => !existsSync(join(ROOT, file)))
+  if (missing !== undefined)
+    throw new Error(`LONGEST in scripts/test-jobs.mjs names ${missing}, which does not exist`)
+  return [...new Set([...LONGEST.filter((file) => files.includes(file)), ...files])]
+}
+
+export function needsOwnProcess(file) {
+  if (/\.(process|docs|timing|smoke)\.test\.ts$/.test(file)) return true
+  return CANNOT_SHARE.test(readFileSync(join(ROOT, file), 'utf8'))
+}
+
+/**
+ * Runs one process. With `next` it is a worker, which goes on with the files that `next` returns, but never after a
+ * failure: the outcome's `file` is the last one. Output is printed as each file ends, or at once with `isLive`.
+ */
+export async function runJob(first, { isLive, next }) {
   mkdirSync(join(ROOT, '.tmp'), { recursive: true })
   const folder = mkdtempSync(join(ROOT, '.tmp', 'test-job-'))
-  const [entry, report] = [join(folder, 'job.mjs'), join(folder, 'report')]
-  writeFileSync(entry, entryOf(files))
+  const report = join(folder, 'report')
   writeFileSync(report, '')
+  const child = spawnJob(first, report, next !== undefined)
+  const timeout = setTimeout(() => child.kill(), FILE_TIMEOUT_MS)
+  const outcome = { file: first, costs: [], stdout: '', stderr: '' }
+  let unprinted = ''
+  const print = () => {
+    process.stdout.write(unprinted.replace(/^ℹ \w+ [\d.]+\n/gm, ''))
+    unprinted = ''
+  }
+  for (const name of ['stdout', 'stderr']) {
+    child[name].setEncoding('utf8').on('data', (text) => {
+      outcome[name] += text
+      unprinted += text
+      if (isLive) print()
+    })
+  }
+  child.on('message', ({ cpuSeconds, isReusable }) => {
+    outcome.costs.push({ file: outcome.file, seconds: cpuSeconds })
+    print()
+    const file = isReusable ? next() : null
+    outcome.file = file ?? outcome.file
+    timeout.refresh()
+    // If the worker has died meanwhile, its status reports that.
+    child.send({ file }, () => {})
+  })
+  const started = Date.now()
+  const status = await new Promise((resolve) => child.on('close', (code, signal) => resolve(code ?? signal)))
+  clearTimeout(timeout)
+  print()
+  if (next === undefined) outcome.costs.push({ file: first, seconds: (Date.now() - started) / 1_000 })
+  // The last line is empty, or cut short if the process was killed.
+  const lines = readFileSync(report, 'utf8').split('\n').slice(0, -1)
+  rmSync(folder, { recursive: true })
+  return { ...outcome, status, results: lines.map((line) => JSON.parse(line)) }
+}
+
+function spawnJob(file, report, isWorker) {
   const args = [
     '--enable-source-maps',
-    // The other jobs keep all cores busy, so parallel garbage collection would only add CPU time.
-    '--single-threaded-gc',
+    ...V8_FLAGS,
     '--test-reporter=spec',
     '--test-reporter-destination=stdout',
     `--test-reporter=${new URL('test-reporter.mjs', import.meta.url)}`,
     `--test-reporter-destination=${report}`,
-    entry,
+    ...(isWorker ? [join(ROOT, 'scripts', 'test-worker.mjs'), file] : [outputOf(file)]),
   ]
   // Node.js 22 and later cache compiled code there, for the tests and for every node that they start.
   const env = { NODE_COMPILE_CACHE: join(ROOT, '.tmp', 'compile-cache'), ...process.env }
-  const options = { cwd: ROOT, env, stdio: ['ignore', 'pipe', 'pipe'], timeout: JOB_TIMEOUT_MS }
-  const child = spawn(process.execPath, args, options)
-  const output = { stdout: '', stderr: '' }
-  for (const name of ['stdout', 'stderr']) {
-    child[name].setEncoding('utf8').on('data', (text) => {
-      output[name] += text
-      if (isLive) process.stdout.write(text)
-    })
-  }
-  const status = await new Promise((resolve) => child.on('close', (code, signal) => resolve(code ?? signal)))
-  if (!isLive) process.stdout.write(output.stdout.replace(/^ℹ \w+ [\d.]+\n/gm, '') + output.stderr)
-  // The last line is empty, or cut short if the process was killed.
-  const lines = readFileSync(report, 'utf8').split('\n').slice(0, -1)
-  rmSync(folder, { recursive: true })
-  return { files, status, ...output, results: lines.map((line) => JSON.parse(line)) }
-}
-
-/** In a group each file is a suite, so that its top-level hooks apply to its own tests only. */
-function entryOf(files) {
-  const quote = JSON.stringify
-  if (files.length === 1) return `import ${quote(pathToFileURL(outputOf(files[0])))}\n`
-  return [
-    "import { createRequire } from 'node:module'",
-    "import { describe } from 'node:test'",
-    'const require = createRequire(import.meta.url)',
-    ...files.map((file) => `describe(${quote(file)}, () => void require(${quote(outputOf(file))}))`),
-  ].join('\n')
+  const stdio = ['ignore', 'pipe', 'pipe', ...(isWorker ? ['ipc'] : [])]
+  return spawn(process.execPath, args, { cwd: ROOT, env, stdio })
 }

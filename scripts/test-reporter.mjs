@@ -8,14 +8,12 @@ const CONSEQUENCES = ['subtestsFailed', 'cancelledByParent']
 export default async function* testReporter(events) {
   for await (const { type, data } of events) {
     if (type !== 'test:pass' && type !== 'test:fail') continue
-    const { name, file, nesting, skip, todo, details } = data
+    const { name, file, skip, todo, details } = data
     const failed = type === 'test:fail' && !CONSEQUENCES.includes(details.error?.failureType)
     yield `${JSON.stringify({
       name,
       file,
       isTest: details.type !== 'suite',
-      nesting,
-      ms: details.duration_ms,
       skipReason: (skip ?? todo) === undefined ? null : skip || todo || 'no reason given',
       failed,
       timedOut: failed && WAIT_TIMED_OUT.test(details.error?.cause?.message ?? ''),

@@ -1,28 +1,27 @@
 /**
  * The test runner: `test.mjs [--tier NAME]... [word]...`. docs/internals/testing.md describes the tiers.
  * Words select the test files whose path contains one of them, in any tier unless one is given. A run of the whole fast
- * tier, which is the default, begins with lint and the type check. In CI a skipped test is a failure.
+ * tier, which is the default, includes lint and the type check. In CI a skipped test is a failure.
  */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { parseArgs } from 'node:util'
 import {
-  checkTypes,
   ensureBuilt,
   ensureInstalled,
   filesUnder,
   ROOT,
-  runOrExit,
   say,
   seconds,
 } from './prepare.mjs'
-import { CONCURRENCY, planJobs, runJobs, TIERS, tierOf } from './test-jobs.mjs'
+import { BUDGETS, needsOwnProcess, runFiles, runJob, TIERS, tierOf } from './test-jobs.mjs'
 
 /** If more jobs than this fail, a stalled machine is not the reason. */
 const MAX_RETRIED_JOBS = 3
 /** How much of a failed job's stderr is shown. Tests of real nodes print the nodes' states and logs there. */
 const SHOWN_LINES = 300
-const SHOWN_DURATIONS = 10
 const DURATIONS = join('.tmp', 'test-durations')
 
 const { values, positionals: words } = parseArgs({
@@ -43,33 +42,47 @@ if (files.length === 0 || tiers.some((tier) => !TIERS.includes(tier))) {
 }
 
 ensureInstalled()
-if (process.env.CI && files.some((file) => ['process', 'docs'].includes(tierOf(file)))) {
-  runOrExit(process.execPath, [join(ROOT, 'scripts', 'install-test-packages.mjs')])
-}
-if (words.length === 0 && tiers.includes('fast')) {
-  say('lint...')
-  runOrExit(process.execPath, [join(ROOT, 'scripts', 'lint.mjs')])
-  checkTypes()
-}
+const needsPrograms = process.env.CI && files.some((file) => ['process', 'docs'].includes(tierOf(file)))
+const checks = words.length === 0 && tiers.includes('fast') ? ['lint.mjs', 'check-types.mjs'] : []
+const installed = runScripts(needsPrograms ? ['install-test-packages.mjs'] : [])
+const checked = runScripts(checks)
 await ensureBuilt()
 process.exitCode = (await runTests()) ? 0 : 1
+
+/** Runs scripts one after another, alongside the build and the tests. Returns the output of those that failed. */
+async function runScripts(names) {
+  const failures = []
+  for (const name of names) {
+    say(`running scripts/${name}...`)
+    const child = spawn(process.execPath, [join('scripts', name)], { cwd: ROOT, stdio: ['ignore', 'pipe', 'pipe'] })
+    const chunks = []
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => chunks.push(chunk))
+    const [status] = await once(child, 'close')
+    const output = Buffer.concat(chunks)
+    process.stdout.write(output)
+    if (status !== 0) failures.push(`FAILED: scripts/${name}\n${output}`)
+  }
+  return failures
+}
 
 async function runTests() {
   say(`running ${files.length} test files...`)
   const started = Date.now()
-  const jobs = planJobs(files)
-  const outcomes = await runJobs(jobs, Math.min(CONCURRENCY, jobs.length))
+  const outcomes = await runFiles(files, installed)
+  const scriptFailures = [...(await installed), ...(await checked)]
   const results = outcomes.flatMap((outcome) => outcome.results)
-  reportDurations(outcomes)
-  const passed = reportFailures(outcomes) || (await passesOnRetry(outcomes.filter(hasFailed)))
+  reportCosts(outcomes.flatMap(({ costs }) => costs))
+  const testsPassed = reportFailures(outcomes) || (await passesOnRetry(outcomes.filter(hasFailed)))
   const skipped = results.filter(({ skipReason }) => skipReason !== null)
   for (const { file, name, skipReason } of skipped)
     say(`skipped: ${relative(ROOT, file)}: ${name}: ${skipReason}`)
   const failsForSkips = skipped.length > 0 && Boolean(process.env.CI)
   if (failsForSkips) say('in CI a skipped test is a failure')
+  for (const failure of scriptFailures) say(failure)
+  const passed = testsPassed && !failsForSkips && scriptFailures.length === 0
   const count = results.filter(({ isTest }) => isTest).length
-  say(`${passed && !failsForSkips ? 'passed' : 'FAILED'}: ran ${count} tests in ${seconds(started)}`)
-  return passed && !failsForSkips
+  say(`${passed ? 'passed' : 'FAILED'}: ran ${count} tests in ${seconds(started)}`)
+  return passed
 }
 
 function hasFailed({ status, results }) {
@@ -78,10 +91,10 @@ function hasFailed({ status, results }) {
 
 /** Repeats the failures at the end of the output. Returns true if there are none. */
 function reportFailures(outcomes) {
-  for (const { files, status, stdout, stderr } of outcomes.filter(hasFailed)) {
-    const others = files.length > 1 ? ` and the ${files.length - 1} files that share its process` : ''
+  for (const { file, costs, status, stdout, stderr } of outcomes.filter(hasFailed)) {
+    const others = costs.length > 1 ? ', in a worker that had run other files' : ''
     const failures = /^.*✖ failing tests:[\s\S]*/m.exec(stdout)?.[0] ?? ''
-    say(`FAILED with status ${status}: ${files[0]}${others}`)
+    say(`FAILED with status ${status}: ${file}${others}`)
     process.stdout.write(`${failures}${stderr.split('\n').slice(-SHOWN_LINES).join('\n')}\n`)
   }
   return !outcomes.some(hasFailed)
@@ -89,29 +102,26 @@ function reportFailures(outcomes) {
 
 /** A shared machine may stall, so a few jobs in which only waits timed out run once more, one at a time. */
 async function passesOnRetry(outcomes) {
-  const onlyTimedOut = ({ results }) =>
+  const onlyTimedOut = ({ file, results }) =>
+    needsOwnProcess(file) &&
     results.some(({ failed }) => failed) && results.every(({ failed, timedOut }) => !failed || timedOut)
   if (outcomes.length > MAX_RETRIED_JOBS || !outcomes.every(onlyTimedOut)) return false
-  const jobs = outcomes.map((outcome) => outcome.files)
-  say(`all failures were timeouts; retrying one at a time: ${jobs.flat().join(' ')}`)
-  const passed = reportFailures(await runJobs(jobs, 1))
-  if (passed) say(`PASSED ONLY WHEN RUN AGAIN:\n${jobs.flat().join('\n')}`)
+  const failed = outcomes.map(({ file }) => file)
+  say(`all failures were timeouts; retrying one at a time: ${failed.join(' ')}`)
+  const retries = []
+  for (const file of failed) retries.push(await runJob(file, { isLive: true }))
+  const passed = reportFailures(retries)
+  if (passed) say(`PASSED ONLY WHEN RUN AGAIN:\n${failed.join('\n')}`)
   return passed
 }
 
-function reportDurations(outcomes) {
-  const byFile = new Map()
-  for (const { files, results } of outcomes) {
-    for (const { name, nesting, ms } of results) {
-      const file = files.length === 1 ? files[0] : name
-      if (nesting === 0) byFile.set(file, (byFile.get(file) ?? 0) + ms)
-    }
+/** Costs depend on the machine, so a file that exceeds its budget is named but does not fail. */
+function reportCosts(costs) {
+  const sorted = costs.toSorted((one, other) => other.seconds - one.seconds)
+  const list = (some) => some.map((cost) => `${cost.seconds.toFixed(1).padStart(7)} s  ${cost.file}`).join('\n')
+  writeFileSync(join(ROOT, DURATIONS), `${list(sorted)}\n`)
+  for (const [tier, budget] of Object.entries(BUDGETS)) {
+    const over = sorted.filter((cost) => tierOf(cost.file) === tier && cost.seconds > budget)
+    if (over.length > 0) say(`over the ${tier} tier's budget of ${budget} s (see ${DURATIONS}):\n${list(over)}`)
   }
-  const lines = [...byFile]
-    .sort((one, other) => other[1] - one[1])
-    .map(([file, ms]) => `${(ms / 1_000).toFixed(1).padStart(7)} s  ${file}\n`)
-  writeFileSync(join(ROOT, DURATIONS), lines.join(''))
-  say(
-    `slowest files (the full list is in ${DURATIONS}):\n${lines.slice(0, SHOWN_DURATIONS).join('').trimEnd()}`,
-  )
 }
