@@ -148,6 +148,8 @@ function spawnJob(file, report, isWorker) {
   ]
   // Node.js 22 and later cache compiled code there, for the tests and for every node that they start.
   const env = { NODE_COMPILE_CACHE: join(ROOT, '.tmp', 'compile-cache'), ...process.env }
+  // With this, Node.js 20 parses every root certificate as each process starts. No test reaches an outside host.
+  delete env.NODE_EXTRA_CA_CERTS
   const stdio = ['ignore', 'pipe', 'pipe', ...(isWorker ? ['ipc'] : [])]
   return spawn(process.execPath, args, { cwd: ROOT, env, stdio })
 }

@@ -8,14 +8,7 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { parseArgs } from 'node:util'
-import {
-  ensureBuilt,
-  ensureInstalled,
-  filesUnder,
-  ROOT,
-  say,
-  seconds,
-} from './prepare.mjs'
+import { ensureBuilt, ensureInstalled, filesUnder, ROOT, say, seconds } from './prepare.mjs'
 import { BUDGETS, needsOwnProcess, runFiles, runJob, TIERS, tierOf } from './test-jobs.mjs'
 
 /** If more jobs than this fail, a stalled machine is not the reason. */
@@ -54,7 +47,10 @@ async function runScripts(names) {
   const failures = []
   for (const name of names) {
     say(`running scripts/${name}...`)
-    const child = spawn(process.execPath, [join('scripts', name)], { cwd: ROOT, stdio: ['ignore', 'pipe', 'pipe'] })
+    const child = spawn(process.execPath, [join('scripts', name)], {
+      cwd: ROOT,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    })
     const chunks = []
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => chunks.push(chunk))
     const [status] = await once(child, 'close')
@@ -104,7 +100,8 @@ function reportFailures(outcomes) {
 async function passesOnRetry(outcomes) {
   const onlyTimedOut = ({ file, results }) =>
     needsOwnProcess(file) &&
-    results.some(({ failed }) => failed) && results.every(({ failed, timedOut }) => !failed || timedOut)
+    results.some(({ failed }) => failed) &&
+    results.every(({ failed, timedOut }) => !failed || timedOut)
   if (outcomes.length > MAX_RETRIED_JOBS || !outcomes.every(onlyTimedOut)) return false
   const failed = outcomes.map(({ file }) => file)
   say(`all failures were timeouts; retrying one at a time: ${failed.join(' ')}`)
@@ -118,10 +115,12 @@ async function passesOnRetry(outcomes) {
 /** Costs depend on the machine, so a file that exceeds its budget is named but does not fail. */
 function reportCosts(costs) {
   const sorted = costs.toSorted((one, other) => other.seconds - one.seconds)
-  const list = (some) => some.map((cost) => `${cost.seconds.toFixed(1).padStart(7)} s  ${cost.file}`).join('\n')
+  const list = (some) =>
+    some.map((cost) => `${cost.seconds.toFixed(1).padStart(7)} s  ${cost.file}`).join('\n')
   writeFileSync(join(ROOT, DURATIONS), `${list(sorted)}\n`)
   for (const [tier, budget] of Object.entries(BUDGETS)) {
     const over = sorted.filter((cost) => tierOf(cost.file) === tier && cost.seconds > budget)
-    if (over.length > 0) say(`over the ${tier} tier's budget of ${budget} s (see ${DURATIONS}):\n${list(over)}`)
+    if (over.length > 0)
+      say(`over the ${tier} tier's budget of ${budget} s (see ${DURATIONS}):\n${list(over)}`)
   }
 }
