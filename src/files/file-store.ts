@@ -24,7 +24,7 @@ import {
   impersonation,
 } from '../query/execute-as.ts'
 import type { QueryHost } from '../query/host.ts'
-import { errorOfReply } from '../query/writes/send.ts'
+import { errorOfReply } from '../query/runtime/write-errors.ts'
 import { findTable } from '../sql/binder/find-table.ts'
 import { FILES_LEVEL, requestEnvironment } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'

@@ -8,6 +8,7 @@ import type { ExecuteOptions } from '../api/execute.ts'
 import type { UploadPreview } from '../api/files.ts'
 import { limits } from '../protocol/limits.ts'
 import { authorizeStatement, checkOwned, mayWrite } from '../query/authorization.ts'
+import type { ExecutableStatement } from '../query/call.ts'
 import {
   effectiveStatement,
   findImpersonatedUsers,
@@ -16,7 +17,6 @@ import {
 } from '../query/execute-as.ts'
 import { checkFileTargets, withAnyFiles } from '../query/file-placeholders.ts'
 import type { QueryHost } from '../query/host.ts'
-import type { RequestStatement } from '../query/parse-request.ts'
 import { WritePlans } from '../query/writes/write-plans.ts'
 import { DIALECTS, type Dialect, requestEnvironment } from '../sql/environment.ts'
 import { asSqlFailure } from '../sql/errors/cost-limit.ts'
@@ -47,7 +47,7 @@ const NAMING: ReadonlySet<unknown> = new Set([
 /** The statement as one dialect reads it. */
 interface Reading {
   readonly dialect: Dialect
-  readonly parsed: RequestStatement
+  readonly parsed: ExecutableStatement
   /** The values of all its parameters have arrived. */
   readonly hasValues: boolean
 }

@@ -1,11 +1,8 @@
 /** Statement effects: whether a statement, or a request that failed, has changed anything (R16). */
 
-import { errorOf } from '../api/command-error.ts'
 import type { RequestEffect, StatementResult } from '../api/sql.ts'
-import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import { effectsOf, type QueryEffects, writesInWith } from '../sql/parser/walk.ts'
-import type { QueryHost, StepOutcome } from './host.ts'
 
 const DDL = /^(create|alter|drop|reset|clear topic|truncate|comment|flush|compact|backup|export|kill)\b/
 const SCHEMA_CHANGE =
@@ -82,34 +79,4 @@ export function effectOfRequest(
 ): RequestEffect {
   if (own === 'none') return hasEarlierChanges ? 'partial' : 'none'
   return own === 'applied' && !isLastStep ? 'partial' : own
-}
-
-/** A SqlFailure of one statement of a transaction. */
-class TransactionFailure extends Error {
-  readonly failure: SqlFailure
-  /** Its index, where the statement after BEGIN is 0. */
-  readonly statement: number
-
-  constructor(failure: SqlFailure, statement: number) {
-    super(failure.message)
-    this.failure = failure
-    this.statement = statement
-  }
-}
-
-/** Attributes a SqlFailure that `work` throws to a statement of a transaction. outcomeOfThrown() reports it. */
-export function atStatement<T>(statement: number, work: () => T): T {
-  try {
-    return work()
-  } catch (error) {
-    throw error instanceof SqlFailure ? new TransactionFailure(error, statement) : error
-  }
-}
-
-export function outcomeOfThrown(
-  host: QueryHost,
-  error: unknown,
-): Extract<StepOutcome, { readonly kind: 'error' }> {
-  if (!(error instanceof TransactionFailure)) return { kind: 'error', error: errorOf(host, error) }
-  return { kind: 'error', error: { kind: 'sql', failure: error.failure }, statement: error.statement }
 }

@@ -13,7 +13,7 @@ import { type Account, type AccountRole, isAtLeast, ownerOf } from '../engine/ac
 import type { AuditNote } from '../engine/accounts/audit.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { ParsedStatement } from '../sql/parser/syntax.ts'
-import { StepLoop } from './step-loop.ts'
+import { StepLoop } from './runtime/step-loop.ts'
 
 const SUBJECT_LENGTH = 128
 

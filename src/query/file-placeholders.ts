@@ -14,22 +14,14 @@ import { callsFunction } from '../sql/parser/walk.ts'
 import { isTable, liveColumns } from '../sql/schema/definition.ts'
 import { lookUpRelation, type NameResolution } from '../sql/schema/resolver.ts'
 import { FILE_SUBFOLDER, type FileRef, fileRefText } from '../sql/types/file-ref.ts'
-import type { RequestStatement } from './parse-request.ts'
-
-/** Where a statement stores a file. In an INSERT without a column list, the column is an index. */
-export interface FileTarget {
-  readonly part: string
-  readonly table: QualifiedName
-  readonly column: Name | number
-  readonly at: number
-}
+import type { ExecutableStatement, FileTarget } from './call.ts'
 
 /** Binds the files of a request to its statements. Throws SqlFailure. */
 export function withFiles(
-  statements: readonly RequestStatement[],
+  statements: readonly ExecutableStatement[],
   files: ReadonlyMap<string, FileRef>,
   isInTransaction: boolean,
-): readonly RequestStatement[] {
+): readonly ExecutableStatement[] {
   if (files.size === 0 && !statements.some(({ statement }) => callsFunction(statement, ['file'])))
     return statements
   // The files are discarded when this request ends, which is before the commit.
@@ -41,7 +33,7 @@ export function withFiles(
 }
 
 /** Binds a statement whose files have yet to arrive. Throws SqlFailure. */
-export function withAnyFiles(parsed: RequestStatement): RequestStatement {
+export function withAnyFiles(parsed: ExecutableStatement): ExecutableStatement {
   const empty = { id: '0', sub: FILE_SUBFOLDER, name: '', size: 0, mime: '', sha256: '' }
   return new Placeholders(parsed, { get: () => empty, keys: () => [] }).bind()
 }
@@ -52,20 +44,20 @@ interface FilesByPart {
 }
 
 class Placeholders {
-  readonly #parsed: RequestStatement
+  readonly #parsed: ExecutableStatement
   readonly #files: FilesByPart
   readonly #values: ParameterValue[]
   /** The parameter of each part. */
   readonly #numbers = new Map<string, number>()
   readonly #targets: FileTarget[] = []
 
-  constructor(parsed: RequestStatement, files: FilesByPart) {
+  constructor(parsed: ExecutableStatement, files: FilesByPart) {
     this.#parsed = parsed
     this.#files = files
     this.#values = [...parsed.values]
   }
 
-  bind(): RequestStatement {
+  bind(): ExecutableStatement {
     const statement = this.#statement(this.#parsed.statement)
     if (callsFunction(statement, ['file']))
       throw misuse('FILE("part") must be the whole value of a column in VALUES or SET', statement.at)

@@ -20,7 +20,7 @@ import {
 import { bytesOfBound } from '../sql/expression-binder/plan-size.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import type { Definitions } from '../sql/schema/definition.ts'
-import type { StatementCall } from './host.ts'
+import type { StatementCall } from './call.ts'
 
 /** A short text can have a large plan, so the parser's bound on texts is not enough. */
 const CACHE_BYTES = 32 * 1024 * 1024

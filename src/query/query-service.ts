@@ -17,21 +17,22 @@ import { SQL_LEVEL } from '../engine/level.ts'
 import { POSTGRES_LEVEL, TRANSACTIONS_LEVEL } from '../sql/environment.ts'
 import { SqlFailure } from '../sql/errors/failure.ts'
 import { hasDatabase } from '../sql/schema/namespace-names.ts'
-import { outcomeOfThrown } from './effect.ts'
+import type { ExecutableStatement } from './call.ts'
+import { ConnectionSession } from './connection/connection.ts'
+import { type ConnectionDeps, executeOptionsOf } from './connection/connection-state.ts'
+import { PreparedPools } from './connection/prepared-statements.ts'
 import type { QueryHost } from './host.ts'
-import { parseRequest, type RequestStatement } from './parse-request.ts'
-import { COUNTED_BYTES, SYNTAX_BYTES } from './reads/kept-values.ts'
-import type { SqlReads } from './reads/reads.ts'
-import { type AnswerCallback, RequestRun } from './request-run.ts'
+import { InteractiveTransactions } from './request/interactive-transactions.ts'
+import { parseRequest } from './request/parse-request.ts'
+import { type AnswerCallback, RequestRun } from './request/request-run.ts'
 import { makeRunners, type Runners } from './runners.ts'
-import { ConnectionSession } from './session/connection.ts'
-import { type ConnectionDeps, executeOptionsOf } from './session/connection-state.ts'
+import { COUNTED_BYTES, SYNTAX_BYTES } from './runtime/kept-values.ts'
+import { outcomeOfThrown } from './runtime/outcome.ts'
+import { reportOf } from './runtime/reports.ts'
+import type { SqlReads } from './scans/reads.ts'
 import { Describer } from './session/describe.ts'
-import { InteractiveTransactions } from './session/interactive-transactions.ts'
 import { NotificationHub } from './session/notification-hub.ts'
 import { OpenTransactions } from './session/open-transactions.ts'
-import { PreparedPools } from './session/prepared-statements.ts'
-import { reportOf } from './session/reports.ts'
 
 /** How long a request waits for a newly bootstrapped or upgraded cluster to support SQL. */
 const VERSION_WAIT_MS = 1_000
@@ -125,7 +126,7 @@ export class QueryService implements SqlExecutor {
     if (request.transaction !== undefined)
       return this.#interactive.run(request, request.transaction, options, done)
     const beganMs = this.#host.clock.monotonicMs()
-    let statements: readonly RequestStatement[]
+    let statements: readonly ExecutableStatement[]
     let answer: AnswerCallback
     try {
       statements = parseRequest(request)
@@ -139,7 +140,7 @@ export class QueryService implements SqlExecutor {
 
   /** Q11: a query counts its own plan, but also keeps the other statements while it runs. Throws SqlFailure. */
   #holdSyntax(
-    statements: readonly RequestStatement[],
+    statements: readonly ExecutableStatement[],
     { principal }: ExecuteOptions,
     done: AnswerCallback,
   ): AnswerCallback {

@@ -3,27 +3,33 @@
 import { SqlFailure } from '../sql/errors/failure.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import { accountRunners } from './accounts/users.ts'
+import {
+  type RunnerOf,
+  type RunStatement,
+  type RunTransaction,
+  type StatementKind,
+  withNewestSchema,
+} from './call.ts'
 import { checkRunner } from './check/database-check.ts'
 import { checkStorage } from './export-statements/check-storage.ts'
 import { compact, flush, killJob } from './export-statements/flush.ts'
 import { alterStorage, createStorage, dropStorage } from './export-statements/storages.ts'
 import { exportUserData, showExport } from './export-statements/user-exports.ts'
-import type { QueryHost, RunStatement, RunTransaction } from './host.ts'
+import type { QueryHost } from './host.ts'
 import { liveRunners } from './live/statements.ts'
-import { lockTable } from './locks/lock-statement.ts'
 import { backupDatabase } from './maintenance/backup-database.ts'
 import { cluster } from './maintenance/cluster.ts'
 import { explainRunner } from './reads/explain.ts'
-import { SqlReads } from './reads/reads.ts'
 import { selectPlans, selectRunner } from './reads/select.ts'
+import { SqlReads } from './scans/reads.ts'
 import { alterIndex, alterTable, createIndex, dropIndex } from './schema/alter-table.ts'
+import { bindRunners } from './schema/change-schema.ts'
 import { comment, owner } from './schema/comments.ts'
 import { createDatabase, dropDatabase } from './schema/databases.ts'
 import { alterType, createType } from './schema/enums.ts'
 import { createExtension, dropExtension } from './schema/extensions.ts'
 import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from './schema/namespaces.ts'
 import { dropObjects } from './schema/objects.ts'
-import { bindRunners, type SchemaRunner, type StatementKind, withNewestSchema } from './schema/runner.ts'
 import { alterSequence, createSequence } from './schema/sequences.ts'
 import { set } from './schema/session-settings.ts'
 import { describe, show } from './schema/show.ts'
@@ -31,13 +37,14 @@ import { subscribe } from './schema/subscribe.ts'
 import { createTableRunner } from './schema/table-as.ts'
 import { dropTable, truncate } from './schema/tables.ts'
 import { alterView, createView, dropView } from './schema/views.ts'
-import { runSessionStatement } from './session/statements.ts'
+import { lockTable } from './session-statements/lock-table.ts'
+import { runSessionStatement } from './session-statements/parameters.ts'
+import { setConstraints } from './session-statements/set-constraints.ts'
 import { consumerRunners } from './topic-statements/consumer-statements.ts'
 import { alterTopic, clearTopic, createTopic, dropTopic } from './topic-statements/topic-ddl.ts'
-import { setConstraints } from './transactions/set-constraints.ts'
 import { SqlWrites } from './writes/writes.ts'
 
-const schemaRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
+const schemaRunners: { readonly [K in StatementKind]?: RunnerOf<K> } = {
   'create namespace': createNamespace,
   'alter namespace': alterNamespace,
   'drop namespace': dropNamespace,

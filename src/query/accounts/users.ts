@@ -6,8 +6,10 @@ import { ALL_PRIVILEGES } from '../../engine/accounts/acl/rules.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Name } from '../../sql/parser/query-syntax.ts'
 import type { UserChange } from '../../sql/parser/syntax.ts'
-import { failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
-import { bindRunners, messageResult, type SchemaRunner, type StatementCallback } from '../schema/runner.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { failed, messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { bindRunners } from '../schema/change-schema.ts'
 import { encryptedPassword } from './encrypted-password.ts'
 
 /** Role names, including KalamDB's aliases. */
@@ -26,7 +28,7 @@ const EMAIL_BYTES = 254
 const OPEN_ROOT_WARNING =
   'root has no password, so anyone who can connect has full access until you set --password'
 
-const createUser: SchemaRunner<'create user'> = (host, call, { name, ifNotExists, changes }, done) => {
+const createUser: RunnerOf<'create user'> = (host, call, { name, ifNotExists, changes }, done) => {
   const exists = new SqlFailure('USER_EXISTS', [name.text], name.at)
   const created = `User '${name.text}' created`
   const made = call.isRootOpen
@@ -54,7 +56,7 @@ const createUser: SchemaRunner<'create user'> = (host, call, { name, ifNotExists
   )
 }
 
-const alterUser: SchemaRunner<'alter user'> = (host, call, { name, changes }, done) => {
+const alterUser: RunnerOf<'alter user'> = (host, call, { name, changes }, done) => {
   const { role, user } = call.actor
   const isAdmin = isAtLeast(role, 'dba')
   const isOwn = user === name.text && changes.every(({ kind }) => kind === 'password' || kind === 'email')
@@ -72,7 +74,7 @@ const alterUser: SchemaRunner<'alter user'> = (host, call, { name, changes }, do
   })
 }
 
-const dropUser: SchemaRunner<'drop user'> = (host, call, { name, ifExists, isPurged }, done) => {
+const dropUser: RunnerOf<'drop user'> = (host, call, { name, ifExists, isPurged }, done) => {
   const missing = new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
   change(
     host,

@@ -36,7 +36,7 @@ import { systemNamespaces } from '../../sql/schema/system-tables.ts'
 import { asPostgresType } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import { mayRead, mayReadView } from '../authorization.ts'
-import type { StatementCall } from '../host.ts'
+import type { StatementCall } from '../call.ts'
 
 export type CatalogReader = Pick<
   StatementCall,

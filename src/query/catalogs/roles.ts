@@ -11,7 +11,7 @@ import {
   isAtLeast,
   nameAt,
 } from '../../engine/accounts/account.ts'
-import type { StoredSystemTable } from '../accounts/stored-tables.ts'
+import type { StoredSystemTable } from '../system/stored-tables.ts'
 import type { SystemRow } from '../system/system-row.ts'
 import { DATABASE_OWNER, ROOT_OID } from './objects.ts'
 

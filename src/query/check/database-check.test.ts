@@ -6,8 +6,8 @@ import { indexAt, kindAt, kinds, tableRange } from '../../sql/rows/storage-keys.
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { encodeSchemaChange } from '../../sql/schema/schema-change.ts'
 import { LocalSession } from '../../testing/postgres/local-session.ts'
-import { SqlReads } from '../reads/reads.ts'
-import { nextVersion, replaced } from '../schema/runner.ts'
+import { SqlReads } from '../scans/reads.ts'
+import { nextVersion, replaced } from '../schema/change-schema.ts'
 
 class Database extends LocalSession {
   readonly store = this.node.executor.store

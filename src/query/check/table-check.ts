@@ -35,10 +35,10 @@ import {
   withoutPending,
 } from '../../sql/schema/definition.ts'
 import type { BorrowedRow, SlicedRead } from '../../storage/lsm/types.ts'
-import type { ReadableState } from '../reads/keyspace-guard.ts'
-import type { QueryExecution } from '../reads/query-task.ts'
-import { RangeScan } from '../reads/range-scan.ts'
-import type { GatewayContext } from '../writes/gateway-context.ts'
+import type { GatewayContext } from '../gateway-context.ts'
+import type { ReadableState } from '../scans/keyspace-guard.ts'
+import type { QueryExecution } from '../scans/query-task.ts'
+import { RangeScan } from '../scans/range-scan.ts'
 import { EntryChecksums } from './entry-checksums.ts'
 import * as problems from './problems.ts'
 

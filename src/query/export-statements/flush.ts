@@ -11,25 +11,27 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
-import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../host.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
 import {
+  failed,
   messageResult,
-  type SchemaRunner,
   type StatementCallback,
+  type StatementOutcome,
   startedResult,
-  submit,
-} from '../schema/runner.ts'
+} from '../runtime/outcome.ts'
+import { submit } from '../schema/change-schema.ts'
 
 type FlushSyntax = Extract<StatementSyntax, { readonly kind: 'flush' | 'compact' }>
 
-export const flush: SchemaRunner<'flush'> = (host, call, statement, done) =>
+export const flush: RunnerOf<'flush'> = (host, call, statement, done) =>
   beginJobs(host, call, statement, done, (jobs, scope) => {
     const ids = jobs.flatMap(({ id }) => id ?? [])
     if (ids.length === 0) return messageResult(`Storage flush skipped: no pending writes${scope}`)
     return started(statement.isOld ? 'Flush' : 'Storage flush', statement, scope, ids)
   })
 
-export const compact: SchemaRunner<'compact'> = (host, call, statement, done) =>
+export const compact: RunnerOf<'compact'> = (host, call, statement, done) =>
   beginJobs(host, call, statement, done, (jobs, scope) => {
     const ids = jobs.flatMap(({ id }) => id ?? [])
     const busy = jobs.flatMap(({ id, table }) => (id === null ? `${table.namespace}.${table.name}` : []))
@@ -111,7 +113,7 @@ function tablesOf(
 }
 
 /** KILL JOB 'id'. Files that the job has written but not committed are removed. */
-export const killJob: SchemaRunner<'kill job'> = (host, call, { job: id, at }, done) => {
+export const killJob: RunnerOf<'kill job'> = (host, call, { job: id, at }, done) => {
   const job = host.group.state.tables.parquet.job(jobNumber(id))
   if (job === null || jobId(job) !== id) throw new SqlFailure('JOB_NOT_FOUND', [id], at)
   if (!isUnfinished(job)) throw new SqlFailure('JOB_OVER', [id, job.state], at)

@@ -11,8 +11,10 @@ import { limits } from '../../protocol/limits.ts'
 import { MAINTENANCE_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { OptionSyntax, StatementSyntax } from '../../sql/parser/syntax.ts'
-import { failed, type QueryHost, refusedWith, type StatementCall, type StatementOutcome } from '../host.ts'
-import { confirmSchema, messageResult, type SchemaRunner, submit } from '../schema/runner.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { failed, messageResult, refusedWith, type StatementOutcome } from '../runtime/outcome.ts'
+import { confirmSchema, submit } from '../schema/change-schema.ts'
 
 type Done = (outcome: StatementOutcome) => void
 type StorageSyntax = Extract<StatementSyntax, { readonly kind: 'create storage' | 'alter storage' }>
@@ -93,7 +95,7 @@ export function alterStorage(
   change(host, call, { storage, isRemoved: false, replacedMs: before.updatedMs }, altered, done)
 }
 
-export const dropStorage: SchemaRunner<'drop storage'> = (host, call, { name, ifExists }, done) => {
+export const dropStorage: RunnerOf<'drop storage'> = (host, call, { name, ifExists }, done) => {
   const storage = host.group.state.tables.parquet.storage(name.text)
   if (storage === null) {
     const missing = messageResult(`Storage '${name.text}' does not exist`)

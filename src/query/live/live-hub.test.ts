@@ -11,7 +11,7 @@ import { LiveNode, until } from '../../testing/live/live-node.ts'
 import { LiveQueryMirror, textOf } from '../../testing/live/mirror.ts'
 import { patch } from '../../testing/patch.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
-import { SqlReads } from '../reads/reads.ts'
+import { SqlReads } from '../scans/reads.ts'
 import { LiveQuery } from './live-query.ts'
 
 async function withRooms(): Promise<LiveNode> {

@@ -5,8 +5,8 @@ import type { Principal } from '../../api/execute.ts'
 import type { LiveSubscription } from '../../api/live.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
-import { bytesOfConstants } from '../reads/kept-values.ts'
-import { scaledLimit } from '../reads/query-memory.ts'
+import { bytesOfConstants } from '../runtime/kept-values.ts'
+import { scaledLimit } from '../runtime/query-memory.ts'
 import type { LivePlan, LiveTemplate } from './live-plan.ts'
 
 interface LiveClaims {

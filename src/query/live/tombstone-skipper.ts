@@ -11,8 +11,8 @@ import { sizeOfValues } from '../../sql/executor/pipeline/retained-values.ts'
 import { seqOf } from '../../sql/rows/row-codec.ts'
 import { kinds } from '../../sql/rows/storage-keys.ts'
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
-import { RangeScan } from '../reads/range-scan.ts'
-import type { SqlReads } from '../reads/reads.ts'
+import { RangeScan } from '../scans/range-scan.ts'
+import type { SqlReads } from '../scans/reads.ts'
 import type { LiveQuery } from './live-query.ts'
 
 /** Fewer tombstones do not justify a pinned state. */

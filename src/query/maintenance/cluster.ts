@@ -6,8 +6,9 @@
 import type { ResultColumn } from '../../api/sql.ts'
 import { errorMeaning } from '../../protocol/errors.ts'
 import type { ClusterAction } from '../../sql/parser/cluster-syntax.ts'
-import { type QueryHost, refusedWith } from '../host.ts'
-import type { SchemaRunner } from '../schema/runner.ts'
+import type { RunnerOf } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { refusedWith } from '../runtime/outcome.ts'
 import { GROUP_NAME } from '../system/node-tables.ts'
 import { answerRows, columnsOf } from '../system/small-answer.ts'
 
@@ -42,7 +43,7 @@ export function clusterColumns({ name }: ClusterAction): readonly ResultColumn[]
   return name === 'clear' ? CLEAR_COLUMNS : COLUMNS
 }
 
-export const cluster: SchemaRunner<'cluster'> = (host, call, { action }, done) => {
+export const cluster: RunnerOf<'cluster'> = (host, call, { action }, done) => {
   const { group } = host
   if (group.cluster.members.length === 0) return done(refusedWith('NOT_READY', host.status().reasons[0]))
   const target = 'node' in action && typeof action.node === 'number' ? action.node : null

@@ -14,8 +14,9 @@ import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
 import { kinds, type StorageKeyRange, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { isOwned } from '../../sql/schema/definition.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
-import { isCurrent, type SqlReadOutcome } from './reads.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { isCurrent, type SqlReadOutcome } from '../scans/reads.ts'
 
 /** The most rows that one command reads. */
 const ROWS_MAX = 256

@@ -5,7 +5,7 @@ import { must } from '../../lib/assert.ts'
 import { realClock } from '../../testing/frontends/real-clock.ts'
 import { ENDLESS, EXPENSIVE_SCHEMA, list, OVERSIZED } from '../../testing/queries/expensive-queries.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
-import { SqlMemoryPool } from './query-memory.ts'
+import { SqlMemoryPool } from '../runtime/query-memory.ts'
 
 /** `held` returns the bytes of query memory and the number of pins that are in use. */
 async function watchedNode(t: TestContext): Promise<{ node: SqlNode; held: () => [number, number] }> {

@@ -20,20 +20,21 @@ import type { WritePlan } from '../../sql/write-format/write-plan.ts'
 import { planCopy } from '../../sql/write-plan/plan-insert.ts'
 import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import { writableTable } from '../../sql/write-plan/written-table.ts'
-import { type FailedOutcome, failed, type RunStatement, type StatementCall } from '../host.ts'
-import { messageResult } from '../schema/runner.ts'
-import { type DdlRun, ddlRunOf } from '../schema/table-walk.ts'
-import type { ConnectionStatement } from '../session/connection-state.ts'
-import { reportOfWrite } from '../session/reports.ts'
-import { holderOf } from '../transactions/holder.ts'
-import { inTransaction } from '../transactions/in-transaction.ts'
-import { runWritePlanLocally } from '../transactions/local-write.ts'
-import { mayBePrivate } from '../transactions/private-tables.ts'
-import { TableAppender } from '../transactions/table-appender.ts'
+import type { RunStatement, StatementCall } from '../call.ts'
+import type { ConnectionStatement } from '../connection/connection-state.ts'
+import type { CopyBatch, CopyInput, CopyTarget } from '../connection/copy-input.ts'
+import { GatewayContext } from '../gateway-context.ts'
+import { type FailedOutcome, failed, messageResult } from '../runtime/outcome.ts'
+import { reportOfWrite } from '../runtime/reports.ts'
+import { holderOf } from '../session/session-holder.ts'
+import { inTransaction } from '../write-sets/in-transaction.ts'
+import { mayBePrivate } from '../write-sets/private-tables.ts'
+import { isSizeError } from '../write-sets/size-errors.ts'
+import { TableAppender } from '../write-sets/table-appender.ts'
+import { type TransactionWork, workOf } from '../write-sets/work.ts'
 import { CommittedBatches } from '../writes/committed-batches.ts'
-import { GatewayContext } from '../writes/gateway-context.ts'
-import { beginLargeWrite, endLargeWrite, isSizeError } from '../writes/large-write.ts'
-import type { CopyBatch, CopyInput, CopyTarget } from './copy-input.ts'
+import { beginLargeWrite, endLargeWrite } from '../writes/large-write.ts'
+import { runWritePlanLocally } from '../writes/local-write.ts'
 import { type Routine, RoutineError, type RoutineRun } from './routine-run.ts'
 
 /** The text of a value can be longer than the value: that of bytea is twice as long. */
@@ -135,18 +136,18 @@ export class CopyLoad {
 
   *#append(excess: SqlFailure): Routine {
     yield* this.#perform((call, table, done) => {
-      const run = this.#ddlRunOf(call)
+      const run = this.#workOf(call)
       if (mayBePrivate(run, table)) beginLargeWrite(run, table)(done)
       else done(failed(excess))
     })
     yield* this.#eachBatch((batch) => (call, table, done) => {
       const { template, inputs } = this.#planOf(call, table, batch)
       const [form = []] = (compiledTemplate(template) as CompiledInsert).forms
-      this.#appender.append(this.#ddlRunOf(call), table, inputs.rows, (shape, { values }, context) =>
+      this.#appender.append(this.#workOf(call), table, inputs.rows, (shape, { values }, context) =>
         NewRow.inserted(shape, form, NO_ROW, { values, context }),
       )(done)
     })
-    yield* this.#perform((call, _table, done) => endLargeWrite(this.#ddlRunOf(call))(done))
+    yield* this.#perform((call, _table, done) => endLargeWrite(this.#workOf(call))(done))
   }
 
   #commit(rows: readonly Value[][]): LoadStep {
@@ -211,8 +212,8 @@ export class CopyLoad {
     return { template, inputs: { values: [], rows, keys: [], found: null } }
   }
 
-  #ddlRunOf(call: StatementCall): DdlRun {
-    return ddlRunOf(this.#run.state.host, { ...call, transaction: must(call.transaction, 'transaction') })
+  #workOf(call: StatementCall): TransactionWork {
+    return workOf(this.#run.state.host, { ...call, transaction: must(call.transaction, 'transaction') })
   }
 
   #withCommittedRows(error: RoutineError): RoutineError {

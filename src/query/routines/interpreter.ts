@@ -27,9 +27,10 @@ import { withoutModifiers } from '../../sql/types/postgres/cast-rules.ts'
 import { postgresText } from '../../sql/types/postgres/text-form.ts'
 import { BOOLEAN, type SqlType, TEXT } from '../../sql/types/sql-type.ts'
 import { contentBytesOf, type Value } from '../../sql/types/value.ts'
-import { ENDS, parseMessage } from '../parse-request.ts'
+import { parseMessage } from '../parse-message.ts'
+import { ENDS } from '../request/parse-request.ts'
 import { commandOf } from '../session/command-tags.ts'
-import { checkUndoable } from '../session/statement-routes.ts'
+import { checkUndoable } from '../statements/routes.ts'
 import {
   bytesOfReport,
   type InnerResult,

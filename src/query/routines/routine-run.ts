@@ -9,14 +9,13 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detached } from '../../sql/expression/compile.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { contentBytesOf, type Value } from '../../sql/types/value.ts'
-import type { RunStatement } from '../host.ts'
-import type { RequestStatement } from '../parse-request.ts'
-import type { QueryMemory } from '../reads/query-memory.ts'
-import { RunControl } from '../run-control.ts'
-import type { ActionCall } from '../session/action-call.ts'
-import type { ConnectionState } from '../session/connection-state.ts'
-import { reportOf } from '../session/reports.ts'
-import { StepLoop } from '../step-loop.ts'
+import type { ExecutableStatement, RunStatement } from '../call.ts'
+import type { ActionCall } from '../connection/action-call.ts'
+import type { ConnectionState } from '../connection/connection-state.ts'
+import type { QueryMemory } from '../runtime/query-memory.ts'
+import { reportOf } from '../runtime/reports.ts'
+import { RunControl } from '../runtime/run-control.ts'
+import { StepLoop } from '../runtime/step-loop.ts'
 
 /** tick: other work may run here. wait: it continues after wake(). */
 export type Routine<T = void> = Generator<'tick' | 'wait', T, void>
@@ -92,7 +91,11 @@ export class RoutineRun {
   }
 
   /** Runs a statement and keeps its first `limit` rows. With `runner`, it is only authorized. Throws RoutineError. */
-  *execute(statement: RequestStatement, limit = 0, runner: RunStatement | null = null): Routine<InnerResult> {
+  *execute(
+    statement: ExecutableStatement,
+    limit = 0,
+    runner: RunStatement | null = null,
+  ): Routine<InnerResult> {
     yield* this.pause()
     let rows: Value[][] = []
     let bytes = 0

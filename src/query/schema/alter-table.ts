@@ -21,24 +21,22 @@ import {
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
-import { type QueryHost, refusedWith, type StatementCall } from '../host.ts'
-import type { SqlReads } from '../reads/reads.ts'
-import { confirmUnchanged } from './objects.ts'
-import { inSchemaTransaction } from './own-transaction.ts'
+import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import type { SqlReads } from '../scans/reads.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
 import {
   changeSchema,
   checkStorage,
   confirmSchema,
   ddlContext,
-  messageResult,
   nextVersion,
   replaced,
-  type SchemaRunner,
-  type StatementCallback,
-  tableOf,
-} from './runner.ts'
+} from './change-schema.ts'
+import { confirmUnchanged } from './objects.ts'
+import { inSchemaTransaction } from './own-transaction.ts'
 import { alterSequence } from './sequences.ts'
-import { waitForTable } from './table-wait.ts'
 import { replaceTable } from './validation.ts'
 import { viewsLosingKey } from './views.ts'
 
@@ -135,7 +133,7 @@ function checkRestrictedDrops(
   viewsLosingKey(call, table, after, false)
 }
 
-export const createIndex: SchemaRunner<'create index'> = (host, call, statement, done) => {
+export const createIndex: RunnerOf<'create index'> = (host, call, statement, done) => {
   const { name, table: wanted, ifNotExists } = statement
   const { definitions, environment } = call
   const table = tableOf(call, wanted)
@@ -171,7 +169,7 @@ function findIndex(
   return table && { table, index: null }
 }
 
-export const alterIndex: SchemaRunner<'alter index'> = (host, call, { name, ifExists, to }, done) => {
+export const alterIndex: RunnerOf<'alter index'> = (host, call, { name, ifExists, to }, done) => {
   const found = findIndex(call, name)
   if (found === null && ifExists)
     return confirmUnchanged(host, call, `Index ${name.name} does not exist (skipped)`, done)
@@ -184,7 +182,7 @@ export const alterIndex: SchemaRunner<'alter index'> = (host, call, { name, ifEx
   )
 }
 
-export const dropIndex: SchemaRunner<'drop index'> = (host, call, { indexes, ifExists, isCascade }, done) => {
+export const dropIndex: RunnerOf<'drop index'> = (host, call, { indexes, ifExists, isCascade }, done) => {
   const changed = new Map<TableDefinition, TableDefinition>()
   const messages: string[] = []
   for (const name of indexes) {

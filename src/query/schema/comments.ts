@@ -9,10 +9,12 @@ import { isTable } from '../../sql/schema/definition.ts'
 import { VECTOR_EXTENSION } from '../../sql/schema/extensions.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
-import { changeSchema, messageResult, nextVersion, replaced, type SchemaRunner } from './runner.ts'
-import { waitForTable } from './table-wait.ts'
+import type { RunnerOf } from '../call.ts'
+import { messageResult } from '../runtime/outcome.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
+import { changeSchema, nextVersion, replaced } from './change-schema.ts'
 
-export const comment: SchemaRunner<'comment'> = (host, call, { target, text, at }, done) => {
+export const comment: RunnerOf<'comment'> = (host, call, { target, text, at }, done) => {
   const { sqlCommentBytes } = limits
   if (Buffer.byteLength(text) > sqlCommentBytes)
     throw new SqlFailure('SCHEMA_LIMIT', ['bytes in a comment', `${sqlCommentBytes}`, 'sqlCommentBytes'], at)
@@ -36,7 +38,7 @@ function replacing(after: Commented): Partial<SchemaChange> {
 }
 
 /** Objects have no owners, so all that is checked is that the object exists. */
-export const owner: SchemaRunner<'owner'> = (_host, call, { target, ifExists }, done) => {
+export const owner: RunnerOf<'owner'> = (_host, call, { target, ifExists }, done) => {
   if (target.kind === 'schema') schemaNamed(call, target.name)
   else if (target.kind === 'database') databaseNamed(call, target.name)
   else if ('namespace' in target.name && !ifExists) findRelation(call, target.name)

@@ -13,12 +13,14 @@ import {
   PUBLIC_SCHEMA,
 } from '../../sql/schema/namespace-names.ts'
 import type { DatabaseDefinition } from '../../sql/schema/objects.ts'
+import type { RunnerOf } from '../call.ts'
+import { messageResult } from '../runtime/outcome.ts'
+import { changeSchema, confirmSchema } from './change-schema.ts'
 import { dropNamespaces } from './namespaces.ts'
-import { changeSchema, confirmSchema, messageResult, type SchemaRunner } from './runner.ts'
 
 const COMPATIBLE = namespaceOptions({ compatibility: 'postgresql' }, [])
 
-export const createDatabase: SchemaRunner<'create database'> = (
+export const createDatabase: RunnerOf<'create database'> = (
   host,
   call,
   { name: { text: name, at }, locale },
@@ -57,7 +59,7 @@ export const createDatabase: SchemaRunner<'create database'> = (
 }
 
 /** Connections of other sessions stay open, and find no schemas from then on. */
-export const dropDatabase: SchemaRunner<'drop database'> = (
+export const dropDatabase: RunnerOf<'drop database'> = (
   host,
   call,
   { name: { text: name, at }, ifExists },

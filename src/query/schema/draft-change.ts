@@ -23,15 +23,16 @@ import {
 import { committed, isUnvalidated, unvalidatedOf } from '../../sql/schema/pending-change.ts'
 import type { SchemaChange, TableReplacement } from '../../sql/schema/schema-change.ts'
 import { topicRefusal } from '../../sql/schema/topics.ts'
-import { type FailedOutcome, failed, type QueryHost } from '../host.ts'
+import type { TransactionCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import { holderOf } from '../session/session-holder.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
-import { checkDeferred } from '../transactions/deferred-checks.ts'
-import { holderOf } from '../transactions/holder.ts'
-import type { TransactionCall } from '../transactions/in-transaction.ts'
-import { makeRoom, mayBeLarge } from '../transactions/private-tables.ts'
-import { keyValidation, validationSteps } from './existing-rows.ts'
+import { checkDeferred } from '../write-sets/deferred-checks.ts'
+import { keyValidation, validationSteps } from '../write-sets/existing-rows.ts'
+import { makeRoom, mayBeLarge } from '../write-sets/private-tables.ts'
+import { inSequence, type TransactionWork, type WorkStep, workOf } from '../write-sets/work.ts'
 import { checkNarrowings, checkRewritable, rewriteRows, type TableRewrite } from './rewrite.ts'
-import { type DdlRun, type DdlStep, ddlRunOf, inSequence } from './table-walk.ts'
 
 export interface PlannedChange extends SchemaChange {
   /** For a table whose rows must be converted. */
@@ -51,7 +52,7 @@ export function draftChange(
   done: DraftDone,
 ): void {
   const { note } = given.options
-  const run = ddlRunOf(host, given)
+  const run = workOf(host, given)
   const { call } = run
   const { transaction } = call
   const { state } = transaction
@@ -157,7 +158,7 @@ function locksOf(
  * P12: runs the deferred checks that the commit would miss after the change. It assumes that immediate keys have been
  * checked, and does not know which rows a parent had lost under an earlier id.
  */
-function settleKeys(run: DdlRun, { tables, rewrite }: PlannedChange): DdlStep {
+function settleKeys(run: TransactionWork, { tables, rewrite }: PlannedChange): WorkStep {
   const { definitions, transaction } = run.call
   const { constraints, writeSet } = transaction.state
   const changes = new Map(tables.map((change) => [change.id, change]))
@@ -190,14 +191,14 @@ function settleKeys(run: DdlRun, { tables, rewrite }: PlannedChange): DdlStep {
 }
 
 /** Makes `draft` the transaction's, and returns what remains to be done to the rows. Throws SqlFailure. */
-function adopt(run: DdlRun, planned: PlannedChange, draft: SchemaDraft): readonly DdlStep[] {
+function adopt(run: TransactionWork, planned: PlannedChange, draft: SchemaDraft): readonly WorkStep[] {
   const { definitions, transaction, session } = run.call
   const { rewrite, objects = [] } = planned
   const schema = draft.over(run.host.group.state.tables.definitions)
   const { snapshot } = transaction
   if (snapshot !== null && draft.overSnapshot(snapshot.definitions, snapshot.rowCounts) === null)
     throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
-  const steps: DdlStep[] = []
+  const steps: WorkStep[] = []
   const keyed: [TableDefinition, ForeignKeyDefinition][] = []
   let { writeSet } = transaction.state
   for (const { id, after, isEmptied, isEmpty } of planned.tables) {

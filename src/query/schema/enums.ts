@@ -16,11 +16,12 @@ import { usersOf } from '../../sql/schema/object-users.ts'
 import type { EnumDefinition } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace } from '../../sql/schema/resolver.ts'
+import type { RunnerOf } from '../call.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
+import { nextVersion, replaced } from './change-schema.ts'
 import { changeObjects, confirmUnchanged, enumNamed } from './objects.ts'
-import { nextVersion, replaced, type SchemaRunner } from './runner.ts'
-import { waitForTable } from './table-wait.ts'
 
-export const createType: SchemaRunner<'create type'> = (host, call, { name, labels }, done) => {
+export const createType: RunnerOf<'create type'> = (host, call, { name, labels }, done) => {
   const namespace = creationNamespace(call, name).name
   checkTypeNameFree(call.definitions, namespace, { text: name.name, at: name.at })
   const oid = call.definitions.nextOid
@@ -36,7 +37,7 @@ export const createType: SchemaRunner<'create type'> = (host, call, { name, labe
 }
 
 /** P4: the types of columns and expressions carry the labels, so their definitions change in the same step. */
-export const alterType: SchemaRunner<'alter type'> = (host, call, { name, change }, done) => {
+export const alterType: RunnerOf<'alter type'> = (host, call, { name, change }, done) => {
   const { definitions } = call
   const old = enumNamed(call, name)
   let after: EnumDefinition = old

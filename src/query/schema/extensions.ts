@@ -5,12 +5,12 @@ import { VECTORS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { VECTOR_EXTENSION, vectorExtension } from '../../sql/schema/extensions.ts'
 import { creationNamespace } from '../../sql/schema/resolver.ts'
-import { refusedWith } from '../host.ts'
+import type { RunnerOf } from '../call.ts'
+import { messageResult, refusedWith } from '../runtime/outcome.ts'
 import { checkTypeNameFree } from './enums.ts'
 import { changeObjects, confirmUnchanged } from './objects.ts'
-import { messageResult, type SchemaRunner } from './runner.ts'
 
-export const createExtension: SchemaRunner<'create extension'> = (host, call, statement, done) => {
+export const createExtension: RunnerOf<'create extension'> = (host, call, statement, done) => {
   const { name, ifNotExists } = statement
   const { definitions, environment } = call
   if (name.name !== VECTOR_EXTENSION) return done(messageResult('The extension is built in'))
@@ -28,7 +28,7 @@ export const createExtension: SchemaRunner<'create extension'> = (host, call, st
   changeObjects(host, call, { objects: [{ oid, after }] }, `Extension ${name.name} created`, done)
 }
 
-export const dropExtension: SchemaRunner<'drop extension'> = (host, call, statement, done) => {
+export const dropExtension: RunnerOf<'drop extension'> = (host, call, statement, done) => {
   const { name, ifExists, isCascade } = statement
   const found = vectorExtension(call.definitions, call.environment.database)
   if (found === null) {

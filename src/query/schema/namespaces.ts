@@ -32,22 +32,16 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
 import { topicsOf } from '../../sql/schema/topics.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
-import {
-  changeSchema,
-  confirmSchema,
-  messageResult,
-  nextVersion,
-  replaced,
-  type SchemaRunner,
-  type StatementCallback,
-} from './runner.ts'
-import { waitForTable } from './table-wait.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
+import { changeSchema, confirmSchema, nextVersion, replaced } from './change-schema.ts'
 import { dropTables } from './tables.ts'
 
 type Properties = Omit<NamespaceDefinition, 'name' | 'revision' | 'createdMs'>
 
-export const createNamespace: SchemaRunner<'create namespace'> = (host, call, statement, done) => {
+export const createNamespace: RunnerOf<'create namespace'> = (host, call, statement, done) => {
   const { name, ifNotExists } = statement
   const find = (definitions: Definitions): NamespaceDefinition | null =>
     lookUpNamespace({ ...call, definitions }, name.text)
@@ -97,7 +91,7 @@ function isAlias({ definitions, environment }: StatementCall, { text }: Name): b
 }
 
 /** Nothing records which tables were created through the alias, so it is dropped without any. */
-const dropAlias: SchemaRunner<'drop namespace'> = (host, call, { name, isCascade }, done) => {
+const dropAlias: RunnerOf<'drop namespace'> = (host, call, { name, isCascade }, done) => {
   if (isCascade && isDefaultInUse(call.definitions)) {
     const message =
       "Namespace 'public' is an alias of 'default'. Use DROP TABLE to remove its tables, and drop it without CASCADE."
@@ -107,7 +101,7 @@ const dropAlias: SchemaRunner<'drop namespace'> = (host, call, { name, isCascade
   changeSchema(host, call, { namespaces: [aliasChange(call, '')] }, done, () => done(dropped))
 }
 
-export const alterNamespace: SchemaRunner<'alter namespace'> = (host, call, { name, options }, done) => {
+export const alterNamespace: RunnerOf<'alter namespace'> = (host, call, { name, options }, done) => {
   const known = schemaNamed(call, name)
   // The compatibility mode of the alias must not change what `default` shows under its own name.
   const stored = options.map((option) =>
@@ -121,7 +115,7 @@ export const alterNamespace: SchemaRunner<'alter namespace'> = (host, call, { na
 }
 
 /** Every member records its namespace, so all of them are replaced. */
-export const renameNamespace: SchemaRunner<'alter schema'> = (host, call, { name, to }, done) => {
+export const renameNamespace: RunnerOf<'alter schema'> = (host, call, { name, to }, done) => {
   const { definitions } = call
   const known = schemaNamed(call, name)
   checkNewName(call, to)
@@ -150,7 +144,7 @@ export const renameNamespace: SchemaRunner<'alter schema'> = (host, call, { name
 }
 
 /** CASCADE also drops what is in them, and what depends on that. */
-export const dropNamespace: SchemaRunner<'drop namespace'> = (host, call, statement, done) => {
+export const dropNamespace: RunnerOf<'drop namespace'> = (host, call, statement, done) => {
   const { name, others = [], ifExists, isCascade } = statement
   if (isAlias(call, name)) return dropAlias(host, call, statement, done)
   const existing = (definitions: Definitions): readonly Name[] =>

@@ -9,8 +9,10 @@ import type { Definitions } from '../../sql/schema/definition.ts'
 import type { EnumDefinition, SequenceDefinition } from '../../sql/schema/objects.ts'
 import { lookUp, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { SchemaChange } from '../../sql/schema/schema-change.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
-import { changeSchema, confirmSchema, messageResult, type StatementCallback } from './runner.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { messageResult, type StatementCallback } from '../runtime/outcome.ts'
+import { changeSchema, confirmSchema } from './change-schema.ts'
 
 export function changeObjects(
   host: QueryHost,

@@ -2,10 +2,11 @@
 
 import { errorOf } from '../../api/command-error.ts'
 import { authorizeStatement } from '../authorization.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
-import type { SqlReads } from '../reads/reads.ts'
-import { inTransaction, type TransactionCall } from '../transactions/in-transaction.ts'
-import { type StatementCallback, withNewestSchema } from './runner.ts'
+import { type StatementCall, type TransactionCall, withNewestSchema } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import type { StatementCallback } from '../runtime/outcome.ts'
+import type { SqlReads } from '../scans/reads.ts'
+import { inTransaction } from '../write-sets/in-transaction.ts'
 
 /**
  * Like inTransaction(), but `run` is repeated while it reports 'again', with the newest schema. A schema change does

@@ -20,11 +20,12 @@ import { compareValues } from '../../sql/types/compare.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import type { BorrowedRow } from '../../storage/lsm/types.ts'
-import { makePrivate, makeRoom, mayBeLarge, mayBePrivate } from '../transactions/private-tables.ts'
-import { type MakeRow, TableAppender } from '../transactions/table-appender.ts'
-import { GatewayContext } from '../writes/gateway-context.ts'
-import { blamingRows } from './existing-rows.ts'
-import { currentTable, type DdlRun, type DdlStep, inSequence, locally, TableWalk } from './table-walk.ts'
+import { GatewayContext } from '../gateway-context.ts'
+import { blamingRows } from '../write-sets/existing-rows.ts'
+import { makePrivate, makeRoom, mayBeLarge, mayBePrivate } from '../write-sets/private-tables.ts'
+import { type MakeRow, TableAppender } from '../write-sets/table-appender.ts'
+import { TableWalk } from '../write-sets/table-walk.ts'
+import { currentTable, inSequence, locally, type TransactionWork, type WorkStep } from '../write-sets/work.ts'
 
 export interface TableRewrite extends Pick<TableDdlContext, 'effects' | 'inputs'> {
   /** The definition before the change. */
@@ -46,7 +47,7 @@ function tooManyRows(cause: string, { name }: TableDefinition): SqlFailure {
 }
 
 /** Spares a large table its rewrite, by checking that every value already fits its column's lower limit. */
-export function checkNarrowings(run: DdlRun, { table, effects, inputs }: TableRewrite): DdlStep {
+export function checkNarrowings(run: TransactionWork, { table, effects, inputs }: TableRewrite): WorkStep {
   const context = new GatewayContext(run.host, run.call)
   const frame = { values: inputs.values, context }
   const casts = [...effects.narrowings].map(([column, cast]) => ({ column, evaluate: compileOutput(cast) }))
@@ -61,10 +62,10 @@ export function checkNarrowings(run: DdlRun, { table, effects, inputs }: TableRe
 
 /** Reads the old rows with the write set as it is now, and inserts them into `after` once the transaction sees that. */
 export function rewriteRows(
-  run: DdlRun,
+  run: TransactionWork,
   { table, effects, inputs }: TableRewrite,
   after: TableDefinition,
-): DdlStep {
+): WorkStep {
   const { host, reads, call } = run
   const context = new GatewayContext(host, call, reads.ids)
   const frame = { values: inputs.values, context }
@@ -96,7 +97,7 @@ export function rewriteRows(
     return NewRow.inserted(shape, assignments, source, { values: [], context: statement })
   }
   const appender = new TableAppender(false)
-  const insert = (batch: readonly (readonly Value[])[]): DdlStep => {
+  const insert = (batch: readonly (readonly Value[])[]): WorkStep => {
     const shape = shapeOf(currentTable(run, after))
     if (call.transaction.state.writeSet.isPrivate(shape.table.id))
       return appender.append(run, shape.table, batch, makeRow)
@@ -110,7 +111,7 @@ export function rewriteRows(
       rows.change(changes)
     })
   }
-  const prepareIds: DdlStep = (done) =>
+  const prepareIds: WorkStep = (done) =>
     reads.ids.prepare(call.options, (error) => done(error && { kind: 'error', error }))
   const batches = new TableWalk(run, table).eachBatchOf(context, convert, sizeOf, (batch) =>
     inSequence([insert(batch), makeRoom(run), prepareIds]),

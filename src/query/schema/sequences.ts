@@ -8,11 +8,10 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { SequenceOptions } from '../../sql/parser/object-syntax.ts'
 import type { SequenceDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
-import type { StatementCall } from '../host.ts'
+import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import { changeObjects, checkNotIdentity, confirmUnchanged } from './objects.ts'
-import { type SchemaRunner, tableOf } from './runner.ts'
 
-export const createSequence: SchemaRunner<'create sequence'> = (
+export const createSequence: RunnerOf<'create sequence'> = (
   host,
   call,
   { name, ifNotExists, settings: options },
@@ -32,12 +31,7 @@ export const createSequence: SchemaRunner<'create sequence'> = (
   changeObjects(host, call, { objects }, `Sequence ${name.name} created`, done)
 }
 
-export const alterSequence: SchemaRunner<'alter sequence'> = (
-  host,
-  call,
-  { name, ifExists, change },
-  done,
-) => {
+export const alterSequence: RunnerOf<'alter sequence'> = (host, call, { name, ifExists, change }, done) => {
   if (ifExists && lookUpRelation(call, name) === null)
     return confirmUnchanged(host, call, `Sequence ${name.name} does not exist (skipped)`, done)
   const sequence = findRelation(call, name)

@@ -1,9 +1,10 @@
 /** The settings of the `classic` dialect, which clients set and query on connecting. A request is a session. */
 
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { messageResult } from '../runtime/outcome.ts'
 import { WIDE_STATEMENTS } from '../session/setting-table.ts'
-import { messageResult, type SchemaRunner } from './runner.ts'
 
 /** Each of these has a fixed value, which is followed by its aliases. */
 const FIXED: Readonly<Record<string, readonly string[]>> = {
@@ -29,7 +30,7 @@ export function settingValue(
 }
 
 /** Accepts only the fixed value of a setting. The exception is wide_statements, which a request may choose. */
-export const set: SchemaRunner<'set'> = (_host, { session }, { name, value, at }, done) => {
+export const set: RunnerOf<'set'> = (_host, { session }, { name, value, at }, done) => {
   if (name === WIDE_STATEMENTS) {
     const mode = value.toLowerCase() === 'default' ? 'refuse' : value.toLowerCase()
     if (mode !== 'refuse' && mode !== 'batches') {

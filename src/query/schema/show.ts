@@ -12,10 +12,11 @@ import { isUnvalidated } from '../../sql/schema/pending-change.ts'
 import { lookUpNamespace } from '../../sql/schema/resolver.ts'
 import { typeText } from '../../sql/types/print.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { failed, type QueryHost, refusedWith, type StatementCall, type StatementOutcome } from '../host.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { failed, refusedWith, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
 import { systemRows } from '../system/rows.ts'
 import { answerOf, answerRows, type ColumnSpec, resultColumn } from '../system/small-answer.ts'
-import type { SchemaRunner, StatementCallback } from './runner.ts'
 import { settingValue } from './session-settings.ts'
 
 const DESCRIBED: ColumnSpec = {
@@ -58,7 +59,7 @@ const LISTS: ReadonlyMap<string, string> = new Map([
   ['cluster groups', 'cluster_groups'],
 ])
 
-export const describe: SchemaRunner<'describe'> = (host, call, { table: name, isHistory }, done) =>
+export const describe: RunnerOf<'describe'> = (host, call, { table: name, isHistory }, done) =>
   answerAfterBarrier(host, call, done, () => {
     const { definitions } = call.tables
     const found = findRelation({ ...call, definitions }, name)
@@ -72,7 +73,7 @@ export const describe: SchemaRunner<'describe'> = (host, call, { table: name, is
     )
   })
 
-export const show: SchemaRunner<'show'> = (host, call, { what, table: name, namespace, at }, done) =>
+export const show: RunnerOf<'show'> = (host, call, { what, table: name, namespace, at }, done) =>
   answerAfterBarrier(host, call, done, () => {
     if (name !== null) return showTable(host, call, what, currentTable(call, name))
     const list = LISTS.get(what)

@@ -7,18 +7,18 @@ import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { SqlTokens } from '../../sql/parser/lexer.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import { lookUpNamespace, lookUpRelation, type NameResolution } from '../../sql/schema/resolver.ts'
+import type { RunnerOf } from '../call.ts'
+import { GatewayContext } from '../gateway-context.ts'
 import { LiveFailure } from '../live/live-failure.ts'
 import { LivePlans } from '../live/live-plan.ts'
 import { answerOf, type ColumnSpec } from '../system/small-answer.ts'
-import { GatewayContext } from '../writes/gateway-context.ts'
-import type { SchemaRunner } from './runner.ts'
 import { answerAfterBarrier } from './show.ts'
 
 const COLUMNS: ColumnSpec = { status: 'text', ws_url: 'text', subscription: 'json', message: 'text' }
 const OPTIONS = ['last_rows', 'batch_size', 'from']
 const INSTRUCTIONS = 'Connect to ws_url, authenticate, and send {"type":"subscribe","subscription":…}'
 
-export const subscribe: SchemaRunner<'subscribe'> = (host, call, { sql: text, options: given, at }, done) => {
+export const subscribe: RunnerOf<'subscribe'> = (host, call, { sql: text, options: given, at }, done) => {
   const options: Record<string, number> = {}
   for (const { name, value, at: optionAt } of given) {
     const count = Number(value)

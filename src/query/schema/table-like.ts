@@ -7,8 +7,9 @@ import type { CreateTableSyntax, LikeSyntax, ParsedStatement } from '../../sql/p
 import { DdlPrinter } from '../../sql/printer/expression-ddl.ts'
 import { TableDdl } from '../../sql/printer/table-ddl.ts'
 import { ownedSequences } from '../../sql/schema/object-users.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
-import { type StatementCallback, tableOf } from './runner.ts'
+import { type StatementCall, tableOf } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import type { StatementCallback } from '../runtime/outcome.ts'
 import { createTable } from './tables.ts'
 
 export function createTableLike(

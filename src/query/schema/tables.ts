@@ -16,24 +16,22 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import type { NamespaceReplacement } from '../../sql/schema/schema-change.ts'
 import { newTableKind } from '../authorization.ts'
-import { failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
-import { confirmUnchanged } from './objects.ts'
+import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { failed, messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
 import {
   changeSchema,
   checkStorage,
   confirmSchema,
   ddlContext,
-  messageResult,
   nextVersion,
   replaced,
-  type SchemaRunner,
-  type StatementCallback,
-  tableOf,
-} from './runner.ts'
-import { waitForTable } from './table-wait.ts'
+} from './change-schema.ts'
+import { confirmUnchanged } from './objects.ts'
 import { referencedTables } from './validation.ts'
 
-export const createTable: SchemaRunner<'create table'> = (host, call, statement, done) => {
+export const createTable: RunnerOf<'create table'> = (host, call, statement, done) => {
   const { table, at } = statement
   const { definitions } = call
   const namespace = creationNamespace(call, table, at)
@@ -76,7 +74,7 @@ export const createTable: SchemaRunner<'create table'> = (host, call, statement,
   )
 }
 
-export const dropTable: SchemaRunner<'drop table'> = (host, call, statement, done) => {
+export const dropTable: RunnerOf<'drop table'> = (host, call, statement, done) => {
   const { tableKind, tables, ifExists } = statement
   const found = new Set<TableDefinition>()
   const missing: QualifiedName[] = []
@@ -141,7 +139,7 @@ export function dropTables(
 }
 
 /** Each table gets a new id, so the time does not depend on the number of rows. */
-export const truncate: SchemaRunner<'truncate'> = (host, call, statement, done) => {
+export const truncate: RunnerOf<'truncate'> = (host, call, statement, done) => {
   const named = statement.tables.map((name) => tableOf(call, name))
   const tables = truncatedWith(call.definitions, named, statement.isCascade)
   const busy = [...tables].find(isBeingChanged)

@@ -21,17 +21,18 @@ import {
   withNotNull,
 } from '../../sql/schema/pending-change.ts'
 import type { TableReplacement } from '../../sql/schema/schema-change.ts'
-import { type FailedOutcome, failed, type QueryHost, refusedWith, type StatementCall } from '../host.ts'
-import { asPostgresFailure, failureOfJob } from './job-failure.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
 import {
-  changeSchema,
-  nextVersion,
-  replaced,
+  type FailedOutcome,
+  failed,
+  refusedWith,
   type StatementCallback,
-  stillValidating,
   unknownOutcome,
-} from './runner.ts'
-import { poll, type WaitingCaller, waitForTable } from './table-wait.ts'
+} from '../runtime/outcome.ts'
+import { poll, type WaitingCaller, waitForTable } from '../write-sets/table-wait.ts'
+import { changeSchema, nextVersion, replaced, stillValidating } from './change-schema.ts'
+import { asPostgresFailure, failureOfJob } from './job-failure.ts'
 import { viewsLosingKey } from './views.ts'
 
 interface TableChange extends Pick<TableDdlContext, 'hasRows' | 'effects' | 'inputs'> {

@@ -20,13 +20,14 @@ import { databaseOf } from '../../sql/schema/namespace-names.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { ObjectReplacement } from '../../sql/schema/schema-change.ts'
-import { refusedWith, type StatementCall } from '../host.ts'
-import { changeSchema, confirmSchema, messageResult, replaced, type SchemaRunner } from './runner.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import { messageResult, refusedWith } from '../runtime/outcome.ts'
+import { changeSchema, confirmSchema, replaced } from './change-schema.ts'
 
 /** The most views that a message names. */
 const LISTED = 20
 
-export const createView: SchemaRunner<'create view'> = (host, call, statement, done) => {
+export const createView: RunnerOf<'create view'> = (host, call, statement, done) => {
   const { definitions, environment } = call
   const { dialect } = environment
   if (environment.clusterVersion < POSTGRES_LEVEL) return done(refusedWith('UPGRADING'))
@@ -52,7 +53,7 @@ export const createView: SchemaRunner<'create view'> = (host, call, statement, d
   changeSchema(host, call, { objects: [{ oid: after.oid, after }] }, done, () => done(answer))
 }
 
-export const alterView: SchemaRunner<'alter view'> = (host, call, { view: name, ifExists, change }, done) => {
+export const alterView: RunnerOf<'alter view'> = (host, call, { view: name, ifExists, change }, done) => {
   const find = (definitions: Definitions): unknown => lookUpRelation({ ...call, definitions }, name)
   if (ifExists && find(call.definitions) === null)
     return confirmSchema(host, call, find, messageResult(`View ${name.name} does not exist (skipped)`), done)
@@ -62,7 +63,7 @@ export const alterView: SchemaRunner<'alter view'> = (host, call, { view: name, 
   changeSchema(host, call, { objects }, done, () => done(answer))
 }
 
-export const dropView: SchemaRunner<'drop view'> = (
+export const dropView: RunnerOf<'drop view'> = (
   host,
   call,
   { views: names, ifExists, isCascade, isRestrict },

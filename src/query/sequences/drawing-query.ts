@@ -21,10 +21,12 @@ import {
   type SequenceDraw,
 } from '../../sql/write-format/draw-request.ts'
 import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
-import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../host.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
 import type { HeldWriteDone } from '../locks/holder.ts'
-import { type HeldQuery, HeldRows } from '../reads/held-rows.ts'
-import { holderOf, sendWrite } from '../transactions/holder.ts'
+import { type HeldQuery, HeldRows } from '../results/held-rows.ts'
+import { failed, type StatementOutcome } from '../runtime/outcome.ts'
+import { holderOf, sendWrite } from '../session/session-holder.ts'
 import { type Reservation, TentativeSequences } from './tentative-sequences.ts'
 
 const ROUNDS = 20

@@ -7,7 +7,7 @@ import { actorOf } from '../../api/actor.ts'
 import type { ChannelNotification, SqlConnectionOptions } from '../../api/sql-connection.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { QueryMemory } from '../reads/query-memory.ts'
+import type { QueryMemory } from '../runtime/query-memory.ts'
 import { scopeOf } from '../transactions/notifications.ts'
 import type { HubListener, NotificationHub, QueuedCommit } from './notification-hub.ts'
 

@@ -3,13 +3,12 @@
 import { isUnchanged } from '../../api/actor.ts'
 import { must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { failed, type RunStatement } from '../host.ts'
-import type { RequestStatement } from '../parse-request.ts'
-import { messageResult } from '../schema/runner.ts'
+import type { ExecutableStatement, RunStatement } from '../call.ts'
+import { failed, messageResult } from '../runtime/outcome.ts'
 import type { TransactionBlock } from './transaction-block.ts'
 
 /** The statement whose runner is replaced. */
-export const COMMIT: RequestStatement = {
+export const COMMIT: ExecutableStatement = {
   statement: { kind: 'session', tag: 'COMMIT', action: { kind: 'nothing', tables: [] }, at: -1 },
   text: 'COMMIT',
   literals: [],

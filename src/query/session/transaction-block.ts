@@ -11,14 +11,14 @@ import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { FunctionSource, SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { QueryHost } from '../host.ts'
-import type { QueryMemory } from '../reads/query-memory.ts'
-import type { SqlReads } from '../reads/reads.ts'
+import type { QueryMemory } from '../runtime/query-memory.ts'
+import type { SqlReads } from '../scans/reads.ts'
 import { Transaction, type TransactionSavepoint } from '../transactions/transaction.ts'
+import { changeSettings } from './change-settings.ts'
 import type { ChannelListener } from './channel-listener.ts'
 import type { OpenTransactions } from './open-transactions.ts'
 import { Portals } from './portals.ts'
 import type { SavedSettings, SessionState } from './session-state.ts'
-import { changeSettings } from './statements.ts'
 
 export interface BlockDeps {
   readonly host: QueryHost

@@ -3,7 +3,8 @@
 import type { ResultColumn } from '../../api/sql.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
-import type { StatementCall, StatementOutcome } from '../host.ts'
+import type { StatementCall } from '../call.ts'
+import type { StatementOutcome } from '../runtime/outcome.ts'
 
 /** Column names and types, in order. A '?' after the type makes the column nullable. */
 export type ColumnSpec = Readonly<Record<string, SqlType['kind'] | `${SqlType['kind']}?`>>

@@ -6,13 +6,9 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { findTopic } from '../../sql/schema/topics.ts'
 import { Consumption, NO_ROOM, rangeOf } from '../../topics/consumption.ts'
-import { failed, type QueryHost, type StatementCall, type StatementOutcome } from '../host.ts'
-import {
-  messageResult,
-  type SchemaRunner,
-  type StatementCallback,
-  type StatementKind,
-} from '../schema/runner.ts'
+import type { RunnerOf, StatementCall, StatementKind } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { failed, messageResult, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
 import { answerOf, type ColumnSpec, columnsOf } from '../system/small-answer.ts'
 
 const POSITION = { topic: 'text', group_id: 'text', partition: 'int' } as const
@@ -46,7 +42,7 @@ function answering<T>(done: StatementCallback, outcomeOf: (value: T) => Statemen
     done(result.error === null ? outcomeOf(result.value) : { kind: 'error', error: result.error })
 }
 
-const consume: SchemaRunner<'consume'> = (host, call, statement, done) => {
+const consume: RunnerOf<'consume'> = (host, call, statement, done) => {
   const consumption = open(host, call, statement.topic)
   const request = { ...statement, consumer: 0 }
   consumption.consume(request, (result) => {
@@ -64,7 +60,7 @@ const consume: SchemaRunner<'consume'> = (host, call, statement, done) => {
   })
 }
 
-const acknowledge: SchemaRunner<'ack'> = (host, call, statement, done) => {
+const acknowledge: RunnerOf<'ack'> = (host, call, statement, done) => {
   const consumption = open(host, call, statement.topic)
   const onMoved = answering(done, (committed: number) =>
     answerOf(call, COLUMNS.ack, [[consumption.name, statement.group, statement.partition, committed]]),
@@ -72,7 +68,7 @@ const acknowledge: SchemaRunner<'ack'> = (host, call, statement, done) => {
   consumption.move('ack', { ...statement, consumer: 0 }, onMoved)
 }
 
-const reset: SchemaRunner<'reset consumer group'> = (host, call, statement, done) => {
+const reset: RunnerOf<'reset consumer group'> = (host, call, statement, done) => {
   const { kind, topic, group, partition, offset } = statement
   const consumption = open(host, call, topic)
   const onMoved = answering(done, () =>
@@ -81,7 +77,7 @@ const reset: SchemaRunner<'reset consumer group'> = (host, call, statement, done
   consumption.move('reset', { ...statement, consumer: 0 }, onMoved)
 }
 
-const drop: SchemaRunner<'drop consumer group'> = (host, call, { topic, group, ifExists }, done) => {
+const drop: RunnerOf<'drop consumer group'> = (host, call, { topic, group, ifExists }, done) => {
   const onDropped = answering(done, (partitions: number) => {
     if (partitions > 0) return messageResult(`Dropped consumer group '${group}'`)
     const failure = new SqlFailure('GROUP_NOT_FOUND', [group])
@@ -90,7 +86,7 @@ const drop: SchemaRunner<'drop consumer group'> = (host, call, { topic, group, i
   open(host, call, topic).inAllPartitions('drop', group, 0, onDropped)
 }
 
-export const consumerRunners: { readonly [K in StatementKind]?: SchemaRunner<K> } = {
+export const consumerRunners: { readonly [K in StatementKind]?: RunnerOf<K> } = {
   consume,
   ack: acknowledge,
   'reset consumer group': reset,

@@ -11,10 +11,12 @@ import type { TopicDefinition, TopicSource } from '../../sql/schema/objects.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { creationNamespace, searchedName } from '../../sql/schema/resolver.ts'
 import { findTopic, lookUpTopic, routesOf, topicName } from '../../sql/schema/topics.ts'
-import { type QueryHost, refusedWith, type StatementCall } from '../host.ts'
+import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { ddlContext } from '../schema/change-schema.ts'
 import { changeObjects, confirmUnchanged } from '../schema/objects.ts'
-import { ddlContext, type SchemaRunner, type StatementCallback, tableOf } from '../schema/runner.ts'
-import { waitForTable } from '../schema/table-wait.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
 import {
   checkPartitions,
   DEFAULT_RETENTION,
@@ -24,7 +26,7 @@ import {
 } from './topic-options.ts'
 
 /** Only this statement needs the cluster version checked: the others need a topic. */
-export const createTopic: SchemaRunner<'create topic'> = (host, call, statement, done) => {
+export const createTopic: RunnerOf<'create topic'> = (host, call, statement, done) => {
   if (host.group.state.engineLevel < TOPICS_LEVEL) return done(refusedWith('UPGRADING'))
   const { name, ifNotExists, partitions, options, at } = statement
   const namespace = creationNamespace(call, name).name
@@ -58,7 +60,7 @@ export const createTopic: SchemaRunner<'create topic'> = (host, call, statement,
   )
 }
 
-export const alterTopic: SchemaRunner<'alter topic'> = (host, call, { name, change, at }, done) => {
+export const alterTopic: RunnerOf<'alter topic'> = (host, call, { name, change, at }, done) => {
   const topic = findTopic(call, name)
   switch (change.kind) {
     case 'add source':
@@ -95,7 +97,7 @@ export const alterTopic: SchemaRunner<'alter topic'> = (host, call, { name, chan
   }
 }
 
-export const clearTopic: SchemaRunner<'clear topic'> = (host, call, { name }, done) => {
+export const clearTopic: RunnerOf<'clear topic'> = (host, call, { name }, done) => {
   const topic = findTopic(call, name)
   replaceTopic(
     host,
@@ -106,7 +108,7 @@ export const clearTopic: SchemaRunner<'clear topic'> = (host, call, { name }, do
   )
 }
 
-export const dropTopic: SchemaRunner<'drop topic'> = (host, call, { name, ifExists }, done) => {
+export const dropTopic: RunnerOf<'drop topic'> = (host, call, { name, ifExists }, done) => {
   if (ifExists && lookUpTopic(call, name) === null) {
     const message = `Topic '${searchedName(call, name)}.${name.name}' does not exist (skipped)`
     return confirmUnchanged(host, call, message, done)

@@ -15,8 +15,8 @@ import { answerText } from '../../testing/postgres/wire-client.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { list } from '../../testing/queries/expensive-queries.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
-import { SqlMemoryPool } from '../reads/query-memory.ts'
-import { transactionMemoryPool } from './transaction-memory.ts'
+import { SqlMemoryPool } from '../runtime/query-memory.ts'
+import { transactionMemoryPool } from '../runtime/transaction-memory.ts'
 
 const MiB = 2 ** 20
 

@@ -6,7 +6,7 @@ import type { MapEntry } from '../../lib/persistent-map.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { RowView } from '../../storage/lsm/row-view.ts'
 import type { BorrowedRow, Row, ScanRange, SlicedRead, VisitBorrowedRow } from '../../storage/lsm/types.ts'
-import type { ReadableState } from '../reads/keyspace-guard.ts'
+import type { ReadableState } from '../scans/keyspace-guard.ts'
 
 type Written = Iterator<MapEntry<WrittenRecord>, undefined>
 

@@ -2,7 +2,7 @@
 
 import type { ResultColumn, RowSink } from '../../api/sql.ts'
 import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
-import type { StatementCall } from '../host.ts'
+import type { StatementCall } from '../call.ts'
 
 type RowTaker = Pick<RowSink, 'add'>
 

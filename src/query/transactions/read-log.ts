@@ -3,7 +3,7 @@
 import type { ByteString } from '../../lib/bytes.ts'
 import { type StorageKeyRange, tableAt, tableRange } from '../../sql/rows/storage-keys.ts'
 import type { TableReads } from '../../sql/write-format/commit-request.ts'
-import type { ReadableState } from '../reads/keyspace-guard.ts'
+import type { ReadableState } from '../scans/keyspace-guard.ts'
 
 /** Beyond these totals, the table with the most key bytes counts as read completely. */
 const RANGES_MAX = 10_000

@@ -17,7 +17,7 @@ import { seqOf } from '../../sql/rows/row-codec.ts'
 import { tableAt } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, IndexDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
-import type { PausedQueries, PausedQuery } from '../reads/paused-queries.ts'
+import type { PausedQueries, PausedQuery } from '../runtime/paused-queries.ts'
 import type { ReadLog } from './read-log.ts'
 
 export class TransactionSnapshot implements PausedQuery {

@@ -9,8 +9,8 @@ import type { TablesView } from '../../engine/tables/tables.ts'
 import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import type { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
-import type { TransactionSchema } from '../schema/transaction-schema.ts'
 import type { TransactionSnapshot } from './snapshot.ts'
+import type { TransactionSchema } from './transaction-schema.ts'
 
 interface ViewedTransaction {
   readonly schema: TransactionSchema

@@ -12,22 +12,24 @@ import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CommittedAnswer } from '../../sql/write-format/commit-request.ts'
-import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
-import type { ReadableState } from '../reads/keyspace-guard.ts'
-import type { QueryMemory } from '../reads/query-memory.ts'
-import type { SqlReads } from '../reads/reads.ts'
-import { ddlRunOf } from '../schema/table-walk.ts'
-import { TransactionSchema } from '../schema/transaction-schema.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import type { QueryMemory } from '../runtime/query-memory.ts'
+import type { ReadableState } from '../scans/keyspace-guard.ts'
+import type { SqlReads } from '../scans/reads.ts'
 import type { SessionState } from '../session/session-state.ts'
+import { type LocalOutcome, LocalRun, type LocalRunOptions, type LocalWork } from '../write-sets/local-run.ts'
+import { excessOf, finishPrivateTables } from '../write-sets/private-tables.ts'
+import { sendCommit } from '../write-sets/send-commit.ts'
+import { workOf } from '../write-sets/work.ts'
 import { type ConstraintModes, DECLARED_MODES, isDeferredIn } from './constraint-modes.ts'
-import { type LocalOutcome, LocalRun, type LocalRunOptions, type LocalWork } from './local-run.ts'
 import { withWriteSet } from './merged-state.ts'
 import { PendingNotifications } from './notifications.ts'
-import { excessOf, finishPrivateTables } from './private-tables.ts'
 import { ReadLog } from './read-log.ts'
-import { sendCommit } from './send-commit.ts'
 import { TransactionSnapshot } from './snapshot.ts'
 import { Stagings } from './stagings.ts'
+import { TransactionSchema } from './transaction-schema.ts'
 import { TransactionTables } from './transaction-tables.ts'
 import { type UnbuiltIndex, withUnbuilt } from './unbuilt-indexes.ts'
 
@@ -242,7 +244,7 @@ export class Transaction {
       failure === null ? this.#sendCommit(call, done, answer) : this.rollBack(() => done(failure.error))
     const refusal = this.canRestore(this.#state) ? excessOf(writeSet) : new SqlFailure('SAVEPOINT_STAGED')
     if (refusal !== null || writeSet.privateIds.length === 0) return end(refusal && failed(refusal))
-    finishPrivateTables(ddlRunOf(this.#host, { ...call, transaction: this }))(end)
+    finishPrivateTables(workOf(this.#host, { ...call, transaction: this }))(end)
   }
 
   #sendCommit(

@@ -13,7 +13,8 @@ import { must } from '../../lib/assert.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kinds } from '../../sql/rows/storage-keys.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
-import type { StatementCall, StatementOutcome } from '../host.ts'
+import type { StatementCall } from '../call.ts'
+import type { StatementOutcome } from '../runtime/outcome.ts'
 
 /** By their ids. */
 export interface UnbuiltIndex {

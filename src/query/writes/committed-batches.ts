@@ -6,8 +6,10 @@
 import { effectOfError } from '../../api/sql.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { WritePlan } from '../../sql/write-format/write-plan.ts'
-import { type FailedOutcome, failed, type QueryHost, type StatementCall } from '../host.ts'
-import { isSizeError } from './large-write.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import { isSizeError } from '../write-sets/size-errors.ts'
 import { sendWritePlans } from './send.ts'
 
 /** 'again' means that the schema has changed, and that none of the rows was inserted. */

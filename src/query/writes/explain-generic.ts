@@ -12,8 +12,9 @@ import { planSelect } from '../../sql/planner/select.ts'
 import { Placeholder, type PrintedValue, printOver } from '../../sql/printer/expression.ts'
 import { typeText } from '../../sql/types/print.ts'
 import { explainWrite } from '../../sql/write-plan/explain.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
-import { GatewayContext } from './gateway-context.ts'
+import type { StatementCall } from '../call.ts'
+import { GatewayContext } from '../gateway-context.ts'
+import type { QueryHost } from '../host.ts'
 import { planWrite } from './write-plans.ts'
 
 /** `call` has the explained statement. Throws SqlFailure. */

@@ -14,8 +14,9 @@ import type { Value } from '../../sql/types/value.ts'
 import { sizeOfValue } from '../../sql/types/value-codec.ts'
 import type { InsertedRow } from '../../sql/write-format/write-plan.ts'
 import { type ComputedRows, evaluateAll } from '../../sql/write-plan/prepared-write.ts'
-import { failed, type StatementCall } from '../host.ts'
+import type { StatementCall } from '../call.ts'
 import { runSelect } from '../reads/select.ts'
+import { failed } from '../runtime/outcome.ts'
 import type { FinderDone, InputFinder, WriteDeps } from './statement-part.ts'
 
 /** The statement fails if the source table changes during each of this many attempts. */

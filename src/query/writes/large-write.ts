@@ -3,36 +3,17 @@
  * and writes in batches. Keys among the tables that it changes are checked after the last batch.
  */
 
-import type { StatementError } from '../../api/sql.ts'
 import { linksOfTable } from '../../engine/files/file-records.ts'
 import { type KeyLink, linksOf } from '../../engine/write-plans/key-link.ts'
 import { must } from '../../lib/assert.ts'
 import type { BoundWrite } from '../../sql/binder/bound-write.ts'
-import type { SqlErrorName } from '../../sql/errors/failure.ts'
-import { WRITE_OPERATOR } from '../../sql/executor/operators/write-rows.ts'
 import { type Definitions, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
-import { failed } from '../host.ts'
-import { isHolderLimit } from '../locks/lock-failures.ts'
-import { type DdlRun, type DdlStep, inSequence } from '../schema/table-walk.ts'
+import { failed } from '../runtime/outcome.ts'
 import { isDeferredIn } from '../transactions/constraint-modes.ts'
-import { checkPrivateKeys, copyRefusal, makePrivate, mayBePrivate } from '../transactions/private-tables.ts'
-import { stageAll } from '../transactions/staging.ts'
-
-const SIZE_ERRORS: ReadonlySet<SqlErrorName> = new Set([
-  'TOO_MANY_ROWS',
-  'TOO_MANY_BYTES',
-  'TOO_MUCH_FOUND',
-  'CASCADE_TOO_LARGE',
-])
-
-/** Whether a write has failed only because of the number or size of its rows. */
-export function isSizeError(error: StatementError): boolean {
-  if (error.kind !== 'sql') return error.code === 'TOO_LARGE'
-  if (isHolderLimit(error.failure)) return true
-  const { code, values } = error.failure
-  return SIZE_ERRORS.has(code) || (code === 'QUERY_TOO_LARGE' && values[0] === WRITE_OPERATOR)
-}
+import { checkPrivateKeys, copyRefusal, makePrivate, mayBePrivate } from '../write-sets/private-tables.ts'
+import { stageAll } from '../write-sets/staging.ts'
+import { inSequence, type TransactionWork, type WorkStep } from '../write-sets/work.ts'
 
 /**
  * The other tables that the write's referential actions reach. Null if an action or a RESTRICT leads back to its own
@@ -65,10 +46,10 @@ export function cascadesOf(definitions: Definitions, write: BoundWrite): readonl
  * `cascades` become private too if they can. The caller must have checked mayBePrivate() for `table`.
  */
 export function beginLargeWrite(
-  run: DdlRun,
+  run: TransactionWork,
   table: TableDefinition,
   cascades: readonly TableDefinition[] = [],
-): DdlStep {
+): WorkStep {
   const { transaction } = run.call
   const refusal = copyRefusal(run, table)
   if (refusal !== null) return (done) => done(failed(refusal))
@@ -77,7 +58,7 @@ export function beginLargeWrite(
       transaction.tables.rowsOf(other.id) > 0 && mayBePrivate(run, other) && copyRefusal(run, other) === null,
   )
   const changed = new Set([table, ...cascades].map(({ oid }) => oid))
-  const postpone: DdlStep = (done) => {
+  const postpone: WorkStep = (done) => {
     const { constraints } = transaction.state
     // A later batch may add the parent of a row, or remove a row that has lost its parent.
     const keys = [table, ...others]
@@ -101,7 +82,7 @@ export function beginLargeWrite(
 }
 
 /** The copy of a table with uploaded files would fail, whereas a small cascade into it succeeds. */
-function makePrivateUnlessLinked(run: DdlRun, table: TableDefinition): DdlStep {
+function makePrivateUnlessLinked(run: TransactionWork, table: TableDefinition): WorkStep {
   const step = makePrivate(run, must(table.oid, 'OID of a table'))
   if (fileColumnsOf(table).length === 0) return step
   const { group, clock } = run.host
@@ -112,7 +93,7 @@ function makePrivateUnlessLinked(run: DdlRun, table: TableDefinition): DdlStep {
 }
 
 /** Must follow the last batch. */
-export function endLargeWrite(run: DdlRun): DdlStep {
+export function endLargeWrite(run: TransactionWork): WorkStep {
   const { transaction } = run.call
   return (done) => {
     const { postponed, ...constraints } = transaction.state.constraints

@@ -12,15 +12,17 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
 import { authorizeRowLocks } from '../authorization.ts'
+import type { StatementCall, TransactionCall } from '../call.ts'
 import { hasWritingWith } from '../effect.ts'
-import { failed, refusedWith, type StatementCall, type StatementOutcome } from '../host.ts'
 import { prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
-import { ddlRunOf } from '../schema/table-walk.ts'
-import { holderOf } from '../transactions/holder.ts'
-import { inTransaction, type TransactionCall } from '../transactions/in-transaction.ts'
-import { mayBeLarge, mayBePrivate } from '../transactions/private-tables.ts'
-import { beginLargeWrite, cascadesOf, endLargeWrite, isSizeError } from './large-write.ts'
+import { failed, refusedWith, type StatementOutcome } from '../runtime/outcome.ts'
+import { holderOf } from '../session/session-holder.ts'
+import { inTransaction } from '../write-sets/in-transaction.ts'
+import { mayBeLarge, mayBePrivate } from '../write-sets/private-tables.ts'
+import { isSizeError } from '../write-sets/size-errors.ts'
+import { workOf } from '../write-sets/work.ts'
+import { beginLargeWrite, cascadesOf, endLargeWrite } from './large-write.ts'
 import type { WriteDeps } from './statement-part.ts'
 import { runOnTables, TransactionWriter } from './transaction-writer.ts'
 
@@ -90,7 +92,7 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
   lockTables(deps, call, query, (outcome) => {
     const { write, usesSequences, usesAdvisoryLocks } = query.prepared.plan
     if (outcome.kind !== 'error' || write === null || !isSizeError(outcome.error)) return done(outcome)
-    const run = ddlRunOf(deps.host, call)
+    const run = workOf(deps.host, call)
     const cascades = cascadesOf(call.definitions, write)
     // Such functions make a query run several times, but staged rows cannot be taken back.
     const runsOnce = !usesSequences && !usesAdvisoryLocks && !hasWritingWith(call.parsed)
@@ -129,7 +131,7 @@ function runLarge(deps: WriteDeps, planned: TransactionCall, first: BoundWrite, 
     return done({ kind: 'again' })
   lockTables(deps, call, query, (outcome) => {
     if (outcome.kind !== 'result') return done(outcome)
-    endLargeWrite(ddlRunOf(deps.host, call))((failure) => done(failure ?? outcome))
+    endLargeWrite(workOf(deps.host, call))((failure) => done(failure ?? outcome))
   })
 }
 

@@ -13,9 +13,9 @@ import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
+import type { StatementCall } from '../call.ts'
 import { withObjectNames } from '../catalogs/rows.ts'
-import type { StatementCall } from '../host.ts'
-import type { QueryExecution } from '../reads/query-task.ts'
+import type { QueryExecution } from '../scans/query-task.ts'
 import { withoutProvisionalSeq } from '../transactions/provisional-seq.ts'
 
 export class Returning implements QueryExecution {

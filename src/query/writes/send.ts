@@ -1,12 +1,10 @@
 /** Sends write plans through the log and decodes the replica's reply. */
 
 import { actorOf } from '../../api/actor.ts'
-import type { StatementError } from '../../api/sql.ts'
-import { clusterError } from '../../api/sql.ts'
+import { clusterError, type StatementError } from '../../api/sql.ts'
 import { onceCommand } from '../../engine/kv/once-command.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import type { Returned } from '../../engine/write-plans/returned-rows.ts'
-import { errorCodeOf } from '../../protocol/kv-reply.ts'
 import { limits } from '../../protocol/limits.ts'
 import { decodeOnceReply } from '../../protocol/once.ts'
 import { errorCodeReply, isErrorReply } from '../../protocol/reply.ts'
@@ -18,8 +16,11 @@ import { encodeHeader, encodeWritePlan, type ResultsSection } from '../../sql/wr
 import { readOutcome } from '../../sql/write-format/outcome.ts'
 import { decodeResultsReply } from '../../sql/write-format/results-reply.ts'
 import type { WritePlan, WriteTemplate } from '../../sql/write-format/write-plan.ts'
-import type { QueryHost, StatementCall, StepOutcome } from '../host.ts'
-import { sendWrite } from '../transactions/holder.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import type { StepOutcome } from '../runtime/outcome.ts'
+import { refusalOf } from '../runtime/write-errors.ts'
+import { sendWrite } from '../session/session-holder.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
 /** The dedupe table may also have dropped an error. Only a stored answer proves that the write succeeded. */
@@ -142,16 +143,4 @@ function outcomeOf(reply: Buffer, returned: Returned | null): WritePlansOutcome 
   }
   if (outcome.kind !== 'done') return outcome
   return { kind: 'done', counts: outcome.statements.map(({ count }) => count), returned }
-}
-
-/** For the reply of a command that reports its errors as write plans do. */
-export function errorOfReply(reply: Buffer): StatementError {
-  const outcome = readOutcome(reply)
-  return outcome?.kind === 'failed' ? { kind: 'sql', failure: outcome.failure } : refusalOf(reply)
-}
-
-/** An error of the cluster and not of the statement, such as a full disk. */
-function refusalOf(reply: Buffer): StatementError {
-  const detail = reply.toString('utf8', 1, reply.length - 2)
-  return { kind: 'cluster', code: errorCodeOf(detail) ?? 'BAD_REQUEST', detail }
 }

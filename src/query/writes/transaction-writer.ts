@@ -31,15 +31,15 @@ import { StoredRow, seqOf } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { ROW_KEY_COLUMN, SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple, Value } from '../../sql/types/value.ts'
-import type { QueryMemory } from '../reads/query-memory.ts'
+import type { TransactionCall } from '../call.ts'
 import type { WaitingQuery } from '../reads/select-run.ts'
-import { ddlRunOf } from '../schema/table-walk.ts'
-import { holderOf } from '../transactions/holder.ts'
-import type { TransactionCall } from '../transactions/in-transaction.ts'
-import type { LocalOutcome } from '../transactions/local-run.ts'
-import { excessOf } from '../transactions/private-tables.ts'
-import { stageIfDue } from '../transactions/staging.ts'
-import { isSizeError } from './large-write.ts'
+import type { QueryMemory } from '../runtime/query-memory.ts'
+import { holderOf } from '../session/session-holder.ts'
+import type { LocalOutcome } from '../write-sets/local-run.ts'
+import { excessOf } from '../write-sets/private-tables.ts'
+import { isSizeError } from '../write-sets/size-errors.ts'
+import { stageIfDue } from '../write-sets/staging.ts'
+import { workOf } from '../write-sets/work.ts'
 import type { WriteDeps } from './statement-part.ts'
 
 const OPERATOR = 'The locked and written rows'
@@ -131,7 +131,7 @@ export class TransactionWriter implements RowWriter {
     // Cascades may have filled tables that are not private.
     const excess = excessOf(this.#call.transaction.state.writeSet)
     if (excess !== null) throw excess
-    const staging = stageIfDue(ddlRunOf(this.#deps.host, this.#call))
+    const staging = stageIfDue(workOf(this.#deps.host, this.#call))
     yield* this.#request<null>((done) => staging((failure) => done(failure ?? { kind: 'done', value: null })))
   }
 

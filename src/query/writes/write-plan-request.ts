@@ -9,8 +9,9 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { extentOf, type Value } from '../../sql/types/value.ts'
 import type { ResultsSection } from '../../sql/write-format/codec.ts'
 import type { WriteInputs, WritePlan } from '../../sql/write-format/write-plan.ts'
-import { failed, type StatementCall } from '../host.ts'
-import type { GatewayContext } from './gateway-context.ts'
+import type { StatementCall } from '../call.ts'
+import type { GatewayContext } from '../gateway-context.ts'
+import { failed } from '../runtime/outcome.ts'
 import { type AppliedWritePlans, type ReplayedWrite, sendWritePlans } from './send.ts'
 import {
   type FinderDone,

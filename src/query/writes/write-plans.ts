@@ -10,7 +10,8 @@ import { planInsert } from '../../sql/write-plan/plan-insert.ts'
 import { planDelete, planUpdate } from '../../sql/write-plan/plan-update-delete.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { mayDrawFrom } from '../authorization.ts'
-import type { QueryHost, StatementCall } from '../host.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
 import { type BoundPlan, PlanCache, type PlannedCall } from '../plan-cache.ts'
 
 /** With the sequences that the statement's own calls of nextval() use. */

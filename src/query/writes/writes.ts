@@ -12,29 +12,25 @@ import type { ResultsSection } from '../../sql/write-format/codec.ts'
 import { NO_MEMO } from '../../sql/write-format/results-reply.ts'
 import { encodeResultQuery } from '../../sql/write-plan/encode-result-query.ts'
 import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
-import { atStatement, queryEffectsOf } from '../effect.ts'
-import type {
-  QueryHost,
-  RunStatement,
-  RunTransaction,
-  StatementCall,
-  StatementOutcome,
-  TransactionOutcome,
-} from '../host.ts'
-import { encodeMemo, type MemoEntry } from '../memo.ts'
-import { bytesOfParameters } from '../reads/kept-values.ts'
-import type { SqlReads } from '../reads/reads.ts'
+import type { RunStatement, RunTransaction, StatementCall } from '../call.ts'
+import { queryEffectsOf } from '../effect.ts'
+import { GatewayContext } from '../gateway-context.ts'
+import type { QueryHost } from '../host.ts'
 import type { SelectPlans } from '../reads/select.ts'
-import { memoEntryOf } from '../stored-answer.ts'
-import { inTransaction } from '../transactions/in-transaction.ts'
-import { runPartLocally } from '../transactions/local-write.ts'
+import { encodeMemo, type MemoEntry } from '../results/memo.ts'
+import { deliverResult, type MakeResult, makeResults } from '../results/results.ts'
+import { memoEntryOf } from '../results/stored-answer.ts'
+import { rolledBack, transactionMessages } from '../results/transaction-results.ts'
+import { bytesOfParameters } from '../runtime/kept-values.ts'
+import { atStatement, type StatementOutcome, type TransactionOutcome } from '../runtime/outcome.ts'
+import type { SqlReads } from '../scans/reads.ts'
+import { inTransaction } from '../write-sets/in-transaction.ts'
+import { isSizeError } from '../write-sets/size-errors.ts'
 import { insertInBatches } from './batched-insert.ts'
 import { retryInBatches } from './batched-write.ts'
 import { explainWriteRunner } from './explain.ts'
-import { GatewayContext } from './gateway-context.ts'
-import { isSizeError } from './large-write.ts'
+import { runPartLocally } from './local-write.ts'
 import { continueWithQueryWrite, runQueryWrite, suitsQueryWrite } from './query-write.ts'
-import { deliverResult, type MakeResult, makeResults } from './results.ts'
 import { selectPart } from './select-part.ts'
 import type { AppliedWritePlans } from './send.ts'
 import {
@@ -44,7 +40,6 @@ import {
   type WriteDeps,
   type WriteStep,
 } from './statement-part.ts'
-import { rolledBack, transactionMessages } from './transaction-results.ts'
 import { writePart } from './write-part.ts'
 import { WritePlanRequest } from './write-plan-request.ts'
 import { WritePlans } from './write-plans.ts'

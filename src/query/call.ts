@@ -1,0 +1,127 @@
+/** StatementCall: an authorized statement with all that its runner needs, and the types of runners. */
+
+import type { Actor } from '../api/actor.ts'
+import type { ExecuteOptions } from '../api/execute.ts'
+import type { ParameterValue, SqlRequest } from '../api/sql.ts'
+import type { TablesView } from '../engine/tables/tables.ts'
+import type { KvIdempotency } from '../protocol/kv.ts'
+import { findTable } from '../sql/binder/find-table.ts'
+import type { SqlEnvironment } from '../sql/environment.ts'
+import { SqlFailure } from '../sql/errors/failure.ts'
+import type { QualifiedName } from '../sql/names/object-name.ts'
+import type { Name } from '../sql/parser/query-syntax.ts'
+import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
+import type { Definitions, TableDefinition } from '../sql/schema/definition.ts'
+import type { QueryHost } from './host.ts'
+import type {
+  StatementCallback,
+  StatementOutcome,
+  StepOutcome,
+  TransactionOutcome,
+} from './runtime/outcome.ts'
+import type { ResultType } from './runtime/result-type.ts'
+import type { RunControl } from './runtime/run-control.ts'
+import type { SessionState } from './session/session-state.ts'
+import type { Transaction } from './transactions/transaction.ts'
+
+/** A statement being executed, with the schema that it was planned against. */
+export interface StatementCall {
+  readonly parsed: ParsedStatement
+  readonly parameters: readonly ParameterValue[]
+  readonly definitions: Definitions
+  /** The newest schema and row counts that the statement may see, with the changes of its transaction. */
+  readonly tables: TablesView
+  /** Null if the statement is a transaction by itself and has no write set. */
+  readonly transaction: Transaction | null
+  /** Its session ends with its HTTP request. */
+  readonly isRequest: boolean
+  readonly environment: SqlEnvironment
+  /** Resolves unqualified names. */
+  readonly namespace: string
+  readonly actor: Actor
+  readonly session: SessionState
+  readonly control: RunControl
+  /** For a prepared statement that returns rows. */
+  readonly resultType: ResultType | undefined
+  readonly options: ExecuteOptions
+  /** Root has no password, so unauthenticated clients are root. */
+  readonly isRootOpen: boolean
+  /** The request came over TLS. */
+  readonly isSecure: boolean
+  /** The stored answer of this statement or its transaction; null without an idempotency key. */
+  readonly record: WriteRecord | null
+  /** Reports time that this node spent on the statement after the call returned. */
+  readonly worked: (ms: number) => void
+  readonly rows: SqlRequest['rows']
+}
+
+/** What a write or a schema change needs of its StepRecord. */
+export interface WriteRecord {
+  readonly idempotency: KvIdempotency
+  /** To be set once the write has looked its key up at apply. */
+  isChecked: boolean
+  /** The answer is that of an earlier request. */
+  isReplay: boolean
+  /** The outcome of the earlier request that stored `reply`. */
+  replay(reply: Buffer): StepOutcome
+  readonly isStoredBySchemaChange: boolean
+  /** Like replay(), but waits for a pending schema change. */
+  follow(reply: Buffer, done: (outcome: StepOutcome) => void): void
+}
+
+/** Throws SqlFailure synchronously if the statement cannot be planned. Nothing has started in that case. */
+export type RunStatement = (call: StatementCall, done: (outcome: StatementOutcome) => void) => void
+
+/**
+ * Runs the statements of a transaction as one step. `isKept` is true if it ends with COMMIT. There is one result for
+ * each statement, plus one for BEGIN and one for the COMMIT or ROLLBACK.
+ */
+export type RunTransaction = (
+  calls: readonly StatementCall[],
+  isKept: boolean,
+  done: (outcome: TransactionOutcome) => void,
+) => void
+
+export type StatementKind = StatementSyntax['kind']
+
+/** Executes one kind of statement. Throws SqlFailure synchronously if it cannot be planned. */
+export type RunnerOf<K extends StatementKind> = (
+  host: QueryHost,
+  call: StatementCall,
+  statement: Extract<StatementSyntax, { readonly kind: K }>,
+  done: StatementCallback,
+) => void
+
+/** A schema change must know all that depends on what it changes, so it ignores its transaction's snapshot. */
+export function withNewestSchema<Call extends StatementCall>(call: Call): Call {
+  const tables = call.transaction?.newestTables
+  return tables === undefined ? call : { ...call, tables, definitions: tables.definitions }
+}
+
+/** The table that a statement changes. */
+export function tableOf(
+  { definitions, namespace, environment }: StatementCall,
+  name: QualifiedName,
+): TableDefinition {
+  const table = findTable(definitions, namespace, name, [], environment)
+  if (table.kind !== 'system') return table
+  throw new SqlFailure('MANAGED_TABLE', [`${table.namespace}.${table.name}`], name.at)
+}
+
+/** Where a statement stores a file. In an INSERT without a column list, the column is an index. */
+export interface FileTarget {
+  readonly part: string
+  readonly table: QualifiedName
+  readonly column: Name | number
+  readonly at: number
+}
+
+export interface ExecutableStatement extends ParsedStatement {
+  /** The values of its $1, $2 and so on. */
+  readonly values: readonly ParameterValue[]
+  readonly resultType?: ResultType | undefined
+  /** The columns that it assigns uploaded files to. */
+  readonly fileTargets?: readonly FileTarget[]
+}
+
+export type TransactionCall = StatementCall & { readonly transaction: Transaction }

@@ -1,0 +1,169 @@
+/** Connection actions: the statements on savepoints, cursors, prepared statements and channels. */
+
+import type { RowSink } from '../../api/sql.ts'
+import type { DescribedColumn } from '../../api/sql-connection.ts'
+import { must } from '../../lib/assert.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { detachedText } from '../../sql/functions/characters.ts'
+import type { ConnectionAction, SessionAction } from '../../sql/parser/session-syntax.ts'
+import { builtinOf, oidOfType, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
+import type { SqlType } from '../../sql/types/sql-type.ts'
+import type { Value } from '../../sql/types/value.ts'
+import { hasWritingWith, isChange } from '../effect.ts'
+import { performCopy } from '../routines/copy.ts'
+import { reportOf } from '../runtime/reports.ts'
+import type { ActionCall } from './action-call.ts'
+import { type ConnectionState, innerStatement } from './connection-state.ts'
+import { Cursor, type CursorClient } from './cursor.ts'
+import { prepare } from './preparation.ts'
+import { performRoutine } from './temporary-functions.ts'
+
+export type { ActionCall }
+
+type ActionOf<Kind> = Extract<ConnectionAction, { kind: Kind }>
+
+/** Returns false for an action that needs no connection. Throws SqlFailure. */
+export function performAction(action: SessionAction, call: ActionCall): boolean {
+  const { block, listener } = call.state
+  switch (action.kind) {
+    case 'savepoint':
+      blockFor(call, 'SAVEPOINT').savepoint(action.name)
+      break
+    case 'release':
+      blockFor(call, 'RELEASE SAVEPOINT').release(action.name)
+      break
+    case 'rollback to':
+      blockFor(call, 'ROLLBACK TO SAVEPOINT').rollBackTo(action.name)
+      break
+    case 'close':
+      if (action.name === null) block.portals.closeSince(0)
+      else if (!block.portals.close(action.name)) throw new SqlFailure('UNKNOWN_CURSOR', [action.name])
+      break
+    case 'discard temp':
+      block.functions = new Map()
+      break
+    case 'listen':
+      listener.listen(action.channel)
+      break
+    case 'unlisten':
+      listener.unlisten(action.channel)
+      break
+    case 'declare':
+      declare(action, call)
+      return true
+    case 'fetch':
+      fetch(action, call)
+      return true
+    case 'prepare':
+      prepareNamed(action, call)
+      return true
+    case 'execute':
+      execute(action, call)
+      return true
+    case 'do':
+    case 'create function':
+    case 'drop function':
+    case 'call function':
+      performRoutine(action, call)
+      return true
+    case 'copy from':
+    case 'copy to':
+      performCopy(action, call)
+      return true
+    default:
+      return false
+  }
+  call.complete(call.tag)
+  return true
+}
+
+function blockFor({ state: { block } }: ActionCall, command: string): ConnectionState['block'] {
+  if (block.status === 'idle') throw new SqlFailure('BLOCK_REQUIRED', [command])
+  return block
+}
+
+function declare(action: ActionOf<'declare'>, call: ActionCall): void {
+  const { state, parsed, control } = call
+  const query = innerStatement(action.query, parsed.values)
+  if (query.statement.kind !== 'select' || hasWritingWith(query))
+    throw new SqlFailure('NOT_SUPPORTED', ['a cursor for a write', ''])
+  if (action.isHoldable && isChange(query))
+    throw new SqlFailure('NOT_SUPPORTED', ['a locking clause in a cursor WITH HOLD', ''])
+  if (!action.isHoldable && !call.isInBlock) throw new SqlFailure('BLOCK_REQUIRED', ['DECLARE CURSOR'])
+  const { portals } = state.block
+  portals.makeRoom(action.name)
+  const memory = state.host.transactionMemory.open(state.session.principal)
+  const cursor = new Cursor(state.host.clock, parsed.source, action, memory)
+  portals.add(action.name, cursor)
+  const done: CursorClient['done'] = (error) => (error === null ? call.complete(call.tag) : call.fail(error))
+  cursor.open({ control, sink: null, done }, () => call.startCursor(query, cursor))
+}
+
+function fetch(action: ActionOf<'fetch'>, call: ActionCall): void {
+  const cursor = call.state.block.portals.get(action.name)
+  if (cursor === null) throw new SqlFailure('UNKNOWN_CURSOR', [action.name])
+  if (!(cursor instanceof Cursor))
+    throw new SqlFailure('NOT_SUPPORTED', [`${call.tag} on a portal of the protocol`, 'send Execute'])
+  cursor.fetch(action, {
+    control: call.control,
+    sink: action.isMove ? null : call.rows(cursor.columns ?? []),
+    done: (error, count) => (error === null ? call.complete(`${call.tag} ${count}`) : call.fail(error)),
+  })
+}
+
+function prepareNamed({ name, types, text }: ActionOf<'prepare'>, call: ActionCall): void {
+  const nulls = types.map((type) => `CAST(NULL AS ${type})`)
+  evaluate(nulls, call, (_row, columns) => {
+    const oids = columns.map(({ type }) => oidOfType(type))
+    // A substring would keep its whole message in memory.
+    prepare(call.state, detachedText(name), detachedText(text), oids, (error) =>
+      error === null ? call.complete(call.tag) : call.fail({ ...error, position: undefined }),
+    )
+  })
+}
+
+function execute({ name, values }: ActionOf<'execute'>, call: ActionCall): void {
+  const prepared = call.state.statements.get(name)
+  if (prepared === null) throw new SqlFailure('PREPARED_NOT_FOUND', [name])
+  const { parameters, resultType, parsed } = prepared
+  if (parsed === undefined || parsed.statement.kind === 'session')
+    throw new SqlFailure('NOT_SUPPORTED', ['EXECUTE of a statement that PREPARE does not accept', ''])
+  if (parameters.length > 0 && values.length !== parameters.length)
+    throw new SqlFailure('EXECUTE_ARGUMENTS', [name, `${parameters.length}`, `${values.length}`])
+  const casts = parameters.map((type, at) => `CAST((${values[at]}) AS ${unlimitedName(type)})`)
+  evaluate(casts, call, (row) => {
+    const typed = parameters.map((type, at) => ({ type, value: row[at] ?? null }))
+    call.replace({ ...parsed, values: typed, resultType, source: '' })
+  })
+}
+
+/** The name of a type without a length, since a cast would cut the value to it. */
+function unlimitedName(type: SqlType): string {
+  if (type.kind === 'enum') return `"${type.name.replaceAll('"', '""')}"`
+  if (type.kind === 'vector') return type.kind
+  if (type.kind !== 'array') return `pg_catalog."${must(builtinOf(type), 'built-in type').name}"`
+  return type.variant === undefined ? `${unlimitedName(type.element)}[]` : postgresTypeText(type)
+}
+
+function evaluate(
+  expressions: readonly string[],
+  { state, control, fail }: ActionCall,
+  then: (row: readonly Value[], columns: readonly DescribedColumn[]) => void,
+): void {
+  if (expressions.length === 0) return then([], [])
+  let found: readonly Value[] = []
+  const add: RowSink['add'] = (row) => {
+    found = [...row]
+    return 0
+  }
+  const query = innerStatement(`SELECT ${expressions.join(', ')}`, [])
+  state.run(
+    [query],
+    control,
+    () => ({ add }),
+    ({ error, results: [result] }) => {
+      if (error !== null) fail(reportOf(error))
+      else then(found, result?.kind === 'rows' ? result.columns : [])
+    },
+  )
+}

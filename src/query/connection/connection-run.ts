@@ -1,0 +1,543 @@
+/**
+ * ConnectionRun: executes the statements of one Query message, of one portal or cursor, or of deferred Execute
+ * messages. The next step starts only when the client has taken the results of the last.
+ */
+
+import { actorOf } from '../../api/actor.ts'
+import {
+  clusterError,
+  type ResultColumn,
+  type RowSink,
+  type SqlRunResult,
+  type StatementResult,
+} from '../../api/sql.ts'
+import type { RunOutput, StatementRun } from '../../api/sql-connection.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { SessionSyntax, SettingChange } from '../../sql/parser/session-syntax.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import type { ExecutableStatement } from '../call.ts'
+import { isChange } from '../effect.ts'
+import { ENDS } from '../request/parse-request.ts'
+import { COUNTED_BYTES, SYNTAX_BYTES } from '../runtime/kept-values.ts'
+import { reportOf, reportOfWrite, warning } from '../runtime/reports.ts'
+import { RunControl } from '../runtime/run-control.ts'
+import { StepLoop } from '../runtime/step-loop.ts'
+import { commandOf, tagOf } from '../session/command-tags.ts'
+import {
+  checkUndoable,
+  isOutsideTransaction,
+  isPlainQuery,
+  mayWrite,
+  needsTransaction,
+  routeBeforeUpgrade,
+  routeOf,
+  type TransactionOutline,
+} from '../statements/routes.ts'
+import { type ActionCall, performAction } from './connection-actions.ts'
+import type { ConnectionState, ConnectionStatement } from './connection-state.ts'
+import { HeldResults } from './held-results.ts'
+import { ResultBuffer } from './result-buffer.ts'
+
+/**
+ * query: a Query message, which ends an implicit transaction. sync: Execute messages that Sync follows. open: the
+ * transaction may continue. cursor: the query of a cursor, whose DECLARE and FETCH take care of the transaction.
+ */
+export type RunKind = 'query' | 'sync' | 'open' | 'cursor'
+
+function control(statement: ExecutableStatement['statement']): ExecutableStatement {
+  return { statement, text: '', literals: [], parameters: 0, values: [] }
+}
+
+const BEGIN = control({ kind: 'begin', at: -1 })
+const COMMIT = control({ kind: 'commit', at: -1 })
+const ROLLBACK = control({ kind: 'rollback', at: -1 })
+/** How long statements may follow each other before other work runs. */
+const SLICE_MS = 5
+/** The objects of a run whose rows wait. */
+const RUN_BYTES = 2_048
+/** Cancellations, timeouts and deadlocks: errors of a wait, which a second attempt must not begin again. */
+const ENDED_WAIT = /^(57|55P03|40)/
+const FOREIGN_KEY_VIOLATION = '23503'
+/** The modes of a transaction can still be set after these. */
+const NOT_QUERIES: ReadonlySet<string> = new Set(['session', 'lock table'])
+const OUTSIDE_BLOCKS: ReadonlySet<string> = new Set(['DISCARD ALL', 'VACUUM'])
+
+function mayPause(statement: ExecutableStatement['statement']): boolean {
+  return statement.kind === 'select' || (statement.kind === 'session' && statement.action.kind === 'do')
+}
+
+export class ConnectionRun implements StatementRun {
+  readonly #state: ConnectionState
+  readonly #statements: ConnectionStatement[]
+  readonly #kind: RunKind
+  readonly #output: RunOutput
+  /** It continues the implicit transaction of earlier Execute messages. */
+  readonly #joinsImplicit: boolean
+  readonly #control = new RunControl(this)
+  readonly #steps = new StepLoop(() => this.#advance())
+  /** The results that the client has yet to take, the first one last. */
+  #results: ResultBuffer[] = []
+  /** The first statement of the step that is running, or else of the next one. */
+  #at = 0
+  /** The number of statements in the step that is running; 0 between steps. */
+  #running = 0
+  /** The last step commits something. It has done so if it is no longer running. */
+  #isChange = false
+  /** The statements before this one failed as one command. They run one by one, to fail as in PostgreSQL. */
+  #stepwiseUntil = 0
+  #isEnded = false
+  #error: ErrorReport | null = null
+  /** Null until the second statement of a time slice. */
+  #sliceEndMs: number | null = null
+  /** The revision of the account that was allowed to read the waiting results. */
+  #revision: number | undefined
+  #held: HeldResults | null = null
+  #heldInputs: HeldResults | null = null
+  #workMs = 0
+
+  constructor(state: ConnectionState, statements: ConnectionStatement[], kind: RunKind, output: RunOutput) {
+    this.#state = state
+    this.#statements = statements
+    this.#kind = kind
+    this.#output = output
+    this.#joinsImplicit = state.block.needsCommit
+  }
+
+  get hasUnresolvedWrite(): boolean {
+    // A write that waits for a lock has not been applied.
+    return this.#isChange && !this.#isEnded && this.#control.onCancel === null
+  }
+
+  get isWriting(): boolean {
+    return this.#control.isWriting
+  }
+
+  get mayCommitChanges(): boolean {
+    if (this.#isChange || this.#joinsImplicit) return true
+    if (this.#state.block.status === 'idle') return this.#statements.some(mayWrite)
+    return this.#at < this.#statements.length - 1
+  }
+
+  start(): this {
+    const state = this.#state
+    state.runs.push(this)
+    if (this.#kind !== 'cursor') {
+      state.output = this.#output
+      state.session.statementMs = null
+    }
+    this.#steps.next()
+    return this
+  }
+
+  resume(): void {
+    if (this.#isEnded) return
+    const isReading = this.#results.length > 0 && !this.#isChange
+    if (isReading && actorOf(this.#state.options.principal)?.revision !== this.#revision)
+      this.#abandon(new SqlFailure('PRIVILEGES_CHANGED'))
+    this.#control.resume()
+    this.#steps.next()
+  }
+
+  /** A portal that waits for its next Execute is not in progress. A cursor is canceled through its FETCH. */
+  cancel(failure = new SqlFailure('CANCELED')): void {
+    if (this.#output.isSuspended !== true && this.#kind !== 'cursor') this.#stop(failure)
+  }
+
+  #stop(failure: SqlFailure): void {
+    if (this.#isChange) return this.#control.cancel(failure)
+    this.#abandon(failure)
+    this.#steps.next()
+  }
+
+  drop(): void {
+    this.#isEnded = true
+    this.#state.removeRun(this)
+    this.#dropResults()
+    this.#heldInputs?.release()
+    if (this.#running > 0) this.#control.cancel(new SqlFailure('CANCELED'))
+  }
+
+  /** Fails a read at once, whatever it is waiting for. */
+  #abandon(failure: SqlFailure): void {
+    this.#control.cancel(failure)
+    this.#fail(this.#state.reportOf(failure))
+  }
+
+  #advance(): void {
+    if (this.#isEnded) return
+    const parsed = this.#statements[this.#at]
+    const isDone = parsed === undefined && this.#running === 0 && this.#error === null
+    if (isDone && this.#kind === 'query' && this.#state.block.needsCommit) return this.#commitImplicit()
+    try {
+      while (this.#results.at(-1)?.flush() === true) this.#results.pop()
+      if (this.#results.length === 0) this.#release()
+      else if (this.#running === 0) this.#held ??= this.#holdResults()
+    } catch (error) {
+      this.#loseResults(error)
+    }
+    if (this.#isEnded) return
+    if (this.#error !== null) return this.#reportError()
+    if (this.#running > 0 || this.#results.length > 0) return
+    if (parsed === undefined) return this.#finish()
+    if (this.#output.isFull || (this.#at > 0 && this.#yields())) return
+    try {
+      this.#step(parsed)
+    } catch (error) {
+      this.#running = 0
+      this.#control.endStatement()
+      this.#fail(this.#state.reportOf(error, parsed.source))
+      this.#steps.next()
+    }
+  }
+
+  #reportError(): void {
+    const { session, block } = this.#state
+    // A statement that may have changes or locks to undo must stop before its transaction is rolled back.
+    if (this.#running > 0 && (session.transaction !== null || session.holder !== null)) return
+    // The error may wait for long, and the memory of an evicted run is no longer counted.
+    if (this.#running === 0) this.#statements.length = 0
+    if (!this.#output.isFull) this.#finish()
+    // A client that does not read must not keep the locks of a failed transaction.
+    else if (this.#kind !== 'cursor' && this.#output.isSuspended !== true) block.fail()
+  }
+
+  /** Q11: rows that outlast their statement count as the memory of a paused query. Throws SqlFailure. */
+  #holdResults(): HeldResults {
+    const bytes = this.#results.reduce((sum, result) => sum + result.bytes, 0)
+    return new HeldResults(this.#state, bytes === 0 ? 0 : RUN_BYTES + bytes, () =>
+      this.#loseResults(new SqlFailure('SNAPSHOT_TOO_OLD')),
+    )
+  }
+
+  /**
+   * Q11: a query can sleep or wait for its client. It keeps its whole message meanwhile, and the write set as it was at
+   * its start. Throws SqlFailure.
+   */
+  #holdInputs({ source, text }: ConnectionStatement): void {
+    const { host, runners, session } = this.#state
+    const { writeSet } = (this.#output.maySuspend === true && session.transaction?.state) || {}
+    let bytes = writeSet?.total('heldBytes') ?? 0
+    // The frontend counts the text of a portal.
+    if (this.#kind === 'query' || this.#kind === 'cursor')
+      bytes += SYNTAX_BYTES * (source.length || text.length)
+    if (bytes < COUNTED_BYTES) return
+    this.#heldInputs ??= new HeldResults(this.#state, bytes, () => {
+      this.#heldInputs?.release()
+      // The caller may be this run's own query, which must not end in the middle of a step.
+      host.clock.defer(() =>
+        this.#stop(new SqlFailure('QUERIES_TOO_LARGE', [`${runners.reads.memory.maxBytes}`])),
+      )
+    })
+  }
+
+  #release(): void {
+    this.#held?.release()
+    this.#held = null
+  }
+
+  #loseResults(thrown: unknown): void {
+    const report = this.#state.reportOf(thrown)
+    this.#control.cancel(new SqlFailure('CANCELED'))
+    this.#fail(this.#isChange ? reportOfWrite(report, this.#running === 0 ? 'applied' : 'unknown') : report)
+  }
+
+  /** Returns true if the time slice is over. The run then continues in the next one. */
+  #yields(): boolean {
+    const { clock, scheduler } = this.#state.host
+    const nowMs = clock.monotonicMs()
+    this.#sliceEndMs ??= nowMs + SLICE_MS
+    if (nowMs < this.#sliceEndMs) return false
+    const step = (): 'done' => {
+      this.#sliceEndMs = null
+      this.#steps.next()
+      return 'done'
+    }
+    scheduler.wake({ step }, 'low')
+    return true
+  }
+
+  #step(parsed: ConnectionStatement): void {
+    const { statement } = parsed
+    const state = this.#state
+    const { session, block } = state
+    if (mayPause(statement)) this.#holdInputs(parsed)
+    if (this.#kind === 'query') this.#control.heldBytes = SYNTAX_BYTES * parsed.source.length
+    if (this.#kind === 'cursor') return this.#run([parsed], 1)
+    state.checkUsable(parsed)
+    if (ENDS.has(statement.kind)) return this.#endTransaction(statement.kind === 'commit', null)
+    if (statement.kind === 'session' && statement.action.kind === 'chain') {
+      if (block.status === 'idle') throw new SqlFailure('BLOCK_REQUIRED', [`${statement.tag} AND CHAIN`])
+      return this.#endTransaction(statement.action.isCommit, block.modes())
+    }
+    this.#isChange = false
+    const isInBlock = block.status !== 'idle' || this.#statements.length > 1 || session.transaction !== null
+    if (isInBlock || this.#kind === 'open' || statement.kind === 'begin') this.#fixTime()
+    if (statement.kind === 'begin') {
+      if (block.status !== 'idle')
+        state.notice(warning('25001', 'there is already a transaction in progress'))
+      block.begin(statement.modes ?? [])
+      return this.#complete(commandOf(parsed))
+    }
+    if (statement.kind === 'session') this.#checkPlace(statement, isInBlock)
+    if (!isOutsideTransaction(statement) && !this.#route(parsed, isInBlock)) return
+    if (statement.kind !== 'session' || !this.#perform(parsed, statement, isInBlock)) this.#run([parsed], 1)
+  }
+
+  /** All steps of a transaction share one NOW(). */
+  #fixTime(): void {
+    const { session, host } = this.#state
+    session.statementMs ??= host.group.logTimeMs()
+    session.transactionMs ??= session.statementMs
+  }
+
+  /** Opens the transaction if the statement needs it. Returns false if it has also started or refused it. */
+  #route(parsed: ConnectionStatement, isInBlock: boolean): boolean {
+    const { session, block, options, hasTransactions } = this.#state
+    const { statement } = parsed
+    const { hasQueried } = session
+    if (!NOT_QUERIES.has(statement.kind)) session.hasQueried = true
+    if (this.#copiesInBatches(parsed)) {
+      this.#isChange = true
+      return true
+    }
+    const isNeeded = session.transaction === null && needsTransaction(parsed, hasTransactions)
+    if (session.transaction === null && (isInBlock || isNeeded || this.#kind === 'open')) {
+      const outline = this.#outline()
+      let route = hasTransactions
+        ? routeOf(outline, session.needsOneSnapshot, hasQueried)
+        : routeBeforeUpgrade(outline, session.needsOneSnapshot, hasQueried)
+      // A statement that runs alone may commit in batches.
+      if (isNeeded || (hasTransactions && session.allowsBatches && block.status === 'open'))
+        route = 'transaction'
+      if (route === 'alone') return true
+      if (route === 'command') {
+        const rest = this.#statements.slice(this.#at, this.#at + outline.rest.length)
+        this.#run([BEGIN, ...rest, outline.end === 'commit' ? COMMIT : ROLLBACK], rest.length)
+        return false
+      }
+      if (!hasTransactions) {
+        this.#answer(reportOf(clusterError('UPGRADING', 'send the whole transaction in one message')))
+        return false
+      }
+      block.openTransaction(actorOf(options.principal))
+      this.#fixTime()
+    }
+    if (session.transaction !== null) checkUndoable(parsed)
+    return true
+  }
+
+  /** P23: only a COPY that is the rest of an implicit transaction can commit its own batches. */
+  #copiesInBatches({ statement }: ConnectionStatement): boolean {
+    const { session, block } = this.#state
+    if (!session.allowsBatches || statement.kind !== 'session' || statement.action.kind !== 'copy from')
+      return false
+    const isLast = this.#kind !== 'open' && this.#at === this.#statements.length - 1
+    return isLast && block.status === 'idle' && session.transaction === null
+  }
+
+  #outline(): TransactionOutline {
+    const statements = this.#statements
+    let end = this.#at
+    while (end < statements.length && !ENDS.has((statements[end] as ConnectionStatement).statement.kind))
+      end++
+    const rest = statements.slice(this.#at, end)
+    if (this.#at < this.#stepwiseUntil) return { rest, end: null }
+    const ending = statements[end]?.statement.kind
+    if (ending !== undefined) return { rest, end: ending === 'commit' ? 'commit' : 'rollback' }
+    return { rest, end: this.#kind !== 'open' && this.#state.block.status === 'idle' ? 'commit' : null }
+  }
+
+  #checkPlace({ tag, action }: SessionSyntax, isInBlock: boolean): void {
+    if (isInBlock && OUTSIDE_BLOCKS.has(tag)) throw new SqlFailure('BLOCK_FORBIDDEN', [tag])
+    const change = action.kind === 'set' ? action.changes[0] : undefined
+    if (isInBlock || change?.isLocal !== true) return
+    const what = change.name.startsWith('transaction_') ? 'TRANSACTION' : 'LOCAL'
+    this.#state.notice(warning('25P01', `SET ${what} can only be used in transaction blocks`))
+  }
+
+  /** `chained` has the modes of the transaction that is to follow. */
+  #endTransaction(isCommit: boolean, chained: readonly SettingChange[] | null): void {
+    const state = this.#state
+    const { block } = state
+    const isKept = isCommit && block.status !== 'failed'
+    if (block.status === 'idle') state.notice(warning('25P01', 'there is no transaction in progress'))
+    const complete = (): void => {
+      if (chained !== null) block.begin(chained)
+      this.#complete(isKept ? 'COMMIT' : 'ROLLBACK')
+    }
+    if (isKept && state.session.transaction !== null) return this.#commit(complete)
+    block.end(isKept)
+    complete()
+  }
+
+  /** As in PostgreSQL, the last statement of a Query completes only when its transaction has committed. */
+  #commitImplicit(): void {
+    const last = this.#results[0]
+    const tag = last?.tag ?? null
+    if (last !== undefined) last.tag = null
+    this.#commit(() => {
+      if (last !== undefined) last.tag = tag
+      this.#steps.next()
+    })
+  }
+
+  #commit(then: () => void): void {
+    this.#running = 1
+    this.#isChange = true
+    this.#control.output = null
+    this.#state.commit(this.#control, (error) => {
+      this.#running = 0
+      if (error === null) then()
+      else this.#answer(error)
+    })
+  }
+
+  /** Returns false unless the statement is one that only a connection has. */
+  #perform(parsed: ConnectionStatement, { tag, action }: SessionSyntax, isInBlock: boolean): boolean {
+    const state = this.#state
+    const control = this.#control
+    const end = (then: () => void): void => {
+      this.#running = 0
+      control.endStatement()
+      if (this.#isEnded || this.#error !== null) this.#steps.next()
+      else then()
+    }
+    const call: ActionCall = {
+      state,
+      parsed,
+      tag,
+      control,
+      isInBlock,
+      rows: this.#openSink,
+      startCursor: (query, output) => new ConnectionRun(state, [query], 'cursor', output).start(),
+      complete: (own) => end(() => this.#complete(own)),
+      replace: (other) =>
+        end(() => {
+          this.#statements[this.#at] = other
+          this.#steps.next()
+        }),
+      fail: (error) =>
+        end(() =>
+          this.#answer(control.failure === null || this.#isChange ? error : state.reportOf(control.failure)),
+        ),
+    }
+    this.#running = 1
+    control.output = action.kind === 'fetch' && !action.isMove ? this.#output : null
+    control.beginStatement(state.host.clock, state.session.statementTimeoutMs)
+    if (performAction(action, call)) return true
+    control.endStatement()
+    return false
+  }
+
+  #complete(tag: string): void {
+    const result = this.#results[0] ?? new ResultBuffer(this.#output, null, this.#at, false)
+    result.tag = tag
+    this.#results = [result]
+    this.#at++
+    this.#steps.next()
+  }
+
+  /** `count` is the number of the client's statements among `statements`. */
+  #run(statements: readonly ExecutableStatement[], count: number): void {
+    const { session, options } = this.#state
+    this.#running = count
+    this.#isChange =
+      session.transaction === null && statements.at(-1) !== ROLLBACK && statements.some(isChange)
+    // P17: the snapshot of a transaction ends with it.
+    const outlivesSnapshot =
+      this.#output.isHoldable === true && session.transaction !== null && session.needsOneSnapshot
+    const isStreamed = isPlainQuery(statements[0] as ExecutableStatement) && !outlivesSnapshot
+    this.#control.output = isStreamed ? this.#output : null
+    this.#revision = actorOf(options.principal)?.revision
+    this.#state.run(statements, this.#control, this.#openSink, this.#onAnswer)
+  }
+
+  readonly #openSink = (columns: readonly ResultColumn[]): RowSink => {
+    if (this.#control.output === null) return new ResultBuffer(this.#output, columns, -1, false)
+    const sink = new ResultBuffer(this.#output, columns, this.#at, true)
+    // The query has started again, on a new snapshot or with a new plan, and must not repeat its rows.
+    const earlier = this.#results[0]
+    if (earlier !== undefined && (earlier.hasBegun || this.#kind === 'cursor'))
+      this.#abandon(new SqlFailure('SNAPSHOT_TOO_OLD'))
+    sink.isDropped = this.#error !== null || this.#isEnded
+    if (!sink.isDropped) this.#results = [sink]
+    this.#revision = actorOf(this.#state.options.principal)?.revision
+    this.#output.started?.(columns)
+    return sink
+  }
+
+  readonly #onAnswer = ({ results, error, effect, failed, workMs }: SqlRunResult): void => {
+    const count = this.#running
+    const first = this.#at
+    this.#running = 0
+    this.#at += count
+    this.#workMs += workMs
+    if (this.#isEnded || this.#error !== null) return this.#steps.next()
+    if (error !== null) {
+      const report = reportOf(error, this.#statements[first + Math.max(failed - 1, 0)]?.source)
+      if (error.kind !== 'sql' || effect !== 'none' || !this.#isRepeatedStepwise(count, report.code))
+        return this.#answer(this.#isChange ? reportOfWrite(report, effect) : report)
+      this.#at = first
+      this.#stepwiseUntil = first + count
+    } else {
+      // A transaction also has results for the BEGIN and the end that were added to it.
+      const skipped = results.length > count ? 1 : 0
+      this.#results = []
+      for (let at = count - 1; at >= 0; at--)
+        this.#results.push(this.#bufferOf(results[at + skipped] as StatementResult, first + at))
+      // The arguments of an EXECUTE were counted only while it ran.
+      const done = this.#statements[first] as ConnectionStatement
+      if (done.source === '') this.#statements[first] = { ...done, values: [] }
+      const [result] = results
+      if (result?.kind === 'rows') this.#output.started?.(result.columns)
+      if (result?.kind === 'done' && result.notice !== undefined) this.#state.notice(result.notice)
+    }
+    this.#steps.next()
+  }
+
+  /** One command does not tell the results before its error, nor whether that was due only at the COMMIT. */
+  #isRepeatedStepwise(count: number, code: string): boolean {
+    const { session, block, hasTransactions } = this.#state
+    if (!hasTransactions || session.transaction !== null) return false
+    return count > 1 ? !ENDED_WAIT.test(code) : block.status === 'open' && code === FOREIGN_KEY_VIOLATION
+  }
+
+  #bufferOf(result: StatementResult, index: number): ResultBuffer {
+    const sink =
+      result.kind === 'rows' ? result.sink : result.kind === 'changed' ? result.returned?.sink : null
+    const buffer = sink instanceof ResultBuffer ? sink : new ResultBuffer(this.#output, null, index, false)
+    buffer.index = index
+    buffer.tag = tagOf(this.#statements[index] as ConnectionStatement, result)
+    return buffer
+  }
+
+  #answer(error: ErrorReport): void {
+    this.#fail(error)
+    this.#steps.next()
+  }
+
+  #fail(report: ErrorReport): void {
+    this.#error ??= report
+    this.#dropResults()
+  }
+
+  #dropResults(): void {
+    for (const result of this.#results) result.isDropped = true
+    this.#results = []
+    this.#release()
+  }
+
+  #finish(): void {
+    const state = this.#state
+    this.#isEnded = true
+    state.removeRun(this)
+    this.#heldInputs?.release()
+    if (this.#error !== null && this.#kind !== 'cursor') state.block.fail()
+    else if (this.#kind === 'query' && state.block.status === 'idle') state.block.end(true)
+    state.block.afterReleases(() => {
+      // An idle connection must not keep its last message in memory.
+      if (state.output === this.#output) state.output = null
+      if (!state.isClosed) this.#output.end(this.#error, this.#workMs)
+    })
+  }
+}

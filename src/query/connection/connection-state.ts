@@ -1,0 +1,221 @@
+/** ConnectionState: what the runs of one PostgreSQL connection share. */
+
+import { errorOf } from '../../api/command-error.ts'
+import type { ExecuteOptions } from '../../api/execute.ts'
+import { effectOfError, type SqlRequest } from '../../api/sql.ts'
+import type { RunOutput, SqlConnectionOptions } from '../../api/sql-connection.ts'
+import { must } from '../../lib/assert.ts'
+import { type SqlEnvironment, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
+import type { ExecutableStatement, RunStatement } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { parseMessage } from '../parse-message.ts'
+import { ENDS } from '../request/parse-request.ts'
+import { type AnswerCallback, RequestRun } from '../request/request-run.ts'
+import type { Runners } from '../runners.ts'
+import type { QueryMemory } from '../runtime/query-memory.ts'
+import { reportOf, reportOfWrite } from '../runtime/reports.ts'
+import type { RunControl } from '../runtime/run-control.ts'
+import { ChannelListener } from '../session/channel-listener.ts'
+import { COMMIT, commitRunner } from '../session/commit-runner.ts'
+import type { Describer } from '../session/describe.ts'
+import type { NotificationHub } from '../session/notification-hub.ts'
+import type { OpenTransactions } from '../session/open-transactions.ts'
+import { SessionState } from '../session/session-state.ts'
+import { TransactionBlock } from '../session/transaction-block.ts'
+import { type PreparedPools, PreparedStatements } from './prepared-statements.ts'
+
+/** What all connections of a node share. */
+export interface ConnectionDeps {
+  readonly host: QueryHost
+  readonly runners: Runners
+  readonly describer: Describer
+  readonly prepared: PreparedPools
+  readonly open: OpenTransactions
+  readonly hub: NotificationHub
+}
+
+export interface ConnectionStatement extends ExecutableStatement {
+  /** The text of its message, which positions refer to; '' if they would mean nothing to the client. */
+  readonly source: string
+}
+
+export interface OpenRun {
+  readonly hasUnresolvedWrite: boolean
+  readonly isWriting: boolean
+  readonly mayCommitChanges: boolean
+  cancel(): void
+  drop(): void
+}
+
+/** Settings or functions up to this length are not counted: the number of connections bounds them. */
+const FREE_LENGTH = 8 * 1024
+const NO_PARAMETERS: SqlRequest['parameters'] = []
+
+export class ConnectionState {
+  readonly host: QueryHost
+  readonly runners: Runners
+  readonly describer: Describer
+  readonly session: SessionState
+  readonly block: TransactionBlock
+  readonly statements: PreparedStatements
+  readonly listener: ChannelListener
+  readonly options: ExecuteOptions
+  /** The run in progress, and those that are paused. A Set would reallocate its table for nearly every run. */
+  readonly runs: OpenRun[] = []
+  /** The output of the message that is being answered, for notices. */
+  output: Pick<RunOutput, 'notice' | 'copy'> | null = null
+  isClosed = false
+  readonly #client: SqlConnectionOptions
+  /** It is null while the settings of the startup message are made, which are short. */
+  #memory: QueryMemory | null = null
+  readonly #lengths = { settings: 0, functions: 0 }
+
+  /** Throws SqlFailure if a setting is invalid. */
+  constructor(
+    { host, runners, describer, prepared, open, hub }: ConnectionDeps,
+    client: SqlConnectionOptions,
+  ) {
+    this.host = host
+    this.runners = runners
+    this.describer = describer
+    this.options = executeOptionsOf(client)
+    this.#client = client
+    this.statements = new PreparedStatements(prepared, client.principal)
+    const session = new SessionState(client.principal, {
+      processId: client.processId,
+      terminate: client.terminate,
+      onLockWait: client.onLockWait,
+      deallocate: (name) => this.statements.remove(name),
+      discard: () => this.#discard(),
+      notice: (report) => this.notice(report),
+      holdSettings: (length) => this.hold('settings', length),
+      channels: () => [...this.listener.channels],
+      cursors: () => this.block.portals.named,
+    })
+    for (const [name, value] of client.settings) session.set(name, value, false)
+    session.keepAsDefaults()
+    this.session = session
+    this.#memory = host.transactionMemory.open(client.principal)
+    this.listener = new ChannelListener(
+      hub,
+      client,
+      this.environment.database,
+      host.transactionMemory.open(client.principal),
+    )
+    this.block = new TransactionBlock({ host, session, listener: this.listener, reads: runners.reads, open })
+  }
+
+  /** Whether the cluster version allows a transaction to be open across commands. */
+  get hasTransactions(): boolean {
+    return this.host.group.state.engineLevel >= TRANSACTIONS_LEVEL
+  }
+
+  get definitions(): Definitions {
+    return (this.session.transaction?.tables ?? this.host.group.state.tables).definitions
+  }
+
+  get environment(): SqlEnvironment {
+    const { engineLevel } = this.host.group.state
+    return this.session.environment('postgres', this.#client.database, 'default', engineLevel)
+  }
+
+  /** Throws SqlFailure in a failed transaction, unless the statement ends the failure. */
+  checkUsable(parsed: ParsedStatement | undefined): void {
+    if (this.block.status === 'failed' && parsed !== undefined && !endsFailure(parsed.statement))
+      throw new SqlFailure('TRANSACTION_FAILED')
+  }
+
+  /** A rollback can bring earlier values back, so the largest length stays counted. Throws SqlFailure. */
+  hold(kind: 'settings' | 'functions', length: number): void {
+    const added = length - FREE_LENGTH - this.#lengths[kind]
+    if (added <= 0 || this.#memory === null || this.isClosed) return
+    this.#memory.take(2 * added, 'The session')
+    this.#lengths[kind] += added
+  }
+
+  close(): void {
+    this.isClosed = true
+    this.#memory?.release()
+  }
+
+  notice(report: ErrorReport): void {
+    if (this.session.wants(report.severity)) this.output?.notice(report)
+  }
+
+  reportOf(thrown: unknown, text = ''): ErrorReport {
+    return reportOf(errorOf(this.host, thrown), text)
+  }
+
+  removeRun(run: OpenRun): void {
+    const { runs } = this
+    const at = runs.indexOf(run)
+    if (at < 0) return
+    runs[at] = runs.at(-1) as OpenRun
+    runs.pop()
+  }
+
+  /** Runs a statement or a transaction. With `describe`, that is called in place of the statement's runner. */
+  run(
+    statements: readonly ExecutableStatement[],
+    control: RunControl,
+    rows: SqlRequest['rows'],
+    done: AnswerCallback,
+    describe: RunStatement | null = null,
+  ): void {
+    const { database, address, isRootOpen, isSecure } = this.#client
+    const request: SqlRequest = {
+      text: '',
+      parameters: NO_PARAMETERS,
+      dialect: 'postgres',
+      database,
+      namespace: 'default',
+      idempotency: null,
+      address,
+      isRootOpen,
+      isSecure,
+      rows,
+    }
+    const scope = { session: this.session, control, describe }
+    new RequestRun(this.host, this.runners, request, this.options, statements, done, scope).begin()
+  }
+
+  /** Commits `session.transaction`. The transaction block ends even if that fails. */
+  commit(control: RunControl, done: (error: ErrorReport | null) => void): void {
+    const { block } = this
+    const onAnswer: AnswerCallback = ({ error }) => {
+      if (this.isClosed) return
+      block.end(error === null)
+      done(error && reportOfWrite(reportOf(error), effectOfError(error)))
+    }
+    this.listener.beforeCommit()
+    this.run([COMMIT], control, () => ({ add: () => 0 }), onAnswer, commitRunner(block))
+  }
+
+  #discard(): void {
+    this.statements.remove(null)
+    this.block.portals.closeSince(0)
+    this.listener.unlisten(null)
+    this.block.functions = new Map()
+  }
+}
+
+function endsFailure(statement: StatementSyntax): boolean {
+  if (statement.kind !== 'session') return ENDS.has(statement.kind)
+  return statement.action.kind === 'rollback to' || statement.action.kind === 'chain'
+}
+
+/** Parses a statement that is part of another. Throws SqlFailure. */
+export function innerStatement(text: string, values: ExecutableStatement['values']): ConnectionStatement {
+  const parsed = must(parseMessage(text)[0], 'inner statement')
+  if (parsed.parameters > values.length) throw new SqlFailure('NO_PARAMETER', [`$${parsed.parameters}`])
+  return { ...parsed, values, source: '' }
+}
+
+/** Statements have no deadline but statement_timeout. Each wait for the cluster still ends at the hold limit (R15). */
+export function executeOptionsOf({ session, principal }: SqlConnectionOptions): ExecuteOptions {
+  return { session, principal, consistency: 'linearizable', deadlineMs: Number.POSITIVE_INFINITY }
+}

@@ -1,0 +1,196 @@
+/** ConnectionSession: the implementation of SqlConnection. */
+
+import type {
+  BoundPrepared,
+  ChannelNotification,
+  ExecuteDeferral,
+  PortalTable,
+  PreparedStatement,
+  RunOutput,
+  SqlConnection,
+  SqlConnectionOptions,
+  StatementRun,
+} from '../../api/sql-connection.ts'
+import { must } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import { parseMessage } from '../parse-message.ts'
+import { SETTINGS } from '../session/setting-table.ts'
+import { deferralBeforeUpgrade, deferralOf } from '../statements/routes.ts'
+import { ConnectionRun } from './connection-run.ts'
+import { type ConnectionDeps, ConnectionState, type ConnectionStatement } from './connection-state.ts'
+import { prepare, validate } from './preparation.ts'
+import type { Prepared } from './prepared-statements.ts'
+import { asFunctionCall } from './temporary-functions.ts'
+
+const REPORTED = [...SETTINGS.values()].filter(({ isReported }) => isReported).map(({ name }) => name)
+const ENDED: StatementRun = { resume: () => {}, drop: () => {} }
+const NO_SETTINGS: ReturnType<SqlConnection['takeChangedSettings']> = []
+
+export class ConnectionSession implements SqlConnection {
+  readonly portals: PortalTable
+  readonly #state: ConnectionState
+  /** The values of REPORTED that the client knows, and the version of the settings that they were taken from. */
+  #reported: readonly string[] = []
+  #reportedVersion: object | null = null
+
+  /** Throws SqlFailure if a setting is invalid. */
+  constructor(deps: ConnectionDeps, client: SqlConnectionOptions) {
+    this.#state = new ConnectionState(deps, client)
+    this.portals = this.#state.block.portals
+  }
+
+  get status(): SqlConnection['status'] {
+    return this.#state.block.status
+  }
+
+  get timeZone(): string {
+    return this.#state.session.timeZone
+  }
+
+  get applicationName(): string {
+    return this.#state.session.setting('application_name') ?? ''
+  }
+
+  get idleTimeoutMs(): number {
+    return this.#state.session.idleTimeoutMs(this.status !== 'idle')
+  }
+
+  get hasUnresolvedWrite(): boolean {
+    return this.#state.runs.some((run) => run.hasUnresolvedWrite)
+  }
+
+  get isInterruptible(): boolean {
+    const { runs } = this.#state
+    return runs.length > 0 && !runs.some((run) => run.isWriting)
+  }
+
+  get mayCommitChanges(): boolean {
+    return this.#state.runs.some((run) => run.mayCommitChanges)
+  }
+
+  takeChangedSettings(): ReturnType<SqlConnection['takeChangedSettings']> {
+    const { session } = this.#state
+    if (session.version === this.#reportedVersion) return NO_SETTINGS
+    const known = this.#reported
+    const all = REPORTED.map((name) => [name, session.setting(name) ?? ''] as const)
+    this.#reported = all.map(([, value]) => value)
+    this.#reportedVersion = session.version
+    return all.filter(([, value], at) => value !== known[at])
+  }
+
+  takeNotification(): ChannelNotification | null {
+    return this.status === 'idle' ? this.#state.listener.take() : null
+  }
+
+  query(text: string, output: RunOutput): StatementRun {
+    const state = this.#state
+    let statements: ConnectionStatement[]
+    state.statements.remove('')
+    this.portals.close('')
+    try {
+      statements = parseMessage(text).map(({ statement, text: own, literals, parameters }) => {
+        if (parameters > 0) throw new SqlFailure('NO_PARAMETER', [`$${parameters}`])
+        if (statement.kind === 'unsupported')
+          throw new SqlFailure('NOT_SUPPORTED', [statement.what, statement.hint], statement.at)
+        return asFunctionCall({
+          statement,
+          text: own,
+          literals,
+          parameters,
+          values: [],
+          resultType: undefined,
+          source: text,
+        })
+      })
+      if (statements.length > limits.sqlStatements)
+        throw new SqlFailure('TOO_MANY_STATEMENTS', [`${limits.sqlStatements}`])
+    } catch (error) {
+      state.block.fail()
+      output.end(state.reportOf(error, text), 0)
+      return ENDED
+    }
+    return new ConnectionRun(state, statements, 'query', output).start()
+  }
+
+  prepare(
+    name: string,
+    text: string,
+    oids: readonly number[],
+    done: (error: ErrorReport | null) => void,
+  ): void {
+    prepare(this.#state, name, text, oids, done)
+  }
+
+  statement(name: string): PreparedStatement | null {
+    return this.#state.statements.get(name)
+  }
+
+  deallocate(name: string): void {
+    this.#state.statements.remove(name)
+  }
+
+  restore(name: string, statement: PreparedStatement | null): void {
+    this.deallocate(name)
+    try {
+      if (statement !== null) this.#state.statements.add(name, statement as Prepared)
+    } catch (error) {
+      // Other connections have taken its memory meanwhile. A Bind then reports that it does not exist.
+      if (!(error instanceof SqlFailure)) throw error
+    }
+  }
+
+  validate(statement: PreparedStatement, done: (error: ErrorReport | null) => void): void {
+    validate(this.#state, statement as Prepared, done)
+  }
+
+  deferral(statement: PreparedStatement, isAfterDeferred: boolean): ExecuteDeferral {
+    const { session, block, hasTransactions } = this.#state
+    if (session.transaction !== null || block.status === 'failed') return 'run'
+    const prepared = statement as Prepared
+    return hasTransactions
+      ? deferralOf(prepared, isAfterDeferred)
+      : deferralBeforeUpgrade(prepared, isAfterDeferred, session.needsOneSnapshot)
+  }
+
+  execute(bound: readonly BoundPrepared[], isLast: boolean, output: RunOutput): StatementRun {
+    const statements = bound.map(({ statement: prepared, values }): ConnectionStatement => {
+      const { parsed, resultType, text: source } = prepared as Prepared
+      const { statement, text, literals, parameters } = must(parsed, 'statement to execute')
+      return { statement, text, literals, parameters, values, resultType, source }
+    })
+    return new ConnectionRun(this.#state, statements, isLast ? 'sync' : 'open', output).start()
+  }
+
+  fail(): void {
+    this.#state.block.fail()
+  }
+
+  sync(): boolean {
+    const { block } = this.#state
+    if (block.needsCommit) return false
+    if (block.status === 'idle') block.end(true)
+    return true
+  }
+
+  commit(output: RunOutput): StatementRun {
+    return new ConnectionRun(this.#state, [], 'query', output).start()
+  }
+
+  cancel(): void {
+    for (const run of [...this.#state.runs]) run.cancel()
+  }
+
+  close(): void {
+    const state = this.#state
+    state.close()
+    state.session.holder?.close()
+    while (state.runs.length > 0) state.runs.at(-1)?.drop()
+    state.block.end(false)
+    state.block.portals.closeSince(0)
+    state.listener.close()
+    state.statements.remove(null)
+    state.statements.remove('')
+  }
+}

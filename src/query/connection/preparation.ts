@@ -1,0 +1,120 @@
+/** Preparation (P7): describes the statements that a connection prepares, and again when they may have changed. */
+
+import { clusterError, type StatementError } from '../../api/sql.ts'
+import type { DescribedColumn } from '../../api/sql-connection.ts'
+import { isSameEnvironment } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ParsedStatement } from '../../sql/parser/syntax.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
+import type { RunStatement } from '../call.ts'
+import { parseMessage } from '../parse-message.ts'
+import { ENDS } from '../request/parse-request.ts'
+import { reportOf } from '../runtime/reports.ts'
+import { RunControl } from '../runtime/run-control.ts'
+import type { Description } from '../session/describe.ts'
+import type { ConnectionState } from './connection-state.ts'
+import { Prepared } from './prepared-statements.ts'
+
+type ReportDone = (error: ErrorReport | null) => void
+
+/** An OID of 0 leaves the type to be inferred. The name '' replaces the unnamed statement. */
+export function prepare(
+  state: ConnectionState,
+  name: string,
+  text: string,
+  oids: readonly number[],
+  done: ReportDone,
+): void {
+  const { statements } = state
+  let parsed: ParsedStatement | undefined
+  if (name === '') statements.remove(name)
+  try {
+    const all = parseMessage(text)
+    if (all.length > 1) throw new SqlFailure('PREPARED_SEVERAL')
+    parsed = all[0]
+    state.checkUsable(parsed)
+    if (statements.get(name) !== null) throw new SqlFailure('PREPARED_EXISTS', [name])
+  } catch (error) {
+    return done(state.reportOf(error, text))
+  }
+  const keep = (description: Description): void =>
+    statements.add(name, new Prepared(text, parsed, description, borrowedColumns(state, parsed)))
+  const { group } = state.host
+  // The description of a follower that lags behind a schema change would make the first execution fail.
+  if (group.leaderTimeMs() !== null || (state.session.consistency ?? 'linearizable') !== 'linearizable')
+    return describe(state, text, parsed, oids, keep, done)
+  group.readBarrier(state.options, (code) => {
+    if (code === null) describe(state, text, parsed, oids, keep, done)
+    else done(reportOf(clusterError(code)))
+  })
+}
+
+/** Checks that a statement can still run, and has the same result type. */
+export function validate(state: ConnectionState, statement: Prepared, done: ReportDone): void {
+  try {
+    if (state.block.status === 'failed') state.checkUsable(statement.parsed)
+  } catch (error) {
+    return done(state.reportOf(error))
+  }
+  const { definitions, environment, parameters } = statement.description
+  if (definitions === state.definitions && isSameEnvironment(environment, state.environment))
+    return done(null)
+  const replace = (description: Description): void => {
+    statement.resultType?.check(description.columns ?? [])
+    statement.description = description
+  }
+  describe(state, statement.text, statement.parsed, parameters.map(oidOfType), replace, done)
+}
+
+/** FETCH and EXECUTE have the columns of whatever their name stands for at the time. */
+function borrowedColumns(
+  { block, statements }: ConnectionState,
+  parsed: ParsedStatement | undefined,
+): (() => readonly DescribedColumn[] | null) | null {
+  const action = parsed?.statement.kind === 'session' ? parsed.statement.action : null
+  if (action?.kind === 'execute') return () => statements.get(action.name)?.description.columns ?? null
+  if (action?.kind === 'fetch' && !action.isMove) return () => block.portals.get(action.name)?.columns ?? null
+  return null
+}
+
+/** `use` may throw SqlFailure. */
+function describe(
+  state: ConnectionState,
+  text: string,
+  parsed: ParsedStatement | undefined,
+  oids: readonly number[],
+  use: (description: Description) => void,
+  done: ReportDone,
+): void {
+  const statement = parsed?.statement
+  if (statement?.kind === 'session' && statement.action.kind === 'declare') {
+    let query: ParsedStatement | undefined
+    try {
+      query = parseMessage(statement.action.query)[0]
+    } catch (error) {
+      return done(state.reportOf(error))
+    }
+    return describe(state, '', query, oids, (description) => use({ ...description, columns: null }), done)
+  }
+  const { definitions, environment } = state
+  let found: Description = { parameters: [], columns: null, definitions, environment }
+  const finish = ({ error }: { readonly error: StatementError | null }): void => {
+    if (state.isClosed) return
+    if (error !== null) return done(reportOf(error, text))
+    try {
+      use(found)
+    } catch (thrown) {
+      return done(state.reportOf(thrown))
+    }
+    done(null)
+  }
+  const kind = statement?.kind
+  if (parsed === undefined || kind === 'begin' || kind === 'use namespace' || ENDS.has(kind ?? ''))
+    return finish({ error: null })
+  const keep = (description: Description): void => {
+    found = description
+  }
+  const runner: RunStatement = (call, onOutcome) => state.describer.describe(call, oids, keep, onOutcome)
+  state.run([{ ...parsed, values: [] }], new RunControl(), () => ({ add: () => 0 }), finish, runner)
+}

@@ -1,0 +1,213 @@
+/**
+ * The rows of pg_locks, pg_stat_activity and pg_stat_progress_copy, and the functions that go with them. All cover the
+ * whole cluster. An account that is not an administrator sees only its own connections and locks, and no row shows a
+ * key (P13).
+ */
+
+import type { ListedBackend } from '../../api/backends.ts'
+import { isAtLeast } from '../../engine/accounts/account.ts'
+import { LOCK_KINDS, type LockMode, type LockRequest } from '../../engine/locks/lock-request.ts'
+import type { HolderRecord } from '../../engine/locks/lock-view.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { InMemoryRows, type RowSource } from '../../sql/executor/operators/row-source.ts'
+import type { BackendAccess } from '../../sql/expression/lock-access.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import { databaseOf, databaseOid } from '../../sql/schema/namespace-names.ts'
+import { readInet } from '../../sql/types/inet.ts'
+import { hostOf } from '../../transport/address.ts'
+import type { StatementCall } from '../call.ts'
+import { roleOid } from '../catalogs/roles.ts'
+import { catalogTuple } from '../catalogs/rows.ts'
+import type { QueryHost } from '../host.ts'
+import { advisoryColumns } from '../locks/advisory-names.ts'
+import { lockedObject } from '../locks/lock-failures.ts'
+import { type FailedOutcome, refusedWith } from '../runtime/outcome.ts'
+import type { SystemRow } from '../system/system-row.ts'
+import type { SelectRun } from './select-run.ts'
+
+/** PostgreSQL's names for the locks that conflict as ours do. */
+const MODE_NAMES: Readonly<Record<LockMode, string>> = {
+  'key share': 'AccessShareLock',
+  share: 'RowShareLock',
+  'no key update': 'ExclusiveLock',
+  update: 'AccessExclusiveLock',
+  shared: 'RowExclusiveLock',
+  exclusive: 'ExclusiveLock',
+}
+const LOCK_TYPES: Readonly<Record<string, string>> = {
+  [LOCK_KINDS.row]: 'tuple',
+  [LOCK_KINDS.object]: 'relation',
+  [LOCK_KINDS.name]: 'object',
+  [LOCK_KINDS.advisory]: 'advisory',
+  [LOCK_KINDS.privateTable]: 'extend',
+}
+
+type Reader = Pick<StatementCall, 'actor' | 'definitions' | 'options'>
+
+function isVisible({ actor }: Reader, { client }: HolderRecord): boolean {
+  return isAtLeast(actor.role, 'dba') || client.account === actor.user
+}
+
+function visibleHolders({ group }: QueryHost, reader: Reader): HolderRecord[] {
+  return group.state.locks.holders().filter((holder) => isVisible(reader, holder))
+}
+
+function micros(wallMs: number | null): number | null {
+  return wallMs === null ? null : Math.round(wallMs * 1000)
+}
+
+/** Null for any other system table. */
+export function activitySource(
+  table: TableDefinition,
+  host: QueryHost,
+  { call, frame }: SelectRun,
+): RowSource | null {
+  const activity = (): ClusterActivity => frame.context.backends as ClusterActivity
+  const views: Readonly<Record<string, () => Iterable<SystemRow>>> = {
+    pg_locks: () => lockRows(host, call),
+    pg_stat_activity: () => activity().rows(),
+    pg_stat_progress_copy: () => activity().copyRows(),
+  }
+  const rows = views[table.name]
+  if (rows === undefined) return null
+  return {
+    rowCount: 0,
+    read: (_request, visit) => new InMemoryRows(rows(), (row) => visit(catalogTuple(table, row))),
+  }
+}
+
+function* lockRows(host: QueryHost, reader: Reader): Generator<SystemRow> {
+  // Records change in place while the rows are read in time slices.
+  const holders = visibleHolders(host, reader).map((holder) => ({
+    identity: {
+      virtualtransaction: `${holder.session}/${holder.number}`,
+      pid: holder.client.processId || null,
+    },
+    grants: [...holder.grants],
+    waiting: holder.waiting,
+    waitstart: micros(host.group.state.wallTime.toWall(holder.waitingSinceMs)),
+  }))
+  for (const { identity, grants, waiting, waitstart } of holders) {
+    // A lock that is held in both scopes has one row.
+    const seen = new Set<string>()
+    for (const grant of grants) {
+      if (seen.size < seen.add(grant.mode + grant.name).size)
+        yield { ...lockColumns(grant, reader), ...identity, granted: true }
+    }
+    if (waiting !== null) yield { ...lockColumns(waiting, reader), ...identity, waitstart }
+  }
+}
+
+function lockColumns(request: LockRequest, { definitions }: Reader): SystemRow {
+  const { name, mode } = request
+  const unused = { relation: null, page: null, tuple: null, transactionid: null }
+  const row = { ...unused, locktype: LOCK_TYPES[name[0] ?? ''] ?? '', mode: MODE_NAMES[mode] }
+  if (name[0] === LOCK_KINDS.advisory)
+    return { ...row, ...advisoryColumns(name), ...(mode === 'shared' && { mode: 'ShareLock' }) }
+  const object = lockedObject(request, definitions)
+  const database = object === null ? null : databaseOid(definitions, databaseOf(object.namespace))
+  return { ...row, database, relation: object?.oid ?? null, classid: null, objid: null, objsubid: null }
+}
+
+/** The connections of the cluster, as they were when the statement began. */
+export class ClusterActivity implements BackendAccess {
+  readonly #host: QueryHost
+  readonly #reader: Reader
+  readonly #backends: ReadonlyMap<number, ListedBackend>
+  readonly #holders: ReadonlyMap<number, HolderRecord>
+
+  /** Asks the other nodes for their connections, and then waits for the locks that those have taken. */
+  static gather(
+    host: QueryHost,
+    reader: Reader,
+    done: (activity: ClusterActivity | FailedOutcome) => void,
+  ): void {
+    host.backends.list(reader.options.principal, (backends) =>
+      host.group.readBarrier(reader.options, (error) =>
+        done(error === null ? new ClusterActivity(host, reader, backends) : refusedWith(error)),
+      ),
+    )
+  }
+
+  private constructor(host: QueryHost, reader: Reader, backends: readonly ListedBackend[]) {
+    this.#host = host
+    this.#reader = reader
+    this.#backends = new Map(backends.map((backend) => [backend.processId, backend]))
+    const connected = visibleHolders(host, reader).filter(({ client }) => client.processId !== 0)
+    this.#holders = new Map(connected.map((holder) => [holder.client.processId, holder]))
+  }
+
+  signal(processId: number, action: 'cancel' | 'terminate'): boolean {
+    const outcome = this.#host.backends.signal(processId, action, this.#reader.options.principal)
+    if (outcome === 'denied') throw new SqlFailure('SIGNAL_DENIED')
+    return outcome === 'sent' && this.#backends.has(processId)
+  }
+
+  /** An HTTP request has no process id and appears as 0, as a prepared transaction does in PostgreSQL. */
+  blockers(processId: number): number[] {
+    const holder = this.#holders.get(processId)
+    const blockers = holder === undefined ? [] : this.#host.group.state.locks.blockers(holder)
+    return blockers
+      .filter((blocker) => isVisible(this.#reader, blocker))
+      .map(({ client }) => client.processId)
+  }
+
+  #visible(): ListedBackend[] {
+    const { actor } = this.#reader
+    return [...this.#backends.values()].filter(
+      ({ user }) => isAtLeast(actor.role, 'dba') || user === actor.user,
+    )
+  }
+
+  *copyRows(): Generator<SystemRow> {
+    for (const { processId, database, copy } of this.#visible()) {
+      if (copy === undefined) continue
+      yield {
+        pid: processId,
+        datid: databaseOid(this.#reader.definitions, database),
+        datname: database,
+        relid: copy.tableOid,
+        command: copy.command,
+        type: 'PIPE',
+        bytes_processed: copy.bytes,
+        bytes_total: 0,
+        tuples_processed: copy.rows,
+        tuples_excluded: 0,
+      }
+    }
+  }
+
+  *rows(): Generator<SystemRow> {
+    const { definitions } = this.#reader
+    for (const backend of this.#visible()) {
+      const waiting = this.#holders.get(backend.processId)?.waiting ?? null
+      const [wait_event_type, wait_event] =
+        backend.state !== 'active'
+          ? ['Client', 'ClientRead']
+          : waiting === null
+            ? [null, null]
+            : ['Lock', LOCK_TYPES[waiting.name[0] ?? ''] ?? null]
+      yield {
+        datid: databaseOid(definitions, backend.database),
+        datname: backend.database,
+        pid: backend.processId,
+        usesysid: roleOid(backend.user),
+        usename: backend.user,
+        application_name: backend.application,
+        client_addr: readInet(hostOf(backend.peer)),
+        client_port: Number(backend.peer.slice(backend.peer.lastIndexOf(':') + 1)),
+        backend_start: micros(backend.connectedMs),
+        xact_start: micros(backend.transactionMs),
+        query_start: micros(backend.queryMs),
+        state_change: micros(backend.stateMs),
+        wait_event_type,
+        wait_event,
+        state: backend.state,
+        query: backend.query,
+        backend_type: 'client backend',
+        node: backend.node,
+        ...{ leader_pid: null, backend_xid: null, backend_xmin: null },
+      }
+    }
+  }
+}

@@ -1,0 +1,322 @@
+/**
+ * InteractiveTransaction: a transaction block that spans HTTP requests. It has the session of a PostgreSQL connection,
+ * which ends with the block. One request runs at a time.
+ */
+
+import { actorOf } from '../../api/actor.ts'
+import type { BackendActivity, BackendKey } from '../../api/backends.ts'
+import { errorOf } from '../../api/command-error.ts'
+import type { ExecuteOptions, Session } from '../../api/execute.ts'
+import {
+  effectOfError,
+  type InteractiveClient,
+  type SqlRequest,
+  type SqlRunResult,
+  type StatementError,
+  type StatementResult,
+} from '../../api/sql.ts'
+import { must } from '../../lib/assert.ts'
+import { TRANSACTION_LEASE_MS } from '../../protocol/transaction-lease.ts'
+import { DEFAULT_DATABASE } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { detachedText } from '../../sql/functions/characters.ts'
+import type { SettingChange } from '../../sql/parser/session-syntax.ts'
+import type { ExecutableStatement, RunStatement } from '../call.ts'
+import { type ConnectionDeps, ConnectionState } from '../connection/connection-state.ts'
+import { doneResult, transactionMessages } from '../results/transaction-results.ts'
+import { RunControl } from '../runtime/run-control.ts'
+import { StepLoop } from '../runtime/step-loop.ts'
+import { COMMIT, commitRunner } from '../session/commit-runner.ts'
+import { checkUndoable } from '../statements/routes.ts'
+import { ENDS } from './parse-request.ts'
+import { type AnswerCallback, RequestRun } from './request-run.ts'
+
+/** In `classic`, a transaction is serializable unless it asks for less. */
+const SERIALIZABLE: SettingChange = { name: 'transaction_isolation', values: ['serializable'], isLocal: true }
+/** The modes of a transaction can still be set after these. */
+const NOT_QUERIES: ReadonlySet<string> = new Set(['session', 'set', 'lock table'])
+/** As in PostgreSQL's pg_stat_activity. */
+const SHOWN_LENGTH = 1_024
+const NOTHING = (): void => {}
+
+/** The request that is running. */
+interface RunningRequest {
+  readonly request: SqlRequest
+  readonly options: ExecuteOptions
+  readonly statements: readonly ExecutableStatement[]
+  readonly control: RunControl
+  readonly results: StatementResult[]
+  readonly done: AnswerCallback
+  workMs: number
+  isCommitted: boolean
+  /** A ROLLBACK that has canceled it. */
+  next: (() => void) | null
+}
+
+export class InteractiveTransaction {
+  readonly #id: string
+  readonly #state: ConnectionState
+  readonly #client: InteractiveClient
+  readonly #session: Session
+  /** What the text of every request means. */
+  readonly language: Pick<SqlRequest, 'dialect' | 'database'>
+  readonly #key: BackendKey
+  readonly #releaseAccount: () => void
+  readonly #onClosed: () => void
+  readonly #steps = new StepLoop(() => this.#step())
+  readonly #beganMs: number
+  #running: RunningRequest | null = null
+  /** It ends as soon as no request runs. */
+  #isDoomed = false
+  #text = ''
+  /** When the last request began or ended, and the same for those that have statements. */
+  #heardMs: number
+  #activeMs: number
+
+  constructor(
+    deps: ConnectionDeps,
+    id: string,
+    { dialect, database, address = '', isRootOpen = false, isSecure = false, transaction }: SqlRequest,
+    { principal }: ExecuteOptions,
+    onClosed: () => void,
+  ) {
+    const { backends, clock } = deps.host
+    this.#id = id
+    this.#client = must(transaction, 'client of a transaction')
+    this.language = { dialect, database }
+    this.#onClosed = onClosed
+    this.#beganMs = this.#heardMs = this.#activeMs = clock.monotonicMs()
+    this.#session = this.#client.openSession()
+    // The node keeps an account up to date only while something holds it.
+    this.#releaseAccount = principal.account?.hold(NOTHING) ?? NOTHING
+    this.#key = backends.add({
+      principal,
+      activity: () => this.#activity(),
+      signal: (action) =>
+        action === 'terminate'
+          ? this.#terminate('due to administrator command')
+          : this.#running?.control.cancel(new SqlFailure('CANCELED')),
+    })
+    this.#state = new ConnectionState(deps, {
+      session: this.#session,
+      principal,
+      database: database ?? DEFAULT_DATABASE,
+      settings: new Map(),
+      address,
+      isRootOpen,
+      isSecure,
+      processId: this.#key.processId,
+      terminate: (reason) => this.#terminate(reason),
+      onLockWait: NOTHING,
+      onNotification: NOTHING,
+    })
+  }
+
+  get isBusy(): boolean {
+    return this.#running !== null
+  }
+
+  /** For responses. */
+  get summary(): SqlRunResult['transaction'] {
+    const { status } = this.#state.block
+    return status === 'idle' ? null : { id: this.#id, status }
+  }
+
+  /** A request without statements shows that the client is still there. */
+  renew(): void {
+    this.#heardMs = this.#state.host.clock.monotonicMs()
+  }
+
+  /** Cancels the running request, and calls `next` after it. Returns false if another call is waiting. */
+  interrupt(next: () => void): boolean {
+    const running = must(this.#running, 'running request')
+    if (running.next !== null) return false
+    running.next = next
+    running.control.cancel(new SqlFailure('CANCELED'))
+    return true
+  }
+
+  /** For a request that could not be parsed. */
+  fail(): void {
+    this.#state.block.fail()
+  }
+
+  run(
+    request: SqlRequest,
+    options: ExecuteOptions,
+    statements: readonly ExecutableStatement[],
+    done: AnswerCallback,
+  ): void {
+    this.#text = detachedText(request.text.slice(0, SHOWN_LENGTH))
+    this.#activeMs = this.#state.host.clock.monotonicMs()
+    this.#state.session.statementMs = this.#state.host.group.logTimeMs()
+    this.#running = {
+      request: { ...request, ...this.language, idempotency: null },
+      options,
+      statements,
+      control: new RunControl(),
+      results: [],
+      done,
+      workMs: 0,
+      isCommitted: false,
+      next: null,
+    }
+    this.#steps.next()
+  }
+
+  /** Called periodically. Ends the transaction if its client is gone or has been idle for too long (P18). */
+  review(nowMs: number): void {
+    const { session, host, options } = this.#state
+    const running = this.#running
+    if (this.#client.isGone() || host.holders.isLeaving || actorOf(options.principal) === null)
+      return this.#terminate('because its connection, account or node is gone')
+    if (running !== null) {
+      if (running.options.session.closed) running.control.cancel(new SqlFailure('CANCELED'))
+      return
+    }
+    const idleMs = session.idleTimeoutMs(true) || Number.POSITIVE_INFINITY
+    if (nowMs - this.#heardMs >= TRANSACTION_LEASE_MS || nowMs - this.#activeMs >= idleMs)
+      this.#close(NOTHING)
+  }
+
+  /** A commit that has been sent is not affected, and still gets its true answer (P20). */
+  #terminate(reason: string): void {
+    this.#isDoomed = true
+    if (this.#running === null) this.#close(NOTHING)
+    else this.#running.control.cancel(new SqlFailure('TRANSACTION_TERMINATED', [reason]))
+  }
+
+  #step(): void {
+    const running = must(this.#running, 'running request')
+    const parsed = running.statements[running.results.length]
+    if (parsed === undefined) return this.#answer(null)
+    try {
+      if (running.control.failure !== null) throw running.control.failure
+      const result = this.#perform(parsed, running)
+      if (result === null) return
+      running.results.push(result)
+      this.#steps.next()
+    } catch (error) {
+      this.#answer(errorOf(this.#state.host, error))
+    }
+  }
+
+  /** Returns null if the statement has been started, and will continue the request. Throws SqlFailure. */
+  #perform(parsed: ExecutableStatement, running: RunningRequest): StatementResult | null {
+    const state = this.#state
+    const { block, session, host } = state
+    const { statement } = parsed
+    state.checkUsable(parsed)
+    if (statement.kind === 'begin') {
+      if (block.status !== 'idle') throw new SqlFailure('BLOCK_FORBIDDEN', ['BEGIN'], statement.at)
+      block.begin([
+        ...(this.language.dialect === 'postgres' ? [] : [SERIALIZABLE]),
+        ...(statement.modes ?? []),
+      ])
+      block.openTransaction(actorOf(state.options.principal))
+      return transactionMessages(host, true)[0]
+    }
+    if (statement.kind === 'commit' && block.status === 'open') {
+      this.#execute(COMMIT, running, commitRunner(block))
+      return null
+    }
+    if (ENDS.has(statement.kind)) {
+      block.end(false)
+      if (statement.kind === 'commit') throw new SqlFailure('FAILED_AT_COMMIT', [], statement.at)
+      return doneResult('Transaction rolled back')
+    }
+    if (statement.kind === 'session') {
+      const { action, tag } = statement
+      if (action.kind === 'discard all') throw new SqlFailure('BLOCK_FORBIDDEN', [tag], statement.at)
+      if (action.kind === 'savepoint') block.savepoint(action.name)
+      else if (action.kind === 'release') block.release(action.name)
+      else if (action.kind === 'rollback to') block.rollBackTo(action.name)
+      if (['savepoint', 'release', 'rollback to'].includes(action.kind)) return doneResult(tag)
+    }
+    checkUndoable(parsed)
+    if (!NOT_QUERIES.has(statement.kind)) session.hasQueried = true
+    this.#execute(parsed, running, null)
+    return null
+  }
+
+  #execute(parsed: ExecutableStatement, running: RunningRequest, commit: RunStatement | null): void {
+    const { host, runners, session, block, options } = this.#state
+    const onAnswer: AnswerCallback = ({ results, error, workMs }) => {
+      running.workMs += workMs
+      if (commit !== null) block.end(error === null)
+      if (error !== null) return this.#answer(error, commit !== null)
+      running.isCommitted = commit !== null
+      running.results.push(
+        commit === null ? (results[0] as StatementResult) : doneResult('Transaction committed'),
+      )
+      this.#steps.next()
+    }
+    // Its locks belong to the transaction's session, which outlasts that of the request.
+    const own = { ...options, deadlineMs: running.options.deadlineMs }
+    const scope = { session, control: running.control, describe: commit }
+    new RequestRun(host, runners, running.request, own, [parsed], onAnswer, scope).begin()
+  }
+
+  #answer(error: StatementError | null, isOfCommit = false): void {
+    const { block, host, options } = this.#state
+    const running = must(this.#running, 'running request')
+    const { results, statements, workMs } = running
+    const user = actorOf(options.principal)?.user ?? ''
+    const own = error !== null && isOfCommit ? effectOfError(error) : 'none'
+    const send = (): void => {
+      this.#running = null
+      this.#heardMs = this.#activeMs = host.clock.monotonicMs()
+      running.done({
+        results,
+        users: results.map(() => user),
+        error,
+        effect: running.isCommitted ? 'applied' : own,
+        failed: results.length,
+        statements: statements.length,
+        isReplay: false,
+        workMs,
+        transaction: this.summary,
+      })
+      if (this.#isDoomed) this.#close(NOTHING)
+      running.next?.()
+    }
+    if (error !== null) block.fail()
+    if (block.status === 'idle' || this.#isDoomed) this.#close(send)
+    else block.afterReleases(send)
+  }
+
+  /** Rolls back. `done` is called when all locks are free. */
+  #close(done: () => void): void {
+    const state = this.#state
+    const { block, session, host } = state
+    if (state.isClosed) return done()
+    state.close()
+    this.#onClosed()
+    block.end(false)
+    const release = (): void => {
+      session.holder?.close()
+      host.backends.remove(this.#key)
+      this.#client.closeSession(this.#session)
+      this.#releaseAccount()
+      done()
+    }
+    block.afterReleases(() => (session.holder === null ? release() : session.holder.unlockAll(release)))
+  }
+
+  #activity(): BackendActivity {
+    const { host, block, session } = this.#state
+    const wallMs = (ms: number): number => host.clock.wallMs() - (host.clock.monotonicMs() - ms)
+    const idle = block.status === 'failed' ? 'idle in transaction (aborted)' : 'idle in transaction'
+    return {
+      database: this.language.database ?? DEFAULT_DATABASE,
+      application: session.setting('application_name') ?? '',
+      peer: this.#client.peer,
+      state: this.isBusy ? 'active' : idle,
+      query: this.#client.redact(this.#text),
+      connectedMs: wallMs(this.#beganMs),
+      transactionMs: wallMs(this.#beganMs),
+      queryMs: wallMs(this.#activeMs),
+      stateMs: wallMs(this.#activeMs),
+    }
+  }
+}

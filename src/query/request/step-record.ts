@@ -1,0 +1,241 @@
+/**
+ * StepRecord (R13): the stored answer of one step of a request with an idempotency key. A step is a statement or a
+ * transaction, and has a key of its own. A repeat of the request gets the stored answer of each step that has one and
+ * runs the others, so it also completes a request whose node died halfway.
+ *
+ * Invariants:
+ * - A key holds one answer, the first that reaches the log, and every copy of the request reports that one.
+ * - A write stores its answer in the command that applies it. Every other step stores it afterwards.
+ * - A schema change stores its reply in the command that makes it, so a repeat can follow its job. Its message is
+ *   stored afterwards under a second key, and is the only thing that the death of its node can lose.
+ * - No failure is reported before the key was looked up: an earlier copy may have succeeded, and then have changed the
+ *   schema or the rows so that this one cannot even be planned.
+ */
+
+import type { ExecuteOptions } from '../../api/execute.ts'
+import {
+  effectOfError,
+  type ResultColumn,
+  type RowSink,
+  type SqlRequest,
+  type StatementError,
+} from '../../api/sql.ts'
+import { recallCommand, rememberCommand } from '../../engine/kv/once-command.ts'
+import { RESULTS_LEVEL } from '../../engine/level.ts'
+import type { Command } from '../../protocol/commands.ts'
+import { type ErrorCode, errors } from '../../protocol/errors.ts'
+import type { KvIdempotency } from '../../protocol/kv.ts'
+import { errorCodeOf } from '../../protocol/kv-reply.ts'
+import { decodeOnceReply } from '../../protocol/once.ts'
+import { errorCodeReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ParsedStatement } from '../../sql/parser/syntax.ts'
+import { encodeResultsReply, wholeResultsReply } from '../../sql/write-format/results-reply.ts'
+import { isDdl, isSchemaChange } from '../effect.ts'
+import type { QueryHost } from '../host.ts'
+import { encodeMemo, type MemoEntry } from '../results/memo.ts'
+import { memoOf, RecordingSink, replayed, unwrapped } from '../results/stored-answer.ts'
+import { refusedWith, type StepOutcome } from '../runtime/outcome.ts'
+import { jobOf } from '../schema/change-schema.ts'
+import { awaitJob } from '../schema/validation.ts'
+import { StatementMarks, type StoredReply } from './statement-marks.ts'
+
+const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
+const LOST: StepOutcome = refusedWith('REPLY_NOT_KEPT')
+/** Stands for a failure that is too large to be stored: NOT_KEPT would say that the step was applied. */
+const LOST_FAILURE = encodeResultsReply({
+  counts: [],
+  results: [],
+  memo: encodeMemo([refusedWith('COMMAND_FAILED', 'the message was not kept')]),
+})
+/** SQLSTATE classes of failures that depend on load or time, not on the request. */
+const TRANSIENT = /^(40|53|57)/
+
+export class StepRecord {
+  readonly idempotency: KvIdempotency
+  /** A write looked the key up at apply, and stored its answer if it succeeded. */
+  isChecked = false
+  isReplay = false
+  /** The step is a schema change whose command takes the key. */
+  isStoredBySchemaChange = false
+  /** An earlier request completed the step, but its answer was too large to be stored. */
+  isLost = false
+  readonly #host: QueryHost
+  readonly #options: ExecuteOptions
+  readonly #step: readonly ParsedStatement[]
+  readonly #rows: SqlRequest['rows']
+  #marks: StatementMarks | null
+
+  constructor(
+    host: QueryHost,
+    options: ExecuteOptions,
+    idempotency: KvIdempotency,
+    step: readonly ParsedStatement[],
+    rows: SqlRequest['rows'],
+  ) {
+    this.#host = host
+    this.#options = options
+    this.idempotency = idempotency
+    this.#step = step
+    this.#rows = rows
+    const isMarked = step.length === 1 && step.every(isDdl)
+    this.#marks = isMarked ? new StatementMarks(host, options, idempotency, this.#recall) : null
+  }
+
+  /** Opens the sinks of the step's results. */
+  readonly rows = (columns: readonly ResultColumn[]): RowSink => new RecordingSink(this.#rows(columns))
+
+  /** Finds out whether an earlier request has reached this step. */
+  lookUp(done: (stored: StoredReply) => void): void {
+    this.#recall(this.idempotency, (stored) => {
+      if (stored === null && this.#marks !== null) this.#recall(this.#marks.keyOf('begun'), done)
+      else done(stored)
+    })
+  }
+
+  /** `done` gets the outcome of an earlier request that has completed the step, or null. */
+  recallAnswer(done: (earlier: StepOutcome | null) => void): void {
+    this.lookUp((stored) => this.#resolve(stored, done))
+  }
+
+  /** `done` gets null when the step is to run now; then end() must follow. */
+  begin(done: (earlier: StepOutcome | null) => void): void {
+    const marks = this.#marks
+    if (marks === null) return done(null)
+    const needsNoMarks = (): boolean =>
+      this.#host.group.state.engineLevel >= RESULTS_LEVEL && this.#step.every(isSchemaChange)
+    const withoutMarks = (stored: StoredReply): void => {
+      this.#marks = null
+      this.isStoredBySchemaChange = true
+      this.#resolve(stored, done)
+    }
+    const withMarks = (): void =>
+      marks.begin((stored) =>
+        stored === null && needsNoMarks() ? withoutMarks(null) : this.#resolve(stored, done),
+      )
+    if (!needsNoMarks()) return withMarks()
+    this.#recall(this.idempotency, (stored) => {
+      if (stored !== null) return withoutMarks(stored)
+      // An attempt may have begun before the cluster reached version 10.
+      this.#recall(marks.keyOf('begun'), (begun) =>
+        Buffer.isBuffer(begun) ? withMarks() : withoutMarks(begun),
+      )
+    })
+  }
+
+  follow(reply: Buffer, done: (outcome: StepOutcome) => void): void {
+    const job = this.isStoredBySchemaChange ? jobOf(reply) : null
+    if (job === null) return done(this.replay(reply))
+    this.isReplay = true
+    const succeed = (): void =>
+      this.#recall(this.#messageKey, (message) =>
+        done(this.replay(Buffer.isBuffer(message) ? message : reply)),
+      )
+    if (job === '') succeed()
+    else awaitJob(this.#host, { options: this.#options }, job, done, succeed)
+  }
+
+  /** The outcome of the earlier request that stored `reply`. */
+  replay(reply: Buffer): StepOutcome {
+    const outcome = replayed(this.#step, reply, this.#rows)
+    this.isChecked = true
+    this.isReplay = true
+    this.isLost = outcome === null
+    return outcome ?? LOST
+  }
+
+  /**
+   * Stores the outcome. `done` gets the outcome to report. The failure of a first step is not stored, because the
+   * request has had no effect and a retry may succeed.
+   */
+  end(outcome: StepOutcome, isFirst: boolean, done: (outcome: StepOutcome) => void): void {
+    if (this.isReplay)
+      return done(
+        outcome.kind === 'results' ? { ...outcome, results: outcome.results.map(unwrapped) } : outcome,
+      )
+    const canStore = this.#host.group.state.engineLevel >= RESULTS_LEVEL
+    if (this.isStoredBySchemaChange && this.isChecked) return this.#storeMessage(outcome, done)
+    if (outcome.kind === 'results') {
+      const own = { ...outcome, results: outcome.results.map(unwrapped) }
+      if (this.isChecked) return done(own)
+      if (!canStore) return this.#marks === null ? done(own) : this.#marks.put('done', () => done(own))
+      const memo = memoOf(outcome.results)
+      return this.#store((memo && storedReply(memo)) ?? NOT_KEPT, NOT_KEPT, (stored) => {
+        // The step has succeeded even if its answer cannot be stored.
+        // But no later step may run under a key that belongs to another request.
+        const isFinal = stored === null || Buffer.isBuffer(stored) || hasCode(stored, 'IDEMPOTENCY_REUSED')
+        this.#resolve(isFinal ? stored : null, (earlier) => done(earlier ?? own))
+      })
+    }
+    const settle = (stored: StoredReply): void => this.#resolve(stored, (earlier) => done(earlier ?? outcome))
+    if (hasCode(outcome.error, 'REPLY_NOT_KEPT')) {
+      this.lookUp((stored) => settle(Buffer.isBuffer(stored) ? stored : null))
+    } else if (effectOfError(outcome.error) !== 'none') done(outcome)
+    else if (canStore && !isFirst && isPermanent(outcome.error)) {
+      this.#store(storedReply([outcome]) ?? LOST_FAILURE, LOST_FAILURE, settle)
+    } else if (this.#marks !== null) this.#marks.put('failed', () => done(outcome))
+    else if (this.isChecked || isRefusal(outcome.error)) done(outcome)
+    else this.lookUp(settle)
+  }
+
+  #resolve(stored: StoredReply, done: (earlier: StepOutcome | null) => void): void {
+    if (Buffer.isBuffer(stored)) this.follow(stored, done)
+    else done(stored && { kind: 'error', error: stored })
+  }
+
+  get #messageKey(): KvIdempotency {
+    return { ...this.idempotency, key: Buffer.concat([this.idempotency.key, Buffer.from('#m')]) }
+  }
+
+  #storeMessage(outcome: StepOutcome, done: (outcome: StepOutcome) => void): void {
+    const reply = outcome.kind === 'results' ? storedReply(memoOf(outcome.results) ?? []) : null
+    if (reply === null) done(outcome)
+    else this.#execute(rememberCommand(this.#messageKey, reply, OK_REPLY), () => done(outcome))
+  }
+
+  readonly #recall = (key: KvIdempotency, done: (stored: StoredReply) => void): void =>
+    this.#execute(recallCommand(key), done)
+
+  #store(reply: Buffer, shortReply: Buffer, done: (stored: StoredReply) => void): void {
+    this.#execute(rememberCommand(this.#marks?.keyOf('done') ?? this.idempotency, reply, shortReply), done)
+  }
+
+  #execute(command: Command, done: (stored: StoredReply) => void): void {
+    this.#host.group.execute(
+      command,
+      { ...this.#options, consistency: 'linearizable' },
+      ({ error, reply }) => {
+        if (error !== null) return done({ kind: 'cluster', code: error, detail: '', effect: 'none' })
+        if (reply.equals(NOT_KEPT)) return done(reply)
+        const once = decodeOnceReply(reply)
+        if (!isErrorReply(reply)) return done(once.isReplay ? once.reply : null)
+        const code = errorCodeOf(reply.toString('utf8', 1, reply.length - 2)) ?? 'INTERNAL'
+        // A lookup answers DISK_FULL for a key that has no reply.
+        done(code === 'DISK_FULL' ? null : { kind: 'cluster', code, detail: '', effect: 'none' })
+      },
+    )
+  }
+}
+
+/** Returns null if the memo is too large to be stored. */
+function storedReply(memo: readonly MemoEntry[]): Buffer | null {
+  try {
+    return wholeResultsReply({ counts: [], memo: encodeMemo(memo), results: [] })
+  } catch (error) {
+    if (error instanceof SqlFailure) return null
+    throw error
+  }
+}
+
+/** Whether the cluster rejected this attempt, in which case a lookup would probably fail too. */
+function isRefusal(error: StatementError): boolean {
+  return error.kind === 'cluster' && (errors[error.code].retryable || error.code === 'UNAUTHENTICATED')
+}
+
+function hasCode(error: StatementError, code: ErrorCode): boolean {
+  return error.kind === 'cluster' && error.code === code
+}
+
+function isPermanent(error: StatementError): boolean {
+  return error.kind === 'sql' ? !TRANSIENT.test(error.failure.form.state) : error.code === 'TOO_LARGE'
+}

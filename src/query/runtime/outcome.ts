@@ -1,0 +1,80 @@
+/** Outcomes: how a statement or a transaction reports its result, its failure, or that it must be planned again. */
+
+import { errorOf } from '../../api/command-error.ts'
+import { clusterError, type StatementError, type StatementResult } from '../../api/sql.ts'
+import type { ErrorCode } from '../../protocol/errors.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
+
+/** 'again' means that the schema changed after planning, and the statement had no effect. */
+export type StatementOutcome =
+  | { readonly kind: 'result'; readonly result: StatementResult }
+  | FailedOutcome
+  | { readonly kind: 'again' }
+
+export interface FailedOutcome {
+  readonly kind: 'error'
+  readonly error: StatementError
+}
+
+export function failed(failure: SqlFailure): FailedOutcome {
+  return { kind: 'error', error: { kind: 'sql', failure } }
+}
+
+export function refusedWith(code: ErrorCode, detail = ''): FailedOutcome {
+  return { kind: 'error', error: clusterError(code, detail) }
+}
+
+/** The outcome of a statement or of a whole transaction. */
+export type StepOutcome =
+  | { readonly kind: 'results'; readonly results: readonly StatementResult[] }
+  /** `statement` is the index of the one that failed. */
+  | { readonly kind: 'error'; readonly error: StatementError; readonly statement?: number }
+
+export type TransactionOutcome = StepOutcome | { readonly kind: 'again' }
+
+export type StatementCallback = (outcome: StatementOutcome) => void
+
+export function unknownOutcome(detail: string): FailedOutcome {
+  return refusedWith('UNKNOWN_OUTCOME', detail)
+}
+
+/** The outcome of a statement that returns a message and no rows. */
+export function messageResult(message: string, notice?: ErrorReport): StatementOutcome {
+  return { kind: 'result', result: { kind: 'done', message, count: 0, ...(notice && { notice }) } }
+}
+
+/** The outcome of a statement that starts jobs. PostgreSQL clients get no message, so a notice carries the ids. */
+export function startedResult(message: string): StatementOutcome {
+  return messageResult(message, { severity: 'NOTICE', code: '00000', message })
+}
+
+/** A SqlFailure of one statement of a transaction. */
+class TransactionFailure extends Error {
+  readonly failure: SqlFailure
+  /** Its index, where the statement after BEGIN is 0. */
+  readonly statement: number
+
+  constructor(failure: SqlFailure, statement: number) {
+    super(failure.message)
+    this.failure = failure
+    this.statement = statement
+  }
+}
+
+/** Attributes a SqlFailure that `work` throws to a statement of a transaction. outcomeOfThrown() reports it. */
+export function atStatement<T>(statement: number, work: () => T): T {
+  try {
+    return work()
+  } catch (error) {
+    throw error instanceof SqlFailure ? new TransactionFailure(error, statement) : error
+  }
+}
+
+export function outcomeOfThrown(
+  host: { readonly onBug: (error: Error) => void },
+  error: unknown,
+): Extract<StepOutcome, { readonly kind: 'error' }> {
+  if (!(error instanceof TransactionFailure)) return { kind: 'error', error: errorOf(host, error) }
+  return { kind: 'error', error: { kind: 'sql', failure: error.failure }, statement: error.statement }
+}

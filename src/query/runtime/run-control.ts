@@ -1,0 +1,110 @@
+/**
+ * RunControl: the link between running statements and their client, who can cancel them or be too slow for their rows.
+ * A write that has been sent to the log can no longer be canceled, because its answer must be true (P20).
+ */
+
+import type { RunOutput } from '../../api/sql-connection.ts'
+import type { Clock, Timer } from '../../lib/clock.ts'
+import type { Slice } from '../../lib/slice.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { QueryMemory } from './query-memory.ts'
+
+export class RunControl {
+  /** From the time when a write is sent until it is known to have failed, or its result is complete. */
+  isWriting = false
+  /** The statement was planned again after a read barrier, so its schema is recent enough. */
+  hasRecentSchema = false
+  /** A scan has shown that a lower limit of a column changes values, so its table must be rewritten after all (P22). */
+  mustRewrite = false
+  /** How long pg_sleep() has asked the query to pause. The query's task resets it. */
+  sleepMs = 0
+  /** The receiver of the rows that the current statement streams, if it does. */
+  output: Pick<RunOutput, 'isFull' | 'isSuspended'> | null = null
+  /** Resumes the task that is paused, if there is one. */
+  wake: (() => void) | null = null
+  /** Set while the statement waits for a lock. */
+  onCancel: (() => void) | null = null
+  /** The memory that the statement would keep if it had to wait for a lock now. */
+  heldBytes = 0
+  /** What the statement keeps until it ends, if that is counted (SqlReads.hold()). */
+  memory: QueryMemory | null = null
+  readonly #client: Pick<RunControl, 'cancel'>
+  #failure: SqlFailure | null = null
+  #timeout: { readonly clock: Clock; readonly ms: number; timer: Timer | null } | null = null
+
+  /** `client` is told of a timeout in place of cancel(), so that it can answer at once. */
+  constructor(client: Pick<RunControl, 'cancel'> | null = null) {
+    this.#client = client ?? this
+  }
+
+  /** Why the statement must stop; null if it may continue. */
+  get failure(): SqlFailure | null {
+    return this.isWriting ? null : this.#failure
+  }
+
+  /** Only a query that streams needs to stop at once. Any other serves its sleep at the end of its time slice. */
+  get mayPause(): boolean {
+    return this.output !== null
+  }
+
+  get mustPause(): boolean {
+    return this.sleepMs > 0 || this.output?.isFull === true || this.failure !== null
+  }
+
+  cancel(failure: SqlFailure): void {
+    this.#failure ??= failure
+    this.onCancel?.()
+    this.wake?.()
+  }
+
+  /** Forgets a cancellation that was meant for one statement only. */
+  reset(): void {
+    this.#failure = null
+  }
+
+  /** Starts statement_timeout for a statement; 0 means none. */
+  beginStatement(clock: Clock, timeoutMs: number): void {
+    if (timeoutMs === 0) return
+    this.#timeout = { clock, ms: timeoutMs, timer: null }
+    this.#startTimer()
+  }
+
+  endStatement(): void {
+    this.memory?.release()
+    this.#timeout?.timer?.cancel()
+    this.#timeout = null
+    this.isWriting = false
+    this.hasRecentSchema = false
+    this.sleepMs = 0
+    if (this.#failure?.code === 'QUERY_TIMEOUT') this.#failure = null
+  }
+
+  /** Called by the task. The time between the Execute messages of a portal does not count toward the timeout. */
+  pause(wake: () => void): void {
+    this.wake = wake
+    if (this.#timeout === null || this.output?.isSuspended !== true) return
+    this.#timeout.timer?.cancel()
+    this.#timeout.timer = null
+  }
+
+  resume(): void {
+    this.#startTimer()
+    this.wake?.()
+  }
+
+  #startTimer(): void {
+    const timeout = this.#timeout
+    if (timeout?.timer !== null) return
+    timeout.timer = timeout.clock.setTimer(timeout.ms, () =>
+      this.#client.cancel(new SqlFailure('QUERY_TIMEOUT')),
+    )
+  }
+
+  /** A slice that also ends when the query must pause. */
+  pace(slice: Slice): Slice {
+    return {
+      shouldContinue: () => !this.mustPause && slice.shouldContinue(),
+      weigh: (bytes) => slice.weigh?.(bytes),
+    }
+  }
+}

@@ -1,0 +1,324 @@
+/**
+ * SqlReads: the resources that SQL reads on one node share, and the snapshots that serve them. A state is pinned after
+ * an ordinary read barrier, so it is at least as new as the one that a read would have seen.
+ */
+
+import type { Actor } from '../../api/actor.ts'
+import type { ExecuteOptions } from '../../api/execute.ts'
+import { clusterError, type StatementError } from '../../api/sql.ts'
+import { settledCommand } from '../../engine/tables/changed-since.ts'
+import { assert } from '../../lib/assert.ts'
+import type { ByteString } from '../../lib/bytes.ts'
+import { errorCode } from '../../lib/coded-error.ts'
+import { type Slice, WeighedSlice } from '../../lib/slice.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { compile } from '../../sql/expression/compile.ts'
+import type { EvalFrame, Expression } from '../../sql/expression/expression.ts'
+import { likePrefix } from '../../sql/functions/like.ts'
+import { chooseAccessPath } from '../../sql/planner/access-path.ts'
+import { testOfValues } from '../../sql/planner/index-matching.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
+import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { SchemaIdPool } from '../runtime/id-pool.ts'
+import { SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
+import { NodeIds } from '../runtime/node-ids.ts'
+import { failed, refusedWith } from '../runtime/outcome.ts'
+import { PausedQueries } from '../runtime/paused-queries.ts'
+import { queryMemoryPool, type SqlMemoryPool } from '../runtime/query-memory.ts'
+import type { ReadableState } from './keyspace-guard.ts'
+import { finished, metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
+import { scanByAccess } from './table-scan.ts'
+import { withoutExpiredRows } from './unexpired-rows.ts'
+
+/** 'again' means that the table's definition has changed since the statement was planned. */
+export type SqlReadOutcome =
+  | { readonly kind: 'done' }
+  | { readonly kind: 'again' }
+  | { readonly kind: 'error'; readonly error: StatementError }
+
+/** Creates the execution for a pinned state. `ready` resumes it after 'waiting'. May throw SqlFailure. */
+export type BeginRead = (state: ReadableState, ready: () => void) => QueryExecution
+
+export interface RowSearch {
+  readonly call: StatementCall
+  readonly table: TableDefinition
+  /** Refers to columns by id; null matches every row. */
+  readonly condition: Expression | null
+  /** Rows with lower primary keys are skipped. */
+  readonly from: ByteString
+  readonly frame: EvalFrame
+  /** Called at the start and on every restart. Rows that `visit` got earlier must be discarded. */
+  readonly begin: () => void
+  /** Gets each match in key order, and returns false to stop. `row` is reused for the next match. */
+  readonly visit: (storageKey: ByteString, row: StoredRow) => boolean
+}
+
+/** Identifies the state that a search has read. */
+export interface SearchedState {
+  /** The last `_seq` assigned, and the table's change count. */
+  readonly seq: number
+  readonly changes: number
+}
+
+export class SqlReads {
+  readonly memory: SqlMemoryPool
+  readonly paused: PausedQueries
+  /** For queries that generate ids. */
+  readonly ids: NodeIds
+  readonly schemaIds: SchemaIdPool
+  readonly #host: QueryHost
+
+  constructor(host: QueryHost) {
+    this.#host = host
+    this.paused = new PausedQueries(host.clock)
+    this.memory = queryMemoryPool(host.clientBytes, this.paused)
+    this.ids = new NodeIds(host.group)
+    this.schemaIds = new SchemaIdPool(host.group)
+  }
+
+  /**
+   * Runs on a pinned state in which `table`, if given, is still the planned definition. If the pin is evicted, the read
+   * is retried once.
+   */
+  pinned(
+    caller: ReadCaller,
+    table: TableDefinition | null,
+    begin: BeginRead,
+    done: (outcome: SqlReadOutcome) => void,
+  ): void {
+    this.pinnedTables(
+      caller,
+      table === null ? [] : [table],
+      (stateOf, ready) => begin(stateOf(table), ready),
+      done,
+    )
+  }
+
+  /** Like pinned(), for any number of stored tables. `stateOf` must be called at once; null gives the plain state. */
+  pinnedTables(
+    caller: ReadCaller,
+    tables: readonly TableDefinition[],
+    begin: PinnedRead['begin'],
+    done: (outcome: SqlReadOutcome) => void,
+  ): void {
+    this.#attempt({ caller, tables, begin, done }, false)
+  }
+
+  /** Runs in time slices on data that is already in memory. */
+  run(caller: QueryCaller, begin: () => QueryExecution, done: (outcome: SqlReadOutcome) => void): void {
+    new QueryTask(this.#host, this.paused, caller, false, (error) =>
+      done(error === null ? { kind: 'done' } : { kind: 'error', error: this.#errorOf(error) }),
+    ).start(begin)
+  }
+
+  /** Like run(), but starts synchronously. Most executions on a few rows also finish within the call. */
+  runAtOnce(caller: QueryCaller, begin: () => QueryExecution, done: (outcome: SqlReadOutcome) => void): void {
+    const { clock } = this.#host
+    const beganMs = clock.monotonicMs()
+    let work: QueryExecution
+    let outcome: ReturnType<QueryExecution['step']>
+    try {
+      if (caller.control?.failure != null) throw caller.control.failure
+      work = begin()
+      outcome = work.step(new WeighedSlice(AT_ONCE_BYTES))
+    } catch (error) {
+      outcome = error as Error
+    }
+    caller.worked(clock.monotonicMs() - beganMs)
+    if (outcome instanceof Error) done({ kind: 'error', error: this.#errorOf(outcome) })
+    else if (outcome !== 'done') this.run(caller, () => work, done)
+    else if ((caller.control?.sleepMs ?? 0) > 0) this.run(caller, () => finished(work), done)
+    else done({ kind: 'done' })
+  }
+
+  /** Runs synchronously to the end. Only for work that takes no longer than a command. */
+  runNow({ worked }: QueryCaller, work: () => QueryExecution): SqlReadOutcome {
+    const { clock } = this.#host
+    const beganMs = clock.monotonicMs()
+    try {
+      const outcome = work().step(UNLIMITED)
+      assert(outcome === 'done', 'A query on rows in memory must not wait')
+      return { kind: 'done' }
+    } catch (error) {
+      return { kind: 'error', error: this.#errorOf(error as Error) }
+    } finally {
+      worked(clock.monotonicMs() - beganMs)
+    }
+  }
+
+  /** Q11: counts at least `bytes` until the statement ends, unless they are few. Throws SqlFailure. */
+  hold({ control, options }: StatementCall, bytes: number): void {
+    if (bytes <= SMALL_VALUES_BYTES) return
+    control.memory ??= this.memory.open(options.principal, Number.POSITIVE_INFINITY)
+    if (bytes > control.memory.bytes) control.memory.resize(bytes, 'The statement')
+  }
+
+  /** Read barrier: waits until this node's applied state is as fresh as `options` require. */
+  confirm(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
+    this.#host.group.readBarrier(options, (error) => done(error === null ? null : clusterError(error)))
+  }
+
+  /** Visits the matching rows of a table, all from one snapshot. */
+  searchRows(
+    { call, table, condition, from, frame, begin, visit }: RowSearch,
+    done: (outcome: SqlReadOutcome, state: SearchedState) => void,
+  ): void {
+    const { tables } = call
+    const memory = this.memory.open(call.options.principal)
+    const matches = condition === null ? null : compile(condition)
+    const row = new StoredRow(frame.context.meter)
+    const visitRecord: VisitBorrowedRow = (record) => {
+      frame.context.beginRow?.()
+      row.read(table, record)
+      return (matches !== null && matches(row, frame) !== true) || visit(record.key, row)
+    }
+    let state: SearchedState = { seq: 0, changes: 0 }
+    this.pinned(
+      call,
+      table,
+      (pinned, ready) => {
+        begin()
+        memory.release()
+        state = { seq: tables.lastSeq, changes: tables.changesOf(table.id) }
+        const tableRows = tables.rowsOf(table.id)
+        const hasBeginning = (pattern: Expression): boolean =>
+          pattern.kind === 'value' && likePrefix(frame.values[pattern.index] ?? null) !== ''
+        const request = {
+          tableRows,
+          where: condition,
+          order: [],
+          take: Number.POSITIVE_INFINITY,
+          hasBeginning,
+          holds: testOfValues(frame.values),
+        }
+        const access = chooseAccessPath(table, request)
+        const keyspace = TableKeyspace.visibleTo(call.actor.owner, table)
+        const read = { table, keyspace, access, from, tableRows, frame, memory, visit: visitRecord }
+        return metered(scanByAccess(read, pinned, ready), frame.context)
+      },
+      (outcome) => {
+        memory.release()
+        done(outcome, state)
+      },
+    )
+  }
+
+  #errorOf(error: Error): StatementError {
+    if (error instanceof SqlFailure) return { kind: 'sql', failure: error }
+    const code = errorCode(error)
+    if (code === 'GONE') return { kind: 'sql', failure: new SqlFailure('STATE_GONE') }
+    if (code === 'CLOSED') return clusterError('SHUTTING_DOWN')
+    if (code === 'CORRUPT') return clusterError(code)
+    this.#host.onBug(error)
+    return clusterError('INTERNAL')
+  }
+
+  #attempt(read: PinnedRead, wasEvicted: boolean, settled = 0): void {
+    const { caller, tables, done } = read
+    const { group } = this.#host
+    const kept = caller.transaction?.snapshot
+    if (kept != null) {
+      const state = wasEvicted ? null : kept.open()
+      if (state === null) return done(failed(new SqlFailure('SNAPSHOT_TOO_OLD')))
+      if (!tables.some(({ id }) => caller.transaction?.state.writeSet.isPrivate(id)))
+        return this.#start(read, state, () => kept.close(), false)
+      // P23: the rows that the transaction has staged are newer than its snapshot.
+      return group.snapshot(
+        { ...caller.options, isProtected: true, makeRoom: this.paused.freeSnapshot },
+        (newest) => {
+          const release = (): void => {
+            kept.close()
+            if (typeof newest !== 'string') newest.release()
+          }
+          if (typeof newest !== 'string') return this.#start(read, state, release, false, newest)
+          release()
+          done(refusedWith(newest))
+        },
+      )
+    }
+    // Each STREAM table has its own barrier, which makes the expiry of its rows final (Q15).
+    const streams = tables.filter(({ kind }) => kind === 'stream')
+    const stream = streams[settled]
+    const barrier = stream && settledCommand(stream, caller.actor.owner)
+    if (barrier !== undefined && settled + 1 < streams.length) {
+      return group.execute(barrier, caller.options, ({ error }) =>
+        error === null ? this.#attempt(read, wasEvicted, settled + 1) : done(refusedWith(error)),
+      )
+    }
+    group.snapshot(
+      { ...caller.options, isProtected: true, barrier, makeRoom: this.paused.freeSnapshot },
+      (state) =>
+        typeof state === 'string'
+          ? done(refusedWith(state))
+          : this.#start(read, state, () => state.release(), wasEvicted),
+    )
+  }
+
+  #start(
+    read: PinnedRead,
+    state: ReadableState,
+    release: () => void,
+    wasEvicted: boolean,
+    newest = state,
+  ): void {
+    const { caller, tables, begin, done } = read
+    const { transaction } = caller
+    const { definitions } = transaction?.tables ?? this.#host.group.state.tables
+    if (!tables.every((table) => isCurrent(table, definitions))) {
+      release()
+      return done({ kind: 'again' })
+    }
+    const stateOf = (table: TableDefinition | null): ReadableState => {
+      const isOwn = transaction != null && table !== null && table.kind !== 'system'
+      const stored = isOwn && transaction.state.writeSet.isPrivate(table.id) ? newest : state
+      return this.#hideExpired(isOwn ? transaction.viewOf(table.id, stored) : state, table, caller.options)
+    }
+    new QueryTask(this.#host, this.paused, caller, true, (failure) => {
+      release()
+      if (failure === null) done({ kind: 'done' })
+      else if (errorCode(failure) === 'GONE' && !wasEvicted) this.#attempt(read, true)
+      else done({ kind: 'error', error: this.#errorOf(failure) })
+    }).start((ready) => begin(stateOf, ready, release))
+  }
+
+  /** Q15: rows of a STREAM table expire by the applied log time, as they do for all other commands. */
+  #hideExpired(
+    state: ReadableState,
+    table: TableDefinition | null,
+    { consistency }: ExecuteOptions,
+  ): ReadableState {
+    const { group } = this.#host
+    if (table?.kind !== 'stream') return state
+    const { stampMs, tables } = group.state
+    const shownMs = consistency === 'stale' ? Math.max(stampMs, Math.floor(group.logTimeMs())) : stampMs
+    return withoutExpiredRows(state, tables.expiredSeq(table, shownMs))
+  }
+}
+
+/** The weight of the work that does not wait for a time slice: about two milliseconds. */
+const AT_ONCE_BYTES = 128 * 1024
+const UNLIMITED: Slice = { shouldContinue: () => true }
+
+/** `actor` determines whose rows are read. */
+export type ReadCaller = QueryCaller &
+  Partial<Pick<StatementCall, 'transaction'>> & { readonly actor: Pick<Actor, 'owner'> }
+
+interface PinnedRead {
+  readonly caller: ReadCaller
+  readonly tables: readonly TableDefinition[]
+  readonly begin: (
+    stateOf: (table: TableDefinition | null) => ReadableState,
+    ready: () => void,
+    releaseSnapshot: () => void,
+  ) => QueryExecution
+  readonly done: (outcome: SqlReadOutcome) => void
+}
+
+/** Whether `table` is still the definition that a statement was planned with (Q5). */
+export function isCurrent(table: TableDefinition, definitions: Definitions): boolean {
+  return definitions.tableById(table.id) === table
+}

@@ -1,0 +1,232 @@
+/** Helpers that the DDL statements share. */
+
+import { errorOf, errorOfResult } from '../../api/command-error.ts'
+import type { StatementResult } from '../../api/sql.ts'
+import { internalCommands } from '../../engine/commands/command-table.ts'
+import type { Command } from '../../protocol/commands.ts'
+import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
+import { integerReply } from '../../protocol/reply.ts'
+import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
+import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { inputsOf } from '../../sql/expression-binder/inputs.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
+import {
+  encodeSchemaChange,
+  limitFailure,
+  SCHEMA_LIMITS,
+  type TableReplacement,
+} from '../../sql/schema/schema-change.ts'
+import { authorizeSchemaChange } from '../authorization.ts'
+import {
+  type RunnerOf,
+  type RunStatement,
+  type StatementCall,
+  type StatementKind,
+  withNewestSchema,
+} from '../call.ts'
+import { isDdl } from '../effect.ts'
+import { GatewayContext } from '../gateway-context.ts'
+import type { QueryHost } from '../host.ts'
+import {
+  type FailedOutcome,
+  failed,
+  messageResult,
+  refusedWith,
+  type StatementCallback,
+  type StatementOutcome,
+} from '../runtime/outcome.ts'
+import { sendWrite } from '../session/session-holder.ts'
+import { busyDependency, waitForTable } from '../write-sets/table-wait.ts'
+import { draftChange, type PlannedChange } from './draft-change.ts'
+
+const ZERO = 0x30
+const BULK = 0x24
+const ARRAY = 0x2a
+
+/** Binds runners to a host, for the dispatch table. */
+export function bindRunners(
+  host: QueryHost,
+  runners: { readonly [K in StatementKind]?: RunnerOf<K> },
+): [StatementKind, RunStatement][] {
+  return Object.entries(runners).map(([kind, run]) => [
+    kind as StatementKind,
+    (call, done) =>
+      (run as RunnerOf<StatementKind>)(
+        host,
+        isDdl(call.parsed) ? withNewestSchema(call) : call,
+        call.parsed.statement,
+        done,
+      ),
+  ])
+}
+
+/**
+ * Proposes a schema change, or adds it to the statement's transaction. `then` runs once it is in force for the session,
+ * or with the id of its job if it is pending.
+ */
+export function changeSchema(
+  host: QueryHost,
+  call: StatementCall,
+  change: Partial<PlannedChange>,
+  done: StatementCallback,
+  then: (job: string) => void,
+): void {
+  const { transaction, actor, definitions, parsed } = call
+  try {
+    const committed = transaction && host.group.state.tables.definitions
+    authorizeSchemaChange(actor, change, definitions, committed, parsed.statement.at)
+  } catch (error) {
+    return done({ kind: 'error', error: errorOf(host, error) })
+  }
+  const busy = busyDependency(definitions, change)
+  if (busy !== undefined) return waitForTable(host, call, busy, done)
+  if (transaction !== null) {
+    if (host.group.state.engineLevel < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
+    return draftChange(
+      host,
+      { ...call, transaction },
+      { namespaces: [], tables: [], ...change },
+      (outcome) => (outcome === null ? then('') : done(outcome)),
+    )
+  }
+  const { epoch, nextOid } = call.definitions
+  const args = [encodeSchemaChange({ namespaces: [], tables: [], ...change, ...(nextOid > 0 && { epoch }) })]
+  const record = call.record?.isStoredBySchemaChange ? call.record : null
+  if (record !== null) args.push(encodeIdempotency(record.idempotency))
+  sendWrite(host, call, { spec: internalCommands.changeSchema, database: 0, args }, (result) => {
+    if ('kind' in result) return done({ kind: 'error', error: result })
+    const error = errorOfResult(result)
+    if (error !== null) return done({ kind: 'error', error })
+    const { reply } = result
+    if (record !== null && reply[0] === ARRAY) {
+      return record.follow(decodeOnceReply(reply).reply, (earlier) =>
+        done(
+          earlier.kind === 'error'
+            ? earlier
+            : { kind: 'result', result: earlier.results[0] as StatementResult },
+        ),
+      )
+    }
+    const job = jobOf(reply)
+    if (job !== null) {
+      if (record !== null) record.isChecked = true
+      return then(job)
+    }
+    const limit = SCHEMA_LIMITS[(reply[1] as number) - ZERO - 2]
+    if (limit === undefined) done({ kind: 'again' })
+    else done(failed(limitFailure(limit)))
+  })
+}
+
+/** The job that the reply to a schema change names; '' if the change is complete; null for any other reply. */
+export function jobOf(reply: Buffer): string | null {
+  if (reply[0] === BULK) return reply.toString('latin1').split('\r\n')[1] as string
+  return reply.equals(integerReply(1)) ? '' : null
+}
+
+/** Submits a command that replies 1 on success, or 0 if it lost a race. On 0 the statement is planned again. */
+export function submit(
+  host: QueryHost,
+  call: StatementCall,
+  command: Command,
+  outcome: StatementOutcome,
+  done: StatementCallback,
+): void {
+  sendWrite(host, call, command, (result) => {
+    if ('kind' in result) return done({ kind: 'error', error: result })
+    const error = errorOfResult(result)
+    if (error !== null) done({ kind: 'error', error })
+    else done(result.reply[1] === ZERO + 1 ? outcome : { kind: 'again' })
+  })
+}
+
+/**
+ * For results that depend only on the schema. Reports `outcome` if `select` finds the same in the cluster's newest
+ * schema. Otherwise the statement is planned again.
+ */
+export function confirmSchema(
+  host: QueryHost,
+  call: StatementCall,
+  select: (definitions: Definitions) => unknown,
+  outcome: StatementOutcome,
+  done: StatementCallback,
+): void {
+  const planned = select(call.definitions)
+  host.group.readBarrier(call.options, (code) => {
+    if (code !== null) return done(refusedWith(code))
+    done(select(call.tables.definitions) === planned ? withSkipNotice(call, outcome) : { kind: 'again' })
+  })
+}
+
+/** PostgreSQL sends a notice when IF EXISTS or IF NOT EXISTS makes a statement do nothing. */
+function withSkipNotice(
+  { environment, parsed: { statement } }: StatementCall,
+  outcome: StatementOutcome,
+): StatementOutcome {
+  if (environment.dialect !== 'postgres' || outcome.kind !== 'result' || outcome.result.kind !== 'done')
+    return outcome
+  const isCreation = 'ifNotExists' in statement && statement.ifNotExists
+  if (!isCreation && !('ifExists' in statement && statement.ifExists)) return outcome
+  const code = !isCreation ? '00000' : statement.kind === 'create namespace' ? '42P06' : '42P07'
+  const { message } = outcome.result
+  return messageResult(message, { severity: 'NOTICE', code, message })
+}
+
+/** Rows store the version in two bytes. Some versions are kept in reserve for validating existing rows. */
+const VERSION_MAX = 65_000
+
+/** Copies a definition with the next version number, to be modified. */
+export function nextVersion(table: TableDefinition): TableDefinition {
+  if (table.version < VERSION_MAX) return { ...table, version: table.version + 1 }
+  throw new SqlFailure('SCHEMA_LIMIT', [
+    'schema changes to one table',
+    `${VERSION_MAX}`,
+    'of the storage format',
+  ])
+}
+
+/** Replaces `table` with a new definition, or drops it if `after` is null. */
+export function replaced(table: TableDefinition, after: TableDefinition | null): TableReplacement {
+  return { id: table.id, before: table.version, after, isEmptied: false, isEmpty: false }
+}
+
+export function checkStorage({ group }: QueryHost, { options }: TableDefinition, at: number): void {
+  if (group.state.tables.parquet.storage(options.storage) !== null) return
+  throw new SqlFailure('UNKNOWN_STORAGE', [options.storage], at)
+}
+
+/** `table` is null if it is being created. */
+export function ddlContext(
+  host: QueryHost,
+  call: StatementCall,
+  table: TableDefinition | null,
+): TableDdlContext {
+  const { parsed, parameters, definitions, environment } = call
+  const context = new GatewayContext(host, call)
+  const inputs = inputsOf(parsed.literals, parameters, undefined, environment, definitions)
+  const { sequences } = call.tables
+  const rows = table === null ? 0 : call.tables.rowsOf(table.id)
+  const mayRewriteRows = table?.kind === 'shared' && environment.clusterVersion >= TRANSACTIONS_LEVEL
+  const effects = new DdlSideEffects(definitions, rows, mayRewriteRows, call.control.mustRewrite)
+  return {
+    definitions,
+    namespace: call.namespace,
+    inputs,
+    context,
+    // P17: the transaction will read the rows of its snapshot with the new definition.
+    hasRows: rows > 0 || (table !== null && (call.transaction?.tables.rowsOf(table.id) ?? 0) > 0),
+    effects,
+    counterOf: (sequence) => sequences.counterOf(sequence),
+  }
+}
+
+/** The deadline has passed while rows are validated. `where` tells the user where the outcome will appear. */
+export function stillValidating(
+  { namespace, name }: Pick<TableDefinition, 'namespace' | 'name'>,
+  where: string,
+): FailedOutcome {
+  const failure = new SqlFailure('ROWS_NOT_SEEN', [`${namespace}.${name}`, where])
+  return { kind: 'error', error: { kind: 'sql', failure, effect: 'unknown' } }
+}

@@ -1,0 +1,51 @@
+/** LOCK TABLE (P13). No mode blocks readers, because they take no locks. */
+
+import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
+import { findRelation } from '../../sql/binder/find-table.ts'
+import { foldViews } from '../../sql/binder/view-inputs.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
+import { isTable } from '../../sql/schema/definition.ts'
+import { lookUpRelation } from '../../sql/schema/resolver.ts'
+import { authorizeStatement } from '../authorization.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import { messageResult } from '../runtime/outcome.ts'
+import { holderOf } from '../session/session-holder.ts'
+
+/** A view is locked with everything that it reads. Catalogs have no writers to keep out. */
+const oidsOfView = foldViews<readonly number[]>(
+  ({ kind, oid }) => (kind === 'system' || oid === undefined ? [] : [oid]),
+  (inputs, { oid }) => [...new Set([oid, ...inputs.flat()])],
+)
+
+export const lockTable: RunnerOf<'lock table'> = (host, call, statement, done) => {
+  const { tables, mode, isNowait } = statement
+  if (call.transaction === null) throw new SqlFailure('BLOCK_REQUIRED', ['LOCK TABLE'])
+  const oids = tables.flatMap((name) => oidsOf(call, name))
+  if (mode === 'read') {
+    // P17: the snapshot already keeps the tables as they are, so a dump neither waits for writers nor delays them.
+    if (call.session.isReadOnly && call.transaction.snapshot !== null)
+      return done(messageResult('LOCK TABLE'))
+    authorizeStatement(call.actor, { ...statement, mode: 'shared' }, call)
+  }
+  const requests = oids.flatMap((oid): LockRequest[] => {
+    const shared = objectLock(oid, 'shared')
+    if (mode === 'single') return [shared, { name: `${shared.name}+`, mode: 'exclusive' }]
+    return [mode === 'exclusive' ? objectLock(oid, mode) : shared]
+  })
+  holderOf(host, call.session).lock(call, requests, isNowait ? 'nowait' : 'wait', (error) => {
+    if (error !== null) return done({ kind: 'error', error })
+    // The names may have come to mean other tables during the wait.
+    const now = { ...call, definitions: call.tables.definitions }
+    const isCurrent = tables.every((name) => lookUpRelation(now, name) === lookUpRelation(call, name))
+    done(isCurrent ? messageResult('LOCK TABLE') : { kind: 'again' })
+  })
+}
+
+function oidsOf(call: StatementCall, name: QualifiedName): readonly number[] {
+  const found = findRelation(call, name)
+  if (found.kind === 'view') return oidsOfView(call.definitions, found)
+  if (!isTable(found) || found.kind === 'system' || found.oid === undefined)
+    throw new SqlFailure('NOT_LOCKABLE', [found.name], name.at)
+  return [found.oid]
+}

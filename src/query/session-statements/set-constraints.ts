@@ -1,0 +1,58 @@
+/** SET CONSTRAINTS (P12). A key that becomes immediate is checked at once against the transaction's net changes. */
+
+import { isConstraintName } from '../../sql/ddl/default-names.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { matchName } from '../../sql/names/name-match.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
+import { type ForeignKeyDefinition, foreignKeysOf } from '../../sql/schema/definition.ts'
+import { lookUpNamespace, pathNamespaces } from '../../sql/schema/resolver.ts'
+import { mayRead } from '../authorization.ts'
+import type { RunnerOf, StatementCall } from '../call.ts'
+import { messageResult } from '../runtime/outcome.ts'
+import { type ConstraintModes, isDeferredIn } from '../transactions/constraint-modes.ts'
+import { checkDeferred } from '../write-sets/deferred-checks.ts'
+import { inSequence, workOf } from '../write-sets/work.ts'
+
+const DONE = 'SET CONSTRAINTS'
+
+export const setConstraints: RunnerOf<'set constraints'> = (host, call, { names, isDeferred }, done) => {
+  const { transaction } = call
+  const keys = names?.flatMap((name) => keysNamed(call, name, isDeferred))
+  if (transaction === null) {
+    const { message, form } = new SqlFailure('BLOCK_REQUIRED', [DONE])
+    return done(messageResult(DONE, { severity: 'WARNING', code: form.state, message }))
+  }
+  const before = transaction.state.constraints
+  const constraints: ConstraintModes =
+    keys === undefined
+      ? { areAllDeferred: isDeferred, named: new Map() }
+      : { ...before, named: new Map([...before.named, ...keys.map(({ oid }) => [oid, isDeferred] as const)]) }
+  const isDue = (key: ForeignKeyDefinition): boolean =>
+    isDeferredIn(before, key) && !isDeferredIn(constraints, key)
+  const run = workOf(host, { ...call, transaction })
+  inSequence(isDeferred ? [] : [checkDeferred(run, isDue)])((failure) => {
+    if (failure === null) transaction.restore({ ...transaction.state, constraints })
+    done(failure ?? messageResult(DONE))
+  })
+}
+
+/** As in PostgreSQL, a name stands for all such constraints in the first schema that has one. */
+function keysNamed(
+  call: StatementCall,
+  { namespace, name, at }: QualifiedName,
+  isDeferred: boolean,
+): readonly ForeignKeyDefinition[] {
+  const { definitions, environment, actor } = call
+  const named = namespace === '' ? undefined : lookUpNamespace(call, namespace)
+  if (named === null) throw new SqlFailure('SCHEMA_NOT_FOUND', [namespace], at)
+  for (const schema of named === undefined ? pathNamespaces(call) : [named]) {
+    const keys = definitions
+      .tablesOf(schema.name)
+      .filter((table) => isConstraintName(table, name, environment.dialect) && mayRead(actor.role, table))
+      .map((table) => matchName(foreignKeysOf(table), name, environment.dialect))
+    if (isDeferred && keys.some((key) => key === null || key.timing === 'immediate'))
+      throw new SqlFailure('WRONG_CONSTRAINT_KIND', [name, 'is not deferrable'], at)
+    if (keys.length > 0) return keys.filter((key) => key !== null)
+  }
+  throw new SqlFailure('CONSTRAINT_NOT_FOUND', [name], at)
+}

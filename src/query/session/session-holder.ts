@@ -1,0 +1,37 @@
+/** The way from a session to its lock holder, which it gets only when it first needs a lock (P13, P14). */
+
+import { readConflicts } from '../../engine/locks/lock-codec.ts'
+import type { Command } from '../../protocol/commands.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { type HeldWriteDone, Holder } from '../locks/holder.ts'
+import type { SessionState } from './session-state.ts'
+
+export type HolderCaller = Pick<StatementCall, 'options' | 'control' | 'session' | 'actor' | 'environment'>
+
+export function holderOf(host: QueryHost, session: SessionState): Holder {
+  session.holder ??= new Holder(host.holders, {
+    processId: session.processId,
+    memory: host.transactionMemory.open(session.principal, Number.POSITIVE_INFINITY),
+    lockTimeoutMs: () => session.lockTimeoutMs,
+    terminate: session.connection.terminate,
+    onLockWait: session.connection.onLockWait,
+  })
+  return session.holder
+}
+
+/** Like Holder.write(), but a session without a holder gets one only if the write meets a lock. */
+export function sendWrite(
+  host: QueryHost,
+  caller: HolderCaller,
+  command: Command,
+  done: HeldWriteDone,
+): void {
+  const { session } = caller
+  if (session.holder?.isIdle === false) return session.holder.write(caller, command, done)
+  host.group.execute(command, caller.options, (result) => {
+    const conflicts = readConflicts(result.reply)
+    if (conflicts === null) done(result)
+    else holderOf(host, session).write(caller, command, done, conflicts)
+  })
+}

@@ -1,0 +1,112 @@
+/** System tables of the Parquet export: system.storages, jobs, job_nodes and manifest. */
+import type { ExportDirectory, TableJob } from '../../engine/tables/parquet/definitions.ts'
+import { isUnfinished, jobId } from '../../engine/tables/parquet/definitions.ts'
+import { isPerOwner } from '../../engine/tables/parquet/directories.ts'
+import { MANIFEST } from '../../parquet/paths.ts'
+import type { Value } from '../../sql/types/value.ts'
+import type { QueryHost } from '../host.ts'
+import { type SystemRow, type SystemRows, timestampOf } from './system-row.ts'
+
+export const exportTables = {
+  storages: (host) => {
+    const files = host.files()
+    return host.group.state.tables.parquet.storages.map((storage) => ({
+      storage_id: storage.name,
+      storage_name: storage.title,
+      description: storage.description === '' ? null : storage.description,
+      storage_type: files?.destinationOf(storage.folder).type ?? 'filesystem',
+      base_directory: files?.destinationOf(storage.folder).pathOf(storage.folder) ?? storage.folder,
+      shared_tables_template: storage.sharedTemplate,
+      user_tables_template: storage.userTemplate,
+      created_at: timestampOrNull(host, storage.createdMs),
+      updated_at: timestampOrNull(host, storage.updatedMs),
+    }))
+  },
+
+  jobs: (host) => {
+    const leader = host.status().leader
+    return host.group.state.tables.parquet.jobs.map((job) => ({
+      job_id: jobId(job),
+      job_type: job.kind,
+      status: job.state,
+      leader_status: job.state,
+      parameters: job.parameters || JSON.stringify({ namespace_id: job.namespace, table_name: job.table }),
+      message: textOrNull(job.message),
+      result: job.state === 'completed' ? textOrNull(job.message) : null,
+      error_message: job.state === 'failed' ? textOrNull(job.message) : null,
+      retry_count: 0,
+      max_retries: 0,
+      ...timesOf(host, job),
+      updated_at: timestampOrNull(host, job.updatedMs),
+      completed_at: timestampOrNull(host, job.finishedMs),
+      node_id: textOrNull(job.node),
+      leader_node_id: isUnfinished(job) ? leader : textOrNull(job.node),
+    }))
+  },
+
+  /** For each flush, the nodes that had all its files when the job ended. */
+  job_nodes: (host) =>
+    host.group.state.tables.parquet.jobs.flatMap((job) =>
+      job.holders.map((node) => ({
+        job_id: jobId(job),
+        node_id: node,
+        status: job.state,
+        error_message: null,
+        ...timesOf(host, job),
+        updated_at: timestampOrNull(host, job.updatedMs),
+      })),
+    ),
+
+  manifest: (host) => {
+    const files = host.files()
+    const { parquet, definitions } = host.group.state.tables
+    const rows: SystemRow[] = []
+    for (const archive of parquet.directories) {
+      const table = definitions.tableById(archive.tableId)
+      if (table === null || files === null) continue
+      const { namespace, name } = table
+      rows.push({
+        cache_key: `${namespace}:${name}`,
+        namespace_id: namespace,
+        table_name: name,
+        // A USER table gets a single row, because it has a manifest for each of its possibly many users.
+        scope: isPerOwner(archive.folder) ? 'user' : 'shared',
+        etag: String(archive.version),
+        last_refreshed: timestampOrNull(host, archive.updatedMs),
+        last_accessed: timestampOrNull(host, archive.updatedMs),
+        in_memory: files.manifestOf(archive.folder) !== '',
+        source_path: `${files.destinationOf(archive.folder).pathOf(archive.folder)}/${MANIFEST}`,
+        sync_state: syncState(host, archive),
+        manifest_json: textOrNull(files.manifestOf(archive.folder)),
+      })
+    }
+    return rows.sort((a, b) => (String(a.cache_key) < String(b.cache_key) ? -1 : 1))
+  },
+} as const satisfies Readonly<Record<string, SystemRows>>
+
+/** 'stale' means that this node's directory or its manifest.json lacks some committed files. */
+function syncState(host: QueryHost, { folder, tableId }: ExportDirectory): string {
+  const { tables } = host.group.state
+  const files = host.files()
+  if (files?.hasFailed(folder) === true) return 'error'
+  if (tables.parquet.flushOf(tableId) !== null) return 'syncing'
+  if (files?.isReconciled(folder) === false) return 'stale'
+  return tables.parquet.unwritten(tableId, tables.changesOf(tableId)) === 0 ? 'in_sync' : 'pending_write'
+}
+
+function timesOf(host: QueryHost, job: TableJob): SystemRow {
+  return {
+    created_at: timestampOrNull(host, job.createdMs),
+    started_at: timestampOrNull(host, job.startedMs),
+    finished_at: timestampOrNull(host, job.finishedMs),
+  }
+}
+
+/** 0 means never. */
+function timestampOrNull(host: QueryHost, ms: number): Value {
+  return ms === 0 ? null : timestampOf(host, ms)
+}
+
+function textOrNull(text: string): Value {
+  return text === '' ? null : text
+}

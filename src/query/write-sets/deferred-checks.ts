@@ -1,0 +1,49 @@
+/** Deferred checks (P12) ahead of the commit. They are derived from the transaction's net changes. */
+
+import { WriteBudget } from '../../engine/write-plans/budget.ts'
+import { linksOf } from '../../engine/write-plans/key-link.ts'
+import type { PrivateContext } from '../../engine/write-plans/private-context.ts'
+import { WritePlanTables } from '../../engine/write-plans/targets.ts'
+import { must } from '../../lib/assert.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import type { ForeignKeyDefinition } from '../../sql/schema/definition.ts'
+import type { CommittedTable } from '../../sql/write-format/commit-request.ts'
+import { checkPrivateKeys } from './private-tables.ts'
+import { committedTables } from './send-commit.ts'
+import { inSequence, locally, type TransactionWork, type WorkStep } from './work.ts'
+
+export function checkDeferred(run: TransactionWork, isDue: (key: ForeignKeyDefinition) => boolean): WorkStep {
+  const { transaction, actor } = run.call
+  const definitions = transaction.schema.newest
+  const changed = committedTables(transaction, actor.owner).filter(({ table: id }) => {
+    const table = definitions.tableById(id)
+    const { outgoing = [], incoming = [] } = table === null ? {} : linksOf(definitions, table)
+    return [...outgoing, ...incoming].some(({ key }) => isDue(key))
+  })
+  const verify = (context: PrivateContext): void => {
+    const tables = new WritePlanTables(context, { owner: actor.owner }, new WriteBudget())
+    for (const table of changed) noteChanges(context, tables, table)
+    tables.keys?.verify(isDue)
+  }
+  const steps = changed.length === 0 ? [] : [locally(run, verify, false)]
+  return inSequence([...steps, checkPrivateKeys(run, isDue)])
+}
+
+function noteChanges(
+  context: PrivateContext,
+  tables: WritePlanTables,
+  { table: id, rows, lost }: CommittedTable,
+): void {
+  const { committed, meter } = context
+  const table = must(context.tables.definitions.tableById(id), 'table of a write set')
+  const { keyspace, onChange } = tables.open(id, table.version)
+  committed.need(rows.filter(({ replacedSeq }) => replacedSeq > 0).map(({ key }) => keyspace.row(key)))
+  onChange?.(lost.map((before) => ({ key: '', before, after: null })))
+  onChange?.(
+    rows.map(({ key, replacedSeq, bytes }) => {
+      const old = replacedSeq === 0 ? null : committed.get(keyspace.row(key))
+      const after = bytes && new StoredRow(meter).set(table, keyspace.row(key), bytes)
+      return { key, before: old && { key, bytes: old }, after }
+    }),
+  )
+}

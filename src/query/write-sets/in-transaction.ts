@@ -1,0 +1,59 @@
+/** Runs a statement that needs a write set: in the open transaction, or else in one of its own. */
+
+import { errorOf } from '../../api/command-error.ts'
+import type { StatementCall, TransactionCall } from '../call.ts'
+import type { StatementOutcome } from '../runtime/outcome.ts'
+import { Transaction } from '../transactions/transaction.ts'
+import type { WriteDeps } from '../writes/statement-part.ts'
+import { makeRoom, needsRoom } from './private-tables.ts'
+import { isStagingDue, stageAll } from './staging.ts'
+import { workOf } from './work.ts'
+
+type Done = (outcome: StatementOutcome) => void
+
+/** If `run` does not succeed, the write set is as before. Its locks remain until the caller rolls back. */
+export function inTransaction(
+  { host, reads }: Pick<WriteDeps, 'host' | 'reads'>,
+  call: StatementCall,
+  run: (call: TransactionCall, done: Done) => void,
+  done: Done,
+): void {
+  // A write must not miss rows, whatever the session has chosen for its reads.
+  const options = { ...call.options, consistency: 'linearizable' } as const
+  const open = call.transaction
+  const runWithinLimits = (inner: TransactionCall, end: Done): void =>
+    run(inner, (outcome) =>
+      outcome.kind === 'result' && needsRoom(inner)
+        ? makeRoom(workOf(host, inner))((failure) => end(failure ?? outcome))
+        : end(outcome),
+    )
+  if (open !== null) {
+    const { state } = open
+    const inner = { ...call, options, transaction: open }
+    // P23: a savepoint outlives this staging, but not one after the statement.
+    if (isStagingDue(open))
+      return stageAll(workOf(host, inner))((failure) => done(failure ?? { kind: 'again' }))
+    return runWithinLimits(inner, (outcome) => {
+      if (outcome.kind !== 'result') open.restore(state)
+      done(outcome)
+    })
+  }
+  const transaction = new Transaction(host, reads, call.session)
+  const own = { ...call, options, transaction, tables: transaction.tables }
+  let isOver = false
+  const end: Done = (outcome) => {
+    isOver = true
+    if (outcome.kind !== 'result') return transaction.rollBack(() => done(outcome))
+    transaction.commit(own, (error) => done(error === null ? outcome : { kind: 'error', error }))
+  }
+  transaction.start(call.session.isolation, options, (error) => {
+    if (error !== null) return end({ kind: 'error', error })
+    if (own.tables.definitions !== call.definitions) return end({ kind: 'again' })
+    try {
+      runWithinLimits(own, end)
+    } catch (thrown) {
+      if (isOver) throw thrown
+      end({ kind: 'error', error: errorOf(host, thrown) })
+    }
+  })
+}

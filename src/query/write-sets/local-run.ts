@@ -1,0 +1,229 @@
+/**
+ * LocalRun (P11, P15): runs one piece of a transaction's work at the gateway node, through the code that applies write
+ * plans. An attempt only reveals which sequence values and locks the work needs. It is repeated until it has all of
+ * them, and only that last attempt counts, whether it succeeds or fails.
+ */
+
+import { errorOf, errorOfResult } from '../../api/command-error.ts'
+import type { StatementError } from '../../api/sql.ts'
+import type { CommandContext } from '../../engine/context.ts'
+import type { LockRequest } from '../../engine/locks/lock-request.ts'
+import { CommandAborted } from '../../engine/state/abort.ts'
+import { localRead, PrivateContext, type PrivateState } from '../../engine/write-plans/private-context.ts'
+import type { WriteContext } from '../../engine/write-plans/write-context.ts'
+import type { WrittenRecords } from '../../engine/write-plans/write-set.ts'
+import { must } from '../../lib/assert.ts'
+import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
+import { STEP_COST } from '../../sql/functions/costs.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
+import { encodeObject } from '../../sql/schema/object-codec.ts'
+import { afterDraw, noteDrawn } from '../../sql/schema/sequence-counter.ts'
+import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
+import type { StatementCall } from '../call.ts'
+import { GatewayContext } from '../gateway-context.ts'
+import type { QueryHost } from '../host.ts'
+import type { Holder } from '../locks/holder.ts'
+import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import type { SqlReads } from '../scans/reads.ts'
+import { drawValues, sequenceLocks } from '../sequences/drawing-query.ts'
+import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
+import { holderOf } from '../session/session-holder.ts'
+import { NeededLocks } from './needed-locks.ts'
+
+/** May run many times, and must have no effect outside `context`. It throws SqlFailure, and passes all else on. */
+export type LocalWork<T> = (context: PrivateContext, statement: StatementContext) => T
+
+/** 'again' means that a table's definition has changed since the statement was planned. */
+export type LocalOutcome<T> =
+  | { readonly kind: 'done'; readonly value: T }
+  | { readonly kind: 'again' }
+  | FailedOutcome
+
+export interface LocalRunOptions<T> {
+  readonly host: QueryHost
+  readonly reads: SqlReads
+  readonly call: StatementCall
+  readonly work: LocalWork<T>
+  /** The state of the transaction at the time of an attempt. */
+  readonly state: () => PrivateState
+  /** Adds the changes, which were made with `definitions`, to the write set. Throws SqlFailure. */
+  readonly keep: (records: WrittenRecords, definitions: Definitions) => void
+  /** The statement has already passed a read barrier. */
+  readonly isFresh: boolean
+}
+
+interface LocalAttempt<T> {
+  readonly outcome: LocalOutcome<T>
+  readonly context: PrivateContext
+  readonly locks: NeededLocks
+  readonly sequences: TentativeSequences
+}
+
+export class LocalRun<T> {
+  readonly #options: LocalRunOptions<T>
+  readonly #done: (outcome: LocalOutcome<T>) => void
+  readonly #holder: Holder
+  readonly #nowMicros: number
+  #isFresh: boolean
+  #taken: readonly LockRequest[] = []
+  #reserved: ReadonlyMap<number, Reservation> = new Map()
+  #draws: readonly SequenceDraw[] = []
+  /** Each attempt gets the same generated values, because keys that it has locked may consist of them. */
+  readonly #ids: number[] = []
+  readonly #uniqueBytes: Buffer[] = []
+
+  constructor(options: LocalRunOptions<T>, done: (outcome: LocalOutcome<T>) => void) {
+    const { host, call } = options
+    this.#options = options
+    this.#done = done
+    this.#holder = holderOf(host, call.session)
+    this.#nowMicros = new GatewayContext(host, call).nowMicros
+    this.#isFresh = options.isFresh
+  }
+
+  begin(): void {
+    const { reads, call } = this.#options
+    reads.ids.prepare(call.options, (error) => this.#next(error, false))
+  }
+
+  #next(error: StatementError | null, needsBarrier: boolean): void {
+    const { host, call } = this.#options
+    if (error !== null) return this.#done({ kind: 'error', error })
+    if (call.control.failure !== null) return this.#done(failed(call.control.failure))
+    let attempt: LocalAttempt<T> | null = null
+    const command = localRead((base) => {
+      attempt = this.#attempt(base)
+    })
+    const consistency = needsBarrier ? 'linearizable' : 'stale'
+    host.group.execute(command, { ...call.options, consistency }, (result) => {
+      const refusal = errorOfResult(result)
+      if (refusal !== null) return this.#done({ kind: 'error', error: refusal })
+      this.#isFresh ||= needsBarrier
+      this.#continueAfter(must<LocalAttempt<T>>(attempt, 'attempt of a local run'))
+    })
+  }
+
+  #attempt(base: CommandContext): LocalAttempt<T> {
+    const { host, call, work } = this.#options
+    const state = this.#options.state()
+    const locks = new NeededLocks(this.#holder, state.definitions)
+    const context = new PrivateContext(base, state, locks)
+    // The statement has been authorized, and a column's default needs no privilege on its sequence.
+    const sequences = new TentativeSequences(
+      state.definitions,
+      'system',
+      (sequence) => this.#reserved.get(sequence.oid)?.start ?? call.tables.sequences.counterOf(sequence),
+    )
+    let outcome: LocalOutcome<T>
+    try {
+      outcome = { kind: 'done', value: work(context, this.#statementContext(context, sequences)) }
+    } catch (thrown) {
+      if (base.rows.miss !== null) throw thrown
+      outcome =
+        thrown instanceof CommandAborted
+          ? { kind: 'again' }
+          : { kind: 'error', error: errorOf(host, asSqlFailure(thrown)) }
+    }
+    return { outcome, context, locks, sequences }
+  }
+
+  #statementContext({ meter }: WriteContext, sequences: TentativeSequences): StatementContext {
+    const { reads, call } = this.#options
+    return {
+      nowMicros: this.#nowMicros,
+      user: call.actor.user,
+      version: '',
+      isReplicated: true,
+      meter,
+      sequences,
+      snowflakeId: replaying(this.#ids, () => reads.ids.take()),
+      uniqueBytes: replaying(this.#uniqueBytes, () => reads.ids.uniqueBytes()),
+      spend: (steps) => meter.charge(STEP_COST * steps),
+    }
+  }
+
+  #continueAfter({ outcome, context, locks, sequences }: LocalAttempt<T>): void {
+    const { call, keep } = this.#options
+    if (outcome.kind === 'again') return this.#done(outcome)
+    const { draws } = sequences
+    const drawLocks = sequenceLocks(call, draws)
+    for (const lock of drawLocks) locks.require(lock)
+    const missing = [...locks.missing.values()]
+    const objects = missing.filter(({ mode }) => mode === 'shared')
+    if (!sequences.isCoveredBy(this.#reserved)) {
+      // Whoever has locked a table or sequence may be about to set the counter.
+      this.#reserved = new Map()
+      return objects.some((lock) => this.#holder.isBlocked(lock)) ? this.#lock(objects) : this.#draw(draws)
+    }
+    if (objects.length > 0 && drawLocks.length > 0) return this.#lockAfterDraw(objects, missing)
+    if (missing.length > 0) return this.#lock(missing)
+    if (!this.#isFresh && !locks.protect(context.storedReads)) return this.#next(null, true)
+    for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
+    try {
+      if (outcome.kind === 'done') keep(context.finish(), context.tables.definitions)
+    } catch (error) {
+      if (!(error instanceof SqlFailure)) throw error
+      return this.#done(failed(error))
+    }
+    const unneeded = this.#taken.filter((request) =>
+      locks.isUnneeded(request, (key) => context.hasFound(key)),
+    )
+    if (unneeded.length === 0 || outcome.kind !== 'done') this.#done(outcome)
+    else this.#holder.releaseUnneeded(unneeded, () => this.#done(outcome))
+  }
+
+  #draw(draws: readonly SequenceDraw[]): void {
+    this.#draws = draws
+    drawValues(this.#options.host, this.#options.call, draws, (drawn) => {
+      if (drawn.kind !== 'drawn') return this.#done(drawn)
+      this.#reserved = drawn.reserved
+      this.#next(null, false)
+    })
+  }
+
+  /** A callback that was made next to the attempt would keep its rows in memory throughout the wait. */
+  #lock(requests: readonly LockRequest[]): void {
+    this.#isFresh = true
+    this.#taken = this.#taken.concat(requests)
+    this.#holder.lock(this.#options.call, requests, 'wait', (error) => this.#next(error, false))
+  }
+
+  /**
+   * Values are drawn before the locks are taken, which saves a command. Whoever gets a table or sequence first may set
+   * the counter back, so the run waits for those with neither the values nor locks on the keys that they form.
+   */
+  #lockAfterDraw(objects: readonly LockRequest[], requests: readonly LockRequest[]): void {
+    this.#isFresh = true
+    this.#taken = this.#taken.concat(requests)
+    this.#holder.lock(this.#options.call, [...new Set([...objects, ...requests])], 'nowait', (error) => {
+      const isBusy = error?.kind === 'sql' && error.failure.code === 'LOCK_BUSY'
+      const mustWait = isBusy && !objects.every((lock) => this.#holder.holds(lock))
+      if (mustWait || !this.#draws.every((draw) => this.#isStillReserved(draw))) this.#reserved = new Map()
+      if (mustWait) this.#lock(objects)
+      else this.#next(isBusy ? null : error, false)
+    })
+  }
+
+  /** False if the sequence has been altered or set back since the draw. */
+  #isStillReserved(draw: SequenceDraw): boolean {
+    const { call, state } = this.#options
+    const sequence = state().definitions.objectByOid(draw.oid)
+    const start = this.#reserved.get(draw.oid)?.start
+    if (!start || sequence?.kind !== 'sequence' || !encodeObject(sequence).equals(draw.definition))
+      return false
+    const { value, isCalled } = call.tables.sequences.counterOf(sequence)
+    const lead = (value - afterDraw(sequence, start, draw).value) * sequence.increment
+    return sequence.isCyclic || lead > 0n || (lead === 0n && isCalled)
+  }
+}
+
+/** Returns the values of `tape` from its start, and then new ones, which it adds. */
+function replaying<T>(tape: T[], make: () => T): () => T {
+  let at = 0
+  return () => {
+    if (at === tape.length) tape.push(make())
+    return tape[at++] as T
+  }
+}

@@ -1,0 +1,226 @@
+/**
+ * Private tables (P23). A transaction that outgrows one command locks a table exclusively and continues in a copy under
+ * a new id, which only it can see. Its changes to the copy are staged, and the commit only switches the id.
+ */
+
+import { errorOf } from '../../api/command-error.ts'
+import { isAtLeast } from '../../engine/accounts/account.ts'
+import { objectLock, privateTableLock } from '../../engine/locks/lock-request.ts'
+import { WriteBudget } from '../../engine/write-plans/budget.ts'
+import { linksOf } from '../../engine/write-plans/key-link.ts'
+import { TableRows } from '../../engine/write-plans/table-rows.ts'
+import { shapeOf } from '../../engine/write-plans/table-shape.ts'
+import { NO_WRITES, type WriteSet } from '../../engine/write-plans/write-set.ts'
+import { must } from '../../lib/assert.ts'
+import { limits } from '../../protocol/limits.ts'
+import { hasLargeTransactions } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import {
+  type Definitions,
+  emptied,
+  type ForeignKeyDefinition,
+  type TableDefinition,
+} from '../../sql/schema/definition.ts'
+import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
+import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import { topicRefusal } from '../../sql/schema/topics.ts'
+import { mayWrite } from '../authorization.ts'
+import type { StatementCall } from '../call.ts'
+import { failed } from '../runtime/outcome.ts'
+import { holderOf } from '../session/session-holder.ts'
+import { keyValidation } from './existing-rows.ts'
+import { isStagingDue, stageAll, stageIfDue } from './staging.ts'
+import { waitForTable } from './table-wait.ts'
+import { TableWalk } from './table-walk.ts'
+import { inSequence, locally, type TransactionWork, type WorkStep } from './work.ts'
+
+/** A holder with fewer free locks than this makes its tables private, while it can still lock them. */
+const SPARE_LOCKS = 256
+
+/** An account with the role `user` must not block the other writers of a table (P13). */
+export function mayBeLarge({ environment, actor }: Pick<StatementCall, 'environment' | 'actor'>): boolean {
+  return hasLargeTransactions(environment) && isAtLeast(actor.role, 'service')
+}
+
+/** Whether the caller may make the table private, whatever its size. */
+export function mayBePrivate({ call }: TransactionWork, table: TableDefinition): boolean {
+  const linked = linkedTables(call.transaction.schema.newest, table)
+  return (
+    mayBeLarge(call) && table.kind === 'shared' && linked.every((each) => mayWrite(call.actor.role, each))
+  )
+}
+
+/** Why the table is not copied unasked; null if it is. */
+export function copyRefusal({ host, call }: TransactionWork, table: TableDefinition): SqlFailure | null {
+  const { id, oid, name } = table
+  const refusal = sourceRefusal(call.transaction.schema.newest, table)
+  if (refusal !== null) return refusal
+  if (host.group.state.tables.rowsOf(id) <= limits.sqlCopiedRows) return null
+  if (holderOf(host, call.session).holds(objectLock(must(oid, 'OID of a table'), 'exclusive'))) return null
+  return new SqlFailure('TOO_LARGE_TO_COPY', [name, `${limits.sqlCopiedRows}`])
+}
+
+/** Q20: replicas do not evaluate staged rows, so they could not publish them. */
+function sourceRefusal(definitions: Definitions, table: TableDefinition): SqlFailure | null {
+  const hint = `change at most ${limits.sqlChangedRows} rows and ${limits.sqlChangedBytes} bytes in one transaction`
+  return topicRefusal(definitions, table, 'a large transaction', hint)
+}
+
+/**
+ * Runs between statements or batches, because tables may get new ids. It keeps the write set within what one commit
+ * can carry (Q8), by making its largest tables private, and fails if that is not possible.
+ */
+export function makeRoom(run: TransactionWork): WorkStep {
+  const { transaction, session } = run.call
+  const step: WorkStep = (done) => {
+    const { writeSet } = transaction.state
+    const excess = excessOf(writeSet)
+    if (excess === null && !needsLocks(session)) return stageIfDue(run)(done)
+    const candidates = [...writeSet.tableIds]
+      .flatMap((id) => (writeSet.isPrivate(id) ? [] : (transaction.schema.newest.tableById(id) ?? [])))
+      .filter((table) => mayBePrivate(run, table))
+      .sort((a, b) => writeSet.writesOf(b.id).heldBytes - writeSet.writesOf(a.id).heldBytes)
+    const copyable = candidates.filter((table) => copyRefusal(run, table) === null)
+    // The copy of a table fails if it has uploaded files.
+    const chosen = copyable.find((table) => fileColumnsOf(table).length === 0) ?? copyable[0]
+    if (chosen !== undefined)
+      return inSequence([makePrivate(run, must(chosen.oid, 'OID of a table')), step])(done)
+    if (excess === null) return stageIfDue(run)(done)
+    done(failed((candidates[0] && copyRefusal(run, candidates[0])) ?? excess))
+  }
+  return step
+}
+
+/** Whether makeRoom() has anything to do. */
+export function needsRoom({ transaction, session }: TransactionWork['call']): boolean {
+  return excessOf(transaction.state.writeSet) !== null || needsLocks(session) || isStagingDue(transaction)
+}
+
+function needsLocks({ holder }: StatementCall['session']): boolean {
+  return (holder?.lockCount ?? 0) > limits.sqlHolderLocks - SPARE_LOCKS
+}
+
+/** Why the tables that are not private do not fit into one commit; null if they do. */
+export function excessOf(writeSet: WriteSet): SqlFailure | null {
+  if (writeSet.total('changedRows', false) > limits.sqlChangedRows)
+    return new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedRows}`, 'rows', 'sqlChangedRows'])
+  if (writeSet.total('changedBytes', false) > limits.sqlChangedBytes)
+    return new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedBytes}`, 'bytes', 'sqlChangedBytes'])
+  return null
+}
+
+/** The locks on the linked tables let the gateway node alone check the foreign keys, without row locks. */
+export function makePrivate(run: TransactionWork, oid: number): WorkStep {
+  const { host, reads, call } = run
+  const { transaction } = call
+  const holder = holderOf(host, call.session)
+  const step: WorkStep = (done) => {
+    const definitions = transaction.schema.newest
+    const table = definitions.tableByOid(oid)
+    if (table === null) return done(failed(new SqlFailure('SCHEMA_CONFLICT')))
+    if (transaction.state.writeSet.isPrivate(table.id)) return done(null)
+    // With the exclusive locks, a write could no longer wait for a key that is not ready.
+    const unready = linksOf(definitions, table).incoming.filter(
+      (link) => link.isPending || link.children === null,
+    )
+    const busy = [table, ...unready.map((link) => link.table)].find(isBeingChanged)
+    // The job of a pending change ignores locks, so this wait cannot be part of a deadlock.
+    if (busy !== undefined)
+      return waitForTable(host, call, busy, (outcome) => {
+        if (outcome.kind === 'error') done(outcome)
+        // A draft that no longer fits keeps its last schema, in which the change never ends.
+        else if (transaction.schema.newest.tableById(busy.id) === busy)
+          done(failed(new SqlFailure('SCHEMA_CONFLICT')))
+        else step(done)
+      })
+    const missing = linkedTables(definitions, table)
+      .map((each) => objectLock(must(each.oid, 'OID of a table'), 'exclusive'))
+      .filter((lock) => !holder.holds(lock))
+    if (missing.length > 0)
+      return holder.lock(call, missing, 'wait', (error) =>
+        error ? done({ kind: 'error', error }) : step(done),
+      )
+    reads.schemaIds.takeTableId(call.options, (id) => {
+      if (typeof id !== 'number') return done({ kind: 'error', error: id })
+      holder.lock(call, [privateTableLock(id)], 'wait', (error) => {
+        if (error !== null) return done({ kind: 'error', error })
+        let copying: WorkStep
+        try {
+          copying = beginCopy(run, must(transaction.schema.newest.tableByOid(oid), 'locked table'), id)
+        } catch (thrown) {
+          return done({ kind: 'error', error: errorOf(host, thrown) })
+        }
+        copying(done)
+      })
+    })
+  }
+  return step
+}
+
+/** The table itself and those that foreign keys link it to, in one order for all transactions. */
+function linkedTables(definitions: Definitions, table: TableDefinition): readonly TableDefinition[] {
+  const { outgoing, incoming } = linksOf(definitions, table)
+  const tables = new Set([
+    table,
+    ...outgoing.map(({ parent }) => parent),
+    ...incoming.map((link) => link.table),
+  ])
+  return [...tables].sort((a, b) => (a.oid ?? 0) - (b.oid ?? 0))
+}
+
+/** Gives the table its new id, and returns the step that copies its rows. Throws SqlFailure. */
+function beginCopy(run: TransactionWork, table: TableDefinition, id: number): WorkStep {
+  const { transaction } = run.call
+  const { snapshot } = transaction
+  const { draft, writeSet } = transaction.state
+  const applied = run.host.group.state.tables
+  // A source may have been added before the table was locked. From now on, ADD SOURCE waits for the lock.
+  const refusal = sourceRefusal(transaction.schema.newest, table)
+  if (refusal !== null) throw refusal
+  // P17: the copy takes the place of the snapshot, so both must have the same rows.
+  if (snapshot !== null && (snapshot.rowCounts.get(table.id) ?? 0) !== applied.rowsOf(table.id))
+    throw new SqlFailure('CONCURRENT_UPDATE', ['update'])
+  const walk = new TableWalk(run, table)
+  const next = draft.withCopy(applied.definitions, table, { ...emptied(table), id })
+  if (snapshot !== null && next.overSnapshot(snapshot.definitions, snapshot.rowCounts) === null)
+    throw new SqlFailure('CONCURRENT_UPDATE', ['schema change'])
+  const writes = { ...NO_WRITES, hasReplaced: writeSet.writesOf(table.id).hasReplaced, stagings: 0 }
+  transaction.update({ draft: next, writeSet: writeSet.withWrites(table.id, null).withWrites(id, writes) })
+  const copy = must(transaction.schema.newest.tableById(id), 'copy of a table')
+  return walk.eachBatch((batch) => {
+    const insert = locally(run, (context) => {
+      const changes = batch.map(({ storageKey, bytes }) => {
+        snapshot?.checkUnchanged(bytes)
+        return { before: null, after: new StoredRow(context.meter).set(table, storageKey, bytes) }
+      })
+      new TableRows(context, shapeOf(copy), TableKeyspace.of(copy, ''), new WriteBudget(), true).change(
+        changes,
+      )
+    })
+    return inSequence([insert, stageIfDue(run)])
+  })
+}
+
+/**
+ * P12: checks the keys that `isDue` selects for the private tables, whose changes are no longer known one by one. A
+ * table that references one is scanned only if that has lost a row or a key.
+ */
+export function checkPrivateKeys(
+  run: TransactionWork,
+  isDue: (key: ForeignKeyDefinition) => boolean,
+): WorkStep {
+  const { schema, state } = run.call.transaction
+  const links = state.writeSet.privateIds.flatMap((id) => {
+    const { outgoing, incoming } = linksOf(schema.newest, must(schema.newest.tableById(id), 'private table'))
+    return state.writeSet.writesOf(id).hasReplaced ? [...outgoing, ...incoming] : outgoing
+  })
+  const due = new Map(links.filter(({ key }) => isDue(key)).map((link) => [link.key.oid, link]))
+  return inSequence([...due.values()].map(({ table, key }) => keyValidation(run, table, key)))
+}
+
+/** What must precede the commit of a transaction with private tables. */
+export function finishPrivateTables(run: TransactionWork): WorkStep {
+  return inSequence([checkPrivateKeys(run, ({ timing }) => timing !== 'immediate'), stageAll(run)])
+}

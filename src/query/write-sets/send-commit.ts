@@ -1,0 +1,119 @@
+/** Builds the `commit` command of a transaction, sends it and decodes the reply (P11, P20). */
+
+import { clusterError, type StatementError } from '../../api/sql.ts'
+import type { TablesView } from '../../engine/tables/tables.ts'
+import { writePlanCommands } from '../../engine/write-plans/commands.ts'
+import { lostRows } from '../../engine/write-plans/private-context.ts'
+import { OK_REPLY } from '../../protocol/reply.ts'
+import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
+import { encodeSchemaCommit, type SchemaCommit } from '../../sql/schema/schema-commit.ts'
+import { encodeHeader } from '../../sql/write-format/codec.ts'
+import {
+  type CommittedAnswer,
+  type CommittedRow,
+  type CommittedTable,
+  encodeAnswer,
+  encodeCommittedTable,
+  encodePrivateTable,
+  encodeTableReads,
+  type TableReads,
+} from '../../sql/write-format/commit-request.ts'
+import { encodeNotifications } from '../../sql/write-format/committed-notifications.ts'
+import { schemaQuotaFailure } from '../authorization.ts'
+import type { QueryHost } from '../host.ts'
+import { errorOfReply } from '../runtime/write-errors.ts'
+import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
+import { scopeOf } from '../transactions/notifications.ts'
+import type { TransactionState } from '../transactions/transaction.ts'
+
+export interface CommitContent {
+  readonly state: TransactionState
+  readonly reads: readonly TableReads[]
+  readonly tables: TablesView
+  readonly schema: SchemaCommit | null
+  readonly answer: CommittedAnswer | null
+}
+
+/** 'empty' means that there was nothing to send. */
+export function sendCommit(
+  host: QueryHost,
+  caller: HolderCaller,
+  content: CommitContent,
+  done: (outcome: 'committed' | 'empty' | StatementError) => void,
+): void {
+  const { actor, control, environment } = caller
+  const { writeSet } = content.state
+  const changes = [
+    ...writeSet.privateIds.map((table) => encodePrivateTable({ table, rows: writeSet.addedRows(table) })),
+    ...committedTables(content, actor.owner).map(encodeCommittedTable),
+  ]
+  const { messages } = content.state.notifications
+  if (messages.length > 0) {
+    const scope = scopeOf(environment.database, actor)
+    changes.push(encodeNotifications({ scope, processId: caller.session.processId, messages }))
+  }
+  if (content.schema !== null) changes.unshift(encodeSchemaCommit(content.schema))
+  // A transaction that only reads is serializable at its snapshot.
+  const reads = changes.length === 0 ? [] : content.reads.map(encodeTableReads)
+  const answer = content.answer === null ? [] : [encodeAnswer(content.answer)]
+  if (changes.length + answer.length === 0) return done('empty')
+  // The statements did not see what other transactions have added to the schema since.
+  const failure =
+    control.failure ?? (content.schema && schemaQuotaFailure(actor, host.group.state.tables.definitions))
+  if (failure !== null) return done({ kind: 'sql', failure })
+  const isPostgres = environment.dialect === 'postgres'
+  const header = encodeHeader({
+    rowsFor: 0,
+    nowMs: 0,
+    isKept: true,
+    isPostgres,
+    user: actor.user,
+    owner: actor.owner,
+  })
+  const args = [header, ...answer, ...reads, ...changes]
+  control.isWriting = true
+  // The schema section has the audit notes.
+  const sender = content.schema === null ? caller : withoutNote(caller)
+  sendWrite(host, sender, { spec: writePlanCommands.commit, database: 0, args }, (result) => {
+    if ('kind' in result) done(result)
+    else if (result.error !== null) done(clusterError(result.error))
+    else if (result.reply.equals(OK_REPLY)) done('committed')
+    else {
+      const error = errorOfReply(result.reply)
+      if (error.kind === 'sql' && error.failure.code === 'COMMIT_OUTDATED') host.onBug(error.failure)
+      done(error)
+    }
+  })
+}
+
+/** The net changes of the tables that are not private: a row that was inserted and deleted again is left out. */
+export function committedTables(
+  { state: { writeSet, draft }, tables }: Pick<CommitContent, 'state' | 'tables'>,
+  owner: string,
+): CommittedTable[] {
+  const committed: CommittedTable[] = []
+  for (const id of writeSet.tableIds) {
+    if (writeSet.isPrivate(id)) continue
+    const table = tables.definitions.tableById(id)
+    // If the table is gone, its lock was lost, and apply must refuse the commit.
+    if (table === null) {
+      committed.push({ table: id, rows: [], lost: [] })
+      continue
+    }
+    const keyspace = TableKeyspace.visibleTo(owner, table)
+    const { from, to } = keyspace.range(kinds.row)
+    const rows: CommittedRow[] = []
+    for (const { key, value } of writeSet.range(from, to)) {
+      const { replacedSeq, bytes } = value
+      if (bytes !== null || replacedSeq > 0) rows.push({ key: keySuffix(key), replacedSeq, bytes })
+    }
+    const lost = draft.isEmpty ? [] : lostRows(writeSet, keyspace)
+    if (rows.length + lost.length > 0) committed.push({ table: id, rows, lost })
+  }
+  return committed
+}
+
+function withoutNote(caller: HolderCaller): HolderCaller {
+  const { note: _note, ...options } = caller.options
+  return { ...caller, options }
+}

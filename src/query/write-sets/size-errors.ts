@@ -1,0 +1,21 @@
+/** Size errors: the failures of a write that may succeed in batches or on a private table (P23). */
+
+import type { StatementError } from '../../api/sql.ts'
+import type { SqlErrorName } from '../../sql/errors/failure.ts'
+import { WRITE_OPERATOR } from '../../sql/executor/operators/write-rows.ts'
+import { isHolderLimit } from '../locks/lock-failures.ts'
+
+const SIZE_ERRORS: ReadonlySet<SqlErrorName> = new Set([
+  'TOO_MANY_ROWS',
+  'TOO_MANY_BYTES',
+  'TOO_MUCH_FOUND',
+  'CASCADE_TOO_LARGE',
+])
+
+/** Whether a write has failed only because of the number or size of its rows. */
+export function isSizeError(error: StatementError): boolean {
+  if (error.kind !== 'sql') return error.code === 'TOO_LARGE'
+  if (isHolderLimit(error.failure)) return true
+  const { code, values } = error.failure
+  return SIZE_ERRORS.has(code) || (code === 'QUERY_TOO_LARGE' && values[0] === WRITE_OPERATOR)
+}

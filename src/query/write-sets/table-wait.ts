@@ -1,0 +1,114 @@
+/** Waits for pending schema changes. Their jobs run on the leader, so a statement polls its node's applied state. */
+
+import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
+import { type Backoff, backoffMs } from '../../lib/backoff.ts'
+import { isRetyped } from '../../sql/ddl/dependencies.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
+import { dependenciesOf } from '../../sql/schema/object-users.ts'
+import { isBeingChanged } from '../../sql/schema/pending-change.ts'
+import type { StatementCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import type { Holder } from '../locks/holder.ts'
+import { failed, type StatementCallback } from '../runtime/outcome.ts'
+import type { QueryCaller } from '../scans/query-task.ts'
+import type { PlannedChange } from '../schema/draft-change.ts'
+
+const BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
+
+export type WaitingCaller = Pick<QueryCaller, 'options' | 'control'>
+
+/**
+ * Q18: a table whose pending change must end before `change` can be planned, although `change` does not replace it.
+ * The end of a job checks nothing, so no change may undermine its validation, or rely on a column that it alters.
+ */
+export function busyDependency(
+  definitions: Definitions,
+  { objects = [], rewrite }: Partial<PlannedChange>,
+): TableDefinition | undefined {
+  for (const { oid, column } of objects.flatMap(({ after }) => (after ? dependenciesOf(after) : []))) {
+    const table = definitions.tableByOid(oid)
+    if (table?.pending === undefined) continue
+    const [now, next] = [table, table.pending].map(({ columns }) => columns.find(({ id }) => id === column))
+    if (now && next && (next.droppedIn !== 0 || isRetyped(now, next))) return table
+  }
+  return definitions.tablesReferencing(rewrite?.table.oid ?? 0).find(({ pending }) => pending !== undefined)
+}
+
+/** Waits for another statement's change of `table` to end, then has the statement planned again. */
+export function waitForTable(
+  host: QueryHost,
+  call: StatementCall,
+  table: TableDefinition,
+  done: StatementCallback,
+): void {
+  const busy = new SqlFailure('TABLE_BUSY', [`${table.namespace}.${table.name}`])
+  waitForChange(
+    host,
+    call,
+    (definitions) => definitions.tableById(table.id),
+    busy,
+    (failure) => done(failure === null ? { kind: 'again' } : failed(failure)),
+  )
+}
+
+/**
+ * Waits until the table is gone or no longer being changed. To the client, this is a wait for a lock. `done` gets
+ * `busy` if the statement times out or may be in a deadlock.
+ */
+export function waitForChange(
+  host: QueryHost,
+  caller: Pick<StatementCall, 'options' | 'control' | 'session'>,
+  find: (definitions: Definitions) => TableDefinition | null,
+  busy: SqlFailure,
+  done: (failure: SqlFailure | null) => void,
+): void {
+  const { clock, group } = host
+  const { session, control } = caller
+  const untilMs = clock.monotonicMs() + (session.lockTimeoutMs || Number.POSITIVE_INFINITY)
+  let failure: SqlFailure | null = busy
+  const isOver = (): boolean => {
+    const table = find(group.state.tables.definitions)
+    if (table === null || !isBeingChanged(table)) failure = null
+    else if (control.failure?.code === 'CANCELED') failure = control.failure
+    else if (clock.monotonicMs() >= untilMs) failure = new SqlFailure('LOCK_TIMEOUT')
+    else return mayDeadlock(host, session.holder, table)
+    return true
+  }
+  poll(host, caller, isOver, () => done(failure))
+}
+
+/**
+ * An exclusive lock stops a backfill that has no job (P21), and the deadlock search sees no cycle through that. In such
+ * a cycle, either the holder of that lock waits for another, or the caller stops a backfill too.
+ */
+function mayDeadlock({ group }: QueryHost, holder: Holder | null, table: TableDefinition): boolean {
+  const { locks, tables } = group.state
+  const exclusive = ({ oid = 0 }: TableDefinition): LockRequest => objectLock(oid, 'exclusive')
+  if (
+    table.pending !== undefined ||
+    !holder?.lockCount ||
+    !locks.conflicts(objectLock(table.oid ?? 0, 'shared'))
+  )
+    return false
+  return (
+    locks.holders().some((other) => other.waiting !== null && locks.holds(other, exclusive(table))) ||
+    tables.definitions.tables.some((each) => isBeingChanged(each) && holder.holds(exclusive(each)))
+  )
+}
+
+/** Calls `then` once `isOver` holds, or the statement is canceled, has lost its client or is past its deadline. */
+export function poll(
+  { clock }: QueryHost,
+  { options, control }: WaitingCaller,
+  isOver: () => boolean,
+  then: () => void,
+): void {
+  const check = (retries: number): void => {
+    const isGivenUp =
+      control?.failure != null || options.session.closed || clock.monotonicMs() >= options.deadlineMs
+    if (isOver() || isGivenUp) then()
+    else clock.setTimer(backoffMs(BACKOFF, retries), () => check(retries + 1))
+  }
+  check(0)
+}

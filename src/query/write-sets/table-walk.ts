@@ -1,0 +1,127 @@
+/**
+ * Table walks (P22): read the rows of a table for a schema change in a transaction. Its locks keep other sessions from
+ * changing them, so a walk reads the newest state at every isolation level, and needs no single snapshot.
+ */
+
+import type { WriteSet } from '../../engine/write-plans/write-set.ts'
+import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
+import { limits } from '../../protocol/limits.ts'
+import type { StatementContext } from '../../sql/expression/expression.ts'
+import { StoredRow } from '../../sql/rows/row-codec.ts'
+import {
+  kindAt,
+  kinds,
+  type StorageKeyRange,
+  TableKeyspace,
+  tableRange,
+} from '../../sql/rows/storage-keys.ts'
+import { isOwned, type TableDefinition } from '../../sql/schema/definition.ts'
+import type { BorrowedRow, VisitBorrowedRow } from '../../storage/lsm/types.ts'
+import type { TransactionCall } from '../call.ts'
+import { metered } from '../scans/query-task.ts'
+import { RangeScan } from '../scans/range-scan.ts'
+import type { SqlReads } from '../scans/reads.ts'
+import { withWriteSet } from '../transactions/merged-state.ts'
+import type { TransactionWork, WorkStep } from './work.ts'
+
+export interface WalkedRow {
+  readonly storageKey: ByteString
+  readonly bytes: Buffer
+}
+
+/** A batch is the work of one local run, which cannot pause. An index entry counts as ten values. */
+const BATCH_ROWS = 1_000
+const BATCH_VALUES = 40_000
+const BATCH_BYTES = 2 * 1024 * 1024
+
+/** In a table with owners, the range has other records too. */
+export function rowRangeOf(table: TableDefinition): StorageKeyRange {
+  return isOwned(table) ? tableRange(table.id) : TableKeyspace.of(table, '').range(kinds.row)
+}
+
+export class TableWalk {
+  readonly #reads: SqlReads
+  readonly #call: TransactionCall
+  readonly #table: TableDefinition
+  readonly #writeSet: WriteSet
+  #range: StorageKeyRange
+
+  /** `writeSet` takes precedence over the committed rows. */
+  constructor(
+    { reads, call }: TransactionWork,
+    table: TableDefinition,
+    writeSet = call.transaction.state.writeSet,
+  ) {
+    this.#reads = reads
+    this.#call = call
+    this.#table = table
+    this.#writeSet = writeSet
+    this.#range = rowRangeOf(table)
+  }
+
+  /** Visits each row once, in time slices. `visit` may throw SqlFailure, and `row` is reused. */
+  eachRow(context: StatementContext, visit: (row: StoredRow) => void): WorkStep {
+    const row = new StoredRow(context.meter)
+    return this.#read(context, (record) => {
+      context.beginRow?.()
+      visit(row.read(this.#table, record))
+      return true
+    })
+  }
+
+  /** Runs a step for each batch of rows, up to the first failure. */
+  eachBatch(stepFor: (rows: readonly WalkedRow[]) => WorkStep): WorkStep {
+    const keep = ({ key, bytes, start, end }: BorrowedRow): WalkedRow => ({
+      storageKey: key,
+      bytes: copyToKeep(bytes, start, end),
+    })
+    return this.eachBatchOf(null, keep, ({ bytes }) => bytes.length, stepFor)
+  }
+
+  /** The same for what `convert` makes of each row, in time slices. It may throw SqlFailure. */
+  eachBatchOf<Item>(
+    context: StatementContext | null,
+    convert: (record: BorrowedRow) => Item,
+    sizeOf: (item: Item) => number,
+    stepFor: (items: readonly Item[]) => WorkStep,
+  ): WorkStep {
+    const { columns, indexes } = this.#table
+    const fitting = Math.ceil(BATCH_VALUES / (columns.length + 10 * indexes.length))
+    const most = Math.min(BATCH_ROWS, limits.sqlChangedRows, fitting)
+    const next: WorkStep = (done) => {
+      const items: Item[] = []
+      let size = 0
+      const isFull = (): boolean => items.length >= most || size >= BATCH_BYTES
+      this.#read(context, (record) => {
+        context?.beginRow?.()
+        const item = convert(record)
+        items.push(item)
+        size += sizeOf(item)
+        return !isFull()
+      })((failure) => {
+        if (failure !== null || items.length === 0) return done(failure)
+        stepFor(items)((failure) => (failure === null && isFull() ? next(done) : done(failure)))
+      })
+    }
+    return next
+  }
+
+  /** Continues after the last row that was visited, also if the snapshot is evicted. */
+  #read(context: StatementContext | null, visit: VisitBorrowedRow): WorkStep {
+    const visitRecord: VisitBorrowedRow = (record) => {
+      this.#range = { from: `${record.key}\0`, to: this.#range.to }
+      return kindAt(record.key) !== kinds.row || visit(record)
+    }
+    return (done) =>
+      this.#reads.pinned(
+        { ...this.#call, transaction: null },
+        null,
+        (stored, ready) => {
+          const state = withWriteSet(stored, this.#writeSet)
+          const scan = new RangeScan(state, [{ ...this.#range, reverse: false }], visitRecord, ready)
+          return context === null ? scan : metered(scan, context)
+        },
+        (outcome) => done(outcome.kind === 'error' ? outcome : null),
+      )
+  }
+}

@@ -1,0 +1,55 @@
+/** TransactionWork: work of several steps in a transaction, such as a schema change, a large write or a commit. */
+
+import { must } from '../../lib/assert.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { TableDefinition } from '../../sql/schema/definition.ts'
+import type { TransactionCall } from '../call.ts'
+import type { QueryHost } from '../host.ts'
+import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import type { WriteDeps } from '../writes/statement-part.ts'
+import type { LocalWork } from './local-run.ts'
+
+/** A step reports null on success. */
+export type WorkStep = (done: (failure: FailedOutcome | null) => void) => void
+
+export interface TransactionWork extends Pick<WriteDeps, 'host' | 'reads'> {
+  readonly call: TransactionCall
+}
+
+/** The audit note is recorded by the commit, and by no command before it. */
+export function workOf(host: QueryHost, call: TransactionCall): TransactionWork {
+  const { note: _note, ...options } = call.options
+  return {
+    host,
+    reads: call.transaction.reads,
+    call: { ...call, options: { ...options, consistency: 'linearizable' } },
+  }
+}
+
+export function inSequence(steps: readonly WorkStep[]): WorkStep {
+  const from =
+    (at: number): WorkStep =>
+    (done) =>
+      at === steps.length
+        ? done(null)
+        : steps[at]?.((failure) => (failure ? done(failure) : from(at + 1)(done)))
+  return from(0)
+}
+
+export function locally({ call }: TransactionWork, work: LocalWork<void>, isFresh = true): WorkStep {
+  return (done) =>
+    call.transaction.runLocally(
+      call,
+      work,
+      (outcome) => {
+        if (outcome.kind === 'again') done(failed(new SqlFailure('SCHEMA_CONFLICT')))
+        else done(outcome.kind === 'done' ? null : outcome)
+      },
+      isFresh,
+    )
+}
+
+/** A locked table as it is now. It gets a new id when it becomes private (P23). */
+export function currentTable({ call }: TransactionWork, { oid }: TableDefinition): TableDefinition {
+  return must(call.transaction.schema.newest.tableByOid(must(oid, 'OID of a table')), 'locked table')
+}

@@ -1,0 +1,86 @@
+/** Local writes: INSERT, UPDATE and DELETE in a transaction, as write plans that run at the gateway node. */
+
+import { errorOf } from '../../api/command-error.ts'
+import { WriteBudget } from '../../engine/write-plans/budget.ts'
+import { compiledTemplate } from '../../engine/write-plans/compiled.ts'
+import { runStatement } from '../../engine/write-plans/run.ts'
+import type { StatementEffect } from '../../engine/write-plans/table-rows.ts'
+import { WritePlanTables } from '../../engine/write-plans/targets.ts'
+import { must } from '../../lib/assert.ts'
+import { extentOf } from '../../sql/types/value.ts'
+import type { WritePlan } from '../../sql/write-format/write-plan.ts'
+import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
+import type { TransactionCall } from '../call.ts'
+import { failed, type StatementOutcome } from '../runtime/outcome.ts'
+import type { LocalOutcome } from '../write-sets/local-run.ts'
+import { type FinderDone, isFinder, type StatementPart, type WriteDeps } from './statement-part.ts'
+
+/** The memory of a value, apart from its contents. */
+const VALUE_BYTES = 16
+
+/**
+ * P15: a target's condition is evaluated on its newest version, so a row that no longer matches is skipped. `isFresh`
+ * says that the statement has passed a read barrier.
+ */
+export function runWritePlanLocally(
+  call: TransactionCall,
+  { template, inputs }: WritePlan,
+  isFresh: boolean,
+  done: (outcome: LocalOutcome<StatementEffect>) => void,
+): void {
+  const header = { owner: call.actor.owner, isPostgres: call.environment.dialect === 'postgres' }
+  const plan = compiledTemplate(template)
+  const inputBytes = sizeOfInputs(inputs)
+  call.control.heldBytes += inputBytes
+  call.transaction.runLocally(
+    call,
+    (context, statement) =>
+      runStatement(
+        new WritePlanTables(context, header, new WriteBudget()),
+        plan.kind === 'insert' ? { ...plan, basis: null } : plan,
+        { ...inputs, found: null },
+        { values: inputs.values, context: statement },
+      ),
+    (outcome) => {
+      call.control.heldBytes -= inputBytes
+      done(outcome)
+    },
+    isFresh,
+  )
+}
+
+function sizeOfInputs({ rows, keys }: WritePlan['inputs']): number {
+  let bytes = keys.reduce((sum, key) => sum + key.length, 0)
+  for (const { values } of rows) for (const value of values) bytes += VALUE_BYTES + extentOf(value)
+  return bytes
+}
+
+export function runPartLocally(
+  { host }: WriteDeps,
+  call: TransactionCall,
+  part: StatementPart,
+  done: (outcome: StatementOutcome) => void,
+): void {
+  const { template, values, inputs, rows } = must(part.step, 'plan step of a write')
+  const answer = (outcome: LocalOutcome<StatementEffect>): void => {
+    if (outcome.kind === 'error' && outcome.error.kind === 'sql')
+      return done(failed(failureOfRow(outcome.error.failure, rows)))
+    if (outcome.kind !== 'done') return done(outcome)
+    let isAnswered = false
+    try {
+      part.answer({ count: outcome.value.changed.length, rows: outcome.value.returned }, (result) => {
+        isAnswered = true
+        done(result)
+      })
+    } catch (error) {
+      if (isAnswered) throw error
+      done({ kind: 'error', error: errorOf(host, error) })
+    }
+  }
+  const write: FinderDone = (found) => {
+    if (found.kind !== 'found') return done(found)
+    runWritePlanLocally(call, { template, inputs: { values, ...found.inputs } }, isFinder(inputs), answer)
+  }
+  if (isFinder(inputs)) inputs.begin(write)
+  else write({ kind: 'found', inputs })
+}
