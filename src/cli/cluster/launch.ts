@@ -36,7 +36,7 @@ const READY_LIMIT_MS = 60_000
 const ROLE_LIMIT_MS = 10_000
 /** Nodes that are not ready are reported only after this long, because elections are slow on a busy machine. */
 const WAIT_NOTICE_MS = 15_000
-const POLL_MS = 25
+const POLL_MS = 100
 
 /** Starts the stopped nodes of the cluster in `folder` and prints the result. Creates the cluster if needed. */
 export async function launchCluster(

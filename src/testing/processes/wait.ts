@@ -5,6 +5,9 @@
 import { setTimeout as delay } from 'node:timers/promises'
 
 const POLL_MS = 15
+/** An asynchronous poll makes other processes work, so its interval grows with the time waited, up to this. */
+const POLL_MS_MAX = 150
+const POLL_SHARE = 1 / 4
 const LIMIT_MS = 120_000
 /** The maximum length, in characters, of the last observed value in an error message. */
 const SHOWN = 4_000
@@ -23,7 +26,8 @@ export async function until<T>(
   poll: (saw: (seen: unknown) => void) => Promise<T | null | false> | T | null | false,
   limitMs = LIMIT_MS,
 ): Promise<T> {
-  const endMs = performance.now() + limitMs
+  const startMs = performance.now()
+  let isAsync = false
   let seen: unknown
   let failure: unknown
   const saw = (it: unknown): void => {
@@ -31,16 +35,19 @@ export async function until<T>(
   }
   for (;;) {
     try {
-      const found = await poll(saw)
+      const result = poll(saw)
+      isAsync = result instanceof Promise
+      const found = await result
       if (found !== null && found !== false) return found
       failure = undefined
     } catch (error) {
       failure = error
     }
-    if (performance.now() > endMs) {
+    const waitedMs = performance.now() - startMs
+    if (waitedMs > limitMs) {
       throw new Error(`Waited ${limitMs} ms for: ${what}${lastSeen(seen)}`, { cause: failure })
     }
-    await pause(POLL_MS)
+    await pause(isAsync ? Math.min(POLL_MS + POLL_SHARE * waitedMs, POLL_MS_MAX) : POLL_MS)
   }
 }
 
