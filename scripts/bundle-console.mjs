@@ -51,13 +51,15 @@ function writeHashed(outdir, name, ending, text) {
 }
 
 /** The licenses of the packages that `modules` belong to. A missing license fails the build. */
-function licenses(modules) {
+export function licenses(modules) {
   const inPackage = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/
   const folders = new Set(modules.flatMap((path) => inPackage.exec(path.replaceAll('\\', '/')) ?? []))
   const texts = [...folders].sort().map((folder) => {
-    const { name, version } = JSON.parse(textOf(join(folder, 'package.json')))
+    const { name, version, license, author } = JSON.parse(textOf(join(folder, 'package.json')))
     const file = readdirSync(folder).find((one) => /^licen[cs]e/i.test(one))
-    if (file === undefined) throw new Error(`${name} is bundled into the console but has no license file`)
+    if (file === undefined && license && typeof author === 'string')
+      return `${name} ${version}\n\nBy ${author}, under the ${license} license.\n`
+    if (file === undefined) throw new Error(`${name} is bundled but has no license file`)
     return `${name} ${version}\n\n${textOf(join(folder, file)).trim()}\n`
   })
   return texts.join(`\n${'-'.repeat(80)}\n\n`)

@@ -1,18 +1,20 @@
 /**
  * Bundles the compiled modules into a few files in dist/program/, because loading a thousand modules would take most of
- * a node's start-up time. Packages stay in node_modules/. Modules that worker threads load by name are separate files
- * in the same directory, where siblingModule() finds them.
+ * a node's start-up time. Their bytecode is stored in dist/code-cache/, which is not part of the package.
  *
  * It also writes a CommonJS copy of the public modules to dist/cjs/, for loaders such as Jest's whose require() cannot
  * load ES modules. Node.js itself never uses the copy, because package.json lists "module-sync" first.
  */
-import { readFileSync, rmSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, isAbsolute, join } from 'node:path'
 import { build } from 'rolldown'
-import { bundleConsole } from './bundle-console.mjs'
+import { bundleConsole, licenses } from './bundle-console.mjs'
+import { chunkScripts } from './chunk-scripts.mjs'
 
-const ENTRIES = [
-  'cli/main',
+const PROGRAMS = ['cli/main', 'server/embedded-main']
+/** Each of these becomes one ES module without chunks. Worker threads find theirs with siblingModule(). */
+const MODULES = [
+  'server/chunk-loader',
   'server/job-catalog',
   'server/file-job-catalog',
   'server/seams/jobs-worker',
@@ -20,6 +22,11 @@ const ENTRIES = [
   'server/seams/read-ahead-worker',
   'server/seams/read-watch-worker',
 ]
+
+/** Every start loads these packages. All others stay in node_modules/. */
+const BUNDLED_PACKAGES = ['aws4fetch', 'commander', 'fastify', 'fflate', 'pino', 're2js', 'smol-toml']
+/** Fastify loads these only for schemas and injected requests. */
+const UNUSED_PACKAGES = ['@fastify/ajv-compiler', '@fastify/fast-json-stringify-compiler', 'light-my-request']
 
 /** Node.js defines these globals as getters, which it calls on every use. An import is a plain constant. */
 const IMPORTED_GLOBALS = {
@@ -31,9 +38,13 @@ const dist = join(import.meta.dirname, '..', 'dist')
 const outdir = join(dist, 'program')
 
 rmSync(outdir, { recursive: true, force: true })
-await bundleProgram(ENTRIES)
-// On its own, the embedded node shares no chunks with the command line, so it has far fewer files to load.
-await bundleProgram(['server/embedded-main'])
+rmSync(join(dist, 'code-cache'), { recursive: true, force: true })
+const { output: chunks } = await bundle(PROGRAMS, '.chunk.js', [chunkScripts])
+for (const chunk of chunks) if (chunk.isEntry) writeEntry(chunk)
+writeFileSync(join(outdir, 'licenses.txt'), licenses(chunks.flatMap((chunk) => chunk.moduleIds)))
+for (const name of MODULES) await bundle([name], '.js')
+const { fillCache } = await import('../dist/program/chunk-loader.js')
+fillCache()
 await bundleConsole(join(outdir, 'console'))
 
 const { exports } = JSON.parse(readFileSync(join(dist, '..', 'package.json'), 'utf8'))
@@ -54,20 +65,34 @@ await build({
   logLevel: 'warn',
 })
 
-async function bundleProgram(entries) {
-  await build({
+function bundle(entries, suffix, plugins = []) {
+  return build({
     input: Object.fromEntries(entries.map((name) => [basename(name), join(dist, `${name}.js`)])),
-    external: (name) => !name.startsWith('.') && !isAbsolute(name),
+    external: isExternal,
     platform: 'node',
     transform: { inject: IMPORTED_GLOBALS },
+    plugins,
     output: {
       dir: outdir,
       format: 'esm',
-      entryFileNames: '[name].js',
-      chunkFileNames: '[name]-[hash].js',
-      sourcemap: true,
+      entryFileNames: `[name]${suffix}`,
+      chunkFileNames: `[name]-[hash]${suffix}`,
       comments: { jsdoc: false },
     },
     logLevel: 'warn',
   })
+}
+
+function isExternal(name, importer) {
+  if (name.startsWith('.') || isAbsolute(name)) return false
+  return importer.startsWith(dist) ? !BUNDLED_PACKAGES.includes(name) : UNUSED_PACKAGES.includes(name)
+}
+
+/** Writes the ES module through which an entry chunk is imported or run. */
+function writeEntry({ name, fileName, exports }) {
+  const lines = [
+    "import { load } from './chunk-loader.js'",
+    `export const { ${exports.join(', ')} } = await load('./${fileName}')`,
+  ]
+  writeFileSync(join(outdir, `${name}.js`), `${lines.join('\n')}\n`)
 }

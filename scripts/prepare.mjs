@@ -21,6 +21,7 @@ const BUILD_SETTINGS = [
   'package-lock.json',
   'scripts/prepare.mjs',
   'scripts/bundle-console.mjs',
+  'scripts/chunk-scripts.mjs',
   BUNDLER,
 ]
 /** The client's declarations depend on these. */

@@ -250,6 +250,7 @@ describe('files', () => {
       'src/client/link/node-socket-absent.ts',
       'src/embedded/index.ts',
       'src/console/main.tsx',
+      'src/server/chunk-loader.ts',
     ]
     const used = new Set(
       sources.flatMap((file) => [...localImports(file).map((entry) => entry.path), ...namedFiles(file)]),

@@ -17,6 +17,7 @@ RUN npm run build \
  && cp package-lock.json /app/ \
  && cd /app \
  && npm ci --omit=dev --no-audit --no-fund \
+ && node -e "import('./dist/program/chunk-loader.js').then(({ fillCache }) => fillCache())" \
  && mkdir -p /app/data/storage
 
 FROM node:24-bookworm-slim

@@ -27,6 +27,8 @@ const SOURCES = {
   'src/client/keys/index.ts': 'export const installed = true\n',
   'src/client/compat/index.ts': 'export const installed = true\n',
   'src/embedded/index.ts': 'export const installed = true\n',
+  'src/server/chunk-loader.ts': readFileSync(join(root, 'src/server/chunk-loader.ts'), 'utf8'),
+  'src/server/code-cache.ts': readFileSync(join(root, 'src/server/code-cache.ts'), 'utf8'),
   'src/server/embedded-main.ts': 'export {}\n',
   'src/server/job-catalog.ts': 'export {}\n',
   'src/server/file-job-catalog.ts': 'export {}\n',
@@ -43,7 +45,7 @@ const TOOL_FILES = {
   'tools/typescript/bin/tsc': `import ${JSON.stringify(join(root, 'node_modules/typescript/bin/tsc'))}\n`,
   'tools/rolldown/index.js': `export { build } from ${JSON.stringify(BUNDLER)}\n`,
   'tools/rolldown/utils.js': `export { transformSync } from ${JSON.stringify(import.meta.resolve('rolldown/utils'))}\n`,
-  'tools/types/index.d.ts': 'declare const console: { log(...words: unknown[]): void }\n',
+  'tools/types/index.d.ts': `/// <reference path=${JSON.stringify(join(root, 'node_modules/@types/node/index.d.ts'))} />\n`,
 }
 
 describe('npm installs the program', { skip: lacksExecutables('npm', 'git') ?? false }, () => {

@@ -108,10 +108,8 @@ class NodeProcess {
 
   start(): RunningNode {
     process.title = `kvorum ${this.#config.nodeId}`.trim()
-    allocateYoung()
     // With --memory, accept more frequent garbage collections to use less memory.
-    if (this.#config.memory === 0) letHeapGrow()
-    else collectWithin(this.#config.memory)
+    if (this.#config.memory !== 0) collectWithin(this.#config.memory)
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => this.#onSignal(signal))
     try {
       this.#open()
@@ -202,6 +200,9 @@ class NodeProcess {
         acceptPeer: this.#config.hasPeerPort ? null : (socket) => node.acceptPeer(new RealConnection(socket)),
       })
       this.#frontends = frontends
+      // Once a flag has changed, V8 rejects the bytecode built into Node.js, which doubles the cost of a new thread.
+      allocateYoung()
+      if (this.#config.memory === 0) letHeapGrow()
       node.setAddresses(
         advertiseRedis || `${bracketed(host)}:${frontends.redisPort}`,
         advertiseHttp || `${bracketed(host)}:${frontends.httpPort}`,

@@ -23,7 +23,8 @@ const NARROW = /^[\x20-\x7e\xa1-\xac\xae-\u02ff\u0391-\u0482\u048a-\u052f\u2010-
 const SEGMENT_CHUNK = 250
 const NARROW_ASCII = /^[\x20-\x7e]$/
 
-const graphemes = new Intl.Segmenter('und', { granularity: 'grapheme' })
+/** Created on first use, because loading its data would slow the start of every command. */
+let graphemes: Intl.Segmenter | undefined
 
 /** Escapes `text` so that it cannot move the cursor, or hide or reorder neighbouring text. */
 export function visibleText(text: string): string {
@@ -53,6 +54,7 @@ export function textWidth(text: string): number {
 
 /** Splits text into grapheme clusters. */
 function* graphemesOf(text: string): Generator<string> {
+  graphemes ??= new Intl.Segmenter('und', { granularity: 'grapheme' })
   for (let at = 0; at < text.length; ) {
     const segments = Array.from(
       graphemes.segment(text.slice(at, at + SEGMENT_CHUNK)),

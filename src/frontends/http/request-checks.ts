@@ -42,8 +42,9 @@ export function knownHosts(names: readonly string[]): ReadonlySet<string> {
 export function bareHost(host: string): string {
   const lower = host.trim().toLowerCase()
   if (lower.startsWith('[')) return lower.slice(1, Math.max(1, lower.indexOf(']')))
-  if (isIP(lower) !== 0) return lower
   const colon = lower.lastIndexOf(':')
+  // The pattern of IPv6 addresses is slow to compile, and most hosts do not need it.
+  if (colon !== lower.indexOf(':') && isIP(lower) !== 0) return lower
   const name = colon < 0 ? lower : lower.slice(0, colon)
   return name.endsWith('.') ? name.slice(0, -1) : name
 }

@@ -10,10 +10,11 @@ import { patch } from '../patch.ts'
 /** The bundle has its own copy of the class, exported by one of its files under a generated name. */
 async function bundledEngine(): Promise<typeof KvEngine> {
   const folder = new URL('../../program/', import.meta.url)
-  for (const file of readdirSync(folder).filter((name) => name.endsWith('.js'))) {
+  const { load } = await import(new URL('chunk-loader.js', folder).href)
+  for (const file of readdirSync(folder).filter((name) => name.endsWith('.chunk.js'))) {
     const url = new URL(file, folder)
-    const [, name] = /^export \{.*\bKvEngine as ([\w$]+)/m.exec(readFileSync(url, 'latin1')) ?? []
-    if (name !== undefined) return must((await import(url.href))[name], 'engine')
+    const [, name] = /^return \{.* ([\w$]+): KvEngine\b/m.exec(readFileSync(url, 'latin1')) ?? []
+    if (name !== undefined) return must((await load(`./${file}`))[name], 'engine')
   }
   throw new Error('The bundle does not export KvEngine')
 }
