@@ -25,7 +25,7 @@ import type { QuerySyntax, SelectSyntax } from '../../sql/parser/query-syntax.ts
 import { firstFeature } from '../../sql/parser/walk.ts'
 import { fitsTableSize } from '../../sql/planner/access-path.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
-import { planSelect } from '../../sql/planner/select.ts'
+import { planStatement } from '../../sql/planner/plan-statement.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import { SEQ_COLUMN, type TableDefinition } from '../../sql/schema/definition.ts'
 import { canGrow } from '../../sql/types/postgres/text-growth.ts'
@@ -162,7 +162,7 @@ export class LivePlans {
       throw new LiveFailure('INVALID_SQL', `${feature.name} in a live query is not supported: ${SYNTAX_HINT}`)
     const { tables } = this.#host.group.state
     const rowsOf = (table: number): number => tables.rowsOf(table)
-    const plan = planSelect(simpleQuery(statement.query), { definitions, namespace, inputs, rowsOf })
+    const plan = planStatement(simpleQuery(statement.query), { definitions, namespace, inputs, rowsOf })
     const { tableQuery: query, taken } = plan
     if ([...plan.tables.keys()].some(({ kind }) => kind === 'system'))
       throw new LiveFailure('UNSUPPORTED', 'Live queries on system tables are not supported')

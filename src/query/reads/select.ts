@@ -11,7 +11,7 @@ import { evaluateHoisted, isFrozen } from '../../sql/expression-binder/hoist.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import { fitsTableSize } from '../../sql/planner/access-path.ts'
 import type { TableQuery } from '../../sql/planner/plan.ts'
-import { planSelect } from '../../sql/planner/select.ts'
+import { planStatement } from '../../sql/planner/plan-statement.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import { checkRowSecurity } from '../authorization.ts'
@@ -41,7 +41,7 @@ export function selectPlans(host: QueryHost): SelectPlans {
     ({ parsed: { statement }, definitions, namespace }, inputs) => {
       const held = inputs.meter.heldBytes
       return new CompiledPlan(
-        planSelect(queryOf(statement), { definitions, namespace, inputs, rowsOf }),
+        planStatement(queryOf(statement), { definitions, namespace, inputs, rowsOf }),
         inputs,
         held,
       )
@@ -91,8 +91,8 @@ export function runSelect(
     select.openWriter = openWriter
     executeSelect(host, reads, select, end)
   }
-  const { usesSequences, usesAdvisoryLocks } = prepared.plan
-  if (!usesSequences && !usesAdvisoryLocks) return run(call, done)
+  const { sequences = false, advisoryLocks } = prepared.plan.uses
+  if (!sequences && !advisoryLocks) return run(call, done)
   // Such a query also keeps its plan and values between its runs, while it waits.
   const bytes =
     prepared.bytes + bytesOfParameters(call.parameters) + bytesOfConstants(prepared.plan.taken, frame.values)
@@ -102,7 +102,7 @@ export function runSelect(
     return done({ kind: 'error', error: errorOf(host, error) })
   }
   const query = { host, reads, call, context: frame.context, run }
-  if (usesAdvisoryLocks) runAdvisoryQuery(query, usesSequences, done)
+  if (advisoryLocks) runAdvisoryQuery(query, sequences, done)
   else runDrawingQuery(query, done)
 }
 
@@ -129,9 +129,9 @@ function readSource(
   done: (outcome: StatementOutcome) => void,
 ): void {
   const end = (outcome: SqlReadOutcome): void => done(run.end(outcome))
-  const { tableQuery, views, usesBackends } = run.plan
+  const { tableQuery, views, uses } = run.plan
   const { context } = run.frame
-  if (usesBackends && context.backends === undefined) {
+  if (uses.backends && context.backends === undefined) {
     ClusterActivity.gather(host, run.call, (activity) => {
       if (!(activity instanceof ClusterActivity)) return end(activity)
       context.backends = activity

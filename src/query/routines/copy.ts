@@ -1,6 +1,7 @@
 /** COPY (P24). COPY TO is a query whose rows the frontend encodes differently. COPY FROM is a CopyLoad. */
 
 import { must } from '../../lib/assert.ts'
+import { namedColumns } from '../../sql/binder/assigned-columns.ts'
 import { findTable } from '../../sql/binder/find-table.ts'
 import type { CopyColumn } from '../../sql/copy/copy-decoder.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -8,7 +9,6 @@ import { quoteName } from '../../sql/functions/quotes.ts'
 import type { CopyAction } from '../../sql/parser/session-syntax.ts'
 import { tablesInFrom } from '../../sql/parser/walk.ts'
 import { liveColumns } from '../../sql/schema/definition.ts'
-import { namedColumns } from '../../sql/write-plan/assigned-columns.ts'
 import type { RunStatement } from '../call.ts'
 import type { ActionCall } from '../connection/action-call.ts'
 import { type ConnectionStatement, innerStatement } from '../connection/connection-state.ts'

@@ -21,7 +21,7 @@ import { POSTGRES_PLAN_COLUMN } from '../reads/explain.ts'
 import type { Runners } from '../runners.ts'
 import { messageResult, type StatementOutcome } from '../runtime/outcome.ts'
 import { consumerColumnsOf } from '../topic-statements/consumer-statements.ts'
-import { planWrite } from '../writes/write-plans.ts'
+import { writePlanOrNull } from '../writes/write-plans.ts'
 
 export interface Description {
   readonly parameters: readonly SqlType[]
@@ -120,7 +120,7 @@ export class Describer {
       }
       if (statement.kind === 'select') return bindStatement(statement.query, context).query.columns
       const returned =
-        planWrite(statement, context)?.returning.map(({ shown }) => shown) ??
+        writePlanOrNull(statement, context)?.returning.map(({ shown }) => shown) ??
         bindStatement(queryOf(statement), context).query.columns
       return returned.length === 0 ? null : returned
     }

@@ -5,7 +5,7 @@
 
 import { errorOf } from '../../api/command-error.ts'
 import { must } from '../../lib/assert.ts'
-import type { BoundWrite } from '../../sql/binder/bound-write.ts'
+import type { WriteOperation } from '../../sql/binder/write-operation.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { NewRowValues, RowWriter, Waits } from '../../sql/executor/operators/row-writer.ts'
@@ -36,9 +36,9 @@ export function insertInBatches(deps: WriteDeps, call: StatementCall, done: Done
     done({ kind: 'error', error: errorOf(deps.host, error) })
     return true
   }
-  const { write, columns, usesSequences, usesAdvisoryLocks } = query.prepared.plan
+  const { write, columns, uses } = query.prepared.plan
   // Sequence and advisory lock functions make a query run several times.
-  if (write === null || write.conflict?.update || columns.length > 0 || usesSequences || usesAdvisoryLocks)
+  if (write === null || write.conflict?.update || columns.length > 0 || uses.sequences || uses.advisoryLocks)
     return false
   new BatchedInsert(deps, call, query, done).begin()
   return true
@@ -84,7 +84,7 @@ class BatchedInsert implements RowWriter {
     runSelect(host, reads, this.#call, this.#query.prepared, this.#query.frame, end, open)
   }
 
-  *insert(write: BoundWrite, given: readonly NewRowValues[]): Waits<readonly never[]> {
+  *insert(write: WriteOperation, given: readonly NewRowValues[]): Waits<readonly never[]> {
     const numbers = new Map(write.forms.map((cells, form) => [cells, form]))
     const rows = given.map(({ cells, values }) => ({
       form: must(numbers.get(cells), 'form of a row'),
@@ -137,7 +137,7 @@ class BatchedInsert implements RowWriter {
   }
 }
 
-function templateOf({ table, forms, conflict }: BoundWrite): WriteTemplate {
+function templateOf({ table, forms, conflict }: WriteOperation): WriteTemplate {
   return {
     kind: 'insert',
     table: table.id,

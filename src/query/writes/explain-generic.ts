@@ -8,14 +8,14 @@ import type { StatementInputs } from '../../sql/expression-binder/inputs.ts'
 import { queryOf } from '../../sql/parser/walk.ts'
 import { explainSelect } from '../../sql/planner/explain.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
-import { planSelect } from '../../sql/planner/select.ts'
+import { planStatement } from '../../sql/planner/plan-statement.ts'
 import { Placeholder, type PrintedValue, printOver } from '../../sql/printer/expression.ts'
 import { typeText } from '../../sql/types/print.ts'
 import { explainWrite } from '../../sql/write-plan/explain.ts'
 import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
-import { planWrite } from './write-plans.ts'
+import { writePlanOrNull } from './write-plans.ts'
 
 /** `call` has the explained statement. Throws SqlFailure. */
 export function explainGeneric(host: QueryHost, call: StatementCall): readonly string[] {
@@ -41,12 +41,12 @@ export function explainGeneric(host: QueryHost, call: StatementCall): readonly s
   const generic = planGeneric(
     parsed,
     (inputs) =>
-      (statement.kind === 'select' ? null : planWrite(statement, contextOf(inputs))) ??
-      planSelect(queryOf(statement), contextOf(inputs)),
+      (statement.kind === 'select' ? null : writePlanOrNull(statement, contextOf(inputs))) ??
+      planStatement(queryOf(statement), contextOf(inputs)),
   )
   const { plan, inputs } = generic
   if ('root' in plan) return [...queryLines(plan, generic), parametersLine(generic.parameters)]
-  const select = plan.computed && planSelect(plan.computed.select.query, contextOf(inputs))
+  const select = plan.computed && planStatement(plan.computed.select.query, contextOf(inputs))
   const query = select === null ? [] : queryLines(select, generic)
   return [
     ...explainWrite({ plan, values: valuesOf(plan.taken, generic), query, rowsOf }),

@@ -6,7 +6,7 @@
 import { linksOfTable } from '../../engine/files/file-records.ts'
 import { type KeyLink, linksOf } from '../../engine/write-plans/key-link.ts'
 import { must } from '../../lib/assert.ts'
-import type { BoundWrite } from '../../sql/binder/bound-write.ts'
+import type { WriteOperation } from '../../sql/binder/write-operation.ts'
 import { type Definitions, foreignKeysOf, type TableDefinition } from '../../sql/schema/definition.ts'
 import { fileColumnsOf } from '../../sql/schema/file-columns.ts'
 import { failed } from '../runtime/outcome.ts'
@@ -19,7 +19,10 @@ import { inSequence, type TransactionWork, type WorkStep } from '../write-sets/w
  * The other tables that the write's referential actions reach. Null if an action or a RESTRICT leads back to its own
  * table, where one batch would act on the rows of the next.
  */
-export function cascadesOf(definitions: Definitions, write: BoundWrite): readonly TableDefinition[] | null {
+export function cascadesOf(
+  definitions: Definitions,
+  write: WriteOperation,
+): readonly TableDefinition[] | null {
   const { table, verb } = write
   const forms = verb === 'update' ? write.forms : (write.conflict?.update?.forms ?? [])
   const assigned = new Set(forms.flat().map(({ column }) => column))

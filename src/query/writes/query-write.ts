@@ -6,7 +6,7 @@
 import { errorOf } from '../../api/command-error.ts'
 import { effectOfError, type StatementError, type StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
-import type { BoundWrite } from '../../sql/binder/bound-write.ts'
+import type { WriteOperation } from '../../sql/binder/write-operation.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
@@ -90,12 +90,12 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
   const { state } = transaction
   const lastCommand = session.holder?.lastCommand ?? 0
   lockTables(deps, call, query, (outcome) => {
-    const { write, usesSequences, usesAdvisoryLocks } = query.prepared.plan
+    const { write, uses } = query.prepared.plan
     if (outcome.kind !== 'error' || write === null || !isSizeError(outcome.error)) return done(outcome)
     const run = workOf(deps.host, call)
     const cascades = cascadesOf(call.definitions, write)
     // Such functions make a query run several times, but staged rows cannot be taken back.
-    const runsOnce = !usesSequences && !usesAdvisoryLocks && !hasWritingWith(call.parsed)
+    const runsOnce = !uses.sequences && !uses.advisoryLocks && !hasWritingWith(call.parsed)
     if (cascades === null || !runsOnce || !mayBePrivate(run, write.table)) return done(outcome)
     transaction.restore(state)
     // Two such statements would deadlock if both kept their shared locks on the table.
@@ -116,7 +116,7 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
   })
 }
 
-function runLarge(deps: WriteDeps, planned: TransactionCall, first: BoundWrite, done: Done): void {
+function runLarge(deps: WriteDeps, planned: TransactionCall, first: WriteOperation, done: Done): void {
   const { tables } = planned.transaction
   const call = { ...planned, tables, definitions: tables.definitions }
   let query: PreparedQuery
@@ -176,7 +176,11 @@ function execute(
   runSelect(deps.host, deps.reads, call, prepared, frame, end, openWriter)
 }
 
-function resultOf(rows: QueryResult, write: BoundWrite | null, writer: TransactionWriter): StatementResult {
+function resultOf(
+  rows: QueryResult,
+  write: WriteOperation | null,
+  writer: TransactionWriter,
+): StatementResult {
   if (write === null) return rows
   const { columns, sink, count } = rows
   const returned = columns.length === 0 ? null : { columns, sink, count }

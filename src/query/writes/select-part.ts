@@ -7,13 +7,13 @@ import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
-import { evaluateHoisted } from '../../sql/expression-binder/hoist.ts'
+import { evaluateHoisted, isVolatile } from '../../sql/expression-binder/hoist.ts'
 import { firstFeature } from '../../sql/parser/walk.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
-import { targetOf } from '../../sql/write-plan/plan-target.ts'
+import { fitsTarget, targetOf } from '../../sql/write-plan/plan-target.ts'
 import { keysOf } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
@@ -48,6 +48,12 @@ export function selectPart(
   const run = new SelectRun(call, prepared, frame, reads.memory)
   if (query.isDeleted) throw new SqlFailure('NOT_IN_TRANSACTION', ['SELECT of deleted rows'])
   const { table, where } = query
+  if (where !== null && !fitsTarget(where)) {
+    const what = isVolatile(where)
+      ? 'A volatile function in the WHERE clause of a write'
+      : 'Applying this function to columns in a write'
+    throw new SqlFailure('NOT_SUPPORTED', [what, ''])
+  }
   const { access, target } = targetOf(table, where)
   return {
     step: {

@@ -17,7 +17,7 @@ import type { KeyedChange } from '../../engine/write-plans/table-rows.ts'
 import { WritePlanTables } from '../../engine/write-plans/targets.ts'
 import { type ByteString, copyToKeep } from '../../lib/bytes.ts'
 import type { RowMark } from '../../sql/binder/bound-query.ts'
-import type { BoundWrite, WrittenCell } from '../../sql/binder/bound-write.ts'
+import type { WriteOperation, WrittenCell } from '../../sql/binder/write-operation.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type {
   NewRowValues,
@@ -81,7 +81,7 @@ export class TransactionWriter implements RowWriter {
   readonly #context: StatementContext
   readonly #query: WaitingQuery
   readonly #memory: QueryMemory
-  readonly #counts = new Map<BoundWrite, number>()
+  readonly #counts = new Map<WriteOperation, number>()
   /** By storage key. As in PostgreSQL, one statement writes a row only once. */
   readonly #written = new Set<ByteString>()
   readonly #unchecked: { readonly table: TableDefinition; readonly changes: readonly KeyedChange[] }[] = []
@@ -110,7 +110,7 @@ export class TransactionWriter implements RowWriter {
     return this.#largeTable !== null
   }
 
-  countOf(write: BoundWrite): number {
+  countOf(write: WriteOperation): number {
     return this.#counts.get(write) ?? 0
   }
 
@@ -201,11 +201,11 @@ export class TransactionWriter implements RowWriter {
     return tried
   }
 
-  insert(write: BoundWrite, rows: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
+  insert(write: WriteOperation, rows: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
     return this.#inParts(rows, (part) => this.#insert(write, part))
   }
 
-  change(write: BoundWrite, rows: readonly TargetRow[]): Waits<readonly (Tuple | null)[]> {
+  change(write: WriteOperation, rows: readonly TargetRow[]): Waits<readonly (Tuple | null)[]> {
     return this.#inParts(rows, (part) => this.#change(write, part))
   }
 
@@ -233,7 +233,7 @@ export class TransactionWriter implements RowWriter {
     }
   }
 
-  *#insert(write: BoundWrite, given: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
+  *#insert(write: WriteOperation, given: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]> {
     const { table, forms, conflict } = write
     const numbers = new Map(forms.map((cells, form) => [cells, form]))
     const rows = given.map(({ cells, values }) => ({ form: numbers.get(cells) as number, values }))
@@ -269,7 +269,7 @@ export class TransactionWriter implements RowWriter {
     return outcomes
   }
 
-  *#change(write: BoundWrite, given: readonly TargetRow[]): Waits<readonly (Tuple | null)[]> {
+  *#change(write: WriteOperation, given: readonly TargetRow[]): Waits<readonly (Tuple | null)[]> {
     const { table } = write
     const targets = new Map(given.filter(({ key }) => !this.#written.has(key)).map((row) => [row.key, row]))
     if (targets.size === 0) return given.map(() => null)
@@ -300,7 +300,7 @@ export class TransactionWriter implements RowWriter {
     return given.map(({ key }) => written.get(key) ?? null)
   }
 
-  #count(write: BoundWrite, rows: number): void {
+  #count(write: WriteOperation, rows: number): void {
     this.#counts.set(write, this.countOf(write) + rows)
   }
 

@@ -189,7 +189,7 @@ export class SqlWrites {
     }
     const { plan, inputs } = this.#deps.selects.get(call, context.meter)
     // A query that reads no table runs before the writes.
-    if (plan.plan.usesSequences && plan.plan.tableQuery === null && written.size > 0) {
+    if (plan.plan.uses.sequences && plan.plan.tableQuery === null && written.size > 0) {
       const hint = 'send it after the transaction, or use RETURNING'
       throw new SqlFailure('NOT_SUPPORTED', [
         'a SELECT of sequence functions after a write in a transaction',

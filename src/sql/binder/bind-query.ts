@@ -3,7 +3,6 @@
 import { withPlanningLimit } from '../expression-binder/plan-size.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
-import type { SqlType } from '../types/sql-type.ts'
 import type { BoundQuery, OutputColumn } from './bound-query.ts'
 import { bindWith } from './common-tables.ts'
 import { bindSelect, bindSelectAll } from './select.ts'
@@ -11,13 +10,14 @@ import { withUniqueNames } from './select-list.ts'
 import { bindSet, bindValues } from './set-operations.ts'
 import { type BoundSelect, type Environment, type PlanContext, StatementBinding } from './statement.ts'
 import { isPostgresCompatible } from './table-columns.ts'
+import { type StatementUses, tablesIn } from './uses.ts'
+import { writeBlock } from './write-block.ts'
 import { bindWrite } from './writes.ts'
 
 export interface BoundStatement {
   readonly query: BoundQuery
   readonly statement: StatementBinding
-  /** For each column, the open type of a string, NULL or parameter that was written without one; otherwise null. */
-  readonly untyped: readonly (SqlType | null)[]
+  readonly uses: StatementUses
 }
 
 /** `viewSource` is for the stored text of a view. Throws SqlFailure. */
@@ -26,26 +26,30 @@ export function bindStatement(
   context: PlanContext,
   viewSource?: Environment['viewSource'],
 ): BoundStatement {
-  const meter = withPlanningLimit(context.inputs, () => statement.isSimple)
-  const inputs = { ...context.inputs, meter, namespace: context.namespace }
-  const statement: StatementBinding = new StatementBinding({ ...context, inputs }, bindQuery)
+  const environment = statementEnvironment(context)
+  const { statement } = environment
   const omitsSystemColumns = syntax.kind === 'query' && syntax.omitsSystemColumns === true
-  const environment = {
-    statement,
-    outer: null,
-    commonTable: () => null,
+  const { query } = bindQuery(syntax, {
+    ...environment,
     omitsSystemColumns,
     ...(viewSource && { viewSource }),
-  }
-  const { query, items } = bindQuery(syntax, environment)
+  })
   const isKalam = (table: TableDefinition): boolean =>
     table.kind !== 'system' && !isPostgresCompatible(table, context)
-  const isRenamed = statement.labels.size > 1 && [...statement.tables].some(isKalam)
+  const isRenamed = statement.labels.size > 1 && tablesIn(statement.used).some(isKalam)
   return {
     query: isRenamed ? { ...query, columns: numberedRepeats(query.columns) } : query,
     statement,
-    untyped: items.map(({ inputType }) => inputType ?? null),
+    uses: statement.uses,
   }
+}
+
+/** The surroundings of a statement that is about to be bound. */
+export function statementEnvironment(context: PlanContext): Environment {
+  const meter = withPlanningLimit(context.inputs, () => statement.isSimple)
+  const inputs = { ...context.inputs, meter, namespace: context.namespace }
+  const statement: StatementBinding = new StatementBinding({ ...context, inputs }, bindQuery)
+  return { statement, outer: null, commonTable: () => null, omitsSystemColumns: false }
 }
 
 /** KalamDB's clients turn rows into objects, so they would lose one of two joined columns with the same name. */
@@ -60,7 +64,11 @@ function bindQuery(syntax: QuerySyntax | WriteSyntax, around: Environment): Boun
   return statement.nested(syntax.at, () => {
     const first = statement.relations
     const { environment, tables } = bindWith(syntax, around)
-    if (syntax.kind !== 'query') return bindWrite(syntax, { environment, first, with: tables })
+    if (syntax.kind !== 'query') {
+      const write = bindWrite(syntax, environment, first, 'query')
+      const block = { ...writeBlock(write, statement), with: tables }
+      return { query: statement.complete(block, first, syntax.at), items: write.returning }
+    }
     const { body } = syntax
     const block = { syntax, environment, first, with: tables }
     if (body.kind === 'select') return bindSelect(body, block)

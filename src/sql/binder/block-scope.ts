@@ -37,6 +37,7 @@ export function blockScope(environment: Environment, options: BlockScopeOptions)
   }
   return {
     inputs,
+    hasClock: true,
     outerNames: () => outerNames,
     aggregate: aggregateCollector(options, outer),
     // Comparing a misspelled name with another takes up to 60 µs.

@@ -9,8 +9,8 @@ import type { LockingSyntax } from '../parser/query-syntax.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { SqlType } from '../types/sql-type.ts'
 import { type BoundWindow, mapWindow } from './bound-window.ts'
-import { type BoundWrite, mapWrite } from './bound-write.ts'
 import type { ColumnExpression } from './column-numbers.ts'
+import { mapWrite, type WriteOperation } from './write-operation.ts'
 
 export interface OutputColumn {
   readonly name: string
@@ -38,7 +38,7 @@ export interface QueryBlock {
   /** The rows that it locks, after ORDER BY and before LIMIT. */
   readonly marks: readonly RowMark[]
   /** If set, the block is an INSERT, UPDATE or DELETE, and its items are those of RETURNING. */
-  readonly write: BoundWrite | null
+  readonly write: WriteOperation | null
   /** The expressions of `columns`, followed by those that only ORDER BY or DISTINCT ON needs. */
   readonly items: readonly Expression[]
   readonly distinct: { readonly items: readonly number[]; readonly isOn: boolean } | null

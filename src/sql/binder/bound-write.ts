@@ -1,69 +1,95 @@
-/** Bound writes: what an INSERT, UPDATE or DELETE that runs as a query does with the rows of its block (P11). */
+/**
+ * Bound writes: INSERT, UPDATE and DELETE with all names and types resolved. They say nothing about how to run.
+ * write-block.ts turns one into a query, and sql/write-plan/ into a write plan.
+ */
 
 import type { Expression } from '../expression/expression.ts'
-import type { WriteSyntax } from '../parser/query-syntax.ts'
-import type { TableDefinition } from '../schema/definition.ts'
+import type { QuerySyntax } from '../parser/query-syntax.ts'
+import type { ColumnDefinition, TableDefinition } from '../schema/definition.ts'
+import type { Source, TableSource } from './bound-query.ts'
+import type { PlannedItem } from './select-list.ts'
+import type { BoundSelect } from './statement.ts'
 
-/** A column that gets one of a row's values. */
-export interface WrittenCell {
+export type BoundWrite = BoundInsert | BoundChange
+
+interface WrittenTable {
+  readonly table: TableDefinition
+  /** The written row, for RETURNING. */
+  readonly relation: number
+  readonly returning: readonly PlannedItem[]
+  /** It has a subquery or a whole row of `classic`, apart from those in the query of INSERT … SELECT. */
+  readonly hasQueryExpressions: boolean
+}
+
+export type BoundInsert = WrittenTable & InsertClauses
+export type BoundChange = WrittenTable & ChangeClauses
+
+export interface InsertClauses {
+  readonly verb: 'insert'
+  readonly source: ListedRows | SelectedRows
+  /** The defaults that differ in the session's time zone. A row gets those that it has no cell for. */
+  readonly defaults: readonly InsertedCell[]
+  readonly conflict: BoundConflict | null
+}
+
+export interface ChangeClauses {
+  readonly verb: 'update' | 'delete'
+  readonly target: TableSource
+  /** FROM or USING. */
+  readonly joined: Source | null
+  readonly where: Expression | null
+  readonly assignments: readonly BoundAssignment[]
+}
+
+export interface BoundAssignment {
   readonly column: number
-  /** Null means the column's default. */
-  readonly index: number | null
+  /** It has the column's type. Null means the stored default. */
+  readonly value: Expression | null
   /** If set, the value is the row of a subquery, and the column gets this field of it. */
   readonly field?: number
 }
 
-export interface NewValues {
-  readonly values: readonly Expression[]
-  /** The rows of VALUES can differ in which columns they leave to their defaults. Other statements have one form. */
-  readonly forms: readonly (readonly WrittenCell[])[]
-  /** The index of a row's form. */
-  readonly form: Expression
+export interface InsertedCell {
+  readonly column: number
+  readonly value: Expression
+  readonly at: number
+  /** If set, `value` is a cast that many cells share, and its operand stands for this input of the statement. */
+  readonly input?: number
 }
 
-export interface BoundWrite extends NewValues {
-  readonly verb: WriteSyntax['kind']
-  readonly table: TableDefinition
-  /** The written row, for RETURNING. The row before an UPDATE or DELETE is the one that the block's mark locks. */
-  readonly relation: number
-  readonly conflict: BoundConflict | null
+export interface ListedRows {
+  readonly kind: 'values'
+  readonly columns: readonly ColumnDefinition[]
+  /** DEFAULT has no cell. */
+  readonly rows: readonly { readonly at: number; readonly cells: readonly InsertedCell[] }[]
+}
+
+export interface SelectedRows extends BoundSelect {
+  readonly kind: 'query'
+  readonly columns: readonly ColumnDefinition[]
+  /** The items, cast to `columns`. */
+  readonly casts: readonly Expression[]
+  /** The query as a statement of its own. */
+  readonly syntax: QuerySyntax
 }
 
 export interface BoundConflict {
   readonly arbiter: number
   /** Null for DO NOTHING. */
-  readonly update: ConflictUpdate | null
+  readonly update: {
+    /** The relations of the existing row and of the row that was proposed. */
+    readonly existing: number
+    readonly excluded: number
+    readonly assignments: readonly BoundAssignment[]
+    readonly condition: Expression | null
+  } | null
 }
 
-/** Its expressions refer only to the relations of the existing row and of the row that was proposed. */
-export interface ConflictUpdate extends NewValues {
-  readonly existing: number
-  readonly excluded: number
-  readonly condition: Expression | null
-}
-
-export function mapWrite(write: BoundWrite, other: (expression: Expression) => Expression): BoundWrite {
-  const { values, conflict } = write
-  const update = conflict?.update ?? null
-  return {
-    ...write,
-    values: values.map(other),
-    conflict: conflict && {
-      ...conflict,
-      update: update && {
-        ...update,
-        values: update.values.map(other),
-        condition: update.condition && other(update.condition),
-      },
-    },
-  }
-}
-
-export function writeExpressions(write: BoundWrite): readonly Expression[] {
-  const all: Expression[] = []
-  mapWrite(write, (expression) => {
-    all.push(expression)
-    return expression
-  })
-  return all
+/** Adds the defaults of the columns that have no cell. */
+export function withDefaults<Cell extends { readonly column: number }>(
+  cells: readonly Cell[],
+  defaults: readonly Cell[],
+): readonly Cell[] {
+  if (defaults.length === 0) return cells
+  return [...cells, ...defaults.filter(({ column }) => !cells.some((cell) => cell.column === column))]
 }

@@ -115,6 +115,7 @@ class FromBinder {
         [former?.namespace ?? '', name, 'a view reads it, but it was dropped', name],
         syntax.at,
       )
+    statement.use(table, 'read', syntax.table.at)
     if (table.kind === 'view') return this.#view(table, syntax, former?.columns)
     if (table.kind === 'sequence' && inputs.environment.dialect === 'postgres') {
       if (context.isInView === true)
@@ -131,7 +132,6 @@ class FromBinder {
     if (!isTable(table))
       throw new SqlFailure('NOT_SUPPORTED', ['a sequence in FROM', 'use the postgres dialect'], syntax.at)
     const relation = statement.newRelation()
-    statement.tables.add(table)
     context.observer?.source(syntax.table, table, relation)
     const isPlain = table.kind === 'system' || isPostgresCompatible(table, context, syntax.table.namespace)
     const source = { kind: 'table', relation, table, isDeleted: false } as const

@@ -142,7 +142,7 @@ function lockedSource(
     if (table.kind === 'system')
       throw new SqlFailure('SYSTEM_TABLE', ['lock rows of', `${table.namespace}.${table.name}`], locking.at)
     if (isDeleted) throw new SqlFailure('LOCKED_SOURCE', [clauseText(locking), 'deleted rows'], locking.at)
-    statement.locked.add(table)
+    statement.use(table, 'lock', locking.at)
     return { source, found: [rowMarkOf(source, locking)] }
   }
   if (isFunction(source)) return { source, found: [] }

@@ -10,8 +10,8 @@ import type { NameScope } from '../expression-binder/scope.ts'
 import { functionOf } from '../functions/function-table.ts'
 import type { QualifiedName } from '../names/object-name.ts'
 import type { QuerySyntax, SourceSyntax, WriteSyntax } from '../parser/query-syntax.ts'
-import type { Definitions, TableDefinition } from '../schema/definition.ts'
-import type { ViewDefinition, ViewSource } from '../schema/objects.ts'
+import type { Definitions, NamespaceMember, TableDefinition } from '../schema/definition.ts'
+import type { ViewSource } from '../schema/objects.ts'
 import {
   type BoundQuery,
   leavesOf,
@@ -24,6 +24,7 @@ import {
 import { type ColumnExpression, relationOf } from './column-numbers.ts'
 import type { PlannedItem } from './select-list.ts'
 import type { NamedColumn, SourceNames } from './source-names.ts'
+import type { RelationUse, StatementUses } from './uses.ts'
 import type { ViewInput } from './view-inputs.ts'
 
 export interface PlanContext {
@@ -87,15 +88,14 @@ const RELATION_NODES = 10
 const QUERY_DEPTH = 3
 /** A window takes up to four operators: two projections, a sort and its own. */
 const WINDOW_DEPTH = 4
+/** Their rows come from all nodes. */
+const BACKEND_VIEWS = ['pg_stat_activity', 'pg_stat_progress_copy']
 
 export class StatementBinding {
   #context: PlanContext
   /** Binds a nested query. It is passed in because the clauses and the query refer to each other. */
   readonly bindQuery: (syntax: QuerySyntax | WriteSyntax, environment: Environment) => BoundSelect
-  readonly tables = new Set<TableDefinition>()
-  /** The tables whose rows the statement locks or writes. */
-  readonly locked = new Set<TableDefinition>()
-  readonly views = new Set<ViewDefinition>()
+  readonly used: RelationUse[] = []
   readonly subqueries: Subquery[] = []
   readonly labels = new Map<number, RelationLabel>()
   /** For each relation that an outer join can fill with NULLs, a column that is NULL only then. */
@@ -135,8 +135,20 @@ export class StatementBinding {
     return result
   }
 
-  newRelation(): number {
-    chargeNodes(this.context.inputs, RELATION_NODES)
+  /** It is complete once the statement has been bound. */
+  get uses(): StatementUses {
+    return { ...this.#context.inputs.uses, relations: this.used }
+  }
+
+  use(relation: NamespaceMember, use: RelationUse['use'], at: number): void {
+    const { inputs, isInView = false } = this.#context
+    this.used.push({ relation, use, isInView, at })
+    if (relation.kind === 'system' && BACKEND_VIEWS.includes(relation.name)) inputs.uses.backends = true
+  }
+
+  /** A relation that the planner will not see costs nothing. */
+  newRelation(isPlanned = true): number {
+    if (isPlanned) chargeNodes(this.context.inputs, RELATION_NODES)
     if (this.relations >= limits.sqlRelations)
       throw new SqlFailure('TOO_MANY_RELATIONS', [`${limits.sqlRelations}`])
     return this.relations++

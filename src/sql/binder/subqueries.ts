@@ -30,6 +30,7 @@ const NEGATIONS: ReadonlyMap<number, number> = new Map([
 export function bindSubquery(binder: Binder, syntax: SubquerySyntax, environment: Environment): Expression {
   const { statement } = environment
   const { at } = syntax
+  statement.isSimple = false
   if (syntax.kind === 'array') return bindArray(syntax, environment)
   if (syntax.kind === 'scalar' || syntax.kind === 'exists') {
     const { query } = statement.bindQuery(syntax.query, environment)
@@ -80,6 +81,7 @@ export function bindFields(
 ): Expression {
   const { statement } = environment
   const { inputs } = statement.context
+  statement.isSimple = false
   const { query, items } = statement.bindQuery(syntax, environment)
   if (items.length !== types.length) throw new SqlFailure('FIELD_COUNT', [], at)
   const cast = items.map(({ expression }, i) =>

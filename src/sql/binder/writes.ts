@@ -1,16 +1,13 @@
-/**
- * Binding of INSERT, UPDATE and DELETE as queries (P11). The block's rows are those to write, its `write` says how, and
- * its select list is RETURNING.
- */
+/** Binding of INSERT, UPDATE and DELETE. The rules of what a write may say are here, whichever route it takes. */
 
 import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
 import { bind, bindCondition } from '../expression-binder/bind.ts'
 import { coerce } from '../expression-binder/coerce.ts'
-import { conjunctsOf } from '../expression-binder/conditions.ts'
 import { type NameScope, tableScope } from '../expression-binder/scope.ts'
 import type {
   Assignment,
+  ConflictSyntax,
   DeleteSyntax,
   ExpressionSyntax,
   InsertSyntax,
@@ -19,136 +16,171 @@ import type {
   WriteSyntax,
 } from '../parser/query-syntax.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
-import { arbiterOf } from '../write-plan/arbiter.ts'
-import { assignedColumns, namedColumns, refuseGenerated } from '../write-plan/assigned-columns.ts'
-import { checkValueCount, valuesOf } from '../write-plan/inserted-values.ts'
-import { writableTable } from '../write-plan/written-table.ts'
-import { zonedDefault } from '../write-plan/zoned-defaults.ts'
+import { arbiterOf } from './arbiter.ts'
+import { assignedColumns, namedColumns, refuseGenerated } from './assigned-columns.ts'
 import { blockScope } from './block-scope.ts'
-import { blockOver, type QueryBlock, type Source, type TableSource } from './bound-query.ts'
-import type { BoundConflict, BoundWrite, NewValues, WrittenCell } from './bound-write.ts'
-import { columnAt, columnNumber } from './column-numbers.ts'
-import { type BoundSource, bindFrom } from './from-clause.ts'
-import { rowMarkOf } from './row-marks.ts'
-import type { BlockContext } from './select.ts'
-import { planItems, withItems } from './select-list.ts'
-import { checkRowLengths } from './set-operations.ts'
+import type {
+  BoundAssignment,
+  BoundConflict,
+  BoundWrite,
+  ChangeClauses,
+  InsertClauses,
+  SelectedRows,
+} from './bound-write.ts'
+import { columnNumber, indexOf, renumbered } from './column-numbers.ts'
+import { bindFrom } from './from-clause.ts'
+import { bindListedRows, valuesOf } from './inserted-values.ts'
+import { type PlannedItem, planItems } from './select-list.ts'
 import { joinNames, NO_NAMES, type SourceNames, tableNames } from './source-names.ts'
-import type { BoundSelect } from './statement.ts'
+import type { Environment } from './statement.ts'
 import { bindFields } from './subqueries.ts'
 import { isPostgresCompatible } from './table-columns.ts'
+import { writableTable } from './written-table.ts'
+import { zonedDefault, zonedDefaults } from './zoned-defaults.ts'
 
-type WriteBlock = Omit<BlockContext, 'syntax'>
+/** What the bound write is to become. A write plan happens at one instant, and its rows can share their casts. */
+type WritePurpose = 'query' | 'write plan'
 
-/** The rows to write, and the names of other tables that RETURNING can use. */
-type WrittenRows = Pick<QueryBlock, 'from' | 'where' | 'marks'> &
-  Pick<BoundWrite, 'values' | 'forms' | 'form' | 'conflict'> & { readonly joined: SourceNames }
+/** A row of the written table: before the write, after it, or as it was proposed. */
+interface TableRow {
+  readonly relation: number
+  readonly names: SourceNames
+}
 
-const INTEGER = { kind: 'bigint' } as const
-const FIRST_FORM: Expression = { kind: 'constant', type: INTEGER, value: 0 }
-
-export function bindWrite(syntax: WriteSyntax, block: WriteBlock): BoundSelect {
-  return new WriteBinder(syntax, block).bind()
+/** `environment` has the statement's WITH queries, and `first` is the number of its first relation. */
+export function bindWrite(
+  syntax: WriteSyntax,
+  environment: Environment,
+  first: number,
+  purpose: WritePurpose,
+): BoundWrite {
+  return new WriteBinder(syntax, environment, first, purpose).bind()
 }
 
 class WriteBinder {
   readonly #syntax: WriteSyntax
-  readonly #block: WriteBlock
+  readonly #environment: Environment
+  readonly #first: number
+  readonly #isQuery: boolean
   readonly #table: TableDefinition
+  readonly #isPlain: boolean
+  /** The names of FROM or USING. */
+  #joined = NO_NAMES
+  /** The number of query expressions that are not the write's own. */
+  #foreignExpressions: number
 
-  constructor(syntax: WriteSyntax, block: WriteBlock) {
-    const columns = syntax.kind === 'insert' ? syntax.columns : []
+  constructor(syntax: WriteSyntax, environment: Environment, first: number, purpose: WritePurpose) {
+    const { context } = environment.statement
     this.#syntax = syntax
-    this.#block = block
-    this.#table = writableTable(syntax.kind, syntax.table, block.environment.statement.context, columns)
+    this.#environment = environment
+    this.#first = first
+    this.#isQuery = purpose === 'query'
+    this.#table = writableTable(
+      syntax.kind,
+      syntax.table,
+      context,
+      syntax.kind === 'insert' ? syntax.columns : [],
+    )
+    this.#isPlain = isPostgresCompatible(this.#table, context, syntax.table.namespace)
+    this.#foreignExpressions = this.#queryExpressions
   }
 
-  bind(): BoundSelect {
+  bind(): BoundWrite {
     const syntax = this.#syntax
     const table = this.#table
-    const { statement } = this.#block.environment
-    statement.tables.add(table)
-    statement.locked.add(table)
-    const { from, where, marks, joined, ...rows } =
-      syntax.kind === 'insert' ? this.#inserted(syntax) : this.#targets(syntax)
-    const written = this.#relation()
-    const names = joinNames(written.names, joined, [], syntax.at, statement.dialect)
-    const source = {
-      names,
-      isPlain: isPostgresCompatible(table, statement.context, syntax.table.namespace),
-      omitsSystemColumns: false,
-    }
-    const items = planItems(syntax.returning, source, this.#scope(names))
-    const block: QueryBlock = {
-      ...blockOver(from, []),
-      with: this.#block.with,
-      where,
-      marks,
-      write: { verb: syntax.kind, table, relation: written.source.relation, ...rows },
-      columns: items.map(({ shown }) => shown),
-      items: items.map(({ expression }) => expression),
-    }
-    return { query: statement.complete(block, this.#block.first, syntax.at), items }
+    const { statement } = this.#environment
+    statement.use(table, 'write to', syntax.table.at)
+    const clauses = syntax.kind === 'insert' ? this.#insert(syntax) : this.#change(syntax)
+    const relation = statement.newRelation(this.#isQuery)
+    const returning = syntax.returning.length === 0 ? [] : this.#returning(relation)
+    const hasQueryExpressions = this.#queryExpressions > this.#foreignExpressions
+    return { table, relation, returning, hasQueryExpressions, ...clauses }
   }
 
-  /** A new relation with the columns of the table. */
-  #relation(alias = this.#syntax.alias): BoundSource & { readonly source: TableSource } {
-    const table = this.#table
-    const { statement } = this.#block.environment
-    const relation = statement.newRelation()
-    const reference = { table: this.#syntax.table, alias, columns: [], at: this.#syntax.at }
-    const isPlain = isPostgresCompatible(table, statement.context, reference.table.namespace)
-    const names = tableNames(table, relation, isPlain, reference)
-    return { source: { kind: 'table', relation, table, isDeleted: false }, names }
+  get #queryExpressions(): number {
+    const { subqueries, context } = this.#environment.statement
+    return subqueries.length + context.inputs.bound.wholeRows
+  }
+
+  #row(
+    alias = this.#syntax.alias,
+    relation = this.#environment.statement.newRelation(this.#isQuery),
+  ): TableRow {
+    const { table, at } = this.#syntax
+    return {
+      relation,
+      names: tableNames(this.#table, relation, this.#isPlain, { table, alias, columns: [], at }),
+    }
+  }
+
+  #withJoined({ names }: TableRow): SourceNames {
+    if (this.#joined === NO_NAMES) return names
+    return joinNames(names, this.#joined, [], this.#syntax.at, this.#environment.statement.dialect)
   }
 
   #scope(names: SourceNames): NameScope {
-    return blockScope(this.#block.environment, { names, first: this.#block.first, aggregate: null })
+    const scope = blockScope(this.#environment, { names, first: this.#first, aggregate: null })
+    return { ...scope, hasClock: this.#isQuery }
   }
 
-  #targets(syntax: UpdateSyntax | DeleteSyntax): WrittenRows {
-    const { environment, first } = this.#block
-    const { statement } = environment
-    const isUpdate = syntax.kind === 'update'
-    if (isUpdate && this.#table.kind === 'stream')
-      throw new SqlFailure('STREAM_CHANGE', ['UPDATE'], syntax.at)
-    const { source: left, names } = this.#relation()
-    statement.labels.set(left.relation, { name: syntax.alias || syntax.table.name, columns: names.columns() })
-    const others = isUpdate ? syntax.from : syntax.using
-    const right = others && bindFrom(others, environment, first)
-    if (right !== null) statement.isSimple = false
-    const joined = right?.names ?? NO_NAMES
-    const scope = this.#scope(joinNames(names, joined, [], syntax.at, statement.dialect))
-    const where = syntax.where === null ? [] : conjunctsOf(bindCondition(syntax.where, scope))
+  /** P2: a write on one table matches the case of a qualifier as leniently as that of the table's name. */
+  #rowScope(row: TableRow, names = this.#withJoined(row)): NameScope {
+    const scope = this.#scope(names)
+    if (this.#joined !== NO_NAMES) return scope
+    const own = tableScope(this.#table, this.#syntax.alias, scope.inputs)
     return {
-      from: right === null ? left : { kind: 'join', type: 'inner', left, right: right.source, on: [] },
-      where,
-      // The engine takes the stronger lock if the update turns out to change a key.
-      marks: [rowMarkOf(left, { strength: isUpdate ? 'no key update' : 'update', wait: 'wait' })],
-      ...this.#assigned(isUpdate ? syntax.assignments : [], scope),
-      conflict: null,
-      joined,
+      ...scope,
+      columnNames: own.columnNames,
+      column: (table, name, at) =>
+        inRow(row, own.column(table, name)) ?? (table === '' ? null : scope.column(table, name, at)),
     }
   }
 
-  #assigned(assignments: readonly Assignment[], scope: NameScope): NewValues {
+  #returning(relation: number): readonly PlannedItem[] {
+    const row = this.#row(this.#syntax.alias, relation)
+    const source = { names: this.#withJoined(row), isPlain: this.#isPlain, omitsSystemColumns: false }
+    return planItems(this.#syntax.returning, source, this.#rowScope(row))
+  }
+
+  #change(syntax: UpdateSyntax | DeleteSyntax): ChangeClauses {
+    const { statement } = this.#environment
+    const table = this.#table
+    const isUpdate = syntax.kind === 'update'
+    if (isUpdate && table.kind === 'stream') throw new SqlFailure('STREAM_CHANGE', ['UPDATE'], syntax.at)
+    const row = this.#row()
+    statement.labels.set(row.relation, {
+      name: syntax.alias || syntax.table.name,
+      columns: row.names.columns(),
+    })
+    const others = isUpdate ? syntax.from : syntax.using
+    const joined = others && bindFrom(others, this.#environment, this.#first)
+    if (joined !== null) {
+      statement.isSimple = false
+      this.#joined = joined.names
+    }
+    const scope = this.#rowScope(row)
+    return {
+      verb: syntax.kind,
+      target: { kind: 'table', relation: row.relation, table, isDeleted: false },
+      joined: joined?.source ?? null,
+      where: syntax.where && bindCondition(syntax.where, scope),
+      assignments: isUpdate ? this.#assignments(syntax.assignments, scope) : [],
+    }
+  }
+
+  #assignments(assignments: readonly Assignment[], scope: NameScope): readonly BoundAssignment[] {
     const { inputs } = scope
     const assigned = assignedColumns(this.#table, assignments, inputs.environment.dialect)
-    const values: Expression[] = []
-    const subqueries = new Map<ExpressionSyntax, number>()
-    const cells = [...assigned].map(([column, { value, field }]): WrittenCell => {
-      if (field !== undefined && value.kind === 'subquery') {
-        if (!subqueries.has(value))
-          subqueries.set(value, values.push(this.#fields(value, assignments, scope)) - 1)
-        return { column: column.id, index: subqueries.get(value) as number, field }
-      }
-      const bound =
-        value.kind === 'default'
-          ? zonedDefault(column, inputs)
-          : coerce(bind(value, scope), column.type, 'assignment', value.at, inputs)
-      return { column: column.id, index: bound && values.push(bound) - 1 }
+    const subqueries = new Map<ExpressionSyntax, Expression>()
+    return [...assigned].map(([column, { value, field }]): BoundAssignment => {
+      const { id, type } = column
+      if (value.kind === 'default') return { column: id, value: zonedDefault(column, inputs) }
+      if (field === undefined || value.kind !== 'subquery')
+        return { column: id, value: coerce(bind(value, scope), type, 'assignment', value.at, inputs) }
+      const row = subqueries.get(value) ?? this.#fields(value, assignments, scope)
+      subqueries.set(value, row)
+      return { column: id, value: row, field }
     })
-    return { values, forms: [cells], form: FIRST_FORM }
   }
 
   /** The subquery of SET (a, b) = (SELECT …). */
@@ -157,123 +189,97 @@ class WriteBinder {
     assignments: readonly Assignment[],
     outer: NameScope,
   ): Expression {
-    const { environment } = this.#block
+    const environment = this.#environment
     const names = assignments.filter(({ value }) => value === syntax).map(({ column }) => column)
     const types = namedColumns(this.#table, names, environment.statement.dialect).map(({ type }) => type)
     return bindFields(syntax, types, { ...environment, outer, omitsSystemColumns: true })
   }
 
-  #inserted(syntax: InsertSyntax): WrittenRows {
-    const { dialect } = this.#block.environment.statement
+  #insert(syntax: InsertSyntax): InsertClauses {
+    const { dialect, context } = this.#environment.statement
     const table = this.#table
     const columns =
       syntax.columns.length === 0 ? liveColumns(table) : namedColumns(table, syntax.columns, dialect)
     const rows = valuesOf(syntax)
-    const { from, ...given } =
-      rows === null ? this.#selected(syntax, columns) : this.#listed(syntax, rows, columns)
-    const conflict = this.#conflict(syntax)
-    return { from, where: [], marks: [], ...this.#withZonedDefaults(given), conflict, joined: NO_NAMES }
-  }
-
-  /** Each value is cast to its column by itself. The last column of the source has the number of the row's form. */
-  #listed(
-    syntax: InsertSyntax,
-    rows: readonly (readonly ExpressionSyntax[])[],
-    named: readonly ColumnDefinition[],
-  ): NewValues & { readonly from: Source } {
-    checkRowLengths(rows)
-    const first = rows[0] ?? []
-    checkValueCount(syntax, named, first)
-    const columns = named.slice(0, first.length)
-    const scope = this.#scope(NO_NAMES)
-    const forms: (readonly WrittenCell[])[] = []
-    const numbers = new Map<string, number>()
-    const bound = rows.map((row): Expression[] => {
-      const cells = columns.flatMap(({ id }, index) =>
-        row[index]?.kind === 'default' ? [] : [{ column: id, index }],
-      )
-      const key = cells.map(({ index }) => index).join()
-      if (!numbers.has(key)) numbers.set(key, forms.push(cells) - 1)
-      const values = row.map((value, index): Expression => {
-        const column = columns[index] as ColumnDefinition
-        if (value.kind === 'default') return { kind: 'constant', type: column.type, value: null }
-        refuseGenerated(column, value.at, syntax.isOverriding)
-        return coerce(bind(value, scope), column.type, 'assignment', value.at, scope.inputs)
-      })
-      return [...values, { kind: 'constant', type: INTEGER, value: numbers.get(key) as number }]
-    })
-    const relation = this.#block.environment.statement.newRelation()
-    const form = columnAt(INTEGER, columnNumber(relation, columns.length))
     return {
-      from: { kind: 'values', relation, rows: bound },
-      values: columnsIn(relation, columns),
-      forms,
-      form,
+      verb: 'insert',
+      source:
+        rows === null
+          ? this.#selected(syntax, columns)
+          : bindListedRows(syntax, rows, columns, this.#scope(NO_NAMES), !this.#isQuery),
+      defaults: zonedDefaults(table, context.inputs, syntax.at),
+      conflict: syntax.conflict && this.#conflict(syntax.conflict),
     }
   }
 
-  #selected(syntax: InsertSyntax, named: readonly ColumnDefinition[]): NewValues & { readonly from: Source } {
-    const { environment } = this.#block
+  #selected(insert: InsertSyntax, named: readonly ColumnDefinition[]): SelectedRows {
+    const environment = this.#environment
     const { statement } = environment
-    const { inputs } = statement.context
-    const source = syntax.source as QuerySyntax
     const isPostgres = statement.dialect === 'postgres'
-    let { query, items } = statement.bindQuery(source, environment)
+    let syntax = insert.source as QuerySyntax
+    let select = statement.bindQuery(syntax, environment)
     // P1: in `classic`, `*` has the system columns only if the statement has room for them.
-    if (items.length > named.length && !isPostgres)
-      ({ query, items } = statement.bindQuery(source, { ...environment, omitsSystemColumns: true }))
-    const columns = syntax.columns.length === 0 && isPostgres ? named.slice(0, items.length) : named
-    for (const column of columns) refuseGenerated(column, syntax.at, syntax.isOverriding)
-    if (items.length !== columns.length)
-      throw new SqlFailure('VALUE_COUNT', [`${columns.length}`, `${items.length}`], source.at)
-    const cast = items.map(({ untyped }, i) =>
-      coerce(untyped, (columns[i] as ColumnDefinition).type, 'assignment', source.at, inputs),
-    )
-    const relation = statement.newRelation()
-    return {
-      from: { kind: 'query', relation, query: withItems(query, cast, inputs) },
-      values: columnsIn(relation, columns),
-      forms: [columns.map(({ id }, index) => ({ column: id, index }))],
-      form: FIRST_FORM,
+    if (select.items.length > named.length && !isPostgres) {
+      syntax = { ...syntax, omitsSystemColumns: true }
+      select = statement.bindQuery(syntax, { ...environment, omitsSystemColumns: true })
     }
-  }
-
-  #withZonedDefaults({ values, forms, form }: NewValues): NewValues {
-    const { inputs } = this.#block.environment.statement.context
-    const all = [...values]
-    const defaults = liveColumns(this.#table).flatMap((column) => {
-      const value = zonedDefault(column, inputs)
-      return value === null ? [] : [{ column: column.id, index: all.push(value) - 1 }]
+    this.#foreignExpressions = this.#queryExpressions
+    const { items } = select
+    const columns = insert.columns.length === 0 && isPostgres ? named.slice(0, items.length) : named
+    for (const column of columns) refuseGenerated(column, insert.at, insert.isOverriding)
+    if (items.length !== columns.length)
+      throw new SqlFailure('VALUE_COUNT', [`${columns.length}`, `${items.length}`], syntax.at)
+    // P7: a string, NULL or parameter takes the type of its column.
+    const casts = items.map(({ untyped, inputType }, i) => {
+      const item = inputType ? { ...untyped, type: inputType } : untyped
+      return coerce(
+        item,
+        (columns[i] as ColumnDefinition).type,
+        'assignment',
+        syntax.at,
+        statement.context.inputs,
+      )
     })
-    const completed = forms.map((cells) => [
-      ...cells,
-      ...defaults.filter(({ column }) => !cells.some((cell) => cell.column === column)),
-    ])
-    return { values: all, forms: completed, form }
+    return { kind: 'query', ...select, columns, casts, syntax }
   }
 
-  #conflict({ conflict, alias }: InsertSyntax): BoundConflict | null {
-    if (conflict === null) return null
+  #conflict(conflict: ConflictSyntax): BoundConflict {
     const { assignments, where, at } = conflict
-    const { dialect, context } = this.#block.environment.statement
-    const arbiter = arbiterOf(this.#table, conflict, tableScope(this.#table, alias, context.inputs))
+    const { inputs } = this.#environment.statement.context
+    const arbiter = arbiterOf(this.#table, conflict, tableScope(this.#table, this.#syntax.alias, inputs))
     if (assignments === null) return { arbiter, update: null }
     if (this.#table.kind === 'stream') throw new SqlFailure('STREAM_CHANGE', ['ON CONFLICT DO UPDATE'], at)
-    const [existing, excluded] = [this.#relation(), this.#relation('excluded')]
-    const both = joinNames(existing.names, excluded.names, [], at, dialect)
-    const scope = this.#scope(dialect === 'postgres' ? both : { ...both, find: existing.names.find })
+    const [existing, excluded] = [this.#row(), this.#row('excluded')]
+    const scope = this.#conflictScope(existing, excluded)
     return {
       arbiter,
       update: {
-        existing: existing.source.relation,
-        excluded: excluded.source.relation,
-        ...this.#assigned(assignments, scope),
+        existing: existing.relation,
+        excluded: excluded.relation,
+        assignments: this.#assignments(assignments, scope),
         condition: where && bindCondition(where, scope),
+      },
+    }
+  }
+
+  /** An unqualified column is ambiguous in `postgres`, and that of the existing row in `classic`. */
+  #conflictScope(existing: TableRow, excluded: TableRow): NameScope {
+    const tables = new Map([...existing.names.tables, ...excluded.names.tables])
+    const scope = this.#rowScope(existing, { ...existing.names, tables })
+    return {
+      ...scope,
+      column: (table, name, at) => {
+        if (table.toLowerCase() === 'excluded') return inRow(excluded, scope.column('', name))
+        const found = scope.column(table, name, at)
+        if (found !== null && table === '' && scope.inputs.environment.dialect === 'postgres')
+          throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name])
+        return found
       },
     }
   }
 }
 
-function columnsIn(relation: number, columns: readonly ColumnDefinition[]): readonly Expression[] {
-  return columns.map(({ type }, index) => columnAt(type, columnNumber(relation, index)))
+/** The same column of the table in `row`. */
+function inRow({ relation }: TableRow, found: Expression | null): Expression | null {
+  return found && renumbered(found, (column) => columnNumber(relation, indexOf(column)))
 }

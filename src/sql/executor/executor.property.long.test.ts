@@ -11,7 +11,7 @@ import { tableOf } from '../../testing/sql/tables.ts'
 import { evaluateHoisted } from '../expression-binder/hoist.ts'
 import { inputsOf } from '../expression-binder/inputs.ts'
 import { parse } from '../parser/parse.ts'
-import { planSelect } from '../planner/select.ts'
+import { planStatement } from '../planner/plan-statement.ts'
 import type { Value } from '../types/value.ts'
 import { CompiledPlan } from './operators/compile-plan.ts'
 import { InMemoryRows, type RowSource } from './operators/row-source.ts'
@@ -26,7 +26,7 @@ function run(text: string, rows: readonly (readonly Value[])[], random: SeededRa
   const [parsed] = parse(text)
   assert(parsed?.statement.kind === 'select')
   const inputs = inputsOf(parsed.literals, [])
-  const plan = planSelect(parsed.statement.query, {
+  const plan = planStatement(parsed.statement.query, {
     definitions,
     namespace: 'app',
     inputs,

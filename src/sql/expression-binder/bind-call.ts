@@ -27,7 +27,7 @@ import {
 } from './call.ts'
 import { bindAsPath, withOneJsonType } from './classic-json.ts'
 import { coerce } from './coerce.ts'
-import type { StatementInputs } from './inputs.ts'
+import type { ExpressionUses, StatementInputs } from './inputs.ts'
 import { comparable, withText } from './json-operands.ts'
 import { resolve } from './overloads.ts'
 import { nullIfType } from './postgres-comparison.ts'
@@ -45,8 +45,7 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
   if (aggregates.length > 0) return bindAggregate(binder, aggregates, syntax)
   if (windowFunctionsNamed(name).length > 0 && !syntax.isWithinGroup)
     throw new SqlFailure('NEEDS_OVER', [name], at)
-  // A write happens at one instant. Only queries have scope.row.
-  if (name === 'clock_timestamp' && dialect === 'postgres' && binder.scope.row === undefined)
+  if (name === 'clock_timestamp' && dialect === 'postgres' && binder.scope.hasClock !== true)
     return bindCall(binder, { ...syntax, name: 'now' })
   const callees = functionsNamed(name, dialect)
   // Refuse before binding the arguments, which may not bind at all, as in FILE("photo").
@@ -87,14 +86,21 @@ export function bindCall(binder: Binder, syntax: CallSyntax): Expression {
     castByName(name, bound, at, inputs) ??
     refuseCall(name, bound, at, inputs)
   if (COMPARING.has(name) && call.kind === 'call' && call.type.kind === 'json') return byValue(call, inputs)
-  if (ADVISORY_FUNCTIONS.has(name)) inputs.bound.usesAdvisoryLocks = true
-  if (BACKEND_FUNCTIONS.has(name)) inputs.bound.usesBackends = true
-  if (name === 'set_config') inputs.bound.changesSettings = true
-  if (name === 'current_setting' && inputs.bound.changesSettings === true && call.kind === 'call')
+  noteCall(name, inputs.uses)
+  if (name === 'current_setting' && inputs.uses.changesSettings === true && call.kind === 'call')
     return { ...call, function: CHANGED_SETTING }
   const isSchema = call.kind === 'call' && call.function === FUNCTION.currentSchema
   if (!isSchema || inputs.namespace === undefined) return call
   return { kind: 'constant', type: call.type, value: inputs.namespace }
+}
+
+function noteCall(name: string, uses: ExpressionUses): void {
+  if (ADVISORY_FUNCTIONS.has(name)) {
+    uses.advisoryLocks = true
+    if (name.includes('_xact_')) uses.transactionLocks = true
+  } else if (BACKEND_FUNCTIONS.has(name)) uses.backends = true
+  else if (name === 'pg_notify') uses.notifications = true
+  else if (name === 'set_config') uses.changesSettings = true
 }
 
 /** The functions and aggregates that compare values, and return one of them. */

@@ -60,12 +60,13 @@ export function bindSequenceCall(binder: Binder, { name, args, at }: CallSyntax)
       at,
       inputs,
     )
-  inputs.bound.usesSequences = true
+  inputs.uses.sequences = true
+  if (number === SEQUENCE.next || number === SEQUENCE.set) inputs.uses.changesSequences = true
   const [first, ...others] = args
   const sequence = first === undefined ? sequenceConstant(0) : bindSequence(binder, first)
   if (number === SEQUENCE.next) {
-    inputs.bound.drawsFrom ??= new Set()
-    inputs.bound.drawsFrom.add(sequenceOid(sequence))
+    inputs.uses.drawsFrom ??= new Set()
+    inputs.uses.drawsFrom.add(sequenceOid(sequence))
   }
   const call = (called: number, ...operands: Expression[]): Expression => ({
     kind: 'call',

@@ -235,6 +235,7 @@ class ExpressionBinder implements Binder {
 
   column(syntax: Of<'column'>): Expression | null {
     const { table, name, at } = syntax
+    if (name.toLowerCase() === '_seq') this.scope.inputs.uses.rowVersions = true
     return this.scope.column(qualifierOf(this.scope, syntax), name, at) ?? this.#item(table, name)
   }
 

@@ -33,13 +33,10 @@ export interface StatementInputs {
   readonly bound: {
     nodes: number
     calls: number
-    usesSequences?: true
-    /** The OIDs of the sequences in calls of nextval(); null stands for a computed one. */
-    drawsFrom?: Set<number | null>
-    usesAdvisoryLocks?: true
-    usesBackends?: true
-    changesSettings?: true
+    /** The whole rows of `classic` among the nodes. */
+    wholeRows: number
   }
+  readonly uses: ExpressionUses
   /** The default namespace; a plan is valid only for this one. Undefined where it must not be used. */
   readonly namespace?: string
   /** Present only if the parameters have no values (P7). Collects the indexes of those that are used as lists. */
@@ -50,6 +47,24 @@ export interface StatementInputs {
   readonly meter: Meter
   /** Is told what each part of an expression has become. The catalogs print definitions with it. */
   readonly onBound?: (syntax: ExpressionSyntax, expression: Expression) => void
+}
+
+/** What the expressions of a statement use besides their operands. The binder fills it in. */
+export interface ExpressionUses {
+  sequences?: true
+  /** The OIDs of the sequences in calls of nextval(); null stands for a computed one. */
+  drawsFrom?: Set<number | null>
+  /** The statement itself, and not just one of its views, calls nextval() or setval(). */
+  changesSequences?: boolean
+  advisoryLocks?: true
+  /** One of the advisory locks lasts until the end of the transaction. */
+  transactionLocks?: true
+  notifications?: true
+  /** It names `_seq`, which a row gets only at its commit. */
+  rowVersions?: true
+  /** It reads pg_stat_activity, or calls a function on another connection. */
+  backends?: true
+  changesSettings?: true
 }
 
 interface Assumption {
@@ -107,7 +122,8 @@ export function inputsOf(
     values: all.map(({ value }) => value),
     literals: literals.length,
     assumptions: [],
-    bound: { nodes: 0, calls: 0 },
+    bound: { nodes: 0, calls: 0, wholeRows: 0 },
+    uses: {},
     meter,
   }
 }

@@ -32,6 +32,8 @@ export interface NameScope {
    * their values are equal.
    */
   readonly hasGroupingSets?: boolean
+  /** Time passes while a query runs. Elsewhere, as in a write plan, clock_timestamp() is now(). */
+  readonly hasClock?: boolean
   /** Absent where subqueries are not allowed. */
   subquery?(binder: Binder, syntax: SubquerySyntax): Expression
   /** Returns the expression that stands for a window call's result. Absent where those are not allowed. */

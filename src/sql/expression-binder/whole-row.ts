@@ -82,6 +82,7 @@ function rowOf(binder: Binder, syntax: ExpressionSyntax): WholeRow | null {
         expression: inner === null ? resolveUnknown(binder.bind(item)) : jsonOf(inner),
       }
     })
+    scope.inputs.bound.wholeRows++
     return { fields, marker: null, isScalar: false }
   }
   let row: WholeRow | null = null
@@ -91,6 +92,7 @@ function rowOf(binder: Binder, syntax: ExpressionSyntax): WholeRow | null {
   } else if (syntax.kind === 'column' && syntax.table === '' && binder.column(syntax) === null) {
     row = scope.row(syntax.name)
   }
+  if (row !== null) scope.inputs.bound.wholeRows++
   return row?.isScalar ? null : row
 }
 

@@ -3,7 +3,6 @@
 import { must } from '../../lib/assert.ts'
 import type { RowMark } from '../binder/bound-query.ts'
 import type { WindowCall } from '../binder/bound-window.ts'
-import type { BoundWrite } from '../binder/bound-write.ts'
 import {
   columnAt,
   columnNumber,
@@ -13,6 +12,7 @@ import {
   renumbered,
 } from '../binder/column-numbers.ts'
 import { TABLE_OID_COLUMN } from '../binder/table-columns.ts'
+import type { WriteOperation } from '../binder/write-operation.ts'
 import type { NodeCounts } from '../executor/operators/operator-run.ts'
 import type { CallExpression, Expression, SortKey } from '../expression/expression.ts'
 import { rewriteExpression } from '../expression-binder/hoist.ts'
@@ -120,7 +120,7 @@ class Explainer {
     for (const input of inputsOf(node)) this.define(input)
   }
 
-  #defineWritten({ table, relation, conflict }: BoundWrite): void {
+  #defineWritten({ table, relation, conflict }: WriteOperation): void {
     const update = conflict?.update
     for (const written of update ? [relation, update.existing, update.excluded] : [relation]) {
       for (const { id } of table.columns)

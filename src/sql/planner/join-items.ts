@@ -84,7 +84,7 @@ function semiJoinOf(conjunct: Expression, scope: PlanScope): JoinItem | null {
   const operands = call.args.slice(0, count)
   const isOperand = (operand: Expression): boolean => isMovable(operand) && columnsOf(operand).size > 0
   // The rows that a subquery locks or writes are few, and should be looked up. The join must then run only once.
-  const runsOnce = statement.locked.size > 0 && query.outer.length + scope.outer.size === 0
+  const runsOnce = scope.planning.hasLocks && query.outer.length + scope.outer.size === 0
   if ((!isIn && kind !== 'exists') || (query.isVolatile && !runsOnce) || !operands.every(isOperand))
     return null
   const equalTo = (values: readonly Expression[]): Expression[] =>

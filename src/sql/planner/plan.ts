@@ -14,9 +14,10 @@ import {
   type Subquery,
 } from '../binder/bound-query.ts'
 import { callExpressions, type WindowCall } from '../binder/bound-window.ts'
-import { type BoundWrite, writeExpressions } from '../binder/bound-write.ts'
 import type { ColumnExpression } from '../binder/column-numbers.ts'
 import type { RelationLabel } from '../binder/statement.ts'
+import type { StatementUses } from '../binder/uses.ts'
+import { type WriteOperation, writeExpressions } from '../binder/write-operation.ts'
 import type { PipelinePlan } from '../executor/pipeline/pipeline.ts'
 import type { SortDirection } from '../executor/pipeline/row-order.ts'
 import type { Expression } from '../expression/expression.ts'
@@ -28,8 +29,7 @@ import type { AccessPath } from './access-path.ts'
 
 export interface QueryPlan {
   readonly columns: readonly OutputColumn[]
-  /** Which columns are a string or NULL without a type. In INSERT … SELECT, they take the type of their target. */
-  readonly untyped: readonly (SqlType | null)[]
+  readonly uses: StatementUses
   readonly root: PlanNode
   /** The result columns are the first columns of this relation. */
   readonly relation: number
@@ -40,7 +40,7 @@ export interface QueryPlan {
   /** Those of them whose rows it locks or writes. If there are any, it must run in a transaction. */
   readonly locked: readonly TableDefinition[]
   /** What the statement itself writes, apart from its WITH queries. */
-  readonly write: BoundWrite | null
+  readonly write: WriteOperation | null
   readonly views: readonly ViewDefinition[]
   /** Null unless the query reads one stored table and needs none of the operators that write plans lack. */
   readonly tableQuery: TableQuery | null
@@ -51,10 +51,6 @@ export interface QueryPlan {
   readonly labels: ReadonlyMap<number, RelationLabel>
   /** The limit sqlPlanningCost does not apply. */
   readonly isSimple: boolean
-  readonly usesSequences: boolean
-  readonly usesAdvisoryLocks: boolean
-  /** It reads pg_stat_activity, or calls a function on another connection. */
-  readonly usesBackends: boolean
 }
 
 /** The form of a query that write plans and live queries use. Its expressions refer to columns by id. */
@@ -239,7 +235,7 @@ export interface LockNode extends Estimate, RowLimit {
 export interface WriteNode extends Estimate {
   readonly kind: 'write'
   readonly input: PlanNode
-  readonly write: BoundWrite
+  readonly write: WriteOperation
   /** The storage key of the row to update or delete. */
   readonly key: ColumnExpression | null
   /** Without RETURNING, it has no output. */

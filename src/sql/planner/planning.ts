@@ -49,6 +49,8 @@ export class Planning {
   readonly statement: StatementBinding
   /** It is passed in because queries and their sources refer to each other. */
   readonly planQuery: PlanQuery
+  /** The statement locks or writes rows. */
+  readonly hasLocks: boolean
   readonly rewrites: boolean
   readonly taken: Expression[] = []
   readonly sizes = new Map<number, RelationSize>()
@@ -63,7 +65,8 @@ export class Planning {
   readonly #lookupSlots: number[] = []
   readonly #correlated = new Map<PlanNode, boolean>()
 
-  constructor(statement: StatementBinding, planQuery: PlanQuery) {
+  constructor(statement: StatementBinding, planQuery: PlanQuery, hasLocks: boolean) {
+    this.hasLocks = hasLocks
     this.statement = statement
     this.planQuery = planQuery
     this.rewrites = statement.context.rewrites !== false

@@ -1,12 +1,8 @@
 /** Planning of a write's target rows: by primary key if the condition specifies it, otherwise by a search. */
 
-import { SqlFailure } from '../errors/failure.ts'
 import type { Expression } from '../expression/expression.ts'
-import { bindCondition } from '../expression-binder/bind.ts'
 import { conjunctsOf } from '../expression-binder/conditions.ts'
 import { hoist, isFrozen, isVolatile } from '../expression-binder/hoist.ts'
-import type { NameScope } from '../expression-binder/scope.ts'
-import type { ExpressionSyntax } from '../parser/query-syntax.ts'
 import { chooseAccessPath } from '../planner/access-path.ts'
 import type { TableDefinition } from '../schema/definition.ts'
 import type { WriteTarget } from '../write-format/write-plan.ts'
@@ -21,30 +17,26 @@ export interface PlannedTarget {
 /** Hoisted parts of the condition are appended to `hoisted`. */
 export function planTarget(
   table: TableDefinition,
-  where: ExpressionSyntax | null,
-  scope: NameScope,
+  bound: Expression | null,
   hoisted: Expression[],
 ): PlannedTarget {
-  if (where === null) return targetOf(table, null)
-  const bound = bindCondition(where, scope)
+  if (bound === null) return targetOf(table, null)
   const named: Expression[] = [...hoisted]
-  const planned = targetOf(table, hoist(bound, named, !isFrozen(bound)), where.at)
+  const planned = targetOf(table, hoist(bound, named, !isFrozen(bound)))
   if (planned.access.keys === null) {
     // Q7: a search condition uses the time of the search, wherever it is evaluated.
-    return targetOf(table, hoist(bound, hoisted, true), where.at)
+    return targetOf(table, hoist(bound, hoisted, true))
   }
   hoisted.push(...named.slice(hoisted.length))
   return planned
 }
 
 /** `where` must already be hoisted. */
-export function targetOf(table: TableDefinition, where: Expression | null, at = -1): PlannedTarget {
+export function targetOf(table: TableDefinition, where: Expression | null): PlannedTarget {
   const { id, version } = table
   if (where === null) {
     return { access: { table, condition: null, keys: null }, target: { table: id, version, condition: null } }
   }
-  if (isVolatile(where)) throw refused('A volatile function in the WHERE clause of a write', at)
-  frozen(where, at)
   const keys = keysIn(table, where)
   // A condition that only specifies keys need not be evaluated again.
   const isAll = keys !== null && conjunctsOf(where).length === keys.length
@@ -58,22 +50,13 @@ export function targetOf(table: TableDefinition, where: Expression | null, at = 
  * Q2: what replicas evaluate must be deterministic, so other functions are computed where the statement is planned.
  * Hoisted expressions are appended to `hoisted`.
  */
-export function hoistForReplicas(
-  bound: Expression,
-  hoisted: Expression[],
-  at: number,
-  withStable = false,
-): Expression {
-  return frozen(hoist(bound, hoisted, withStable || !isFrozen(bound)), at)
+export function hoistForReplicas(bound: Expression, hoisted: Expression[], withStable = false): Expression {
+  return hoist(bound, hoisted, withStable || !isFrozen(bound))
 }
 
-function frozen(expression: Expression, at: number): Expression {
-  if (isFrozen(expression)) return expression
-  throw refused('Applying this function to columns in a write', at)
-}
-
-function refused(what: string, at: number): SqlFailure {
-  return new SqlFailure('NOT_SUPPORTED', [what, ''], at)
+/** Whether both a search and the replicas can evaluate a hoisted condition, with the same result. */
+export function fitsTarget(where: Expression | null): boolean {
+  return where === null || (isFrozen(where) && !isVolatile(where))
 }
 
 /** The possible values of each primary key column, or null unless the condition fixes them all. */

@@ -4,6 +4,7 @@
  */
 
 import type { PlannedItem } from '../binder/select-list.ts'
+import type { StatementUses } from '../binder/uses.ts'
 import { SqlFailure } from '../errors/failure.ts'
 import { chargeKey, pointValues } from '../executor/key-ranges.ts'
 import { compileOutput, evaluateOnce, NO_ROW } from '../expression/compile.ts'
@@ -37,6 +38,7 @@ export interface PreparedWrite {
   readonly verb: 'insert' | 'update' | 'delete'
   /** The table whose rows change. */
   readonly table: TableDefinition
+  readonly uses: StatementUses
   readonly template: WriteTemplate
   /** The hoisted expressions, and the same compiled. */
   readonly taken: readonly Expression[]

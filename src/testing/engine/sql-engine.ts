@@ -21,6 +21,7 @@ import { inputsOf, type ParameterInput } from '../../sql/expression-binder/input
 import { parse } from '../../sql/parser/parse.ts'
 import type { Literal } from '../../sql/parser/query-syntax.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
+import { queryOf } from '../../sql/parser/walk.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
@@ -29,14 +30,8 @@ import type { Value } from '../../sql/types/value.ts'
 import { encodeHeader, encodeWritePlan } from '../../sql/write-format/codec.ts'
 import { readOutcome, type WriteOutcome } from '../../sql/write-format/outcome.ts'
 import type { WriteInputs, WritePlan } from '../../sql/write-format/write-plan.ts'
-import { planInsert } from '../../sql/write-plan/plan-insert.ts'
-import { planDelete, planUpdate } from '../../sql/write-plan/plan-update-delete.ts'
-import {
-  evaluateAll,
-  keysOf,
-  type PreparedWrite,
-  type TargetAccess,
-} from '../../sql/write-plan/prepared-write.ts'
+import { planWrite } from '../../sql/write-plan/plan-write.ts'
+import { evaluateAll, keysOf, type TargetAccess } from '../../sql/write-plan/prepared-write.ts'
 import { MISS } from '../../storage/lsm/types.ts'
 import { MapStore } from '../storage/map-store.ts'
 
@@ -217,11 +212,10 @@ export class SqlEngine {
       rowsOf: (id: number) => tables.rowsOf(id),
     }
     const { statement } = parsed
-    let plan: PreparedWrite
-    if (statement.kind === 'insert') plan = planInsert(statement, context)
-    else if (statement.kind === 'update') plan = planUpdate(statement, context)
-    else if (statement.kind === 'delete') plan = planDelete(statement, context)
-    else throw new Error(`cannot run ${statement.kind}`)
+    const write = queryOf(statement)
+    assert.ok(write.kind !== 'query', 'cannot run SELECT')
+    const plan = planWrite(write, context)
+    assert.ok(typeof plan !== 'string', `the write needs ${plan}`)
     const given = { values: inputs.values, context: statementContext }
     const values = evaluateAll(plan.values, given)
     const rows = plan.rows.map((row) => ({ form: row.form, values: evaluateAll(row.values, given) }))

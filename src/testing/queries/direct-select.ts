@@ -17,7 +17,7 @@ import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { AccessPath } from '../../sql/planner/access-path.ts'
 import type { QueryPlan } from '../../sql/planner/plan.ts'
-import { planSelect } from '../../sql/planner/select.ts'
+import { planStatement } from '../../sql/planner/plan-statement.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { PinnedState } from '../../storage/lsm/types.ts'
@@ -47,7 +47,7 @@ export function startSelect(
   const [parsed] = parse(text)
   assert(parsed?.statement.kind === 'select', 'Expected a SELECT')
   const inputs = inputsOf(parsed.literals, [])
-  const plan = planSelect(parsed.statement.query, { ...context, inputs })
+  const plan = planStatement(parsed.statement.query, { ...context, inputs })
   const statementContext = fixedStatementContext()
   const values = evaluateHoisted(plan.taken, { values: inputs.values, context: statementContext })
   const result = new RowList(plan.columns)

@@ -2,7 +2,7 @@
 
 import type { ByteString } from '../../../lib/bytes.ts'
 import type { RowMark } from '../../binder/bound-query.ts'
-import type { BoundWrite, WrittenCell } from '../../binder/bound-write.ts'
+import type { WriteOperation, WrittenCell } from '../../binder/write-operation.ts'
 import type { Tuple, Value } from '../../types/value.ts'
 
 /** Work that may have to wait for the log. The writer wakes the query when it can continue. */
@@ -39,10 +39,10 @@ export interface RowWriter {
    */
   lock(mark: RowMark, keys: readonly ByteString[], most: number): Waits<readonly (Tuple | null)[]>
   /** Returns the inserted rows and the conflicts for DO UPDATE, in the order given. */
-  insert(write: BoundWrite, rows: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]>
+  insert(write: WriteOperation, rows: readonly NewRowValues[]): Waits<readonly (Tuple | RowConflict)[]>
   /**
    * Deletes locked rows if that is the verb, and otherwise updates them. Returns the outcome for each: null if this
    * statement has already written it.
    */
-  change(write: BoundWrite, rows: readonly TargetRow[]): Waits<readonly (Tuple | null)[]>
+  change(write: WriteOperation, rows: readonly TargetRow[]): Waits<readonly (Tuple | null)[]>
 }

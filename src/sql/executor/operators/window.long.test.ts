@@ -9,7 +9,7 @@ import { tableOf } from '../../../testing/sql/tables.ts'
 import { evaluateHoisted } from '../../expression-binder/hoist.ts'
 import { inputsOf } from '../../expression-binder/inputs.ts'
 import { parse } from '../../parser/parse.ts'
-import { planSelect } from '../../planner/select.ts'
+import { planStatement } from '../../planner/plan-statement.ts'
 import type { Value } from '../../types/value.ts'
 import type { ComputedRow } from '../pipeline/operator.ts'
 import { CompiledPlan } from './compile-plan.ts'
@@ -23,7 +23,7 @@ function run(text: string, count: number, steps = 1_000) {
   const [parsed] = parse(text)
   assert(parsed?.statement.kind === 'select')
   const inputs = inputsOf(parsed.literals, [])
-  const plan = planSelect(parsed.statement.query, {
+  const plan = planStatement(parsed.statement.query, {
     definitions,
     namespace: 'app',
     inputs,

@@ -1,8 +1,9 @@
-/** The planner's entry point: turns a query into a plan tree, with one more tree for each subquery in an expression. */
+/** The planner's entry point: turns a query or write into a plan tree, with one more tree for each subquery. */
 
-import { bindStatement } from '../binder/bind-query.ts'
+import { type BoundStatement, bindStatement } from '../binder/bind-query.ts'
 import type { BoundQuery, Subquery } from '../binder/bound-query.ts'
 import type { PlanContext } from '../binder/statement.ts'
+import { locksRows, tablesIn, viewsIn } from '../binder/uses.ts'
 import type { Expression } from '../expression/expression.ts'
 import { isLazyCall } from '../expression-binder/hoist.ts'
 import type { QuerySyntax, WriteSyntax } from '../parser/query-syntax.ts'
@@ -13,13 +14,16 @@ import { columnsOfRelation, Planning, prepareBlock } from './planning.ts'
 import { planPrepared, planQuery } from './query-block.ts'
 import { onlyFilters, tableQueryOf } from './table-query.ts'
 
-/** Their rows come from all nodes. */
-const BACKEND_VIEWS = ['pg_stat_activity', 'pg_stat_progress_copy']
-
 /** Throws SqlFailure. */
-export function planSelect(syntax: QuerySyntax | WriteSyntax, context: PlanContext): QueryPlan {
-  const { query, statement, untyped } = bindStatement(syntax, context)
-  const planning = new Planning(statement, planQuery)
+export function planStatement(syntax: QuerySyntax | WriteSyntax, context: PlanContext): QueryPlan {
+  return planBound(bindStatement(syntax, context))
+}
+
+export function planBound({ query, statement, uses }: BoundStatement): QueryPlan {
+  const { context } = statement
+  const views = viewsIn(uses.relations)
+  const locked = tablesIn(uses.relations.filter(locksRows))
+  const planning = new Planning(statement, planQuery, locked.length > 0)
   const scope = { planning, outer: new Map(), runs: 1 }
   const prepared = prepareBlock(query, scope)
   const relation = statement.newRelation()
@@ -29,27 +33,24 @@ export function planSelect(syntax: QuerySyntax | WriteSyntax, context: PlanConte
   if (hasSubqueries) planSubqueries(root, 1, subqueries, planning)
   return {
     columns: query.columns,
-    untyped,
+    uses,
     root,
     relation,
     subqueries,
     tables: new Map(
-      [...statement.tables].map((table) => [table, table.kind === 'system' ? 0 : context.rowsOf(table.id)]),
+      tablesIn(uses.relations).map((table) => [
+        table,
+        table.kind === 'system' ? 0 : context.rowsOf(table.id),
+      ]),
     ),
-    locked: [...statement.locked],
+    locked,
     write: prepared.write,
-    views: [...statement.views],
-    tableQuery:
-      hasSubqueries || statement.views.size + statement.locked.size > 0 ? null : tableQueryOf(prepared, root),
+    views,
+    tableQuery: hasSubqueries || views.length + locked.length > 0 ? null : tableQueryOf(prepared, root),
     taken: planning.taken,
     isVolatile: query.isVolatile,
     labels: statement.labels,
     isSimple: statement.isSimple,
-    usesSequences: context.inputs.bound.usesSequences === true,
-    usesAdvisoryLocks: context.inputs.bound.usesAdvisoryLocks === true,
-    usesBackends:
-      context.inputs.bound.usesBackends === true ||
-      [...statement.tables].some(({ kind, name }) => kind === 'system' && BACKEND_VIEWS.includes(name)),
   }
 }
 

@@ -7,11 +7,7 @@ import { withSessionTimes } from '../expression-binder/json-operands.ts'
 import { inSessionZone, usesSessionZone } from '../expression-binder/session-zone.ts'
 import { functionOf } from '../functions/function-table.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../schema/definition.ts'
-
-export interface ZonedDefault {
-  readonly column: number
-  readonly value: Expression
-}
+import type { InsertedCell } from './bound-write.ts'
 
 /** Null if the stored default is right for the session. */
 export function zonedDefault(
@@ -38,9 +34,13 @@ function withPrintedTimes(expression: Expression, inputs: StatementInputs): Expr
   return { ...expression, args }
 }
 
-export function zonedDefaults(table: TableDefinition, inputs: StatementInputs): readonly ZonedDefault[] {
+export function zonedDefaults(
+  table: TableDefinition,
+  inputs: StatementInputs,
+  at: number,
+): readonly InsertedCell[] {
   return liveColumns(table).flatMap((column) => {
     const value = zonedDefault(column, inputs)
-    return value === null ? [] : [{ column: column.id, value }]
+    return value === null ? [] : [{ column: column.id, value, at }]
   })
 }

@@ -1,0 +1,32 @@
+/** Statement uses: what the binder has found that a statement touches. Authorization and routing rely on them. */
+
+import type { ExpressionUses } from '../expression-binder/inputs.ts'
+import { isTable, type NamespaceMember, type TableDefinition } from '../schema/definition.ts'
+import type { ViewDefinition } from '../schema/objects.ts'
+
+export interface RelationUse {
+  /** A table, view or sequence. */
+  readonly relation: NamespaceMember
+  readonly use: 'read' | 'lock' | 'write to'
+  /** Only the definition of a view names it. */
+  readonly isInView: boolean
+  readonly at: number
+}
+
+/** They include those of its views. */
+export interface StatementUses extends Readonly<ExpressionUses> {
+  readonly relations: readonly RelationUse[]
+}
+
+export function tablesIn(relations: readonly RelationUse[]): readonly TableDefinition[] {
+  return [...new Set(relations.map(({ relation }) => relation).filter(isTable))]
+}
+
+export function viewsIn(relations: readonly RelationUse[]): readonly ViewDefinition[] {
+  return [...new Set(relations.map(({ relation }) => relation).filter((each) => each.kind === 'view'))]
+}
+
+/** A write locks its rows too. */
+export function locksRows({ use }: RelationUse): boolean {
+  return use !== 'read'
+}

@@ -1,0 +1,72 @@
+/** Write operations: what a write that runs as a query does with the rows of its block (P11). */
+
+import type { Expression } from '../expression/expression.ts'
+import type { WriteSyntax } from '../parser/query-syntax.ts'
+import type { TableDefinition } from '../schema/definition.ts'
+
+/** A column that gets one of a row's values. */
+export interface WrittenCell {
+  readonly column: number
+  /** Null means the column's default. */
+  readonly index: number | null
+  /** If set, the value is the row of a subquery, and the column gets this field of it. */
+  readonly field?: number
+}
+
+export interface NewValues {
+  readonly values: readonly Expression[]
+  /** The rows of VALUES can differ in which columns they leave to their defaults. Other statements have one form. */
+  readonly forms: readonly (readonly WrittenCell[])[]
+  /** The index of a row's form. */
+  readonly form: Expression
+}
+
+export interface WriteOperation extends NewValues {
+  readonly verb: WriteSyntax['kind']
+  readonly table: TableDefinition
+  /** The written row, for RETURNING. The row before an UPDATE or DELETE is the one that the block's mark locks. */
+  readonly relation: number
+  readonly conflict: ConflictOperation | null
+}
+
+export interface ConflictOperation {
+  readonly arbiter: number
+  /** Null for DO NOTHING. */
+  readonly update: ConflictUpdate | null
+}
+
+/** Its expressions refer only to the relations of the existing row and of the row that was proposed. */
+export interface ConflictUpdate extends NewValues {
+  readonly existing: number
+  readonly excluded: number
+  readonly condition: Expression | null
+}
+
+export function mapWrite(
+  write: WriteOperation,
+  other: (expression: Expression) => Expression,
+): WriteOperation {
+  const { values, conflict } = write
+  const update = conflict?.update ?? null
+  return {
+    ...write,
+    values: values.map(other),
+    conflict: conflict && {
+      ...conflict,
+      update: update && {
+        ...update,
+        values: update.values.map(other),
+        condition: update.condition && other(update.condition),
+      },
+    },
+  }
+}
+
+export function writeExpressions(write: WriteOperation): readonly Expression[] {
+  const all: Expression[] = []
+  mapWrite(write, (expression) => {
+    all.push(expression)
+    return expression
+  })
+  return all
+}

@@ -1,0 +1,22 @@
+/** The table of a write: resolving its name, and refusing views and system tables. */
+
+import { SqlFailure } from '../errors/failure.ts'
+import type { QualifiedName } from '../names/object-name.ts'
+import type { Name, WriteSyntax } from '../parser/query-syntax.ts'
+import { isTable, type TableDefinition } from '../schema/definition.ts'
+import { findRelation } from './find-table.ts'
+import type { PlanContext } from './statement.ts'
+
+/** `columns` are those that the statement names. They are used in the hint if the table does not exist. */
+export function writableTable(
+  command: WriteSyntax['kind'],
+  name: QualifiedName,
+  { definitions, namespace, inputs }: PlanContext,
+  columns: readonly Name[] = [],
+): TableDefinition {
+  const table = findRelation({ definitions, namespace, environment: inputs.environment }, name, columns)
+  if (table.kind === 'view') throw new SqlFailure('READ_ONLY_VIEW', [table.name], name.at)
+  if (!isTable(table)) throw new SqlFailure('WRONG_OBJECT_KIND', [table.name, 'a table', ''], name.at)
+  if (table.kind !== 'system') return table
+  throw new SqlFailure('SYSTEM_TABLE', [command, `${table.namespace}.${table.name}`], name.at)
+}

@@ -1,0 +1,134 @@
+/** Write planning (Q1): converts a bound INSERT, UPDATE or DELETE to a write plan, or says why it cannot (P11). */
+
+import { limits } from '../../protocol/limits.ts'
+import { statementEnvironment } from '../binder/bind-query.ts'
+import type {
+  BoundAssignment,
+  BoundChange,
+  BoundConflict,
+  BoundInsert,
+  BoundWrite,
+} from '../binder/bound-write.ts'
+import { indexOf, relationOf, renumbered } from '../binder/column-numbers.ts'
+import { valuesOf } from '../binder/inserted-values.ts'
+import type { PlanContext, StatementBinding } from '../binder/statement.ts'
+import { bindWrite } from '../binder/writes.ts'
+import { hasLargeTransactions, TRANSACTIONS_LEVEL } from '../environment.ts'
+import { SqlFailure } from '../errors/failure.ts'
+import type { Expression } from '../expression/expression.ts'
+import { isFrozen } from '../expression-binder/hoist.ts'
+import type { WriteSyntax } from '../parser/query-syntax.ts'
+import {
+  type ColumnAssignment,
+  EXCLUDED_COLUMNS,
+  type OnConflictRule,
+  type WriteTemplate,
+} from '../write-format/write-plan.ts'
+import { fitsResultQuery } from './encode-result-query.ts'
+import { planListedRows, planSelectedRows } from './plan-insert.ts'
+import { fitsTarget, hoistForReplicas, planTarget } from './plan-target.ts'
+import { compileAll, type PreparedWrite } from './prepared-write.ts'
+
+/** What a write needs that write plans lack. It then runs as a query. */
+export type MissingFeature = 'other tables' | 'query expressions' | 'gateway functions' | 'more rows'
+
+type PlannedParts = Pick<PreparedWrite, 'template' | 'rows' | 'access' | 'computed'>
+
+/** Throws SqlFailure if the statement is invalid. */
+export function planWrite(syntax: WriteSyntax, context: PlanContext): PreparedWrite | MissingFeature {
+  const { environment } = context.inputs
+  // What the syntax already shows is not worth binding the statement for.
+  if (syntax.with.length > 0 || joinsOthers(syntax)) return 'other tables'
+  const listed = syntax.kind === 'insert' ? (valuesOf(syntax)?.length ?? 0) : 0
+  if (listed > limits.sqlChangedRows && hasLargeTransactions(environment)) return 'more rows'
+  const around = statementEnvironment(context)
+  const write = bindWrite(syntax, around, 0, 'write plan')
+  if (listed > limits.sqlChangedRows)
+    throw new SqlFailure('TOO_MANY_ROWS', [`${listed}`, `${limits.sqlChangedRows}`], syntax.at)
+  return writePlanOf(write, around.statement)
+}
+
+function joinsOthers(syntax: WriteSyntax): boolean {
+  return syntax.kind !== 'insert' && (syntax.kind === 'update' ? syntax.from : syntax.using) !== null
+}
+
+function writePlanOf(write: BoundWrite, statement: StatementBinding): PreparedWrite | MissingFeature {
+  if (write.hasQueryExpressions) return 'query expressions'
+  const { inputs } = statement.context
+  const taken: Expression[] = []
+  const parts = write.verb === 'insert' ? planInsert(write, statement, taken) : planChange(write, taken)
+  if (parts === null) return 'other tables'
+  const returning = write.returning.map((item) => ({
+    ...item,
+    expression: renumbered(item.expression, indexOf),
+  }))
+  // Below that version, the gateway still computes the results that it can.
+  const canReturn =
+    inputs.environment.clusterVersion < TRANSACTIONS_LEVEL ||
+    returning.every(({ expression }) => fitsResultQuery(expression))
+  if (!canReturn || !fitsReplicas(parts)) return 'gateway functions'
+  const { verb, table } = write
+  return { verb, table, uses: statement.uses, taken, values: compileAll(taken, inputs), returning, ...parts }
+}
+
+/** The target is the first relation, so its column numbers are the ids that write plans use. */
+function planChange({ verb, table, where, assignments }: BoundChange, taken: Expression[]): PlannedParts {
+  const { access, target } = planTarget(table, where, taken)
+  // Q7: a statement that searches for its rows evaluates NOW() on the gateway node.
+  const planned = planAssignments(assignments, (value) =>
+    hoistForReplicas(value, taken, access.keys === null),
+  )
+  const template = verb === 'update' ? { kind: verb, target, assignments: planned } : { kind: verb, target }
+  return { template, rows: [], access, computed: null }
+}
+
+function planAssignments(
+  assignments: readonly BoundAssignment[],
+  plan: (value: Expression) => Expression,
+): readonly ColumnAssignment[] {
+  return assignments.map(({ column, value }) => ({ column, value: value && plan(value) }))
+}
+
+/** Returns null if its query locks rows or reads several tables. */
+function planInsert(
+  { table, source, defaults, conflict }: BoundInsert,
+  statement: StatementBinding,
+  taken: Expression[],
+): PlannedParts | null {
+  const planned =
+    source.kind === 'values'
+      ? planListedRows(source, defaults)
+      : planSelectedRows(source, defaults, statement, taken)
+  if (planned === null) return null
+  const { forms, target, basis, rows, access, computed } = planned
+  const template: WriteTemplate = {
+    kind: 'insert',
+    table: table.id,
+    version: table.version,
+    forms,
+    conflict: conflict && planConflict(conflict, taken),
+    source: target,
+    basis,
+  }
+  return { template, rows, access, computed }
+}
+
+function planConflict({ arbiter, update }: BoundConflict, taken: Expression[]): OnConflictRule {
+  if (update === null) return { arbiter, assignments: null, condition: null }
+  const { excluded, assignments, condition } = update
+  const idOf = (column: number): number =>
+    indexOf(column) + (relationOf(column) === excluded ? EXCLUDED_COLUMNS : 0)
+  const plan = (value: Expression): Expression => hoistForReplicas(renumbered(value, idOf), taken)
+  return { arbiter, assignments: planAssignments(assignments, plan), condition: condition && plan(condition) }
+}
+
+/** Q2: whether replicas can evaluate all that hoisting has left. */
+function fitsReplicas({ template, access }: PlannedParts): boolean {
+  const fits = (value: Expression | null = null): boolean => value === null || isFrozen(value)
+  const allFit = (assignments: readonly ColumnAssignment[]): boolean =>
+    assignments.every(({ value }) => fits(value))
+  if (!fitsTarget(access?.condition ?? null)) return false
+  if (template.kind !== 'insert') return template.kind !== 'update' || allFit(template.assignments)
+  const { forms, conflict } = template
+  return forms.every(allFit) && allFit(conflict?.assignments ?? []) && fits(conflict?.condition)
+}
