@@ -65,6 +65,22 @@ const TYPES_BESIDE: Readonly<Record<string, readonly string[]>> = {
   embedded: ['server'],
 }
 
+/** The parts of sql/ that log replay depends on. The rest runs only on the gateway node, and may change freely. */
+const FROZEN_SQL = [
+  'environment.ts',
+  'errors/',
+  'executor/pipeline/',
+  'expression/',
+  'functions/',
+  'names/',
+  'rows/',
+  'schema/',
+  'types/',
+  'write-format/',
+]
+/** These lie beside their frozen relatives, although no replica uses them. */
+const NOT_FROZEN_SQL = ['functions/set-returning.ts', 'types/postgres/binary-form.ts']
+
 const PURE = ['lib', 'protocol', 'raft', 'lua', 'sql', 'engine']
 const WITHOUT_PROMISES = [...PURE, 'storage', 'transport', ...NODE]
 const LINE_COLUMNS = 120
@@ -120,6 +136,24 @@ describe('layers', () => {
             .map((entry) => `${file.path} imports ${entry.path}`)
         }),
     )
+  })
+
+  test('the engine reaches exactly the frozen parts of sql/', () => {
+    const isIn = (parts: readonly string[], path: string) =>
+      parts.some((part) => path.startsWith(`src/sql/${part}`))
+    const isFrozen = (path: string) => isIn(FROZEN_SQL, path) && !isIn(NOT_FROZEN_SQL, path)
+    const imports = program
+      .filter(({ path }) => layerOf(path) === 'engine' || isFrozen(path))
+      .flatMap((file) => localImports(file).map(({ path }) => ({ from: file.path, to: path })))
+    const reached = new Set(imports.map(({ to }) => to))
+    none([
+      ...imports
+        .filter(({ to }) => layerOf(to) === 'sql' && !isFrozen(to))
+        .map(({ from, to }) => `${from} runs at apply, but imports ${to}`),
+      ...program
+        .filter(({ path }) => isFrozen(path) && !reached.has(path))
+        .map(({ path }) => `${path} is in a frozen folder, but the engine does not use it`),
+    ])
   })
 
   test('a running node enters replica/ only through RaftGroup', () => {
