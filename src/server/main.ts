@@ -306,7 +306,7 @@ function frontendParameters(config: NodeConfig): Record<string, string> {
   }
 }
 
-function nodeSettings(config: NodeConfig): NodeSettings {
+export function nodeSettings(config: NodeConfig): NodeSettings {
   const found = dnsNameIn(config.cluster)
   return {
     ...config,

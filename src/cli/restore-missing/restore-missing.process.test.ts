@@ -12,8 +12,7 @@ import { openCluster, type TestCluster } from '../../testing/processes/cluster.t
 import { runKvorum } from '../../testing/processes/kvorum.ts'
 import { ENTRY, type NodeProcess } from '../../testing/processes/node-process.ts'
 import { until } from '../../testing/processes/wait.ts'
-import { BACKUP_LEVEL } from '../../testing/released/backups.ts'
-import { readFixture, unpack } from '../../testing/released/fixtures.ts'
+import { BACKUP_LEVEL, readFixture, unpack } from '../../testing/released/fixtures.ts'
 import { groupsOf } from '../transfer/testing/workbench.ts'
 
 const HOUR_MS = 3_600_000

@@ -1,5 +1,5 @@
 /** HTTP client for tests: one connection per request by default, with the whole response buffered as raw bytes. */
-import { type Agent, request } from 'node:http'
+import { Agent, request } from 'node:http'
 
 export interface TestHttpResponse {
   readonly status: number
@@ -22,6 +22,9 @@ export interface TestHttpOptions {
   /** Idle timeout in milliseconds, or 0 for none. The default is two minutes. */
   readonly limitMs?: number
 }
+
+/** For tests that send many requests, because a new connection costs more than most requests do. */
+export const KEEP_ALIVE = new Agent({ keepAlive: true, maxSockets: 8 })
 
 const LIMIT_MS = 120_000
 

@@ -10,6 +10,7 @@ import type { NodeStatus } from '../../api/execute.ts'
 import { type Argument, Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
 import type { TlsOptions } from '../../client/socket.ts'
+import type { HttpEndpoint } from './line-stream.ts'
 import { until } from './wait.ts'
 
 /** The entry point of this build. */
@@ -47,6 +48,9 @@ export interface NodeProcessOptions {
   /** Added to the environment. */
   readonly env?: Readonly<Record<string, string>>
 }
+
+/** What a client needs of a node, which may also run in this process. */
+export type NodeEndpoint = HttpEndpoint & Pick<NodeProcess, 'connect' | 'status'>
 
 /** Processes that are killed when the test process exits, at the latest. */
 const running = new Set<ChildProcess>()

@@ -7,20 +7,18 @@ import { withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
 import { until } from '../processes/wait.ts'
-import { contentsOf, type FixtureContents, fill, fillPart, SMALL_FILES } from './contents.ts'
+import { fill, fillPart, SMALL_FILES } from './contents.ts'
 import { pack, writeFixture } from './fixtures.ts'
-import { fillLeases, leasesOf } from './leases.ts'
-import { fillOrderedCollections, orderedCollectionsOf } from './ordered-collections.ts'
+import { fillLeases } from './leases.ts'
+import { fillOrderedCollections } from './ordered-collections.ts'
 import { fillSlotsAndLocks } from './slots-and-locks.ts'
-import { fillTables, tablesOf } from './tables.ts'
-import { fillTopicsAndFiles, topicsAndFilesOf } from './topics-and-files.ts'
-import { fillTransactions, transactionsOf } from './transactions.ts'
+import { type NodeContents, readNodeContents } from './stored-data.ts'
+import { fillTables } from './tables.ts'
+import { fillTopicsAndFiles } from './topics-and-files.ts'
+import { fillTransactions } from './transactions.ts'
 
 const KEY = 'a key that everybody may know: it encrypts nothing of value'
 const LOG_FILE = /^\d{16}-(\d{16})\.log$/
-
-/** The first cluster version with backups. */
-export const BACKUP_LEVEL = 6
 
 /** `entry` is the binary that takes the backup. It must be at this cluster version. */
 export async function makeBackup(
@@ -58,13 +56,6 @@ export async function makeBackup(
   })
 }
 
-interface NodeContents {
-  readonly contents: FixtureContents
-  readonly tables: FixtureContents
-  readonly orders: FixtureContents
-  readonly leases: FixtureContents
-}
-
 async function awaitBackupAndLog(
   node: NodeProcess,
   level: number,
@@ -89,17 +80,4 @@ async function awaitBackupAndLog(
 async function filesIn(destination: string): Promise<string[]> {
   const entries = await readdir(destination, { recursive: true, withFileTypes: true }).catch(() => [])
   return entries.filter((entry) => entry.isFile()).map(({ name }) => name)
-}
-
-export async function readNodeContents(node: NodeProcess, level: number): Promise<NodeContents> {
-  return {
-    contents: await contentsOf(node),
-    tables: {
-      ...(level >= SQL_LEVEL && (await tablesOf(node, level))),
-      ...(level >= TRANSACTIONS_LEVEL && (await transactionsOf(node, level))),
-      ...(level >= TOPICS_LEVEL && (await topicsAndFilesOf(node))),
-    },
-    orders: level >= ORDERS_LEVEL ? await orderedCollectionsOf(node) : {},
-    leases: await leasesOf(node),
-  }
 }

@@ -5,8 +5,8 @@
 import type { Argument, Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
 import { COLLECTIONS_LEVEL, FUNCTIONS_LEVEL, HYPERLOGLOG_LEVEL, SCRIPTS_LEVEL } from '../../engine/level.ts'
-import { httpRequest } from '../clients/http-client.ts'
-import type { NodeProcess } from '../processes/node-process.ts'
+import { httpRequest, KEEP_ALIVE } from '../clients/http-client.ts'
+import type { NodeEndpoint } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 import { fixtureLibrary } from './functions.ts'
 
@@ -29,7 +29,7 @@ const SCRIPT = "return redis.call('incrby', KEYS[1], ARGV[1])"
 export type FixtureContents = Readonly<Record<string, unknown>>
 
 /** Writes everything that cluster version `level` supports: one part into SSTables and one into the log. */
-export async function fill(node: NodeProcess, level: number): Promise<void> {
+export async function fill(node: NodeEndpoint, level: number): Promise<void> {
   await fillPart(node, level, 'table')
   const connection = await node.connect()
   await connection.command('SELECT', DATABASES.at(-1) as number)
@@ -39,7 +39,7 @@ export async function fill(node: NodeProcess, level: number): Promise<void> {
 }
 
 /** `part` is the key prefix. */
-export async function fillPart(node: NodeProcess, level: number, part: string): Promise<void> {
+export async function fillPart(node: NodeEndpoint, level: number, part: string): Promise<void> {
   const connection = await node.connect()
   const run = async (...words: readonly [string, ...Argument[]]): Promise<void> => {
     await connection.command(...words)
@@ -84,7 +84,7 @@ export async function fillPart(node: NodeProcess, level: number, part: string): 
 }
 
 /** Reads everything through the client protocols. */
-export async function contentsOf(node: NodeProcess): Promise<FixtureContents> {
+export async function contentsOf(node: NodeEndpoint): Promise<FixtureContents> {
   const connection = await node.connect()
   const contents: Record<string, unknown> = {
     setting: plain(await connection.command('CONFIG', 'GET', 'notify-keyspace-events')),
@@ -93,12 +93,15 @@ export async function contentsOf(node: NodeProcess): Promise<FixtureContents> {
     await connection.command('SELECT', database)
     const keys = await connection.command('KEYS', '*')
     const names = keys.kind === 'array' ? keys.items.map((key) => replyText(key) ?? '').sort() : []
-    const rows: Record<string, unknown> = { size: plain(await connection.command('DBSIZE')) }
-    for (const key of names) {
-      const replies = [await connection.command('DUMP', key), await connection.command('PEXPIRETIME', key)]
-      rows[key] = [...replies.map(plain), database === 0 ? await factsOf(node, key) : null]
+    const size = plain(await connection.command('DBSIZE'))
+    const read = async (key: string): Promise<unknown[]> => {
+      const replies = await Promise.all([
+        connection.command('DUMP', key),
+        connection.command('PEXPIRETIME', key),
+      ])
+      return [key, [...replies.map(plain), database === 0 ? await factsOf(node, key) : null]]
     }
-    contents[database] = rows
+    contents[database] = { size, ...Object.fromEntries(await Promise.all(names.map(read))) }
   }
   connection.close()
   return contents
@@ -121,7 +124,7 @@ export function lastWriteMs(contents: FixtureContents): number {
   return Math.max(...Array.from(times, ([, time]) => Date.parse(time ?? '')))
 }
 
-async function put(node: NodeProcess, key: string, type: string, idempotencyKey: string): Promise<void> {
+async function put(node: NodeEndpoint, key: string, type: string, idempotencyKey: string): Promise<void> {
   const headers = { 'content-type': type, 'idempotency-key': idempotencyKey }
   const body = '{"in":"http"}'
   const { status, text } = await httpRequest(node.options.httpPort, `/v1/kv/${key}`, {
@@ -133,7 +136,7 @@ async function put(node: NodeProcess, key: string, type: string, idempotencyKey:
 }
 
 /** Overwrites one key until everything written so far is in SSTables. */
-async function flush(node: NodeProcess, connection: Connection): Promise<void> {
+async function flush(node: NodeEndpoint, connection: Connection): Promise<void> {
   const before = (await node.status()).counters.flushes ?? 0
   await until('a flush', async () => {
     await connection.command('SET', 'filler', 'x'.repeat(16_000))
@@ -142,9 +145,11 @@ async function flush(node: NodeProcess, connection: Connection): Promise<void> {
 }
 
 /** A key's revisions, timestamps and type. The remaining TTL is omitted because it changes daily. */
-async function factsOf(node: NodeProcess, key: string): Promise<unknown> {
+async function factsOf(node: NodeEndpoint, key: string): Promise<unknown> {
   const path = `/v1/kv/${encodeURIComponent(key)}?format=json`
-  const { ttl_ms: _, ...facts } = (await httpRequest(node.options.httpPort, path)).json()
+  const { ttl_ms: _, ...facts } = (
+    await httpRequest(node.options.httpPort, path, { agent: KEEP_ALIVE })
+  ).json()
   return facts
 }
 

@@ -16,6 +16,8 @@ import type { RecordedSqlSession } from './write-plans.ts'
 /** The source directory, because data files are not copied to dist/. */
 const FOLDER = fileURLToPath(new URL('../../../src/testing/released', import.meta.url))
 
+/** The first cluster version with backups. */
+export const BACKUP_LEVEL = 6
 /** The newest cluster version with fixtures: this build's, or the one before while this build's is still open. */
 export const LAST_STORED_LEVEL = existsSync(pathOf('replies', ENGINE_LEVEL)) ? ENGINE_LEVEL : ENGINE_LEVEL - 1
 
@@ -57,7 +59,7 @@ interface StoredBackups {
 }
 
 /** A fixture, and the build that wrote it. */
-type Fixture<Kind extends keyof Kinds> = Kinds[Kind] & { readonly writtenBy: string }
+export type Fixture<Kind extends keyof Kinds> = Kinds[Kind] & { readonly writtenBy: string }
 
 export async function readFixture<Kind extends keyof Kinds>(
   kind: Kind,

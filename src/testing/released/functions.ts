@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { replyText } from '../../client/reply.ts'
 import { libraryCode } from '../engine/function-cases.ts'
-import type { NodeProcess } from '../processes/node-process.ts'
+import type { NodeEndpoint } from '../processes/node-process.ts'
 
 /** The top-level code must still give the same result when a later version loads the library again. */
 export function fixtureLibrary(part: string): string {
@@ -11,7 +11,7 @@ export function fixtureLibrary(part: string): string {
 }
 
 /** Checks that the stored libraries can be called and replaced. */
-export async function useFunctions(node: NodeProcess, parts: readonly string[]): Promise<void> {
+export async function useFunctions(node: NodeEndpoint, parts: readonly string[]): Promise<void> {
   const connection = await node.connect()
   for (const part of parts) {
     assert.equal(replyText(await connection.command('FCALL_RO', `${part}_text`, 0)), `stored in ${part}`)

@@ -10,7 +10,7 @@ import { limits } from '../../protocol/limits.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { EngineClient, type TestArgument } from '../engine/engine-client.ts'
 import { kvPut, kvRequest } from '../engine/kv-requests.ts'
-import type { NodeProcess } from '../processes/node-process.ts'
+import type { NodeEndpoint } from '../processes/node-process.ts'
 import type { FixtureContents } from './contents.ts'
 
 const { grantLease, renewLease, revokeLease, readLease, endLeases } = internalCommands
@@ -19,7 +19,7 @@ const { grantLease, renewLease, revokeLease, readLease, endLeases } = internalCo
  * Creates a renewed lease with two keys, and a revoked one. The key `lease:PART:id` holds the id of the first. It was
  * under that lease too, until it was overwritten.
  */
-export async function fillLeases(node: NodeProcess, part: string): Promise<void> {
+export async function fillLeases(node: NodeEndpoint, part: string): Promise<void> {
   const request = async (method: string, path: string, body: string | object = ''): Promise<string> => {
     const { status, text } = await httpRequest(node.options.httpPort, `/v1/${path}`, { method, body })
     assert.ok(status < 300, `${method} ${path}: ${status} ${text}`)
@@ -37,7 +37,7 @@ export async function fillLeases(node: NodeProcess, part: string): Promise<void>
 }
 
 /** The live leases of fillLeases() by id, without the remaining time. */
-export async function leasesOf(node: NodeProcess): Promise<FixtureContents> {
+export async function leasesOf(node: NodeEndpoint): Promise<FixtureContents> {
   const leases: Record<string, unknown> = {}
   for (const key of await keysLike(node, 'lease:*:id')) {
     const { text: id } = await httpRequest(node.options.httpPort, `/v1/kv/${key}`)
@@ -49,12 +49,12 @@ export async function leasesOf(node: NodeProcess): Promise<FixtureContents> {
 }
 
 /** The keys that fillLeases() left under a lease. */
-export function leasedKeys(node: NodeProcess): Promise<string[]> {
+export function leasedKeys(node: NodeEndpoint): Promise<string[]> {
   return keysLike(node, 'lease:*:[ab]')
 }
 
 /** Checks that stored leases still work: each can be renewed, and revoking it deletes exactly its keys. */
-export async function renewAndRevoke(node: NodeProcess, leases: FixtureContents): Promise<void> {
+export async function renewAndRevoke(node: NodeEndpoint, leases: FixtureContents): Promise<void> {
   const ids = Object.keys(leases)
   assert.ok(ids.length > 0, 'there are stored leases')
   for (const [i, id] of ids.entries()) {
@@ -67,7 +67,7 @@ export async function renewAndRevoke(node: NodeProcess, leases: FixtureContents)
   assert.equal((await keysLike(node, 'lease:*:id')).length, ids.length)
 }
 
-async function keysLike(node: NodeProcess, pattern: string): Promise<string[]> {
+async function keysLike(node: NodeEndpoint, pattern: string): Promise<string[]> {
   const connection = await node.connect()
   const keys = await connection.command('KEYS', pattern)
   connection.close()

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import type { Connection } from '../../client/connection.ts'
 import { type Reply, replyText } from '../../client/reply.ts'
 import { CONSUMER_GROUPS_LEVEL } from '../../engine/level.ts'
-import type { NodeProcess } from '../processes/node-process.ts'
+import type { NodeEndpoint } from '../processes/node-process.ts'
 import { changeGroupCommands, consumerGroupCommands } from './consumer-groups.ts'
 import { FAR_MS } from './contents.ts'
 
@@ -99,7 +99,7 @@ export function changeCommands(part: string): CommandWords[] {
 
 /** `earlier` is a part that is already in SSTables or in a backup, and whose rows the log should change. */
 export async function fillOrderedCollections(
-  node: NodeProcess,
+  node: NodeEndpoint,
   level: number,
   part: string,
   earlier?: string,
@@ -128,7 +128,7 @@ export async function fillOrderedCollections(
 }
 
 /** Returns the contents, by key. */
-export async function orderedCollectionsOf(node: NodeProcess): Promise<Readonly<Record<string, unknown>>> {
+export async function orderedCollectionsOf(node: NodeEndpoint): Promise<Readonly<Record<string, unknown>>> {
   const connection = await node.connect()
   await connection.command('SELECT', DATABASE)
   const seen: Record<string, unknown> = {}

@@ -11,7 +11,7 @@ import { limits } from '../../protocol/limits.ts'
 import { httpRequest, type TestHttpResponse } from '../clients/http-client.ts'
 import { EngineClient, type TestArgument } from '../engine/engine-client.ts'
 import { kvPut, kvRequest } from '../engine/kv-requests.ts'
-import type { NodeProcess } from '../processes/node-process.ts'
+import type { NodeEndpoint } from '../processes/node-process.ts'
 
 const { joinLock, readLease, renewLease, revokeLease } = internalCommands
 const INCREMENTS = 3
@@ -19,7 +19,7 @@ const INCREMENTS = 3
 const waiter = (name: string, digit: string): string => `${name}#${digit.repeat(32)}`
 
 function post(
-  node: NodeProcess,
+  node: NodeEndpoint,
   path: string,
   body: object,
   slot: string,
@@ -29,13 +29,13 @@ function post(
   return httpRequest(node.options.httpPort, path, { method: 'POST', body, headers })
 }
 
-function increment(node: NodeProcess, part: string, sequence: number): Promise<TestHttpResponse> {
+function increment(node: NodeEndpoint, part: string, sequence: number): Promise<TestHttpResponse> {
   return post(node, '/v1/command', ['INCR', `slot:${part}`], part, sequence)
 }
 
 /** Joins the lock of a part through a slot of the waiter's own. */
 async function join(
-  node: NodeProcess,
+  node: NodeEndpoint,
   part: string,
   digit: string,
 ): Promise<{ lease: number; alone: boolean }> {
@@ -46,14 +46,14 @@ async function join(
 }
 
 /** Creates a slot that was overwritten in place, and a lock with a holder and a waiter. */
-export async function fillSlotsAndLocks(node: NodeProcess, part: string): Promise<void> {
+export async function fillSlotsAndLocks(node: NodeEndpoint, part: string): Promise<void> {
   for (let sequence = 1; sequence <= INCREMENTS; sequence++)
     assert.equal((await increment(node, part, sequence)).json().result, sequence)
   assert.deepEqual([(await join(node, part, 'a')).alone, (await join(node, part, 'b')).alone], [true, false])
 }
 
 /** Checks that stored slots still replay, refuse and continue, and that stored locks are held until their release. */
-export async function useSlotsAndLocks(node: NodeProcess, parts: readonly string[]): Promise<void> {
+export async function useSlotsAndLocks(node: NodeEndpoint, parts: readonly string[]): Promise<void> {
   for (const part of parts) {
     assert.equal((await increment(node, part, INCREMENTS - 1)).status, 422)
     for (const sequence of [INCREMENTS, INCREMENTS + 1])

@@ -7,7 +7,7 @@ import { ACCOUNTS_LEVEL, SQL_LEVEL } from '../../engine/level.ts'
 import { POSTGRES_LEVEL } from '../../sql/environment.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
 import { fillFixtureSchema, fixtureContents } from '../postgres/fixture-schema.ts'
-import type { NodeProcess } from '../processes/node-process.ts'
+import type { NodeEndpoint } from '../processes/node-process.ts'
 import { fillUsers, usersOf } from './users.ts'
 
 const CREATE = `CREATE NAMESPACE shop WITH (compatibility = 'postgresql');
@@ -36,7 +36,7 @@ const SEEN = [
   "SELECT options FROM system.namespaces WHERE name = 'shop'",
 ]
 
-export async function fillTables(node: NodeProcess, level = SQL_LEVEL): Promise<void> {
+export async function fillTables(node: NodeEndpoint, level = SQL_LEVEL): Promise<void> {
   await runSql(node, CREATE)
   if (level >= ACCOUNTS_LEVEL) await fillUsers(node, level)
   if (level >= POSTGRES_LEVEL) await fillFixtureSchema((sql, choice) => runSql(node, sql, choice))
@@ -44,7 +44,7 @@ export async function fillTables(node: NodeProcess, level = SQL_LEVEL): Promise<
 
 /** The results of the queries on this node's local state, keyed by query. */
 export async function tablesOf(
-  node: NodeProcess,
+  node: NodeEndpoint,
   level = SQL_LEVEL,
 ): Promise<Readonly<Record<string, unknown>>> {
   const tables: Record<string, unknown> = {}

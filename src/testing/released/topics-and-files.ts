@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { httpRequest } from '../clients/http-client.ts'
 import { FORM_HEADERS, formOf } from '../clients/multipart-form.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
-import type { NodeProcess } from '../processes/node-process.ts'
+import type { NodeEndpoint } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 
 /** `early` is in SSTables and the saved state, and `late` only in the log. Each has the schema PART_feed. */
@@ -42,7 +42,7 @@ export function topicStatements(part: Part): readonly string[] {
   ]
 }
 
-export async function fillTopicsAndFiles(node: NodeProcess, part: Part): Promise<void> {
+export async function fillTopicsAndFiles(node: NodeEndpoint, part: Part): Promise<void> {
   for (const sql of topicStatements(part)) await runSql(node, sql, POSTGRES)
   const docs = `${part}_feed.docs`
   await runSql(
@@ -62,12 +62,12 @@ export async function fillTopicsAndFiles(node: NodeProcess, part: Part): Promise
 }
 
 /** A data directory keeps the export, but a backup does not. */
-export async function hasExport(node: NodeProcess): Promise<boolean> {
+export async function hasExport(node: NodeEndpoint): Promise<boolean> {
   return (await rowsOf(node, 'SHOW EXPORT'))[0]?.[1] === 'completed'
 }
 
 /** The results of the queries on this node's state, keyed by query, and the digests of the files. */
-export async function topicsAndFilesOf(node: NodeProcess): Promise<Readonly<Record<string, unknown>>> {
+export async function topicsAndFilesOf(node: NodeEndpoint): Promise<Readonly<Record<string, unknown>>> {
   const found: Record<string, unknown> = {}
   const queries = PARTS.flatMap((part) => [
     `CONSUME FROM ${part}_feed.changes FROM EARLIEST`,
@@ -92,7 +92,7 @@ export async function topicsAndFilesOf(node: NodeProcess): Promise<Readonly<Reco
 }
 
 /** The sources must publish, the claims must have expired, and a shared file must outlive one of its rows. */
-export async function useTopicsAndFiles(node: NodeProcess): Promise<void> {
+export async function useTopicsAndFiles(node: NodeEndpoint): Promise<void> {
   for (const part of PARTS) {
     await runSql(node, `INSERT INTO ${part}_feed.items VALUES (7, 0), (8, 1)`, POSTGRES)
     const keys: unknown[] = []
@@ -106,7 +106,7 @@ export async function useTopicsAndFiles(node: NodeProcess): Promise<void> {
   }
 }
 
-async function download(node: NodeProcess, part: Part): Promise<string> {
+async function download(node: NodeEndpoint, part: Part): Promise<string> {
   const [[reference] = []] = await rowsOf(node, `SELECT att FROM ${part}_feed.docs WHERE id = 2`)
   const { sub, id } = JSON.parse(String(reference))
   return (await httpRequest(node.options.httpPort, `/v1/files/${part}_feed/docs/${sub}/${id}`)).text

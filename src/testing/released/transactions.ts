@@ -10,7 +10,7 @@ import type { FakeExecutor } from '../frontends/fake-executor.ts'
 import type { LocalSession } from '../postgres/local-session.ts'
 import type { ScriptSession } from '../postgres/scripts.ts'
 import { WireClient } from '../postgres/wire-client.ts'
-import type { NodeProcess } from '../processes/node-process.ts'
+import type { NodeEndpoint } from '../processes/node-process.ts'
 import { digestOf } from './replies.ts'
 import { topicStatements } from './topics-and-files.ts'
 import type { RecordedSqlSession } from './write-plans.ts'
@@ -59,7 +59,7 @@ function unfinished(level: number): string {
   ${level >= BULK_LOAD_LEVEL ? load('early') : ''}`
 }
 
-export async function fillTransactions(node: NodeProcess, part: Part, level: number): Promise<void> {
+export async function fillTransactions(node: NodeEndpoint, part: Part, level: number): Promise<void> {
   for (const sql of transactions(part, level)) await runSql(node, sql, POSTGRES)
 }
 
@@ -72,7 +72,7 @@ export async function holdLocks(port: number, level: number): Promise<WireClient
 
 /** The results of the queries on this node's local state, keyed by query. */
 export async function transactionsOf(
-  node: NodeProcess,
+  node: NodeEndpoint,
   level: number,
 ): Promise<Readonly<Record<string, unknown>>> {
   const found: Record<string, unknown> = {}
@@ -89,7 +89,7 @@ export async function transactionsOf(
 }
 
 /** The locks of the former process must be gone, and the foreign keys must act. */
-export async function useTransactions(node: NodeProcess, level: number): Promise<void> {
+export async function useTransactions(node: NodeEndpoint, level: number): Promise<void> {
   assert.deepEqual(await rowsOf(node, 'SELECT pg_try_advisory_lock(13)', POSTGRES), [[true]])
   for (const part of PARTS) {
     await runSql(node, `DELETE FROM ${part}.customers WHERE id = 2`, POSTGRES)

@@ -9,7 +9,7 @@ import { PASSWORD_HASHES_LEVEL } from '../../engine/level.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { LinesClient } from '../clients/lines-client.ts'
 import { rowsOf, runSql } from '../clients/sql-request.ts'
-import type { NodeProcess } from '../processes/node-process.ts'
+import type { NodeEndpoint } from '../processes/node-process.ts'
 import { until } from '../processes/wait.ts'
 import { plain } from './contents.ts'
 
@@ -43,7 +43,7 @@ const SEEN_BY_ROOT = [
 const SEEN_BY_USERS = [NOTES, 'SELECT *, _seq FROM shop.events ORDER BY _seq']
 
 /** Must run after the tables of tables.ts are created. */
-export async function fillUsers(node: NodeProcess, level: number): Promise<void> {
+export async function fillUsers(node: NodeEndpoint, level: number): Promise<void> {
   await runSql(node, CREATE)
   const connection = await node.connect()
   for (const rules of RULES) await connection.command('ACL', 'SETUSER', ...rules)
@@ -72,7 +72,7 @@ export async function fillUsers(node: NodeProcess, level: number): Promise<void>
 }
 
 /** Exports the current rows to Parquet files. Later changes are in no file yet. */
-async function flush(node: NodeProcess): Promise<void> {
+async function flush(node: NodeEndpoint): Promise<void> {
   for (const table of ['pairs', 'notes']) await runSql(node, `FLUSH TABLE shop.${table}`)
   await until('the end of the flushes', async (saw) => {
     const rows = await rowsOf(node, 'SELECT status FROM system.jobs')
@@ -82,7 +82,7 @@ async function flush(node: NodeProcess): Promise<void> {
 }
 
 /** Returns the results, keyed by query. */
-export async function usersOf(node: NodeProcess): Promise<Readonly<Record<string, unknown>>> {
+export async function usersOf(node: NodeEndpoint): Promise<Readonly<Record<string, unknown>>> {
   const seen: Record<string, unknown> = {}
   for (const sql of SEEN_BY_ROOT) seen[sql] = await rowsOf(node, sql)
   for (const login of [ANN, BOB])
@@ -98,7 +98,7 @@ export async function usersOf(node: NodeProcess): Promise<Readonly<Record<string
  * Checks state that no other cluster has, not even a restored one: a user can return with an earlier token and is
  * notified of rows deleted since then, and the exported files are still valid.
  */
-export async function verifyReturningUser(node: NodeProcess): Promise<void> {
+export async function verifyReturningUser(node: NodeEndpoint): Promise<void> {
   const connection = await node.connect()
   const token = replyText(await connection.command('GET', 'cart:token'))
   connection.close()

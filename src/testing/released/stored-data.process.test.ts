@@ -1,0 +1,95 @@
+/** Tests of released data directories and backups on real processes. stored-data.long.test.ts covers every version. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ENGINE_LEVEL, FIRST_LEVEL, LEASES_LEVEL, WALL_TIME_LEVEL } from '../../engine/level.ts'
+import { POSTGRES_LEVEL } from '../../sql/environment.ts'
+import { httpRequest } from '../clients/http-client.ts'
+import { withCluster } from '../processes/cluster.ts'
+import { runOrThrow } from '../processes/executables.ts'
+import { type NodeProcess, WRONG_CLOCK_ENTRY } from '../processes/node-process.ts'
+import { until } from '../processes/wait.ts'
+import { FAR_MS, plain } from './contents.ts'
+import { BACKUP_LEVEL, LAST_STORED_LEVEL, readFixture } from './fixtures.ts'
+import { leasedKeys, leasesOf } from './leases.ts'
+import { EARLY_RELEASE } from './released-build.ts'
+import { type FixtureRunner, verifyBackup, verifyDirectory, withUnpacked } from './stored-data.ts'
+
+const DAY_MS = 86_400_000
+/** These changed the stored format of the clock and of table definitions. */
+const FORMAT_CHANGES = [WALL_TIME_LEVEL, POSTGRES_LEVEL]
+const LEVELS = [...FORMAT_CHANGES, LAST_STORED_LEVEL - 1, LAST_STORED_LEVEL]
+
+const processes: FixtureRunner = {
+  withNode,
+  restore(backup, keyFile, data, aheadMs) {
+    const words = ['restore', backup, '--data', data, ...(keyFile === null ? [] : ['--key-file', keyFile])]
+    return runOrThrow('env', [`CLOCK_AHEAD_MS=${aheadMs}`, process.execPath, WRONG_CLOCK_ENTRY, ...words])
+  },
+}
+
+for (const level of [FIRST_LEVEL, ...LEVELS])
+  test(`R7: a data folder of engine level ${level} opens whole, and again after a kill`, () =>
+    verifyDirectory(processes, level))
+
+for (const level of [BACKUP_LEVEL, ...LEVELS.filter((one) => one > BACKUP_LEVEL)])
+  test(`R7: kvorum restore restores a backup of engine level ${level}`, () =>
+    verifyBackup(processes, 'backup', level))
+
+// Encryption has had only one format.
+for (const level of [BACKUP_LEVEL, LAST_STORED_LEVEL])
+  test(`R7: kvorum restore restores an encrypted backup of engine level ${level}`, () =>
+    verifyBackup(processes, 'encrypted', level))
+
+// The clock has had two stored formats. The current one is used from WALL_TIME_LEVEL on.
+for (const level of [FIRST_LEVEL, EARLY_RELEASE.engineLevel]) {
+  test(`R12: what is written to one of engine level ${level} at once, days later, has the day's date`, async () => {
+    await withDirectory(level, 5 * DAY_MS, async (node, aheadMs) => {
+      const path = '/v1/kv/new'
+      await httpRequest(node.options.httpPort, path, { method: 'PUT', body: 'value' })
+      if (level < ENGINE_LEVEL)
+        await until('the highest engine level', () => /cluster_version_raised/.test(node.output))
+      const { created_at } = (await httpRequest(node.options.httpPort, `${path}?format=json`)).json<{
+        created_at: string
+      }>()
+      const oldMs = Date.now() + aheadMs - Date.parse(created_at)
+      assert.ok(oldMs < DAY_MS, `the key seems to be ${oldMs} ms old`)
+    })
+  })
+}
+
+for (const [days, flags] of [
+  [8, {}],
+  [400, { 'confirm-outage-until': '2099-12-31' }],
+] as const) {
+  test(`R12: after an outage of ${days} days leases have ended, and absolute expiry times are unchanged`, async () => {
+    const check = async (node: NodeProcess): Promise<void> => {
+      assert.deepEqual(await leasesOf(node), {})
+      await until('the end of the leased keys', async () => (await leasedKeys(node)).length === 0)
+      assert.equal(plain(await node.command('PEXPIRETIME', 'table:to')), FAR_MS)
+    }
+    await withDirectory(LEASES_LEVEL, days * DAY_MS, check, flags)
+  })
+}
+
+/** Runs a node on a released version's data, with the clock set to `laterMs` after it was written. */
+async function withDirectory(
+  level: number,
+  laterMs: number,
+  use: (node: NodeProcess, aheadMs: number) => Promise<void>,
+  flags: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  await withUnpacked(await readFixture('folder', level), laterMs, (data, aheadMs) =>
+    withNode(data, aheadMs, (node) => use(node, aheadMs), flags),
+  )
+}
+
+function withNode(
+  data: string,
+  aheadMs: number,
+  use: (node: NodeProcess) => Promise<void>,
+  flags: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  const host = { host: '127.0.0.1', prefix: ['env', `CLOCK_AHEAD_MS=${aheadMs}`] }
+  const options = { size: 1, dataFolders: [data], hosts: [host], entry: WRONG_CLOCK_ENTRY, flags }
+  return withCluster(options, (cluster) => use(cluster.node(0)))
+}
