@@ -113,6 +113,8 @@ export type StatementError = (
 ) & {
   /** What became of the statement. The default is `none` for a SQL failure, and that of the code for the cluster's. */
   readonly effect?: RequestEffect
+  /** Set if the error has ended a routine. It has the routine's line, and the SQLSTATE and fields of RAISE. */
+  readonly report?: ErrorReport
 }
 
 export function clusterError(code: ErrorCode, detail = ''): StatementError {

@@ -13,7 +13,9 @@ const PAGE = 'docs/reference/sql-statements.md'
 const markdown = readFileSync(join(projectRoot(), PAGE), 'utf8')
 
 /** One statement of each kind, with its keywords in capitals. A new kind does not compile until it is listed here. */
-const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported'>, string>> = {
+const EXAMPLES: Readonly<
+  Record<Exclude<StatementSyntax['kind'], 'unsupported' | 'no effect' | 'call function'>, string>
+> = {
   select: 'SELECT 1',
   insert: 'INSERT INTO t values (1)',
   update: 'UPDATE t SET a = 1',
@@ -48,7 +50,37 @@ const EXAMPLES: Readonly<Record<Exclude<StatementSyntax['kind'], 'unsupported'>,
   show: 'SHOW TABLES',
   set: 'SET a TO 1',
   'set constraints': 'SET CONSTRAINTS ALL DEFERRED',
-  session: 'DISCARD ALL',
+  'commit and chain': 'COMMIT AND CHAIN',
+  'rollback and chain': 'ROLLBACK AND CHAIN',
+  savepoint: 'SAVEPOINT s',
+  release: 'RELEASE s',
+  'rollback to': 'ROLLBACK TO s',
+  declare: 'DECLARE c CURSOR FOR select 1',
+  fetch: 'FETCH c',
+  close: 'CLOSE c',
+  prepare: 'PREPARE p AS select 1',
+  execute: 'EXECUTE p',
+  deallocate: 'DEALLOCATE p',
+  listen: 'LISTEN c',
+  unlisten: 'UNLISTEN c',
+  notify: 'NOTIFY c',
+  'set parameter': 'SET a TO 1',
+  'set offset': "SET TIME ZONE interval '1'",
+  'reset parameter': 'RESET a',
+  'reset all': 'RESET ALL',
+  'show parameter': 'SHOW a',
+  'show all': 'SHOW ALL',
+  'discard all': 'DISCARD ALL',
+  'discard plans': 'DISCARD PLANS',
+  'discard sequences': 'DISCARD SEQUENCES',
+  'discard temp': 'DISCARD TEMP',
+  vacuum: 'VACUUM',
+  analyze: 'ANALYZE',
+  do: "DO ''",
+  'copy from': 'COPY t FROM STDIN',
+  'copy to': 'COPY t TO STDOUT',
+  'create function': "CREATE FUNCTION pg_temp.f(OUT a int) AS '' LANGUAGE plpgsql",
+  'drop function': 'DROP FUNCTION pg_temp.f',
   explain: 'EXPLAIN select 1',
   flush: 'FLUSH TABLE t',
   compact: 'STORAGE COMPACT TABLE t',
@@ -93,8 +125,8 @@ test('every kind of statement has a synopsis', () => {
       kind,
     )
     const keywords = example.match(/\b[A-Z]+\b/g) ?? []
-    // Only a brace or one optional clause may come before the first keyword.
-    const pattern = new RegExp(`^(?:\\{ |\\[[\\w .]+\\] )?${keywords.join('\\b.*\\b')}\\b`)
+    // Only a brace, an alternative or one optional clause may come before the first keyword.
+    const pattern = new RegExp(`^(?:\\{ (?:\\w+ \\| )?|\\[[\\w .]+\\] )?${keywords.join('\\b.*\\b')}\\b`)
     assert.ok(
       synopses.some((line) => pattern.test(line)),
       `${PAGE} has no synopsis for ${keywords.join(' ')}`,

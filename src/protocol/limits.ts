@@ -211,6 +211,8 @@ export const limits = {
   sqlTokens: 250_000,
   /** Nesting depth of SQL expressions and queries. */
   sqlNesting: 500,
+  /** Nesting depth of statements that run other statements, such as DO. */
+  sqlStatementDepth: 64,
   /** Tables and subqueries in one FROM clause. */
   sqlJoinedTables: 100,
   /** Relations in one SQL statement. Each table, subquery and SELECT counts as one or two. */

@@ -46,88 +46,6 @@ import {
   targetNamespace,
 } from '../sql/schema/resolver.ts'
 import type { SchemaChange } from '../sql/schema/schema-change.ts'
-import { WIDE_STATEMENTS } from './session/setting-table.ts'
-
-type Kind = StatementSyntax['kind']
-
-/** The lowest role that may run each statement, and how the error for lower roles names it. */
-const STATEMENTS: { readonly [K in Kind]: readonly [role: AccountRole, what: string] } = {
-  select: ['user', ''],
-  insert: ['user', ''],
-  update: ['user', ''],
-  delete: ['user', ''],
-  begin: ['user', ''],
-  commit: ['user', ''],
-  rollback: ['user', ''],
-  session: ['user', ''],
-  'set constraints': ['user', ''],
-  'use namespace': ['user', ''],
-  // Authorized as the equivalent SELECT.
-  subscribe: ['user', ''],
-  // The inner statement is authorized as the target user's.
-  'execute as': ['user', ''],
-  // These fail for everyone.
-  unsupported: ['user', ''],
-  // These depend on the table.
-  'lock table': ['user', ''],
-  'create table': ['user', ''],
-  'alter table': ['user', ''],
-  'create index': ['user', ''],
-  'drop index': ['user', ''],
-  'alter index': ['service', 'rename indexes'],
-  'create sequence': ['service', 'create sequences'],
-  'alter sequence': ['service', 'alter sequences'],
-  'drop sequence': ['dba', 'DROP SEQUENCE'],
-  'create type': ['service', 'create types'],
-  // It changes every table that uses the type, whatever its access level.
-  'alter type': ['dba', 'ALTER TYPE'],
-  'drop type': ['dba', 'DROP TYPE'],
-  flush: ['service', 'flush tables'],
-  compact: ['service', 'compact tables'],
-  'backup database': ['dba', 'backup operations'],
-  check: ['dba', 'CHECK commands'],
-  cluster: ['dba', 'cluster operations'],
-  'drop table': ['dba', 'DROP TABLE'],
-  truncate: ['dba', 'TRUNCATE'],
-  'create namespace': ['dba', 'namespace operations'],
-  'alter namespace': ['dba', 'namespace operations'],
-  'drop namespace': ['dba', 'namespace operations'],
-  'alter schema': ['dba', 'namespace operations'],
-  'create database': ['dba', 'CREATE DATABASE'],
-  'drop database': ['dba', 'DROP DATABASE'],
-  'create view': ['service', 'create views'],
-  'alter view': ['service', 'alter views'],
-  'drop view': ['dba', 'DROP VIEW'],
-  'create topic': ['dba', 'CREATE TOPIC'],
-  'alter topic': ['dba', 'ALTER TOPIC'],
-  'clear topic': ['dba', 'CLEAR TOPIC'],
-  'drop topic': ['dba', 'DROP TOPIC'],
-  comment: ['service', 'set comments'],
-  owner: ['service', 'change owners'],
-  'create extension': ['user', ''],
-  'drop extension': ['dba', 'DROP EXTENSION'],
-  'create storage': ['dba', 'storage operations'],
-  'alter storage': ['dba', 'storage operations'],
-  'drop storage': ['dba', 'storage operations'],
-  'check storage': ['dba', 'storage operations'],
-  // A topic has the rows of all users.
-  consume: ['service', 'consume topics'],
-  ack: ['service', 'consume topics'],
-  'reset consumer group': ['dba', 'RESET CONSUMER GROUP'],
-  'drop consumer group': ['dba', 'DROP CONSUMER GROUP'],
-  'export user data': ['user', ''],
-  'show export': ['user', ''],
-  'kill job': ['dba', 'KILL commands'],
-  'kill live': ['dba', 'KILL commands'],
-  'create user': ['dba', 'user operations'],
-  'drop user': ['dba', 'user operations'],
-  // Users may change their own password and email address.
-  'alter user': ['user', ''],
-  describe: ['dba', 'DESCRIBE commands'],
-  explain: ['dba', 'EXPLAIN commands'],
-  show: ['dba', 'SHOW commands'],
-  set: ['dba', 'SET commands'],
-}
 
 /** The lowest role that may read a shared table. */
 const READERS: Readonly<Record<AccessLevel, AccountRole>> = {
@@ -160,8 +78,8 @@ export function newTableKind(
 }
 
 /**
- * Throws SqlFailure if the actor may not run the statement. `isEarly` means that earlier statements, which may create
- * its tables, have yet to run.
+ * Throws SqlFailure if the actor may not use the statement's objects. The role that its kind requires is in the
+ * statement table. `isEarly` means that earlier statements, which may create its tables, have yet to run.
  */
 export function authorizeStatement(
   actor: Actor,
@@ -171,12 +89,6 @@ export function authorizeStatement(
 ): void {
   const { role } = actor
   if (isAtLeast(role, 'dba')) return
-  // This setting only affects the user's own writes.
-  if (statement.kind === 'set' && statement.name === WIDE_STATEMENTS) return
-  const [required, what] = STATEMENTS[statement.kind]
-  if (!isAtLeast(role, required)) {
-    throw new SqlFailure(required === 'dba' ? 'ADMIN_ONLY' : 'NOT_PERMITTED', [what], statement.at)
-  }
   const resolution = { environment: CLASSIC, ...names }
   const isGrowth = statement.kind === 'create table' || statement.kind === 'alter table'
   const overQuota = isGrowth ? schemaQuotaFailure(actor, resolution.definitions, statement.at) : null
@@ -199,15 +111,24 @@ export function authorizeStatement(
     authorizeIndexChange(role, resolution, name)
   }
   if (statement.kind === 'comment') authorizeComment(role, statement, resolution)
-  for (const { name, use } of usesOf(statement, resolution.environment.dialect)) {
-    const found = lookUpRelation(resolution, name)
-    if (found === null) {
-      // A missing table must fail as early as a hidden one. Otherwise another error in the statement tells them apart.
-      if (role === 'user' && !isEarly && (use === 'read' || use === 'write to'))
-        findRelation(resolution, name)
-    } else if (isTable(found)) authorizeTableUse(role, found, use, name.at)
-    else authorizeObjectUse(role, resolution.definitions, found, use, name.at)
-  }
+  for (const { name, use } of usesOf(statement, resolution.environment.dialect))
+    authorizeRelationUse(role, resolution, name, use, isEarly)
+}
+
+/** Throws SqlFailure. */
+export function authorizeRelationUse(
+  role: AccountRole,
+  resolution: NameResolution,
+  name: QualifiedName,
+  use: TableUse['use'],
+  isEarly = false,
+): void {
+  const found = lookUpRelation(resolution, name)
+  if (found === null) {
+    // A missing table must fail as early as a hidden one. Otherwise another error in the statement tells them apart.
+    if (role === 'user' && !isEarly && (use === 'read' || use === 'write to')) findRelation(resolution, name)
+  } else if (isTable(found)) authorizeTableUse(role, found, use, name.at)
+  else authorizeObjectUse(role, resolution.definitions, found, use, name.at)
 }
 
 /** Comments on tables, views and their parts are authorized as changes of those (ownUses). */

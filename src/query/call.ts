@@ -12,10 +12,12 @@ import type { QualifiedName } from '../sql/names/object-name.ts'
 import type { Name } from '../sql/parser/query-syntax.ts'
 import type { ParsedStatement, StatementSyntax } from '../sql/parser/syntax.ts'
 import type { Definitions, TableDefinition } from '../sql/schema/definition.ts'
+import type { NameResolution } from '../sql/schema/resolver.ts'
 import type { QueryHost } from './host.ts'
 import type {
   StatementCallback,
   StatementOutcome,
+  StepCallback,
   StepOutcome,
   TransactionOutcome,
 } from './runtime/outcome.ts'
@@ -53,11 +55,15 @@ export interface StatementCall {
   /** Reports time that this node spent on the statement after the call returned. */
   readonly worked: (ms: number) => void
   readonly rows: SqlRequest['rows']
+  /** For nested statements. */
+  readonly executor: SessionExecutor
 }
 
 /** What a write or a schema change needs of its StepRecord. */
 export interface WriteRecord {
   readonly idempotency: KvIdempotency
+  /** Opens sinks that also record the rows. */
+  readonly rows: SqlRequest['rows']
   /** To be set once the write has looked its key up at apply. */
   isChecked: boolean
   /** The answer is that of an earlier request. */
@@ -83,14 +89,35 @@ export type RunTransaction = (
 ) => void
 
 export type StatementKind = StatementSyntax['kind']
+export type SyntaxOf<K extends StatementKind> = StatementSyntax & { readonly kind: K }
 
-/** Executes one kind of statement. Throws SqlFailure synchronously if it cannot be planned. */
-export type RunnerOf<K extends StatementKind> = (
+/**
+ * Executes one kind of statement. Throws SqlFailure synchronously if it cannot be planned. `services` has the parts of
+ * the node's StatementServices that the runner asks for.
+ */
+export type RunnerOf<K extends StatementKind, Services = never> = (
   host: QueryHost,
   call: StatementCall,
-  statement: Extract<StatementSyntax, { readonly kind: K }>,
+  statement: SyntaxOf<K>,
   done: StatementCallback,
+  ...services: [Services] extends [never] ? [] : [Services]
 ) => void
+
+/** The name and the privileges that a nested statement runs with. Its rows remain those of the session's account. */
+export type RunAs = Pick<Actor, 'user' | 'role'>
+
+/** What the layers below StatementExecutor see of it. */
+export interface SessionExecutor
+  extends Pick<StatementCall, 'session' | 'control' | 'options' | 'isRequest'> {
+  /** What names mean now. */
+  readonly resolution: NameResolution
+  /** An executor for one statement inside the current one. Throws SqlFailure if that is nested too deeply. */
+  nested(rows: SqlRequest['rows'], runAs?: RunAs): SessionExecutor
+  /** Runs one statement, or all from BEGIN to the end of their transaction as one command. */
+  execute(step: readonly ExecutableStatement[], done: StepCallback): void
+  /** Gives an authorized call of the statement to `work`, and another after each 'again'. */
+  withCall(parsed: ExecutableStatement, work: RunStatement, done: StepCallback): void
+}
 
 /** A schema change must know all that depends on what it changes, so it ignores its transaction's snapshot. */
 export function withNewestSchema<Call extends StatementCall>(call: Call): Call {

@@ -25,14 +25,14 @@ import type { QueryHost } from './host.ts'
 import { InteractiveTransactions } from './request/interactive-transactions.ts'
 import { parseRequest } from './request/parse-request.ts'
 import { type AnswerCallback, RequestRun } from './request/request-run.ts'
-import { makeRunners, type Runners } from './runners.ts'
 import { COUNTED_BYTES, SYNTAX_BYTES } from './runtime/kept-values.ts'
 import { outcomeOfThrown } from './runtime/outcome.ts'
 import { reportOf } from './runtime/reports.ts'
 import type { SqlReads } from './scans/reads.ts'
-import { Describer } from './session/describe.ts'
 import { NotificationHub } from './session/notification-hub.ts'
 import { OpenTransactions } from './session/open-transactions.ts'
+import { Describer } from './statements/describe.ts'
+import { type StatementServices, statementServices } from './statements/services.ts'
 
 /** How long a request waits for a newly bootstrapped or upgraded cluster to support SQL. */
 const VERSION_WAIT_MS = 1_000
@@ -40,19 +40,19 @@ const POLL_MS = 20
 
 export class QueryService implements SqlExecutor {
   readonly #host: QueryHost
-  readonly #runners: Runners
+  readonly #services: StatementServices
   readonly #connections: ConnectionDeps
   readonly #interactive: InteractiveTransactions
 
   constructor(host: QueryHost) {
     this.#host = host
-    const runners = makeRunners(host)
-    this.#runners = runners
+    const services = statementServices(host)
+    this.#services = services
     const prepared = new PreparedPools(host.clientBytes)
     this.#connections = {
       host,
-      runners,
-      describer: new Describer(runners),
+      services,
+      describer: new Describer(services),
       prepared,
       open: new OpenTransactions(),
       hub: new NotificationHub(host),
@@ -62,12 +62,12 @@ export class QueryService implements SqlExecutor {
 
   /** The query memory (Q11) that this node's statements and transactions hold. */
   get memoryBytes(): number {
-    return this.#runners.reads.memory.bytes
+    return this.#services.reads.memory.bytes
   }
 
   /** Live queries read through this too, so that a node has one pool for queries. */
   get reads(): SqlReads {
-    return this.#runners.reads
+    return this.#services.reads
   }
 
   /** All memory that is counted for SQL clients: also that of transactions, sessions and prepared statements. */
@@ -135,7 +135,7 @@ export class QueryService implements SqlExecutor {
       const { error, statement } = outcomeOfThrown(this.#host, thrown)
       return done(refused(request, error, statement))
     }
-    new RequestRun(this.#host, this.#runners, request, options, statements, answer).begin(beganMs)
+    new RequestRun(this.#services, request, options, statements, answer).begin(beganMs)
   }
 
   /** Q11: a query counts its own plan, but also keeps the other statements while it runs. Throws SqlFailure. */
@@ -151,7 +151,7 @@ export class QueryService implements SqlExecutor {
     for (const text of new Map(statements.map((one) => [one.statement, one.text])).values())
       length += text.length
     if (SYNTAX_BYTES * length < COUNTED_BYTES) return done
-    const memory = this.#runners.reads.memory.open(principal)
+    const memory = this.#services.reads.memory.open(principal)
     memory.take(SYNTAX_BYTES * length, 'The request')
     return (answer) => {
       memory.release()

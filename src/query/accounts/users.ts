@@ -9,7 +9,6 @@ import type { UserChange } from '../../sql/parser/syntax.ts'
 import type { RunnerOf, StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { failed, messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { bindRunners } from '../schema/change-schema.ts'
 import { encryptedPassword } from './encrypted-password.ts'
 
 /** Role names, including KalamDB's aliases. */
@@ -28,7 +27,7 @@ const EMAIL_BYTES = 254
 const OPEN_ROOT_WARNING =
   'root has no password, so anyone who can connect has full access until you set --password'
 
-const createUser: RunnerOf<'create user'> = (host, call, { name, ifNotExists, changes }, done) => {
+export const createUser: RunnerOf<'create user'> = (host, call, { name, ifNotExists, changes }, done) => {
   const exists = new SqlFailure('USER_EXISTS', [name.text], name.at)
   const created = `User '${name.text}' created`
   const made = call.isRootOpen
@@ -56,7 +55,7 @@ const createUser: RunnerOf<'create user'> = (host, call, { name, ifNotExists, ch
   )
 }
 
-const alterUser: RunnerOf<'alter user'> = (host, call, { name, changes }, done) => {
+export const alterUser: RunnerOf<'alter user'> = (host, call, { name, changes }, done) => {
   const { role, user } = call.actor
   const isAdmin = isAtLeast(role, 'dba')
   const isOwn = user === name.text && changes.every(({ kind }) => kind === 'password' || kind === 'email')
@@ -74,7 +73,7 @@ const alterUser: RunnerOf<'alter user'> = (host, call, { name, changes }, done) 
   })
 }
 
-const dropUser: RunnerOf<'drop user'> = (host, call, { name, ifExists, isPurged }, done) => {
+export const dropUser: RunnerOf<'drop user'> = (host, call, { name, ifExists, isPurged }, done) => {
   const missing = new SqlFailure('USER_NOT_FOUND', [name.text], name.at)
   change(
     host,
@@ -91,10 +90,6 @@ const dropUser: RunnerOf<'drop user'> = (host, call, { name, ifExists, isPurged 
     (failure) =>
       ifExists && failure === missing ? messageResult(`User '${name.text}' does not exist`) : null,
   )
-}
-
-export function accountRunners(host: QueryHost): ReturnType<typeof bindRunners> {
-  return bindRunners(host, { 'create user': createUser, 'alter user': alterUser, 'drop user': dropUser })
 }
 
 /** `edit` may throw SqlFailure. `recover` can turn that failure into a result, as for IF EXISTS. */

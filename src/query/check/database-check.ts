@@ -6,10 +6,9 @@
 import { errorOf } from '../../api/command-error.ts'
 import type { RowSink } from '../../api/sql.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
-import type { StatementSyntax } from '../../sql/parser/syntax.ts'
 import { isTable, type TableDefinition } from '../../sql/schema/definition.ts'
 import type { ViewDefinition } from '../../sql/schema/objects.ts'
-import { type RunStatement, type StatementCall, tableOf } from '../call.ts'
+import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { CheckProgress, QueryHost } from '../host.ts'
 import type { StatementCallback, StatementOutcome } from '../runtime/outcome.ts'
@@ -23,15 +22,16 @@ import { checkView } from './view-check.ts'
 
 export const CHECK_COLUMNS = columnsOf({ kind: 'text', object: 'text', problem: 'text', remedy: 'text' })
 
-export function checkRunner(host: QueryHost, reads: SqlReads): RunStatement {
-  return (call, done) => {
-    const { table } = call.parsed.statement as Extract<StatementSyntax, { readonly kind: 'check' }>
-    reads.confirm(call.options, (error) =>
-      error === null
-        ? new DatabaseCheck(host, reads, call, done).start(table)
-        : done({ kind: 'error', error }),
-    )
-  }
+export const check: RunnerOf<'check', { readonly reads: SqlReads }> = (
+  host,
+  call,
+  { table },
+  done,
+  { reads },
+) => {
+  reads.confirm(call.options, (error) =>
+    error === null ? new DatabaseCheck(host, reads, call, done).start(table) : done({ kind: 'error', error }),
+  )
 }
 
 class DatabaseCheck implements CheckProgress {

@@ -3,6 +3,7 @@
 import type { RowSink } from '../../api/sql.ts'
 import type { DescribedColumn, RunOutput, StatementRun } from '../../api/sql-connection.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
+import { type RoutineBody, RoutineRun } from '../routines/routine-run.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import type { ConnectionState, ConnectionStatement } from './connection-state.ts'
 
@@ -21,4 +22,9 @@ export interface ActionCall {
   /** Runs another statement in place of this one. */
   replace(statement: ConnectionStatement): void
   fail(error: ErrorReport): void
+}
+
+/** Runs an action that has several steps. */
+export function startRoutine({ state, control, fail }: ActionCall, routine: RoutineBody): void {
+  new RoutineRun(state.services, state.executor(control), routine, ({ report }) => fail(report)).wake()
 }

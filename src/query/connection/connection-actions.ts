@@ -2,28 +2,27 @@
 
 import type { RowSink } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
-import { must } from '../../lib/assert.ts'
+import { assert, must } from '../../lib/assert.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
-import type { ConnectionAction, SessionAction } from '../../sql/parser/session-syntax.ts'
 import { builtinOf, oidOfType, postgresTypeText } from '../../sql/types/postgres/builtin-types.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { hasWritingWith, isChange } from '../effect.ts'
-import { performCopy } from '../routines/copy.ts'
+import type { SyntaxOf } from '../call.ts'
+import { hasWritingWith } from '../effect.ts'
 import { reportOf } from '../runtime/reports.ts'
+import { isChange } from '../statements/changes.ts'
+import { isRefusedIn } from '../statements/table.ts'
 import type { ActionCall } from './action-call.ts'
 import { type ConnectionState, innerStatement } from './connection-state.ts'
+import { performCopy } from './copy.ts'
 import { Cursor, type CursorClient } from './cursor.ts'
 import { prepare } from './preparation.ts'
-import { performRoutine } from './temporary-functions.ts'
+import { performFunctionAction } from './temporary-functions.ts'
 
-export type { ActionCall }
-
-type ActionOf<Kind> = Extract<ConnectionAction, { kind: Kind }>
-
-/** Returns false for an action that needs no connection. Throws SqlFailure. */
-export function performAction(action: SessionAction, call: ActionCall): boolean {
+/** For a statement whose row has `isConnectionAction`. Throws SqlFailure. */
+export function performAction(call: ActionCall): void {
+  const action = call.parsed.statement
   const { block, listener } = call.state
   switch (action.kind) {
     case 'savepoint':
@@ -49,32 +48,24 @@ export function performAction(action: SessionAction, call: ActionCall): boolean 
       listener.unlisten(action.channel)
       break
     case 'declare':
-      declare(action, call)
-      return true
+      return declare(action, call)
     case 'fetch':
-      fetch(action, call)
-      return true
+      return fetch(action, call)
     case 'prepare':
-      prepareNamed(action, call)
-      return true
+      return prepareNamed(action, call)
     case 'execute':
-      execute(action, call)
-      return true
-    case 'do':
+      return execute(action, call)
     case 'create function':
     case 'drop function':
     case 'call function':
-      performRoutine(action, call)
-      return true
+      return performFunctionAction(action, call)
     case 'copy from':
     case 'copy to':
-      performCopy(action, call)
-      return true
+      return performCopy(action, call)
     default:
-      return false
+      assert(false, () => `A connection has no action for ${action.kind}`)
   }
   call.complete(call.tag)
-  return true
 }
 
 function blockFor({ state: { block } }: ActionCall, command: string): ConnectionState['block'] {
@@ -82,7 +73,7 @@ function blockFor({ state: { block } }: ActionCall, command: string): Connection
   return block
 }
 
-function declare(action: ActionOf<'declare'>, call: ActionCall): void {
+function declare(action: SyntaxOf<'declare'>, call: ActionCall): void {
   const { state, parsed, control } = call
   const query = innerStatement(action.query, parsed.values)
   if (query.statement.kind !== 'select' || hasWritingWith(query))
@@ -99,7 +90,7 @@ function declare(action: ActionOf<'declare'>, call: ActionCall): void {
   cursor.open({ control, sink: null, done }, () => call.startCursor(query, cursor))
 }
 
-function fetch(action: ActionOf<'fetch'>, call: ActionCall): void {
+function fetch(action: SyntaxOf<'fetch'>, call: ActionCall): void {
   const cursor = call.state.block.portals.get(action.name)
   if (cursor === null) throw new SqlFailure('UNKNOWN_CURSOR', [action.name])
   if (!(cursor instanceof Cursor))
@@ -111,7 +102,7 @@ function fetch(action: ActionOf<'fetch'>, call: ActionCall): void {
   })
 }
 
-function prepareNamed({ name, types, text }: ActionOf<'prepare'>, call: ActionCall): void {
+function prepareNamed({ name, types, text }: SyntaxOf<'prepare'>, call: ActionCall): void {
   const nulls = types.map((type) => `CAST(NULL AS ${type})`)
   evaluate(nulls, call, (_row, columns) => {
     const oids = columns.map(({ type }) => oidOfType(type))
@@ -122,11 +113,11 @@ function prepareNamed({ name, types, text }: ActionOf<'prepare'>, call: ActionCa
   })
 }
 
-function execute({ name, values }: ActionOf<'execute'>, call: ActionCall): void {
+function execute({ name, values }: SyntaxOf<'execute'>, call: ActionCall): void {
   const prepared = call.state.statements.get(name)
   if (prepared === null) throw new SqlFailure('PREPARED_NOT_FOUND', [name])
   const { parameters, resultType, parsed } = prepared
-  if (parsed === undefined || parsed.statement.kind === 'session')
+  if (parsed === undefined || isRefusedIn('execute', parsed))
     throw new SqlFailure('NOT_SUPPORTED', ['EXECUTE of a statement that PREPARE does not accept', ''])
   if (parameters.length > 0 && values.length !== parameters.length)
     throw new SqlFailure('EXECUTE_ARGUMENTS', [name, `${parameters.length}`, `${values.length}`])
@@ -157,13 +148,11 @@ function evaluate(
     return 0
   }
   const query = innerStatement(`SELECT ${expressions.join(', ')}`, [])
-  state.run(
-    [query],
-    control,
-    () => ({ add }),
-    ({ error, results: [result] }) => {
-      if (error !== null) fail(reportOf(error))
-      else then(found, result?.kind === 'rows' ? result.columns : [])
-    },
-  )
+  state
+    .executor(control, () => ({ add }))
+    .execute([query], (outcome) => {
+      if (outcome.kind === 'error') return fail(reportOf(outcome.error))
+      const [result] = outcome.results
+      then(found, result?.kind === 'rows' ? result.columns : [])
+    })
 }

@@ -6,26 +6,24 @@
 import { actorOf } from '../../api/actor.ts'
 import {
   clusterError,
+  effectOfError,
   type ResultColumn,
   type RowSink,
-  type SqlRunResult,
   type StatementResult,
 } from '../../api/sql.ts'
 import type { RunOutput, StatementRun } from '../../api/sql-connection.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { SessionSyntax, SettingChange } from '../../sql/parser/session-syntax.ts'
+import type { SettingChange } from '../../sql/parser/session-syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { ExecutableStatement } from '../call.ts'
-import { isChange } from '../effect.ts'
-import { ENDS } from '../request/parse-request.ts'
 import { COUNTED_BYTES, SYNTAX_BYTES } from '../runtime/kept-values.ts'
+import type { StepOutcome } from '../runtime/outcome.ts'
 import { reportOf, reportOfWrite, warning } from '../runtime/reports.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
-import { commandOf, tagOf } from '../session/command-tags.ts'
+import { BEGIN, COMMIT, ROLLBACK } from '../session-statements/transaction-control.ts'
+import { isChange } from '../statements/changes.ts'
 import {
-  checkUndoable,
-  isOutsideTransaction,
   isPlainQuery,
   mayWrite,
   needsTransaction,
@@ -33,7 +31,9 @@ import {
   routeOf,
   type TransactionOutline,
 } from '../statements/routes.ts'
-import { type ActionCall, performAction } from './connection-actions.ts'
+import { checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf, tagOf } from '../statements/table.ts'
+import type { ActionCall } from './action-call.ts'
+import { performAction } from './connection-actions.ts'
 import type { ConnectionState, ConnectionStatement } from './connection-state.ts'
 import { HeldResults } from './held-results.ts'
 import { ResultBuffer } from './result-buffer.ts'
@@ -44,13 +44,6 @@ import { ResultBuffer } from './result-buffer.ts'
  */
 export type RunKind = 'query' | 'sync' | 'open' | 'cursor'
 
-function control(statement: ExecutableStatement['statement']): ExecutableStatement {
-  return { statement, text: '', literals: [], parameters: 0, values: [] }
-}
-
-const BEGIN = control({ kind: 'begin', at: -1 })
-const COMMIT = control({ kind: 'commit', at: -1 })
-const ROLLBACK = control({ kind: 'rollback', at: -1 })
 /** How long statements may follow each other before other work runs. */
 const SLICE_MS = 5
 /** The objects of a run whose rows wait. */
@@ -58,13 +51,6 @@ const RUN_BYTES = 2_048
 /** Cancellations, timeouts and deadlocks: errors of a wait, which a second attempt must not begin again. */
 const ENDED_WAIT = /^(57|55P03|40)/
 const FOREIGN_KEY_VIOLATION = '23503'
-/** The modes of a transaction can still be set after these. */
-const NOT_QUERIES: ReadonlySet<string> = new Set(['session', 'lock table'])
-const OUTSIDE_BLOCKS: ReadonlySet<string> = new Set(['DISCARD ALL', 'VACUUM'])
-
-function mayPause(statement: ExecutableStatement['statement']): boolean {
-  return statement.kind === 'select' || (statement.kind === 'session' && statement.action.kind === 'do')
-}
 
 export class ConnectionRun implements StatementRun {
   readonly #state: ConnectionState
@@ -214,7 +200,7 @@ export class ConnectionRun implements StatementRun {
    * its start. Throws SqlFailure.
    */
   #holdInputs({ source, text }: ConnectionStatement): void {
-    const { host, runners, session } = this.#state
+    const { host, services, session } = this.#state
     const { writeSet } = (this.#output.maySuspend === true && session.transaction?.state) || {}
     let bytes = writeSet?.total('heldBytes') ?? 0
     // The frontend counts the text of a portal.
@@ -225,7 +211,7 @@ export class ConnectionRun implements StatementRun {
       this.#heldInputs?.release()
       // The caller may be this run's own query, which must not end in the middle of a step.
       host.clock.defer(() =>
-        this.#stop(new SqlFailure('QUERIES_TOO_LARGE', [`${runners.reads.memory.maxBytes}`])),
+        this.#stop(new SqlFailure('QUERIES_TOO_LARGE', [`${services.reads.memory.maxBytes}`])),
       )
     })
   }
@@ -260,14 +246,15 @@ export class ConnectionRun implements StatementRun {
     const { statement } = parsed
     const state = this.#state
     const { session, block } = state
-    if (mayPause(statement)) this.#holdInputs(parsed)
+    const spec = specOf(statement)
+    if (spec.mayPause) this.#holdInputs(parsed)
     if (this.#kind === 'query') this.#control.heldBytes = SYNTAX_BYTES * parsed.source.length
     if (this.#kind === 'cursor') return this.#run([parsed], 1)
     state.checkUsable(parsed)
-    if (ENDS.has(statement.kind)) return this.#endTransaction(statement.kind === 'commit', null)
-    if (statement.kind === 'session' && statement.action.kind === 'chain') {
-      if (block.status === 'idle') throw new SqlFailure('BLOCK_REQUIRED', [`${statement.tag} AND CHAIN`])
-      return this.#endTransaction(statement.action.isCommit, block.modes())
+    if (endsTransaction(statement)) return this.#endTransaction(statement.kind === 'commit', null)
+    if (statement.kind === 'commit and chain' || statement.kind === 'rollback and chain') {
+      if (block.status === 'idle') throw new SqlFailure('BLOCK_REQUIRED', [statement.kind.toUpperCase()])
+      return this.#endTransaction(statement.kind === 'commit and chain', block.modes())
     }
     this.#isChange = false
     const isInBlock = block.status !== 'idle' || this.#statements.length > 1 || session.transaction !== null
@@ -278,9 +265,12 @@ export class ConnectionRun implements StatementRun {
       block.begin(statement.modes ?? [])
       return this.#complete(commandOf(parsed))
     }
-    if (statement.kind === 'session') this.#checkPlace(statement, isInBlock)
-    if (!isOutsideTransaction(statement) && !this.#route(parsed, isInBlock)) return
-    if (statement.kind !== 'session' || !this.#perform(parsed, statement, isInBlock)) this.#run([parsed], 1)
+    if (isInBlock && isRefusedIn('connection block', parsed))
+      throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
+    if (!isInBlock && statement.kind === 'set parameter') this.#warnIfLocal(statement.changes[0])
+    if (spec.transaction !== 'ignored' && !this.#route(parsed, isInBlock)) return
+    if (spec.isConnectionAction) this.#perform(parsed, isInBlock)
+    else this.#run([parsed], 1)
   }
 
   /** All steps of a transaction share one NOW(). */
@@ -295,7 +285,7 @@ export class ConnectionRun implements StatementRun {
     const { session, block, options, hasTransactions } = this.#state
     const { statement } = parsed
     const { hasQueried } = session
-    if (!NOT_QUERIES.has(statement.kind)) session.hasQueried = true
+    if (specOf(statement).fixesModes) session.hasQueried = true
     if (this.#copiesInBatches(parsed)) {
       this.#isChange = true
       return true
@@ -329,8 +319,7 @@ export class ConnectionRun implements StatementRun {
   /** P23: only a COPY that is the rest of an implicit transaction can commit its own batches. */
   #copiesInBatches({ statement }: ConnectionStatement): boolean {
     const { session, block } = this.#state
-    if (!session.allowsBatches || statement.kind !== 'session' || statement.action.kind !== 'copy from')
-      return false
+    if (!session.allowsBatches || statement.kind !== 'copy from') return false
     const isLast = this.#kind !== 'open' && this.#at === this.#statements.length - 1
     return isLast && block.status === 'idle' && session.transaction === null
   }
@@ -338,7 +327,7 @@ export class ConnectionRun implements StatementRun {
   #outline(): TransactionOutline {
     const statements = this.#statements
     let end = this.#at
-    while (end < statements.length && !ENDS.has((statements[end] as ConnectionStatement).statement.kind))
+    while (end < statements.length && !endsTransaction((statements[end] as ConnectionStatement).statement))
       end++
     const rest = statements.slice(this.#at, end)
     if (this.#at < this.#stepwiseUntil) return { rest, end: null }
@@ -347,10 +336,8 @@ export class ConnectionRun implements StatementRun {
     return { rest, end: this.#kind !== 'open' && this.#state.block.status === 'idle' ? 'commit' : null }
   }
 
-  #checkPlace({ tag, action }: SessionSyntax, isInBlock: boolean): void {
-    if (isInBlock && OUTSIDE_BLOCKS.has(tag)) throw new SqlFailure('BLOCK_FORBIDDEN', [tag])
-    const change = action.kind === 'set' ? action.changes[0] : undefined
-    if (isInBlock || change?.isLocal !== true) return
+  #warnIfLocal(change: SettingChange | undefined): void {
+    if (change?.isLocal !== true) return
     const what = change.name.startsWith('transaction_') ? 'TRANSACTION' : 'LOCAL'
     this.#state.notice(warning('25P01', `SET ${what} can only be used in transaction blocks`))
   }
@@ -392,8 +379,8 @@ export class ConnectionRun implements StatementRun {
     })
   }
 
-  /** Returns false unless the statement is one that only a connection has. */
-  #perform(parsed: ConnectionStatement, { tag, action }: SessionSyntax, isInBlock: boolean): boolean {
+  #perform(parsed: ConnectionStatement, isInBlock: boolean): void {
+    const { statement } = parsed
     const state = this.#state
     const control = this.#control
     const end = (then: () => void): void => {
@@ -405,7 +392,7 @@ export class ConnectionRun implements StatementRun {
     const call: ActionCall = {
       state,
       parsed,
-      tag,
+      tag: commandOf(parsed),
       control,
       isInBlock,
       rows: this.#openSink,
@@ -422,11 +409,9 @@ export class ConnectionRun implements StatementRun {
         ),
     }
     this.#running = 1
-    control.output = action.kind === 'fetch' && !action.isMove ? this.#output : null
+    control.output = statement.kind === 'fetch' && !statement.isMove ? this.#output : null
     control.beginStatement(state.host.clock, state.session.statementTimeoutMs)
-    if (performAction(action, call)) return true
-    control.endStatement()
-    return false
+    performAction(call)
   }
 
   #complete(tag: string): void {
@@ -449,7 +434,8 @@ export class ConnectionRun implements StatementRun {
     const isStreamed = isPlainQuery(statements[0] as ExecutableStatement) && !outlivesSnapshot
     this.#control.output = isStreamed ? this.#output : null
     this.#revision = actorOf(options.principal)?.revision
-    this.#state.run(statements, this.#control, this.#openSink, this.#onAnswer)
+    const executor = this.#state.executor(this.#control, this.#openSink)
+    executor.execute(statements, (outcome) => this.#onOutcome(outcome, executor.workMs))
   }
 
   readonly #openSink = (columns: readonly ResultColumn[]): RowSink => {
@@ -466,20 +452,23 @@ export class ConnectionRun implements StatementRun {
     return sink
   }
 
-  readonly #onAnswer = ({ results, error, effect, failed, workMs }: SqlRunResult): void => {
+  #onOutcome(outcome: StepOutcome, workMs: number): void {
     const count = this.#running
     const first = this.#at
     this.#running = 0
     this.#at += count
     this.#workMs += workMs
     if (this.#isEnded || this.#error !== null) return this.#steps.next()
-    if (error !== null) {
-      const report = reportOf(error, this.#statements[first + Math.max(failed - 1, 0)]?.source)
+    if (outcome.kind === 'error') {
+      const { error, statement = 0 } = outcome
+      const effect = this.#isChange ? effectOfError(error) : 'none'
+      const report = reportOf(error, this.#statements[first + Math.max(statement, 0)]?.source)
       if (error.kind !== 'sql' || effect !== 'none' || !this.#isRepeatedStepwise(count, report.code))
-        return this.#answer(this.#isChange ? reportOfWrite(report, effect) : report)
+        return this.#answer(reportOfWrite(report, effect))
       this.#at = first
       this.#stepwiseUntil = first + count
     } else {
+      const { results } = outcome
       // A transaction also has results for the BEGIN and the end that were added to it.
       const skipped = results.length > count ? 1 : 0
       this.#results = []

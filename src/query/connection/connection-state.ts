@@ -7,31 +7,31 @@ import type { RunOutput, SqlConnectionOptions } from '../../api/sql-connection.t
 import { must } from '../../lib/assert.ts'
 import { type SqlEnvironment, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
+import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
-import type { ExecutableStatement, RunStatement } from '../call.ts'
+import type { ExecutableStatement } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { parseMessage } from '../parse-message.ts'
-import { ENDS } from '../request/parse-request.ts'
-import { type AnswerCallback, RequestRun } from '../request/request-run.ts'
-import type { Runners } from '../runners.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf, reportOfWrite } from '../runtime/reports.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 import { ChannelListener } from '../session/channel-listener.ts'
-import { COMMIT, commitRunner } from '../session/commit-runner.ts'
-import type { Describer } from '../session/describe.ts'
 import type { NotificationHub } from '../session/notification-hub.ts'
 import type { OpenTransactions } from '../session/open-transactions.ts'
 import { SessionState } from '../session/session-state.ts'
 import { TransactionBlock } from '../session/transaction-block.ts'
+import { COMMIT } from '../session-statements/transaction-control.ts'
+import type { Describer } from '../statements/describe.ts'
+import { type ExecutionScope, StatementExecutor } from '../statements/executor.ts'
+import type { StatementServices } from '../statements/services.ts'
+import { specOf } from '../statements/table.ts'
 import { type PreparedPools, PreparedStatements } from './prepared-statements.ts'
 
 /** What all connections of a node share. */
 export interface ConnectionDeps {
   readonly host: QueryHost
-  readonly runners: Runners
+  readonly services: StatementServices
   readonly describer: Describer
   readonly prepared: PreparedPools
   readonly open: OpenTransactions
@@ -53,37 +53,36 @@ export interface OpenRun {
 
 /** Settings or functions up to this length are not counted: the number of connections bounds them. */
 const FREE_LENGTH = 8 * 1024
-const NO_PARAMETERS: SqlRequest['parameters'] = []
+const NO_ROWS: SqlRequest['rows'] = () => ({ add: () => 0 })
 
 export class ConnectionState {
   readonly host: QueryHost
-  readonly runners: Runners
+  readonly services: StatementServices
   readonly describer: Describer
   readonly session: SessionState
   readonly block: TransactionBlock
   readonly statements: PreparedStatements
   readonly listener: ChannelListener
   readonly options: ExecuteOptions
+  readonly scope: ExecutionScope
   /** The run in progress, and those that are paused. A Set would reallocate its table for nearly every run. */
   readonly runs: OpenRun[] = []
   /** The output of the message that is being answered, for notices. */
   output: Pick<RunOutput, 'notice' | 'copy'> | null = null
   isClosed = false
-  readonly #client: SqlConnectionOptions
   /** It is null while the settings of the startup message are made, which are short. */
   #memory: QueryMemory | null = null
   readonly #lengths = { settings: 0, functions: 0 }
 
   /** Throws SqlFailure if a setting is invalid. */
   constructor(
-    { host, runners, describer, prepared, open, hub }: ConnectionDeps,
+    { host, services, describer, prepared, open, hub }: ConnectionDeps,
     client: SqlConnectionOptions,
   ) {
     this.host = host
-    this.runners = runners
+    this.services = services
     this.describer = describer
     this.options = executeOptionsOf(client)
-    this.#client = client
     this.statements = new PreparedStatements(prepared, client.principal)
     const session = new SessionState(client.principal, {
       processId: client.processId,
@@ -99,6 +98,13 @@ export class ConnectionState {
     for (const [name, value] of client.settings) session.set(name, value, false)
     session.keepAsDefaults()
     this.session = session
+    this.scope = {
+      services,
+      session,
+      client: { ...client, dialect: 'postgres', namespace: 'default' },
+      options: this.options,
+      isRequest: false,
+    }
     this.#memory = host.transactionMemory.open(client.principal)
     this.listener = new ChannelListener(
       hub,
@@ -106,7 +112,7 @@ export class ConnectionState {
       this.environment.database,
       host.transactionMemory.open(client.principal),
     )
-    this.block = new TransactionBlock({ host, session, listener: this.listener, reads: runners.reads, open })
+    this.block = new TransactionBlock({ host, session, listener: this.listener, reads: services.reads, open })
   }
 
   /** Whether the cluster version allows a transaction to be open across commands. */
@@ -120,12 +126,12 @@ export class ConnectionState {
 
   get environment(): SqlEnvironment {
     const { engineLevel } = this.host.group.state
-    return this.session.environment('postgres', this.#client.database, 'default', engineLevel)
+    return this.session.environment('postgres', this.scope.client.database, 'default', engineLevel)
   }
 
   /** Throws SqlFailure in a failed transaction, unless the statement ends the failure. */
   checkUsable(parsed: ParsedStatement | undefined): void {
-    if (this.block.status === 'failed' && parsed !== undefined && !endsFailure(parsed.statement))
+    if (this.block.status === 'failed' && parsed !== undefined && !specOf(parsed.statement).endsFailure)
       throw new SqlFailure('TRANSACTION_FAILED')
   }
 
@@ -158,41 +164,19 @@ export class ConnectionState {
     runs.pop()
   }
 
-  /** Runs a statement or a transaction. With `describe`, that is called in place of the statement's runner. */
-  run(
-    statements: readonly ExecutableStatement[],
-    control: RunControl,
-    rows: SqlRequest['rows'],
-    done: AnswerCallback,
-    describe: RunStatement | null = null,
-  ): void {
-    const { database, address, isRootOpen, isSecure } = this.#client
-    const request: SqlRequest = {
-      text: '',
-      parameters: NO_PARAMETERS,
-      dialect: 'postgres',
-      database,
-      namespace: 'default',
-      idempotency: null,
-      address,
-      isRootOpen,
-      isSecure,
-      rows,
-    }
-    const scope = { session: this.session, control, describe }
-    new RequestRun(this.host, this.runners, request, this.options, statements, done, scope).begin()
+  executor(control: RunControl, rows = NO_ROWS): StatementExecutor {
+    return new StatementExecutor(this.scope, control, rows)
   }
 
   /** Commits `session.transaction`. The transaction block ends even if that fails. */
   commit(control: RunControl, done: (error: ErrorReport | null) => void): void {
-    const { block } = this
-    const onAnswer: AnswerCallback = ({ error }) => {
-      if (this.isClosed) return
-      block.end(error === null)
-      done(error && reportOfWrite(reportOf(error), effectOfError(error)))
-    }
     this.listener.beforeCommit()
-    this.run([COMMIT], control, () => ({ add: () => 0 }), onAnswer, commitRunner(block))
+    this.executor(control).execute([COMMIT], (outcome) => {
+      if (this.isClosed) return
+      const error = outcome.kind === 'error' ? outcome.error : null
+      this.block.end(error === null)
+      done(error && reportOfWrite(reportOf(error), effectOfError(error)))
+    })
   }
 
   #discard(): void {
@@ -201,11 +185,6 @@ export class ConnectionState {
     this.listener.unlisten(null)
     this.block.functions = new Map()
   }
-}
-
-function endsFailure(statement: StatementSyntax): boolean {
-  if (statement.kind !== 'session') return ENDS.has(statement.kind)
-  return statement.action.kind === 'rollback to' || statement.action.kind === 'chain'
 }
 
 /** Parses a statement that is part of another. Throws SqlFailure. */

@@ -4,7 +4,6 @@
  */
 
 import type { CopyChannel, CopyReceiver } from '../../api/sql-connection.ts'
-import { must } from '../../lib/assert.ts'
 import { LazyTimer } from '../../lib/lazy-timer.ts'
 import { limits } from '../../protocol/limits.ts'
 import { type CopyColumn, CopyDecoder } from '../../sql/copy/copy-decoder.ts'
@@ -58,14 +57,14 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   #pausedSinceMs = 0
 
   /** Asks the client for its data. Throws SqlFailure. */
-  constructor(run: RoutineRun, format: CopyFormat, target: CopyTarget) {
+  constructor(run: RoutineRun, channel: CopyChannel, format: CopyFormat, target: CopyTarget) {
     const { columns, oid } = target
     this.#run = run
     this.#target = target
-    this.#decoder = new CopyDecoder(format, columns, run.state.session.timeZone)
+    this.#decoder = new CopyDecoder(format, columns, run.session.timeZone)
     this.#batchRows = Math.min(BATCH_ROWS, limits.sqlChangedRows, Math.ceil(BATCH_VALUES / columns.length))
-    this.#idleTimer = new LazyTimer(run.state.host.clock)
-    this.#channel = must(run.state.output?.copy, 'channel for COPY')
+    this.#idleTimer = new LazyTimer(run.host.clock)
+    this.#channel = channel
     this.#channel.receive(format, oid, columns.length, this)
   }
 
@@ -76,12 +75,12 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   /** Returns null after the last batch. After an error, the frontend discards the rest of the input. */
   *next(): Routine<CopyBatch | null> {
     const run = this.#run
-    const { paused } = run.state.runners.reads
-    this.#pausedSinceMs = run.state.host.clock.monotonicMs()
+    const { paused } = run.reads
+    this.#pausedSinceMs = run.host.clock.monotonicMs()
     // A client that stops sending must not keep memory that other queries need.
-    paused.add(this, run.state.options.principal)
+    paused.add(this, run.session.principal)
     // Nor may it keep locks, which a large COPY has on its whole table (P18).
-    const { session } = run.state
+    const { session } = run
     const hasLocks = session.transaction !== null && (session.holder?.lockCount ?? 0) > 0
     this.#limitIdleTime(hasLocks && !this.isFull ? session.idleTimeoutMs(true) : 0)
     try {
@@ -135,9 +134,9 @@ export class CopyInput implements CopyReceiver, PausedQuery {
 
   evict(): void {
     const run = this.#run
-    this.#fail(new SqlFailure('QUERIES_TOO_LARGE', [`${run.state.runners.reads.memory.maxBytes}`]))
+    this.#fail(new SqlFailure('QUERIES_TOO_LARGE', [`${run.reads.memory.maxBytes}`]))
     run.memory.release()
-    run.state.host.clock.defer(() => run.wake())
+    run.host.clock.defer(() => run.wake())
   }
 
   #limitIdleTime(ms: number): void {
@@ -154,7 +153,7 @@ export class CopyInput implements CopyReceiver, PausedQuery {
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
-    this.#run.state.host.clock.defer(() => {
+    this.#run.host.clock.defer(() => {
       this.#isScheduled = false
       this.#decode()
       if (!this.isFull) this.#channel.resume()

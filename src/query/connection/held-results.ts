@@ -14,7 +14,7 @@ export class HeldResults implements PausedQuery {
   readonly #sinceMs: number
 
   /** `evict` must discard the results and call release(). Throws SqlFailure if the node has no room. */
-  constructor({ runners: { reads }, host, options }: ConnectionState, bytes: number, evict: () => void) {
+  constructor({ services: { reads }, host, options }: ConnectionState, bytes: number, evict: () => void) {
     this.heldBytes = bytes
     this.evict = evict
     this.#reads = reads

@@ -1,6 +1,6 @@
 /** Preparation (P7): describes the statements that a connection prepares, and again when they may have changed. */
 
-import { clusterError, type StatementError } from '../../api/sql.ts'
+import { clusterError } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import { isSameEnvironment } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
@@ -9,10 +9,11 @@ import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { oidOfType } from '../../sql/types/postgres/builtin-types.ts'
 import type { RunStatement } from '../call.ts'
 import { parseMessage } from '../parse-message.ts'
-import { ENDS } from '../request/parse-request.ts'
+import type { StepOutcome } from '../runtime/outcome.ts'
 import { reportOf } from '../runtime/reports.ts'
 import { RunControl } from '../runtime/run-control.ts'
-import type { Description } from '../session/describe.ts'
+import type { Description } from '../statements/describe.ts'
+import { endsTransaction } from '../statements/table.ts'
 import type { ConnectionState } from './connection-state.ts'
 import { Prepared } from './prepared-statements.ts'
 
@@ -72,7 +73,7 @@ function borrowedColumns(
   { block, statements }: ConnectionState,
   parsed: ParsedStatement | undefined,
 ): (() => readonly DescribedColumn[] | null) | null {
-  const action = parsed?.statement.kind === 'session' ? parsed.statement.action : null
+  const action = parsed?.statement
   if (action?.kind === 'execute') return () => statements.get(action.name)?.description.columns ?? null
   if (action?.kind === 'fetch' && !action.isMove) return () => block.portals.get(action.name)?.columns ?? null
   return null
@@ -88,10 +89,10 @@ function describe(
   done: ReportDone,
 ): void {
   const statement = parsed?.statement
-  if (statement?.kind === 'session' && statement.action.kind === 'declare') {
+  if (statement?.kind === 'declare') {
     let query: ParsedStatement | undefined
     try {
-      query = parseMessage(statement.action.query)[0]
+      query = parseMessage(statement.query)[0]
     } catch (error) {
       return done(state.reportOf(error))
     }
@@ -99,9 +100,9 @@ function describe(
   }
   const { definitions, environment } = state
   let found: Description = { parameters: [], columns: null, definitions, environment }
-  const finish = ({ error }: { readonly error: StatementError | null }): void => {
+  const finish = (outcome?: StepOutcome): void => {
     if (state.isClosed) return
-    if (error !== null) return done(reportOf(error, text))
+    if (outcome?.kind === 'error') return done(reportOf(outcome.error, text))
     try {
       use(found)
     } catch (thrown) {
@@ -110,11 +111,16 @@ function describe(
     done(null)
   }
   const kind = statement?.kind
-  if (parsed === undefined || kind === 'begin' || kind === 'use namespace' || ENDS.has(kind ?? ''))
-    return finish({ error: null })
+  if (
+    parsed === undefined ||
+    kind === 'begin' ||
+    kind === 'use namespace' ||
+    endsTransaction(parsed.statement)
+  )
+    return finish()
   const keep = (description: Description): void => {
     found = description
   }
-  const runner: RunStatement = (call, onOutcome) => state.describer.describe(call, oids, keep, onOutcome)
-  state.run([{ ...parsed, values: [] }], new RunControl(), () => ({ add: () => 0 }), finish, runner)
+  const work: RunStatement = (call, onOutcome) => state.describer.describe(call, oids, keep, onOutcome)
+  state.executor(new RunControl()).withCall({ ...parsed, values: [] }, work, finish)
 }

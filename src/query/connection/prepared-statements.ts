@@ -8,13 +8,13 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { parse } from '../../sql/parser/parse.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
-import { isChange } from '../effect.ts'
+import type { StatementKind } from '../call.ts'
 import { scaledLimit } from '../runtime/query-memory.ts'
 import { ResultType } from '../runtime/result-type.ts'
-import { commandOf } from '../session/command-tags.ts'
-import type { Description } from '../session/describe.ts'
+import { isChange } from '../statements/changes.ts'
+import type { Description } from '../statements/describe.ts'
+import { specOf } from '../statements/table.ts'
 
-const WRITING: ReadonlySet<string> = new Set(['COMMIT', 'EXECUTE', 'NOTIFY', 'DO', 'COPY'])
 const STATEMENT_BYTES = 512
 const TYPE_BYTES = 64
 const UNNAMED_BYTES = 32 * 1024
@@ -35,7 +35,7 @@ export class PreparedPools {
 export class Prepared implements PreparedStatement {
   readonly text: string
   readonly isEmpty: boolean
-  readonly kind: string
+  readonly kind: StatementKind
   readonly isChange: boolean
   readonly isWrite: boolean
   readonly resultType: ResultType | undefined
@@ -55,9 +55,9 @@ export class Prepared implements PreparedStatement {
     this.#borrowedColumns = borrowedColumns
     this.text = text
     this.isEmpty = parsed === undefined
-    this.kind = parsed?.statement.kind ?? ''
+    this.kind = parsed?.statement.kind ?? 'no effect'
     this.isChange = parsed !== undefined && isChange(parsed)
-    this.isWrite = this.isChange || (parsed !== undefined && WRITING.has(commandOf(parsed)))
+    this.isWrite = this.isChange || specOf(this).countsAsWrite
     this.resultType = description.columns === null ? undefined : new ResultType(description.columns)
     this.description = description
     this.tree = parsed ?? null

@@ -1,20 +1,17 @@
-/** The statements that run PL/pgSQL (P26): DO, and CREATE, DROP and the call of a temporary function. */
+/** Temporary functions (P26): CREATE FUNCTION, DROP FUNCTION and their calls. */
 
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QuerySyntax, SelectSyntax, SourceSyntax } from '../../sql/parser/query-syntax.ts'
 import { TEMPORARY_PREFIX } from '../../sql/parser/routines.ts'
-import type { FunctionSource, RoutineAction, SessionSyntax } from '../../sql/parser/session-syntax.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
-import { parseProgram } from '../../sql/plpgsql/parse-program.ts'
-import type { PlProgram } from '../../sql/plpgsql/syntax.ts'
 import type { Value } from '../../sql/types/value.ts'
-import { Interpreter, SYNTAX_BYTES } from '../routines/interpreter.ts'
-import { type Routine, RoutineRun } from '../routines/routine-run.ts'
-import type { ActionCall } from './action-call.ts'
-import { type ConnectionStatement, innerStatement } from './connection-state.ts'
+import type { SyntaxOf } from '../call.ts'
+import { compileRoutine, Interpreter } from '../routines/interpreter.ts'
+import type { Routine, RoutineRun } from '../routines/routine-run.ts'
+import { type ActionCall, startRoutine } from './action-call.ts'
+import { type ConnectionState, type ConnectionStatement, innerStatement } from './connection-state.ts'
 
-type ActionOf<Kind> = Extract<RoutineAction, { kind: Kind }>
 type FunctionCall = Extract<SourceSyntax, { kind: 'function' }>
 
 /** What a function or parameter counts toward sqlFunctionsLength, besides its texts. */
@@ -27,39 +24,32 @@ export function asFunctionCall(parsed: ConnectionStatement): ConnectionStatement
   const { from } = statement.query.body
   if (from?.kind !== 'function' || !from.name.startsWith(TEMPORARY_PREFIX)) return parsed
   if (from.args.length > 0 || from.hasOrdinality || from.types.length > 0) return parsed
-  const action = { kind: 'call function', query: statement.query } as const
-  return {
-    ...parsed,
-    statement: { kind: 'session', tag: 'SELECT', action, at: statement.at } satisfies SessionSyntax,
-  }
+  return { ...parsed, statement: { kind: 'call function', query: statement.query, at: statement.at } }
 }
 
-export function performRoutine(action: RoutineAction, call: ActionCall): void {
-  new RoutineRun(call, function* (run) {
+export function performFunctionAction(
+  action: SyntaxOf<'create function' | 'drop function' | 'call function'>,
+  call: ActionCall,
+): void {
+  const { state } = call
+  startRoutine(call, function* (run) {
     if (action.kind === 'call function') {
-      const query = yield* callFunction(run, call.parsed, action.query)
+      const query = yield* callFunction(run, state, call.parsed, action.query)
       return () => call.replace(query)
     }
-    if (action.kind === 'do')
-      yield* new Interpreter(
-        run,
-        compile(run, { body: action.body, outputs: [] }),
-        'inline_code_block',
-      ).call()
-    else if (run.state.session.isReadOnly) throw new SqlFailure('READ_ONLY', [call.tag])
-    else if (action.kind === 'create function') yield* createFunction(run, action)
-    else dropFunction(run, action)
+    if (state.session.isReadOnly) throw new SqlFailure('READ_ONLY', [call.tag])
+    else if (action.kind === 'create function') yield* createFunction(run, state, action)
+    else dropFunction(run, state, action)
     return () => call.complete(call.tag)
-  }).start()
+  })
 }
 
-function compile(run: RoutineRun, { body, outputs }: FunctionSource): PlProgram {
-  run.memory.take(SYNTAX_BYTES * body.length, 'The PL/pgSQL block')
-  return parseProgram(body, outputs)
-}
-
-function* createFunction(run: RoutineRun, source: ActionOf<'create function'>): Routine {
-  const { block } = run.state
+function* createFunction(
+  run: RoutineRun,
+  state: ConnectionState,
+  source: SyntaxOf<'create function'>,
+): Routine {
+  const { block } = state
   const { name, isReplace } = source
   if (!isReplace && block.functions.has(name)) throw new SqlFailure('FUNCTION_EXISTS', [name])
   // A copy does not keep the whole message in memory, as a part of its text would.
@@ -71,14 +61,18 @@ function* createFunction(run: RoutineRun, source: ActionOf<'create function'>): 
     const most = `${limits.sqlFunctionsLength} characters of temporary functions`
     throw new SqlFailure('CONNECTION_LIMIT', [most, 'sqlFunctionsLength'])
   }
-  run.state.hold('functions', length)
-  const program = compile(run, source)
+  state.hold('functions', length)
+  const program = compileRoutine(run, source)
   yield* new Interpreter(run, program, `${name}()`).declare(program.outputs)
   block.functions = functions
 }
 
-function dropFunction(run: RoutineRun, { name, ifExists }: ActionOf<'drop function'>): void {
-  const { block } = run.state
+function dropFunction(
+  run: RoutineRun,
+  state: ConnectionState,
+  { name, ifExists }: SyntaxOf<'drop function'>,
+): void {
+  const { block } = state
   const functions = new Map(block.functions)
   const shown = `${TEMPORARY_PREFIX}${name}()`
   if (functions.delete(name)) block.functions = functions
@@ -90,15 +84,16 @@ function dropFunction(run: RoutineRun, { name, ifExists }: ActionOf<'drop functi
 /** Returns the query with the function's results in place of its call. */
 function* callFunction(
   run: RoutineRun,
+  state: ConnectionState,
   parsed: ConnectionStatement,
   query: QuerySyntax,
 ): Routine<ConnectionStatement> {
   const body = query.body as SelectSyntax
   const { name: written, alias, columns, at } = body.from as FunctionCall
   const name = written.slice(TEMPORARY_PREFIX.length)
-  const source = run.state.block.functions.get(name)
+  const source = state.block.functions.get(name)
   if (source === undefined) throw new SqlFailure('UNKNOWN_QUALIFIED_FUNCTION', [`${written}()`])
-  let values = yield* new Interpreter(run, compile(run, source), `${name}()`).call()
+  let values = yield* new Interpreter(run, compileRoutine(run, source), `${name}()`).call()
   let names = source.outputs.map((output) => output.name)
   const [only] = values
   if (values.length === 1 && only?.type.kind === 'record') {

@@ -21,27 +21,25 @@ import { DEFAULT_DATABASE } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { detachedText } from '../../sql/functions/characters.ts'
 import type { SettingChange } from '../../sql/parser/session-syntax.ts'
-import type { ExecutableStatement, RunStatement } from '../call.ts'
+import type { ExecutableStatement } from '../call.ts'
 import { type ConnectionDeps, ConnectionState } from '../connection/connection-state.ts'
 import { doneResult, transactionMessages } from '../results/transaction-results.ts'
 import { RunControl } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
-import { COMMIT, commitRunner } from '../session/commit-runner.ts'
-import { checkUndoable } from '../statements/routes.ts'
-import { ENDS } from './parse-request.ts'
-import { type AnswerCallback, RequestRun } from './request-run.ts'
+import { type ExecutionScope, StatementExecutor } from '../statements/executor.ts'
+import { checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
+import type { AnswerCallback } from './request-run.ts'
 
 /** In `classic`, a transaction is serializable unless it asks for less. */
 const SERIALIZABLE: SettingChange = { name: 'transaction_isolation', values: ['serializable'], isLocal: true }
-/** The modes of a transaction can still be set after these. */
-const NOT_QUERIES: ReadonlySet<string> = new Set(['session', 'set', 'lock table'])
 /** As in PostgreSQL's pg_stat_activity. */
 const SHOWN_LENGTH = 1_024
 const NOTHING = (): void => {}
 
 /** The request that is running. */
 interface RunningRequest {
-  readonly request: SqlRequest
+  readonly scope: ExecutionScope
+  readonly rows: SqlRequest['rows']
   readonly options: ExecuteOptions
   readonly statements: readonly ExecutableStatement[]
   readonly control: RunControl
@@ -150,8 +148,15 @@ export class InteractiveTransaction {
     this.#text = detachedText(request.text.slice(0, SHOWN_LENGTH))
     this.#activeMs = this.#state.host.clock.monotonicMs()
     this.#state.session.statementMs = this.#state.host.group.logTimeMs()
+    const { scope } = this.#state
     this.#running = {
-      request: { ...request, ...this.language, idempotency: null },
+      scope: {
+        ...scope,
+        client: { ...request, ...this.language },
+        // Its locks belong to the transaction's session, which outlasts that of the request.
+        options: { ...scope.options, deadlineMs: options.deadlineMs },
+      },
+      rows: request.rows,
       options,
       statements,
       control: new RunControl(),
@@ -217,44 +222,39 @@ export class InteractiveTransaction {
       return transactionMessages(host, true)[0]
     }
     if (statement.kind === 'commit' && block.status === 'open') {
-      this.#execute(COMMIT, running, commitRunner(block))
+      this.#execute(parsed, running)
       return null
     }
-    if (ENDS.has(statement.kind)) {
+    if (endsTransaction(statement)) {
       block.end(false)
       if (statement.kind === 'commit') throw new SqlFailure('FAILED_AT_COMMIT', [], statement.at)
       return doneResult('Transaction rolled back')
     }
-    if (statement.kind === 'session') {
-      const { action, tag } = statement
-      if (action.kind === 'discard all') throw new SqlFailure('BLOCK_FORBIDDEN', [tag], statement.at)
-      if (action.kind === 'savepoint') block.savepoint(action.name)
-      else if (action.kind === 'release') block.release(action.name)
-      else if (action.kind === 'rollback to') block.rollBackTo(action.name)
-      if (['savepoint', 'release', 'rollback to'].includes(action.kind)) return doneResult(tag)
+    if (isRefusedIn('interactive transaction', parsed))
+      throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)], statement.at)
+    if (statement.kind === 'savepoint') block.savepoint(statement.name)
+    else if (statement.kind === 'release') block.release(statement.name)
+    else if (statement.kind === 'rollback to') block.rollBackTo(statement.name)
+    else {
+      checkUndoable(parsed)
+      if (specOf(statement).fixesModes) session.hasQueried = true
+      this.#execute(parsed, running)
+      return null
     }
-    checkUndoable(parsed)
-    if (!NOT_QUERIES.has(statement.kind)) session.hasQueried = true
-    this.#execute(parsed, running, null)
-    return null
+    return doneResult(commandOf(parsed))
   }
 
-  #execute(parsed: ExecutableStatement, running: RunningRequest, commit: RunStatement | null): void {
-    const { host, runners, session, block, options } = this.#state
-    const onAnswer: AnswerCallback = ({ results, error, workMs }) => {
-      running.workMs += workMs
-      if (commit !== null) block.end(error === null)
-      if (error !== null) return this.#answer(error, commit !== null)
-      running.isCommitted = commit !== null
-      running.results.push(
-        commit === null ? (results[0] as StatementResult) : doneResult('Transaction committed'),
-      )
+  #execute(parsed: ExecutableStatement, running: RunningRequest): void {
+    const isCommit = parsed.statement.kind === 'commit'
+    const executor = new StatementExecutor(running.scope, running.control, running.rows)
+    executor.execute([parsed], (outcome) => {
+      running.workMs += executor.workMs
+      if (isCommit) this.#state.block.end(outcome.kind === 'results')
+      if (outcome.kind === 'error') return this.#answer(outcome.error, isCommit)
+      running.isCommitted = isCommit
+      running.results.push(...outcome.results)
       this.#steps.next()
-    }
-    // Its locks belong to the transaction's session, which outlasts that of the request.
-    const own = { ...options, deadlineMs: running.options.deadlineMs }
-    const scope = { session, control: running.control, describe: commit }
-    new RequestRun(host, runners, running.request, own, [parsed], onAnswer, scope).begin()
+    })
   }
 
   #answer(error: StatementError | null, isOfCommit = false): void {

@@ -13,8 +13,9 @@ import type { ExecutableStatement } from '../call.ts'
 import type { ConnectionDeps } from '../connection/connection-state.ts'
 import { refusedWith } from '../runtime/outcome.ts'
 import { OpenTransactions } from '../session/open-transactions.ts'
+import { endsTransaction } from '../statements/table.ts'
 import { InteractiveTransaction } from './interactive-transaction.ts'
-import { ENDS, parseRequest } from './parse-request.ts'
+import { parseRequest } from './parse-request.ts'
 import type { AnswerCallback } from './request-run.ts'
 
 const REVIEW_MS = 250
@@ -82,7 +83,7 @@ export class InteractiveTransactions {
 
 /** Throws SqlFailure. */
 function checkBounds(statements: readonly ExecutableStatement[], isNew: boolean): void {
-  const end = statements.findIndex(({ statement }) => ENDS.has(statement.kind))
+  const end = statements.findIndex(({ statement }) => endsTransaction(statement))
   if ((isNew && statements[0]?.statement.kind !== 'begin') || (end >= 0 && end < statements.length - 1))
     throw new SqlFailure('TRANSACTION_BOUNDS')
 }

@@ -15,17 +15,7 @@ import type { ExecutableStatement } from '../call.ts'
 import { withFiles } from '../file-placeholders.ts'
 import { checkSizes } from '../parse-message.ts'
 import { atStatement } from '../runtime/outcome.ts'
-
-export const ENDS: ReadonlySet<string> = new Set(['commit', 'rollback'])
-/** The last two are refused later, with errors of their own, except for EXECUTE AS USER that names the caller. */
-const IN_BATCH: ReadonlySet<string> = new Set([
-  'select',
-  'insert',
-  'update',
-  'delete',
-  'execute as',
-  'unsupported',
-])
+import { commandOf, endsTransaction, isRefusedIn, specOf } from '../statements/table.ts'
 
 /** Throws SqlFailure, or a TransactionFailure for a statement of a batch. */
 export function parseRequest(request: SqlRequest): readonly ExecutableStatement[] {
@@ -41,7 +31,7 @@ function parseText(
 ): readonly ExecutableStatement[] {
   const statements = parse(text, dialect)
   if (statements.length > 1 && parameters.length > 0) {
-    const end = statements.findIndex(({ statement }) => ENDS.has(statement.kind))
+    const end = statements.findIndex(({ statement }) => endsTransaction(statement))
     if (statements[0]?.statement.kind !== 'begin' || end !== statements.length - 1)
       throw new SqlFailure('PARAMETERS_WITH_BATCH')
     checkShared(statements.length - 2, parameters)
@@ -86,14 +76,13 @@ function onlyStatement(statements: readonly ParsedStatement[]): ParsedStatement 
   if (parsed === undefined || second !== undefined)
     throw new SqlFailure('NOT_ONE_STATEMENT', [`${statements.length}`], second?.statement.at)
   const { statement } = parsed
-  const { kind, at } = statement
-  if (!IN_BATCH.has(kind))
-    throw new SqlFailure(
-      'NOT_IN_BATCH',
-      [statement.kind === 'session' ? statement.tag : kind.toUpperCase()],
-      at,
-    )
+  if (!specOf(statement).fitsBatch) throw new SqlFailure('NOT_IN_BATCH', [nameInBatch(parsed)], statement.at)
   return parsed
+}
+
+/** Only PostgreSQL's utility statements go by their tags here, because `classic` has other names for the rest. */
+function nameInBatch(parsed: ParsedStatement): string {
+  return isRefusedIn('execute', parsed) ? commandOf(parsed) : parsed.statement.kind.toUpperCase()
 }
 
 function withValues(parsed: ParsedStatement, values: readonly ParameterValue[]): ExecutableStatement {

@@ -31,13 +31,15 @@ import { errorCodeReply, isErrorReply, OK_REPLY } from '../../protocol/reply.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { encodeResultsReply, wholeResultsReply } from '../../sql/write-format/results-reply.ts'
-import { isDdl, isSchemaChange } from '../effect.ts'
 import type { QueryHost } from '../host.ts'
 import { encodeMemo, type MemoEntry } from '../results/memo.ts'
-import { memoOf, RecordingSink, replayed, unwrapped } from '../results/stored-answer.ts'
+import { memoOf, RecordingSink, unwrapped } from '../results/stored-answer.ts'
 import { refusedWith, type StepOutcome } from '../runtime/outcome.ts'
 import { jobOf } from '../schema/change-schema.ts'
 import { awaitJob } from '../schema/validation.ts'
+import { isDdl, isSchemaChange } from '../statements/changes.ts'
+import { specOf } from '../statements/table.ts'
+import { replayed } from './replayed-answer.ts'
 import { StatementMarks, type StoredReply } from './statement-marks.ts'
 
 const NOT_KEPT = errorCodeReply('REPLY_NOT_KEPT')
@@ -103,7 +105,10 @@ export class StepRecord {
     const marks = this.#marks
     if (marks === null) return done(null)
     const needsNoMarks = (): boolean =>
-      this.#host.group.state.engineLevel >= RESULTS_LEVEL && this.#step.every(isSchemaChange)
+      this.#step.every(
+        (parsed) =>
+          isSchemaChange(parsed) && this.#host.group.state.engineLevel >= specOf(parsed.statement).keyLevel,
+      )
     const withoutMarks = (stored: StoredReply): void => {
       this.#marks = null
       this.isStoredBySchemaChange = true
@@ -116,7 +121,7 @@ export class StepRecord {
     if (!needsNoMarks()) return withMarks()
     this.#recall(this.idempotency, (stored) => {
       if (stored !== null) return withoutMarks(stored)
-      // An attempt may have begun before the cluster reached version 10.
+      // An attempt may have begun before the cluster reached that version.
       this.#recall(marks.keyOf('begun'), (begun) =>
         Buffer.isBuffer(begun) ? withMarks() : withoutMarks(begun),
       )

@@ -9,6 +9,7 @@ import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ErrorReport } from '../../sql/printer/error-report.ts'
 import { readType, writeType } from '../../sql/types/type-codec.ts'
 import { readOptional, writeOptional } from '../../sql/write-format/codec.ts'
 import { type ResultRows, readRows, writeRows } from '../../sql/write-format/results-reply.ts'
@@ -70,9 +71,16 @@ function readColumn(reader: ByteReader): ResultColumn {
 
 type ErrorJson =
   | { readonly number: number; readonly values: readonly string[]; readonly at: number; readonly row: number }
-  | { readonly code: ErrorCode; readonly detail: string }
+  | {
+      readonly code: ErrorCode
+      readonly detail: string
+      readonly routine?: readonly [ErrorJson, ErrorReport]
+    }
 
-function errorJson(error: StatementError): ErrorJson {
+function errorJson({ report, ...error }: StatementError): ErrorJson {
+  // Versions before 17 do not know all errors of routines. They read only the code and the detail.
+  if (report !== undefined)
+    return { code: 'COMMAND_FAILED', detail: report.message, routine: [errorJson(error), report] }
   if (error.kind === 'cluster') return { code: error.code, detail: error.detail }
   const { form, values, at, row } = error.failure
   return { number: form.number, values, at, row }
@@ -80,6 +88,7 @@ function errorJson(error: StatementError): ErrorJson {
 
 /** Only failures without an effect are stored. */
 function errorOfJson(json: ErrorJson): StatementError {
+  if ('routine' in json) return { ...errorOfJson(json.routine[0]), report: json.routine[1] }
   if ('code' in json) return { kind: 'cluster', ...json, effect: 'none' }
   return {
     kind: 'sql',

@@ -8,7 +8,7 @@ import { parse } from '../../sql/parser/parse.ts'
 import { decodeResultQuery } from '../../sql/write-format/result-query.ts'
 import { CountedSlice } from '../../testing/counted-slice.ts'
 import { RowList } from '../../testing/queries/sql-node.ts'
-import { replayed } from './stored-answer.ts'
+import { replayed } from '../request/replayed-answer.ts'
 
 const GROUPED = 'SELECT DISTINCT COUNT(*) + 2 AS c FROM t GROUP BY s ORDER BY 1 DESC LIMIT 1'
 const TRANSACTION = `BEGIN; INSERT INTO t VALUES (1,'a'); DELETE FROM t RETURNING s; SELECT 7 AS n; ${GROUPED}; COMMIT`

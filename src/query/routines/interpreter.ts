@@ -3,12 +3,15 @@
  * Every expression is a SELECT, and a block with exception handlers is a savepoint.
  */
 
+import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { TypedValue } from '../../sql/expression-binder/inputs.ts'
+import type { FunctionSource } from '../../sql/parser/session-syntax.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
 import { isCaught, SQLSTATE_FORM, STACKED_ITEMS, stateOfCondition } from '../../sql/plpgsql/conditions.ts'
 import { DATA_STATEMENTS } from '../../sql/plpgsql/embedded-sql.ts'
+import { parseProgram } from '../../sql/plpgsql/parse-program.ts'
 import type {
   EmbeddedSql,
   PlAction,
@@ -28,9 +31,7 @@ import { postgresText } from '../../sql/types/postgres/text-form.ts'
 import { BOOLEAN, type SqlType, TEXT } from '../../sql/types/sql-type.ts'
 import { contentBytesOf, type Value } from '../../sql/types/value.ts'
 import { parseMessage } from '../parse-message.ts'
-import { ENDS } from '../request/parse-request.ts'
-import { commandOf } from '../session/command-tags.ts'
-import { checkUndoable } from '../statements/routes.ts'
+import { bytesOfSettings } from '../session/transaction-block.ts'
 import {
   bytesOfReport,
   type InnerResult,
@@ -45,13 +46,10 @@ import { Variables } from './variables.ts'
 type Flow = 'next' | 'return' | 'exit' | 'continue'
 
 const INT: SqlType = { kind: 'int' }
-/** No client can write this name. */
-const SAVEPOINT = ''
-const SESSION_COMMANDS: ReadonlySet<string> = new Set(['SET', 'RESET', 'SHOW', 'NOTIFY', 'ANALYZE'])
 const NOTHING: InnerResult = { columns: null, rows: [], count: 0, bytes: 0 }
 const OWNER = 'The PL/pgSQL block'
 /** The memory of a syntax tree for each character of its text. */
-export const SYNTAX_BYTES = 48
+const SYNTAX_BYTES = 48
 
 export class Interpreter {
   readonly #run: RoutineRun
@@ -92,7 +90,7 @@ export class Interpreter {
   *#type(type: PlType): Routine<SqlType | null> {
     if (type.kind === 'record') return null
     if (type.kind === 'named') {
-      const isRow = lookUpRelation(this.#run.state, type.name) !== null
+      const isRow = lookUpRelation(this.#run.executor.resolution, type.name) !== null
       return yield* this.#type(
         isRow ? { kind: 'row', query: type.row } : { kind: 'column', query: type.column },
       )
@@ -165,7 +163,7 @@ export class Interpreter {
     if (!(outcome instanceof RoutineError)) return outcome
     const { code, message } = outcome.report
     const handler = handlers.find(({ states }) => states.some((state) => isCaught(state, code)))
-    if (handler === undefined || !outcome.isCatchable) throw outcome
+    if (handler === undefined) throw outcome
     this.#variables.declare(sqlstate, TEXT, { type: TEXT, value: code })
     this.#variables.declare(sqlerrm, TEXT, { type: TEXT, value: message })
     const bytes = bytesOfReport(outcome.report)
@@ -182,23 +180,34 @@ export class Interpreter {
   /** If the statements fail, their changes are undone and their locks released. Variables keep their values. */
   *#inSavepoint(body: readonly PlStatement[]): Routine<Flow | RoutineError> {
     const run = this.#run
-    const { block } = run.state
-    block.savepoint(SAVEPOINT)
+    const { session, memory } = run
+    const { hasSavepoints } = session
+    const transaction = must(session.transaction, 'transaction of a routine')
+    const settings = session.saveSettings()
+    const bytes = bytesOfSettings(settings)
+    memory.take(bytes, OWNER)
+    const savepoint = transaction.savepoint()
+    session.hasSavepoints = true
     try {
-      const flow = yield* this.#statements(body)
-      block.release(SAVEPOINT)
-      return flow
+      return yield* this.#statements(body)
     } catch (thrown) {
-      if (run.state.isClosed) throw thrown
-      block.rollBackTo(SAVEPOINT)
-      block.release(SAVEPOINT)
+      const error = run.errorOf(thrown)
+      // The whole statement fails, and its caller rolls back.
+      if (!error.isCatchable) throw error
+      if (!transaction.canRestore(savepoint.state)) throw new SqlFailure('SAVEPOINT_STAGED')
+      session.restoreSettings(settings)
       let isReleased = false
-      block.afterReleases(() => {
+      transaction.rollBackTo(savepoint, () => {
         isReleased = true
         run.wake()
       })
       while (!isReleased) yield* run.pause('wait')
-      return run.errorOf(thrown)
+      return error
+    } finally {
+      session.restoreModes(settings)
+      session.hasSavepoints = hasSavepoints
+      transaction.releaseSavepoint(savepoint)
+      memory.take(-bytes, OWNER)
     }
   }
 
@@ -280,7 +289,7 @@ export class Interpreter {
   }
 
   *#raise({ level, condition, parts, args, options }: PlRaise): Routine {
-    const { timeZone } = this.#run.state.session
+    const { timeZone } = this.#run.session
     let length = 0
     const printed = ({ type, value }: TypedValue): string => {
       const text = value === null ? '<NULL>' : postgresText(value, type, timeZone)
@@ -300,7 +309,10 @@ export class Interpreter {
     const named = errcode === undefined || SQLSTATE_FORM.test(errcode) ? errcode : stateOfCondition(errcode)
     const code = named ?? condition?.[1] ?? { exception: 'P0001', warning: '01000' }[level] ?? '00000'
     const report = { code, message: text ?? errcode ?? condition?.[0] ?? code, ...fields }
-    if (level === 'exception') throw new RoutineError({ severity: 'ERROR', ...report }, true)
+    if (level === 'exception') {
+      const failure = new SqlFailure('RAISED', [report.message, fields.hint ?? ''])
+      throw new RoutineError({ kind: 'sql', failure }, true, { severity: 'ERROR', ...report })
+    }
     this.#run.notice({ severity: level.toUpperCase() as ErrorReport['severity'], ...report })
   }
 
@@ -360,15 +372,13 @@ export class Interpreter {
   }
 
   #execute(parsed: ParsedStatement, values: readonly TypedValue[], limit: number): Routine<InnerResult> {
-    const { kind } = parsed.statement
-    if (
-      kind === 'begin' ||
-      ENDS.has(kind) ||
-      (kind === 'session' && !SESSION_COMMANDS.has(commandOf(parsed)))
-    )
-      throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} in PL/pgSQL`, ''])
     if (parsed.parameters > values.length) throw new SqlFailure('NO_PARAMETER', [`$${parsed.parameters}`])
-    checkUndoable(parsed)
     return this.#run.execute({ ...parsed, values }, limit)
   }
+}
+
+/** Throws SqlFailure. */
+export function compileRoutine(run: RoutineRun, { body, outputs }: FunctionSource): PlProgram {
+  run.memory.take(SYNTAX_BYTES * body.length, OWNER)
+  return parseProgram(body, outputs)
 }

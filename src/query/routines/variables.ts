@@ -86,7 +86,7 @@ export class Variables {
           : null
       })
     }
-    const settings = { timeZone: this.#run.state.session.timeZone, isExplicit: false }
+    const settings = { timeZone: this.#run.session.timeZone, isExplicit: false }
     if (canCast(type, to, 'assignment')) return postgresCast(value, type, to, settings)
     return postgresCast(postgresText(value, type, settings.timeZone), TEXT, to, settings)
   }

@@ -78,3 +78,10 @@ export function outcomeOfThrown(
   if (!(error instanceof TransactionFailure)) return { kind: 'error', error: errorOf(host, error) }
   return { kind: 'error', error: { kind: 'sql', failure: error.failure }, statement: error.statement }
 }
+
+export type StepCallback = (outcome: StepOutcome) => void
+
+/** A serialization failure, a deadlock, or a snapshot that another query needed the room of. */
+export function isConflict({ form: { state } }: SqlFailure): boolean {
+  return state === '40001' || state === '40P01' || state === '72000'
+}

@@ -30,6 +30,7 @@ const ENDS_CONNECTION: ReadonlySet<ErrorCode> = new Set(['UNAUTHENTICATED', 'SHU
 
 /** `text` is the SQL that a position refers to. */
 export function reportOf(error: StatementError, text = ''): ErrorReport {
+  if (error.report !== undefined) return error.report
   if (error.kind === 'sql') return reportOfFailure(asNullViolation(error.failure), text)
   const { code, detail } = error
   return {

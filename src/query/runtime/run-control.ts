@@ -6,10 +6,22 @@
 import type { RunOutput } from '../../api/sql-connection.ts'
 import type { Clock, Timer } from '../../lib/clock.ts'
 import type { Slice } from '../../lib/slice.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QueryMemory } from './query-memory.ts'
 
+/** Q11: a routine and all that are nested in it have one memory limit. */
+export interface RoutineMemory {
+  readonly memory: QueryMemory
+  /** The part that notices take. They are kept until the outermost routine ends. */
+  noticeBytes: number
+}
+
 export class RunControl {
+  /** The number of statements that enclose the current one. */
+  depth = 0
+  /** Null outside a routine. */
+  routines: RoutineMemory | null = null
   /** From the time when a write is sent until it is known to have failed, or its result is complete. */
   isWriting = false
   /** The statement was planned again after a read barrier, so its schema is recent enough. */
@@ -29,6 +41,7 @@ export class RunControl {
   /** What the statement keeps until it ends, if that is counted (SqlReads.hold()). */
   memory: QueryMemory | null = null
   readonly #client: Pick<RunControl, 'cancel'>
+  #nested: RunControl | null = null
   #failure: SqlFailure | null = null
   #timeout: { readonly clock: Clock; readonly ms: number; timer: Timer | null } | null = null
 
@@ -53,8 +66,21 @@ export class RunControl {
 
   cancel(failure: SqlFailure): void {
     this.#failure ??= failure
+    this.#nested?.cancel(failure)
     this.onCancel?.()
     this.wake?.()
+  }
+
+  /** The control of the next nested statement, which is canceled with this one. Throws SqlFailure. */
+  nested(): RunControl {
+    if (this.depth >= limits.sqlStatementDepth)
+      throw new SqlFailure('STATEMENTS_TOO_DEEP', [`${limits.sqlStatementDepth}`])
+    const nested = new RunControl()
+    nested.depth = this.depth + 1
+    nested.routines = this.routines
+    nested.#failure = this.#failure
+    this.#nested = nested
+    return nested
   }
 
   /** Forgets a cancellation that was meant for one statement only. */
@@ -73,6 +99,7 @@ export class RunControl {
     this.memory?.release()
     this.#timeout?.timer?.cancel()
     this.#timeout = null
+    this.#nested = null
     this.isWriting = false
     this.hasRecentSchema = false
     this.sleepMs = 0

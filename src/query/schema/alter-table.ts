@@ -1,7 +1,6 @@
 /** ALTER TABLE, and CREATE, ALTER and DROP INDEX. */
 
 import { isAtLeast } from '../../engine/accounts/account.ts'
-import { assert } from '../../lib/assert.ts'
 import { renameIndex } from '../../sql/ddl/alter-constraints.ts'
 import { alteredTable, withoutIndex } from '../../sql/ddl/alter-table.ts'
 import { withIndex } from '../../sql/ddl/constraints.ts'
@@ -23,7 +22,7 @@ import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../../sql/schema/resolver.ts'
 import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
-import { messageResult, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
+import { messageResult, refusedWith } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import {
@@ -40,14 +39,13 @@ import { alterSequence } from './sequences.ts'
 import { replaceTable } from './validation.ts'
 import { viewsLosingKey } from './views.ts'
 
-export function alterTable(
-  host: QueryHost,
-  reads: SqlReads,
-  call: StatementCall,
-  done: StatementCallback,
-): void {
-  const { statement } = call.parsed
-  assert(statement.kind === 'alter table', () => `Expected ALTER TABLE, got ${statement.kind}`)
+export const alterTable: RunnerOf<'alter table', { readonly reads: SqlReads }> = (
+  host,
+  call,
+  statement,
+  done,
+  { reads },
+) => {
   const { table: name, changes, ifExists, at } = statement
   const found = lookUpRelation(call, name)
   if (ifExists && found === null) {
@@ -88,7 +86,13 @@ export function alterTable(
   const isCascade = changes.some((change) => 'isCascade' in change && change.isCascade)
   if (isCascade) checkRestrictedDrops(host, call, table, changes)
   const inTransaction = (): void =>
-    inSchemaTransaction(host, reads, call, (own, end) => alterTable(host, reads, own, end), done)
+    inSchemaTransaction(
+      host,
+      reads,
+      call,
+      (own, end) => alterTable(host, own, statement, end, { reads }),
+      done,
+    )
   replaceTable(host, call, { ...ddl, table, after, isCascade, inTransaction }, done, (version) => {
     const message =
       vectorIndexMessage(table, changes) ?? `${label} altered successfully: ${said} (version ${version})`

@@ -19,14 +19,7 @@ import {
   type TableReplacement,
 } from '../../sql/schema/schema-change.ts'
 import { authorizeSchemaChange } from '../authorization.ts'
-import {
-  type RunnerOf,
-  type RunStatement,
-  type StatementCall,
-  type StatementKind,
-  withNewestSchema,
-} from '../call.ts'
-import { isDdl } from '../effect.ts'
+import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
 import {
@@ -44,23 +37,6 @@ import { draftChange, type PlannedChange } from './draft-change.ts'
 const ZERO = 0x30
 const BULK = 0x24
 const ARRAY = 0x2a
-
-/** Binds runners to a host, for the dispatch table. */
-export function bindRunners(
-  host: QueryHost,
-  runners: { readonly [K in StatementKind]?: RunnerOf<K> },
-): [StatementKind, RunStatement][] {
-  return Object.entries(runners).map(([kind, run]) => [
-    kind as StatementKind,
-    (call, done) =>
-      (run as RunnerOf<StatementKind>)(
-        host,
-        isDdl(call.parsed) ? withNewestSchema(call) : call,
-        call.parsed.statement,
-        done,
-      ),
-  ])
-}
 
 /**
  * Proposes a schema change, or adds it to the statement's transaction. `then` runs once it is in force for the session,

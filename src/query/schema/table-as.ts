@@ -10,7 +10,7 @@ import type { ColumnSyntax, CreateTableSyntax, TableContents } from '../../sql/p
 import { tablesInFrom, writesInWith } from '../../sql/parser/walk.ts'
 import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
-import { type RunStatement, type StatementCall, type TransactionCall, withNewestSchema } from '../call.ts'
+import type { RunnerOf, StatementCall, TransactionCall } from '../call.ts'
 import { failed, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
 import { continueWithQueryWrite } from '../writes/query-write.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
@@ -19,22 +19,18 @@ import { createTableLike } from './table-like.ts'
 import { createTable } from './tables.ts'
 
 /** The runner of every CREATE TABLE. */
-export function createTableRunner(deps: WriteDeps): RunStatement {
-  const { host, reads } = deps
-  return (call, done) => {
-    const statement = call.parsed.statement as CreateTableSyntax
-    const { contents, likes } = statement
-    if (likes !== undefined) return createTableLike(host, withNewestSchema(call), likes, done)
-    if (contents === undefined) return createTable(host, withNewestSchema(call), statement, done)
-    if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
-    inSchemaTransaction(
-      host,
-      reads,
-      call,
-      (own, end) => createAndFill(deps, own, statement, contents, end),
-      done,
-    )
-  }
+export const createAnyTable: RunnerOf<'create table', WriteDeps> = (host, call, statement, done, deps) => {
+  const { contents, likes } = statement
+  if (likes !== undefined) return createTableLike(host, call, likes, done)
+  if (contents === undefined) return createTable(host, call, statement, done)
+  if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
+  inSchemaTransaction(
+    host,
+    deps.reads,
+    call,
+    (own, end) => createAndFill(deps, own, statement, contents, end),
+    done,
+  )
 }
 
 function createAndFill(

@@ -3,7 +3,7 @@
  * transaction: a rollback undoes SET, and a commit undoes SET LOCAL.
  */
 
-import { actorOf } from '../../api/actor.ts'
+import { type Actor, actorOf } from '../../api/actor.ts'
 import type { Consistency, Principal } from '../../api/execute.ts'
 import { isAtLeast } from '../../engine/accounts/account.ts'
 import { limits } from '../../protocol/limits.ts'
@@ -85,6 +85,8 @@ export class SessionState implements GatewaySession {
   readonly sequenceValues = new Map<number, Integer>()
   /** The transaction that later statements belong to. */
   transaction: Transaction | null = null
+  /** The account as it was when a transaction block opened `transaction`. */
+  blockActor: Actor | null = null
   /** Null until the session first needs a lock. */
   holder: Holder | null = null
   /** The log time for NOW() in a transaction that runs in several steps; otherwise null. */

@@ -52,8 +52,6 @@ export class TransactionBlock {
   /** It is `idle` in an implicit transaction too. */
   status: SqlConnection['status'] = 'idle'
   readonly portals: Portals
-  /** The account as it was when the transaction was opened. */
-  actor: Actor | null = null
   functions: TemporaryFunctions = NO_FUNCTIONS
   #committedFunctions = NO_FUNCTIONS
   readonly #deps: BlockDeps
@@ -97,7 +95,7 @@ export class TransactionBlock {
     this.#claim = open.add(session.principal)
     const transaction = new Transaction(host, reads, session)
     session.transaction = transaction
-    this.actor = actor
+    session.blockActor = actor
     for (const savepoint of this.#savepoints) savepoint.work = transaction.savepoint()
   }
 
@@ -116,8 +114,7 @@ export class TransactionBlock {
     const hasOwnFunctions = functions !== (last?.functions ?? this.#committedFunctions)
     let bytes = SAVEPOINT_BYTES + (hasOwnFunctions ? 2 * limits.sqlFunctionsLength : 0)
     if (channels !== last?.channels) bytes += ENTRY_BYTES * channels.size
-    if (!isSame)
-      for (const [key, value] of settings.values) bytes += ENTRY_BYTES + 2 * (key.length + value.length)
+    if (!isSame) bytes += bytesOfSettings(settings)
     this.#memory.take(bytes, 'The list of savepoints')
     const work = session.transaction?.savepoint() ?? null
     // A substring would keep its whole message in memory.
@@ -218,4 +215,11 @@ export class TransactionBlock {
     for (const { bytes } of this.#savepoints.splice(count)) this.#memory.take(-bytes, '')
     this.#deps.session.hasSavepoints = count > 0
   }
+}
+
+/** The memory of settings that only a savepoint may keep alive. */
+export function bytesOfSettings({ values }: SavedSettings): number {
+  let bytes = 0
+  for (const [key, value] of values) bytes += ENTRY_BYTES + 2 * (key.length + value.length)
+  return bytes
 }

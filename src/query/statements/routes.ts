@@ -4,12 +4,15 @@
  * no locks and one round trip. Below TRANSACTIONS_LEVEL that is the only way to write.
  */
 
+import { effectOfError, type StatementError } from '../../api/sql.ts'
 import type { ExecuteDeferral } from '../../api/sql-connection.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
-import { isChange } from '../effect.ts'
-import { ENDS } from '../request/parse-request.ts'
-import { commandOf } from '../session/command-tags.ts'
+import type { StatementKind } from '../call.ts'
+import { effectiveSyntax } from '../effect.ts'
+import type { QueryHost } from '../host.ts'
+import { isChange, isDdl } from './changes.ts'
+import { endsTransaction, specOf } from './table.ts'
 
 /**
  * alone: the statement runs outside `session.transaction`. command: so do all up to the end of the transaction, as one
@@ -27,48 +30,16 @@ export interface TransactionOutline {
 
 /** What a prepared statement keeps of its syntax, even if it is too long to keep the tree. */
 export interface DeferrableStatement {
-  readonly kind: string
+  readonly kind: StatementKind
   readonly isChange: boolean
 }
 
-const WRITES: ReadonlySet<string> = new Set(['insert', 'update', 'delete'])
 /** This spares every statement a walk of its syntax. A false match only costs a transaction. */
 const PG_NOTIFY = /pg_notify"?\s*[(/-]/i
 const TRANSACTION_LOCK = /advisory_xact_lock/i
 const ROW_VERSION = /\b_seq\b/i
-const READS: ReadonlySet<string> = new Set(['select', 'explain', 'show', 'describe'])
-/** These session statements leave nothing that `session.transaction` would have to undo. */
-const OUTSIDE_TRANSACTION: ReadonlySet<string> = new Set([
-  ...['SET', 'RESET', 'SHOW', 'DEALLOCATE', 'DEALLOCATE ALL', 'VACUUM', 'ANALYZE', 'LISTEN', 'UNLISTEN'],
-  ...['ALL', 'PLANS', 'SEQUENCES', 'TEMP'].map((what) => `DISCARD ${what}`),
-  ...[
-    'SAVEPOINT',
-    'RELEASE',
-    'ROLLBACK',
-    'PREPARE',
-    'EXECUTE',
-    'FETCH',
-    'MOVE',
-    'CLOSE CURSOR',
-    'CLOSE CURSOR ALL',
-  ],
-])
-const IN_TRANSACTION: ReadonlySet<string> = new Set(['notify', 'do', 'call function', 'copy from'])
 const WRITING_WORD =
   /\b(insert|update|delete|truncate|create|alter|drop|comment|execute|(pg_)?notify|setval)\b/i
-/** These take effect at once, so no transaction can undo them. */
-const IMMEDIATE: ReadonlySet<string> = new Set<StatementSyntax['kind']>([
-  ...(['create user', 'alter user', 'drop user', 'create database', 'drop database'] as const),
-  ...(['create storage', 'alter storage', 'drop storage', 'flush', 'compact', 'export user data'] as const),
-  ...(['backup database', 'cluster', 'kill job', 'kill live'] as const),
-  ...(['consume', 'ack', 'reset consumer group', 'drop consumer group'] as const),
-])
-
-export function isOutsideTransaction(statement: StatementSyntax): boolean {
-  return statement.kind === 'session'
-    ? OUTSIDE_TRANSACTION.has(statement.tag)
-    : statement.kind === 'use namespace'
-}
 
 /** Only such a statement may pause for its client: any other must be over before the next one begins. */
 export function isPlainQuery(parsed: ParsedStatement): boolean {
@@ -77,43 +48,30 @@ export function isPlainQuery(parsed: ParsedStatement): boolean {
 
 /** Whether it needs `session.transaction` even if it is alone: for a notification, or for its inner statements. */
 export function needsTransaction({ statement, text }: ParsedStatement, hasTransactions: boolean): boolean {
-  return (
-    (statement.kind === 'session' && IN_TRANSACTION.has(statement.action.kind)) ||
-    (hasTransactions && PG_NOTIFY.test(text))
-  )
+  return specOf(statement).transaction === 'required' || (hasTransactions && PG_NOTIFY.test(text))
 }
 
 /** Errs toward true. The statements of a DO block are not parsed before it runs, so its words decide. */
 export function mayWrite(parsed: ParsedStatement): boolean {
   const { statement } = parsed
-  if (statement.kind === 'session' && statement.action.kind === 'do')
-    return WRITING_WORD.test(statement.action.body)
-  return isChange(parsed) || needsTransaction(parsed, true) || commandOf(parsed) === 'EXECUTE'
+  if (statement.kind === 'do') return WRITING_WORD.test(statement.body)
+  return isChange(parsed) || needsTransaction(parsed, true) || statement.kind === 'execute'
 }
 
-/** Throws SqlFailure for a statement whose effect cannot wait for a commit. */
-export function checkUndoable(parsed: ParsedStatement): void {
-  const { kind } = parsed.statement
-  if ('isConcurrent' in parsed.statement)
-    throw new SqlFailure('BLOCK_FORBIDDEN', [`${commandOf(parsed)} CONCURRENTLY`])
-  if (!IMMEDIATE.has(kind)) return
-  if (kind === 'create database' || kind === 'drop database')
-    throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
-  throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} inside a transaction`, 'send it by itself'])
-}
-
-/** EXECUTE AS USER counts as the statement that it contains. */
 function isRead(parsed: ParsedStatement): boolean {
-  const { statement } = parsed
-  return (
-    READS.has((statement.kind === 'execute as' ? statement.statement : statement).kind) && !isChange(parsed)
-  )
+  return specOf(effectiveSyntax(parsed)).isRead && !isChange(parsed)
+}
+
+function isWrite(statement: Pick<StatementSyntax, 'kind'>): boolean {
+  return specOf(statement).changes === 'rows'
 }
 
 /** Whether `session.transaction` would refuse the statement, or show it a provisional `_seq`. */
 function avoidsWriteSet({ statement, text }: ParsedStatement): boolean {
-  const { kind } = statement
-  return kind === 'execute as' || 'isConcurrent' in statement || IMMEDIATE.has(kind) || ROW_VERSION.test(text)
+  const { transaction } = specOf(statement)
+  const isImmediate =
+    transaction === 'forbidden' || transaction === 'unsupported' || 'isConcurrent' in statement
+  return statement.kind === 'execute as' || isImmediate || ROW_VERSION.test(text)
 }
 
 export function routeOf(
@@ -134,7 +92,7 @@ export function routeOf(
   }
   if (end !== 'commit') return 'transaction'
   if (rest.length === 1) return isChange(first) ? 'alone' : 'transaction'
-  return rest.every(({ statement }) => WRITES.has(statement.kind)) ? 'command' : 'transaction'
+  return rest.every(({ statement }) => isWrite(statement)) ? 'command' : 'transaction'
 }
 
 /** The route below TRANSACTIONS_LEVEL, where 'transaction' means that the statement must wait for the upgrade. */
@@ -147,17 +105,14 @@ export function routeBeforeUpgrade(
   if (needsOneSnapshot && hasQueried) return 'transaction'
   if (isRead(first) && (!needsOneSnapshot || rest.length === 1)) return 'alone'
   if (rest.length === 1 && end === 'commit' && isChange(first)) return 'alone'
-  const isPlain = rest.every(({ statement: { kind } }) => kind === 'select' || WRITES.has(kind))
+  const isPlain = rest.every(({ statement }) => statement.kind === 'select' || isWrite(statement))
   return isPlain && end !== null ? 'command' : 'transaction'
 }
 
 /** For an Execute in a transaction that has not opened `session.transaction`. */
-export function deferralOf(
-  { kind, isChange }: DeferrableStatement,
-  isAfterDeferred: boolean,
-): ExecuteDeferral {
-  if (WRITES.has(kind)) return 'collect'
-  return (isAfterDeferred ? ENDS.has(kind) : isChange) ? 'last' : 'run'
+export function deferralOf(statement: DeferrableStatement, isAfterDeferred: boolean): ExecuteDeferral {
+  if (isWrite(statement)) return 'collect'
+  return (isAfterDeferred ? endsTransaction(statement) : statement.isChange) ? 'last' : 'run'
 }
 
 export function deferralBeforeUpgrade(
@@ -167,4 +122,28 @@ export function deferralBeforeUpgrade(
 ): ExecuteDeferral {
   const joinsCommand = statement.kind === 'select' && (isAfterDeferred || needsOneSnapshot)
   return statement.isChange || joinsCommand ? 'collect' : deferralOf(statement, isAfterDeferred)
+}
+
+/** How a transaction reports that it cannot be one write plan. If it is not supported at all, it fails so again. */
+const NO_PLAN: ReadonlySet<string> = new Set(['NO_WRITE_PLAN', 'NOT_IN_TRANSACTION', 'NOT_SUPPORTED'])
+
+/** Whether the syntax alone shows that a step cannot be a write plan. */
+export function needsWriteSet({ group }: QueryHost, step: readonly ParsedStatement[]): boolean {
+  if (group.state.engineLevel < TRANSACTIONS_LEVEL) return false
+  if (step.length === 1) return step.every((one) => needsTransaction(one, true) && !isDdl(one))
+  return step.slice(1, -1).some((one) => !specOf(one.statement).fitsCommand || needsTransaction(one, true))
+}
+
+/** Whether a step has failed only because it cannot be a write plan. */
+export function lacksWriteSet(
+  { group }: QueryHost,
+  step: readonly ParsedStatement[],
+  error: StatementError,
+): boolean {
+  if (error.kind !== 'sql' || effectOfError(error) !== 'none') return false
+  const { code } = error.failure
+  return (
+    (step.length === 1 ? code === 'NO_WRITE_PLAN' : NO_PLAN.has(code)) &&
+    group.state.engineLevel >= TRANSACTIONS_LEVEL
+  )
 }

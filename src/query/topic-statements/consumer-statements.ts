@@ -6,7 +6,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { findTopic } from '../../sql/schema/topics.ts'
 import { Consumption, NO_ROOM, rangeOf } from '../../topics/consumption.ts'
-import type { RunnerOf, StatementCall, StatementKind } from '../call.ts'
+import type { RunnerOf, StatementCall, StatementKind, SyntaxOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { failed, messageResult, type StatementCallback, type StatementOutcome } from '../runtime/outcome.ts'
 import { answerOf, type ColumnSpec, columnsOf } from '../system/small-answer.ts'
@@ -28,9 +28,9 @@ const COLUMNS = {
   'reset consumer group': { ...POSITION, next_offset: 'bigint' },
 } as const satisfies { readonly [K in StatementKind]?: ColumnSpec }
 
-/** For a PostgreSQL client that wants a statement described without running it. Null for other statements. */
-export function consumerColumnsOf(kind: StatementKind): ResultColumn[] | null {
-  return kind in COLUMNS ? columnsOf(COLUMNS[kind as keyof typeof COLUMNS]) : null
+/** For a PostgreSQL client that wants a statement described without running it. */
+export function consumerColumns({ kind }: SyntaxOf<keyof typeof COLUMNS>): ResultColumn[] {
+  return columnsOf(COLUMNS[kind])
 }
 
 function open(host: QueryHost, call: StatementCall, name: QualifiedName): Consumption {
@@ -42,7 +42,7 @@ function answering<T>(done: StatementCallback, outcomeOf: (value: T) => Statemen
     done(result.error === null ? outcomeOf(result.value) : { kind: 'error', error: result.error })
 }
 
-const consume: RunnerOf<'consume'> = (host, call, statement, done) => {
+export const consume: RunnerOf<'consume'> = (host, call, statement, done) => {
   const consumption = open(host, call, statement.topic)
   const request = { ...statement, consumer: 0 }
   consumption.consume(request, (result) => {
@@ -60,7 +60,7 @@ const consume: RunnerOf<'consume'> = (host, call, statement, done) => {
   })
 }
 
-const acknowledge: RunnerOf<'ack'> = (host, call, statement, done) => {
+export const acknowledge: RunnerOf<'ack'> = (host, call, statement, done) => {
   const consumption = open(host, call, statement.topic)
   const onMoved = answering(done, (committed: number) =>
     answerOf(call, COLUMNS.ack, [[consumption.name, statement.group, statement.partition, committed]]),
@@ -68,7 +68,7 @@ const acknowledge: RunnerOf<'ack'> = (host, call, statement, done) => {
   consumption.move('ack', { ...statement, consumer: 0 }, onMoved)
 }
 
-const reset: RunnerOf<'reset consumer group'> = (host, call, statement, done) => {
+export const resetConsumerGroup: RunnerOf<'reset consumer group'> = (host, call, statement, done) => {
   const { kind, topic, group, partition, offset } = statement
   const consumption = open(host, call, topic)
   const onMoved = answering(done, () =>
@@ -77,18 +77,16 @@ const reset: RunnerOf<'reset consumer group'> = (host, call, statement, done) =>
   consumption.move('reset', { ...statement, consumer: 0 }, onMoved)
 }
 
-const drop: RunnerOf<'drop consumer group'> = (host, call, { topic, group, ifExists }, done) => {
+export const dropConsumerGroup: RunnerOf<'drop consumer group'> = (
+  host,
+  call,
+  { topic, group, ifExists },
+  done,
+) => {
   const onDropped = answering(done, (partitions: number) => {
     if (partitions > 0) return messageResult(`Dropped consumer group '${group}'`)
     const failure = new SqlFailure('GROUP_NOT_FOUND', [group])
     return ifExists ? messageResult(failure.message) : failed(failure)
   })
   open(host, call, topic).inAllPartitions('drop', group, 0, onDropped)
-}
-
-export const consumerRunners: { readonly [K in StatementKind]?: RunnerOf<K> } = {
-  consume,
-  ack: acknowledge,
-  'reset consumer group': reset,
-  'drop consumer group': drop,
 }

@@ -6,7 +6,7 @@ import { explainSelect } from '../../sql/planner/explain.ts'
 import { explainWrite } from '../../sql/write-plan/explain.ts'
 import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
 import type { RunStatement, StatementCall } from '../call.ts'
-import { isChange } from '../effect.ts'
+import { queryEffectsOf } from '../effect.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { explainResult } from '../reads/explain.ts'
 import { prepare } from '../reads/select.ts'
@@ -28,7 +28,8 @@ export function explainWriteRunner(
     const explained = { ...call, parsed: { ...call.parsed, statement } }
     if (call.parsed.parameters > call.parameters.length)
       return done(explainResult(call, explainGeneric(deps.host, explained)))
-    if (!isChange(explained.parsed)) return explainQuery(call, done)
+    if (statement.kind === 'select' && queryEffectsOf(explained.parsed) === null)
+      return explainQuery(call, done)
     if (isAnalyze) {
       const what =
         statement.kind === 'select' ? 'of a query that locks or writes rows' : statement.kind.toUpperCase()

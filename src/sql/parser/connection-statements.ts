@@ -1,7 +1,7 @@
 /** Grammar of the statements that need a connection: savepoints, cursors, prepared statements and LISTEN. */
 
 import { INTEGER } from './lexer.ts'
-import type { ConnectionAction, TaggedAction } from './session-syntax.ts'
+import type { ConnectionAction, SessionAction } from './session-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
 const QUERIES = ['select', 'values', 'table', 'with', '(']
@@ -11,7 +11,7 @@ const DIRECTIONS = ['next', 'prior', 'first', 'last', 'absolute', 'relative', 'f
 type FetchDirection = Pick<Extract<ConnectionAction, { kind: 'fetch' }>, 'direction' | 'count'>
 
 /** Returns null, and consumes nothing, if the next statement is not one of these. */
-export function parseConnectionAction(reader: TokenReader): TaggedAction | null {
+export function parseConnectionAction(reader: TokenReader): SessionAction | null {
   switch (reader.word) {
     case 'commit':
     case 'end':
@@ -20,50 +20,50 @@ export function parseConnectionAction(reader: TokenReader): TaggedAction | null 
       return parseEnd(reader)
     case 'savepoint':
       reader.advance()
-      return ['SAVEPOINT', { kind: 'savepoint', name: reader.name().text }]
+      return { kind: 'savepoint', name: reader.name().text }
     case 'release':
       reader.advance()
-      return ['RELEASE', { kind: 'release', name: parseSavepointName(reader) }]
+      return { kind: 'release', name: parseSavepointName(reader) }
     case 'declare':
-      return ['DECLARE CURSOR', parseDeclare(reader)]
+      return parseDeclare(reader)
     case 'fetch':
     case 'move':
       return parseFetch(reader)
     case 'close':
       reader.advance()
-      if (reader.take('all')) return ['CLOSE CURSOR ALL', { kind: 'close', name: null }]
-      return ['CLOSE CURSOR', { kind: 'close', name: reader.name().text }]
+      if (reader.take('all')) return { kind: 'close', name: null }
+      return { kind: 'close', name: reader.name().text }
     case 'prepare':
-      return reader.peek() === 'transaction' ? null : ['PREPARE', parsePrepare(reader)]
+      return reader.peek() === 'transaction' ? null : parsePrepare(reader)
     case 'execute':
       if (reader.peek() === 'as') return null
       reader.advance()
-      return ['EXECUTE', { kind: 'execute', name: reader.name().text, values: parseTexts(reader) }]
+      return { kind: 'execute', name: reader.name().text, values: parseTexts(reader) }
     case 'notify': {
       reader.advance()
       const channel = reader.name().text
-      return ['NOTIFY', { kind: 'notify', channel, payload: reader.take(',') ? reader.quoted() : '' }]
+      return { kind: 'notify', channel, payload: reader.take(',') ? reader.quoted() : '' }
     }
     case 'listen':
       reader.advance()
-      return ['LISTEN', { kind: 'listen', channel: reader.name().text }]
+      return { kind: 'listen', channel: reader.name().text }
     case 'unlisten':
       reader.advance()
-      return ['UNLISTEN', { kind: 'unlisten', channel: reader.take('*') ? null : reader.name().text }]
+      return { kind: 'unlisten', channel: reader.take('*') ? null : reader.name().text }
     default:
       return null
   }
 }
 
 /** ROLLBACK TO, and the ends with AND CHAIN. A plain COMMIT or ROLLBACK is the same in both dialects. */
-function parseEnd(reader: TokenReader): TaggedAction | null {
+function parseEnd(reader: TokenReader): SessionAction | null {
   const { at, word } = reader
   const isCommit = word === 'commit' || word === 'end'
   reader.advance()
   if (!reader.take('transaction')) reader.take('work')
   if (word === 'rollback' && reader.take('to'))
-    return ['ROLLBACK', { kind: 'rollback to', name: parseSavepointName(reader) }]
-  if (reader.takeAll('and chain')) return [isCommit ? 'COMMIT' : 'ROLLBACK', { kind: 'chain', isCommit }]
+    return { kind: 'rollback to', name: parseSavepointName(reader) }
+  if (reader.takeAll('and chain')) return { kind: isCommit ? 'commit and chain' : 'rollback and chain' }
   reader.moveTo(at)
   return null
 }
@@ -91,12 +91,12 @@ function parseDeclare(reader: TokenReader): ConnectionAction {
   return { kind: 'declare', name, isHoldable, isScrollable, query: parseRest(reader, QUERIES) }
 }
 
-function parseFetch(reader: TokenReader): TaggedAction {
+function parseFetch(reader: TokenReader): SessionAction {
   const isMove = reader.is('move')
   reader.advance()
   const direction = parseDirection(reader)
   if (!reader.take('from')) reader.take('in')
-  return [isMove ? 'MOVE' : 'FETCH', { kind: 'fetch', name: reader.name().text, isMove, ...direction }]
+  return { kind: 'fetch', name: reader.name().text, isMove, ...direction }
 }
 
 function parseDirection(reader: TokenReader): FetchDirection {

@@ -18,8 +18,8 @@ export function parseCopy(reader: TokenReader): CopyAction {
   if (reader.take('binary')) options.set('format', 'binary')
   const query = reader.is('(') ? parseQueryText(reader) : null
   const { at } = reader
-  if (query === null) reader.qualified()
-  const table = query === null ? reader.between(at, reader.at - 1) : ''
+  const table = query === null ? reader.qualified() : null
+  const tableText = query === null ? reader.between(at, reader.at - 1) : ''
   const columns = query === null && reader.is('(') ? reader.names().map(({ text }) => text) : []
   const isInput = reader.expectOne(query === null ? ['from', 'to'] : ['to']) === 'from'
   if (reader.kind === TEXT || reader.is('program'))
@@ -37,6 +37,7 @@ export function parseCopy(reader: TokenReader): CopyAction {
   return {
     kind: isInput ? 'copy from' : 'copy to',
     table,
+    tableText,
     columns,
     query,
     format: formatOf(options, isInput),

@@ -6,12 +6,11 @@ import { parseCopy } from './copy.ts'
 import { TEXT } from './lexer.ts'
 import { parseDotted, parseOptions, parseValue } from './options.ts'
 import { parseRoutineAction } from './routines.ts'
-import type { SessionAction, SessionSyntax, SettingChange, TaggedAction } from './session-syntax.ts'
+import type { SessionAction, SettingChange } from './session-syntax.ts'
 import { isListShown } from './sessions.ts'
 import type { StatementSyntax } from './syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
-const NOTHING: SessionAction = { kind: 'nothing', tables: [] }
 const UNITS = ['year', 'month', 'day', 'hour', 'minute', 'second']
 const VACUUM_WORDS = ['full', 'freeze', 'verbose', 'analyze', 'analyse']
 
@@ -32,26 +31,26 @@ export function parseSessionStatement(reader: TokenReader): StatementSyntax | nu
     return { kind: 'begin', modes: parseModes(reader, '', true), at }
   }
   const parsed = parseAction(reader)
-  return parsed && ({ kind: 'session', tag: parsed[0], action: parsed[1], at } satisfies SessionSyntax)
+  return parsed && { ...parsed, at }
 }
 
-function parseAction(reader: TokenReader): TaggedAction | null {
+function parseAction(reader: TokenReader): SessionAction | null {
   switch (reader.word) {
     case 'set':
-      return ['constraints', 'namespace'].includes(reader.peek()) ? null : ['SET', parseSet(reader)]
+      return ['constraints', 'namespace'].includes(reader.peek()) ? null : parseSet(reader)
     case 'reset':
-      return reader.peek() === 'consumer' ? null : ['RESET', parseReset(reader)]
+      return reader.peek() === 'consumer' ? null : parseReset(reader)
     case 'show':
-      return isListShown(reader.peek()) ? null : ['SHOW', parseShow(reader)]
+      return isListShown(reader.peek()) ? null : parseShow(reader)
     case 'copy':
-      return ['COPY', parseCopy(reader)]
+      return parseCopy(reader)
     case 'discard':
       return parseDiscard(reader)
     case 'deallocate':
       reader.advance()
       reader.take('prepare')
-      if (reader.take('all')) return ['DEALLOCATE ALL', { kind: 'deallocate', name: null }]
-      return ['DEALLOCATE', { kind: 'deallocate', name: reader.name().text }]
+      if (reader.take('all')) return { kind: 'deallocate', name: null }
+      return { kind: 'deallocate', name: reader.name().text }
     case 'vacuum':
     case 'analyze':
     case 'analyse':
@@ -86,13 +85,13 @@ function parseSet(reader: TokenReader): SessionAction {
   const isScope = !['=', 'to', '.', 'authorization', 'characteristics'].includes(reader.peek())
   const isLocal = isScope && !reader.take('session') && reader.take('local')
   const change = (name: string, values: readonly string[] | null): SessionAction => ({
-    kind: 'set',
+    kind: 'set parameter',
     changes: [{ name, values, isLocal }],
   })
   if (reader.takeAll('session characteristics as transaction'))
-    return { kind: 'set', changes: parseModes(reader, 'default_', isLocal) }
+    return { kind: 'set parameter', changes: parseModes(reader, 'default_', isLocal) }
   if (reader.takeAll('transaction snapshot')) reader.unsupported('SET TRANSACTION SNAPSHOT')
-  if (reader.take('transaction')) return { kind: 'set', changes: parseModes(reader, '', true) }
+  if (reader.take('transaction')) return { kind: 'set parameter', changes: parseModes(reader, '', true) }
   if (reader.takeAll('time zone')) {
     if (reader.take('interval')) return parseOffset(reader, isLocal)
     return change('timezone', reader.take('local') ? null : parseValues(reader))
@@ -131,25 +130,25 @@ function parseName(reader: TokenReader): string {
 function parseReset(reader: TokenReader): SessionAction {
   reader.advance()
   if (reader.take('all')) return { kind: 'reset all' }
-  return { kind: 'set', changes: [{ name: parseName(reader), values: null, isLocal: false }] }
+  return { kind: 'reset parameter', changes: [{ name: parseName(reader), values: null, isLocal: false }] }
 }
 
 function parseShow(reader: TokenReader): SessionAction {
   reader.advance()
-  return reader.take('all') ? { kind: 'show all' } : { kind: 'show', name: parseName(reader) }
+  return reader.take('all') ? { kind: 'show all' } : { kind: 'show parameter', name: parseName(reader) }
 }
 
-function parseDiscard(reader: TokenReader): TaggedAction {
+function parseDiscard(reader: TokenReader): SessionAction {
   reader.advance()
   const what = reader.expectOne(['all', 'plans', 'sequences', 'temp', 'temporary'])
-  const tag = `DISCARD ${what === 'temporary' ? 'TEMP' : what.toUpperCase()}`
-  if (tag === 'DISCARD TEMP') return [tag, { kind: 'discard temp' }]
-  return [tag, what === 'all' || what === 'sequences' ? { kind: `discard ${what}` } : NOTHING]
+  return {
+    kind: what === 'all' || what === 'plans' || what === 'sequences' ? `discard ${what}` : 'discard temp',
+  }
 }
 
 /** P26: VACUUM and ANALYZE are accepted without effect. */
-function parseMaintenance(reader: TokenReader): TaggedAction {
-  const tag = reader.word === 'vacuum' ? 'VACUUM' : 'ANALYZE'
+function parseMaintenance(reader: TokenReader): SessionAction {
+  const kind = reader.word === 'vacuum' ? 'vacuum' : 'analyze'
   reader.advance()
   if (reader.is('(')) {
     // The options are separated from their values by spaces, which parseOptions() accepts.
@@ -161,5 +160,5 @@ function parseMaintenance(reader: TokenReader): TaggedAction {
     tables.push(reader.qualified())
     if (reader.is('(')) reader.names()
   }
-  return [tag, { kind: 'nothing', tables }]
+  return { kind, tables }
 }

@@ -2,7 +2,7 @@
 
 import { SqlFailure } from '../errors/failure.ts'
 import { TEXT } from './lexer.ts'
-import type { OutParameter, TaggedAction } from './session-syntax.ts'
+import type { OutParameter, SessionAction } from './session-syntax.ts'
 import type { TokenReader } from './token-reader.ts'
 
 /** The start of the name of a function in FROM that is written with this schema. */
@@ -14,8 +14,8 @@ export function misplacedFunction(at: number): SqlFailure {
 }
 
 /** Returns null, and consumes nothing, if the next statement is not one of these. */
-export function parseRoutineAction(reader: TokenReader): TaggedAction | null {
-  if (reader.take('do')) return ['DO', { kind: 'do', body: parseBody(reader, true) }]
+export function parseRoutineAction(reader: TokenReader): SessionAction | null {
+  if (reader.take('do')) return { kind: 'do', body: parseBody(reader, true) }
   if (!reader.is('create') && !reader.is('drop')) return null
   const isReplace = reader.takeAll('create or replace function pg_temp .')
   if (isReplace || reader.takeAll('create function pg_temp .')) {
@@ -24,17 +24,14 @@ export function parseRoutineAction(reader: TokenReader): TaggedAction | null {
     if (reader.take('returns') && !(outputs.length > 1 && reader.take('record')))
       reader.unsupported('this RETURNS clause', 'declare OUT parameters instead')
     if (outputs.length === 0) reader.unsupported('a function without OUT parameters', 'use DO')
-    return [
-      'CREATE FUNCTION',
-      { kind: 'create function', name, isReplace, outputs, body: parseBody(reader, false) },
-    ]
+    return { kind: 'create function', name, isReplace, outputs, body: parseBody(reader, false) }
   }
   const ifExists = reader.takeAll('drop function if exists pg_temp .')
   if (!ifExists && !reader.takeAll('drop function pg_temp .')) return null
   const name = reader.anyName('a function name').text
   if (reader.is('(')) parseOutputs(reader)
   if (!reader.take('cascade')) reader.take('restrict')
-  return ['DROP FUNCTION', { kind: 'drop function', name, ifExists }]
+  return { kind: 'drop function', name, ifExists }
 }
 
 function parseOutputs(reader: TokenReader): OutParameter[] {

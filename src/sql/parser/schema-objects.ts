@@ -55,7 +55,7 @@ function parseSequenceChange(reader: TokenReader): SequenceChange {
 }
 
 export function withoutEffect(tag: string, at: number): StatementSyntax {
-  return { kind: 'session', tag, action: { kind: 'nothing', tables: [] }, at }
+  return { kind: 'no effect', tag, at }
 }
 
 /** P26: OWNER TO has no effect. */

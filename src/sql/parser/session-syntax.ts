@@ -2,7 +2,7 @@
 
 import type { CopyFormat } from '../copy/copy-format.ts'
 import type { QualifiedName } from '../names/object-name.ts'
-import type { Positioned, QuerySyntax } from './query-syntax.ts'
+import type { QuerySyntax } from './query-syntax.ts'
 
 export interface SettingChange {
   readonly name: string
@@ -14,8 +14,7 @@ export interface SettingChange {
 /** What only a connection can do. A null name or channel stands for all. */
 export type ConnectionAction =
   | { readonly kind: 'savepoint' | 'release' | 'rollback to'; readonly name: string }
-  /** COMMIT AND CHAIN, ROLLBACK AND CHAIN */
-  | { readonly kind: 'chain'; readonly isCommit: boolean }
+  | { readonly kind: 'commit and chain' | 'rollback and chain' }
   | {
       readonly kind: 'declare'
       readonly name: string
@@ -55,7 +54,7 @@ export interface FunctionSource {
   readonly body: string
 }
 
-/** What runs PL/pgSQL, which also takes a connection. The functions are those in pg_temp. */
+/** The statements about PL/pgSQL. The functions are those in pg_temp. */
 export type RoutineAction =
   | { readonly kind: 'do'; readonly body: string }
   | (FunctionSource & {
@@ -68,8 +67,10 @@ export type RoutineAction =
 
 export interface CopyAction {
   readonly kind: 'copy from' | 'copy to'
-  /** The table as it is written; '' if there is a query. */
-  readonly table: string
+  /** Null if there is a query. */
+  readonly table: QualifiedName | null
+  /** The table as it is written. */
+  readonly tableText: string
   /** Empty means all but the generated ones. */
   readonly columns: readonly string[]
   readonly query: string | null
@@ -81,7 +82,7 @@ export type SessionAction =
   | RoutineAction
   | ConnectionAction
   | { readonly kind: 'notify'; readonly channel: string; readonly payload: string }
-  | { readonly kind: 'set'; readonly changes: readonly SettingChange[] }
+  | { readonly kind: 'set parameter' | 'reset parameter'; readonly changes: readonly SettingChange[] }
   /** SET TIME ZONE INTERVAL '…' */
   | {
       readonly kind: 'set offset'
@@ -89,18 +90,11 @@ export type SessionAction =
       readonly unit: string
       readonly isLocal: boolean
     }
-  | { readonly kind: 'show'; readonly name: string }
+  | { readonly kind: 'show parameter'; readonly name: string }
   /** A null name stands for ALL. */
   | { readonly kind: 'deallocate'; readonly name: string | null }
-  | { readonly kind: 'show all' | 'reset all' | 'discard all' | 'discard sequences' | 'discard temp' }
-  /** A statement that has nothing to do here, such as VACUUM. The tables that it names must exist. */
-  | { readonly kind: 'nothing'; readonly tables: readonly QualifiedName[] }
-
-export type TaggedAction = readonly [tag: string, action: SessionAction]
-
-export interface SessionSyntax extends Positioned {
-  readonly kind: 'session'
-  /** PostgreSQL's command tag. */
-  readonly tag: string
-  readonly action: SessionAction
-}
+  | { readonly kind: 'show all' | 'reset all' }
+  | { readonly kind: 'discard all' | 'discard plans' | 'discard sequences' | 'discard temp' }
+  | { readonly kind: 'vacuum' | 'analyze'; readonly tables: readonly QualifiedName[] }
+  /** P26: DDL that has nothing to do here. `tag` is its command tag. */
+  | { readonly kind: 'no effect'; readonly tag: string }

@@ -119,7 +119,7 @@ function parseBegin(reader: TokenReader): StatementSyntax {
 function parseSavepoint(reader: TokenReader): StatementSyntax | null {
   const { at, word } = reader
   const parsed = ['savepoint', 'release', 'rollback'].includes(word) ? parseSessionStatement(reader) : null
-  if (parsed?.kind !== 'session' || parsed.action.kind !== 'chain') return parsed
+  if (parsed?.kind !== 'rollback and chain') return parsed
   reader.moveTo(at)
   return null
 }

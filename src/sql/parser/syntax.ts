@@ -20,7 +20,7 @@ import type {
   QuerySyntax,
   WriteSyntax,
 } from './query-syntax.ts'
-import type { SessionSyntax, SettingChange } from './session-syntax.ts'
+import type { SessionAction, SettingChange } from './session-syntax.ts'
 
 /** An expression that a definition keeps, with its source text. */
 export interface WrittenExpression {
@@ -215,7 +215,7 @@ export type StatementSyntax = Positioned &
     /** Only `postgres` records the modes. */
     | { readonly kind: 'begin'; readonly modes?: readonly SettingChange[] }
     | { readonly kind: 'commit' | 'rollback' }
-    | SessionSyntax
+    | SessionAction
     | SetConstraintsSyntax
     | CreateTableSyntax
     | ObjectStatementSyntax

@@ -127,9 +127,8 @@ class PostgresDumpReader implements DumpReader {
     if (this.#isSurvey) return
     try {
       const statement = parse(text, 'postgres')[0]?.statement
-      if (statement?.kind !== 'session' || statement.action.kind !== 'copy from')
-        throw new SqlFailure('SYNTAX', [text, ''])
-      const { table, columns, format } = statement.action
+      if (statement?.kind !== 'copy from') throw new SqlFailure('SYNTAX', [text, ''])
+      const { tableText: table, columns, format } = statement
       if (format.kind !== 'text' || format.header !== false)
         throw new SqlFailure('NOT_SUPPORTED', [
           'COPY with a format or header in an import',

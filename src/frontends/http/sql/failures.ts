@@ -100,7 +100,7 @@ export function statementFailure(
   effect: RequestEffect,
 ): SqlHttpFailure {
   const prefix = failed < 0 ? '' : `Statement ${failed + 1} failed: `
-  if (error.kind === 'sql') return sqlFailure(error.failure, prefix, text, effect)
+  if (error.kind === 'sql') return sqlFailure(error.failure, prefix, text, effect, error.report?.code)
   const { status, isRetryable, error: own } = failureOf(error.code, error.detail)
   return {
     status,
@@ -136,6 +136,7 @@ function sqlFailure(
   prefix: string,
   text: string,
   effect: RequestEffect,
+  sqlstate = failure.form.state,
 ): SqlHttpFailure {
   const { message, hint, form, at, cause = failure } = failure
   const isDenied = form.state === DENIED_STATE
@@ -152,7 +153,7 @@ function sqlFailure(
         number: cause.form.number,
         feature: cause.code === 'NOT_SUPPORTED' ? cause.values[0] : undefined,
       },
-      sqlstate: form.state,
+      sqlstate,
       line: position?.line,
       column: position?.column,
       effect,

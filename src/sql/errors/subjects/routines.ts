@@ -4,6 +4,12 @@ import type { SqlErrorSpecs } from '../error-spec.ts'
 
 export const routineErrors = {
   ROUTINE_SYNTAX: { number: 1550, state: '42601', text: '{0}' },
+  RAISED: { number: 2000, state: 'P0001', text: '{0}', hint: '{1}' },
+  STATEMENTS_TOO_DEEP: {
+    number: 2001,
+    state: '54001',
+    text: 'statements are nested more than {0} levels deep (limit sqlStatementDepth)',
+  },
   NO_DATA_FOUND: { number: 1551, state: 'P0002', text: 'query returned no rows' },
   SEVERAL_ROWS_FOUND: { number: 1552, state: 'P0003', text: 'query returned more than one row' },
   SEVERAL_VALUES: { number: 1553, state: '21000', text: 'query returned more than one row' },

@@ -12,7 +12,7 @@ import { writableTable } from '../../sql/binder/written-table.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { NO_ROW } from '../../sql/expression/compile.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
-import type { InsertSyntax } from '../../sql/parser/query-syntax.ts'
+import type { QualifiedName } from '../../sql/names/object-name.ts'
 import { reportOfFailure } from '../../sql/printer/error-report.ts'
 import { type ColumnDefinition, liveColumns, type TableDefinition } from '../../sql/schema/definition.ts'
 import { isSameType } from '../../sql/types/compatibility.ts'
@@ -20,10 +20,10 @@ import type { Value } from '../../sql/types/value.ts'
 import type { WritePlan } from '../../sql/write-format/write-plan.ts'
 import { planCopy } from '../../sql/write-plan/plan-insert.ts'
 import { evaluateAll } from '../../sql/write-plan/prepared-write.ts'
+import { authorizeRelationUse } from '../authorization.ts'
 import type { RunStatement, StatementCall } from '../call.ts'
-import type { ConnectionStatement } from '../connection/connection-state.ts'
-import type { CopyBatch, CopyInput, CopyTarget } from '../connection/copy-input.ts'
 import { GatewayContext } from '../gateway-context.ts'
+import { type Routine, RoutineError, type RoutineRun } from '../routines/routine-run.ts'
 import { type FailedOutcome, failed, messageResult } from '../runtime/outcome.ts'
 import { reportOfWrite } from '../runtime/reports.ts'
 import { holderOf } from '../session/session-holder.ts'
@@ -35,12 +35,15 @@ import { type TransactionWork, workOf } from '../write-sets/work.ts'
 import { CommittedBatches } from '../writes/committed-batches.ts'
 import { beginLargeWrite, endLargeWrite } from '../writes/large-write.ts'
 import { runWritePlanLocally } from '../writes/local-write.ts'
-import { type Routine, RoutineError, type RoutineRun } from './routine-run.ts'
+import type { ConnectionStatement } from './connection-state.ts'
+import type { CopyBatch, CopyInput, CopyTarget } from './copy-input.ts'
 
 /** The text of a value can be longer than the value: that of bytea is twice as long. */
 const INPUT_BYTES = 2 * limits.sqlChangedBytes
 
 export interface LoadedTable extends CopyTarget {
+  /** Its name in the statement, which each step resolves and authorizes again. */
+  readonly written: QualifiedName
   readonly columns: readonly ColumnDefinition[]
 }
 
@@ -49,8 +52,7 @@ type LoadStep = (call: StatementCall, table: TableDefinition, done: StepDone) =>
 
 export class CopyLoad {
   readonly #run: RoutineRun
-  /** Each step is authorized as this statement. */
-  readonly #insert: ConnectionStatement
+  readonly #statement: ConnectionStatement
   readonly #target: LoadedTable
   readonly #input: CopyInput
   /** Null if the rows belong to a transaction. */
@@ -61,12 +63,12 @@ export class CopyLoad {
   /** All rows share one NOW(). */
   #nowMs: number | null = null
 
-  constructor(run: RoutineRun, insert: ConnectionStatement, target: LoadedTable, input: CopyInput) {
+  constructor(run: RoutineRun, statement: ConnectionStatement, target: LoadedTable, input: CopyInput) {
     this.#run = run
-    this.#insert = insert
+    this.#statement = statement
     this.#target = target
     this.#input = input
-    this.#committed = run.state.session.transaction === null ? new CommittedBatches(run.state.host) : null
+    this.#committed = run.session.transaction === null ? new CommittedBatches(run.host) : null
   }
 
   /** Throws RoutineError. */
@@ -109,7 +111,7 @@ export class CopyLoad {
       yield* this.#perform(this.#commit(rows), lines)
       return null
     }
-    const deps = { host: this.#run.state.host, reads: this.#run.state.runners.reads }
+    const deps = this.#run
     let excess: SqlFailure | null = null
     const insert: LoadStep = (call, table, done) => {
       const plan = this.#planOf(call, table, rows)
@@ -168,7 +170,7 @@ export class CopyLoad {
 
   /** `lines` are those of the rows that the step writes. */
   *#perform(step: LoadStep, lines: readonly number[] = []): Routine {
-    const runner: RunStatement = (call, done) => {
+    const work: RunStatement = (call, done) => {
       const { transaction, session, options } = call
       if (transaction?.isStarted === false)
         return transaction.start(session.isolation, options, (error) =>
@@ -177,9 +179,11 @@ export class CopyLoad {
       step(call, this.#tableOf(call), (outcome) => done(outcome ?? messageResult('')))
     }
     try {
-      yield* this.#run.execute(this.#insert, 0, runner)
+      yield* this.#run.withCall(this.#statement, work)
     } catch (thrown) {
-      const line = lines[lines.length === 1 ? 0 : thrown instanceof RoutineError ? thrown.row : -1]
+      const row =
+        thrown instanceof RoutineError && thrown.error.kind === 'sql' ? thrown.error.failure.row : -1
+      const line = lines[lines.length === 1 ? 0 : row]
       throw this.#run.errorOf(
         thrown,
         line === undefined ? undefined : `COPY ${this.#target.name}, line ${line}`,
@@ -189,7 +193,8 @@ export class CopyLoad {
 
   /** Until it is locked, the table can change under the rows that were decoded for it. Throws SqlFailure. */
   #tableOf(call: StatementCall): TableDefinition {
-    const name = (this.#insert.statement as InsertSyntax).table
+    const name = this.#target.written
+    authorizeRelationUse(call.actor.role, call, name, 'write to')
     const table = writableTable('insert', name, { ...call, inputs: inputsFor(call), rowsOf: () => 0 }, [])
     const types = new Map(liveColumns(table).map(({ id, type }) => [id, type]))
     const isSame = ({ id, type }: ColumnDefinition): boolean => {
@@ -202,7 +207,7 @@ export class CopyLoad {
 
   /** Throws SqlFailure. */
   #planOf(call: StatementCall, table: TableDefinition, given: readonly Value[][]): WritePlan {
-    const context = new GatewayContext(this.#run.state.host, call)
+    const context = new GatewayContext(this.#run.host, call)
     const { template, defaults } = planCopy(table, this.#target.columns, inputsFor(call))
     const rows = given.map((values) => ({
       form: 0,
@@ -213,7 +218,7 @@ export class CopyLoad {
   }
 
   #workOf(call: StatementCall): TransactionWork {
-    return workOf(this.#run.state.host, { ...call, transaction: must(call.transaction, 'transaction') })
+    return workOf(this.#run.host, { ...call, transaction: must(call.transaction, 'transaction') })
   }
 
   #withCommittedRows(error: RoutineError): RoutineError {
@@ -221,11 +226,15 @@ export class CopyLoad {
     const { report } = error
     if (committed?.isInDoubt === true) {
       const message = committed.endedBy(report.message)?.message ?? report.message
-      return new RoutineError(reportOfWrite({ ...report, message }, 'unknown'), false)
+      return new RoutineError(error.error, false, reportOfWrite({ ...report, message }, 'unknown'))
     }
     const failure = committed?.endedBy(report.message) ?? null
     if (failure === null) return error
-    return new RoutineError({ ...report, ...reportOfFailure(failure), severity: report.severity }, false)
+    return new RoutineError(error.error, false, {
+      ...report,
+      ...reportOfFailure(failure),
+      severity: report.severity,
+    })
   }
 }
 

@@ -15,13 +15,12 @@ import { vectorExtension } from '../../sql/schema/extensions.ts'
 import { typeOfOid } from '../../sql/types/postgres/builtin-types.ts'
 import { hasKind, type SqlType, TEXT } from '../../sql/types/sql-type.ts'
 import type { StatementCall } from '../call.ts'
-import { CHECK_COLUMNS } from '../check/database-check.ts'
-import { clusterColumns } from '../maintenance/cluster.ts'
 import { POSTGRES_PLAN_COLUMN } from '../reads/explain.ts'
-import type { Runners } from '../runners.ts'
 import { messageResult, type StatementOutcome } from '../runtime/outcome.ts'
-import { consumerColumnsOf } from '../topic-statements/consumer-statements.ts'
 import { writePlanOrNull } from '../writes/write-plans.ts'
+import type { StatementServices } from './services.ts'
+import { propertyOf } from './spec.ts'
+import { specOf } from './table.ts'
 
 export interface Description {
   readonly parameters: readonly SqlType[]
@@ -31,31 +30,22 @@ export interface Description {
   readonly environment: SqlEnvironment
 }
 
-const PLANNED: ReadonlySet<string> = new Set(['select', 'insert', 'update', 'delete', 'explain'])
-/** These change nothing and are cheap, so running them is the simplest way to learn their columns. */
-const LISTINGS: ReadonlySet<string> = new Set([
-  'show',
-  'show export',
-  'describe',
-  'subscribe',
-  'check storage',
-])
 const UNKNOWN_OID = 705
 /** The most parameters and columns in the cache. */
 const CACHED_TYPES = 100_000
 
 export class Describer {
-  readonly #runners: Runners
+  readonly #services: StatementServices
   /** By declared types and text. Some drivers parse a statement each time that they run it. */
   readonly #cache = new Map<string, Description>()
   #cachedTypes = 0
   #definitions: Definitions | null = null
 
-  constructor(runners: Runners) {
-    this.#runners = runners
+  constructor(services: StatementServices) {
+    this.#services = services
   }
 
-  /** Acts as the statement's runner. `found` is called before a successful outcome. Throws SqlFailure. */
+  /** `found` is called before a successful outcome. Throws SqlFailure. */
   describe(
     call: StatementCall,
     oids: readonly number[],
@@ -64,27 +54,23 @@ export class Describer {
   ): void {
     const { parsed, definitions, environment } = call
     const { statement } = parsed
-    if (PLANNED.has(statement.kind) || 'contents' in statement) {
+    const spec = specOf(statement)
+    const columns = propertyOf(spec.columns, statement)
+    if (columns === 'bind') {
       found(this.#cached(call, oids))
       return done(messageResult(''))
     }
     const parameters = declaredTypes(call, oids).map((type) => type ?? TEXT)
-    if (statement.kind === 'cluster' || statement.kind === 'check') {
-      const columns = statement.kind === 'check' ? CHECK_COLUMNS : clusterColumns(statement.action)
+    if (columns !== 'run') {
       found({ parameters, columns, definitions, environment })
       return done(messageResult(''))
     }
-    const isListing = statement.kind === 'session' ? statement.tag === 'SHOW' : LISTINGS.has(statement.kind)
     const onOutcome = (outcome: StatementOutcome): void => {
-      const columns =
-        outcome.kind === 'result' && outcome.result.kind === 'rows'
-          ? outcome.result.columns
-          : consumerColumnsOf(statement.kind)
-      found({ parameters, columns, definitions, environment })
+      const rows = outcome.kind === 'result' && outcome.result.kind === 'rows' ? outcome.result : null
+      found({ parameters, columns: rows?.columns ?? null, definitions, environment })
       done(outcome)
     }
-    if (isListing) this.#runners.statements.get(statement.kind)?.(call, onOutcome)
-    else onOutcome(messageResult(''))
+    spec.run(this.#services.host, call, statement, onOutcome, this.#services)
   }
 
   #cached(call: StatementCall, oids: readonly number[]): Description {

@@ -7,37 +7,38 @@ import type { CopyColumn } from '../../sql/copy/copy-decoder.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { CopyAction } from '../../sql/parser/session-syntax.ts'
-import { tablesInFrom } from '../../sql/parser/walk.ts'
 import { liveColumns } from '../../sql/schema/definition.ts'
+import { authorizeRelationUse } from '../authorization.ts'
 import type { RunStatement } from '../call.ts'
-import type { ActionCall } from '../connection/action-call.ts'
-import { type ConnectionStatement, innerStatement } from '../connection/connection-state.ts'
-import { CopyInput } from '../connection/copy-input.ts'
 import { writeOf } from '../effect.ts'
+import type { Routine, RoutineRun } from '../routines/routine-run.ts'
 import { messageResult } from '../runtime/outcome.ts'
+import { type ActionCall, startRoutine } from './action-call.ts'
+import { type ConnectionStatement, innerStatement } from './connection-state.ts'
+import { CopyInput } from './copy-input.ts'
 import { CopyLoad, type LoadedTable } from './copy-load.ts'
-import { type Routine, RoutineRun } from './routine-run.ts'
 
 export function performCopy(action: CopyAction, call: ActionCall): void {
-  new RoutineRun(call, function* (run) {
+  startRoutine(call, function* (run) {
     if (action.kind === 'copy from') {
-      const count = yield* copyFrom(run, action)
+      const count = yield* copyFrom(run, call, action)
       return () => call.complete(`COPY ${count}`)
     }
-    const [query, oid] = yield* queryOf(run, action)
+    const [query, oid] = yield* queryOf(run, call, action)
     return () => {
-      run.state.output?.copy?.send(action.format, oid)
+      call.state.output?.copy?.send(action.format, oid)
       call.replace(query)
     }
-  }).start()
+  })
 }
 
 function* queryOf(
   run: RoutineRun,
+  { parsed }: ActionCall,
   action: CopyAction,
 ): Routine<[query: ConnectionStatement, tableOid: number]> {
   if (action.query === null) {
-    const { name, columns, oid } = yield* targetOf(run, action, innerStatement(`TABLE ${action.table}`, []))
+    const { name, columns, oid } = yield* targetOf(run, action, parsed)
     // pg_dump takes a FILE column for json, so its dump would be restored without an error.
     if (columns.some(({ type }) => type.kind === 'file'))
       run.notice({
@@ -46,7 +47,7 @@ function* queryOf(
         message: `COPY of table "${name}" includes the references of its files, but not their contents`,
         hint: 'Use kvorum backup to keep the files.',
       })
-    return [innerStatement(`SELECT ${listOf(columns)} FROM ${action.table}`, []), oid]
+    return [innerStatement(`SELECT ${listOf(columns)} FROM ${action.tableText}`, []), oid]
   }
   const query = innerStatement(action.query, [])
   if (query.statement.kind === 'select' || writeOf(query)?.returning.length) return [query, 0]
@@ -57,15 +58,16 @@ function listOf(columns: readonly CopyColumn[]): string {
   return columns.map(({ name }) => quoteName(name)).join(', ')
 }
 
-/** Looks the table up with the privileges that `statement` needs, which is not run. */
 function* targetOf(
   run: RoutineRun,
   action: CopyAction,
   statement: ConnectionStatement,
 ): Routine<LoadedTable> {
-  const written = must(writeOf(statement)?.table ?? tablesInFrom(statement.statement, 'postgres')[0], 'table')
+  const written = must(action.table, 'table of COPY')
   let target: LoadedTable | null = null
-  const lookUp: RunStatement = ({ definitions, namespace, environment }, done) => {
+  const lookUp: RunStatement = (call, done) => {
+    const { definitions, namespace, environment, actor } = call
+    authorizeRelationUse(actor.role, call, written, action.kind === 'copy from' ? 'write to' : 'read')
     const table = findTable(definitions, namespace, written, [], environment)
     const named = namedColumns(
       table,
@@ -77,18 +79,17 @@ function* targetOf(
       throw new SqlFailure('COPY_COLUMN', [`column "${generated.name}" is a generated column`])
     const columns =
       named.length > 0 ? named : liveColumns(table).filter((column) => column.generated === undefined)
-    target = { name: table.name, oid: table.oid ?? 0, columns }
+    target = { name: table.name, oid: table.oid ?? 0, columns, written }
     done(messageResult(''))
   }
-  yield* run.execute(statement, 0, lookUp)
+  yield* run.withCall(statement, lookUp)
   return must<LoadedTable>(target, 'table of COPY')
 }
 
-function* copyFrom(run: RoutineRun, action: CopyAction): Routine<number> {
-  const insert = innerStatement(`INSERT INTO ${action.table} VALUES (DEFAULT)`, [])
-  const target = yield* targetOf(run, action, insert)
-  if (run.state.session.isReadOnly) throw new SqlFailure('READ_ONLY', ['COPY FROM'])
-  const input = new CopyInput(run, action.format, target)
-  yield* new CopyLoad(run, insert, target, input).load()
+function* copyFrom(run: RoutineRun, { state, parsed }: ActionCall, action: CopyAction): Routine<number> {
+  const target = yield* targetOf(run, action, parsed)
+  if (run.session.isReadOnly) throw new SqlFailure('READ_ONLY', ['COPY FROM'])
+  const input = new CopyInput(run, must(state.output?.copy, 'channel for COPY'), action.format, target)
+  yield* new CopyLoad(run, parsed, target, input).load()
   return input.rows
 }

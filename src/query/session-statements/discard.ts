@@ -1,0 +1,18 @@
+/** DISCARD ALL and DEALLOCATE. */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { RunnerOf, StatementCall, SyntaxOf } from '../call.ts'
+import { messageResult } from '../runtime/outcome.ts'
+
+export const discardAll: RunnerOf<'discard all'> = (_host, { session }, _statement, done) => {
+  session.resetAll()
+  session.sequenceValues.clear()
+  session.connection.discard()
+  const outcome = messageResult('DISCARD ALL')
+  if (session.holder === null) done(outcome)
+  else session.holder.unlockAll(() => done(outcome))
+}
+
+export function deallocate({ session }: StatementCall, { name }: SyntaxOf<'deallocate'>): void {
+  if (!session.connection.deallocate(name)) throw new SqlFailure('PREPARED_NOT_FOUND', [name ?? ''])
+}

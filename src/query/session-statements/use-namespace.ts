@@ -1,0 +1,24 @@
+/** USE. In `postgres` it sets the search path. In `classic` the namespace belongs to the request, which changes it. */
+
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import { quoteName } from '../../sql/functions/quotes.ts'
+import { aliasMode, PUBLIC_SCHEMA, schemaName } from '../../sql/schema/namespace-names.ts'
+import { lookUpNamespace, type NameResolution } from '../../sql/schema/resolver.ts'
+import type { RunnerOf } from '../call.ts'
+import { messageResult } from '../runtime/outcome.ts'
+
+export const useNamespace: RunnerOf<'use namespace'> = (_host, call, { name: { text } }, done) => {
+  const namespace = namespaceNamed(call, text)
+  if (namespace === null) throw new SqlFailure('NAMESPACE_NOT_FOUND', [text])
+  if (call.environment.dialect === 'postgres') call.session.set('search_path', quoteName(text), false)
+  done(messageResult(`Namespace switched to '${namespace}'`))
+}
+
+/** The name as it is stored, or in `postgres` as the database knows the schema. Null if there is none. */
+export function namespaceNamed(resolution: NameResolution, name: string): string | null {
+  const { definitions, environment } = resolution
+  const isClassic = environment.dialect === 'classic'
+  if (isClassic && aliasMode(definitions, name) !== undefined) return PUBLIC_SCHEMA
+  const found = lookUpNamespace(resolution, name)?.name ?? null
+  return found === null || isClassic ? found : schemaName(definitions, found)
+}

@@ -1,0 +1,52 @@
+/** What a statement may change, and whether a step or a request that failed has changed anything (R16). */
+
+import type { RequestEffect, StatementResult } from '../../api/sql.ts'
+import type { ParsedStatement } from '../../sql/parser/syntax.ts'
+import { effectiveSyntax, hasWritingWith, queryEffectsOf } from '../effect.ts'
+import { specOf } from './table.ts'
+
+/** Whether the statement changes something without a write plan: the schema, users, storages or jobs. */
+export function isDdl({ statement }: ParsedStatement): boolean {
+  const { changes } = specOf(statement)
+  return changes === 'schema' || changes === 'metadata'
+}
+
+export function isSchemaChange({ statement }: ParsedStatement): boolean {
+  return specOf(statement).changes === 'schema'
+}
+
+/** Whether a transaction would have to be able to undo the statement itself. */
+export function isChange(parsed: ParsedStatement): boolean {
+  const { changes } = specOf(effectiveSyntax(parsed))
+  return changes === 'nothing' ? queryEffectsOf(parsed) !== null : changes !== 'nested'
+}
+
+/** `step` is one statement, or a whole transaction starting at BEGIN. */
+export function mayChange(step: readonly ParsedStatement[]): boolean {
+  if (step.at(-1)?.statement.kind === 'rollback') return false
+  return step.some((parsed) => isChange(parsed) || specOf(parsed.statement).changes === 'nested')
+}
+
+export function hasChanged(step: readonly ParsedStatement[], results: readonly StatementResult[]): boolean {
+  if (!mayChange(step)) return false
+  if (results.some((result) => result.kind !== 'rows' && result.count > 0)) return true
+  return step.some(isDdl) || step.some(hasWritingWith) || step.some(movesConsumerGroup)
+}
+
+function movesConsumerGroup({ statement }: ParsedStatement): boolean {
+  return specOf(statement).changes === 'offsets' && 'group' in statement && statement.group !== null
+}
+
+export function claimsMessages({ statement }: ParsedStatement): boolean {
+  return statement.kind === 'consume' && statement.group !== null
+}
+
+/** The effect of a request whose last executed step had the effect `own`. */
+export function effectOfRequest(
+  own: RequestEffect,
+  hasEarlierChanges: boolean,
+  isLastStep: boolean,
+): RequestEffect {
+  if (own === 'none') return hasEarlierChanges ? 'partial' : 'none'
+  return own === 'applied' && !isLastStep ? 'partial' : own
+}

@@ -1,0 +1,437 @@
+/**
+ * StatementExecutor: the one path of a statement, for every protocol and for nested statements. It authorizes the
+ * statement, gives a StatementCall to the runner in its row, and does both again while the schema or the account
+ * changes. A statement that fails to plan is planned again after a ReadIndex round, so that a lagging node never denies
+ * an object that was just created through another node.
+ *
+ * A step is one statement, or all from BEGIN to the end of their transaction. execute() is a whole step. A request
+ * calls its parts, because it stores answers and retries conflicts between them.
+ */
+
+import { type Actor, actorOf, isUnchanged } from '../../api/actor.ts'
+import type { ExecuteOptions } from '../../api/execute.ts'
+import { effectOfError, type SqlRequest, type StatementError } from '../../api/sql.ts'
+import { encodeNote } from '../../engine/accounts/audit.ts'
+import type { TablesView } from '../../engine/tables/tables.ts'
+import type { ErrorCode } from '../../protocol/errors.ts'
+import type { SqlEnvironment } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
+import { hasDatabase } from '../../sql/schema/namespace-names.ts'
+import type { NameResolution } from '../../sql/schema/resolver.ts'
+import { authorizeStatement, checkOwned, redactFailure } from '../authorization.ts'
+import {
+  type ExecutableStatement,
+  type RunAs,
+  type RunStatement,
+  type SessionExecutor,
+  type StatementCall,
+  type WriteRecord,
+  withNewestSchema,
+} from '../call.ts'
+import { hasWritingWith } from '../effect.ts'
+import {
+  denialNoteOf,
+  type EffectiveStatement,
+  effectiveStatement,
+  findImpersonatedUsers,
+  type ImpersonatedUsers,
+  impersonatedName,
+} from '../execute-as.ts'
+import { checkFileTargets } from '../file-placeholders.ts'
+import type { QueryHost } from '../host.ts'
+import {
+  atStatement,
+  failed,
+  outcomeOfThrown,
+  refusedWith,
+  type StatementCallback,
+  type StepCallback,
+  type TransactionOutcome,
+} from '../runtime/outcome.ts'
+import type { RunControl } from '../runtime/run-control.ts'
+import { changeSettings } from '../session/change-settings.ts'
+import type { SessionState } from '../session/session-state.ts'
+import { catchesUp } from '../transactions/unbuilt-indexes.ts'
+import { auditNoteOf } from './audit-notes.ts'
+import { isChange, isSchemaChange } from './changes.ts'
+import { waitsForJob } from './key-wait.ts'
+import { lacksWriteSet } from './routes.ts'
+import type { StatementServices } from './services.ts'
+import { propertyOf } from './spec.ts'
+import { checkRole, checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf } from './table.ts'
+
+/** A statement that has to be planned this often is racing with a loop of schema changes. */
+const PLANS_MAX = 32
+/** Of concurrent changes of views, sequences or types, only one succeeds in each round. */
+const SCHEMA_PLANS_MAX = 1_000
+const NOBODY: ImpersonatedUsers = new Map()
+const NO_STEP: readonly ExecutableStatement[] = []
+
+/** Whose statements an executor runs. */
+export interface ExecutionScope {
+  readonly services: StatementServices
+  readonly session: SessionState
+  readonly client: Pick<
+    SqlRequest,
+    'dialect' | 'database' | 'namespace' | 'address' | 'isRootOpen' | 'isSecure'
+  >
+  readonly options: ExecuteOptions
+  /** The session ends with its HTTP request. */
+  readonly isRequest: boolean
+}
+
+export class StatementExecutor implements SessionExecutor {
+  readonly services: StatementServices
+  readonly session: SessionState
+  readonly control: RunControl
+  readonly isRequest: boolean
+  /** With the consistency of the current step. */
+  options: ExecuteOptions
+  /** Resolves unqualified names in `classic`. */
+  namespace: string
+  /** The session's account at the last attempt. Its privileges may change while a step runs. */
+  actor: Actor | null = null
+  /** The current step, or the last one. */
+  step = NO_STEP
+  /** This node's execution time, without waits. */
+  workMs = 0
+  readonly #host: QueryHost
+  readonly #scope: ExecutionScope
+  readonly #rows: SqlRequest['rows']
+  #record: WriteRecord | null = null
+  /** The users that EXECUTE AS USER statements name. */
+  #impersonated = NOBODY
+  /** That of the enclosing statement. */
+  #outer: StatementExecutor | null = null
+  #runAs: RunAs | undefined
+
+  constructor(scope: ExecutionScope, control: RunControl, rows: SqlRequest['rows']) {
+    this.services = scope.services
+    this.session = scope.session
+    this.control = control
+    this.isRequest = scope.isRequest
+    this.options = scope.options
+    this.namespace = scope.client.namespace
+    this.#host = scope.services.host
+    this.#scope = scope
+    this.#rows = rows
+  }
+
+  get resolution(): NameResolution {
+    return this.#resolutionIn(this.namespace)
+  }
+
+  nested(rows: SqlRequest['rows'], runAs = this.#runAs): StatementExecutor {
+    const nested = new StatementExecutor(this.#scope, this.control.nested(), rows)
+    nested.options = this.options
+    nested.namespace = this.namespace
+    nested.#outer = this
+    nested.#runAs = runAs
+    return nested
+  }
+
+  execute(step: readonly ExecutableStatement[], done: StepCallback): void {
+    this.#asStep(step, null, done)
+  }
+
+  withCall(parsed: ExecutableStatement, work: RunStatement, done: StepCallback): void {
+    this.#asStep([parsed], work, done)
+  }
+
+  #asStep(step: readonly ExecutableStatement[], work: RunStatement | null, done: StepCallback): void {
+    const end: StepCallback = (outcome) => {
+      this.endStep()
+      if (this.#outer !== null) this.#outer.workMs += this.workMs
+      if (outcome.kind === 'results') done(outcome)
+      else this.report(outcome.error, (error) => done({ ...outcome, error }))
+    }
+    this.findImpersonated(step, end, () => {
+      if (this.control.failure !== null) return end(failed(this.control.failure))
+      this.beginStep(step, null)
+      if (work === null) return this.runStep(end)
+      this.#attempt((actor, done) => {
+        const parsed = step[0] as ExecutableStatement
+        work(this.#call(this.#authorize(parsed, actor), parsed), (outcome) =>
+          done(outcome.kind === 'result' ? { kind: 'results', results: [outcome.result] } : outcome),
+        )
+      }, end)
+    })
+  }
+
+  /** Must precede the authorization of the statements. */
+  findImpersonated(statements: readonly ParsedStatement[], fail: StepCallback, then: () => void): void {
+    if (!statements.some(isImpersonation)) return then()
+    const names = statements.filter(isImpersonation).map(impersonatedName)
+    findImpersonatedUsers(this.#host.accounts, names, this.#currentActor(), this.options, (users, error) => {
+      this.#impersonated = new Map([...this.#impersonated, ...users])
+      if (error === null) then()
+      else fail({ kind: 'error', error })
+    })
+  }
+
+  /** Authorizes statements against the current schema. Each is authorized again when it runs. */
+  authorizeAll(statements: readonly ParsedStatement[], end: StepCallback): void {
+    this.#attempt((actor, done) => {
+      let { namespace } = this
+      let isTransaction = false
+      for (const [index, parsed] of statements.entries()) {
+        const { statement } = parsed
+        // Statements are counted from the second, as those of a transaction are.
+        atStatement(index - 1, () => {
+          const effective = this.#authorize(parsed, actor, namespace, true)
+          if (isTransaction) checkSameOwner(effective, statement)
+        })
+        if (statement.kind === 'use namespace') namespace = statement.name.text
+        isTransaction = statement.kind === 'begin' || (isTransaction && !endsTransaction(statement))
+      }
+      done({ kind: 'results', results: [] })
+    }, end)
+  }
+
+  /** Applies the session's timeout and consistency. `record` stores the step's answer. */
+  beginStep(step: readonly ExecutableStatement[], record: WriteRecord | null): void {
+    const { consistency, statementTimeoutMs, transaction } = this.session
+    const { options } = this.#scope
+    this.step = step
+    this.#record = record
+    this.control.beginStatement(this.#host.clock, statementTimeoutMs)
+    // The transaction of a request has chosen the consistency of its nested statements.
+    if (this.isRequest && transaction !== null) return
+    this.options = consistency === undefined ? options : { ...options, consistency }
+  }
+
+  endStep(): void {
+    this.control.endStatement()
+    if (this.step.length > 1) this.session.isInCommand = false
+  }
+
+  /** Runs the current step. A transaction is sent as one command. */
+  runStep(end: StepCallback): void {
+    const { step, session } = this
+    const first = step[0] as ExecutableStatement
+    if (step.length === 1) return this.run(first, end)
+    this.#attempt((actor, done) => {
+      const { statement } = first
+      if (statement.kind === 'begin' && !session.isInCommand) changeSettings(session, statement.modes ?? [])
+      session.isInCommand = true
+      const calls = step
+        .slice(1, -1)
+        .map((parsed, index) => atStatement(index, () => this.callOf(parsed, actor)))
+      this.services.writes.transaction(calls, step.at(-1)?.statement.kind === 'commit', done)
+    }, end)
+  }
+
+  /** Runs one statement of the current step, in `session.transaction` if that is open. */
+  run(parsed: ExecutableStatement, end: StepCallback): void {
+    const { statement } = parsed
+    const { session } = this
+    const { transaction } = session
+    if (transaction?.isStarted === false && propertyOf(specOf(statement).takesSnapshot, statement)) {
+      return transaction.start(this.isRequest ? 'serializable' : session.isolation, this.options, (error) =>
+        error === null ? this.run(parsed, end) : end({ kind: 'error', error }),
+      )
+    }
+    this.#attempt((actor, done) => {
+      if (this.#outer !== null) checkNestable(parsed)
+      const effective = this.#authorize(parsed, actor)
+      const isAlone = this.isRequest && this.step.length === 1 && this.#outer === null
+      if (transaction !== null && !isAlone) checkSameOwner(effective, statement)
+      this.#checkWritable(parsed)
+      const call = this.#call(effective, parsed)
+      // A commit plans nothing.
+      if (statement.kind !== 'commit' && catchesUp(call, done)) return
+      const own = effective.parsed.statement
+      const { run, changes, isRead } = specOf(own)
+      const onOutcome: StatementCallback = (outcome) => {
+        if (outcome.kind !== 'result') return done(outcome)
+        const results = { kind: 'results', results: [outcome.result] } as const
+        if (!isRead) return done(results)
+        // A commit that changes nothing leaves no audit note, so a read as another user needs its own.
+        if (hasWritingWith(parsed) && (transaction === null || effective.note === null)) return done(results)
+        if (!isUnchanged(actor, this.options.principal)) return done({ kind: 'again' })
+        if (effective.note === null) return done(results)
+        // If the impersonated user was dropped meanwhile, the purge may have removed rows before the read.
+        const onAudited = (code: ErrorCode | null): void => done(code === null ? results : refusedWith(code))
+        this.#host.accounts.audit(effective.note, this.options, onAudited, effective.subject)
+      }
+      run(this.#host, changes === 'schema' ? withNewestSchema(call) : call, own, onOutcome, this.services)
+    }, end)
+  }
+
+  /** The call of a statement, with the user that it runs as. Throws SqlFailure. */
+  callOf(parsed: ExecutableStatement, actor: Actor): StatementCall {
+    const effective = this.#authorize(parsed, actor)
+    this.#checkWritable(parsed)
+    return this.#call(effective, parsed)
+  }
+
+  /** Once a write plan has reached the log with an idempotency key, its failure may be the stored answer. */
+  needsOtherRoute(error: StatementError): boolean {
+    if (!this.isRequest || this.session.transaction !== null) return false
+    return this.#record?.isChecked !== true && lacksWriteSet(this.#host, this.step, error)
+  }
+
+  /** Audits a denied impersonation. `done` gets the error as the account may see it. */
+  report(error: StatementError, done: (error: StatementError) => void): void {
+    // The error of a routine has passed through here when its nested statement failed.
+    if (error.kind !== 'sql' || error.report !== undefined) return done(error)
+    const shown = { ...error, failure: redactFailure(this.actor?.role ?? 'user', error.failure) }
+    const denial = denialNoteOf(shown, this.options, this.#scope.client.address ?? '')
+    if (denial === null) done(shown)
+    else this.#host.accounts.audit(denial, this.options, () => done(shown))
+  }
+
+  /** Plans and runs, and retries while the schema changes. A planning error is final only after a read barrier. */
+  #attempt(
+    run: (actor: Actor, done: (outcome: TransactionOutcome) => void) => void,
+    end: StepCallback,
+  ): void {
+    const host = this.#host
+    let plans = 0
+    let isConfirmed = this.options.consistency === 'stale'
+    const onOutcome = (outcome: TransactionOutcome): void => {
+      if (outcome.kind === 'again') return plan()
+      // A routine cannot start again, because its transaction has the changes of its earlier statements.
+      if (outcome.kind === 'results' || outcome.error.report !== undefined) return end(outcome)
+      const { error } = outcome
+      const onJob = (failure: SqlFailure | null): void =>
+        failure === null ? plan() : end({ ...outcome, ...failed(failure) })
+      if (waitsForJob(host, this, error, onJob)) return
+      if (error.kind !== 'cluster' || error.code !== 'ACCOUNT_CHANGED' || effectOfError(error) !== 'none')
+        return end(outcome)
+      // The account's privileges changed after the statement was authorized, and it had no effect.
+      this.#readBarrier(end, () => this.findImpersonated(this.step.slice(0, 1), end, plan))
+    }
+    const plan = (): void => {
+      if (this.#record !== null) this.#record.isChecked = false
+      if (++plans > PLANS_MAX && (plans > SCHEMA_PLANS_MAX || !this.step.some(isSchemaChange)))
+        return end(failed(new SqlFailure('SCHEMA_CHANGES')))
+      const actor = this.#currentActor()
+      if (actor === null) return end(refusedWith('UNAUTHENTICATED'))
+      const beganMs = host.clock.monotonicMs()
+      try {
+        run(actor, onOutcome)
+        this.workMs += host.clock.monotonicMs() - beganMs
+      } catch (error) {
+        const failure = outcomeOfThrown(host, error)
+        if (isConfirmed || isTooExpensive(failure.error) || this.needsOtherRoute(failure.error))
+          return onOutcome(failure)
+        isConfirmed = true
+        this.#readBarrier(end, plan)
+      }
+    }
+    plan()
+  }
+
+  #readBarrier(fail: StepCallback, then: () => void): void {
+    this.#host.group.readBarrier(this.options, (error) =>
+      error === null ? then() : fail(refusedWith(error)),
+    )
+  }
+
+  #currentActor(): Actor | null {
+    const actor = actorOf(this.options.principal)
+    const runAs = this.#runAs
+    this.actor = actor && runAs ? { ...actor, user: runAs.user, role: runAs.role } : actor
+    return this.actor
+  }
+
+  /** Resolves impersonation and authorizes the statement. Throws SqlFailure if it is denied. */
+  #authorize(
+    given: ParsedStatement,
+    caller: Actor,
+    namespace = this.namespace,
+    isEarly = false,
+  ): EffectiveStatement {
+    const effective = effectiveStatement(given, caller, this.#impersonated, this.#scope.client.address ?? '')
+    const { statement } = effective.parsed
+    const resolution = this.#resolutionIn(namespace)
+    const { database } = resolution.environment
+    if (!hasDatabase(resolution.definitions, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database])
+    if (effective.note !== null) checkOwned(statement, resolution)
+    checkRole(effective.actor.role, statement)
+    authorizeStatement(effective.actor, statement, resolution, isEarly)
+    return effective
+  }
+
+  #checkWritable(parsed: ParsedStatement): void {
+    if (this.session.isReadOnly && isChange(parsed)) throw new SqlFailure('READ_ONLY', [commandOf(parsed)])
+  }
+
+  #call(
+    effective: EffectiveStatement,
+    { values, resultType, fileTargets }: ExecutableStatement,
+  ): StatementCall {
+    const { session, namespace, options } = this
+    const { isRootOpen = false, isSecure = false } = this.#scope.client
+    const tables = this.#tables
+    if (fileTargets !== undefined) checkFileTargets(fileTargets, this.resolution)
+    const note = this.#auditNote(effective)
+    return {
+      parsed: effective.parsed,
+      parameters: values,
+      definitions: tables.definitions,
+      tables,
+      transaction: session.transaction,
+      isRequest: this.isRequest,
+      environment: this.#environment(namespace),
+      namespace,
+      actor: effective.actor,
+      session,
+      control: this.control,
+      resultType,
+      options: note === null ? options : { ...options, note },
+      isRootOpen,
+      isSecure,
+      record: session.transaction === null ? this.#record : null,
+      worked: (ms) => {
+        this.workMs += ms
+      },
+      rows: this.#record?.rows ?? this.#rows,
+      executor: this,
+    }
+  }
+
+  #auditNote({ parsed: { statement }, actor, note }: EffectiveStatement): Buffer | null {
+    if (note !== null) return encodeNote(note)
+    const { audit } = specOf(statement)
+    const { address = '' } = this.#scope.client
+    return audit && auditNoteOf(audit, statement, { ...this.resolution, actor: actor.user, address })
+  }
+
+  get #tables(): TablesView {
+    return this.session.transaction?.tables ?? this.#host.group.state.tables
+  }
+
+  #resolutionIn(namespace: string): NameResolution {
+    return { definitions: this.#tables.definitions, namespace, environment: this.#environment(namespace) }
+  }
+
+  #environment(namespace: string): SqlEnvironment {
+    const { dialect = 'classic', database } = this.#scope.client
+    return this.session.environment(dialect, database, namespace, this.#host.group.state.engineLevel)
+  }
+}
+
+function isImpersonation({ statement }: ParsedStatement): boolean {
+  return statement.kind === 'execute as'
+}
+
+/** A transaction covers the rows of only one owner. Throws SqlFailure. */
+function checkSameOwner({ note }: EffectiveStatement, { at }: StatementSyntax): void {
+  if (note !== null) throw new SqlFailure('NOT_IN_TRANSACTION', ['EXECUTE AS USER'], at)
+}
+
+/** Throws SqlFailure. */
+function checkNestable(parsed: ParsedStatement): void {
+  if (isRefusedIn('routine', parsed))
+    throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} in PL/pgSQL`, ''])
+  checkUndoable(parsed)
+}
+
+/** Planning such a statement again would stall the node a second time. */
+function isTooExpensive(error: StatementError): boolean {
+  const codes = ['CPU_LIMIT', 'MEMORY_LIMIT', 'PLAN_TOO_COMPLEX', 'QUERIES_TOO_LARGE']
+  return error.kind === 'sql' && codes.includes(error.failure.code)
+}

@@ -1,0 +1,91 @@
+/** The rows of the statement table for users, storages, jobs, the cluster and consumer groups. */
+
+import { alterUser, createUser, dropUser } from '../../accounts/users.ts'
+import { CHECK_COLUMNS, check } from '../../check/database-check.ts'
+import { checkStorage } from '../../export-statements/check-storage.ts'
+import { compact, flush, killJob } from '../../export-statements/flush.ts'
+import { alterStorage, createStorage, dropStorage } from '../../export-statements/storages.ts'
+import { exportUserData, showExport } from '../../export-statements/user-exports.ts'
+import { killLive } from '../../live/statements.ts'
+import { backupDatabase } from '../../maintenance/backup-database.ts'
+import { cluster, clusterColumns } from '../../maintenance/cluster.ts'
+import {
+  acknowledge,
+  consume,
+  consumerColumns,
+  dropConsumerGroup,
+  resetConsumerGroup,
+} from '../../topic-statements/consumer-statements.ts'
+import { BY_NAME, userChanges } from '../audit-notes.ts'
+import type { StatementRows } from '../spec.ts'
+
+const METADATA = { changes: 'metadata', transaction: 'unsupported' } as const
+const OFFSETS = { changes: 'offsets', transaction: 'unsupported', columns: consumerColumns } as const
+
+export const ADMINISTRATION_ROWS = {
+  'create user': {
+    ...METADATA,
+    role: ['dba', 'user operations'],
+    tag: 'CREATE ROLE',
+    audit: { ...BY_NAME, of: 'user', details: userChanges },
+    run: createUser,
+  },
+  // Users may change their own password and email address.
+  'alter user': {
+    ...METADATA,
+    role: 'user',
+    tag: 'ALTER ROLE',
+    audit: { ...BY_NAME, of: 'user', details: userChanges },
+    run: alterUser,
+  },
+  'drop user': {
+    ...METADATA,
+    role: ['dba', 'user operations'],
+    tag: 'DROP ROLE',
+    audit: { ...BY_NAME, of: 'user', details: ({ isPurged }) => (isPurged ? 'purge' : '') },
+    run: dropUser,
+  },
+  'export user data': { ...METADATA, role: 'user', run: exportUserData },
+  'show export': { role: 'user', changes: 'nothing', columns: 'run', run: showExport },
+
+  'create storage': { ...METADATA, role: ['dba', 'storage operations'], audit: BY_NAME, run: createStorage },
+  'alter storage': { ...METADATA, role: ['dba', 'storage operations'], audit: BY_NAME, run: alterStorage },
+  'drop storage': { ...METADATA, role: ['dba', 'storage operations'], audit: BY_NAME, run: dropStorage },
+  'check storage': {
+    role: ['dba', 'storage operations'],
+    changes: 'nothing',
+    columns: 'run',
+    refusedIn: ['request transaction'],
+    run: checkStorage,
+  },
+  flush: { ...METADATA, role: ['service', 'flush tables'], run: flush },
+  compact: { ...METADATA, role: ['service', 'compact tables'], tag: 'STORAGE COMPACT', run: compact },
+
+  'backup database': {
+    ...METADATA,
+    role: ['dba', 'backup operations'],
+    audit: { targets: ({ path, at }) => [{ text: path, at }] },
+    run: backupDatabase,
+  },
+  check: { role: ['dba', 'CHECK commands'], changes: 'nothing', columns: CHECK_COLUMNS, run: check },
+  cluster: {
+    role: ['dba', 'cluster operations'],
+    changes: 'untracked',
+    transaction: 'unsupported',
+    columns: ({ action }) => clusterColumns(action),
+    run: cluster,
+  },
+  'kill job': { ...METADATA, role: ['dba', 'KILL commands'], run: killJob },
+  'kill live': { ...METADATA, role: ['dba', 'KILL commands'], run: killLive },
+
+  // A topic has the rows of all users.
+  consume: { ...OFFSETS, role: ['service', 'consume topics'], run: consume },
+  ack: { ...OFFSETS, role: ['service', 'consume topics'], run: acknowledge },
+  'reset consumer group': {
+    ...METADATA,
+    role: ['dba', 'RESET CONSUMER GROUP'],
+    columns: consumerColumns,
+    run: resetConsumerGroup,
+  },
+  'drop consumer group': { ...METADATA, role: ['dba', 'DROP CONSUMER GROUP'], run: dropConsumerGroup },
+} satisfies Partial<StatementRows>

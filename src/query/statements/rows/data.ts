@@ -1,0 +1,84 @@
+/** The rows of the statement table for queries, writes, and the statements that contain them. */
+
+import { assert } from '../../../lib/assert.ts'
+import { SqlFailure } from '../../../sql/errors/failure.ts'
+import { doBlock } from '../../routines/do-block.ts'
+import { subscribe } from '../../schema/subscribe.ts'
+import type { StatementRows, StatementSpec } from '../spec.ts'
+
+const QUERY = {
+  role: 'user',
+  columns: 'bind',
+  takesSnapshot: true,
+  fitsCommand: true,
+  fitsBatch: true,
+} as const
+
+function write(tag: string): StatementSpec {
+  return {
+    ...QUERY,
+    changes: 'rows',
+    countedTag: ({ count }) => `${tag} ${count}`,
+    run: (_host, call, _statement, done, { writes }) => writes.run(call, done),
+  }
+}
+
+export const DATA_ROWS = {
+  select: {
+    ...QUERY,
+    changes: 'nothing',
+    countedTag: ({ count }) => `SELECT ${count}`,
+    isRead: true,
+    mayPause: true,
+    run: (_host, call, _statement, done, { select }) => select(call, done),
+  },
+  insert: write('INSERT 0'),
+  update: write('UPDATE'),
+  delete: write('DELETE'),
+  explain: {
+    role: ['dba', 'EXPLAIN commands'],
+    changes: 'nothing',
+    columns: 'bind',
+    takesSnapshot: true,
+    isRead: true,
+    run: (_host, call, _statement, done, { explain }) => explain(call, done),
+  },
+  // It has the tag and the changes of its inner statement, which is authorized and run as the target user's.
+  'execute as': {
+    role: 'user',
+    changes: 'nothing',
+    fitsCommand: true,
+    fitsBatch: true,
+    run: () => assert(false, 'EXECUTE AS USER must have been replaced by its inner statement'),
+  },
+  do: {
+    role: 'user',
+    changes: 'nested',
+    transaction: 'required',
+    refusedIn: ['execute'],
+    fixesModes: false,
+    fitsBatch: true,
+    mayPause: true,
+    countsAsWrite: true,
+    run: doBlock,
+  },
+  // Its runner authorizes the equivalent SELECT.
+  subscribe: {
+    role: 'user',
+    changes: 'nothing',
+    columns: 'run',
+    refusedIn: ['request transaction'],
+    run: subscribe,
+  },
+  unsupported: {
+    role: 'user',
+    changes: 'nothing',
+    columns: 'run',
+    refusedIn: ['request'],
+    // Its own error says more than that of a batch.
+    fitsBatch: true,
+    run: (_host, _call, { what, hint, at }) => {
+      throw new SqlFailure('NOT_SUPPORTED', [what, hint], at)
+    },
+  },
+} satisfies Partial<StatementRows>

@@ -1,0 +1,214 @@
+/** The rows of the statement table for the statements that change or show the schema. */
+
+import { OBJECT_KEYS_LEVEL } from '../../../engine/level.ts'
+import { alterIndex, alterTable, createIndex, dropIndex } from '../../schema/alter-table.ts'
+import { comment, owner } from '../../schema/comments.ts'
+import { createDatabase, dropDatabase } from '../../schema/databases.ts'
+import { alterType, createType } from '../../schema/enums.ts'
+import { createExtension, dropExtension } from '../../schema/extensions.ts'
+import { alterNamespace, createNamespace, dropNamespace, renameNamespace } from '../../schema/namespaces.ts'
+import { dropObjects } from '../../schema/objects.ts'
+import { alterSequence, createSequence } from '../../schema/sequences.ts'
+import { describe, show } from '../../schema/show.ts'
+import { createAnyTable } from '../../schema/table-as.ts'
+import { dropTable, truncate } from '../../schema/tables.ts'
+import { alterView, createView, dropView } from '../../schema/views.ts'
+import { alterTopic, clearTopic, createTopic, dropTopic } from '../../topic-statements/topic-ddl.ts'
+import { BY_NAME } from '../audit-notes.ts'
+import type { StatementRows } from '../spec.ts'
+
+const OBJECT = { changes: 'schema', keyLevel: OBJECT_KEYS_LEVEL } as const
+
+export const SCHEMA_ROWS = {
+  'create database': {
+    role: ['dba', 'CREATE DATABASE'],
+    changes: 'schema',
+    transaction: 'forbidden',
+    audit: BY_NAME,
+    run: createDatabase,
+  },
+  'drop database': {
+    role: ['dba', 'DROP DATABASE'],
+    changes: 'schema',
+    transaction: 'forbidden',
+    audit: BY_NAME,
+    run: dropDatabase,
+  },
+  'create namespace': {
+    role: ['dba', 'namespace operations'],
+    changes: 'schema',
+    tag: 'CREATE SCHEMA',
+    audit: { ...BY_NAME, of: 'schema' },
+    run: createNamespace,
+  },
+  'alter namespace': {
+    role: ['dba', 'namespace operations'],
+    changes: 'schema',
+    tag: 'ALTER SCHEMA',
+    audit: { ...BY_NAME, of: 'schema' },
+    run: alterNamespace,
+  },
+  'alter schema': {
+    role: ['dba', 'namespace operations'],
+    changes: 'schema',
+    audit: { targets: ({ name, to }) => [name, to], of: 'schema' },
+    run: renameNamespace,
+  },
+  'drop namespace': {
+    role: ['dba', 'namespace operations'],
+    changes: 'schema',
+    tag: 'DROP SCHEMA',
+    audit: { targets: ({ name, others = [] }) => [name, ...others], of: 'schema' },
+    run: dropNamespace,
+  },
+
+  'create table': {
+    role: 'user',
+    changes: 'schema',
+    tag: ({ contents }) => (contents ? 'CREATE TABLE AS' : 'CREATE TABLE'),
+    // A notice says that the table already existed.
+    countedTag: (result, { contents }) =>
+      contents?.hasData && !('notice' in result) ? `SELECT ${result.count}` : null,
+    columns: ({ contents }) => (contents ? 'bind' : null),
+    takesSnapshot: ({ contents }) => contents !== undefined,
+    audit: { targets: ({ table }) => [table], of: 'new object' },
+    run: createAnyTable,
+  },
+  'alter table': {
+    role: 'user',
+    changes: 'schema',
+    audit: { targets: ({ table }) => [table] },
+    run: alterTable,
+  },
+  'drop table': {
+    role: ['dba', 'DROP TABLE'],
+    changes: 'schema',
+    audit: { targets: ({ tables }) => tables },
+    run: dropTable,
+  },
+  truncate: {
+    role: ['dba', 'TRUNCATE'],
+    changes: 'schema',
+    tag: 'TRUNCATE TABLE',
+    audit: { targets: ({ tables }) => tables },
+    run: truncate,
+  },
+  'create index': {
+    role: 'user',
+    changes: 'schema',
+    audit: { targets: ({ table }) => [table] },
+    run: createIndex,
+  },
+  'alter index': { role: ['service', 'rename indexes'], changes: 'schema', audit: BY_NAME, run: alterIndex },
+  'drop index': {
+    role: 'user',
+    changes: 'schema',
+    audit: { targets: ({ indexes }) => indexes },
+    run: dropIndex,
+  },
+
+  'create view': {
+    role: ['service', 'create views'],
+    changes: 'schema',
+    audit: { targets: ({ view }) => [view], of: 'new object' },
+    run: createView,
+  },
+  'alter view': {
+    role: ['service', 'alter views'],
+    changes: 'schema',
+    audit: { targets: ({ view }) => [view] },
+    run: alterView,
+  },
+  'drop view': {
+    role: ['dba', 'DROP VIEW'],
+    changes: 'schema',
+    audit: { targets: ({ views }) => views },
+    run: dropView,
+  },
+
+  'create sequence': {
+    ...OBJECT,
+    role: ['service', 'create sequences'],
+    audit: { ...BY_NAME, of: 'new object' },
+    run: createSequence,
+  },
+  'alter sequence': { ...OBJECT, role: ['service', 'alter sequences'], audit: BY_NAME, run: alterSequence },
+  'drop sequence': {
+    ...OBJECT,
+    role: ['dba', 'DROP SEQUENCE'],
+    audit: { targets: ({ names }) => names },
+    run: dropObjects,
+  },
+  'create type': {
+    ...OBJECT,
+    role: ['service', 'create types'],
+    audit: { ...BY_NAME, of: 'new object' },
+    run: createType,
+  },
+  // It changes every table that uses the type, whatever its access level.
+  'alter type': { ...OBJECT, role: ['dba', 'ALTER TYPE'], audit: BY_NAME, run: alterType },
+  'drop type': {
+    ...OBJECT,
+    role: ['dba', 'DROP TYPE'],
+    audit: { targets: ({ names }) => names },
+    run: dropObjects,
+  },
+  'create extension': {
+    ...OBJECT,
+    role: 'user',
+    audit: { ...BY_NAME, of: 'new object' },
+    run: createExtension,
+  },
+  'drop extension': { ...OBJECT, role: ['dba', 'DROP EXTENSION'], audit: BY_NAME, run: dropExtension },
+
+  'create topic': {
+    role: ['dba', 'CREATE TOPIC'],
+    changes: 'schema',
+    audit: { ...BY_NAME, of: 'new object' },
+    run: createTopic,
+  },
+  'alter topic': {
+    role: ['dba', 'ALTER TOPIC'],
+    changes: 'schema',
+    audit: {
+      ...BY_NAME,
+      of: 'topic',
+      details: ({ change }) =>
+        'op' in change ? `${change.kind} ${change.table.name} on ${change.op}` : change.kind,
+    },
+    run: alterTopic,
+  },
+  'clear topic': {
+    role: ['dba', 'CLEAR TOPIC'],
+    changes: 'schema',
+    audit: { ...BY_NAME, of: 'topic' },
+    run: clearTopic,
+  },
+  'drop topic': {
+    role: ['dba', 'DROP TOPIC'],
+    changes: 'schema',
+    audit: { ...BY_NAME, of: 'topic' },
+    run: dropTopic,
+  },
+
+  comment: {
+    role: ['service', 'set comments'],
+    changes: 'schema',
+    audit: { targets: ({ target }) => [target.name] },
+    run: comment,
+  },
+  owner: {
+    role: ['service', 'change owners'],
+    changes: 'untracked',
+    tag: ({ target }) => `ALTER ${target.kind.toUpperCase()}`,
+    run: owner,
+  },
+  describe: {
+    role: ['dba', 'DESCRIBE commands'],
+    changes: 'nothing',
+    columns: 'run',
+    isRead: true,
+    run: describe,
+  },
+  show: { role: ['dba', 'SHOW commands'], changes: 'nothing', columns: 'run', isRead: true, run: show },
+} satisfies Partial<StatementRows>

@@ -1,0 +1,72 @@
+/** The statement table: one row for each kind of statement. A kind without a row does not compile. */
+
+import type { StatementResult } from '../../api/sql.ts'
+import { type AccountRole, isAtLeast } from '../../engine/accounts/account.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { ParsedStatement, StatementSyntax } from '../../sql/parser/syntax.ts'
+import type { StatementKind } from '../call.ts'
+import { effectiveSyntax } from '../effect.ts'
+import { ADMINISTRATION_ROWS } from './rows/administration.ts'
+import { DATA_ROWS } from './rows/data.ts'
+import { SCHEMA_ROWS } from './rows/schema.ts'
+import { SESSION_ROWS } from './rows/session.ts'
+import {
+  propertyOf,
+  SPEC_DEFAULTS,
+  type StatementContainer,
+  type StatementRows,
+  type StatementSpec,
+} from './spec.ts'
+
+const ROWS: StatementRows = { ...DATA_ROWS, ...SESSION_ROWS, ...SCHEMA_ROWS, ...ADMINISTRATION_ROWS }
+
+/** All have their fields in one order, which keeps reading them fast. */
+const SPECS = new Map(
+  (Object.entries(ROWS) as [StatementKind, StatementSpec][]).map(([kind, row]) => {
+    const { role, changes, run, ...optional } = row
+    return [kind, { role, changes, run, tag: kind.toUpperCase(), ...SPEC_DEFAULTS, ...optional }]
+  }),
+)
+
+export function specOf({ kind }: Pick<StatementSyntax, 'kind'>): Required<StatementSpec> {
+  return SPECS.get(kind) as Required<StatementSpec>
+}
+
+export function isRefusedIn(container: StatementContainer, { statement }: ParsedStatement): boolean {
+  return specOf(statement).refusedIn.includes(container)
+}
+
+/** Whether it is a plain COMMIT or ROLLBACK. */
+export function endsTransaction({ kind }: Pick<StatementSyntax, 'kind'>): boolean {
+  return kind === 'commit' || kind === 'rollback'
+}
+
+/** How PostgreSQL names the statement in errors. */
+export function commandOf(parsed: ParsedStatement): string {
+  const statement = effectiveSyntax(parsed)
+  const { tag } = specOf(statement)
+  return typeof tag === 'string' ? tag : tag(statement, parsed.text)
+}
+
+/** The command tag of a statement that has completed. */
+export function tagOf(parsed: ParsedStatement, result: StatementResult): string {
+  const statement = effectiveSyntax(parsed)
+  return specOf(statement).countedTag?.(result, statement) ?? commandOf(parsed)
+}
+
+/** Throws SqlFailure if the role may not run statements of this kind. */
+export function checkRole(role: AccountRole, statement: StatementSyntax): void {
+  const required = propertyOf(specOf(statement).role, statement)
+  if (required === 'user' || isAtLeast(role, required[0])) return
+  throw new SqlFailure(required[0] === 'dba' ? 'ADMIN_ONLY' : 'NOT_PERMITTED', [required[1]], statement.at)
+}
+
+/** Throws SqlFailure for a statement whose effect cannot wait for a commit. */
+export function checkUndoable(parsed: ParsedStatement): void {
+  if ('isConcurrent' in parsed.statement)
+    throw new SqlFailure('BLOCK_FORBIDDEN', [`${commandOf(parsed)} CONCURRENTLY`])
+  const { transaction } = specOf(parsed.statement)
+  if (transaction === 'forbidden') throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
+  if (transaction === 'unsupported')
+    throw new SqlFailure('NOT_SUPPORTED', [`${commandOf(parsed)} inside a transaction`, 'send it by itself'])
+}
