@@ -8,6 +8,7 @@ import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
+import { realClock } from '../../testing/frontends/real-clock.ts'
 import { TestAccount } from '../../testing/queries/accounts.ts'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
 import { reportOf } from '../runtime/reports.ts'
@@ -21,7 +22,7 @@ function block(body: string, declarations = ''): string {
 }
 
 async function start(engineLevel = ENGINE_LEVEL) {
-  const node = new SqlNode({ engineLevel })
+  const node = new SqlNode({ engineLevel, clock: realClock })
   await node.rows('CREATE TABLE t (id INT PRIMARY KEY, n INT, s TEXT); INSERT INTO t (id, n) VALUES (1, 0)')
   const answer = (text: string, request: Partial<SqlRequest> = {}, options: Partial<ExecuteOptions> = {}) =>
     node.answer(text, [], options, { dialect: 'postgres', ...request })
@@ -97,10 +98,7 @@ test('a request retries a conflict, which no handler sees', async () => {
   assert.equal(await ask(block("RAISE SQLSTATE '40001';")), '40001 none 4')
 })
 
-test('a timeout ends every level of a block, and so does the deadline of its request', async (t) => {
-  // The node's timers do not keep the process alive.
-  const alive = setInterval(() => {}, 1_000)
-  t.after(() => clearInterval(alive))
+test('a timeout ends every level of a block, and so does the deadline of its request', async () => {
   const { node, ask } = await start()
   const sleep = `${ADD} DO 'BEGIN PERFORM pg_sleep(600); EXCEPTION WHEN OTHERS THEN NULL; END';`
   assert.equal(
