@@ -108,7 +108,7 @@ export class SmallCluster {
 
   get leader(): Machine {
     return must(
-      this.machines.find(({ node }) => node?.status().role === 'leader'),
+      this.machines.find(({ node }) => node?.group.replica?.core.role === 'leader'),
       'leader',
     )
   }

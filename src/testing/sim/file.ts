@@ -155,9 +155,7 @@ export class SimFile {
   #sector(sector: number): Buffer | null {
     const start = sector * SECTOR_BYTES
     if (start >= this.#size) return null
-    const copy = Buffer.alloc(SECTOR_BYTES)
-    this.#data.copy(copy, 0, start, Math.min(start + SECTOR_BYTES, this.#data.length))
-    return copy
+    return Buffer.from(this.#data.subarray(start, start + SECTOR_BYTES))
   }
 
   #reserve(size: number): void {

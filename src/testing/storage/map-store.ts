@@ -25,13 +25,23 @@ export interface MapStoreOptions {
   readonly missShare?: number
 }
 
+interface SortedRows {
+  readonly keys: ByteString[]
+  readonly rows: Row[]
+}
+
+/** With more changed keys than this, sorting all rows is cheaper than moving them for each key. */
+const MAX_SPLICES = 1_000
+
 /** A Map with ranges. */
 export class MapStore implements EngineStore, StateView {
   readonly #rows = new Map<ByteString, Buffer>()
   readonly #pinned = new Set<ByteString>()
   readonly #kept = new Set<ByteString>()
   readonly #random: Random | null
-  #sorted: ByteString[] | null = null
+  /** The rows in order, as they were before the keys in `#changed` were written. */
+  #sorted: SortedRows = { keys: [], rows: [] }
+  readonly #changed = new Set<ByteString>()
   missShare: number
   /** Calls of put() so far: an overlay writes each key once per command (R2). */
   puts = 0
@@ -70,14 +80,7 @@ export class MapStore implements EngineStore, StateView {
     const isPinned = this.#pinned.has(idOf({ from, to, limit }))
     // Tests that inspect all rows pass no bound, and their reads never miss.
     if (this.missShare > 0 && valueBytes < Number.POSITIVE_INFINITY && !isPinned) this.#perhapsMiss()
-    const keys = this.#keys()
-    const rows: Row[] = []
-    for (let i = lowerBound(keys, from); i < keys.length && rows.length < limit; i++) {
-      const key = keys[i] as ByteString
-      if (to !== null && key >= to) break
-      rows.push({ key, value: this.#rows.get(key) as Buffer })
-    }
-    return rows
+    return rowsBetween(this.#inOrder(), from, to, limit)
   }
 
   /** Like the LSM tree's method: picks any row of the range. */
@@ -89,8 +92,9 @@ export class MapStore implements EngineStore, StateView {
 
   put(key: ByteString, value: Buffer | null): void {
     this.puts++
-    if (value === null ? this.#rows.delete(key) : !this.#rows.has(key)) this.#sorted = null
-    if (value !== null) this.#rows.set(key, Buffer.from(value))
+    this.#changed.add(key)
+    if (value === null) this.#rows.delete(key)
+    else this.#rows.set(key, Buffer.from(value))
   }
 
   /** Keeps the buffer itself, to expose a caller that changes it later. */
@@ -100,19 +104,24 @@ export class MapStore implements EngineStore, StateView {
   }
 
   dropRange(from: ByteString, to: ByteString): void {
-    for (const row of this.range(from, to, Infinity)) this.#rows.delete(row.key)
-    this.#sorted = null
+    const { keys, rows } = this.#inOrder()
+    const start = lowerBound(keys, from)
+    const count = lowerBound(keys, to) - start
+    rows.splice(start, count)
+    for (const key of keys.splice(start, count)) this.#rows.delete(key)
   }
 
   readonly hasPinRoom = true
 
   /** Pins the state by copying it. */
   pin(): PinnedState {
-    const rows = this.range('', null, Infinity)
-    const keys = this.#keys()
-    const between = (from: ByteString, to: ByteString | null): Row[] =>
-      rows.slice(lowerBound(keys, from), to === null ? keys.length : lowerBound(keys, to))
-    const values = new Map(this.#rows)
+    const sorted = this.#inOrder()
+    const copy = { keys: sorted.keys.slice(), rows: sorted.rows.slice() }
+    const between = (from: ByteString, to: ByteString | null): Row[] => rowsBetween(copy, from, to, Infinity)
+    const find = (key: ByteString): Buffer | null => {
+      const row = copy.rows[lowerBound(copy.keys, key)]
+      return row?.key === key ? row.value : null
+    }
     let isGone = false
     const view = new RowView()
     /** Passes items to `visit` until it returns false. */
@@ -137,7 +146,7 @@ export class MapStore implements EngineStore, StateView {
     }
     return {
       walk({ reverse, following = [], ...first }, visit) {
-        const range = [first, ...following].flatMap(({ from, to }) => between(from, to))
+        const range = between(first.from, first.to).concat(following.flatMap(({ from, to }) => between(from, to)))
         // Every few rows one comes alone, so that tests use both ways.
         const visitSpan = (at: number): number =>
           reverse || at % SPAN_PERIOD === 0
@@ -149,7 +158,7 @@ export class MapStore implements EngineStore, StateView {
           visitSpan,
         )
       },
-      get: (keys, visit) => reading(keys, (key, index) => visit(values.get(key) ?? null, index)),
+      get: (keys, visit) => reading(keys, (key, index) => visit(find(key), index)),
       scan({ from, to, reverse }, visit, done) {
         if (isGone) return done(new SnapshotGoneError())
         const range = between(from, to)
@@ -159,7 +168,7 @@ export class MapStore implements EngineStore, StateView {
       },
       lookUp(keys, visit, done) {
         if (isGone) return done(new SnapshotGoneError())
-        keys.every((key, index) => visit(values.get(key) ?? null, index))
+        keys.every((key, index) => visit(find(key), index))
         done(null)
       },
       release: () => {
@@ -193,10 +202,33 @@ export class MapStore implements EngineStore, StateView {
     throw MISS
   }
 
-  #keys(): ByteString[] {
-    this.#sorted ??= [...this.#rows.keys()].sort()
+  #inOrder(): SortedRows {
+    if (this.#changed.size > MAX_SPLICES) {
+      const keys = [...this.#rows.keys()].sort()
+      this.#sorted = { keys, rows: keys.map((key) => ({ key, value: this.#rows.get(key) as Buffer })) }
+    } else for (const key of this.#changed) this.#splice(key)
+    this.#changed.clear()
     return this.#sorted
   }
+
+  #splice(key: ByteString): void {
+    const { keys, rows } = this.#sorted
+    const value = this.#rows.get(key)
+    const at = lowerBound(keys, key)
+    const removed = keys[at] === key ? 1 : 0
+    if (value === undefined) {
+      keys.splice(at, removed)
+      rows.splice(at, removed)
+    } else {
+      keys.splice(at, removed, key)
+      rows.splice(at, removed, { key, value })
+    }
+  }
+}
+
+function rowsBetween({ keys, rows }: SortedRows, from: ByteString, to: ByteString | null, limit: number): Row[] {
+  const start = lowerBound(keys, from)
+  return rows.slice(start, Math.min(start + limit, to === null ? keys.length : lowerBound(keys, to)))
 }
 
 const SPAN_PERIOD = 16
