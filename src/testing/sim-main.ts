@@ -1,6 +1,6 @@
 /**
  * Simulation runner (`npm run sim -- [--seeds N] [--seed S] [--core | --nodes | --transactions | --migrations |
- * --clocks] [--ci] [--from S]`): deterministic simulation of the Raft core, of whole nodes, of SQL transactions and
+ * --clocks] [--from S]`): deterministic simulation of the Raft core, of whole nodes, of SQL transactions and
  * schema changes on whole nodes, and of whole nodes with wrong clocks. It prints progress, every failing seed with its
  * last events, and a summary, and exits with status 1 if a seed failed. `--seed S` replays exactly one seed.
  */
@@ -12,7 +12,6 @@ import { TRANSACTORS } from './node-sim/params.ts'
 import { runNodeSeeds } from './node-sim/seeds.ts'
 import { runNodeSeed } from './node-sim/simulation.ts'
 
-const CI = { core: 2_000, nodes: 50, transactions: 5, migrations: 21, clocks: 150 }
 /** The seed counts when --seeds is not given. */
 const DEFAULT_SEEDS = { core: 500, nodes: 50, transactions: 50, migrations: 200, clocks: 50 }
 const NODE_PARAMS = { nodes: {}, transactions: TRANSACTORS }
@@ -20,7 +19,7 @@ const NODE_KINDS = ['nodes', 'transactions'] as const
 const PROGRESS_MS = 2_000
 const TRACE_LINES = 400
 
-type Selection = Record<keyof typeof CI, boolean>
+type Selection = Record<keyof typeof DEFAULT_SEEDS, boolean>
 
 interface Tally {
   passed: number
@@ -40,7 +39,6 @@ function main(): number {
       transactions: { type: 'boolean', default: false },
       migrations: { type: 'boolean', default: false },
       clocks: { type: 'boolean', default: false },
-      ci: { type: 'boolean', default: false },
     },
   })
   const all = !values.core && !values.nodes && !values.transactions && !values.migrations && !values.clocks
@@ -54,9 +52,8 @@ function main(): number {
   const tally: Tally = { passed: 0, failed: 0 }
   if (values.seed !== undefined) replay(Number(values.seed), selected, tally)
   else {
-    const usual = values.ci ? CI : DEFAULT_SEEDS
     const count = (kind: keyof Selection): number =>
-      values.seeds === undefined ? usual[kind] : Number(values.seeds)
+      values.seeds === undefined ? DEFAULT_SEEDS[kind] : Number(values.seeds)
     const from = Number(values.from)
     if (selected.core) runCore(from, count('core'), tally)
     for (const kind of NODE_KINDS) if (selected[kind]) runNodes(kind, from, count(kind), tally)

@@ -1,12 +1,12 @@
-/** Histories of clocks (R12): a few seeds have no violation, and a seed always gives the same history. */
+/** Histories of clocks (R12): no seed has a violation, and a seed always gives the same history. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runClockHistories, runClockHistory } from './simulation.ts'
 
 test('R12: lifetimes keep what is promised, whatever happens to clocks and machines', () => {
-  const { failures, judged } = runClockHistories({ from: 1, count: 20 })
+  const { failures, judged } = runClockHistories({ from: 1, count: 150 })
   for (const { seed, violation } of failures) assert.fail(`seed ${seed}: ${violation}`)
-  assert.ok(judged > 500, `${judged} answers judged`)
+  assert.ok(judged > 3_750, `${judged} answers judged`)
 })
 
 test('a history is the same every time', () => {

@@ -1,5 +1,5 @@
 /**
- * Tests of the Raft simulation: a few hundred seeds pass, runs are deterministic, faults do occur, and injected bugs
+ * Tests of the Raft simulation: many seeds pass, runs are deterministic, faults do occur, and injected bugs
  * are found. Longer runs use the simulation's command-line tool.
  */
 import assert from 'node:assert/strict'
@@ -7,7 +7,7 @@ import { describe, test } from 'node:test'
 import { injectBug, raftBugs } from './injected-bugs.ts'
 import { runCoreSeed, runCoreSeeds } from './simulation.ts'
 
-const SEEDS = 100
+const SEEDS = 2_000
 const BUG_SEEDS = 600
 
 test('no invariant of the core breaks in any seed', (context) => {

@@ -1,7 +1,13 @@
-/** The migration simulation can replay a seed. `npm run sim -- --migrations` runs many. */
+/** Tests of the migration simulation. Longer runs use `npm run sim -- --migrations`. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runMigrationSeed } from './simulation.ts'
+import { THEMES } from './themes.ts'
+
+test('concurrent migrations and writes get the answers of the model, in three seeds of each theme', () => {
+  for (let seed = 1; seed <= 3 * Object.keys(THEMES).length; seed++)
+    assert.equal(runMigrationSeed(seed).violation, null, `seed ${seed}`)
+})
 
 test('a migration seed has the same events every time, with waiting statements and job steps', () => {
   const report = runMigrationSeed(1)

@@ -1,5 +1,5 @@
 /**
- * Tests of the node simulation: a few seeds and the regression corpus pass, and runs are deterministic. Longer runs use
+ * Tests of the node simulation: fifty seeds and the regression corpus pass, and runs are deterministic. Longer runs use
  * the simulation's command-line tool.
  */
 import assert from 'node:assert/strict'
@@ -12,11 +12,11 @@ import { WITHOUT_WATCHERS } from './params.ts'
 import { runNodeSeeds } from './seeds.ts'
 import { runNodeSeed } from './simulation.ts'
 
-test('R1-R17, C1, C3, C8: whole nodes keep their promises under faults, in a few seeds', () => {
-  const { failures, totals } = runNodeSeeds({ from: 2, count: 5, checkEvery: 0 })
+test('R1-R17, C1, C3, C8: whole nodes keep their promises under faults', () => {
+  const { failures, totals } = runNodeSeeds({ from: 1, count: 50 })
   for (const { seed, violation } of failures) assert.fail(`seed ${seed}: ${violation}`)
   assert.equal(totals.undecided, 0)
-  assert.ok((totals.acknowledged ?? 0) > 1_000)
+  assert.ok((totals.acknowledged ?? 0) > 10_000)
 })
 
 test('G8, C13: replicas whose caches and disks differ charge the same, and end with the same records', (t) => {

@@ -47,6 +47,11 @@ test('P23: large transactions keep their guarantees among small ones and schema 
   runUntilSeen({ ...params, transactionMix: 'migrations' }, ['loads committed', 'loads dropped'])
 })
 
+test('transactions keep their guarantees under the faults that their seeds draw', () => {
+  for (let seed = 1; seed <= 5; seed++)
+    assert.equal(runNodeSeed(seed, { params: TRANSACTORS }).violation, null, `seed ${seed}`)
+})
+
 test('a seed with transactions gives the same events every time', () => {
   const params = { ...CLUSTER, faultyMs: 1_000 }
   assert.equal(runNodeSeed(1, { params }).hash, runNodeSeed(1, { params }).hash)
