@@ -30,6 +30,9 @@ const FAR_MS = 100
 const REPORT_LINES = 400
 const STALE_EARLY_MS = 10 * SECOND
 
+const EVENTS = ['restartAll', 'failover', 'sleepAll', 'cut', 'setClocks', 'carriedByOne'] as const
+type ClockEvent = (typeof EVENTS)[number]
+
 export interface ClockReport {
   readonly seed: number
   readonly hash: string
@@ -79,7 +82,7 @@ class ClockHistory {
     this.lifetimes = new TtlOracle(drift)
   }
 
-  run(): void {
+  run(schedule: readonly ClockEvent[]): void {
     const random = this.#random
     const kinds = {
       restartAll: () => this.#restartAll(),
@@ -92,10 +95,9 @@ class ClockHistory {
       },
       carriedByOne: () => this.#carriedByOne(),
     }
-    const names = Object.keys(kinds) as (keyof typeof kinds)[]
     this.#runWorkload()
     for (let left = 2 + random.below(5); left > 0; left--) {
-      const kind = must(names[random.below(names.length)], 'kind')
+      const kind = this.#pick(schedule)
       this.events[kind] = (this.events[kind] ?? 0) + 1
       this.cluster.world.note(`clocks: ${kind}`)
       kinds[kind]()
@@ -362,14 +364,14 @@ export function runClockHistories({ from, count, onReport }: ClockSeedRange): Cl
   return { seeds: count, failures, judged, events }
 }
 
-/** Runs the history of one seed. */
-export function runClockHistory(seed: number): ClockReport {
+/** Runs the history of one seed, whose events are drawn from `schedule`. */
+export function runClockHistory(seed: number, schedule: readonly ClockEvent[] = EVENTS): ClockReport {
   const nodes = [1, 2, 3, 3, 5][seed % 5] as number
   const history = new ClockHistory(seed, nodes)
   const { cluster, lifetimes, events } = history
   let violation: string | null = null
   try {
-    history.run()
+    history.run(schedule)
   } catch (error) {
     if (!(error instanceof Violation) && !(error instanceof AssertionError) && !isBug(error)) throw error
     violation = (error as Error).stack ?? String(error)

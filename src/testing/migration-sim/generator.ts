@@ -16,7 +16,7 @@ import {
   SCHEMA_STATEMENTS,
 } from './schema-statements.ts'
 import { ChoiceScope, TABLE_NAMES, type WeightedGenerators } from './scope.ts'
-import { type MigrationTheme, THEMES } from './themes.ts'
+import { type DirectedStatement, type MigrationTheme, THEMES } from './themes.ts'
 import { COMMIT, execute, type ModelTransaction, ROLLBACK, type SessionStatement } from './transactions.ts'
 
 type Weighted<T> = WeightedGenerators<T>[string][]
@@ -137,16 +137,35 @@ export class SessionGenerator {
       [depth > 0 ? 8 : 0, () => toSavepoint(choices.chance(70) ? 'rollback to' : 'release')],
       [
         committed.all('key').length > 0 ? 5 : 0,
-        () => {
-          const mode = choices.pick(['DEFERRED', 'IMMEDIATE'] as const)
-          return { kind: 'set constraints', mode, sql: `SET CONSTRAINTS ALL ${mode}` }
-        },
+        () => setConstraints(choices.pick(['DEFERRED', 'IMMEDIATE'] as const)),
       ],
     )
   }
 
-  #begin(): SessionStatement {
-    const level = this.#choices.pick(LEVELS)
+  /** Returns null if there is no such statement in this state. */
+  directed(
+    name: DirectedStatement,
+    committed: DatabaseModel,
+    transaction: ModelTransaction | null,
+  ): SessionStatement | null {
+    if (transaction?.hasFailed) return ROLLBACK
+    if (name === 'begin' || name === 'snapshot')
+      return transaction === null
+        ? this.#begin(name === 'begin' ? 'READ COMMITTED' : 'REPEATABLE READ')
+        : null
+    if (name === 'defer') return transaction && setConstraints('DEFERRED')
+    if (name === 'commit') return transaction && COMMIT
+    const scope = this.#scope(transaction === null ? committed : committed.with(transaction.work.changes))
+    try {
+      const generated = { ...ROW_STATEMENTS, ...SCHEMA_STATEMENTS, ...ALTER_ACTIONS }[name][1](scope)
+      return 'kind' in generated ? generated : alterTable(scope, generated)
+    } catch (error) {
+      if (!(error instanceof ModelRefusal)) throw error
+      return null
+    }
+  }
+
+  #begin(level = this.#choices.pick(LEVELS)): SessionStatement {
     const isRepeatable = level !== 'READ COMMITTED'
     // The query takes the snapshot, so that the oracle knows its time.
     const sql = `BEGIN ISOLATION LEVEL ${level}${isRepeatable ? '; SELECT FROM tickets WHERE n = 0' : ''}`
@@ -181,4 +200,8 @@ export class SessionGenerator {
   #scope(model: DatabaseModel, changes: ModelChanges | null = null): ChoiceScope {
     return new ChoiceScope(this.#choices, model, changes, (prefix) => `${prefix}${++this.#names}`)
   }
+}
+
+function setConstraints(mode: 'DEFERRED' | 'IMMEDIATE'): SessionStatement {
+  return { kind: 'set constraints', mode, sql: `SET CONSTRAINTS ALL ${mode}` }
 }

@@ -20,7 +20,7 @@ import { JobGate } from './job-gate.ts'
 import { printResult, type SessionCall, SessionOracle } from './oracle.ts'
 import { select, selectView } from './row-statements.ts'
 import { CHECK_DATABASE, LIST_CONSTRAINTS } from './schema-statements.ts'
-import { type MigrationTheme, THEMES } from './themes.ts'
+import { type MigrationSchedule, type MigrationTheme, THEMES } from './themes.ts'
 import { COMMIT, ROLLBACK, type SessionStatement } from './transactions.ts'
 
 const ROUNDS = 60
@@ -52,7 +52,11 @@ interface Client {
 }
 
 /** The seeds take turns through the themes, unless one is given. */
-export function runMigrationSeed(seed: number, theme = themeOf(seed)): MigrationReport {
+export function runMigrationSeed(
+  seed: number,
+  theme = themeOf(seed),
+  schedule?: MigrationSchedule,
+): MigrationReport {
   const choices = new SeededChoices(seed)
   const gate = new JobGate()
   const undo = undoAll(
@@ -60,7 +64,7 @@ export function runMigrationSeed(seed: number, theme = themeOf(seed)): Migration
     choices.chance(75) ? lowerRowLimit() : () => {},
   )
   try {
-    return new MigrationSimulation(seed, theme, choices, gate).run()
+    return new MigrationSimulation(seed, theme, choices, gate).run(schedule)
   } finally {
     undo()
   }
@@ -91,13 +95,14 @@ class MigrationSimulation {
     this.#cluster = new SmallCluster({ seed, names, params: { ...memory, latencyMs: 0.1, syncMs: 0.1 } })
   }
 
-  run(): MigrationReport {
+  run(schedule: MigrationSchedule | undefined): MigrationReport {
     let violation: string | null = null
     try {
       const first = this.#connect()
       for (const statement of this.#generator.setUp(() => this.#oracle.committed))
         this.#runAlone(first, statement)
-      this.#interleave()
+      if (schedule === undefined) this.#interleave()
+      else this.#follow(schedule, [first, this.#connect()])
       this.#finish()
     } catch (error) {
       violation = error instanceof Violation ? error.message : String((error as Error).stack)
@@ -143,6 +148,21 @@ class MigrationSimulation {
       }
       this.#permit(steps)
       if (choices.chance(faultPercent)) this.#injectFault()
+      this.#endRound()
+    }
+  }
+
+  #follow(schedule: MigrationSchedule, clients: readonly [Client, Client]): void {
+    for (let round = 0; round < ROUNDS; round++) {
+      const step = must(schedule[round % schedule.length], 'step')
+      if (step !== 'job') {
+        const client = clients[step[0]]
+        this.#runJobsUntil(() => client.call === null)
+        const transaction = this.#oracle.transactionOf(client.session)
+        const statement = this.#generator.directed(step[1], this.#oracle.committed, transaction)
+        if (statement !== null) this.#send(client, statement)
+      }
+      this.#permit(step === 'job' ? MANY_STEPS : 0)
       this.#endRound()
     }
   }

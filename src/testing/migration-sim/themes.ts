@@ -16,3 +16,12 @@ export const THEMES = {
 } satisfies Record<string, readonly GeneratorName[]>
 
 export type MigrationTheme = keyof typeof THEMES
+
+/** A kind of statement. `snapshot` begins a repeatable read transaction, and `defer` defers all constraints. */
+export type DirectedStatement = GeneratorName | 'begin' | 'snapshot' | 'defer' | 'commit'
+
+/**
+ * A directed schedule, for a bug that few seeds find: rounds that are repeated in order. In each, the job runs or one
+ * of two sessions sends a statement, whose objects and values the seed still chooses.
+ */
+export type MigrationSchedule = readonly ('job' | readonly [session: 0 | 1, statement: DirectedStatement])[]

@@ -1,14 +1,14 @@
 /**
  * The injected bugs that the simulations of whole nodes and of clocks must find, each with the workload that finds it.
- * What a seed does changes with the product's timing, so `npm run sim:seeds` keeps the seeds in
- * injected-bug-seeds.json.
+ * A bug that random faults rarely expose has a directed schedule: only the clients and faults that it needs.
  */
-import { readFileSync } from 'node:fs'
+
 import { ENGINE_LEVEL } from '../../engine/level.ts'
 import { runClockHistory } from '../clock-sim/simulation.ts'
-import { type RaftBug as CoreMistake, injectBug, isRaftBug } from '../core-sim/injected-bugs.ts'
+import { injectBug, isRaftBug, type RaftBug } from '../core-sim/injected-bugs.ts'
 import { runMigrationSeed } from '../migration-sim/simulation.ts'
-import type { MigrationTheme } from '../migration-sim/themes.ts'
+import type { MigrationSchedule, MigrationTheme } from '../migration-sim/themes.ts'
+import type { InjectedBugCase } from './injected-bug-seeds.ts'
 import { injectNodeBug, type NodeBug } from './injected-bugs.ts'
 import {
   BUSY_TELLERS,
@@ -21,19 +21,7 @@ import {
 } from './params.ts'
 import { runNodeSeed } from './simulation.ts'
 
-type Bug = NodeBug | CoreMistake
-
-export interface InjectedBugCase {
-  /** The key in injected-bug-seeds.json. */
-  readonly name: string
-  readonly bug: Bug
-  /** Runs one seed and returns its violation, if any. */
-  readonly simulate: (seed: number) => string | null
-  /** What the violation must say. */
-  readonly finding: RegExp
-}
-
-export const SEEDS_FILE = new URL('../../../src/testing/node-sim/injected-bug-seeds.json', import.meta.url)
+type Bug = NodeBug | RaftBug
 
 const LITTLE_MEMORY: Partial<NodeSimParams> = {
   watchers: 0,
@@ -100,6 +88,20 @@ const LAGGING: Partial<NodeSimParams> = {
   trailingLogBytes: 0,
 }
 
+/** The base of directed schedules: three nodes, a few key-value clients and no faults. */
+const QUIET: Partial<NodeSimParams> = {
+  ...WITHOUT_WATCHERS,
+  ...NO_FAULTS,
+  engineLevel: ENGINE_LEVEL,
+  nodes: 3,
+  faultyMs: 1_500,
+  clients: 2,
+  thinkMs: 20,
+  valueBytes: 200,
+  latencyMs: 0.5,
+  syncMs: 0.5,
+}
+
 const FAILED_COMMIT = /Unexpected error \w+ for [^:]+: COMMIT|had lost a lock|Lost update/
 
 /** Races between transactions need no faults. */
@@ -135,8 +137,12 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
   ...inNodes(WITHOUT_LEVELS, {
     idempotencyKeysNotKept: /Write \d+ of once0 found revision|wrote different rows/,
     pinsForgetOverwritten: /Two histories/,
-    watchSkipsRest: /Two histories|comes after/,
   }),
+  // A watcher must leave in the middle of a revision, so many of them take events in small batches.
+  ...inNodes(
+    { ...QUIET, nodes: 1, watchers: 12, pipeline: 12 },
+    { watchSkipsRest: /Two histories|comes after/ },
+  ),
   ...inNodes(
     { tellers: 0, workers: 0 },
     {
@@ -155,7 +161,7 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
       /Not linearizable|different engine states|wrote different rows|attempt to concatenate .* \(a boolean/,
   }),
   ...inNodes(
-    { collectors: 2, tellers: 0, workers: 0 },
+    { ...QUIET, collectors: 2, clients: 1, ownMemory: true, memtableBytes: 8 * 1024 },
     {
       countOffAfterSplit: /Not linearizable|Collections: /,
       rankOffAfterSplit: /Not linearizable|Collections: /,
@@ -163,14 +169,27 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
       rowsLeftBehind: /belong to no key/,
     },
   ),
+  // Power fails during log writes that span many sectors.
   ...inNodes(
-    { collectors: 0, tellers: 0, people: 0, workers: 0 },
+    { ...QUIET, faultyMs: 4_000, crashWritingMs: 150, nodes: 1, valueBytes: 6_000, syncMs: 4 },
+    { tornTailTaken: /[Dd]amaged|Cannot read/ },
+  ),
+  // After a reset, the leader sends entries again in smaller parts than the follower already has.
+  ...inNodes(
+    { ...QUIET, resetOneMs: 20, appendBytes: 512, latencyMs: 5, clients: 5, thinkMs: 6 },
     {
-      tornTailTaken: /[Dd]amaged|Cannot read/,
       shorterAppendTruncates: /which its leader n\d has|committed entry \d+: voters|lost acknowledged data/,
-      learnersCommit: /committed entry \d+: voters/,
-      readAcksKept: /Answered without a majority/,
     },
+  ),
+  // A learner must acknowledge an entry before the voters' slow disks do.
+  ...inNodes(
+    { ...QUIET, faultyMs: 3_000, membershipMs: 200, syncMs: 4, slowSync: 0.1, thinkMs: 6 },
+    { learnersCommit: /committed entry \d+: voters/ },
+  ),
+  // Clients read from a leader that has just been cut off.
+  ...inNodes(
+    { ...QUIET, faultyMs: 3_000, partitionMs: 200, clients: 6, pipeline: 1 },
+    { readAcksKept: /Answered without a majority/ },
   ),
   // Bugs in backups and restores are cheap to look for without most other clients.
   ...inNodes(BACKUPS, {
@@ -193,8 +212,9 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
   ...inNodes(
     {
       ...LIVE,
+      ...NO_FAULTS,
       mirrors: 40,
-      nodes: 3,
+      nodes: 1,
       thinkMs: 2,
       faultyMs: 1_000,
       valueBytes: 20,
@@ -223,10 +243,13 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
     ...one,
     name: `${one.name} in a stream`,
   })),
-  ...casesOf((seed) => runNodeSeed(seed, { params: BUSY_TELLERS }).violation, {
-    changedRowsTaken: /accounts with/,
-    changesNotValidated: /accounts with/,
-  }),
+  ...inNodes(
+    { ...QUIET, ...BUSY_TELLERS, clients: 1 },
+    {
+      changedRowsTaken: /accounts with/,
+      changesNotValidated: /accounts with/,
+    },
+  ),
   ...inNodes(
     { ...TRANSACTIONS, transactionMix: 'queues' },
     { noQueueEdges: /an undetected deadlock/, strictOrder: /Unexpected error 40P01/ },
@@ -265,45 +288,61 @@ export const INJECTED_BUG_CASES: readonly InjectedBugCase[] = [
   ),
   ...inMigrations('indexes', {
     unbuiltEntriesKept: /Wrong result|Unexpected error 23505/,
-    indexRemovalConflicts: /Unexpected error 40001/,
   }),
-  ...inMigrations('deferral', { deferredChecksLost: /Missing error: COMMIT.*23503/ }),
-  ...inMigrations('keys', { pendingKeysOverlooked: /(Missing|Unexpected) error.*FOREIGN KEY/ }),
+  ...inMigrations('indexes', { indexRemovalConflicts: /Unexpected error 40001/ }, [
+    [0, 'createIndex'],
+    'job',
+    [0, 'dropIndex'],
+    [1, 'snapshot'],
+    [1, 'insert'],
+    'job',
+    [1, 'insert'],
+    [1, 'commit'],
+  ]),
+  ...inMigrations('deferral', { deferredChecksLost: /Missing error: COMMIT.*23503/ }, [
+    [0, 'begin'],
+    [0, 'defer'],
+    [0, 'load'],
+    [0, 'load'],
+    [0, 'changeTiming'],
+    [0, 'changeTiming'],
+    [0, 'commit'],
+    [0, 'changeTiming'],
+    'job',
+  ]),
+  ...inMigrations('keys', { pendingKeysOverlooked: /(Missing|Unexpected) error.*FOREIGN KEY/ }, [
+    [0, 'addKey'],
+    [1, 'dropConstraint'],
+    'job',
+  ]),
   ...inMigrations('sequences', { restartWithoutLock: /gives \d+ twice/ }),
-  // R12
+  // R12: the last timestamp matters only when no process has carried the time.
+  ...casesOf((seed) => runClockHistory(seed, ['restartAll']).violation, { lastStampIgnored: /Early|Late/ }),
   ...casesOf((seed) => runClockHistory(seed).violation, {
-    lastStampIgnored: /Early|Late/,
     timeNotCarried: /Early|Late/,
     sleepNotCounted: /Early|Late/,
   }),
 ]
-
-export function storedSeeds(): Record<string, number> {
-  return JSON.parse(readFileSync(SEEDS_FILE, 'utf8'))
-}
-
-/** Runs one seed with the bug injected, and returns its violation, if any. */
-export function simulateWithBug({ bug, simulate }: InjectedBugCase, seed: number): string | null {
-  const undo = isRaftBug(bug) ? injectBug(bug) : injectNodeBug(bug)
-  try {
-    return simulate(seed)
-  } finally {
-    undo()
-  }
-}
 
 function inNodes(params: Partial<NodeSimParams>, findings: Partial<Record<Bug, RegExp>>): InjectedBugCase[] {
   const options = { params: { ...params, migrators: 0, leaseHolders: 0, callers: 0 } }
   return casesOf((seed) => runNodeSeed(seed, options).violation, findings)
 }
 
-function inMigrations(theme: MigrationTheme, findings: Partial<Record<Bug, RegExp>>): InjectedBugCase[] {
-  return casesOf((seed) => runMigrationSeed(seed, theme).violation, findings)
+function inMigrations(
+  theme: MigrationTheme,
+  findings: Partial<Record<Bug, RegExp>>,
+  schedule?: MigrationSchedule,
+): InjectedBugCase[] {
+  return casesOf((seed) => runMigrationSeed(seed, theme, schedule).violation, findings)
 }
 
 function casesOf(
   simulate: InjectedBugCase['simulate'],
   findings: Partial<Record<Bug, RegExp>>,
 ): InjectedBugCase[] {
-  return Object.entries(findings).map(([name, finding]) => ({ name, bug: name as Bug, simulate, finding }))
+  return Object.entries(findings).map(([name, finding]) => {
+    const bug = name as Bug
+    return { name, inject: () => (isRaftBug(bug) ? injectBug(bug) : injectNodeBug(bug)), simulate, finding }
+  })
 }

@@ -1,16 +1,20 @@
-/** The simulations of whole nodes and of clocks find every injected bug, each with its stored seed. */
+/** The simulations of whole nodes, migrations and clocks find every injected bug. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { INJECTED_BUG_CASES, simulateWithBug, storedSeeds } from './injected-bug-cases.ts'
+import { INJECTED_BUG_CASES } from './injected-bug-cases.ts'
+import { findSeed, SEARCHED_SEEDS, storedSeeds } from './injected-bug-seeds.ts'
 
 const seeds = storedSeeds()
 
-for (const planted of INJECTED_BUG_CASES) {
-  test(`the injected bug ${planted.name} is found`, () => {
-    const seed = seeds[planted.name]
-    assert.ok(seed !== undefined, 'No seed is stored for this bug: run npm run sim:seeds')
-    const violation = simulateWithBug(planted, seed) ?? 'no violation'
-    const advice = `Seed ${seed} no longer finds this bug: run npm run sim:seeds. It reported: ${violation}`
-    assert.match(violation, planted.finding, advice)
+for (const bugCase of INJECTED_BUG_CASES) {
+  test(`the injected bug ${bugCase.name} is found`, (t) => {
+    const stored = seeds[bugCase.name]
+    const seed = findSeed(bugCase, stored)
+    assert.ok(
+      seed !== null,
+      `None of ${SEARCHED_SEEDS} seeds finds this bug: direct its workload and faults at it`,
+    )
+    if (seed !== stored)
+      t.diagnostic(`The stored seed is stale. To store seed ${seed}, run npm run sim:seeds`)
   })
 }
