@@ -15,10 +15,14 @@ export const TIERS = Object.keys(BUDGETS)
 const CORES = Math.min(availableParallelism(), 4)
 const FILE_TIMEOUT_MS = 600_000
 /** A file that sets a variable affects the others, and one that measures the heap is slowed down by them. */
-const CANNOT_SHARE = /^process\.env\.|\bliveBytes\b/m
-const V8_FLAGS = [
-  // The other jobs keep all cores busy, so parallel garbage collection would only add CPU time.
-  '--single-threaded-gc',
+const CANNOT_SHARE = /^process\.env\.|\b(liveBytes|collectGarbage|expose.gc)\b/m
+/** A worker runs much code a few times each, so it saves CPU time by optimizing later and collecting less often. */
+const WORKER_FLAGS = [
+  '--no-flush-bytecode',
+  '--min-semi-space-size=32',
+  '--max-semi-space-size=32',
+  // Later versions have a cheaper compiler for such code, and lack this flag.
+  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=400000'] : []),
 ]
 /** These start first, so that no run ends with one long file. See .tmp/test-durations. */
 const LONGEST = [
@@ -38,7 +42,11 @@ const LONGEST = [
   'src/cli/restore/restore.process.test.ts',
   'src/testing/scenarios/leader-loss.process.test.ts',
   'src/testing/scenarios/disaster.process.test.ts',
+  'src/testing/node-sim/node-sim.sim.test.ts',
   'src/testing/node-sim/injected-bugs.sim.test.ts',
+  'src/testing/clock-sim/clock-sim.sim.test.ts',
+  'src/testing/core-sim/simulation.sim.test.ts',
+  'src/testing/node-sim/transactions/workload.sim.test.ts',
   'src/testing/cost/command-costs.timing.test.ts',
   'src/testing/sql/oracle.sim.test.ts',
   'src/testing/isolation/isolation.sim.test.ts',
@@ -139,12 +147,13 @@ export async function runJob(first, { isLive, next }) {
 function spawnJob(file, report, isWorker) {
   const args = [
     '--enable-source-maps',
-    ...V8_FLAGS,
+    // The other jobs keep all cores busy, so parallel garbage collection would only add CPU time.
+    '--single-threaded-gc',
     '--test-reporter=spec',
     '--test-reporter-destination=stdout',
     `--test-reporter=${new URL('test-reporter.mjs', import.meta.url)}`,
     `--test-reporter-destination=${report}`,
-    ...(isWorker ? [join(ROOT, 'scripts', 'test-worker.mjs'), file] : [outputOf(file)]),
+    ...(isWorker ? [...WORKER_FLAGS, join(ROOT, 'scripts', 'test-worker.mjs'), file] : [outputOf(file)]),
   ]
   // Node.js 22 and later cache compiled code there, for the tests and for every node that they start.
   const env = { NODE_COMPILE_CACHE: join(ROOT, '.tmp', 'compile-cache'), ...process.env }

@@ -7,13 +7,13 @@ const BUCKETS = 64
 
 export class SharedMap<Key extends string | number, Value> {
   readonly #buckets: Map<Key, Value>[]
-  /** For each bucket, whether this map owns it exclusively. */
+  /** For each bucket, whether this map owns it exclusively. The buckets of a new map are one shared empty Map. */
   readonly #isOwn: boolean[]
   #size: number
 
   constructor(from: SharedMap<Key, Value> | null = null) {
-    this.#buckets = from === null ? Array.from({ length: BUCKETS }, () => new Map()) : from.#buckets.slice()
-    this.#isOwn = new Array(BUCKETS).fill(from === null)
+    this.#buckets = from === null ? new Array(BUCKETS).fill(new Map()) : from.#buckets.slice()
+    this.#isOwn = new Array(BUCKETS).fill(false)
     this.#size = from === null ? 0 : from.size
     if (from !== null) from.#isOwn.fill(false)
   }

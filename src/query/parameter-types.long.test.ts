@@ -1,8 +1,8 @@
 /** Tests of P7: parameter types are inferred without values, as PostgreSQL infers them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { PGlite } from '@electric-sql/pglite'
 import { SqlNode } from '../testing/queries/sql-node.ts'
+import { openPglite } from '../testing/sql/pglite.ts'
 
 const SCHEMA = `CREATE TABLE t (id INT PRIMARY KEY, big BIGINT, small SMALLINT, name TEXT, price DECIMAL(10, 2),
   ratio DOUBLE PRECISION, done BOOLEAN, at TIMESTAMP, day DATE, tag UUID, doc JSONB, raw BYTEA)`
@@ -71,7 +71,7 @@ async function withTable(): Promise<SqlNode> {
 
 test('P7: the inferred types are those that PostgreSQL describes', async (t) => {
   const node = await withTable()
-  const postgres = new PGlite()
+  const postgres = await openPglite()
   t.after(() => postgres.close())
   await postgres.exec(SCHEMA)
   const [inferred, described]: [string[], string[]] = [[], []]

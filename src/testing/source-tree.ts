@@ -97,7 +97,7 @@ const BLANKED =
 
 /** Blanks out comments and plain strings. Line breaks are kept, so that line numbers stay the same. */
 export function codeOnly(text: string): string {
-  return text.replace(BLANKED, (match) => match.replace(/[^\n]/g, ' '))
+  return text.replace(BLANKED, (match) => match.replace(/[^\n]+/g, (line) => ' '.repeat(line.length)))
 }
 
 /** Import cycles among `files`, each as the path from a file back to itself. */

@@ -1,11 +1,11 @@
 /** Tests of joins, subqueries, WITH and set operations. Each query is compared with PostgreSQL's answer. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { PGlite } from '@electric-sql/pglite'
 import { SqlNode } from '../../testing/queries/sql-node.ts'
+import { openPglite } from '../../testing/sql/pglite.ts'
 
 const node = new SqlNode()
-const postgres = new PGlite()
+const postgres = await openPglite()
 
 before(async () => {
   const numbers = (count: number) => Array.from({ length: count }, (_none, i) => i + 1)

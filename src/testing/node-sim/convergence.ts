@@ -65,7 +65,7 @@ export class Convergence {
       () => `membership change ${membership.description}`,
       () => !membership.isBusy,
     )
-    this.#await(
+    this.#poll(
       EQUAL_MS,
       () => `every member is ready: ${this.#whyNotReady()}`,
       () => this.#members().every(isReady),
@@ -93,6 +93,11 @@ export class Convergence {
 
   #await(timeoutMs: number, what: string | (() => string), condition: () => boolean): void {
     this.#simulation.runUntil(condition, () => (typeof what === 'string' ? what : what()), timeoutMs)
+  }
+
+  /** Waits for a condition that is too expensive to evaluate after every event. */
+  #poll(timeoutMs: number, what: () => string, condition: () => boolean): void {
+    this.#await(timeoutMs, what, this.#simulation.world.polled(condition))
   }
 
   #whyNotReady(): string {
@@ -275,7 +280,7 @@ export class Convergence {
     const last = (): number => Math.max(...this.#members().map(revisionOf))
     const what = (): string =>
       `watchers reach revision ${last()}: ${watchers.map(({ revision }) => revision)}`
-    this.#await(CATCH_UP_MS, what, () => watchers.every((watcher) => watcher.hasReached(last())))
+    this.#poll(CATCH_UP_MS, what, () => watchers.every((watcher) => watcher.hasReached(last())))
   }
 
   /** Every copy of a live query must come to match its table, whichever node serves it. */
@@ -283,7 +288,7 @@ export class Convergence {
     const { liveClients, params } = this.#simulation
     for (const client of liveClients) client.isSteady = true
     const what = (): string => `copies are whole: ${liveClients.map(({ description }) => description)}`
-    this.#await(CATCH_UP_MS, what, () => liveClients.every(({ hasCaughtUp }) => hasCaughtUp))
+    this.#poll(CATCH_UP_MS, what, () => liveClients.every(({ hasCaughtUp }) => hasCaughtUp))
     if (liveClients.length > 0 && params.liveTtlSeconds > 0) this.#awaitStreamExpiry()
   }
 

@@ -11,8 +11,6 @@ import { Machine, type MachineOptions } from './machine.ts'
 import { drawNodeParams, type NodeSimParams } from './params.ts'
 
 const NAMES = ['n1', 'n2', 'n3']
-/** Computing a node's status is expensive. */
-const POLL_MS = 10
 
 export interface SmallClusterOptions {
   /** The cluster version that each machine's binary supports (R7). Default: the newest. */
@@ -74,12 +72,12 @@ export class SmallCluster {
   /** Starts what is down and waits until all nodes are ready. */
   startAll(): void {
     for (const machine of this.machines) machine.start()
-    let nextPollMs = 0
-    this.until('all are ready', () => {
-      if (this.world.nowMs < nextPollMs) return false
-      nextPollMs = this.world.nowMs + POLL_MS
-      return this.machines.every(({ node }) => node?.group.replica != null && node.status().ready)
+    // Computing a node's status is expensive.
+    const areReady = this.world.polled(() => {
+      const nodes = this.machines.map(({ node }) => node)
+      return nodes.every((node) => node?.position().leader) && nodes.every((node) => node?.status().ready)
     })
+    this.until('all are ready', areReady)
   }
 
   pass(ms: number): void {

@@ -50,7 +50,8 @@ export class WatchOracle {
 
   /** Records the rows at a revision, from any source. Rows with a TTL are ignored, since they may be hidden. */
   noteRows(revision: number, rows: Rows): void {
-    const lasting = [...rows].filter(([, text]) => !text.startsWith(EXPIRES))
+    const lasting: string[] = []
+    for (const [key, text] of rows) if (!text.startsWith(EXPIRES)) lasting.push(`${key},${text}`)
     this.#same(this.#rows, revision, lasting.sort().join('\n'))
   }
 

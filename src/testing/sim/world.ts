@@ -11,6 +11,8 @@ import { SimEvent, SimHeap } from './heap.ts'
 import { SimProcess } from './process.ts'
 import { SimTrace } from './trace.ts'
 
+const POLL_MS = 10
+
 export interface SimWorldOptions {
   /** Events kept for printing. */
   readonly traceEvents?: number
@@ -112,9 +114,19 @@ export class SimWorld {
         const event = this.#next(deadlineMs)
         assert(event !== null, () => `${what}: not reached, ${this.#whyNot(deadlineMs)}`)
         this.#run(event)
-        assert(this.#eventCount <= lastEvent, `${what}: not reached within the limit of events`)
+        assert(this.#eventCount <= lastEvent, () => `${what}: not reached within the limit of events`)
       }
     })
+  }
+
+  /** Wraps an expensive condition, so that it is evaluated only at intervals and is false in between. */
+  polled(condition: () => boolean): () => boolean {
+    let nextMs = 0
+    return () => {
+      if (this.#nowMs < nextMs) return false
+      nextMs = this.#nowMs + POLL_MS
+      return condition()
+    }
   }
 
   /** Runs until `action` calls back. Returns its value or throws its error. */

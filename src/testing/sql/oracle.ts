@@ -2,13 +2,14 @@
  * PostgreSQL oracle: runs the same statements on PostgreSQL (PGlite) and on a Kvorum node, and compares the results.
  */
 
-import { PGlite, type Results } from '@electric-sql/pglite'
+import type { PGlite, Results } from '@electric-sql/pglite'
 import { printText } from '../../sql/printer/expression.ts'
 import { printValue } from '../../sql/types/print.ts'
 import type { SqlType } from '../../sql/types/sql-type.ts'
 import type { Value } from '../../sql/types/value.ts'
 import { LocalSession } from '../postgres/local-session.ts'
 import { RowList, SqlNode } from '../queries/sql-node.ts'
+import { openPglite } from './pglite.ts'
 
 /** Rows as text, or the SQLSTATE of an error. */
 export type OracleResult =
@@ -32,7 +33,7 @@ export class PostgresOracle {
   }
 
   static async open(): Promise<PostgresOracle> {
-    return new PostgresOracle(await PGlite.create())
+    return new PostgresOracle(await openPglite())
   }
 
   close(): Promise<void> {

@@ -340,10 +340,10 @@ export class StoreModel {
 }
 
 function rowsOf(map: ModelMap, from: ByteString, to: ByteString | null): string[] {
-  return [...map]
-    .filter(([key]) => key >= from && (to === null || key < to))
-    .map(([key, value]) => text({ key, value }))
-    .sort()
+  const rows: string[] = []
+  for (const [key, value] of map)
+    if (key >= from && (to === null || key < to)) rows.push(text({ key, value }))
+  return rows.sort()
 }
 
 function apply(map: ModelMap, changes: readonly Change[]): void {
