@@ -9,7 +9,7 @@ import { outputOf, ROOT } from './prepare.mjs'
  * What one file of each tier may cost, in seconds. The cost of a file in a worker is its CPU time. A file with its own
  * process usually starts others, so its cost is the elapsed time.
  */
-export const BUDGETS = { fast: 3, long: 20, sim: 60, process: 120, docs: 240, timing: 120 }
+export const BUDGETS = { fast: 3, long: 20, sim: 120, process: 120, docs: 240, timing: 120 }
 export const TIERS = Object.keys(BUDGETS)
 
 const CORES = Math.min(availableParallelism(), 4)

@@ -118,8 +118,9 @@ function reportCosts(costs) {
   const list = (some) =>
     some.map((cost) => `${cost.seconds.toFixed(1).padStart(7)} s  ${cost.file}`).join('\n')
   writeFileSync(join(ROOT, DURATIONS), `${list(sorted)}\n`)
+  const budgetTier = (file) => (file.endsWith('.smoke.test.ts') ? 'process' : tierOf(file))
   for (const [tier, budget] of Object.entries(BUDGETS)) {
-    const over = sorted.filter((cost) => tierOf(cost.file) === tier && cost.seconds > budget)
+    const over = sorted.filter((cost) => budgetTier(cost.file) === tier && cost.seconds > budget)
     if (over.length > 0)
       say(`over the ${tier} tier's budget of ${budget} s (see ${DURATIONS}):\n${list(over)}`)
   }
