@@ -4,13 +4,13 @@ import { describe, test } from 'node:test'
 import { SLOTS_LEVEL } from '../../engine/level.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { eventually, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
-import { basic, Caller, command } from '../../testing/frontends/multiplex-caller.ts'
+import { basic, command, MultiplexCaller } from '../../testing/frontends/multiplex-caller.ts'
 
 const MiB = 1024 * 1024
 describe('a call', () => {
   test('gets the status and body of the same HTTP request, and counts as one', async (t) => {
     const fixture = await fixtureFor(t)
-    const caller = await Caller.open(t, fixture)
+    const caller = await MultiplexCaller.open(t, fixture)
     await fixture.http('/v1/kv/k', { method: 'PUT', body: 'grüß\n' })
     await fixture.http('/v1/kv/large', { method: 'PUT', body: '€'.repeat(MiB) })
     for (const [method, url, body] of [
@@ -36,7 +36,7 @@ describe('a call', () => {
 
   test('R13: in its short form reads and writes like /v1/txn, and shares its slot', async (t) => {
     const fixture = await fixtureFor(t)
-    const caller = await Caller.open(t, fixture)
+    const caller = await MultiplexCaller.open(t, fixture)
     const set = (sequence: number, value: string): Promise<string> =>
       caller.ask(`1 set 2 kvorum-slot:ab:${sequence} 60000 text/x\ta é\t${value}`)
     const revision = Number((await set(1, 'one\t"')).slice(4))
@@ -69,7 +69,7 @@ describe('a call', () => {
   })
 
   test('is sent back to HTTP for other routes', async (t) => {
-    const caller = await Caller.open(t, await fixtureFor(t))
+    const caller = await MultiplexCaller.open(t, await fixtureFor(t))
     for (const route of ['GET /v1/watch', 'GET /metrics', 'PUT /v1/kv/k', 'GET /v1/txn'])
       assert.equal(await caller.ask(`2 ${route} - `), '421 ')
     assert.match(await caller.ask('3 GET /v1/leases/:id - '), /^400/)
@@ -78,7 +78,7 @@ describe('a call', () => {
   test('R13: takes effect once under its key, and the greeting says when slots may be used', async (t) => {
     const fixture = await fixtureFor(t)
     fixture.executor.overrides = { engineLevel: SLOTS_LEVEL - 1 }
-    const caller = await Caller.open(t, fixture)
+    const caller = await MultiplexCaller.open(t, fixture)
     const increment = '1 POST /v1/command key ["INCR","n"]'
     assert.equal(await caller.ask(increment), '200 {"type":"integer","result":1}')
     fixture.executor.overrides = {}
@@ -95,7 +95,7 @@ describe('a call', () => {
     const fixture = await fixtureFor(t, {}, new FakeExecutor({ isHolding: true }))
     const { executor } = fixture
     executor.isRecording = true
-    const caller = await Caller.open(t, fixture)
+    const caller = await MultiplexCaller.open(t, fixture)
     caller.send('', command(1, 'GET', 'a'), command(2, 'GET', 'b'), '1 CANCEL', '9 CANCEL')
     assert.match(await caller.ask(command(3, 'PING')), /PONG/)
     const closed = (): boolean[] => executor.seen.map(({ options }) => options.session.closed)
@@ -109,7 +109,7 @@ describe('a call', () => {
 describe('R18, R19: access', () => {
   test('each message is authenticated by itself, so a changed account counts at once', async (t) => {
     const fixture = await fixtureFor(t, { password: 'secret' })
-    const caller = await Caller.open(t, fixture)
+    const caller = await MultiplexCaller.open(t, fixture)
     const [root, ann] = [basic('root', 'secret'), basic('ann', 'her password')]
     const get = command(1, 'GET', 'ann/1')
     const setUser = (...rules: string[]) => caller.ask(command(1, 'ACL', 'SETUSER', 'ann', ...rules), root)
@@ -131,14 +131,14 @@ describe('R18, R19: access', () => {
 
   test('credentials that a proxy adds to the upgrade apply only to messages without their own', async (t) => {
     const fixture = await fixtureFor(t, { password: 'secret' })
-    const caller = await Caller.open(t, fixture, { authorization: 'Bearer secret' })
+    const caller = await MultiplexCaller.open(t, fixture, { authorization: 'Bearer secret' })
     assert.match(await caller.ask(command(1, 'PING')), /PONG/)
     assert.match(await caller.ask(command(1, 'PING'), 'Bearer guess'), /^401/)
   })
 
   test('a probe does not change the user of a connection, so CLIENT KILL USER finds it', async (t) => {
     const fixture = await fixtureFor(t, { password: 'secret' })
-    const caller = await Caller.open(t, fixture)
+    const caller = await MultiplexCaller.open(t, fixture)
     const root = basic('root', 'secret')
     await caller.ask(command(1, 'ACL', 'SETUSER', 'ann', 'on', '>her password', '+ping'), root)
     await caller.ask(command(1, 'PING'), basic('ann', 'her password'))
@@ -149,15 +149,18 @@ describe('R18, R19: access', () => {
 
   test('another origin or host name cannot connect, and neither can the Redis port', async (t) => {
     const fixture = await fixtureFor(t, { corsOrigins: ['https://app.example'] })
-    await Caller.open(t, fixture, { origin: 'https://app.example' })
+    await MultiplexCaller.open(t, fixture, { origin: 'https://app.example' })
     for (const headers of [
       { origin: 'https://other.example' },
       { origin: 'null' },
       { host: 'other.example' },
     ])
-      await assert.rejects(Caller.open(t, fixture, headers), /Unexpected server response: 4/)
+      await assert.rejects(MultiplexCaller.open(t, fixture, headers), /Unexpected server response: 4/)
     const frontends = { ...fixture.frontends, httpPort: fixture.frontends.redisPort }
-    await assert.rejects(Caller.open(t, { ...fixture, frontends }), /Unexpected server response: 404/)
+    await assert.rejects(
+      MultiplexCaller.open(t, { ...fixture, frontends }),
+      /Unexpected server response: 404/,
+    )
   })
 })
 
@@ -165,7 +168,7 @@ test('R17: a node that stops answers the calls that have started, and refuses th
   const fixture = await fixtureFor(t, {}, new FakeExecutor({ isHolding: true }))
   const { executor, frontends } = fixture
   executor.isRecording = true
-  const caller = await Caller.open(t, fixture)
+  const caller = await MultiplexCaller.open(t, fixture)
   caller.send('', command(1, 'INCR', 'n'))
   await eventually(() => frontends.frontend.gate.inFlight.commands === 1)
   const closed = fixture.close()

@@ -7,7 +7,7 @@ import { limits } from '../../protocol/limits.ts'
 import { CALL_WINDOW } from '../../protocol/multiplex.ts'
 import { FakeExecutor } from '../../testing/frontends/fake-executor.ts'
 import { eventually, fixtureFor } from '../../testing/frontends/frontend-fixture.ts'
-import { basic, Caller, command } from '../../testing/frontends/multiplex-caller.ts'
+import { basic, command, MultiplexCaller } from '../../testing/frontends/multiplex-caller.ts'
 import { chunks, mutate } from '../../testing/fuzz/mutate.ts'
 
 const MiB = 1024 * 1024
@@ -19,10 +19,10 @@ describe('R20: limits', () => {
   test('calls beyond the window wait, and all are answered', async (t) => {
     const fixture = await fixtureFor(t, {}, new FakeExecutor({ isHolding: true }))
     const { executor, frontends } = fixture
-    const caller = await Caller.open(t, fixture)
+    const caller = await MultiplexCaller.open(t, fixture)
     for (let part = 0; part < 4; part++) caller.send('', ...gets(1 + part * CALL_WINDOW, CALL_WINDOW, 'k'))
     await eventually(() => frontends.frontend.gate.inFlight.commands >= 2 * CALL_WINDOW)
-    assert.match(await (await Caller.open(t, fixture)).ask(command(1, 'PING')), /PONG/)
+    assert.match(await (await MultiplexCaller.open(t, fixture)).ask(command(1, 'PING')), /PONG/)
     assert.equal(frontends.frontend.gate.inFlight.commands, 2 * CALL_WINDOW)
     executor.isHolding = false
     executor.release()
@@ -38,7 +38,10 @@ describe('R20: limits', () => {
       const fixture = await fixtureFor(t, { httpReplyBytes: 16 * MiB })
       const { responseBudget, gate } = fixture.frontends.frontend
       await fixture.http('/v1/kv/k', { method: 'PUT', body: 'x'.repeat(bytes) })
-      const [stalled, other] = [await Caller.open(t, fixture), await Caller.open(t, fixture)]
+      const [stalled, other] = [
+        await MultiplexCaller.open(t, fixture),
+        await MultiplexCaller.open(t, fixture),
+      ]
       stalled.socket.pause()
       for (let part = 0; part < 40; part++) stalled.send('', ...gets(1 + part * 500, 500, 'k'))
       await eventually(() => responseBudget.large.bytes > 0)
@@ -52,7 +55,7 @@ describe('R20: limits', () => {
   test('while a budget is full, a call behind a slow one is refused, or starts once there is room', async (t) => {
     const fixture = await fixtureFor(t, {}, new FakeExecutor({ isHolding: true }))
     const { gate, responseBudget } = fixture.frontends.frontend
-    const caller = await Caller.open(t, fixture)
+    const caller = await MultiplexCaller.open(t, fixture)
     caller.send('', command(1, 'GET', 'slow'))
     await eventually(() => gate.inFlight.commands === 1)
     const claim = responseBudget.large.openFor(new Socket())
@@ -74,7 +77,7 @@ describe('R20: limits', () => {
     const { executor, frontends } = fixture
     const large = fixture.http('/v1/kv/large', { method: 'PUT', body: 'x'.repeat(9 * MiB) })
     await eventually(() => frontends.frontend.gate.inFlight.commands === 1)
-    const caller = await Caller.open(t, fixture)
+    const caller = await MultiplexCaller.open(t, fixture)
     const sql = '2 POST /v1/api/sql - {"sql":"CREATE TABLE t (id INT PRIMARY KEY)"}'
     caller.send('', command(1, 'INCR', 'n'), sql, '1 CANCEL', '2 CANCEL')
     await caller.ask('3 GET /readyz - ')
@@ -89,7 +92,7 @@ describe('R20: limits', () => {
     const fixture = await fixtureFor(t)
     const { executor, frontends } = fixture
     await fixture.http('/v1/kv/k', { method: 'PUT', body: 'x'.repeat(MiB) })
-    const caller = await Caller.open(t, fixture)
+    const caller = await MultiplexCaller.open(t, fixture)
     executor.isHolding = true
     caller.send('', command(1, 'GET', 'k'), '1 CANCEL')
     await eventually(() => frontends.frontend.gate.inFlight.commands === 1)
@@ -102,10 +105,10 @@ describe('R20: limits', () => {
   test('an unauthenticated client that does not read takes nothing from the response budget', async (t) => {
     const fixture = await fixtureFor(t, { password: 'secret' })
     const { responseBudget, clients } = fixture.frontends.frontend
-    const stalled = await Caller.open(t, fixture)
+    const stalled = await MultiplexCaller.open(t, fixture)
     stalled.socket.pause()
     const [client] = clients.all.values()
-    const other = await Caller.open(t, fixture)
+    const other = await MultiplexCaller.open(t, fixture)
     let charged = 0
     for (let id = 1, stalls = 0; stalls < 10; id += 500) {
       stalled.send('', ...gets(id, 500, 'k'))
@@ -118,10 +121,10 @@ describe('R20: limits', () => {
 
   test('of too many connections that never authenticated, the oldest is closed', async (t) => {
     const fixture = await fixtureFor(t, { password: 'secret' })
-    const [known, oldest] = [await Caller.open(t, fixture), await Caller.open(t, fixture)]
+    const [known, oldest] = [await MultiplexCaller.open(t, fixture), await MultiplexCaller.open(t, fixture)]
     await known.ask(command(1, 'PING'), 'Bearer secret')
     await oldest.ask(command(1, 'PING'), 'Bearer guess')
-    for (let count = 0; count < limits.socketStrangers; count++) await Caller.open(t, fixture)
+    for (let count = 0; count < limits.socketStrangers; count++) await MultiplexCaller.open(t, fixture)
     await eventually(() => oldest.closeCode !== 0)
     assert.equal(oldest.closeCode, 1013)
     assert.match(await known.ask(command(1, 'PING'), 'Bearer secret'), /PONG/)
@@ -136,7 +139,7 @@ describe('R20: limits', () => {
       [Buffer.from('\n1 GET /readyz - '), 1003],
       ['x'.repeat(70_000), 1009],
     ] as const) {
-      const caller = await Caller.open(t, fixture)
+      const caller = await MultiplexCaller.open(t, fixture)
       caller.socket.send(message)
       await eventually(() => caller.closeCode !== 0)
       assert.equal(caller.closeCode, code)
@@ -170,7 +173,7 @@ describe('R20: limits', () => {
       for (const part of chunks(random, Buffer.concat([bad, framed(pick())])).slice(0, 60)) client.send(part)
       client.socket.end()
     }
-    assert.match(await (await Caller.open(t, fixture)).ask(command(1, 'PING')), /PONG/)
+    assert.match(await (await MultiplexCaller.open(t, fixture)).ask(command(1, 'PING')), /PONG/)
     await eventually(() => frontend.clients.all.size === 1)
     await eventually(() => [...frontend.gate.budget.shares.values()].every((share) => share.bytes === 0))
     const statuses = new Set([...frontend.stats.http.counts()].map(([[, , status]]) => status))

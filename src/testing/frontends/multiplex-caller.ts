@@ -9,7 +9,7 @@ export const basic = (user: string, password: string): string => `Basic ${btoa(`
 export const command = (id: number, ...words: string[]): string =>
   `${id} POST /v1/command - ${JSON.stringify(words)}`
 
-export class Caller {
+export class MultiplexCaller {
   readonly socket: WebSocket
   /** The complete answers as 'STATUS BODY', by id. */
   readonly answers = new Map<number, string>()
@@ -30,8 +30,10 @@ export class Caller {
     })
   }
 
-  static async open(t: TestContext, { frontends }: FrontendFixture, headers = {}): Promise<Caller> {
-    const caller = new Caller(new WebSocket(`ws://127.0.0.1:${frontends.httpPort}/v1/calls`, { headers }))
+  static async open(t: TestContext, { frontends }: FrontendFixture, headers = {}): Promise<MultiplexCaller> {
+    const caller = new MultiplexCaller(
+      new WebSocket(`ws://127.0.0.1:${frontends.httpPort}/v1/calls`, { headers }),
+    )
     await once(caller.socket, 'open')
     t.after(() => caller.socket.terminate())
     return caller
