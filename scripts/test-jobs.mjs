@@ -19,6 +19,7 @@ const CANNOT_SHARE = /^process\.env\.|\b(liveBytes|collectGarbage|expose.gc)\b/m
 /** A worker runs much code a few times each, so it saves CPU time by optimizing later and collecting less often. */
 const WORKER_FLAGS = [
   '--no-flush-bytecode',
+  '--wasm-tiering-budget=100000000',
   '--min-semi-space-size=32',
   '--max-semi-space-size=32',
   // Later versions have a cheaper compiler for such code, and lack this flag.
