@@ -11,6 +11,7 @@ import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import { replyText } from '../client/reply.ts'
 import { NO_REFUSALS, type TestCluster, withCluster } from '../testing/processes/cluster.ts'
 import type { NodeProcess } from '../testing/processes/node-process.ts'
+import { pace, throttled } from '../testing/processes/throttle.ts'
 import { until } from '../testing/processes/wait.ts'
 import { testDirectory } from '../testing/test-directory.ts'
 import { revoke } from './cert/revoke.ts'
@@ -81,6 +82,7 @@ class Worker {
           this.counted++
         }
         connection.close()
+        await pace()
       } catch (error) {
         this.errors.push(`${node.name}: ${(error as Error).message}`)
       }
@@ -100,7 +102,7 @@ async function rotate(cluster: TestCluster): Promise<void> {
   await change(n3, secrets(NEW, OLD))
   // Only this node uses the new secret. The others must still accept it.
   await n3.kill()
-  await n3.restart()
+  await throttled(() => n3.restart())
   for (const node of [n1, n2]) await change(node, secrets(NEW, OLD))
   password = NEW.password
   const rounds = workers.map((worker) => worker.rounds)
@@ -110,7 +112,7 @@ async function rotate(cluster: TestCluster): Promise<void> {
   for (const node of cluster.nodes) await change(node, secrets(NEW))
   // Restart again, now that all nodes know only the new secret.
   await n3.kill()
-  await n3.restart()
+  await throttled(() => n3.restart())
   for (const worker of workers) worker.isStopped = true
   await Promise.all(workers.map((worker) => worker.done))
   assert.deepEqual(

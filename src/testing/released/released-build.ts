@@ -2,9 +2,10 @@
  * Released binaries, built from this repository's history, for mixed-version clusters. They are unavailable without the
  * history, as in an unpacked archive or a shallow clone.
  */
-import { existsSync } from 'node:fs'
+import assert from 'node:assert/strict'
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { mkdir, rename, rm, symlink } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runExecutable, runOrThrow } from '../processes/executables.ts'
 
@@ -38,21 +39,28 @@ export async function releasedEntry({ commit }: Release = EARLY_RELEASE): Promis
   await runOrThrow('git', [...git, 'archive', '--output', archive, commit, ...PARTS])
   await runOrThrow('tar', ['-x', '-f', archive, '-C', staging])
   await symlink(join(ROOT, 'node_modules'), join(staging, 'node_modules'))
-  const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
-  await runOrThrow(process.execPath, [
-    compiler,
-    '--pretty',
-    'false',
-    '--noCheck',
-    '--noEmit',
-    'false',
-    '--project',
-    staging,
-  ])
+  // The console is slow to build, and no test opens that of a release.
+  await rm(join(staging, 'src', 'console'), { recursive: true, force: true })
+  await stripTypes(staging)
   await runOrThrow(process.execPath, [join(staging, 'scripts', 'bundle.mjs')])
   await rename(staging, folder).catch(async (error) => {
     if (!existsSync(entry)) throw error
     await rm(staging, { recursive: true })
   })
   return entry
+}
+
+/** The compiler would take several times as long. */
+async function stripTypes(root: string): Promise<void> {
+  const { transformSync } = await import('rolldown/utils')
+  const typescript = { onlyRemoveTypeImports: true, rewriteImportExtensions: 'rewrite' } as const
+  for (const name of readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })) {
+    if (!name.endsWith('.ts') || name.endsWith('.test.ts')) continue
+    const source = readFileSync(join(root, 'src', name), 'utf8')
+    const { code, errors } = transformSync(name, source, { tsconfig: false, typescript })
+    assert.deepEqual(errors, [])
+    const output = join(root, 'dist', name.replace(/ts$/, 'js'))
+    mkdirSync(dirname(output), { recursive: true })
+    writeFileSync(output, code)
+  }
 }

@@ -10,6 +10,7 @@ import { type Reply, replyText } from '../../client/reply.ts'
 import { httpRequest } from '../clients/http-client.ts'
 import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { pace } from '../processes/throttle.ts'
 import { pause, until } from '../processes/wait.ts'
 
 /** How many of a writer's last rounds remain visible in strings and fields. Members and rows keep more. */
@@ -73,6 +74,7 @@ class LedgerWriter {
       await this.#retry((node) => this.#writeKeys(node, round))
       await this.#retry((node) => this.#put(node, round))
       await this.#retry((node) => this.#writeRows(node, round))
+      await pace()
     }
     this.#connection?.close()
   }

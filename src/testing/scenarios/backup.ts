@@ -8,6 +8,7 @@ import { freePorts } from '../free-ports.ts'
 import { NO_REFUSALS, SMALL_STORAGE, withCluster } from '../processes/cluster.ts'
 import { runKvorum, runKvorumOrThrow } from '../processes/kvorum.ts'
 import { NodeProcess } from '../processes/node-process.ts'
+import { throttled } from '../processes/throttle.ts'
 import { RestoreDrill } from './backup-drill.ts'
 import { BACKUP, INTERRUPTED_BACKUP, INTERRUPTED_RECOVERY, RECOVERY } from './backup-steps.ts'
 
@@ -31,7 +32,7 @@ export function backupDrill(options: BackupDrillOptions): Promise<BackupDrillRep
     const drill = await RestoreDrill.open(cluster, options.writers)
     await drill.run(BACKUP)
     for (let round = 0; round < options.rounds; round++) await drill.run(INTERRUPTED_BACKUP, random)
-    await drill.verify()
+    await throttled(() => drill.verify())
     await drill.run(RECOVERY)
     await drill.compare()
     for (let round = 0; round < options.rounds; round++) {

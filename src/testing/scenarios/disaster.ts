@@ -14,6 +14,7 @@ import { NO_REFUSALS, SMALL_STORAGE, type TestCluster, withCluster } from '../pr
 import { runKvorumOrThrow, urlOf } from '../processes/kvorum.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
 import { withTemporaryFolder } from '../processes/temporary-folder.ts'
+import { throttled } from '../processes/throttle.ts'
 import { pause, until } from '../processes/wait.ts'
 import { assertPlainKeys, plainKeys } from './backup-contents.ts'
 import { RestoreDrill } from './backup-drill.ts'
@@ -136,14 +137,14 @@ async function recoverToPointInTime(drill: RestoreDrill, writers: number): Promi
   const ledger = await Ledger.start([...cluster.running], NEXT_DATABASE, writers)
   drill.ledger = ledger
   // The destination also holds backups of the former cluster, so one must be named explicitly.
-  const file = await waitForBackupSince(destination, Date.now())
+  const file = await throttled(() => waitForBackupSince(destination, Date.now()))
   await ledger.waitForRounds(ROUNDS)
   const least = ledger.acknowledged
   await pause(PRECISION_MS)
   const timestamp = new Date()
   await pause(PRECISION_MS)
   const most = ledger.begun
-  await waitForBackupSince(destination, timestamp.getTime())
+  await throttled(() => waitForBackupSince(destination, timestamp.getTime()))
   await until('the log to be archived', async () => {
     const times = await Promise.all(cluster.running.map(archivedSeconds))
     return Math.max(...times) * 1_000 > timestamp.getTime()

@@ -8,6 +8,7 @@ import { NO_REFUSALS, TestCluster, withCluster } from '../processes/cluster.ts'
 import { CounterLoad } from '../processes/counter-load.ts'
 import { askKvorum, peerAddress } from '../processes/kvorum.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { throttled } from '../processes/throttle.ts'
 import { until } from '../processes/wait.ts'
 import { writeAll } from '../processes/writer.ts'
 
@@ -34,23 +35,23 @@ export function members(options: MembersOptions): Promise<MembersReport> {
     const addMs: number[] = []
     for (const name of ['n2', 'n3']) {
       const node = await cluster.addProcess(name, TestCluster.members(cluster.nodes))
-      node.start()
+      await startListening(node)
       addMs.push(await timed(() => askKvorum(one, 'node', 'add', name, peerAddress(node))))
       await node.ready()
       await servesWhile(load, one)
-      await data.verify(node)
+      await throttled(() => data.verify(node))
     }
     assert.deepEqual(await voterNames(one), ['n1', 'n2', 'n3'])
     const three = cluster.node(2)
     await three.kill()
     await rm(three.options.data, { recursive: true })
-    three.start()
+    await startListening(three)
     const replaceMs = await timed(() =>
       askKvorum(cluster.node(1), 'node', 'replace', 'n3', 'n3', peerAddress(three)),
     )
     await three.ready()
     assert.deepEqual(await voterNames(three), ['n1', 'n2', 'n3'])
-    await data.verify(three)
+    await throttled(() => data.verify(three))
     await servesWhile(load, one)
     await askKvorum(three, 'node', 'remove', 'n2')
     await until('n2 to be gone', async () => (await voterNames(one)).join() === 'n1,n3')
@@ -60,6 +61,11 @@ export function members(options: MembersOptions): Promise<MembersReport> {
     await load.verify(three, () => 0)
     return { ...options, acknowledged: load.acknowledged, addMs, replaceMs }
   })
+}
+
+async function startListening(node: NodeProcess): Promise<void> {
+  node.start()
+  await throttled(() => until(`${node.name} to listen`, () => node.command('PING')))
 }
 
 async function voterNames(node: NodeProcess): Promise<string[]> {

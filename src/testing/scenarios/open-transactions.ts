@@ -53,6 +53,9 @@ async function beginMigration(
     await other.run(`CREATE VIEW view_${id} AS SELECT id, up FROM ${table} WHERE n = 3 GROUP BY id`)
     await other.run(`ALTER SEQUENCE ${table}_id_seq RESTART 10`)
     await client.run(`INSERT INTO ${table} (up) VALUES (3)`)
+    // An idle test client does not read, so its node would wait five seconds for it at the next shutdown.
+    client.close()
+    other.close()
     for (const node of cluster.nodes.running) {
       const reader = await cluster.connect(node)
       assert.equal(await reader.run(`SELECT * FROM view_${id} WHERE up > 0 ORDER BY up`), '2,1;4,2;10,3;3,4')

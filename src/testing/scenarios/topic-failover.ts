@@ -4,10 +4,11 @@ import { TABLE_QUERY, TOPIC_SCHEMA, type TopicAnswer, TopicHistory } from '../ch
 import { askSql, rowsOf, runSql } from '../clients/sql-request.ts'
 import { withCluster } from '../processes/cluster.ts'
 import type { NodeProcess } from '../processes/node-process.ts'
+import { pace, throttled } from '../processes/throttle.ts'
 import { pause, until } from '../processes/wait.ts'
 import { pick } from '../random-choice.ts'
 
-/** The mean pause before a request. It leaves the restarting node some CPU time. */
+/** The mean pause before a request. */
 const PAUSE_MS = 20
 
 interface TopicFailoverOptions {
@@ -26,6 +27,7 @@ export function topicFailover({ kills, changes, seed }: TopicFailoverOptions): P
     const history = new TopicHistory(random, (sql, key, done) => {
       if (isOver) return
       pause(random.below(2 * PAUSE_MS))
+        .then(pace)
         .then(() => attempt(pick(random, cluster.nodes), sql, key))
         .then(done)
         .catch((error) => {
@@ -46,7 +48,7 @@ export function topicFailover({ kills, changes, seed }: TopicFailoverOptions): P
         const leader = await cluster.leader()
         await leader.kill()
         await cluster.leader()
-        await leader.restart()
+        await throttled(() => leader.restart())
       }
       await progress()
       history.stop()

@@ -165,6 +165,7 @@ export async function transfersDuring(
   await setUp.run('CREATE TABLE accounts (id int PRIMARY KEY, balance int NOT NULL)')
   await setUp.run('CREATE TABLE transfers (id int PRIMARY KEY, source int, target int, amount int)')
   await setUp.run(`INSERT INTO accounts SELECT n, ${BALANCE} FROM generate_series(0, ${ACCOUNTS - 1}) n`)
+  setUp.close()
   const random = new SeededRandom(1)
   const committed: number[] = []
   let lastId = 0
