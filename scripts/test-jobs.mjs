@@ -31,7 +31,7 @@ const LONGEST = [
   'src/cli/disasters.docs.test.ts',
   'src/cli/migration.docs.test.ts',
   'src/testing/released/stored-data.process.test.ts',
-  'src/testing/released/stored-data.long.test.ts',
+  'src/cli/released-data.long.test.ts',
   'src/testing/scenarios/backup.process.test.ts',
   'src/testing/scenarios/backup-schedule.process.test.ts',
   'src/testing/scenarios/links.process.test.ts',

@@ -1,4 +1,4 @@
-/** Tests of released data directories and backups on real processes. stored-data.long.test.ts covers every version. */
+/** Tests of released data directories and backups on real processes. cli/released-data.long.test.ts has them all. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ENGINE_LEVEL, FIRST_LEVEL, LEASES_LEVEL, WALL_TIME_LEVEL } from '../../engine/level.ts'
