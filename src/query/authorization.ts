@@ -8,6 +8,7 @@ import type { Actor } from '../api/actor.ts'
 import { type AccountRole, isAtLeast } from '../engine/accounts/account.ts'
 import { limits } from '../protocol/limits.ts'
 import { findRelation } from '../sql/binder/find-table.ts'
+import type { StatementUses } from '../sql/binder/uses.ts'
 import { foldViews } from '../sql/binder/view-inputs.ts'
 import { requestedKind } from '../sql/ddl/options.ts'
 import { CLASSIC, type Dialect, type SqlEnvironment } from '../sql/environment.ts'
@@ -80,6 +81,8 @@ export function newTableKind(
 /**
  * Throws SqlFailure if the actor may not use the statement's objects. The role that its kind requires is in the
  * statement table. `isEarly` means that earlier statements, which may create its tables, have yet to run.
+ *
+ * It goes by the names in the syntax. Queries and writes need that only where they are not bound: see authorizeUses().
  */
 export function authorizeStatement(
   actor: Actor,
@@ -111,7 +114,7 @@ export function authorizeStatement(
     authorizeIndexChange(role, resolution, name)
   }
   if (statement.kind === 'comment') authorizeComment(role, statement, resolution)
-  for (const { name, use } of usesOf(statement, resolution.environment.dialect))
+  for (const { name, use } of namedUses(statement, resolution.environment.dialect))
     authorizeRelationUse(role, resolution, name, use, isEarly)
 }
 
@@ -180,7 +183,7 @@ export function schemaQuotaFailure(
 /** EXECUTE AS USER is meant to reach that user's rows. Throws SqlFailure if it names a shared table. */
 export function checkOwned(statement: StatementSyntax, names: Names): void {
   const resolution = { environment: CLASSIC, ...names }
-  for (const { name } of usesOf(statement, resolution.environment.dialect)) {
+  for (const { name } of namedUses(statement, resolution.environment.dialect)) {
     const found = lookUpRelation(resolution, name)
     if (found?.kind === 'shared' || (found?.kind === 'view' && readsShared(names.definitions, found)))
       throw new SqlFailure('SHARED_AS_USER', [`${found.namespace}:${found.name}`], name.at)
@@ -198,12 +201,22 @@ export function redactFailure(role: AccountRole, failure: SqlFailure): SqlFailur
   return isHidden ? new SqlFailure('TABLE_HIDDEN', [], failure.at) : failure
 }
 
-/**
- * P13: locking a row requires the privilege to write it. Only the plan knows which tables a locking clause reaches
- * through views and subqueries. Throws SqlFailure.
- */
-export function authorizeRowLocks({ role }: Actor, tables: readonly TableDefinition[], at: number): void {
-  for (const table of tables) authorizeTableUse(role, table, 'write to', at)
+/** Authorizes a bound query or write. `start` is its source position. Throws SqlFailure. */
+export function authorizeUses(
+  { role }: Actor,
+  { relations, changesSequences }: StatementUses,
+  definitions: Definitions,
+  start: number,
+): void {
+  if (isAtLeast(role, 'dba')) return
+  if (changesSequences && !isAtLeast(role, WRITER))
+    throw new SqlFailure('NOT_PERMITTED', ['use sequences directly'], start)
+  for (const { relation, use, at } of relations) {
+    if (!isTable(relation)) authorizeObjectUse(role, definitions, relation, 'read', at)
+    // P13: locking a row requires the privilege to write it.
+    else if (use === 'lock') authorizeTableUse(role, relation, 'write to', start)
+    else authorizeTableUse(role, relation, use, at)
+  }
 }
 
 /** Authorizes what only the planned change shows. `committed` is null outside a transaction. Throws SqlFailure. */
@@ -374,7 +387,7 @@ export function authorizeTableUse(
 /** Keyed by syntax tree, which statements of the same shape and dialect share. */
 const usesCache = new WeakMap<StatementSyntax, readonly TableUse[]>()
 
-function usesOf(statement: StatementSyntax, dialect: Dialect): readonly TableUse[] {
+function namedUses(statement: StatementSyntax, dialect: Dialect): readonly TableUse[] {
   const uses = usesCache.get(statement)
   if (uses !== undefined) return uses
   const found = ownUses(statement)

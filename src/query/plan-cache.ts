@@ -1,13 +1,15 @@
 /**
  * Plan cache. Statements that differ only in their literals have the same syntax tree. They share a plan as long as the
  * schema is unchanged and their literals satisfy the plan's assumptions. A plan lives as long as its tree, and the
- * parser bounds the number of those.
+ * parser bounds the number of those. All accounts share the plans, so each use of one is authorized.
  */
 
 import type { Meter } from '../protocol/cost-meter.ts'
 import { limits } from '../protocol/limits.ts'
 import { planWithValues } from '../sql/binder/parameters.ts'
+import type { StatementUses } from '../sql/binder/uses.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../sql/environment.ts'
+import { SqlFailure } from '../sql/errors/failure.ts'
 import { sizeOfValues } from '../sql/executor/pipeline/retained-values.ts'
 import {
   addInputs,
@@ -20,6 +22,7 @@ import {
 import { bytesOfBound } from '../sql/expression-binder/plan-size.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import type { Definitions } from '../sql/schema/definition.ts'
+import { authorizeStatement, authorizeUses } from './authorization.ts'
 import type { StatementCall } from './call.ts'
 
 /** A short text can have a large plan, so the parser's bound on texts is not enough. */
@@ -39,7 +42,7 @@ interface CacheEntry<Plan> {
 /** The inputs of planning. */
 export type PlannedCall = Pick<
   StatementCall,
-  'parsed' | 'parameters' | 'definitions' | 'namespace' | 'environment'
+  'parsed' | 'parameters' | 'definitions' | 'namespace' | 'environment' | 'actor'
 >
 
 export interface BoundPlan<Plan> {
@@ -49,6 +52,7 @@ export interface BoundPlan<Plan> {
 
 export class PlanCache<Plan> {
   readonly #make: (call: PlannedCall, inputs: StatementInputs) => Plan
+  readonly #usesOf: (plan: Plan) => StatementUses | null
   readonly #isUsable: (plan: Plan) => boolean
   /** The definitions of all cached plans. Installing a snapshot creates an equal one with new objects. */
   #definitions: Definitions | null = null
@@ -59,14 +63,30 @@ export class PlanCache<Plan> {
   /** `make` throws SqlFailure. `isUsable` decides whether a cached plan is still suitable. */
   constructor(
     make: (call: PlannedCall, inputs: StatementInputs) => Plan,
+    usesOf: (plan: Plan) => StatementUses | null,
     isUsable: (plan: Plan) => boolean = () => true,
   ) {
     this.#make = make
+    this.#usesOf = usesOf
     this.#isUsable = isUsable
   }
 
-  /** `meter` is charged for planning; the statements of a transaction share one. */
+  /** `meter` is charged for planning; the statements of a transaction share one. Throws SqlFailure. */
   get(call: PlannedCall, meter?: Meter): BoundPlan<Plan> {
+    const { actor, parsed, definitions } = call
+    try {
+      const bound = this.#find(call, meter)
+      const uses = this.#usesOf(bound.plan)
+      if (uses !== null) authorizeUses(actor, uses, definitions, parsed.statement.at)
+      return bound
+    } catch (error) {
+      // Any other error could reveal a hidden table, so the first name that is denied takes its place.
+      if (error instanceof SqlFailure) authorizeStatement(actor, parsed.statement, call)
+      throw error
+    }
+  }
+
+  #find(call: PlannedCall, meter?: Meter): BoundPlan<Plan> {
     const { parsed, parameters, definitions, namespace, environment } = call
     const inputs = inputsOf(parsed.literals, parameters, meter, environment, definitions)
     if (definitions !== this.#definitions || this.#bytes > CACHE_BYTES) {

@@ -24,13 +24,14 @@ import { StepLoop } from '../runtime/step-loop.ts'
 import { BEGIN, COMMIT, ROLLBACK } from '../session-statements/transaction-control.ts'
 import { isChange } from '../statements/changes.ts'
 import {
+  groupingBeforeUpgrade,
+  groupingOf,
   isPlainQuery,
   mayWrite,
   needsTransaction,
-  routeBeforeUpgrade,
-  routeOf,
   type TransactionOutline,
-} from '../statements/routes.ts'
+} from '../statements/grouping.ts'
+import { Lookahead } from '../statements/lookahead.ts'
 import { checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf, tagOf } from '../statements/table.ts'
 import type { ActionCall } from './action-call.ts'
 import { performAction } from './connection-actions.ts'
@@ -79,6 +80,9 @@ export class ConnectionRun implements StatementRun {
   #revision: number | undefined
   #held: HeldResults | null = null
   #heldInputs: HeldResults | null = null
+  #ahead: Lookahead | null = null
+  /** The route of the next statement has asked for the transaction. */
+  #opensTransaction = false
   #workMs = 0
 
   constructor(state: ConnectionState, statements: ConnectionStatement[], kind: RunKind, output: RunOutput) {
@@ -100,7 +104,8 @@ export class ConnectionRun implements StatementRun {
 
   get mayCommitChanges(): boolean {
     if (this.#isChange || this.#joinsImplicit) return true
-    if (this.#state.block.status === 'idle') return this.#statements.some(mayWrite)
+    if (this.#state.block.status === 'idle')
+      return this.#statements.some(mayWrite) || this.#lookahead().mayUse(this.#statements, 'notifications')
     return this.#at < this.#statements.length - 1
   }
 
@@ -249,6 +254,7 @@ export class ConnectionRun implements StatementRun {
     const spec = specOf(statement)
     if (spec.mayPause) this.#holdInputs(parsed)
     if (this.#kind === 'query') this.#control.heldBytes = SYNTAX_BYTES * parsed.source.length
+    if (this.#opensTransaction) this.#openTransaction()
     if (this.#kind === 'cursor') return this.#run([parsed], 1)
     state.checkUsable(parsed)
     if (endsTransaction(statement)) return this.#endTransaction(statement.kind === 'commit', null)
@@ -268,7 +274,7 @@ export class ConnectionRun implements StatementRun {
     if (isInBlock && isRefusedIn('connection block', parsed))
       throw new SqlFailure('BLOCK_FORBIDDEN', [commandOf(parsed)])
     if (!isInBlock && statement.kind === 'set parameter') this.#warnIfLocal(statement.changes[0])
-    if (spec.transaction !== 'ignored' && !this.#route(parsed, isInBlock)) return
+    if (spec.transaction !== 'ignored' && !this.#group(parsed, isInBlock)) return
     if (spec.isConnectionAction) this.#perform(parsed, isInBlock)
     else this.#run([parsed], 1)
   }
@@ -281,8 +287,8 @@ export class ConnectionRun implements StatementRun {
   }
 
   /** Opens the transaction if the statement needs it. Returns false if it has also started or refused it. */
-  #route(parsed: ConnectionStatement, isInBlock: boolean): boolean {
-    const { session, block, options, hasTransactions } = this.#state
+  #group(parsed: ConnectionStatement, isInBlock: boolean): boolean {
+    const { session, block, hasTransactions } = this.#state
     const { statement } = parsed
     const { hasQueried } = session
     if (specOf(statement).fixesModes) session.hasQueried = true
@@ -290,17 +296,17 @@ export class ConnectionRun implements StatementRun {
       this.#isChange = true
       return true
     }
-    const isNeeded = session.transaction === null && needsTransaction(parsed, hasTransactions)
+    const isNeeded = session.transaction === null && needsTransaction(parsed)
     if (session.transaction === null && (isInBlock || isNeeded || this.#kind === 'open')) {
       const outline = this.#outline()
-      let route = hasTransactions
-        ? routeOf(outline, session.needsOneSnapshot, hasQueried)
-        : routeBeforeUpgrade(outline, session.needsOneSnapshot, hasQueried)
+      let grouping = hasTransactions
+        ? groupingOf(outline, session.needsOneSnapshot, hasQueried, () => this.#lookahead())
+        : groupingBeforeUpgrade(outline, session.needsOneSnapshot, hasQueried)
       // A statement that runs alone may commit in batches.
       if (isNeeded || (hasTransactions && session.allowsBatches && block.status === 'open'))
-        route = 'transaction'
-      if (route === 'alone') return true
-      if (route === 'command') {
+        grouping = 'transaction'
+      if (grouping === 'alone') return true
+      if (grouping === 'command') {
         const rest = this.#statements.slice(this.#at, this.#at + outline.rest.length)
         this.#run([BEGIN, ...rest, outline.end === 'commit' ? COMMIT : ROLLBACK], rest.length)
         return false
@@ -309,8 +315,7 @@ export class ConnectionRun implements StatementRun {
         this.#answer(reportOf(clusterError('UPGRADING', 'send the whole transaction in one message')))
         return false
       }
-      block.openTransaction(actorOf(options.principal))
-      this.#fixTime()
+      this.#openTransaction()
     }
     if (session.transaction !== null) checkUndoable(parsed)
     return true
@@ -322,6 +327,19 @@ export class ConnectionRun implements StatementRun {
     if (!session.allowsBatches || statement.kind !== 'copy from') return false
     const isLast = this.#kind !== 'open' && this.#at === this.#statements.length - 1
     return isLast && block.status === 'idle' && session.transaction === null
+  }
+
+  #lookahead(): Lookahead {
+    this.#ahead ??= new Lookahead(this.#state.executor(this.#control))
+    return this.#ahead
+  }
+
+  /** Throws SqlFailure. */
+  #openTransaction(): void {
+    const { block, options } = this.#state
+    this.#opensTransaction = false
+    block.openTransaction(actorOf(options.principal))
+    this.#fixTime()
   }
 
   #outline(): TransactionOutline {
@@ -459,7 +477,10 @@ export class ConnectionRun implements StatementRun {
     this.#at += count
     this.#workMs += workMs
     if (this.#isEnded || this.#error !== null) return this.#steps.next()
-    if (outcome.kind === 'error') {
+    if (outcome.kind === 'error' && outcome.needsTransaction) {
+      this.#at = first
+      this.#opensTransaction = true
+    } else if (outcome.kind === 'error') {
       const { error, statement = 0 } = outcome
       const effect = this.#isChange ? effectOfError(error) : 'none'
       const report = reportOf(error, this.#statements[first + Math.max(statement, 0)]?.source)

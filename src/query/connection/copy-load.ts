@@ -24,6 +24,7 @@ import { authorizeRelationUse } from '../authorization.ts'
 import type { RunStatement, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { type Routine, RoutineError, type RoutineRun } from '../routines/routine-run.ts'
+import { chooseRoute, type RoutingState, routingStateOf } from '../routing/route.ts'
 import { type FailedOutcome, failed, messageResult } from '../runtime/outcome.ts'
 import { reportOfWrite } from '../runtime/reports.ts'
 import { holderOf } from '../session/session-holder.ts'
@@ -45,6 +46,8 @@ export interface LoadedTable extends CopyTarget {
   /** Its name in the statement, which each step resolves and authorizes again. */
   readonly written: QualifiedName
   readonly columns: readonly ColumnDefinition[]
+  /** As of the lookup of the table. */
+  readonly routing: RoutingState
 }
 
 type StepDone = (outcome: FailedOutcome | { readonly kind: 'again' } | null) => void
@@ -68,7 +71,10 @@ export class CopyLoad {
     this.#statement = statement
     this.#target = target
     this.#input = input
-    this.#committed = run.session.transaction === null ? new CommittedBatches(run.host) : null
+    this.#committed =
+      chooseRoute({ kind: 'copy' }, target.routing) === 'batched insert'
+        ? new CommittedBatches(run.host)
+        : null
   }
 
   /** Throws RoutineError. */
@@ -139,7 +145,13 @@ export class CopyLoad {
   *#append(excess: SqlFailure): Routine {
     yield* this.#perform((call, table, done) => {
       const run = this.#workOf(call)
-      if (mayBePrivate(run, table)) beginLargeWrite(run, table)(done)
+      const attempt = {
+        route: 'local run',
+        error: failed(excess).error,
+        mayBePrivate: mayBePrivate(run, table),
+      } as const
+      if (chooseRoute({ kind: 'copy' }, routingStateOf(call), attempt) === 'copy append')
+        beginLargeWrite(run, table)(done)
       else done(failed(excess))
     })
     yield* this.#eachBatch((batch) => (call, table, done) => {

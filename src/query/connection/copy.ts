@@ -12,6 +12,7 @@ import { authorizeRelationUse } from '../authorization.ts'
 import type { RunStatement } from '../call.ts'
 import { writeOf } from '../effect.ts'
 import type { Routine, RoutineRun } from '../routines/routine-run.ts'
+import { routingStateOf } from '../routing/route.ts'
 import { messageResult } from '../runtime/outcome.ts'
 import { type ActionCall, startRoutine } from './action-call.ts'
 import { type ConnectionStatement, innerStatement } from './connection-state.ts'
@@ -79,7 +80,7 @@ function* targetOf(
       throw new SqlFailure('COPY_COLUMN', [`column "${generated.name}" is a generated column`])
     const columns =
       named.length > 0 ? named : liveColumns(table).filter((column) => column.generated === undefined)
-    target = { name: table.name, oid: table.oid ?? 0, columns, written }
+    target = { name: table.name, oid: table.oid ?? 0, columns, written, routing: routingStateOf(call) }
     done(messageResult(''))
   }
   yield* run.withCall(statement, lookUp)

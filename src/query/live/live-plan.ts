@@ -6,6 +6,7 @@ import { ByteWriter } from '../../lib/byte-writer.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { OutputColumn } from '../../sql/binder/bound-query.ts'
 import { tableColumns, type VisibleColumn } from '../../sql/binder/table-columns.ts'
+import type { StatementUses } from '../../sql/binder/uses.ts'
 import { POSTGRES_LEVEL, requestEnvironment } from '../../sql/environment.ts'
 import { type SqlErrorName, SqlFailure } from '../../sql/errors/failure.ts'
 import { compile, compileOutput } from '../../sql/expression/compile.ts'
@@ -42,6 +43,7 @@ export interface LiveTemplate {
   /** Unique within this process. */
   readonly number: number
   readonly table: TableDefinition
+  readonly uses: StatementUses
   readonly shape: LiveShape
   /** Produces the columns of `shape`. */
   readonly select: TableQuery
@@ -99,6 +101,7 @@ export class LivePlans {
     const { tables } = host.group.state
     this.#templates = new PlanCache(
       (call, inputs) => this.#bind(call, inputs),
+      ({ uses }) => uses,
       ({ select, table }) => fitsTableSize(select.access.tableRows, tables.rowsOf(table.id)),
     )
   }
@@ -132,6 +135,7 @@ export class LivePlans {
     const { plan: form, inputs } = this.#templates.get({
       parsed,
       parameters,
+      actor,
       ...resolution,
     })
     context.beginRow?.()
@@ -182,6 +186,7 @@ export class LivePlans {
     return {
       number: ++this.#lastNumber,
       table,
+      uses: plan.uses,
       shape: inputs.environment.dialect === 'postgres' ? { ...shape, dialect: 'postgres' } : shape,
       select: { ...query, items },
       // The memory of a row does not include its padding, which only compileOutput() limits.

@@ -14,7 +14,6 @@ import type { TableQuery } from '../../sql/planner/plan.ts'
 import { planStatement } from '../../sql/planner/plan-statement.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
-import { checkRowSecurity } from '../authorization.ts'
 import type { RunStatement, StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
@@ -46,6 +45,7 @@ export function selectPlans(host: QueryHost): SelectPlans {
         held,
       )
     },
+    ({ plan }) => plan.uses,
     ({ plan }) => {
       for (const [{ kind, id }, rows] of plan.tables)
         if (kind !== 'system' && !fitsTableSize(rows, rowsOf(id))) return false
@@ -54,26 +54,23 @@ export function selectPlans(host: QueryHost): SelectPlans {
   )
 }
 
-/** Returns the plan for a call and the values for this execution. Throws SqlFailure. */
+/** A plan, and the values for one execution. */
+export interface PreparedQuery {
+  readonly prepared: CompiledPlan
+  readonly frame: EvalFrame
+}
+
+/** Throws SqlFailure. */
 export function prepare(
   host: QueryHost,
   reads: SqlReads,
   plans: SelectPlans,
   call: StatementCall,
-): { readonly prepared: CompiledPlan; readonly frame: EvalFrame } {
+): PreparedQuery {
   const context = new GatewayContext(host, call, reads.ids)
   const { plan: prepared, inputs } = plans.get(call, context.meter)
   const values = evaluateHoisted(prepared.plan.taken, { values: inputs.values, context })
   return { prepared, frame: { values, context } }
-}
-
-export function selectRunner(host: QueryHost, reads: SqlReads, plans: SelectPlans): RunStatement {
-  return (call, done) => {
-    const { prepared, frame } = prepare(host, reads, plans, call)
-    call.resultType?.check(prepared.plan.columns)
-    checkRowSecurity(call.session, prepared.plan.tables.keys())
-    runSelect(host, reads, call, prepared, frame, done)
-  }
 }
 
 /** Executes a plan with the values of `frame`. */

@@ -17,6 +17,7 @@ import {
 import { assert } from '../../lib/assert.ts'
 import { quoteName } from '../../sql/functions/quotes.ts'
 import type { ParsedStatement } from '../../sql/parser/syntax.ts'
+import { callsFunction } from '../../sql/parser/walk.ts'
 import type { ExecutableStatement } from '../call.ts'
 import { hasWritingWith, writeOf } from '../effect.ts'
 import { impersonatedName } from '../execute-as.ts'
@@ -28,7 +29,8 @@ import { SessionState } from '../session/session-state.ts'
 import { namespaceNamed } from '../session-statements/use-namespace.ts'
 import { claimsMessages, effectOfRequest, hasChanged, isDdl, mayChange } from '../statements/changes.ts'
 import { StatementExecutor } from '../statements/executor.ts'
-import { needsTransaction, needsWriteSet } from '../statements/routes.ts'
+import { needsTransaction, needsWriteSet } from '../statements/grouping.ts'
+import { Lookahead } from '../statements/lookahead.ts'
 import type { StatementServices } from '../statements/services.ts'
 import { endsTransaction, isRefusedIn } from '../statements/table.ts'
 import { RequestTransaction } from './request-transaction.ts'
@@ -48,7 +50,7 @@ export class RequestRun {
   #at = 0
   #isReplay = false
   /** Null without a key, and for a request that only reads. */
-  readonly #idempotency: SqlRequest['idempotency']
+  #idempotency: SqlRequest['idempotency']
   #record: StepRecord | null = null
   /** Whether the finished steps have changed anything. */
   #hasChanged = false
@@ -154,8 +156,17 @@ export class RequestRun {
     const executor = this.#executor
     if (needsWriteSet(this.#host, executor.step)) return this.#runOnWriteSet(done)
     executor.runStep((outcome) => {
-      if (outcome.kind === 'error' && executor.needsOtherRoute(outcome.error)) this.#runOnWriteSet(done)
-      else done(outcome)
+      if (outcome.kind !== 'error' || !outcome.needsTransaction) return done(outcome)
+      const { idempotency } = this.#request
+      if (
+        this.#idempotency === idempotency ||
+        !new Lookahead(executor).mayUse(executor.step, 'notifications')
+      )
+        return this.#runOnWriteSet(done)
+      // The request seemed only to read, but one of its views notifies. The step starts again with the key.
+      this.#idempotency = idempotency
+      executor.endStep()
+      this.#steps.next()
     })
   }
 
@@ -251,6 +262,7 @@ function usesKey(parsed: ParsedStatement): boolean {
     parsed.statement.kind === 'begin' ||
     isDdl(parsed) ||
     claimsMessages(parsed) ||
-    needsTransaction(parsed, true)
+    needsTransaction(parsed) ||
+    callsFunction(parsed.statement, ['pg_notify'])
   )
 }

@@ -15,6 +15,8 @@ export type StatementOutcome =
 export interface FailedOutcome {
   readonly kind: 'error'
   readonly error: StatementError
+  /** Nothing has happened. A session that can open a transaction runs the step again in it, and reports no error. */
+  readonly needsTransaction?: true
 }
 
 export function failed(failure: SqlFailure): FailedOutcome {
@@ -29,7 +31,7 @@ export function refusedWith(code: ErrorCode, detail = ''): FailedOutcome {
 export type StepOutcome =
   | { readonly kind: 'results'; readonly results: readonly StatementResult[] }
   /** `statement` is the index of the one that failed. */
-  | { readonly kind: 'error'; readonly error: StatementError; readonly statement?: number }
+  | (FailedOutcome & { readonly statement?: number })
 
 export type TransactionOutcome = StepOutcome | { readonly kind: 'again' }
 

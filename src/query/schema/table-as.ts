@@ -12,7 +12,7 @@ import { schemaName } from '../../sql/schema/namespace-names.ts'
 import { creationNamespace, lookUpRelation } from '../../sql/schema/resolver.ts'
 import type { RunnerOf, StatementCall, TransactionCall } from '../call.ts'
 import { failed, refusedWith, type StatementCallback } from '../runtime/outcome.ts'
-import { continueWithQueryWrite } from '../writes/query-write.ts'
+import { runQueryWrite, withQueryPlan } from '../writes/query-write.ts'
 import type { WriteDeps } from '../writes/statement-part.ts'
 import { inSchemaTransaction } from './own-transaction.ts'
 import { createTableLike } from './table-like.ts'
@@ -125,7 +125,8 @@ function fill(deps: WriteDeps, before: TransactionCall, insert: InsertSyntax, do
     ...writesInWith(insert).map(({ table }) => table),
   ]
   const hidden = names.find((name) => lookUpRelation(call, name) === created)
-  if (hidden === undefined) return continueWithQueryWrite(deps, call, done)
+  if (hidden === undefined)
+    return withQueryPlan(deps, call, done, (query) => runQueryWrite(deps, call, query, done))
   const what = 'a new table that hides a table of its query on the search path'
   done(failed(new SqlFailure('NOT_SUPPORTED', [what, 'qualify the name in the query'], hidden.at)))
 }

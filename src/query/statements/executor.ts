@@ -56,7 +56,6 @@ import { catchesUp } from '../transactions/unbuilt-indexes.ts'
 import { auditNoteOf } from './audit-notes.ts'
 import { isChange, isSchemaChange } from './changes.ts'
 import { waitsForJob } from './key-wait.ts'
-import { lacksWriteSet } from './routes.ts'
 import type { StatementServices } from './services.ts'
 import { propertyOf } from './spec.ts'
 import { checkRole, checkUndoable, commandOf, endsTransaction, isRefusedIn, specOf } from './table.ts'
@@ -152,7 +151,7 @@ export class StatementExecutor implements SessionExecutor {
       if (work === null) return this.runStep(end)
       this.#attempt((actor, done) => {
         const parsed = step[0] as ExecutableStatement
-        work(this.#call(this.#authorize(parsed, actor), parsed), (outcome) =>
+        work(this.#call(this.#authorize(parsed, actor, 'inspect'), parsed), (outcome) =>
           done(outcome.kind === 'result' ? { kind: 'results', results: [outcome.result] } : outcome),
         )
       }, end)
@@ -179,7 +178,7 @@ export class StatementExecutor implements SessionExecutor {
         const { statement } = parsed
         // Statements are counted from the second, as those of a transaction are.
         atStatement(index - 1, () => {
-          const effective = this.#authorize(parsed, actor, namespace, true)
+          const effective = this.#authorize(parsed, actor, 'early', namespace)
           if (isTransaction) checkSameOwner(effective, statement)
         })
         if (statement.kind === 'use namespace') namespace = statement.name.text
@@ -266,12 +265,6 @@ export class StatementExecutor implements SessionExecutor {
     return this.#call(effective, parsed)
   }
 
-  /** Once a write plan has reached the log with an idempotency key, its failure may be the stored answer. */
-  needsOtherRoute(error: StatementError): boolean {
-    if (!this.isRequest || this.session.transaction !== null) return false
-    return this.#record?.isChecked !== true && lacksWriteSet(this.#host, this.step, error)
-  }
-
   /** Audits a denied impersonation. `done` gets the error as the account may see it. */
   report(error: StatementError, done: (error: StatementError) => void): void {
     // The error of a routine has passed through here when its nested statement failed.
@@ -315,8 +308,7 @@ export class StatementExecutor implements SessionExecutor {
         this.workMs += host.clock.monotonicMs() - beganMs
       } catch (error) {
         const failure = outcomeOfThrown(host, error)
-        if (isConfirmed || isTooExpensive(failure.error) || this.needsOtherRoute(failure.error))
-          return onOutcome(failure)
+        if (isConfirmed || isTooExpensive(failure.error)) return onOutcome(failure)
         isConfirmed = true
         this.#readBarrier(end, plan)
       }
@@ -339,10 +331,10 @@ export class StatementExecutor implements SessionExecutor {
 
   /** Resolves impersonation and authorizes the statement. Throws SqlFailure if it is denied. */
   #authorize(
-    given: ParsedStatement,
+    given: ParsedStatement & Pick<ExecutableStatement, 'fileTargets'>,
     caller: Actor,
+    purpose: 'run' | 'inspect' | 'early' = 'run',
     namespace = this.namespace,
-    isEarly = false,
   ): EffectiveStatement {
     const effective = effectiveStatement(given, caller, this.#impersonated, this.#scope.client.address ?? '')
     const { statement } = effective.parsed
@@ -351,7 +343,13 @@ export class StatementExecutor implements SessionExecutor {
     if (!hasDatabase(resolution.definitions, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database])
     if (effective.note !== null) checkOwned(statement, resolution)
     checkRole(effective.actor.role, statement)
-    authorizeStatement(effective.actor, statement, resolution, isEarly)
+    // The checks of files and of a read-only session precede binding, but must not precede a denial.
+    const isBoundNext =
+      purpose === 'run' &&
+      specOf(statement).isBound &&
+      given.fileTargets === undefined &&
+      !this.session.isReadOnly
+    if (!isBoundNext) authorizeStatement(effective.actor, statement, resolution, purpose === 'early')
     return effective
   }
 

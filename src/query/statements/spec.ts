@@ -69,6 +69,8 @@ export interface StatementSpec<K extends StatementKind = StatementKind> {
   readonly isRead?: boolean
   /** It can be part of a transaction that is sent as one command. */
   readonly fitsCommand?: boolean
+  /** Its runner binds it, and authorizes what the binder has recorded (plan-cache.ts). */
+  readonly isBound?: boolean
   /** It can be part of an HTTP batch. */
   readonly fitsBatch?: boolean
   /** It can sleep or wait for its client, so the memory of its message is counted (Q11). */
@@ -92,6 +94,7 @@ export const SPEC_DEFAULTS: Omit<Required<StatementSpec>, 'role' | 'changes' | '
   endsFailure: false,
   isRead: false,
   fitsCommand: false,
+  isBound: false,
   fitsBatch: false,
   mayPause: false,
   countsAsWrite: false,

@@ -10,6 +10,7 @@ const SIZE_ERRORS: ReadonlySet<SqlErrorName> = new Set([
   'TOO_MANY_BYTES',
   'TOO_MUCH_FOUND',
   'CASCADE_TOO_LARGE',
+  'COPY_TOO_LARGE',
 ])
 
 /** Whether a write has failed only because of the number or size of its rows. */

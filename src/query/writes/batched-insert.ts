@@ -3,17 +3,14 @@
  * query on one snapshot, and commits its rows as they come.
  */
 
-import { errorOf } from '../../api/command-error.ts'
 import { must } from '../../lib/assert.ts'
 import type { WriteOperation } from '../../sql/binder/write-operation.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { NewRowValues, RowWriter, Waits } from '../../sql/executor/operators/row-writer.ts'
 import { columnOf } from '../../sql/rows/layout.ts'
 import type { WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { StatementCall } from '../call.ts'
-import { hasWritingWith } from '../effect.ts'
-import { prepare, runSelect } from '../reads/select.ts'
+import { type PreparedQuery, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
 import { failed, type StatementOutcome } from '../runtime/outcome.ts'
 import { reportOf } from '../runtime/reports.ts'
@@ -21,30 +18,8 @@ import { CommittedBatches } from './committed-batches.ts'
 import type { WriteDeps } from './statement-part.ts'
 
 type Done = (outcome: StatementOutcome) => void
-type PreparedQuery = ReturnType<typeof prepare>
 
-/** Returns false, and does nothing, unless the statement may run in batches. */
-export function insertInBatches(deps: WriteDeps, call: StatementCall, done: Done): boolean {
-  const { session, transaction, record, parsed, environment } = call
-  if (!session.allowsBatches || transaction !== null || record !== null) return false
-  if (parsed.statement.kind !== 'insert' || hasWritingWith(parsed)) return false
-  if (environment.dialect !== 'postgres' || environment.clusterVersion < TRANSACTIONS_LEVEL) return false
-  let query: PreparedQuery
-  try {
-    query = prepare(deps.host, deps.reads, deps.selects, call)
-  } catch (error) {
-    done({ kind: 'error', error: errorOf(deps.host, error) })
-    return true
-  }
-  const { write, columns, uses } = query.prepared.plan
-  // Sequence and advisory lock functions make a query run several times.
-  if (write === null || write.conflict?.update || columns.length > 0 || uses.sequences || uses.advisoryLocks)
-    return false
-  new BatchedInsert(deps, call, query, done).begin()
-  return true
-}
-
-class BatchedInsert implements RowWriter {
+export class BatchedInsert implements RowWriter {
   readonly isLarge = true
   readonly #deps: WriteDeps
   readonly #call: StatementCall

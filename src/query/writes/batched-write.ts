@@ -16,48 +16,16 @@ import { keySuffix } from '../../sql/rows/storage-keys.ts'
 import type { PreparedWrite, TargetAccess } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import type { GatewayContext } from '../gateway-context.ts'
-import { failed, type StatementOutcome } from '../runtime/outcome.ts'
+import { needsFewerKeys, obstacleOf } from '../routing/obstacles.ts'
+import type { StatementOutcome } from '../runtime/outcome.ts'
 import { sendWritePlans } from './send.ts'
 import type { WriteDeps, WriteStep } from './statement-part.ts'
 
 /** Limits the current size of a batch's rows. The updated rows may be larger. */
 const BATCH_BYTES = limits.sqlChangedBytes / 2
 
-/**
- * Handles a statement that failed with `error`. It is retried in batches if it was too large for one write and the
- * request allows that. `step` is the statement as a single write.
- */
-export function retryInBatches(
-  deps: WriteDeps,
-  call: StatementCall,
-  plan: PreparedWrite,
-  step: WriteStep,
-  context: GatewayContext,
-  error: StatementError,
-  done: (outcome: StatementOutcome) => void,
-): void {
-  const isAllowed = call.session.allowsBatches && plan.verb !== 'insert'
-  if (!isAllowed || !isTooLarge(error)) return done({ kind: 'error', error })
-  const refused = refusalOf(plan, call)
-  if (refused === '') return new BatchedWrite(deps, call, plan, step, context, done).next()
-  const hint = 'change fewer rows per statement, for example by adding AND key < value'
-  const failure = new SqlFailure('NOT_SUPPORTED', [`${refused} in a statement that runs in batches`, hint])
-  done(failed(failure))
-}
-
-function isTooLarge(error: StatementError): boolean {
-  return error.kind === 'sql' && error.failure.form.isStatementLevel === true
-}
-
-function refusalOf({ template, table, returning }: PreparedWrite, { record }: StatementCall): string {
-  if (returning.length > 0) return 'RETURNING'
-  if (record !== null) return 'an idempotency key'
-  const movesKeys =
-    template.kind === 'update' && template.assignments.some(({ column }) => table.primaryKey.includes(column))
-  return movesKeys ? 'changing the primary key' : ''
-}
-
-class BatchedWrite {
+/** `step` is the statement as a single write. */
+export class BatchedWrite {
   readonly #deps: WriteDeps
   readonly #call: StatementCall
   readonly #plan: PreparedWrite
@@ -131,7 +99,8 @@ class BatchedWrite {
     const sent = { plans, wantsRows: false, results: undefined, nowMs: this.#context.nowMs, isKept: true }
     sendWritePlans(this.#deps.host, this.#call, sent, (outcome) => {
       if (outcome.kind === 'error') {
-        if (!isTooLarge(outcome.error) || keys.length === 1) return this.#fail(outcome.error, true)
+        if (!needsFewerKeys(obstacleOf(outcome.error)) || keys.length === 1)
+          return this.#fail(outcome.error, true)
         this.#maxRows = keys.length >> 1
         return this.next()
       }

@@ -41,8 +41,7 @@ export function explainGeneric(host: QueryHost, call: StatementCall): readonly s
   const generic = planGeneric(
     parsed,
     (inputs) =>
-      (statement.kind === 'select' ? null : writePlanOrNull(statement, contextOf(inputs))) ??
-      planStatement(queryOf(statement), contextOf(inputs)),
+      writePlanOrNull(statement, contextOf(inputs)) ?? planStatement(queryOf(statement), contextOf(inputs)),
   )
   const { plan, inputs } = generic
   if ('root' in plan) return [...queryLines(plan, generic), parametersLine(generic.parameters)]

@@ -10,6 +10,7 @@ import { queryEffectsOf } from '../effect.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import { explainResult } from '../reads/explain.ts'
 import { prepare } from '../reads/select.ts'
+import { chooseRoute, declined, isDeclined, routingStateOf } from '../routing/route.ts'
 import { explainGeneric } from './explain-generic.ts'
 import type { WriteDeps } from './statement-part.ts'
 import type { WritePlans } from './write-plans.ts'
@@ -28,8 +29,12 @@ export function explainWriteRunner(
     const explained = { ...call, parsed: { ...call.parsed, statement } }
     if (call.parsed.parameters > call.parameters.length)
       return done(explainResult(call, explainGeneric(deps.host, explained)))
-    if (statement.kind === 'select' && queryEffectsOf(explained.parsed) === null)
-      return explainQuery(call, done)
+    if (statement.kind === 'select' && queryEffectsOf(explained.parsed) === null) {
+      if (!isAnalyze) return explainQuery(call, done)
+      const { plan } = deps.selects.get(explained).plan
+      const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call))
+      return isDeclined(route) ? done(declined(route)) : explainQuery(call, done)
+    }
     if (isAnalyze) {
       const what =
         statement.kind === 'select' ? 'of a query that locks or writes rows' : statement.kind.toUpperCase()

@@ -4,23 +4,18 @@
  */
 
 import { errorOf } from '../../api/command-error.ts'
-import { effectOfError, type StatementError, type StatementResult } from '../../api/sql.ts'
+import type { StatementResult } from '../../api/sql.ts'
 import { must } from '../../lib/assert.ts'
 import type { WriteOperation } from '../../sql/binder/write-operation.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
-import type { EvalFrame } from '../../sql/expression/expression.ts'
-import { authorizeRowLocks } from '../authorization.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
-import { hasWritingWith } from '../effect.ts'
-import { prepare, runSelect } from '../reads/select.ts'
+import { type PreparedQuery, prepare, runSelect } from '../reads/select.ts'
 import type { OpenWriter } from '../reads/select-run.ts'
-import { failed, refusedWith, type StatementOutcome } from '../runtime/outcome.ts'
+import { chooseRoute, routingStateOf } from '../routing/route.ts'
+import type { StatementOutcome } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
-import { mayBeLarge, mayBePrivate } from '../write-sets/private-tables.ts'
-import { isSizeError } from '../write-sets/size-errors.ts'
+import { mayBePrivate } from '../write-sets/private-tables.ts'
 import { workOf } from '../write-sets/work.ts'
 import { beginLargeWrite, cascadesOf, endLargeWrite } from './large-write.ts'
 import type { WriteDeps } from './statement-part.ts'
@@ -29,59 +24,37 @@ import { runOnTables, TransactionWriter } from './transaction-writer.ts'
 type Done = (outcome: StatementOutcome) => void
 type QueryResult = Extract<StatementResult, { readonly kind: 'rows' }>
 
-interface PreparedQuery {
-  readonly prepared: CompiledPlan
-  readonly frame: EvalFrame
-  readonly returnsRows: boolean
-  readonly isLarge?: boolean
+type WritingQuery = PreparedQuery & { readonly isLarge?: boolean }
+
+/** Throws SqlFailure before it starts, if the result type of a prepared statement has changed. */
+export function runQueryWrite(deps: WriteDeps, call: StatementCall, query: PreparedQuery, done: Done): void {
+  const own = checkResult(call, query) ? call : { ...call, rows: () => ({ add: () => 0 }) }
+  inTransaction(deps, own, (inner, end) => runAtAnySize(deps, inner, query, end), done)
 }
 
-/** Throws SqlFailure if the statement cannot be planned. */
-export function runQueryWrite(deps: WriteDeps, call: StatementCall, done: Done): void {
-  runPrepared(deps, call, prepareQuery(deps, call), done)
-}
-
-/**
- * Whether a write plan has failed only because it is one. It may have met a value that replicas cannot convert, such as
- * a text with a named time zone. Its table may change faster than it can be searched without locks, or it is too large.
- */
-export function suitsQueryWrite(call: StatementCall, error: StatementError): boolean {
-  const { environment, record, session, transaction } = call
-  if (environment.dialect !== 'postgres' || environment.clusterVersion < TRANSACTIONS_LEVEL) return false
-  if (effectOfError(error) !== 'none' || (session.allowsBatches && transaction === null)) return false
-  if (isSizeError(error)) return mayBeLarge(call)
-  // The failure of a write with an idempotency key is already stored as its answer.
-  const code = error.kind === 'sql' && record === null ? error.failure.code : null
-  return code === 'NOT_SUPPORTED' || code === 'SEARCH_OVERTAKEN'
-}
-
-/** Like runQueryWrite(), but for a callback, which must not throw. */
-export function continueWithQueryWrite(deps: WriteDeps, call: StatementCall, done: Done): void {
+/** Plans the statement as a query for `run`. It is for a callback, so a failure goes to `done`. */
+export function withQueryPlan(
+  { host, reads, selects }: WriteDeps,
+  call: StatementCall,
+  done: Done,
+  run: (query: PreparedQuery) => void,
+): void {
   let query: PreparedQuery
   try {
-    query = prepareQuery(deps, call)
+    query = prepare(host, reads, selects, call)
+    checkResult(call, query)
   } catch (error) {
-    return done({ kind: 'error', error: errorOf(deps.host, error) })
+    return done({ kind: 'error', error: errorOf(host, error) })
   }
-  runPrepared(deps, call, query, done)
+  run(query)
 }
 
-function prepareQuery({ host, reads, selects }: WriteDeps, call: StatementCall): PreparedQuery {
-  const query = prepare(host, reads, selects, call)
-  const { locked, write, columns } = query.prepared.plan
-  authorizeRowLocks(call.actor, locked, call.parsed.statement.at)
+/** Returns whether the statement has result rows. */
+function checkResult({ resultType }: StatementCall, { prepared }: PreparedQuery): boolean {
+  const { write, columns } = prepared.plan
   const returnsRows = write === null || columns.length > 0
-  if (returnsRows) call.resultType?.check(columns)
-  return { ...query, returnsRows }
-}
-
-function runPrepared(deps: WriteDeps, call: StatementCall, query: PreparedQuery, done: Done): void {
-  if (call.environment.clusterVersion < TRANSACTIONS_LEVEL) return done(refusedWith('UPGRADING'))
-  // The request runs the statement again, in a transaction that it can retry.
-  if (call.transaction === null && call.isRequest)
-    return done(failed(new SqlFailure('NO_WRITE_PLAN', ['statement'])))
-  const own = query.returnsRows ? call : { ...call, rows: () => ({ add: () => 0 }) }
-  inTransaction(deps, own, (inner, end) => runAtAnySize(deps, inner, query, end), done)
+  if (returnsRows) resultType?.check(columns)
+  return returnsRows
 }
 
 /** P23: a write that turns out to be too large for one step runs again, in batches on a private table. */
@@ -90,13 +63,18 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
   const { state } = transaction
   const lastCommand = session.holder?.lastCommand ?? 0
   lockTables(deps, call, query, (outcome) => {
-    const { write, uses } = query.prepared.plan
-    if (outcome.kind !== 'error' || write === null || !isSizeError(outcome.error)) return done(outcome)
+    const { plan } = query.prepared
+    const { write } = plan
+    if (outcome.kind !== 'error' || write === null) return done(outcome)
     const run = workOf(deps.host, call)
     const cascades = cascadesOf(call.definitions, write)
-    // Such functions make a query run several times, but staged rows cannot be taken back.
-    const runsOnce = !uses.sequences && !uses.advisoryLocks && !hasWritingWith(call.parsed)
-    if (cascades === null || !runsOnce || !mayBePrivate(run, write.table)) return done(outcome)
+    const attempt = {
+      route: 'query write',
+      error: outcome.error,
+      mayBePrivate: cascades !== null && mayBePrivate(run, write.table),
+    } as const
+    const route = chooseRoute({ kind: 'query', plan }, routingStateOf(call), attempt)
+    if (route !== 'private table' || cascades === null) return done(outcome)
     transaction.restore(state)
     // Two such statements would deadlock if both kept their shared locks on the table.
     holderOf(deps.host, session).release(lastCommand, () =>
@@ -119,24 +97,20 @@ function runAtAnySize(deps: WriteDeps, call: TransactionCall, query: PreparedQue
 function runLarge(deps: WriteDeps, planned: TransactionCall, first: WriteOperation, done: Done): void {
   const { tables } = planned.transaction
   const call = { ...planned, tables, definitions: tables.definitions }
-  let query: PreparedQuery
-  try {
-    query = { ...prepareQuery(deps, call), isLarge: true }
-  } catch (error) {
-    return done({ kind: 'error', error: errorOf(deps.host, error) })
-  }
-  // While it waited for the lock, another table may have taken the name, or a new key may have closed a cycle.
-  const write = must(query.prepared.plan.write, 'write')
-  if (write.table.oid !== first.table.oid || cascadesOf(call.definitions, write) === null)
-    return done({ kind: 'again' })
-  lockTables(deps, call, query, (outcome) => {
-    if (outcome.kind !== 'result') return done(outcome)
-    endLargeWrite(workOf(deps.host, call))((failure) => done(failure ?? outcome))
+  withQueryPlan(deps, call, done, (query) => {
+    // While it waited for the lock, another table may have taken the name, or a new key may have closed a cycle.
+    const write = must(query.prepared.plan.write, 'write')
+    if (write.table.oid !== first.table.oid || cascadesOf(call.definitions, write) === null)
+      return done({ kind: 'again' })
+    lockTables(deps, call, { ...query, isLarge: true }, (outcome) => {
+      if (outcome.kind !== 'result') return done(outcome)
+      endLargeWrite(workOf(deps.host, call))((failure) => done(failure ?? outcome))
+    })
   })
 }
 
 /** P15: the snapshot must be taken after the table locks, so that it shows what their exclusive holder did. */
-function lockTables(deps: WriteDeps, call: TransactionCall, query: PreparedQuery, done: Done): void {
+function lockTables(deps: WriteDeps, call: TransactionCall, query: WritingQuery, done: Done): void {
   runOnTables(
     call,
     query.frame.context.nowMicros,
@@ -151,7 +125,7 @@ function lockTables(deps: WriteDeps, call: TransactionCall, query: PreparedQuery
 function execute(
   deps: WriteDeps,
   call: TransactionCall,
-  { prepared, frame, isLarge = false }: PreparedQuery,
+  { prepared, frame, isLarge = false }: WritingQuery,
   done: Done,
 ): void {
   const { transaction } = call

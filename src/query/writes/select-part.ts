@@ -7,13 +7,12 @@ import type { ReturnedRow } from '../../engine/write-plans/returned-rows.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { CompiledPlan } from '../../sql/executor/operators/compile-plan.ts'
 import type { EvalFrame } from '../../sql/expression/expression.ts'
-import { evaluateHoisted, isVolatile } from '../../sql/expression-binder/hoist.ts'
-import { firstFeature } from '../../sql/parser/walk.ts'
+import { evaluateHoisted } from '../../sql/expression-binder/hoist.ts'
 import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { Tuple } from '../../sql/types/value.ts'
-import { fitsTarget, targetOf } from '../../sql/write-plan/plan-target.ts'
+import { targetOf } from '../../sql/write-plan/plan-target.ts'
 import { keysOf } from '../../sql/write-plan/prepared-write.ts'
 import type { StatementCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
@@ -22,6 +21,7 @@ import { SelectRun } from '../reads/select-run.ts'
 import { TargetKeySearch } from './key-search.ts'
 import type { StatementPart, WriteDeps } from './statement-part.ts'
 
+/** The query must fit a command (routing/command-fit.ts). */
 export function selectPart(
   deps: WriteDeps,
   prepared: CompiledPlan,
@@ -29,16 +29,7 @@ export function selectPart(
   given: EvalFrame,
 ): StatementPart {
   const { host, reads } = deps
-  const { tableQuery: query, tables, taken, views } = prepared.plan
-  if (query === null && [...tables.keys()].some(({ kind }) => kind !== 'system')) {
-    const { name, at } = firstFeature(call.parsed.statement) ?? {
-      name: views.length > 0 ? 'a view' : 'this query',
-      at: -1,
-    }
-    const hint =
-      'run the query outside BEGIN … COMMIT or the batch; one statement reads all its tables from one snapshot'
-    throw new SqlFailure('NOT_SUPPORTED', [`${name} in a transaction`, hint], at)
-  }
+  const { tableQuery: query, taken } = prepared.plan
   call.resultType?.check(prepared.plan.columns)
   const values = evaluateHoisted(taken, given)
   const frame = { values, context: query !== null ? given.context : contextWithIds(deps, call) }
@@ -46,14 +37,7 @@ export function selectPart(
     return { step: null, answer: (_applied, done) => runSelect(host, reads, call, prepared, frame, done) }
   }
   const run = new SelectRun(call, prepared, frame, reads.memory)
-  if (query.isDeleted) throw new SqlFailure('NOT_IN_TRANSACTION', ['SELECT of deleted rows'])
   const { table, where } = query
-  if (where !== null && !fitsTarget(where)) {
-    const what = isVolatile(where)
-      ? 'A volatile function in the WHERE clause of a write'
-      : 'Applying this function to columns in a write'
-    throw new SqlFailure('NOT_SUPPORTED', [what, ''])
-  }
   const { access, target } = targetOf(table, where)
   return {
     step: {

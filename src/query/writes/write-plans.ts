@@ -2,12 +2,11 @@
 
 import type { Meter } from '../../protocol/cost-meter.ts'
 import type { PlanContext } from '../../sql/binder/statement.ts'
-import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+import { queryOf } from '../../sql/parser/walk.ts'
 import { planWrite } from '../../sql/write-plan/plan-write.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
 import { mayDrawFrom } from '../authorization.ts'
-import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { type BoundPlan, PlanCache, type PlannedCall } from '../plan-cache.ts'
 
@@ -16,13 +15,15 @@ export class WritePlans {
 
   constructor({ group }: QueryHost) {
     const rowsOf = (table: number): number => group.state.tables.rowsOf(table)
-    this.#cache = new PlanCache(({ parsed: { statement }, definitions, namespace }, inputs) => {
-      return writePlanOrNull(statement, { definitions, namespace, inputs, rowsOf })
-    })
+    this.#cache = new PlanCache(
+      ({ parsed, definitions, namespace }, inputs) =>
+        writePlanOrNull(parsed.statement, { definitions, namespace, inputs, rowsOf }),
+      (plan) => plan?.uses ?? null,
+    )
   }
 
   /** Returns null if the statement must run as a query, with a write set. Throws SqlFailure if it is invalid. */
-  get(call: PlannedCall & Pick<StatementCall, 'actor'>, meter?: Meter): BoundPlan<PreparedWrite> | null {
+  get(call: PlannedCall, meter?: Meter): BoundPlan<PreparedWrite> | null {
     const planned = this.#cache.get(call, meter)
     // P6: replicas do not authorize the use of a sequence, whereas a query does so for each value.
     for (const oid of planned.plan?.uses.drawsFrom ?? [])
@@ -31,10 +32,9 @@ export class WritePlans {
   }
 }
 
-/** Returns null if it uses something that write plans lack. */
+/** Returns null for a SELECT, and for a write that needs something that write plans lack. */
 export function writePlanOrNull(statement: StatementSyntax, context: PlanContext): PreparedWrite | null {
-  if (statement.kind !== 'insert' && statement.kind !== 'update' && statement.kind !== 'delete')
-    throw new SqlFailure('NOT_IN_TRANSACTION', [statement.kind.toUpperCase()], statement.at)
-  const plan = planWrite(statement, context)
+  const syntax = queryOf(statement)
+  const plan = syntax.kind === 'query' ? null : planWrite(syntax, context)
   return typeof plan === 'string' ? null : plan
 }

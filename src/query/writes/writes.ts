@@ -1,123 +1,64 @@
-/** SqlWrites: runs INSERT, UPDATE, DELETE and transactions for this node's clients. */
+/** SqlWrites: binds SELECT, INSERT, UPDATE, DELETE and whole transactions, and starts them on their routes. */
 
-import { errorOf } from '../../api/command-error.ts'
 import type { StatementError, StatementResult } from '../../api/sql.ts'
-import { RESULTS_LEVEL } from '../../engine/level.ts'
-import { must } from '../../lib/assert.ts'
-import { limits } from '../../protocol/limits.ts'
+import { assert, must } from '../../lib/assert.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
+import type { StatementUses } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import { LONG_KINDS } from '../../sql/types/sql-type.ts'
-import { checkEncodedSize } from '../../sql/types/type-codec.ts'
-import type { ResultsSection } from '../../sql/write-format/codec.ts'
-import { NO_MEMO } from '../../sql/write-format/results-reply.ts'
-import { encodeResultQuery } from '../../sql/write-plan/encode-result-query.ts'
-import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
-import type { RunStatement, RunTransaction, StatementCall } from '../call.ts'
-import { queryEffectsOf } from '../effect.ts'
+import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
+import { authorizeStatement, checkRowSecurity } from '../authorization.ts'
+import type { RunStatement, RunTransaction, StatementCall, TransactionCall } from '../call.ts'
+import { queryEffectsOf, writeOf } from '../effect.ts'
 import { GatewayContext } from '../gateway-context.ts'
 import type { QueryHost } from '../host.ts'
-import type { SelectPlans } from '../reads/select.ts'
-import { encodeMemo, type MemoEntry } from '../results/memo.ts'
-import { deliverResult, type MakeResult, makeResults } from '../results/results.ts'
-import { memoEntryOf } from '../results/stored-answer.ts'
-import { rolledBack, transactionMessages } from '../results/transaction-results.ts'
+import type { BoundPlan, PlannedCall } from '../plan-cache.ts'
+import { type PreparedQuery, prepare, runSelect, type SelectPlans } from '../reads/select.ts'
+import { transactionMessages } from '../results/transaction-results.ts'
+import { CommandFit, noWritePlan } from '../routing/command-fit.ts'
+import { type ChosenRoute, chooseRoute, declined, isDeclined, routingStateOf } from '../routing/route.ts'
 import { bytesOfParameters } from '../runtime/kept-values.ts'
-import { atStatement, type StatementOutcome, type TransactionOutcome } from '../runtime/outcome.ts'
+import { atStatement, type StatementCallback } from '../runtime/outcome.ts'
 import type { SqlReads } from '../scans/reads.ts'
 import { inTransaction } from '../write-sets/in-transaction.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
-import { insertInBatches } from './batched-insert.ts'
-import { retryInBatches } from './batched-write.ts'
+import { BatchedInsert } from './batched-insert.ts'
+import { BatchedWrite } from './batched-write.ts'
+import { sendCommand, sendTransaction } from './command.ts'
 import { explainWriteRunner } from './explain.ts'
 import { runPartLocally } from './local-write.ts'
-import { continueWithQueryWrite, runQueryWrite, suitsQueryWrite } from './query-write.ts'
+import { runQueryWrite, withQueryPlan } from './query-write.ts'
 import { selectPart } from './select-part.ts'
-import type { AppliedWritePlans } from './send.ts'
-import {
-  isFinder,
-  type StatementOutput,
-  type StatementPart,
-  type WriteDeps,
-  type WriteStep,
-} from './statement-part.ts'
+import type { StatementPart, WriteDeps } from './statement-part.ts'
 import { writePart } from './write-part.ts'
-import { WritePlanRequest } from './write-plan-request.ts'
 import { WritePlans } from './write-plans.ts'
-
-type PartOrResult = StatementPart | StatementResult
-
-interface Execution {
-  readonly call: StatementCall
-  readonly context: GatewayContext
-  /** False if it ends with ROLLBACK. */
-  readonly isKept: boolean
-  /** The results of BEGIN and of the transaction's end; null for a single statement. */
-  readonly messages: readonly [StatementResult, StatementResult] | null
-}
 
 export class SqlWrites {
   readonly #deps: WriteDeps
   readonly #plans: WritePlans
-  /** The memos of single statements, by the result columns of their cached plans. */
-  readonly #memos = new WeakMap<StatementOutput['columns'], Buffer>()
 
   constructor(host: QueryHost, reads: SqlReads, selects: SelectPlans) {
     this.#deps = { host, reads, selects }
     this.#plans = new WritePlans(host)
   }
 
+  /** INSERT, UPDATE and DELETE. */
   readonly run: RunStatement = (call, done) => {
     const context = new GatewayContext(this.#deps.host, call)
     const planned = this.#plans.get(call, context.meter)
-    if (planned === null) {
-      if (!insertInBatches(this.#deps, call, done)) runQueryWrite(this.#deps, call, done)
-      return
-    }
-    if (call.transaction !== null) {
-      const lastCommand = call.session.holder?.lastCommand ?? 0
-      return inTransaction(
-        this.#deps,
-        call,
-        (own, end) => {
-          const part = writePart(this.#deps, planned, own, context)
-          holdValues(this.#deps, own, context)
-          runPartLocally(this.#deps, own, part, end)
-        },
-        (outcome) => {
-          const { holder } = call.session
-          const end = (): void => this.#end(call, outcome, done)
-          // P23: the next attempt needs room for its table locks.
-          if (holder !== null && outcome.kind === 'error' && isSizeError(outcome.error))
-            holder.release(lastCommand, end)
-          else end()
-        },
-      )
-    }
-    const part = writePart(this.#deps, planned, call, context)
-    holdValues(this.#deps, call, context)
-    this.#execute([part], { call, context, isKept: true, messages: null }, (outcome) => {
-      if (outcome.kind === 'error') {
-        if (isSizeError(outcome.error) && insertInBatches(this.#deps, call, done)) return
-        const step = must(part.step, 'plan step of a write')
-        return retryInBatches(this.#deps, call, planned.plan, step, context, outcome.error, (last) =>
-          this.#end(call, last, done),
-        )
-      }
-      if (outcome.kind !== 'results') return done(outcome)
-      done({ kind: 'result', result: outcome.results[0] as StatementResult })
-    })
+    if (planned === null) return this.query(call, done)
+    const route = chooseRoute({ kind: 'write plan', plan: planned.plan }, routingStateOf(call))
+    if (route === 'write plan') this.#send(call, planned, context, done)
+    else if (route === 'local run') this.#runLocally(call, planned, context, done)
+    else this.#continueAsQuery(route, call, done)
   }
 
-  #end(call: StatementCall, outcome: StatementOutcome, done: (outcome: StatementOutcome) => void): void {
-    if (outcome.kind === 'error' && suitsQueryWrite(call, outcome.error))
-      continueWithQueryWrite(this.#deps, call, done)
-    else done(outcome)
-  }
-
-  /** SELECT. One that neither locks nor writes rows is delegated to `read`. */
-  select(read: RunStatement): RunStatement {
-    return (call, done) =>
-      queryEffectsOf(call.parsed) === null ? read(call, done) : runQueryWrite(this.#deps, call, done)
+  /** SELECT, and a write that has no write plan. */
+  readonly query: RunStatement = (call, done) => {
+    const { host, reads, selects } = this.#deps
+    const query = prepare(host, reads, selects, call)
+    const route = chooseRoute({ kind: 'query', plan: query.prepared.plan }, routingStateOf(call))
+    if (isDeclined(route)) done(declined(route))
+    else this.#runQuery(route, call, query, done)
   }
 
   /** EXPLAIN. SELECT is delegated to `explainQuery`. */
@@ -125,188 +66,127 @@ export class SqlWrites {
     return explainWriteRunner(this.#deps, this.#plans, explainQuery)
   }
 
+  /** Binds a query or write without running it. The plan is cached for its execution. Throws SqlFailure. */
+  usesOf(call: PlannedCall, meter: Meter): StatementUses {
+    const write = call.parsed.statement.kind === 'select' ? null : this.#plans.get(call, meter)
+    return (write ?? this.#deps.selects.get(call, meter).plan).plan.uses
+  }
+
   readonly transaction: RunTransaction = (calls, isKept, done) => {
     const messages = transactionMessages(this.#deps.host, isKept)
     const [first] = calls
     if (first === undefined) return done({ kind: 'results', results: messages })
     const context = new GatewayContext(this.#deps.host, first)
-    const written = new Set<number>()
-    const parts = calls.map((call, index) =>
-      atStatement(index, () => {
-        try {
-          return this.#partOf(call, context, written)
-        } catch (error) {
-          throw error instanceof SqlFailure ? error.withPosition(call.parsed.statement.at) : error
-        }
-      }),
-    )
+    const fit = new CommandFit(first.definitions, first.environment.clusterVersion)
+    const parts: StatementPart[] = []
+    for (const [index, call] of calls.entries()) {
+      const part = atStatement(index, () => this.#routePart(call, context, fit))
+      if (part === 'transaction') return done(declined(part))
+      parts.push(part)
+    }
     holdValues(this.#deps, first, context)
-    // A SELECT that reads no table runs first, so that its failure prevents the commit.
-    const early = parts.filter(({ step }) => step === null)
-    const makers = early.map(
-      (part): MakeResult =>
-        (onResult) =>
-          part.answer(null, onResult),
-    )
-    makeResults(makers, 0, (outcome) => {
-      if (outcome.kind === 'again') return done(outcome)
-      if (outcome.kind === 'error')
-        return done({ ...outcome, statement: parts.indexOf(early[outcome.statement ?? 0] as StatementPart) })
-      const results = outcome.results.values()
-      const planned = parts.map((part) =>
-        part.step === null ? (results.next().value as StatementResult) : part,
-      )
-      this.#execute(planned, { call: first, context, isKept, messages }, done)
+    sendTransaction(this.#deps, parts, { call: first, context, isKept, messages }, (outcome) => {
+      if (outcome.kind !== 'error') return done(outcome)
+      const attempt = { route: 'command', error: outcome.error } as const
+      const route = chooseRoute({ kind: 'command', misfit: null }, routingStateOf(first), attempt)
+      done(route === 'transaction' ? declined(route) : outcome)
     })
   }
 
-  /** `written` has the ids of the tables that earlier statements change. */
-  #partOf(call: StatementCall, context: GatewayContext, written: Set<number>): StatementPart {
-    const { kind } = call.parsed.statement
-    if (queryEffectsOf(call.parsed) !== null) throw new SqlFailure('NO_WRITE_PLAN', ['SELECT'])
-    if (kind !== 'select') {
-      const planned = this.#plans.get(call, context.meter)
-      if (planned === null) throw new SqlFailure('NO_WRITE_PLAN', [kind.toUpperCase()])
-      const { table, computed } = planned.plan
-      if (computed !== null && computed.table !== null && written.has(computed.table.id)) {
-        // The rows are computed before the transaction runs, so they would miss its own changes.
-        throw new SqlFailure(
-          'NOT_IN_TRANSACTION',
-          ['INSERT … SELECT from a table that the transaction has already changed'],
-          call.parsed.statement.at,
-        )
-      }
-      written.add(table.id)
-      // Foreign keys may cascade into other tables. The loop also visits the ids that it adds.
-      if (planned.plan.template.kind !== 'insert' || planned.plan.template.conflict !== null) {
-        for (const id of written) {
-          const oid = call.definitions.tableById(id)?.oid
-          for (const child of oid === undefined ? [] : call.definitions.tablesReferencing(oid))
-            written.add(child.id)
-        }
-      }
-      return writePart(this.#deps, planned, call, context)
-    }
-    const { plan, inputs } = this.#deps.selects.get(call, context.meter)
-    // A query that reads no table runs before the writes.
-    if (plan.plan.uses.sequences && plan.plan.tableQuery === null && written.size > 0) {
-      const hint = 'send it after the transaction, or use RETURNING'
-      throw new SqlFailure('NOT_SUPPORTED', [
-        'a SELECT of sequence functions after a write in a transaction',
-        hint,
-      ])
-    }
-    return selectPart(this.#deps, plan, call, { values: inputs.values, context })
-  }
-
-  /** `parts` has, for each statement, what to send or the result that it already has. */
-  #execute(
-    parts: readonly PartOrResult[],
-    execution: Execution,
-    done: (outcome: TransactionOutcome) => void,
-  ): void {
-    const { call, context, isKept, messages } = execution
-    const steps: WriteStep[] = []
-    for (const part of parts) if ('step' in part && part.step !== null) steps.push(part.step)
-    const answer = (applied: AppliedWritePlans): void => {
-      const changed = isKept ? applied.counts.reduce((sum, count) => sum + count, 0) : 0
-      makeResults(this.#makers(parts, call, applied), changed, (outcome) => {
-        if (outcome.kind !== 'results' || messages === null) return done(outcome)
-        const isPlain = isKept || call.environment.dialect === 'postgres'
-        const inner = isPlain ? outcome.results : outcome.results.map(rolledBack)
-        done({ kind: 'results', results: [messages[0], ...inner, messages[1]] })
-      })
-    }
-    if (steps.length === 0) return answer({ kind: 'done', counts: [], returned: null })
-    let results: ResultsSection | undefined
+  /** A misfit that has no other route is thrown like a binding error, so that a lagging node catches up first. */
+  #routePart(call: StatementCall, context: GatewayContext, fit: CommandFit): StatementPart | 'transaction' {
     try {
-      results = this.#resultsSection(parts, steps, execution)
+      const part = this.#partOf(call, context, fit)
+      if (!(part instanceof SqlFailure)) return part
+      const route = chooseRoute({ kind: 'command', misfit: part }, routingStateOf(call))
+      if (route === 'transaction') return route
+      authorizeStatement(call.actor, call.parsed.statement, call)
+      throw part
     } catch (error) {
-      return done({ kind: 'error', error: errorOf(this.#deps.host, error) })
+      throw error instanceof SqlFailure ? error.withPosition(call.parsed.statement.at) : error
     }
-    new WritePlanRequest({ deps: this.#deps, call, context, isKept, results }, steps, (outcome) => {
-      if (outcome.kind === 'error') {
-        const step = steps[outcome.statement ?? 0]
-        const statement = parts.findIndex((part) => 'step' in part && part.step === step)
-        done({ kind: 'error', error: errorOfRow(outcome.error, step), statement })
-      } else if (outcome.kind === 'done') answer(outcome)
-      else done(outcome.kind === 'replayed' ? outcome.outcome : outcome)
-    }).begin()
   }
 
-  /** Undefined if the replicas only count the rows and the gateway computes any results. Throws SqlFailure. */
-  #resultsSection(
-    parts: readonly PartOrResult[],
-    steps: readonly WriteStep[],
-    { call, isKept, messages }: Execution,
-  ): ResultsSection | undefined {
-    const first = steps[0] as WriteStep
-    if (messages === null && (first.output === null || (call.record === null && cannotFail(first))))
-      return undefined
-    if (this.#deps.host.group.state.engineLevel < RESULTS_LEVEL) return undefined
-    let bytes = 0
-    const queries = steps.map(({ output }) => {
-      const query = output && encodeResultQuery(output.plan, output.columns.length, output.frame)
-      bytes += query?.length ?? 0
-      checkEncodedSize(bytes, limits.requestBytes)
-      return query
-    })
-    if (call.record === null || !isKept) return { queries, memo: NO_MEMO }
-    if (messages !== null) return { queries, memo: memoFor([messages[0], ...parts, messages[1]]) }
-    const { columns } = first.output as StatementOutput
-    if (!this.#memos.has(columns)) this.#memos.set(columns, Buffer.from(memoFor(parts)))
-    return { queries, memo: this.#memos.get(columns) as Buffer }
+  /** Returns the statement's part of a command, or why it has none. */
+  #partOf(call: StatementCall, context: GatewayContext, fit: CommandFit): StatementPart | SqlFailure {
+    const deps = this.#deps
+    const { statement } = call.parsed
+    if (statement.kind === 'select') {
+      if (queryEffectsOf(call.parsed) !== null) return noWritePlan(statement.kind)
+      const { plan, inputs } = deps.selects.get(call, context.meter)
+      return (
+        fit.addQuery(plan.plan, statement) ?? selectPart(deps, plan, call, { values: inputs.values, context })
+      )
+    }
+    if (writeOf(call.parsed) === null)
+      return new SqlFailure('NOT_IN_TRANSACTION', [statement.kind.toUpperCase()])
+    const planned = this.#plans.get(call, context.meter)
+    if (planned === null) return noWritePlan(statement.kind)
+    return fit.addWrite(planned.plan) ?? writePart(deps, planned, call, context)
   }
 
-  #makers(
-    parts: readonly PartOrResult[],
+  #send(
     call: StatementCall,
-    { counts, returned }: AppliedWritePlans,
-  ): MakeResult[] {
-    const computed = returned?.kind === 'computed' ? returned.results.values() : null
-    let at = 0
-    return parts.map((part): MakeResult => {
-      if (!('step' in part)) return (onResult) => onResult({ kind: 'result', result: part })
-      const { template, output } = must(part.step, 'plan step of a statement')
-      const stored = returned?.kind === 'stored' ? returned.rows[at] : null
-      const count = counts[at++] as number
-      if (output === null || computed === null)
-        return (onResult) => part.answer({ count, rows: stored ?? null }, onResult)
-      const rows = must(computed.next().value ?? null, 'result of a statement')
-      const result = { kind: template.kind, columns: output.columns, count, rows }
-      return (onResult) => deliverResult(this.#deps.reads, call, result, onResult)
+    planned: BoundPlan<PreparedWrite>,
+    context: GatewayContext,
+    done: StatementCallback,
+  ): void {
+    const deps = this.#deps
+    const { plan } = planned
+    const part = writePart(deps, planned, call, context)
+    holdValues(deps, call, context)
+    sendCommand(deps, [part], { call, context, isKept: true, messages: null }, (outcome) => {
+      if (outcome.kind === 'results')
+        return done({ kind: 'result', result: outcome.results[0] as StatementResult })
+      if (outcome.kind === 'again') return done(outcome)
+      const attempt = { route: 'write plan', error: outcome.error } as const
+      const route = chooseRoute({ kind: 'write plan', plan }, routingStateOf(call), attempt)
+      if (route !== 'batched write') return this.#continueAsQuery(route, call, done)
+      new BatchedWrite(deps, call, plan, must(part.step, 'plan step of a write'), context, done).next()
     })
   }
-}
 
-/** A result of one row of fixed-size columns, such as RETURNING id, gives the replicas nothing to check. */
-function cannotFail({ inputs, output }: WriteStep): boolean {
-  if (isFinder(inputs) || inputs.rows.length + inputs.keys.length !== 1) return false
-  return (output as StatementOutput).plan.items.every(
-    ({ kind, type }) => kind === 'column' && !LONG_KINDS.has(type.kind),
-  )
-}
-
-/** Empty when it is too large to be stored. */
-function memoFor(parts: readonly PartOrResult[]): Buffer {
-  const entries: MemoEntry[] = []
-  for (const part of parts) {
-    if ('step' in part) {
-      if (part.step?.output != null)
-        entries.push({ kind: 'rows', columns: part.step.output.columns, rows: null })
-      continue
+  #runLocally(
+    call: StatementCall,
+    planned: BoundPlan<PreparedWrite>,
+    context: GatewayContext,
+    done: StatementCallback,
+  ): void {
+    const deps = this.#deps
+    const lastCommand = call.session.holder?.lastCommand ?? 0
+    const run = (own: TransactionCall, end: StatementCallback): void => {
+      const part = writePart(deps, planned, own, context)
+      holdValues(deps, own, context)
+      runPartLocally(deps, own, part, end)
     }
-    const entry = memoEntryOf(part)
-    if (entry === null) return NO_MEMO
-    entries.push(entry)
+    inTransaction(deps, call, run, (outcome) => {
+      if (outcome.kind !== 'error') return done(outcome)
+      const { holder } = call.session
+      const attempt = { route: 'local run', error: outcome.error } as const
+      const route = chooseRoute({ kind: 'write plan', plan: planned.plan }, routingStateOf(call), attempt)
+      const next = (): void => this.#continueAsQuery(route, call, done)
+      // P23: the next attempt needs room for its table locks.
+      if (holder !== null && isSizeError(outcome.error)) holder.release(lastCommand, next)
+      else next()
+    })
   }
-  const memo = encodeMemo(entries)
-  return memo.length > limits.keptReplyBytes ? NO_MEMO : memo
-}
 
-function errorOfRow(error: StatementError, step: WriteStep | undefined): StatementError {
-  if (error.kind !== 'sql' || step === undefined) return error
-  return { ...error, failure: failureOfRow(error.failure, step.rows) }
+  /** For a write that has a write plan, but whose route does not use it. */
+  #continueAsQuery(route: ChosenRoute | StatementError, call: StatementCall, done: StatementCallback): void {
+    if (isDeclined(route)) done(declined(route))
+    else withQueryPlan(this.#deps, call, done, (query) => this.#runQuery(route, call, query, done))
+  }
+
+  #runQuery(route: ChosenRoute, call: StatementCall, query: PreparedQuery, done: StatementCallback): void {
+    const deps = this.#deps
+    if (route === 'query write') return runQueryWrite(deps, call, query, done)
+    if (route === 'batched insert') return new BatchedInsert(deps, call, query, done).begin()
+    assert(route === 'read', 'The other routes need a write plan')
+    const { prepared, frame } = query
+    call.resultType?.check(prepared.plan.columns)
+    checkRowSecurity(call.session, prepared.plan.tables.keys())
+    runSelect(deps.host, deps.reads, call, prepared, frame, done)
+  }
 }
 
 /** Q11: a write keeps its values while it searches or waits. The meter holds those that have just been evaluated. */

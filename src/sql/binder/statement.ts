@@ -141,8 +141,8 @@ export class StatementBinding {
   }
 
   use(relation: NamespaceMember, use: RelationUse['use'], at: number): void {
-    const { inputs, isInView = false } = this.#context
-    this.used.push({ relation, use, isInView, at })
+    const { inputs } = this.#context
+    this.used.push({ relation, use, at })
     if (relation.kind === 'system' && BACKEND_VIEWS.includes(relation.name)) inputs.uses.backends = true
   }
 

@@ -8,8 +8,6 @@ export interface RelationUse {
   /** A table, view or sequence. */
   readonly relation: NamespaceMember
   readonly use: 'read' | 'lock' | 'write to'
-  /** Only the definition of a view names it. */
-  readonly isInView: boolean
   readonly at: number
 }
 

@@ -53,7 +53,7 @@ export function gatewayOf({ gateway }: StatementContext, name: string): GatewayS
   throw new SqlFailure('NOT_SUPPORTED', [`${name}() outside a statement`, ''])
 }
 
-/** P19: a connection opens a transaction for each statement that names NOTIFY or pg_notify(). Throws SqlFailure. */
+/** P19: a statement that notifies is routed to a transaction, if the cluster has them. Throws SqlFailure. */
 export function notify({ transaction }: GatewayState, channel: string, payload: string): void {
   if (transaction === null)
     throw new SqlFailure('NOT_SUPPORTED', [

@@ -32,7 +32,11 @@ export function projection(items: readonly Expression[]): PipelinePlan {
  * applied it. Throws SqlFailure.
  */
 export function encodeResultQuery(plan: PipelinePlan, width: number, frame: EvalFrame): Buffer {
-  const { bytes, taken } = encoded.get(plan) ?? encodePlan(plan, width)
+  const { bytes, taken, isComplete } = encoded.get(plan) ?? encodePlan(plan, width)
+  if (!isComplete) {
+    const what = 'applying this function to columns in RETURNING or inside a transaction'
+    throw new SqlFailure('NOT_SUPPORTED', [what, 'use it in a SELECT of its own'])
+  }
   if (taken.length === 0) return bytes
   const writer = new ByteWriter()
   writer.raw(bytes)
@@ -40,7 +44,13 @@ export function encodeResultQuery(plan: PipelinePlan, width: number, frame: Eval
   return writer.finish()
 }
 
+/** Whether replicas can evaluate all expressions of the query. */
+export function isResultQuery(plan: PipelinePlan, width: number): boolean {
+  return (encoded.get(plan) ?? encodePlan(plan, width)).isComplete
+}
+
 interface EncodedPlan {
+  readonly isComplete: boolean
   /** The whole query if it takes no values; otherwise they must be appended. */
   readonly bytes: Buffer
   readonly taken: readonly Expression[]
@@ -54,7 +64,11 @@ function encodePlan(plan: PipelinePlan, width: number): EncodedPlan {
   encoder.writer.u32(width)
   encoder.plan(plan)
   if (encoder.taken.length === 0) writeValues(encoder.writer, [])
-  const made = { bytes: Buffer.from(encoder.writer.finish()), taken: encoder.taken }
+  const made = {
+    bytes: Buffer.from(encoder.writer.finish()),
+    taken: encoder.taken,
+    isComplete: encoder.isComplete,
+  }
   encoded.set(plan, made)
   return made
 }
@@ -63,6 +77,8 @@ class QueryEncoder {
   readonly writer = new ByteWriter()
   /** What the gateway evaluates: inputs, and functions such as VERSION() that only it can answer. */
   readonly taken: Expression[] = []
+  /** False once an expression has been left out, because replicas cannot evaluate it. */
+  isComplete = true
   readonly #inputs = new Map<number, Expression>()
 
   plan({ grouping, items, distinct, order, isSortedLast, limit, offset }: PipelinePlan): void {
@@ -99,11 +115,8 @@ class QueryEncoder {
 
   readonly #expression = (expression: Expression): void => {
     const shipped = rewriteExpression(expression, this.#take)
-    if (!isFrozen(shipped)) {
-      const what = 'applying this function to columns in RETURNING or inside a transaction'
-      throw new SqlFailure('NOT_SUPPORTED', [what, 'use it in a SELECT of its own'])
-    }
-    writeExpression(this.writer, shipped)
+    if (isFrozen(shipped)) writeExpression(this.writer, shipped)
+    else this.isComplete = false
   }
 
   readonly #take = (part: Expression): Expression | null => {

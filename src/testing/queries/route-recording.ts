@@ -1,5 +1,5 @@
 /**
- * The route recording: what the gateway proposes for the writes in query/statements/recorded-routes.sql. Released
+ * The route recording: what the gateway proposes for the writes in query/routing/recorded-routes.sql. Released
  * fixtures replay old commands, and cannot show that a statement still takes its route and encodes to the same bytes.
  *
  * Each line of the script is one message, which every client sends to a node of its own. The lines after it have the
@@ -17,7 +17,7 @@ import { LocalSession, RecordedOutput } from '../postgres/local-session.ts'
 import { SqlNode } from './sql-node.ts'
 
 export const ROUTE_SCRIPT = fileURLToPath(
-  new URL('../../../src/query/statements/recorded-routes.sql', import.meta.url),
+  new URL('../../../src/query/routing/recorded-routes.sql', import.meta.url),
 )
 const MARK = '-->'
 /** It is fixed, so that opening a cluster version does not change the recording. */

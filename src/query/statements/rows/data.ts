@@ -12,6 +12,7 @@ const QUERY = {
   takesSnapshot: true,
   fitsCommand: true,
   fitsBatch: true,
+  isBound: true,
 } as const
 
 function write(tag: string): StatementSpec {
@@ -30,7 +31,7 @@ export const DATA_ROWS = {
     countedTag: ({ count }) => `SELECT ${count}`,
     isRead: true,
     mayPause: true,
-    run: (_host, call, _statement, done, { select }) => select(call, done),
+    run: (_host, call, _statement, done, { writes }) => writes.query(call, done),
   },
   insert: write('INSERT 0'),
   update: write('UPDATE'),

@@ -1,0 +1,189 @@
+/**
+ * Routing (P11): the choice of how a bound statement runs. It is a pure function, which is asked before the first
+ * attempt and again after each one that fails. docs/internals/transactions.md has a table of the routes.
+ */
+
+import { clusterError, type StatementError } from '../../api/sql.ts'
+import type { StatementUses } from '../../sql/binder/uses.ts'
+import { type Dialect, TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
+import { SqlFailure } from '../../sql/errors/failure.ts'
+import type { QueryPlan } from '../../sql/planner/plan.ts'
+import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
+import type { StatementCall } from '../call.ts'
+import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import { mayBeLarge } from '../write-sets/private-tables.ts'
+import { needsFewerKeys, obstacleOf } from './obstacles.ts'
+
+export type SqlWriteRoute =
+  | 'write plan'
+  | 'command'
+  | 'local run'
+  | 'query write'
+  | 'private table'
+  | 'batched write'
+  | 'batched insert'
+  | 'copy append'
+
+/** 'transaction' means that the session must open one, and run the statement again. */
+export type ChosenRoute = SqlWriteRoute | 'read' | 'transaction'
+
+export type RoutedStatement =
+  | { readonly kind: 'write plan'; readonly plan: PreparedWrite }
+  /** A SELECT, or a write that has no write plan. */
+  | { readonly kind: 'query'; readonly plan: QueryPlan }
+  /** A whole transaction. `misfit` says why one of its statements cannot be part of a command. */
+  | { readonly kind: 'command'; readonly misfit: SqlFailure | null }
+  | { readonly kind: 'copy' }
+
+export interface RoutingState {
+  readonly dialect: Dialect
+  readonly clusterVersion: number
+  /** 'unopened' is a transaction of a connection whose statements have needed no write set so far. */
+  readonly transaction: 'none' | 'unopened' | 'open'
+  readonly isRequest: boolean
+  /** SET wide_statements = 'batches'. */
+  readonly allowsBatches: boolean
+  /** The idempotency key. Once it has reached the log, a failure may be its stored answer. */
+  readonly key: 'none' | 'unsent' | 'sent'
+  /** The account may run large transactions (P23). */
+  readonly mayBeLarge: boolean
+}
+
+export interface FailedAttempt {
+  readonly route: SqlWriteRoute
+  readonly error: StatementError
+  /** The transaction may make the written table private, and no referential action leads back to it. */
+  readonly mayBePrivate?: boolean
+}
+
+export function routingStateOf(call: StatementCall): RoutingState {
+  const { environment, session, transaction, record } = call
+  return {
+    dialect: environment.dialect,
+    clusterVersion: environment.clusterVersion,
+    transaction: transaction !== null ? 'open' : session.transactionMs === null ? 'none' : 'unopened',
+    isRequest: call.isRequest,
+    allowsBatches: session.allowsBatches,
+    key: record === null ? 'none' : record.isChecked ? 'sent' : 'unsent',
+    mayBeLarge: mayBeLarge(call),
+  }
+}
+
+/** Returns the route to take, or else the error that ends the statement. */
+export function chooseRoute(
+  statement: RoutedStatement,
+  state: RoutingState,
+  attempt?: FailedAttempt,
+): ChosenRoute | StatementError {
+  return attempt === undefined
+    ? firstRoute(statement, state)
+    : (nextRoute(statement, state, attempt) ?? attempt.error)
+}
+
+export function isDeclined(route: ChosenRoute | StatementError): route is 'transaction' | StatementError {
+  return route === 'transaction' || typeof route !== 'string'
+}
+
+/** The outcome of a statement that cannot go on where it is. */
+export function declined(route: 'transaction' | StatementError): FailedOutcome {
+  if (route !== 'transaction') return { kind: 'error', error: route }
+  return { ...failed(new SqlFailure('NO_WRITE_PLAN', ['statement'])), needsTransaction: true }
+}
+
+function firstRoute(statement: RoutedStatement, state: RoutingState): ChosenRoute | StatementError {
+  const isOpen = state.transaction === 'open'
+  if (statement.kind === 'copy') return isOpen ? 'local run' : 'batched insert'
+  if (statement.kind === 'command') {
+    if (statement.misfit === null) return 'command'
+    return mayOpenTransaction(state) ? 'transaction' : { kind: 'sql', failure: statement.misfit }
+  }
+  const { uses } = statement.plan
+  // P19: notifications travel in a commit.
+  if (uses.notifications && mayOpenTransaction(state)) return 'transaction'
+  if (statement.kind === 'write plan') return isOpen ? 'local run' : 'write plan'
+  if (statement.plan.locked.length > 0)
+    return insertsInBatches(statement, state) ? 'batched insert' : queryWrite(state)
+  const keepsLocks = uses.transactionLocks && state.transaction === 'unopened'
+  return keepsLocks && mayOpenTransaction(state) ? 'transaction' : 'read'
+}
+
+/** Returns null if the attempt's error stands. */
+function nextRoute(
+  statement: RoutedStatement,
+  state: RoutingState,
+  { route, error, mayBePrivate }: FailedAttempt,
+): ChosenRoute | StatementError | null {
+  const obstacle = obstacleOf(error)
+  const isSize = obstacle === 'too many rows' || obstacle === 'too large'
+  switch (statement.kind) {
+    case 'command':
+      return obstacle === 'unconvertible value' && mayOpenTransaction(state) ? 'transaction' : null
+    case 'copy':
+      return route === 'local run' && isSize && mayBePrivate ? 'copy append' : null
+    case 'query':
+      return route === 'query write' && isSize && mayBePrivate && writesOnce(statement.plan.uses)
+        ? 'private table'
+        : null
+  }
+  if (route === 'write plan' && state.allowsBatches) {
+    const { plan } = statement
+    if (plan.verb !== 'insert') return needsFewerKeys(obstacle) ? batchedWrite(plan, state) : null
+    return isSize && insertsInBatches(statement, state) ? 'batched insert' : null
+  }
+  if (!hasFallbacks(state) || state.key === 'sent') return null
+  if (isSize) return state.mayBeLarge ? queryWrite(state) : null
+  const needsQuery = obstacle === 'overtaken' || obstacle === 'unconvertible value'
+  return needsQuery && state.key === 'none' ? queryWrite(state) : null
+}
+
+function mayOpenTransaction({ transaction, clusterVersion, key }: RoutingState): boolean {
+  return transaction !== 'open' && clusterVersion >= TRANSACTIONS_LEVEL && key !== 'sent'
+}
+
+/** In `classic`, the limits of a write plan are those of the statement. */
+function hasFallbacks({ dialect, clusterVersion }: RoutingState): boolean {
+  return dialect === 'postgres' && clusterVersion >= TRANSACTIONS_LEVEL
+}
+
+function queryWrite({ clusterVersion, isRequest, transaction }: RoutingState): ChosenRoute | StatementError {
+  if (clusterVersion < TRANSACTIONS_LEVEL) return clusterError('UPGRADING')
+  // A request retries conflicts, so it must own the transaction.
+  return isRequest && transaction !== 'open' ? 'transaction' : 'query write'
+}
+
+/** Batches cannot be taken back, but sequence and advisory lock functions make a query run several times. */
+function writesOnce({ relations, sequences, advisoryLocks }: StatementUses): boolean {
+  return !sequences && !advisoryLocks && relations.filter(({ use }) => use === 'write to').length === 1
+}
+
+function insertsInBatches(
+  statement: Extract<RoutedStatement, { readonly plan: unknown }>,
+  state: RoutingState,
+): boolean {
+  const isAllowed = state.allowsBatches && state.transaction !== 'open' && state.key === 'none'
+  if (!isAllowed || !hasFallbacks(state) || !writesOnce(statement.plan.uses)) return false
+  if (statement.kind === 'query') {
+    const { write, columns } = statement.plan
+    return write?.verb === 'insert' && !write.conflict?.update && columns.length === 0
+  }
+  const { template, returning } = statement.plan
+  return template.kind === 'insert' && !template.conflict?.assignments && returning.length === 0
+}
+
+function batchedWrite(
+  { template, table, returning }: PreparedWrite,
+  { key }: RoutingState,
+): ChosenRoute | StatementError {
+  const refuse = (what: string): StatementError => {
+    const hint = 'change fewer rows per statement, for example by adding AND key < value'
+    return {
+      kind: 'sql',
+      failure: new SqlFailure('NOT_SUPPORTED', [`${what} in a statement that runs in batches`, hint]),
+    }
+  }
+  if (returning.length > 0) return refuse('RETURNING')
+  if (key !== 'none') return refuse('an idempotency key')
+  const movesKeys =
+    template.kind === 'update' && template.assignments.some(({ column }) => table.primaryKey.includes(column))
+  return movesKeys ? refuse('changing the primary key') : 'batched write'
+}

@@ -1,0 +1,52 @@
+/** Lookahead: binds statements before their turn, for the decisions that concern a whole message. */
+
+import { actorOf } from '../../api/actor.ts'
+import type { Meter } from '../../protocol/cost-meter.ts'
+import type { StatementUses } from '../../sql/binder/uses.ts'
+import { QueryMeter } from '../../sql/expression-binder/query-meter.ts'
+import type { ExecutableStatement } from '../call.ts'
+import { effectiveSyntax } from '../effect.ts'
+import type { StatementExecutor } from './executor.ts'
+import { specOf } from './table.ts'
+
+export class Lookahead {
+  readonly #executor: StatementExecutor
+  /** Null for a statement that could not be bound. */
+  readonly #known = new WeakMap<ExecutableStatement, StatementUses | null>()
+
+  constructor(executor: StatementExecutor) {
+    this.#executor = executor
+  }
+
+  /**
+   * It errs toward true if a statement cannot be bound, because this node may lag. It looks no further than a schema
+   * change, and all statements share the planning limits of one command.
+   */
+  mayUse(statements: readonly ExecutableStatement[], what: 'rowVersions' | 'notifications'): boolean {
+    const meter = new QueryMeter()
+    for (const parsed of statements) {
+      const { changes, isBound } = specOf(effectiveSyntax(parsed))
+      if (changes === 'schema') return false
+      if (!isBound) continue
+      if (!this.#known.has(parsed)) this.#known.set(parsed, this.#bind(parsed, meter))
+      const uses = this.#known.get(parsed)
+      if (!uses || uses[what]) return true
+    }
+    return false
+  }
+
+  #bind(given: ExecutableStatement, meter: Meter): StatementUses | null {
+    const { services, options, resolution, namespace } = this.#executor
+    const actor = actorOf(options.principal)
+    const parsed = { ...given, statement: effectiveSyntax(given) }
+    try {
+      return (
+        actor &&
+        services.writes.usesOf({ ...resolution, namespace, parsed, parameters: given.values, actor }, meter)
+      )
+    } catch {
+      // The statement reports its error when its turn comes.
+      return null
+    }
+  }
+}
