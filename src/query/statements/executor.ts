@@ -217,7 +217,7 @@ export class StatementExecutor implements SessionExecutor {
       const calls = step
         .slice(1, -1)
         .map((parsed, index) => atStatement(index, () => this.callOf(parsed, actor)))
-      this.services.writes.transaction(calls, step.at(-1)?.statement.kind === 'commit', done)
+      this.services.dispatcher.transaction(calls, step.at(-1)?.statement.kind === 'commit', done)
     }, end)
   }
 

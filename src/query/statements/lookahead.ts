@@ -42,7 +42,10 @@ export class Lookahead {
     try {
       return (
         actor &&
-        services.writes.usesOf({ ...resolution, namespace, parsed, parameters: given.values, actor }, meter)
+        services.dispatcher.usesOf(
+          { ...resolution, namespace, parsed, parameters: given.values, actor },
+          meter,
+        )
       )
     } catch {
       // The statement reports its error when its turn comes.

@@ -20,7 +20,7 @@ function write(tag: string): StatementSpec {
     ...QUERY,
     changes: 'rows',
     countedTag: ({ count }) => `${tag} ${count}`,
-    run: (_host, call, _statement, done, { writes }) => writes.run(call, done),
+    run: (_host, call, _statement, done, { dispatcher }) => dispatcher.write(call, done),
   }
 }
 
@@ -31,7 +31,7 @@ export const DATA_ROWS = {
     countedTag: ({ count }) => `SELECT ${count}`,
     isRead: true,
     mayPause: true,
-    run: (_host, call, _statement, done, { writes }) => writes.query(call, done),
+    run: (_host, call, _statement, done, { dispatcher }) => dispatcher.query(call, done),
   },
   insert: write('INSERT 0'),
   update: write('UPDATE'),

@@ -1,4 +1,4 @@
-/** SqlWrites: binds SELECT, INSERT, UPDATE, DELETE and whole transactions, and starts them on their routes. */
+/** SqlDispatcher: binds SELECT, INSERT, UPDATE, DELETE and whole transactions, and starts them on their routes. */
 
 import type { StatementError, StatementResult } from '../../api/sql.ts'
 import { assert, must } from '../../lib/assert.ts'
@@ -32,7 +32,7 @@ import type { StatementPart, WriteDeps } from './statement-part.ts'
 import { writePart } from './write-part.ts'
 import { WritePlans } from './write-plans.ts'
 
-export class SqlWrites {
+export class SqlDispatcher {
   readonly #deps: WriteDeps
   readonly #plans: WritePlans
 
@@ -42,7 +42,7 @@ export class SqlWrites {
   }
 
   /** INSERT, UPDATE and DELETE. */
-  readonly run: RunStatement = (call, done) => {
+  readonly write: RunStatement = (call, done) => {
     const context = new GatewayContext(this.#deps.host, call)
     const planned = this.#plans.get(call, context.meter)
     if (planned === null) return this.query(call, done)
@@ -100,6 +100,7 @@ export class SqlWrites {
       if (!(part instanceof SqlFailure)) return part
       const route = chooseRoute({ kind: 'command', misfit: part }, routingStateOf(call))
       if (route === 'transaction') return route
+      // The syntax alone may have shown the misfit, so the statement may not have been authorized yet.
       authorizeStatement(call.actor, call.parsed.statement, call)
       throw part
     } catch (error) {
