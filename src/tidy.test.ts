@@ -81,6 +81,39 @@ const FROZEN_SQL = [
 /** These lie beside their frozen relatives, although no replica uses them. */
 const NOT_FROZEN_SQL = ['functions/set-returning.ts', 'types/postgres/binary-form.ts']
 
+/** The parts of query/, from the bottom. A part may import those of earlier lines, but none of its own line. */
+const QUERY_LAYERS: readonly (readonly string[])[] = [
+  ['runtime', 'effect.ts', 'parse-message.ts'],
+  ['locks'],
+  ['host.ts'],
+  ['scans'],
+  ['transactions'],
+  ['session'],
+  ['call.ts'],
+  ['authorization.ts', 'execute-as.ts', 'file-placeholders.ts'],
+  ['plan-cache.ts', 'system'],
+  ['catalogs'],
+  ['gateway-context.ts', 'results'],
+  ['sequences'],
+  ['reads', 'write-sets', 'live'],
+  ['routing'],
+  ['writes'],
+  ['schema'],
+  [
+    'accounts',
+    'check',
+    'export-statements',
+    'maintenance',
+    'routines',
+    'session-statements',
+    'topic-statements',
+  ],
+  ['statements'],
+  ['connection'],
+  ['request'],
+  ['query-service.ts'],
+]
+
 const PURE = ['lib', 'protocol', 'raft', 'lua', 'sql', 'engine']
 const WITHOUT_PROMISES = [...PURE, 'storage', 'transport', ...NODE]
 const LINE_COLUMNS = 120
@@ -156,6 +189,21 @@ describe('layers', () => {
     ])
   })
 
+  test('imports between the parts of query/ only point down', () => {
+    const partOf = (path: string): string => path.split('/')[2] ?? ''
+    const heightOf = (path: string): number => QUERY_LAYERS.findIndex((parts) => parts.includes(partOf(path)))
+    const files = program.filter(({ path }) => layerOf(path) === 'query')
+    none(files.filter(({ path }) => heightOf(path) < 0).map(({ path }) => `${path} is not in QUERY_LAYERS`))
+    none(
+      files.flatMap((file) =>
+        localImports(file)
+          .filter(({ path }) => layerOf(path) === 'query' && partOf(path) !== partOf(file.path))
+          .filter(({ path }) => heightOf(path) >= heightOf(file.path))
+          .map(({ path }) => `${file.path} imports ${path}`),
+      ),
+    )
+  })
+
   test('a running node enters replica/ only through RaftGroup', () => {
     const entrances = ['raft-group', 'timing', 'apply-trace'].map((name) => `src/replica/${name}.ts`)
     // These work on the files of a node that is not running.
@@ -186,7 +234,7 @@ describe('layers', () => {
 
   test('type imports make no cycles either', () => {
     // Lua's values, tables and machine are recursive by nature.
-    const exempt = ['lua', 'cli', 'testing', ...NODE]
+    const exempt = ['lua', 'cli', 'testing', ...NODE.filter((layer) => layer !== 'query')]
     const files = program.filter((file) => !exempt.includes(layerOf(file.path)))
     none(importCycles(files, true).map((cycle) => cycle.join(' -> ')))
   })

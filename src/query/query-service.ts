@@ -33,6 +33,7 @@ import { NotificationHub } from './session/notification-hub.ts'
 import { OpenTransactions } from './session/open-transactions.ts'
 import { Describer } from './statements/describe.ts'
 import { type StatementServices, statementServices } from './statements/services.ts'
+import { specOf } from './statements/table.ts'
 
 /** How long a request waits for a newly bootstrapped or upgraded cluster to support SQL. */
 const VERSION_WAIT_MS = 1_000
@@ -144,7 +145,7 @@ export class QueryService implements SqlExecutor {
     { principal }: ExecuteOptions,
     done: AnswerCallback,
   ): AnswerCallback {
-    if (statements.length === 1 || statements.every(({ statement }) => statement.kind !== 'select'))
+    if (statements.length === 1 || statements.every(({ statement }) => !specOf(statement).mayPause))
       return done
     let length = 0
     // The statements of a batch may share one tree.

@@ -11,8 +11,7 @@ import {
   isAtLeast,
   nameAt,
 } from '../../engine/accounts/account.ts'
-import type { StoredSystemTable } from '../system/stored-tables.ts'
-import type { SystemRow } from '../system/system-row.ts'
+import type { StoredSystemTable, SystemRow } from '../system/system-row.ts'
 import { DATABASE_OWNER, ROOT_OID } from './objects.ts'
 
 /** Accounts have no OIDs, so one is derived from the name. It is in the upper half, which objects do not reach. */

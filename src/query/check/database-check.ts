@@ -14,7 +14,7 @@ import type { CheckProgress, QueryHost } from '../host.ts'
 import type { StatementCallback, StatementOutcome } from '../runtime/outcome.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { FINISHED } from '../scans/query-task.ts'
-import type { SqlReadOutcome, SqlReads } from '../scans/reads.ts'
+import type { ReadDeps, SqlReadOutcome, SqlReads } from '../scans/reads.ts'
 import { columnsOf } from '../system/small-answer.ts'
 import { type DatabaseProblem, objectName } from './problems.ts'
 import { TableCheck } from './table-check.ts'
@@ -22,13 +22,7 @@ import { checkView } from './view-check.ts'
 
 export const CHECK_COLUMNS = columnsOf({ kind: 'text', object: 'text', problem: 'text', remedy: 'text' })
 
-export const check: RunnerOf<'check', { readonly reads: SqlReads }> = (
-  host,
-  call,
-  { table },
-  done,
-  { reads },
-) => {
+export const check: RunnerOf<'check', ReadDeps> = (host, call, { table }, done, { reads }) => {
   reads.confirm(call.options, (error) =>
     error === null ? new DatabaseCheck(host, reads, call, done).start(table) : done({ kind: 'error', error }),
   )

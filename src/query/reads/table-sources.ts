@@ -24,7 +24,8 @@ import type { ReadableState } from '../scans/keyspace-guard.ts'
 import { RangeScan } from '../scans/range-scan.ts'
 import { scanByAccess, scanDeleted } from '../scans/table-scan.ts'
 import { systemTuples, tupleOf } from '../system/rows.ts'
-import { type StoredSystemTable, storedTables } from '../system/stored-tables.ts'
+import { storedTables } from '../system/stored-tables.ts'
+import type { StoredSystemTable } from '../system/system-row.ts'
 import type { ReadLog } from '../transactions/read-log.ts'
 
 /** A pinned state, and the callback that resumes the query after 'waiting'. */

@@ -32,6 +32,7 @@ import { holderOf } from '../session/session-holder.ts'
 import type { StatementExecutor } from '../statements/executor.ts'
 import { checkUndoable, isRefusedIn } from '../statements/table.ts'
 import { Transaction } from '../transactions/transaction.ts'
+import { commitTransaction } from '../write-sets/commit.ts'
 import type { StepRecord } from './step-record.ts'
 
 /** The number of failed attempts after which tables are locked. */
@@ -149,7 +150,8 @@ export class RequestTransaction {
     if (!isKept) return this.#end({ kind: 'results', results })
     const answer = record && { idempotency: record.idempotency, reply: storedAnswerOf(results) }
     this.#noteReads()
-    this.#transaction.commit(
+    commitTransaction(
+      this.#transaction,
       call,
       (error) => {
         if (error !== null) return this.#fail({ kind: 'error', error })
@@ -189,7 +191,7 @@ export class RequestTransaction {
     const locksTables =
       ++this.#failures >= ATTEMPTS_BEFORE_TABLE_LOCKS && this.#lockableOids(this.#actor as Actor).length > 0
     if (locksTables || !mayKeepLocks) return earlier.rollBack(again)
-    earlier.abandon()
+    earlier.end()
     again()
   }
 

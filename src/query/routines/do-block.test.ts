@@ -109,7 +109,9 @@ test('a timeout ends every level of a block, and so does the deadline of its req
   assert.equal(node.executor.sql.countedBytes, 0)
 })
 
-test('nested blocks have a limited depth, and one memory limit', async () => {
+test('nested blocks have a limited depth, and one memory limit', async (t) => {
+  const before = { ...limits }
+  t.after(() => Object.assign(limits, before))
   const { node, answer, ask } = await start()
   const recurse = async (levels: number, declarations = ''): Promise<string> => {
     const text = block(
@@ -119,9 +121,10 @@ test('nested blocks have a limited depth, and one memory limit', async () => {
     await node.rows('UPDATE t SET n = 0, s = $1', text)
     return text
   }
-  const { sqlStatementDepth: depth, queryBytes } = limits
+  const depth = limits.sqlStatementDepth
   assert.equal(await ask(await recurse(depth)), `ok applied ${depth}`)
   assert.equal(await ask(await recurse(depth + 1)), '54001 none 0')
+  const { queryBytes } = Object.assign(limits, { queryBytes: 1024 * 1024 })
   const large = `v text := repeat('x', ${queryBytes / 32});`
   const { error } = await answer(await recurse(40, large))
   assert.equal(error?.kind === 'sql' && error.failure.code, 'QUERY_TOO_LARGE')

@@ -4,12 +4,12 @@ import type { StatementError } from '../../api/sql.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { RunnerOf } from '../call.ts'
 import { refusedWith } from '../runtime/outcome.ts'
-import type { WriteDeps } from '../writes/statement-part.ts'
+import type { ReadDeps } from '../scans/reads.ts'
 import { compileRoutine, Interpreter } from './interpreter.ts'
 import { type Routine, type RoutineError, RoutineRun } from './routine-run.ts'
 
 /** The count of an outermost block is 1 if it has left something to commit, from which a request learns its effect. */
-export const doBlock: RunnerOf<'do', WriteDeps> = (host, call, { body, at }, done, deps) => {
+export const doBlock: RunnerOf<'do', ReadDeps> = (host, call, { body, at }, done, deps) => {
   const { transaction, executor, control } = call
   if (transaction === null) return done(refusedWith('UPGRADING'))
   const before = transaction.state

@@ -17,9 +17,8 @@ import type { QueryMemory } from '../runtime/query-memory.ts'
 import { reportOf } from '../runtime/reports.ts'
 import type { RoutineMemory } from '../runtime/run-control.ts'
 import { StepLoop } from '../runtime/step-loop.ts'
-import type { SqlReads } from '../scans/reads.ts'
+import type { ReadDeps, SqlReads } from '../scans/reads.ts'
 import type { SessionState } from '../session/session-state.ts'
-import type { WriteDeps } from '../writes/statement-part.ts'
 
 /** tick: other work may run here. wait: it continues after wake(). */
 export type Routine<T = void> = Generator<'tick' | 'wait', T, void>
@@ -74,7 +73,7 @@ export class RoutineRun {
   #isScheduled = false
 
   constructor(
-    { host, reads }: Pick<WriteDeps, 'host' | 'reads'>,
+    { host, reads }: ReadDeps,
     executor: SessionExecutor,
     body: RoutineBody,
     fail: (error: RoutineError) => void,

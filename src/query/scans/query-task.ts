@@ -4,19 +4,21 @@
  * Exceptions become the statement's error, because no SQL text may crash a node.
  */
 
+import type { ExecuteOptions } from '../../api/execute.ts'
 import type { Timer } from '../../lib/clock.ts'
 import type { Priority, Task } from '../../lib/scheduler.ts'
 import type { Slice } from '../../lib/slice.ts'
 import { limits } from '../../protocol/limits.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
-import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { PausedQueries, PausedQuery } from '../runtime/paused-queries.ts'
 import type { RunControl } from '../runtime/run-control.ts'
 
 /** The statement's session and deadline, and the callback that receives its execution time. */
-export interface QueryCaller extends Pick<StatementCall, 'options' | 'worked'> {
+export interface QueryCaller {
+  readonly options: ExecuteOptions
+  readonly worked: (ms: number) => void
   /** Default: low. */
   readonly priority?: Priority
   readonly control?: RunControl

@@ -7,6 +7,8 @@ import type { Actor } from '../../api/actor.ts'
 import type { ExecuteOptions } from '../../api/execute.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import { settledCommand } from '../../engine/tables/changed-since.ts'
+import type { TablesView } from '../../engine/tables/tables.ts'
+import type { WriteSet } from '../../engine/write-plans/write-set.ts'
 import { assert } from '../../lib/assert.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { errorCode } from '../../lib/coded-error.ts'
@@ -21,7 +23,6 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
 import type { VisitBorrowedRow } from '../../storage/lsm/types.ts'
-import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { SchemaIdPool } from '../runtime/id-pool.ts'
 import { SMALL_VALUES_BYTES } from '../runtime/kept-values.ts'
@@ -29,6 +30,7 @@ import { NodeIds } from '../runtime/node-ids.ts'
 import { failed, refusedWith } from '../runtime/outcome.ts'
 import { PausedQueries } from '../runtime/paused-queries.ts'
 import { queryMemoryPool, type SqlMemoryPool } from '../runtime/query-memory.ts'
+import type { RunControl } from '../runtime/run-control.ts'
 import type { ReadableState } from './keyspace-guard.ts'
 import { finished, metered, type QueryCaller, type QueryExecution, QueryTask } from './query-task.ts'
 import { scanByAccess } from './table-scan.ts'
@@ -44,7 +46,7 @@ export type SqlReadOutcome =
 export type BeginRead = (state: ReadableState, ready: () => void) => QueryExecution
 
 export interface RowSearch {
-  readonly call: StatementCall
+  readonly call: ReadCaller & { readonly tables: TablesView }
   readonly table: TableDefinition
   /** Refers to columns by id; null matches every row. */
   readonly condition: Expression | null
@@ -62,6 +64,11 @@ export interface SearchedState {
   /** The last `_seq` assigned, and the table's change count. */
   readonly seq: number
   readonly changes: number
+}
+
+export interface ReadDeps {
+  readonly host: QueryHost
+  readonly reads: SqlReads
 }
 
 export class SqlReads {
@@ -151,7 +158,7 @@ export class SqlReads {
   }
 
   /** Q11: counts at least `bytes` until the statement ends, unless they are few. Throws SqlFailure. */
-  hold({ control, options }: StatementCall, bytes: number): void {
+  hold({ control, options }: QueryCaller & { readonly control: RunControl }, bytes: number): void {
     if (bytes <= SMALL_VALUES_BYTES) return
     control.memory ??= this.memory.open(options.principal, Number.POSITIVE_INFINITY)
     if (bytes > control.memory.bytes) control.memory.resize(bytes, 'The statement')
@@ -303,9 +310,19 @@ export class SqlReads {
 const AT_ONCE_BYTES = 128 * 1024
 const UNLIMITED: Slice = { shouldContinue: () => true }
 
-/** `actor` determines whose rows are read. */
-export type ReadCaller = QueryCaller &
-  Partial<Pick<StatementCall, 'transaction'>> & { readonly actor: Pick<Actor, 'owner'> }
+/** What a read needs of the transaction that it runs in. */
+export interface ReadingTransaction {
+  readonly tables: TablesView
+  readonly state: { readonly writeSet: WriteSet }
+  readonly snapshot: { open(): ReadableState | null; close(): void } | null
+  viewOf(table: number, state: ReadableState): ReadableState
+}
+
+export interface ReadCaller extends QueryCaller {
+  readonly transaction?: ReadingTransaction | null
+  /** Determines whose rows are read. */
+  readonly actor: Pick<Actor, 'owner'>
+}
 
 interface PinnedRead {
   readonly caller: ReadCaller

@@ -23,7 +23,7 @@ import { lookUpIndex, lookUpPrimaryKey, lookUpRelation, searchedName } from '../
 import { type RunnerOf, type StatementCall, tableOf } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { messageResult, refusedWith } from '../runtime/outcome.ts'
-import type { SqlReads } from '../scans/reads.ts'
+import type { ReadDeps } from '../scans/reads.ts'
 import { waitForTable } from '../write-sets/table-wait.ts'
 import {
   changeSchema,
@@ -39,13 +39,7 @@ import { alterSequence } from './sequences.ts'
 import { replaceTable } from './validation.ts'
 import { viewsLosingKey } from './views.ts'
 
-export const alterTable: RunnerOf<'alter table', { readonly reads: SqlReads }> = (
-  host,
-  call,
-  statement,
-  done,
-  { reads },
-) => {
+export const alterTable: RunnerOf<'alter table', ReadDeps> = (host, call, statement, done, { reads }) => {
   const { table: name, changes, ifExists, at } = statement
   const found = lookUpRelation(call, name)
   if (ifExists && found === null) {
@@ -90,7 +84,7 @@ export const alterTable: RunnerOf<'alter table', { readonly reads: SqlReads }> =
       host,
       reads,
       call,
-      (own, end) => alterTable(host, own, statement, end, { reads }),
+      (own, end) => alterTable(host, own, statement, end, { host, reads }),
       done,
     )
   replaceTable(host, call, { ...ddl, table, after, isCascade, inTransaction }, done, (version) => {

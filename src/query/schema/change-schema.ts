@@ -1,4 +1,4 @@
-/** Helpers that the DDL statements share. */
+/** Schema changes: how a DDL statement proposes its change, or confirms that there is nothing to do. */
 
 import { errorOf, errorOfResult } from '../../api/command-error.ts'
 import type { StatementResult } from '../../api/sql.ts'
@@ -7,11 +7,13 @@ import type { Command } from '../../protocol/commands.ts'
 import { decodeOnceReply, encodeIdempotency } from '../../protocol/once.ts'
 import { integerReply } from '../../protocol/reply.ts'
 import type { TableDdlContext } from '../../sql/ddl/constraints.ts'
+import { isRetyped } from '../../sql/ddl/dependencies.ts'
 import { DdlSideEffects } from '../../sql/ddl/side-effects.ts'
 import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import { inputsOf } from '../../sql/expression-binder/inputs.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
+import { dependenciesOf } from '../../sql/schema/object-users.ts'
 import {
   encodeSchemaChange,
   limitFailure,
@@ -31,7 +33,7 @@ import {
   type StatementOutcome,
 } from '../runtime/outcome.ts'
 import { sendWrite } from '../session/session-holder.ts'
-import { busyDependency, waitForTable } from '../write-sets/table-wait.ts'
+import { waitForTable } from '../write-sets/table-wait.ts'
 import { draftChange, type PlannedChange } from './draft-change.ts'
 
 const ZERO = 0x30
@@ -205,4 +207,21 @@ export function stillValidating(
 ): FailedOutcome {
   const failure = new SqlFailure('ROWS_NOT_SEEN', [`${namespace}.${name}`, where])
   return { kind: 'error', error: { kind: 'sql', failure, effect: 'unknown' } }
+}
+
+/**
+ * Q18: a table whose pending change must end before `change` can be planned, although `change` does not replace it.
+ * The end of a job checks nothing, so no change may undermine its validation, or rely on a column that it alters.
+ */
+function busyDependency(
+  definitions: Definitions,
+  { objects = [], rewrite }: Partial<PlannedChange>,
+): TableDefinition | undefined {
+  for (const { oid, column } of objects.flatMap(({ after }) => (after ? dependenciesOf(after) : []))) {
+    const table = definitions.tableByOid(oid)
+    if (table?.pending === undefined) continue
+    const [now, next] = [table, table.pending].map(({ columns }) => columns.find(({ id }) => id === column))
+    if (now && next && (next.droppedIn !== 0 || isRetyped(now, next))) return table
+  }
+  return definitions.tablesReferencing(rewrite?.table.oid ?? 0).find(({ pending }) => pending !== undefined)
 }

@@ -7,6 +7,7 @@ import { isUnchanged } from '../../api/actor.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { ExecutableStatement, RunnerOf } from '../call.ts'
 import { failed, messageResult } from '../runtime/outcome.ts'
+import { commitTransaction } from '../write-sets/commit.ts'
 
 export const BEGIN = implicit('begin')
 export const COMMIT = implicit('commit')
@@ -27,7 +28,7 @@ export const commit: RunnerOf<'commit'> = (_host, call, { at }, done) => {
   if (transaction === null) return done(failed(new SqlFailure('NO_TRANSACTION', ['COMMIT'], at)))
   const refuse = (): void => done(failed(new SqlFailure('PRIVILEGES_CHANGED')))
   if (session.blockActor === null || !isUnchanged(session.blockActor, options.principal)) return refuse()
-  transaction.commit(call, (error) => {
+  commitTransaction(transaction, call, (error) => {
     if (error === null) done(messageResult('Transaction committed'))
     // The executor would try again, but the transaction has ended.
     else if (error.kind === 'cluster' && error.code === 'ACCOUNT_CHANGED') refuse()

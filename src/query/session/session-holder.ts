@@ -2,12 +2,15 @@
 
 import { readConflicts } from '../../engine/locks/lock-codec.ts'
 import type { Command } from '../../protocol/commands.ts'
-import type { StatementCall } from '../call.ts'
+import type { SqlEnvironment } from '../../sql/environment.ts'
 import type { QueryHost } from '../host.ts'
-import { type HeldWriteDone, Holder } from '../locks/holder.ts'
+import { type HeldWriteDone, Holder, type LockCaller } from '../locks/holder.ts'
 import type { SessionState } from './session-state.ts'
 
-export type HolderCaller = Pick<StatementCall, 'options' | 'control' | 'session' | 'actor' | 'environment'>
+export interface HolderCaller extends LockCaller {
+  readonly session: SessionState
+  readonly environment: SqlEnvironment
+}
 
 export function holderOf(host: QueryHost, session: SessionState): Holder {
   session.holder ??= new Holder(host.holders, {

@@ -52,7 +52,7 @@ import {
 import type { RunControl } from '../runtime/run-control.ts'
 import { changeSettings } from '../session/change-settings.ts'
 import type { SessionState } from '../session/session-state.ts'
-import { catchesUp } from '../transactions/unbuilt-indexes.ts'
+import { catchesUp } from '../write-sets/index-catch-up.ts'
 import { auditNoteOf } from './audit-notes.ts'
 import { isChange, isSchemaChange } from './changes.ts'
 import { waitsForJob } from './key-wait.ts'

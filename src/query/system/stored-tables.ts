@@ -3,19 +3,10 @@
 import { ACCOUNTS_RANGE, decodeAccount, nameAt } from '../../engine/accounts/account.ts'
 import { AUDIT_RANGE, decodeRecord } from '../../engine/accounts/audit.ts'
 import type { Row } from '../../engine/state/store.ts'
-import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { SystemTableName } from '../../sql/schema/system-tables.ts'
 import type { QueryHost } from '../host.ts'
-import { type SystemRow, timestampOf } from './system-row.ts'
+import { type StoredSystemTable, type SystemRow, timestampOf } from './system-row.ts'
 import { topicOffsets } from './topic-offsets.ts'
-
-export interface StoredSystemTable {
-  readonly ranges: (host: QueryHost) => readonly StorageKeyRange[]
-  /** Rows that precede the stored ones. */
-  readonly first: (host: QueryHost) => readonly SystemRow[]
-  /** Null skips the row. */
-  readonly rowOf: (host: QueryHost, row: Row) => SystemRow | null
-}
 
 export const storedTables: { readonly [N in SystemTableName<'system'>]?: StoredSystemTable } = {
   users: { ranges: () => [ACCOUNTS_RANGE], first: (host) => [root(host)], rowOf: user },

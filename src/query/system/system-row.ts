@@ -1,6 +1,8 @@
 /** The types of system table sources. */
 
 import type { AccountRole } from '../../engine/accounts/account.ts'
+import type { Row } from '../../engine/state/store.ts'
+import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { Definitions } from '../../sql/schema/definition.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { QueryHost } from '../host.ts'
@@ -19,4 +21,12 @@ export type SystemRows = (
 /** Converts a past log time to a TIMESTAMP, in microseconds. */
 export function timestampOf({ group }: QueryHost, logMs: number): number {
   return group.state.wallTime.pastToWall(logMs) * 1_000
+}
+
+export interface StoredSystemTable {
+  readonly ranges: (host: QueryHost) => readonly StorageKeyRange[]
+  /** Rows that precede the stored ones. */
+  readonly first: (host: QueryHost) => readonly SystemRow[]
+  /** Null skips the row. */
+  readonly rowOf: (host: QueryHost, row: Row) => SystemRow | null
 }

@@ -4,8 +4,7 @@ import { GroupCursor } from '../../engine/topics/group-cursor.ts'
 import { groupNameAt, groupRange, partitionAt, topicAt } from '../../engine/topics/topic-keys.ts'
 import { fromByteString } from '../../lib/bytes.ts'
 import { topicName, topicOf, topicsOf } from '../../sql/schema/topics.ts'
-import type { StoredSystemTable } from './stored-tables.ts'
-import { timestampOf } from './system-row.ts'
+import { type StoredSystemTable, timestampOf } from './system-row.ts'
 
 export const topicOffsets: StoredSystemTable = {
   ranges: ({ group }) => topicsOf(group.state.tables.definitions).map(({ oid }) => groupRange(oid)),

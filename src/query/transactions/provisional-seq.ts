@@ -2,14 +2,14 @@
 
 import type { ResultColumn, RowSink } from '../../api/sql.ts'
 import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
-import type { StatementCall } from '../call.ts'
+import type { Transaction } from './transaction.ts'
 
 type RowTaker = Pick<RowSink, 'add'>
 
 export function withoutProvisionalSeq(
   sink: RowTaker,
   columns: readonly ResultColumn[],
-  { transaction }: StatementCall,
+  { transaction }: { readonly transaction: Transaction | null },
 ): RowTaker {
   if (transaction === null || !columns.some(isSeq)) return sink
   const hidden = columns.map(isSeq)

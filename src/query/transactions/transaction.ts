@@ -1,28 +1,25 @@
 /**
  * Transaction (P11): the changes that a session has made but not committed. They stay at the gateway node, protected by
  * replicated locks, and reach the log as one `commit` command. Only those to private tables are stored earlier (P23).
+ * This is its state. write-sets/ has the operations that fill and commit it.
  */
 
-import type { ExecuteOptions } from '../../api/execute.ts'
+import type { ExecuteOptions, Principal } from '../../api/execute.ts'
 import { clusterError, type StatementError } from '../../api/sql.ts'
 import type { TablesView } from '../../engine/tables/tables.ts'
-import { PROVISIONAL_SEQ } from '../../engine/write-plans/private-context.ts'
-import { WriteSet } from '../../engine/write-plans/write-set.ts'
+import { PROVISIONAL_SEQ, type PrivateState } from '../../engine/write-plans/private-context.ts'
+import { WriteSet, type WrittenRecords } from '../../engine/write-plans/write-set.ts'
+import { limits } from '../../protocol/limits.ts'
 import { SchemaDraft } from '../../sql/ddl/schema-draft.ts'
-import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
-import type { CommittedAnswer } from '../../sql/write-format/commit-request.ts'
-import type { StatementCall } from '../call.ts'
+import type { Definitions } from '../../sql/schema/definition.ts'
+import type { SchemaCommit } from '../../sql/schema/schema-commit.ts'
+import type { TableReads } from '../../sql/write-format/commit-request.ts'
 import type { QueryHost } from '../host.ts'
-import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import type { Holder } from '../locks/holder.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import type { ReadableState } from '../scans/keyspace-guard.ts'
-import type { SqlReads } from '../scans/reads.ts'
-import type { SessionState } from '../session/session-state.ts'
-import { type LocalOutcome, LocalRun, type LocalRunOptions, type LocalWork } from '../write-sets/local-run.ts'
-import { excessOf, finishPrivateTables } from '../write-sets/private-tables.ts'
-import { sendCommit } from '../write-sets/send-commit.ts'
-import { workOf } from '../write-sets/work.ts'
+import type { ReadingTransaction, SqlReads } from '../scans/reads.ts'
 import { type ConstraintModes, DECLARED_MODES, isDeferredIn } from './constraint-modes.ts'
 import { withWriteSet } from './merged-state.ts'
 import { PendingNotifications } from './notifications.ts'
@@ -50,6 +47,12 @@ export interface TransactionSavepoint {
   readonly command: number
 }
 
+/** What a transaction needs of its session. */
+interface TransactionOwner {
+  readonly principal: Principal
+  readonly holder: Holder | null
+}
+
 /** The memory of notifications, for each byte that they count. */
 const NOTIFICATION_FACTOR = 4
 const INITIAL: TransactionState = {
@@ -60,16 +63,16 @@ const INITIAL: TransactionState = {
   notifications: PendingNotifications.NONE,
 }
 
-export class Transaction {
+export class Transaction implements ReadingTransaction {
   /** The schema and the row counts as the transaction's statements see them. */
   readonly tables: TablesView
   /** The same without the snapshot, as schema changes see them. */
   readonly newestTables: TablesView
   readonly schema: TransactionSchema
   readonly stagings = new Stagings()
-  readonly #host: QueryHost
+  readonly host: QueryHost
   readonly reads: SqlReads
-  readonly #session: SessionState
+  readonly #session: TransactionOwner
   readonly #memory: QueryMemory
   readonly #savepoints: TransactionSavepoint[] = []
   #state = INITIAL
@@ -78,8 +81,8 @@ export class Transaction {
   #isEnded = false
   #lastNumber = PROVISIONAL_SEQ
 
-  constructor(host: QueryHost, reads: SqlReads, session: SessionState) {
-    this.#host = host
+  constructor(host: QueryHost, reads: SqlReads, session: TransactionOwner) {
+    this.host = host
     this.reads = reads
     this.#session = session
     this.#memory = host.transactionMemory.open(session.principal)
@@ -115,7 +118,7 @@ export class Transaction {
 
   /** Must precede the planning of its first query or write. */
   start(isolation: Isolation, options: ExecuteOptions, done: (error: StatementError | null) => void): void {
-    const { group, clock } = this.#host
+    const { group, clock } = this.host
     const { paused } = this.reads
     this.#isStarted = isolation === 'read committed'
     if (this.#isStarted) return done(null)
@@ -164,7 +167,7 @@ export class Transaction {
   /** Whether a read of the table may skip the snapshot, and use the applied state and the write set directly. */
   allowsFastPath(table: number): boolean {
     const isPublic =
-      this.schema.newest.tableById(table) === this.#host.group.state.tables.definitions.tableById(table)
+      this.schema.newest.tableById(table) === this.host.group.state.tables.definitions.tableById(table)
     return isPublic && this.#snapshot === null
   }
 
@@ -176,41 +179,23 @@ export class Transaction {
     return writeSet.has(table) ? withWriteSet(logged, writeSet) : logged
   }
 
-  /** Runs `work` as LocalRun describes, and adds its changes to the write set. See there for `isFresh`. */
-  runLocally<T>(
-    call: StatementCall,
-    work: LocalWork<T>,
-    done: (outcome: LocalOutcome<T>) => void,
-    isFresh = false,
-  ): void {
-    const host = this.#host
-    if (host.group.state.engineLevel < TRANSACTIONS_LEVEL)
-      return done({ kind: 'error', error: clusterError('UPGRADING') })
-    if (!this.canRestore(this.#state)) return done(failed(new SqlFailure('SAVEPOINT_STAGED')))
-    const options: LocalRunOptions<T> = {
-      host,
-      reads: this.reads,
-      call,
-      work,
-      isFresh,
-      state: () => ({
-        writeSet: this.#state.writeSet,
-        definitions: this.schema.newest,
-        hasChangedSchema: !this.#state.draft.isEmpty,
-        snapshot: this.#snapshot?.checkFor(this.#state.writeSet, this.tables.definitions) ?? null,
-        isDeferred: (key) => isDeferredIn(this.#state.constraints, key),
-        takeNumber: () => ++this.#lastNumber,
-      }),
-      keep: (records, definitions) => {
-        const writeSet = this.#state.writeSet.with(records)
-        this.update({ writeSet, unbuilt: withUnbuilt(this.#state.unbuilt, writeSet, definitions) })
-      },
+  /** What an attempt of a local run starts from. */
+  privateState(): PrivateState {
+    const { writeSet, draft } = this.#state
+    return {
+      writeSet,
+      definitions: this.schema.newest,
+      hasChangedSchema: !draft.isEmpty,
+      snapshot: this.#snapshot?.checkFor(writeSet, this.tables.definitions) ?? null,
+      isDeferred: (key) => isDeferredIn(this.#state.constraints, key),
+      takeNumber: () => ++this.#lastNumber,
     }
-    new LocalRun(options, (outcome) => {
-      // Planning again would use the same outdated schema.
-      const isOutdated = outcome.kind === 'again' && this.#snapshot !== null
-      done(isOutdated ? failed(new SqlFailure('CONCURRENT_UPDATE', ['schema change'])) : outcome)
-    }).begin()
+  }
+
+  /** Adds changes, which were made with `definitions`, to the write set. Throws SqlFailure. */
+  keep(records: WrittenRecords, definitions: Definitions): void {
+    const writeSet = this.#state.writeSet.with(records)
+    this.update({ writeSet, unbuilt: withUnbuilt(this.#state.unbuilt, writeSet, definitions) })
   }
 
   /** It keeps its version of the state in memory until it is released. */
@@ -233,25 +218,13 @@ export class Transaction {
     this.#releaseLocks(savepoint.command, done)
   }
 
-  /** Ends the transaction, also if it fails. The effect of an error may be unknown (P20). */
-  commit(
-    call: StatementCall,
-    done: (error: StatementError | null) => void,
-    answer: CommittedAnswer | null = null,
-  ): void {
-    const { writeSet } = this.#state
-    const end = (failure: FailedOutcome | null): void =>
-      failure === null ? this.#sendCommit(call, done, answer) : this.rollBack(() => done(failure.error))
-    const refusal = this.canRestore(this.#state) ? excessOf(writeSet) : new SqlFailure('SAVEPOINT_STAGED')
-    if (refusal !== null || writeSet.privateIds.length === 0) return end(refusal && failed(refusal))
-    finishPrivateTables(workOf(this.#host, { ...call, transaction: this }))(end)
+  /** Null if it may commit. */
+  commitRefusal(): SqlFailure | null {
+    return this.canRestore(this.#state) ? excessOf(this.#state.writeSet) : new SqlFailure('SAVEPOINT_STAGED')
   }
 
-  #sendCommit(
-    caller: StatementCall,
-    done: (error: StatementError | null) => void,
-    answer: CommittedAnswer | null,
-  ): void {
+  /** Gives up the snapshot, and returns what the commit must send. Only end() or rollBack() may follow. */
+  seal(): CommitContent {
     const snapshot = this.#snapshot
     const logged = snapshot?.reads?.toValidate(snapshot.lastSeq) ?? []
     // Tables that the transaction has created are not in its snapshot.
@@ -259,29 +232,16 @@ export class Transaction {
     snapshot?.evict()
     const schema = this.schema.toCommit()
     this.schema.end(this.#state.draft)
-    sendCommit(
-      this.#host,
-      caller,
-      { state: this.#state, reads, schema, tables: this.tables, answer },
-      (outcome) => {
-        if (outcome !== 'committed') return this.rollBack(() => done(outcome === 'empty' ? null : outcome))
-        this.#end()
-        done(null)
-      },
-    )
+    return { state: this.#state, reads, schema, tables: this.tables }
   }
 
   rollBack(done: () => void): void {
-    this.#end()
+    this.end()
     this.#releaseLocks(0, done)
   }
 
-  /** Ends the transaction, and leaves its locks to the next one of the session. */
-  abandon(): void {
-    this.#end()
-  }
-
-  #end(): void {
+  /** Releases no locks: either its commit has, or they are left to the next transaction of the session. */
+  end(): void {
     this.#isEnded = true
     this.schema.end(null)
     this.#state = INITIAL
@@ -311,4 +271,20 @@ export class Transaction {
     const kept = this.#savepoints.length * Math.max(part.heldBytes, oldest.heldBytes)
     return part.heldBytes + Math.min(kept, part.supersededBytes - oldest.supersededBytes)
   }
+}
+
+/** Why the tables that are not private do not fit into one commit; null if they do. */
+export function excessOf(writeSet: WriteSet): SqlFailure | null {
+  if (writeSet.total('changedRows', false) > limits.sqlChangedRows)
+    return new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedRows}`, 'rows', 'sqlChangedRows'])
+  if (writeSet.total('changedBytes', false) > limits.sqlChangedBytes)
+    return new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedBytes}`, 'bytes', 'sqlChangedBytes'])
+  return null
+}
+
+export interface CommitContent {
+  readonly state: TransactionState
+  readonly reads: readonly TableReads[]
+  readonly tables: TablesView
+  readonly schema: SchemaCommit | null
 }

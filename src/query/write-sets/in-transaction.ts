@@ -3,8 +3,9 @@
 import { errorOf } from '../../api/command-error.ts'
 import type { StatementCall, TransactionCall } from '../call.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
+import type { ReadDeps } from '../scans/reads.ts'
 import { Transaction } from '../transactions/transaction.ts'
-import type { WriteDeps } from '../writes/statement-part.ts'
+import { commitTransaction } from './commit.ts'
 import { makeRoom, needsRoom } from './private-tables.ts'
 import { isStagingDue, stageAll } from './staging.ts'
 import { workOf } from './work.ts'
@@ -13,7 +14,7 @@ type Done = (outcome: StatementOutcome) => void
 
 /** If `run` does not succeed, the write set is as before. Its locks remain until the caller rolls back. */
 export function inTransaction(
-  { host, reads }: Pick<WriteDeps, 'host' | 'reads'>,
+  { host, reads }: ReadDeps,
   call: StatementCall,
   run: (call: TransactionCall, done: Done) => void,
   done: Done,
@@ -44,7 +45,7 @@ export function inTransaction(
   const end: Done = (outcome) => {
     isOver = true
     if (outcome.kind !== 'result') return transaction.rollBack(() => done(outcome))
-    transaction.commit(own, (error) => done(error === null ? outcome : { kind: 'error', error }))
+    commitTransaction(transaction, own, (error) => done(error === null ? outcome : { kind: 'error', error }))
   }
   transaction.start(call.session.isolation, options, (error) => {
     if (error !== null) return end({ kind: 'error', error })

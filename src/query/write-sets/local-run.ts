@@ -9,24 +9,22 @@ import type { StatementError } from '../../api/sql.ts'
 import type { CommandContext } from '../../engine/context.ts'
 import type { LockRequest } from '../../engine/locks/lock-request.ts'
 import { CommandAborted } from '../../engine/state/abort.ts'
-import { localRead, PrivateContext, type PrivateState } from '../../engine/write-plans/private-context.ts'
+import { localRead, PrivateContext } from '../../engine/write-plans/private-context.ts'
 import type { WriteContext } from '../../engine/write-plans/write-context.ts'
-import type { WrittenRecords } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
+import { TRANSACTIONS_LEVEL } from '../../sql/environment.ts'
 import { asSqlFailure } from '../../sql/errors/cost-limit.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { StatementContext } from '../../sql/expression/expression.ts'
 import { STEP_COST } from '../../sql/functions/costs.ts'
-import type { Definitions } from '../../sql/schema/definition.ts'
 import { encodeObject } from '../../sql/schema/object-codec.ts'
 import { afterDraw, noteDrawn } from '../../sql/schema/sequence-counter.ts'
 import type { SequenceDraw } from '../../sql/write-format/draw-request.ts'
-import type { StatementCall } from '../call.ts'
+import type { TransactionCall } from '../call.ts'
 import { GatewayContext } from '../gateway-context.ts'
-import type { QueryHost } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
-import { type FailedOutcome, failed } from '../runtime/outcome.ts'
-import type { SqlReads } from '../scans/reads.ts'
+import { type FailedOutcome, failed, refusedWith } from '../runtime/outcome.ts'
+import type { ReadDeps } from '../scans/reads.ts'
 import { drawValues, sequenceLocks } from '../sequences/drawing-query.ts'
 import { type Reservation, TentativeSequences } from '../sequences/tentative-sequences.ts'
 import { holderOf } from '../session/session-holder.ts'
@@ -41,15 +39,10 @@ export type LocalOutcome<T> =
   | { readonly kind: 'again' }
   | FailedOutcome
 
-export interface LocalRunOptions<T> {
-  readonly host: QueryHost
-  readonly reads: SqlReads
-  readonly call: StatementCall
+interface LocalRunOptions<T> extends ReadDeps {
+  readonly call: TransactionCall
   readonly work: LocalWork<T>
-  /** The state of the transaction at the time of an attempt. */
-  readonly state: () => PrivateState
-  /** Adds the changes, which were made with `definitions`, to the write set. Throws SqlFailure. */
-  readonly keep: (records: WrittenRecords, definitions: Definitions) => void
+  readonly done: (outcome: LocalOutcome<T>) => void
   /** The statement has already passed a read barrier. */
   readonly isFresh: boolean
 }
@@ -61,8 +54,27 @@ interface LocalAttempt<T> {
   readonly sequences: TentativeSequences
 }
 
+/** Runs `work`, and adds its changes to the write set of the call's transaction. */
+export function runLocally<T>(
+  call: TransactionCall,
+  work: LocalWork<T>,
+  end: (outcome: LocalOutcome<T>) => void,
+  isFresh = false,
+): void {
+  const { transaction } = call
+  const { host, reads } = transaction
+  if (host.group.state.engineLevel < TRANSACTIONS_LEVEL) return end(refusedWith('UPGRADING'))
+  if (!transaction.canRestore(transaction.state)) return end(failed(new SqlFailure('SAVEPOINT_STAGED')))
+  const done: typeof end = (outcome) => {
+    // Planning again would use the same outdated schema.
+    const isOutdated = outcome.kind === 'again' && transaction.snapshot !== null
+    end(isOutdated ? failed(new SqlFailure('CONCURRENT_UPDATE', ['schema change'])) : outcome)
+  }
+  new LocalRun({ host, reads, call, work, done, isFresh }).begin()
+}
+
 export class LocalRun<T> {
-  readonly #options: LocalRunOptions<T>
+  readonly options: LocalRunOptions<T>
   readonly #done: (outcome: LocalOutcome<T>) => void
   readonly #holder: Holder
   readonly #nowMicros: number
@@ -74,22 +86,22 @@ export class LocalRun<T> {
   readonly #ids: number[] = []
   readonly #uniqueBytes: Buffer[] = []
 
-  constructor(options: LocalRunOptions<T>, done: (outcome: LocalOutcome<T>) => void) {
+  constructor(options: LocalRunOptions<T>) {
     const { host, call } = options
-    this.#options = options
-    this.#done = done
+    this.options = options
+    this.#done = options.done
     this.#holder = holderOf(host, call.session)
     this.#nowMicros = new GatewayContext(host, call).nowMicros
     this.#isFresh = options.isFresh
   }
 
   begin(): void {
-    const { reads, call } = this.#options
+    const { reads, call } = this.options
     reads.ids.prepare(call.options, (error) => this.#next(error, false))
   }
 
   #next(error: StatementError | null, needsBarrier: boolean): void {
-    const { host, call } = this.#options
+    const { host, call } = this.options
     if (error !== null) return this.#done({ kind: 'error', error })
     if (call.control.failure !== null) return this.#done(failed(call.control.failure))
     let attempt: LocalAttempt<T> | null = null
@@ -106,8 +118,8 @@ export class LocalRun<T> {
   }
 
   #attempt(base: CommandContext): LocalAttempt<T> {
-    const { host, call, work } = this.#options
-    const state = this.#options.state()
+    const { host, call, work } = this.options
+    const state = call.transaction.privateState()
     const locks = new NeededLocks(this.#holder, state.definitions)
     const context = new PrivateContext(base, state, locks)
     // The statement has been authorized, and a column's default needs no privilege on its sequence.
@@ -130,7 +142,7 @@ export class LocalRun<T> {
   }
 
   #statementContext({ meter }: WriteContext, sequences: TentativeSequences): StatementContext {
-    const { reads, call } = this.#options
+    const { reads, call } = this.options
     return {
       nowMicros: this.#nowMicros,
       user: call.actor.user,
@@ -145,7 +157,7 @@ export class LocalRun<T> {
   }
 
   #continueAfter({ outcome, context, locks, sequences }: LocalAttempt<T>): void {
-    const { call, keep } = this.#options
+    const { call } = this.options
     if (outcome.kind === 'again') return this.#done(outcome)
     const { draws } = sequences
     const drawLocks = sequenceLocks(call, draws)
@@ -162,7 +174,7 @@ export class LocalRun<T> {
     if (!this.#isFresh && !locks.protect(context.storedReads)) return this.#next(null, true)
     for (const [oid, value] of sequences.drawn) noteDrawn(call.session.sequenceValues, oid, value)
     try {
-      if (outcome.kind === 'done') keep(context.finish(), context.tables.definitions)
+      if (outcome.kind === 'done') call.transaction.keep(context.finish(), context.tables.definitions)
     } catch (error) {
       if (!(error instanceof SqlFailure)) throw error
       return this.#done(failed(error))
@@ -176,7 +188,7 @@ export class LocalRun<T> {
 
   #draw(draws: readonly SequenceDraw[]): void {
     this.#draws = draws
-    drawValues(this.#options.host, this.#options.call, draws, (drawn) => {
+    drawValues(this.options.host, this.options.call, draws, (drawn) => {
       if (drawn.kind !== 'drawn') return this.#done(drawn)
       this.#reserved = drawn.reserved
       this.#next(null, false)
@@ -187,7 +199,7 @@ export class LocalRun<T> {
   #lock(requests: readonly LockRequest[]): void {
     this.#isFresh = true
     this.#taken = this.#taken.concat(requests)
-    this.#holder.lock(this.#options.call, requests, 'wait', (error) => this.#next(error, false))
+    this.#holder.lock(this.options.call, requests, 'wait', (error) => this.#next(error, false))
   }
 
   /**
@@ -197,7 +209,7 @@ export class LocalRun<T> {
   #lockAfterDraw(objects: readonly LockRequest[], requests: readonly LockRequest[]): void {
     this.#isFresh = true
     this.#taken = this.#taken.concat(requests)
-    this.#holder.lock(this.#options.call, [...new Set([...objects, ...requests])], 'nowait', (error) => {
+    this.#holder.lock(this.options.call, [...new Set([...objects, ...requests])], 'nowait', (error) => {
       const isBusy = error?.kind === 'sql' && error.failure.code === 'LOCK_BUSY'
       const mustWait = isBusy && !objects.every((lock) => this.#holder.holds(lock))
       if (mustWait || !this.#draws.every((draw) => this.#isStillReserved(draw))) this.#reserved = new Map()
@@ -208,8 +220,8 @@ export class LocalRun<T> {
 
   /** False if the sequence has been altered or set back since the draw. */
   #isStillReserved(draw: SequenceDraw): boolean {
-    const { call, state } = this.#options
-    const sequence = state().definitions.objectByOid(draw.oid)
+    const { call } = this.options
+    const sequence = call.transaction.privateState().definitions.objectByOid(draw.oid)
     const start = this.#reserved.get(draw.oid)?.start
     if (!start || sequence?.kind !== 'sequence' || !encodeObject(sequence).equals(draw.definition))
       return false

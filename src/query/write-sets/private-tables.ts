@@ -10,7 +10,7 @@ import { WriteBudget } from '../../engine/write-plans/budget.ts'
 import { linksOf } from '../../engine/write-plans/key-link.ts'
 import { TableRows } from '../../engine/write-plans/table-rows.ts'
 import { shapeOf } from '../../engine/write-plans/table-shape.ts'
-import { NO_WRITES, type WriteSet } from '../../engine/write-plans/write-set.ts'
+import { NO_WRITES } from '../../engine/write-plans/write-set.ts'
 import { must } from '../../lib/assert.ts'
 import { limits } from '../../protocol/limits.ts'
 import { hasLargeTransactions } from '../../sql/environment.ts'
@@ -30,6 +30,7 @@ import { mayWrite } from '../authorization.ts'
 import type { StatementCall } from '../call.ts'
 import { failed } from '../runtime/outcome.ts'
 import { holderOf } from '../session/session-holder.ts'
+import { excessOf } from '../transactions/transaction.ts'
 import { keyValidation } from './existing-rows.ts'
 import { isStagingDue, stageAll, stageIfDue } from './staging.ts'
 import { waitForTable } from './table-wait.ts'
@@ -100,15 +101,6 @@ export function needsRoom({ transaction, session }: TransactionWork['call']): bo
 
 function needsLocks({ holder }: StatementCall['session']): boolean {
   return (holder?.lockCount ?? 0) > limits.sqlHolderLocks - SPARE_LOCKS
-}
-
-/** Why the tables that are not private do not fit into one commit; null if they do. */
-export function excessOf(writeSet: WriteSet): SqlFailure | null {
-  if (writeSet.total('changedRows', false) > limits.sqlChangedRows)
-    return new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedRows}`, 'rows', 'sqlChangedRows'])
-  if (writeSet.total('changedBytes', false) > limits.sqlChangedBytes)
-    return new SqlFailure('TRANSACTION_TOO_LARGE', [`${limits.sqlChangedBytes}`, 'bytes', 'sqlChangedBytes'])
-  return null
 }
 
 /** The locks on the linked tables let the gateway node alone check the foreign keys, without row locks. */

@@ -1,12 +1,11 @@
 /** Builds the `commit` command of a transaction, sends it and decodes the reply (P11, P20). */
 
 import { clusterError, type StatementError } from '../../api/sql.ts'
-import type { TablesView } from '../../engine/tables/tables.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
 import { lostRows } from '../../engine/write-plans/private-context.ts'
 import { OK_REPLY } from '../../protocol/reply.ts'
 import { keySuffix, kinds, TableKeyspace } from '../../sql/rows/storage-keys.ts'
-import { encodeSchemaCommit, type SchemaCommit } from '../../sql/schema/schema-commit.ts'
+import { encodeSchemaCommit } from '../../sql/schema/schema-commit.ts'
 import { encodeHeader } from '../../sql/write-format/codec.ts'
 import {
   type CommittedAnswer,
@@ -16,7 +15,6 @@ import {
   encodeCommittedTable,
   encodePrivateTable,
   encodeTableReads,
-  type TableReads,
 } from '../../sql/write-format/commit-request.ts'
 import { encodeNotifications } from '../../sql/write-format/committed-notifications.ts'
 import { schemaQuotaFailure } from '../authorization.ts'
@@ -24,21 +22,14 @@ import type { QueryHost } from '../host.ts'
 import { errorOfReply } from '../runtime/write-errors.ts'
 import { type HolderCaller, sendWrite } from '../session/session-holder.ts'
 import { scopeOf } from '../transactions/notifications.ts'
-import type { TransactionState } from '../transactions/transaction.ts'
-
-export interface CommitContent {
-  readonly state: TransactionState
-  readonly reads: readonly TableReads[]
-  readonly tables: TablesView
-  readonly schema: SchemaCommit | null
-  readonly answer: CommittedAnswer | null
-}
+import type { CommitContent } from '../transactions/transaction.ts'
 
 /** 'empty' means that there was nothing to send. */
 export function sendCommit(
   host: QueryHost,
   caller: HolderCaller,
   content: CommitContent,
+  stored: CommittedAnswer | null,
   done: (outcome: 'committed' | 'empty' | StatementError) => void,
 ): void {
   const { actor, control, environment } = caller
@@ -55,7 +46,7 @@ export function sendCommit(
   if (content.schema !== null) changes.unshift(encodeSchemaCommit(content.schema))
   // A transaction that only reads is serializable at its snapshot.
   const reads = changes.length === 0 ? [] : content.reads.map(encodeTableReads)
-  const answer = content.answer === null ? [] : [encodeAnswer(content.answer)]
+  const answer = stored === null ? [] : [encodeAnswer(stored)]
   if (changes.length + answer.length === 0) return done('empty')
   // The statements did not see what other transactions have added to the schema since.
   const failure =

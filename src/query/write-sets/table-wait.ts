@@ -2,40 +2,20 @@
 
 import { type LockRequest, objectLock } from '../../engine/locks/lock-request.ts'
 import { type Backoff, backoffMs } from '../../lib/backoff.ts'
-import { isRetyped } from '../../sql/ddl/dependencies.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { Definitions, TableDefinition } from '../../sql/schema/definition.ts'
-import { dependenciesOf } from '../../sql/schema/object-users.ts'
 import { isBeingChanged } from '../../sql/schema/pending-change.ts'
 import type { StatementCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { Holder } from '../locks/holder.ts'
 import { failed, type StatementCallback } from '../runtime/outcome.ts'
 import type { QueryCaller } from '../scans/query-task.ts'
-import type { PlannedChange } from '../schema/draft-change.ts'
 
 const BACKOFF: Backoff = { initialMs: 5, maxMs: 200 }
 
 export type WaitingCaller = Pick<QueryCaller, 'options' | 'control'>
 
-/**
- * Q18: a table whose pending change must end before `change` can be planned, although `change` does not replace it.
- * The end of a job checks nothing, so no change may undermine its validation, or rely on a column that it alters.
- */
-export function busyDependency(
-  definitions: Definitions,
-  { objects = [], rewrite }: Partial<PlannedChange>,
-): TableDefinition | undefined {
-  for (const { oid, column } of objects.flatMap(({ after }) => (after ? dependenciesOf(after) : []))) {
-    const table = definitions.tableByOid(oid)
-    if (table?.pending === undefined) continue
-    const [now, next] = [table, table.pending].map(({ columns }) => columns.find(({ id }) => id === column))
-    if (now && next && (next.droppedIn !== 0 || isRetyped(now, next))) return table
-  }
-  return definitions.tablesReferencing(rewrite?.table.oid ?? 0).find(({ pending }) => pending !== undefined)
-}
-
-/** Waits for another statement's change of `table` to end, then has the statement planned again. */
+/** Q18: waits for another statement's change of `table` to end, then has the statement planned again. */
 export function waitForTable(
   host: QueryHost,
   call: StatementCall,

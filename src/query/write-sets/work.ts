@@ -6,13 +6,13 @@ import type { TableDefinition } from '../../sql/schema/definition.ts'
 import type { TransactionCall } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import { type FailedOutcome, failed } from '../runtime/outcome.ts'
-import type { WriteDeps } from '../writes/statement-part.ts'
-import type { LocalWork } from './local-run.ts'
+import type { ReadDeps } from '../scans/reads.ts'
+import { type LocalWork, runLocally } from './local-run.ts'
 
 /** A step reports null on success. */
 export type WorkStep = (done: (failure: FailedOutcome | null) => void) => void
 
-export interface TransactionWork extends Pick<WriteDeps, 'host' | 'reads'> {
+export interface TransactionWork extends ReadDeps {
   readonly call: TransactionCall
 }
 
@@ -38,7 +38,7 @@ export function inSequence(steps: readonly WorkStep[]): WorkStep {
 
 export function locally({ call }: TransactionWork, work: LocalWork<void>, isFresh = true): WorkStep {
   return (done) =>
-    call.transaction.runLocally(
+    runLocally(
       call,
       work,
       (outcome) => {

@@ -12,7 +12,7 @@ import type { WritePlan } from '../../sql/write-format/write-plan.ts'
 import { failureOfRow } from '../../sql/write-plan/prepared-write.ts'
 import type { TransactionCall } from '../call.ts'
 import { failed, type StatementOutcome } from '../runtime/outcome.ts'
-import type { LocalOutcome } from '../write-sets/local-run.ts'
+import { type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
 import { type FinderDone, isFinder, type StatementPart, type WriteDeps } from './statement-part.ts'
 
 /** The memory of a value, apart from its contents. */
@@ -32,7 +32,7 @@ export function runWritePlanLocally(
   const plan = compiledTemplate(template)
   const inputBytes = sizeOfInputs(inputs)
   call.control.heldBytes += inputBytes
-  call.transaction.runLocally(
+  runLocally(
     call,
     (context, statement) =>
       runStatement(

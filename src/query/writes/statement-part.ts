@@ -7,15 +7,12 @@ import type { EvalFrame } from '../../sql/expression/expression.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { WriteInputs, WriteTemplate } from '../../sql/write-format/write-plan.ts'
 import type { PlannedRow } from '../../sql/write-plan/prepared-write.ts'
-import type { QueryHost } from '../host.ts'
 import type { SelectPlans } from '../reads/select.ts'
 import type { StatementOutcome } from '../runtime/outcome.ts'
-import type { SqlReads } from '../scans/reads.ts'
+import type { ReadDeps } from '../scans/reads.ts'
 
 /** The services that a write uses. */
-export interface WriteDeps {
-  readonly host: QueryHost
-  readonly reads: SqlReads
+export interface WriteDeps extends ReadDeps {
   readonly selects: SelectPlans
 }
 

@@ -35,8 +35,8 @@ import type { TransactionCall } from '../call.ts'
 import type { WaitingQuery } from '../reads/select-run.ts'
 import type { QueryMemory } from '../runtime/query-memory.ts'
 import { holderOf } from '../session/session-holder.ts'
-import type { LocalOutcome } from '../write-sets/local-run.ts'
-import { excessOf } from '../write-sets/private-tables.ts'
+import { excessOf } from '../transactions/transaction.ts'
+import { type LocalOutcome, runLocally } from '../write-sets/local-run.ts'
 import { isSizeError } from '../write-sets/size-errors.ts'
 import { stageIfDue } from '../write-sets/staging.ts'
 import { workOf } from '../write-sets/work.ts'
@@ -57,7 +57,7 @@ export function runOnTables<T>(
   done: (outcome: LocalOutcome<T>) => void,
 ): void {
   const header = { owner: call.actor.owner, isPostgres: call.environment.dialect === 'postgres' }
-  call.transaction.runLocally(
+  runLocally(
     call,
     (context, statement) =>
       work(new WritePlanTables(context, header, new WriteBudget()), {

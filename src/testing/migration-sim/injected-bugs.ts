@@ -5,6 +5,7 @@ import { Holder } from '../../query/locks/holder.ts'
 import { TransactionSnapshot } from '../../query/transactions/snapshot.ts'
 import { Transaction } from '../../query/transactions/transaction.ts'
 import { TransactionSchema } from '../../query/transactions/transaction-schema.ts'
+import { LocalRun } from '../../query/write-sets/local-run.ts'
 import { foreignKeysOf } from '../../sql/schema/definition.ts'
 import { Schema } from '../../sql/schema/schema.ts'
 import { intercept, undoAll } from '../patch.ts'
@@ -22,12 +23,13 @@ export const migrationBugs = {
     ),
   /** P12: a key that stops being deferred loses the checks that were still due. */
   deferredChecksLost: () =>
-    intercept(Transaction.prototype, 'runLocally', ({ original }, call, work, done, isFresh) => {
+    intercept(LocalRun.prototype, 'begin', ({ self, original }) => {
+      const { call, done } = self.options
       const { statement } = call.parsed
       const isTiming =
         statement.kind === 'alter table' && statement.changes.every(({ kind }) => kind === 'alter constraint')
       if (isTiming) done({ kind: 'done', value: undefined })
-      else original(call, work, done, isFresh)
+      else original()
     }),
   /** P12: changes of a parent overlook the keys that are still being validated. */
   pendingKeysOverlooked: () =>

@@ -9,10 +9,12 @@ import { LOCK_KINDS } from '../../engine/locks/lock-request.ts'
 import { LockTable } from '../../engine/locks/lock-table.ts'
 import { Rows } from '../../engine/state/rows.ts'
 import { writePlanCommands } from '../../engine/write-plans/commands.ts'
+import type { TransactionCall } from '../../query/call.ts'
 import { Holder } from '../../query/locks/holder.ts'
 import { HolderRegistry } from '../../query/locks/holder-registry.ts'
 import { ReadLog } from '../../query/transactions/read-log.ts'
 import { Transaction } from '../../query/transactions/transaction.ts'
+import { LocalRun } from '../../query/write-sets/local-run.ts'
 import type { NeededLocks } from '../../query/write-sets/needed-locks.ts'
 import { RaftGroup } from '../../replica/raft-group.ts'
 import { intercept, patch, undoAll } from '../patch.ts'
@@ -46,7 +48,8 @@ export const lockBugs = {
     }),
   /** P15: after its grants, a statement uses the rows that have appeared meanwhile without locking them. */
   trustsAbsent: () =>
-    intercept(Transaction.prototype, 'runLocally', ({ original }, call, work, ...rest) => {
+    intercept(LocalRun.prototype, 'begin', ({ self, original }) => {
+      const { work } = self.options
       let hasLocked = false
       const trusting: typeof work = (context, statement) => {
         const { missing } = context.locks as NeededLocks
@@ -55,7 +58,8 @@ export const lockBugs = {
         hasLocked ||= missing.size > 0
         return value
       }
-      original(call, trusting, ...rest)
+      Object.assign(self.options, { work: trusting })
+      original()
     }),
   /** P13: session locks belong to a holder of their own, which never waits. A cycle through one goes unnoticed. */
   twoHolders: () =>
@@ -155,12 +159,13 @@ export const lockBugs = {
   lastStagingSkipped: () => {
     const committing = new WeakSet<object>()
     return undoAll(
-      intercept(Transaction.prototype, 'commit', ({ original }, call, ...rest) => {
-        committing.add(call.control)
-        original(call, ...rest)
+      intercept(Transaction.prototype, 'commitRefusal', ({ self, original }) => {
+        committing.add(self)
+        return original()
       }),
       intercept(Holder.prototype, 'writeKeepingLocks', ({ original }, call, command, done) => {
-        const isSkipped = committing.has(call.control) && command.spec === writePlanCommands.stage
+        const isSkipped =
+          committing.has((call as TransactionCall).transaction) && command.spec === writePlanCommands.stage
         const empty = [command.args[0] as Buffer, Buffer.from('0'), Buffer.alloc(0)]
         original(call, isSkipped ? { ...command, args: empty } : command, done)
       }),

@@ -1,0 +1,32 @@
+/** Commit (P11): finishes the private tables of a transaction, and sends its write set. */
+
+import type { StatementError } from '../../api/sql.ts'
+import type { CommittedAnswer } from '../../sql/write-format/commit-request.ts'
+import type { StatementCall } from '../call.ts'
+import { type FailedOutcome, failed } from '../runtime/outcome.ts'
+import type { Transaction } from '../transactions/transaction.ts'
+import { finishPrivateTables } from './private-tables.ts'
+import { sendCommit } from './send-commit.ts'
+import { workOf } from './work.ts'
+
+/** Ends the transaction, also if it fails. The effect of an error may be unknown (P20). */
+export function commitTransaction(
+  transaction: Transaction,
+  call: StatementCall,
+  done: (error: StatementError | null) => void,
+  answer: CommittedAnswer | null = null,
+): void {
+  const { host, state } = transaction
+  const send = (failure: FailedOutcome | null): void => {
+    if (failure !== null) return transaction.rollBack(() => done(failure.error))
+    sendCommit(host, call, transaction.seal(), answer, (outcome) => {
+      if (outcome !== 'committed')
+        return transaction.rollBack(() => done(outcome === 'empty' ? null : outcome))
+      transaction.end()
+      done(null)
+    })
+  }
+  const refusal = transaction.commitRefusal()
+  if (refusal !== null || state.writeSet.privateIds.length === 0) return send(refusal && failed(refusal))
+  finishPrivateTables(workOf(host, { ...call, transaction }))(send)
+}
