@@ -338,3 +338,8 @@ test('P20: a write is canceled only before it is sent', async () => {
   assert.equal(await outcomeOf(searching), '57014')
   assert.equal(await run(connection, 'SELECT count(*) FROM t'), '999; SELECT 1')
 })
+
+test('preparing an unsupported statement fails with its own error', async () => {
+  const connection = await new LocalSession(new SqlNode()).connection()
+  assert.equal((await tryPrepare(connection, '', 'GRANT ALL ON t TO ann'))?.code, '0A000')
+})
