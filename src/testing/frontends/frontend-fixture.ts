@@ -21,6 +21,8 @@ import { realClock } from './real-clock.ts'
 poisonReads()
 
 const LIMIT_MS = 120_000
+/** A wait that outlasts this many event-loop iterations is for a timer, and goes on without using a core. */
+const BUSY_POLLS = 1_000
 /** How many received bytes a timeout error shows. */
 const SHOWN_BYTES = 500
 
@@ -223,8 +225,8 @@ export function encodeWords(words: readonly (string | Buffer)[]): Buffer {
 /** Resolves once `condition` holds, checking in every event-loop iteration. The timeout only fails the test. */
 export async function eventually(condition: () => boolean): Promise<void> {
   const endMs = performance.now() + LIMIT_MS
-  while (!condition()) {
+  for (let polls = 0; !condition(); polls++) {
     if (performance.now() > endMs) throw new Error(`Waited ${LIMIT_MS} ms for: ${condition}`)
-    await new Promise((resolve) => setImmediate(resolve))
+    await new Promise((resolve) => (polls < BUSY_POLLS ? setImmediate(resolve) : setTimeout(resolve, 2)))
   }
 }
