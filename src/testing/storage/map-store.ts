@@ -146,7 +146,9 @@ export class MapStore implements EngineStore, StateView {
     }
     return {
       walk({ reverse, following = [], ...first }, visit) {
-        const range = between(first.from, first.to).concat(following.flatMap(({ from, to }) => between(from, to)))
+        const range = between(first.from, first.to).concat(
+          following.flatMap(({ from, to }) => between(from, to)),
+        )
         // Every few rows one comes alone, so that tests use both ways.
         const visitSpan = (at: number): number =>
           reverse || at % SPAN_PERIOD === 0
@@ -226,7 +228,12 @@ export class MapStore implements EngineStore, StateView {
   }
 }
 
-function rowsBetween({ keys, rows }: SortedRows, from: ByteString, to: ByteString | null, limit: number): Row[] {
+function rowsBetween(
+  { keys, rows }: SortedRows,
+  from: ByteString,
+  to: ByteString | null,
+  limit: number,
+): Row[] {
   const start = lowerBound(keys, from)
   return rows.slice(start, Math.min(start + limit, to === null ? keys.length : lowerBound(keys, to)))
 }
