@@ -24,7 +24,7 @@ type KeyType = (typeof TYPES)[number]
 const LONG = 20_000
 const BATCH = 2_000
 const GROUP = 'group'
-const LIBRARY = 'stored'
+export const LIBRARY = 'stored'
 
 /** A library with one function of the same name. */
 function libraryOf(name: string): string {

@@ -7,7 +7,7 @@ import { isErrorReply } from '../../protocol/reply.ts'
 import { EngineClient, type TestArgument } from '../engine/engine-client.ts'
 import { patch } from '../patch.ts'
 import { MapStore } from '../storage/map-store.ts'
-import { type DataShape, fill, generateCall } from './command-cases.ts'
+import { type DataShape, fill, generateCall, LIBRARY } from './command-cases.ts'
 
 export interface Measurement {
   readonly command: string
@@ -60,6 +60,8 @@ export function measureCommands(
       .join(' ')} (${words.length} words)`
     let cpuNs = Number.POSITIVE_INFINITY
     for (let timing = 1; ; timing++) {
+      // Loading a library is not charged, and restoring the state unloads it.
+      if (name.startsWith('fcall')) client.run('FCALL_RO', LIBRARY, 0)
       meter.begin(true)
       const since = process.cpuUsage()
       const sinceMs = performance.now()
