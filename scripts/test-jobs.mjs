@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { outputOf, ROOT } from './prepare.mjs'
 
 /**
- * What one file of each tier may cost, in seconds. The cost of a file in a worker is its CPU time. A file with its own
- * process usually starts others, so its cost is the elapsed time.
+ * What one file of each tier may cost, in seconds. The cost of a file in a worker is its CPU time. For a process test
+ * or a file with its own process, it is the elapsed time.
  */
 export const BUDGETS = { fast: 3, long: 20, sim: 120, process: 120, docs: 240, timing: 120 }
 export const TIERS = Object.keys(BUDGETS)
@@ -15,7 +15,7 @@ export const TIERS = Object.keys(BUDGETS)
 const CORES = Math.min(availableParallelism(), 4)
 const FILE_TIMEOUT_MS = 600_000
 /** A file that sets a variable affects the others, and one that measures the heap is slowed down by them. */
-const CANNOT_SHARE = /^process\.env\.|\b(liveBytes|collectGarbage|expose.gc)\b/m
+const CANNOT_SHARE = /^\s*process\.env\.\w+ =|\b(liveBytes|collectGarbage|expose.gc)\b/m
 /** A worker runs much code a few times each, so it saves CPU time by optimizing later and collecting less often. */
 const WORKER_FLAGS = [
   '--no-flush-bytecode',
@@ -59,7 +59,7 @@ export function tierOf(file) {
 
 /**
  * Runs test files (paths below src/), and returns the outcome of each job, which is one process. Files that need their
- * own process wait for the promise `installed`.
+ * own process, and process tests, wait for the promise `installed`.
  *
  * Loading and compiling the product takes longer than most files do, so the others share a few long-lived workers, and
  * simulations stay together. There are two lanes for each core, because many tests wait. A lane empties its queues in
@@ -70,11 +70,13 @@ export async function runFiles(files, installed) {
   const alone = ordered.filter(needsOwnProcess)
   const shared = (tier) => ordered.filter((file) => tierOf(file) === tier && !alone.includes(file))
   const [simulations, others] = [shared('sim'), [...shared('long'), ...shared('fast')]]
+  const processes = shared('process')
   const isLive = files.length === 1
   const outcomes = []
   const runAlone = async () => {
     await installed
     while (alone.length > 0) outcomes.push(await runJob(alone.shift(), { isLive }))
+    await runShared(processes, [])
   }
   const runShared = async (first, second) => {
     const next = () => first.shift() ?? second.shift() ?? null
@@ -97,7 +99,7 @@ function longestFirst(files) {
 }
 
 export function needsOwnProcess(file) {
-  if (/\.(process|docs|timing|smoke)\.test\.ts$/.test(file)) return true
+  if (/\.(docs|timing|smoke)\.test\.ts$/.test(file)) return true
   return CANNOT_SHARE.test(readFileSync(join(ROOT, file), 'utf8'))
 }
 
@@ -113,6 +115,7 @@ export async function runJob(first, { isLive, next }) {
   const child = spawnJob(first, report, next !== undefined)
   const timeout = setTimeout(() => child.kill(), FILE_TIMEOUT_MS)
   const outcome = { file: first, costs: [], stdout: '', stderr: '' }
+  let started = Date.now()
   let unprinted = ''
   const print = () => {
     process.stdout.write(unprinted.replace(/^ℹ \w+ [\d.]+\n/gm, ''))
@@ -126,7 +129,9 @@ export async function runJob(first, { isLive, next }) {
     })
   }
   child.on('message', ({ cpuSeconds, isReusable }) => {
-    outcome.costs.push({ file: outcome.file, seconds: cpuSeconds })
+    const seconds = tierOf(outcome.file) === 'process' ? (Date.now() - started) / 1_000 : cpuSeconds
+    outcome.costs.push({ file: outcome.file, seconds })
+    started = Date.now()
     print()
     const file = isReusable ? next() : null
     outcome.file = file ?? outcome.file
@@ -134,7 +139,6 @@ export async function runJob(first, { isLive, next }) {
     // If the worker has died meanwhile, its status reports that.
     child.send({ file }, () => {})
   })
-  const started = Date.now()
   const status = await new Promise((resolve) => child.on('close', (code, signal) => resolve(code ?? signal)))
   clearTimeout(timeout)
   print()

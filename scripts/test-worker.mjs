@@ -1,4 +1,4 @@
-/** The test worker: a process that runs in-process test files one after another, as test-jobs.mjs hands them out. */
+/** The test worker: a process that runs test files one after another, as test-jobs.mjs hands them out. */
 import { once } from 'node:events'
 import { describe } from 'node:test'
 import { setImmediate } from 'node:timers/promises'

@@ -99,7 +99,7 @@ function reportFailures(outcomes) {
 /** A shared machine may stall, so a few jobs in which only waits timed out run once more, one at a time. */
 async function passesOnRetry(outcomes) {
   const onlyTimedOut = ({ file, results }) =>
-    needsOwnProcess(file) &&
+    (needsOwnProcess(file) || tierOf(file) === 'process') &&
     results.some(({ failed }) => failed) &&
     results.every(({ failed, timedOut }) => !failed || timedOut)
   if (outcomes.length > MAX_RETRIED_JOBS || !outcomes.every(onlyTimedOut)) return false
