@@ -10,6 +10,8 @@ export default async function* testReporter(events) {
     if (type !== 'test:pass' && type !== 'test:fail') continue
     const { name, file, skip, todo, details } = data
     const failed = type === 'test:fail' && !CONSEQUENCES.includes(details.error?.failureType)
+    // A worker reads this after each file. Node.js 22 and later would set it only when the process ends.
+    if (failed) process.exitCode = 1
     yield `${JSON.stringify({
       name,
       file,
