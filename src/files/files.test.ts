@@ -10,6 +10,7 @@ import { SeededRandom } from '../lib/random.ts'
 import { limits } from '../protocol/limits.ts'
 import { FILES_LEVEL } from '../sql/environment.ts'
 import { fileRefText } from '../sql/types/file-ref.ts'
+import { LOW_ROW_LIMIT, lowerRowLimit } from '../testing/node-sim/transactions/row-limit.ts'
 import { LocalSession, RecordedOutput } from '../testing/postgres/local-session.ts'
 import { FileCluster } from '../testing/queries/file-cluster.ts'
 
@@ -312,9 +313,10 @@ test('a rewrite keeps the files of its table, and a copy of the table is refused
   assert.equal(cluster.recordsAfter(), '')
 })
 
-const SERIES = `generate_series(2, ${limits.sqlChangedRows + 2})`
+const SERIES = `generate_series(2, ${LOW_ROW_LIMIT + 2})`
 
-test('a table that has an uploaded file is not copied for a large transaction', () => {
+test('a table that has an uploaded file is not copied for a large transaction', (t) => {
+  t.after(lowerRowLimit())
   const cluster = fixture(
     `CREATE TABLE parents (id INT PRIMARY KEY); INSERT INTO parents SELECT ${SERIES};
     CREATE TABLE docs (id INT PRIMARY KEY, a FILE, parent INT REFERENCES parents ON DELETE CASCADE)`,
@@ -326,7 +328,8 @@ test('a table that has an uploaded file is not copied for a large transaction', 
   assert.equal(cluster.download('docs', cluster.ref('SELECT a FROM docs')), 'x')
 })
 
-test('a large transaction can write any reference but that of an uploaded file', async () => {
+test('a large transaction can write any reference but that of an uploaded file', async (t) => {
+  t.after(lowerRowLimit())
   const session = new LocalSession()
   const run = async (text: string): Promise<string | undefined> => {
     const answer = await session.query(text)
@@ -335,13 +338,16 @@ test('a large transaction can write any reference but that of an uploaded file',
   const uploaded = EXTERNAL.replace('123', '1'.repeat(30))
   await run(`CREATE TABLE parents (id INT PRIMARY KEY); INSERT INTO parents SELECT ${SERIES};
     CREATE TABLE docs (id INT PRIMARY KEY REFERENCES parents ON DELETE CASCADE, a FILE)`)
-  assert.equal(await run(`INSERT INTO docs (id, a) SELECT ${SERIES}, '${EXTERNAL}'`), 'INSERT 0 5001')
+  assert.equal(
+    await run(`INSERT INTO docs (id, a) SELECT ${SERIES}, '${EXTERNAL}'`),
+    `INSERT 0 ${LOW_ROW_LIMIT + 1}`,
+  )
   for (const text of [
     `UPDATE docs SET a = '${uploaded}'`,
     `ALTER TABLE docs ALTER a TYPE file USING '${uploaded}'`,
   ])
     assert.match((await run(text)) ?? '', /cannot be part of a large transaction/, text)
-  assert.equal(await run('DELETE FROM parents WHERE id > 0'), 'DELETE 5001')
+  assert.equal(await run('DELETE FROM parents WHERE id > 0'), `DELETE ${LOW_ROW_LIMIT + 1}`)
 })
 
 test('a change of the type of a FILE column warns that it removes files', () => {
