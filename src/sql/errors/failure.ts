@@ -136,6 +136,11 @@ export class SqlFailure extends Error {
     return forms[this.code]
   }
 
+  /** For NOT_SUPPORTED: what is not supported. */
+  get feature(): string | undefined {
+    return this.code === 'NOT_SUPPORTED' ? this.values[0] : undefined
+  }
+
   get fields(): ErrorFields {
     const templates = Object.entries(this.form.fields ?? {})
     return Object.fromEntries(templates.map(([name, text]) => [name, fill(text, this.values)]))

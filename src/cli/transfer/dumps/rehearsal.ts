@@ -166,7 +166,7 @@ function statementOf(text: string): StatementSyntax | SqlRefusal {
   } catch (error) {
     if (!(error instanceof SqlFailure)) throw error
     const { line, column } = error.at < 0 ? { line: 0, column: 0 } : sourcePositionOf(text, error.at)
-    const cause = { name: error.code, feature: error.code === 'NOT_SUPPORTED' ? error.values[0] : undefined }
+    const cause = { name: error.code, feature: error.feature }
     return { message: error.message, hint: error.hint, state: error.form.state, cause, line, column }
   }
 }

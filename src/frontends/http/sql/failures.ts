@@ -149,10 +149,7 @@ function sqlFailure(
       message: `${prefix}${message}`,
       details: text,
       hint: hint === '' ? undefined : hint,
-      cause: {
-        number: cause.form.number,
-        feature: cause.code === 'NOT_SUPPORTED' ? cause.values[0] : undefined,
-      },
+      cause: { number: cause.form.number, feature: cause.feature },
       sqlstate,
       line: position?.line,
       column: position?.column,
