@@ -17,14 +17,8 @@ import type { GatewaySession } from '../sql/expression/gateway-state.ts'
 import { sequencesIn } from '../sql/expression-binder/bind-sequence-call.ts'
 import { foldName } from '../sql/names/name-match.ts'
 import type { QualifiedName } from '../sql/names/object-name.ts'
-import type { SequenceOptions } from '../sql/parser/object-syntax.ts'
-import type { WithClause } from '../sql/parser/query-syntax.ts'
-import type {
-  ConstraintSyntax,
-  CreateTableSyntax,
-  StatementSyntax,
-  TableChange,
-} from '../sql/parser/syntax.ts'
+import type { WriteSyntax } from '../sql/parser/query-syntax.ts'
+import type { CreateTableSyntax, StatementSyntax } from '../sql/parser/syntax.ts'
 import { callsFunction, tablesInFrom, writesInWith } from '../sql/parser/walk.ts'
 import {
   type AccessLevel,
@@ -58,9 +52,10 @@ const READERS: Readonly<Record<AccessLevel, AccountRole>> = {
 /** The lowest role that may create, alter and write to a shared table. */
 const WRITER = 'service'
 
-interface TableUse {
+/** The use of a relation that a statement names. */
+export interface NamedUse {
   readonly name: QualifiedName
-  /** 'extend' is a change that cannot harm other users with rows in the table (isExtension). */
+  /** 'extend' is a change that cannot harm other users with rows in the table. */
   readonly use: 'read' | 'write to' | 'extend' | 'alter' | 'reference'
 }
 
@@ -79,7 +74,7 @@ export function newTableKind(
 }
 
 /**
- * Throws SqlFailure if the actor may not use the statement's objects. The role that its kind requires is in the
+ * Throws SqlFailure if the actor may not use the statement's objects. `declared` are the `uses` of its row in the
  * statement table. `isEarly` means that earlier statements, which may create its tables, have yet to run.
  *
  * It goes by the names in the syntax. Queries and writes need that only where they are not bound: see authorizeUses().
@@ -88,6 +83,7 @@ export function authorizeStatement(
   actor: Actor,
   statement: StatementSyntax,
   names: Names,
+  declared: readonly NamedUse[] = [],
   isEarly = false,
 ): void {
   const { role } = actor
@@ -114,7 +110,7 @@ export function authorizeStatement(
     authorizeIndexChange(role, resolution, name)
   }
   if (statement.kind === 'comment') authorizeComment(role, statement, resolution)
-  for (const { name, use } of namedUses(statement, resolution.environment.dialect))
+  for (const { name, use } of [...declared, ...queryUses(statement, resolution.environment.dialect)])
     authorizeRelationUse(role, resolution, name, use, isEarly)
 }
 
@@ -123,7 +119,7 @@ export function authorizeRelationUse(
   role: AccountRole,
   resolution: NameResolution,
   name: QualifiedName,
-  use: TableUse['use'],
+  use: NamedUse['use'],
   isEarly = false,
 ): void {
   const found = lookUpRelation(resolution, name)
@@ -134,7 +130,7 @@ export function authorizeRelationUse(
   else authorizeObjectUse(role, resolution.definitions, found, use, name.at)
 }
 
-/** Comments on tables, views and their parts are authorized as changes of those (ownUses). */
+/** Comments on tables, views and their parts are authorized as changes of those. */
 function authorizeComment(
   role: AccountRole,
   { target, at }: Extract<StatementSyntax, { readonly kind: 'comment' }>,
@@ -183,7 +179,7 @@ export function schemaQuotaFailure(
 /** EXECUTE AS USER is meant to reach that user's rows. Throws SqlFailure if it names a shared table. */
 export function checkOwned(statement: StatementSyntax, names: Names): void {
   const resolution = { environment: CLASSIC, ...names }
-  for (const { name } of namedUses(statement, resolution.environment.dialect)) {
+  for (const { name } of queryUses(statement, resolution.environment.dialect)) {
     const found = lookUpRelation(resolution, name)
     if (found?.kind === 'shared' || (found?.kind === 'view' && readsShared(names.definitions, found)))
       throw new SqlFailure('SHARED_AS_USER', [`${found.namespace}:${found.name}`], name.at)
@@ -340,7 +336,7 @@ function authorizeObjectUse(
   role: AccountRole,
   definitions: Definitions,
   object: Exclude<NamespaceMember, TableDefinition>,
-  use: TableUse['use'],
+  use: NamedUse['use'],
   at: number,
 ): void {
   const isReadable =
@@ -359,7 +355,7 @@ function authorizeObjectUse(
 export function authorizeTableUse(
   role: AccountRole,
   table: TableDefinition,
-  use: TableUse['use'],
+  use: NamedUse['use'],
   at: number,
 ): void {
   const { kind, namespace, name, options } = table
@@ -385,90 +381,29 @@ export function authorizeTableUse(
 }
 
 /** Keyed by syntax tree, which statements of the same shape and dialect share. */
-const usesCache = new WeakMap<StatementSyntax, readonly TableUse[]>()
+const usesCache = new WeakMap<StatementSyntax, readonly NamedUse[]>()
 
-function namedUses(statement: StatementSyntax, dialect: Dialect): readonly TableUse[] {
+/** The uses of the queries and writes in a statement. */
+function queryUses(statement: StatementSyntax, dialect: Dialect): readonly NamedUse[] {
   const uses = usesCache.get(statement)
   if (uses !== undefined) return uses
-  const found = ownUses(statement)
+  const found = writesIn(statement).map(({ table }): NamedUse => ({ name: table, use: 'write to' }))
   for (const name of tablesInFrom(statement, dialect)) found.push({ name, use: 'read' })
   usesCache.set(statement, found)
   return found
 }
 
-function ownUses(statement: StatementSyntax): TableUse[] {
+function writesIn(statement: StatementSyntax): readonly WriteSyntax[] {
   switch (statement.kind) {
     case 'select':
-      return writtenBy(statement.query)
+      return writesInWith(statement.query)
     case 'insert':
     case 'update':
     case 'delete':
-      return [{ name: statement.table, use: 'write to' }, ...writtenBy(statement)]
+      return [statement, ...writesInWith(statement)]
     case 'create table':
-      if (statement.contents !== undefined) return writtenBy(statement.contents.query)
-      return [
-        ...(statement.likes ?? []).map(({ table }) => ({ name: table, use: 'read' as const })),
-        ...referenceUses([...statement.columns.flatMap(({ checks }) => checks), ...statement.constraints]),
-      ]
-    case 'alter table': {
-      const { table: name, changes } = statement
-      const added = changes.flatMap((change) =>
-        change.kind === 'add column'
-          ? change.column.checks
-          : change.kind === 'add constraint'
-            ? [change.constraint]
-            : [],
-      )
-      return [{ name, use: changes.every(isExtension) ? 'extend' : 'alter' }, ...referenceUses(added)]
-    }
-    case 'lock table':
-      // P13: only a shared lock leaves the other users of a table alone. A reader's is authorized when it is taken.
-      return statement.tables.map((name) => ({
-        name,
-        use: statement.mode === 'read' ? 'read' : statement.mode === 'shared' ? 'write to' : 'alter',
-      }))
-    case 'create view':
-      return statement.isReplace ? [{ name: statement.view, use: 'alter' }] : []
-    case 'alter view':
-      return [{ name: statement.view, use: 'alter' }]
-    case 'create sequence':
-      return ownerUses(statement.settings)
-    case 'alter sequence': {
-      const { name, change } = statement
-      return [{ name, use: 'alter' }, ...(change.kind === 'rename' ? [] : ownerUses(change.options))]
-    }
-    case 'comment':
-      return 'namespace' in statement.target.name ? [{ name: statement.target.name, use: 'alter' }] : []
-    case 'create index':
-      return [{ name: statement.table, use: 'alter' }]
+      return statement.contents === undefined ? [] : writesInWith(statement.contents.query)
     default:
       return []
   }
-}
-
-/** P12: a foreign key restricts every writer of the table that it references. */
-function referenceUses(constraints: readonly ConstraintSyntax[]): TableUse[] {
-  return constraints.flatMap((each) =>
-    each.kind === 'foreign key' ? { name: each.references.table, use: 'reference' } : [],
-  )
-}
-
-function writtenBy(clause: WithClause): TableUse[] {
-  return writesInWith(clause).map(({ table }) => ({ name: table, use: 'write to' }))
-}
-
-function ownerUses({ owner }: SequenceOptions): TableUse[] {
-  return owner ? [{ name: owner.table, use: 'alter' }] : []
-}
-
-/**
- * Whether the change adds a column that is valid for every row. A NOT NULL, unique, checked or generated column could
- * block other users' writes, and whether adding it succeeds would leak the contents of their rows.
- */
-function isExtension(change: TableChange): boolean {
-  if (change.kind !== 'add column') return false
-  const { isNullable, isPrimaryKey, isUnique, isGenerated, computed, checks, default: value } = change.column
-  const isFree = isNullable !== false && !isPrimaryKey && !isUnique && !isGenerated && checks.length === 0
-  const constant = value?.kind === 'unary' ? value.operand : value
-  return isFree && computed === null && (constant === null || constant.kind === 'literal')
 }

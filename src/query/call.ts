@@ -111,6 +111,8 @@ export interface SessionExecutor
   extends Pick<StatementCall, 'session' | 'control' | 'options' | 'isRequest'> {
   /** What names mean now. */
   readonly resolution: NameResolution
+  /** Throws SqlFailure if the actor may not use the objects that the statement's names mean in `resolution`. */
+  authorizeNames(call: Pick<StatementCall, 'actor' | 'parsed'>, resolution: NameResolution): void
   /** An executor for one statement inside the current one. Throws SqlFailure if that is nested too deeply. */
   nested(rows: SqlRequest['rows'], runAs?: RunAs): SessionExecutor
   /** Runs one statement, or all from BEGIN to the end of their transaction as one command. */

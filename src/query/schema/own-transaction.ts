@@ -1,7 +1,6 @@
 /** Schema changes that need a write set, and are therefore a transaction by themselves outside one (P22). */
 
 import { errorOf } from '../../api/command-error.ts'
-import { authorizeStatement } from '../authorization.ts'
 import { type StatementCall, type TransactionCall, withNewestSchema } from '../call.ts'
 import type { QueryHost } from '../host.ts'
 import type { StatementCallback } from '../runtime/outcome.ts'
@@ -27,7 +26,7 @@ export function inSchemaTransaction(
     let isOver = false
     own.transaction.schema.idempotency = record?.idempotency ?? null
     try {
-      authorizeStatement(current.actor, current.parsed.statement, current)
+      call.executor.authorizeNames(current, current)
       run(current, (outcome) => {
         isOver = true
         if (outcome.kind === 'again') attempt(own, end)

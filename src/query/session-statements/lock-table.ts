@@ -26,7 +26,12 @@ export const lockTable: RunnerOf<'lock table'> = (host, call, statement, done) =
     // P17: the snapshot already keeps the tables as they are, so a dump neither waits for writers nor delays them.
     if (call.session.isReadOnly && call.transaction.snapshot !== null)
       return done(messageResult('LOCK TABLE'))
-    authorizeStatement(call.actor, { ...statement, mode: 'shared' }, call)
+    authorizeStatement(
+      call.actor,
+      statement,
+      call,
+      tables.map((name) => ({ name, use: 'write to' })),
+    )
   }
   const requests = oids.flatMap((oid): LockRequest[] => {
     const shared = objectLock(oid, 'shared')

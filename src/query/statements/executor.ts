@@ -349,8 +349,16 @@ export class StatementExecutor implements SessionExecutor {
       specOf(statement).isBound &&
       given.fileTargets === undefined &&
       !this.session.isReadOnly
-    if (!isBoundNext) authorizeStatement(effective.actor, statement, resolution, purpose === 'early')
+    if (!isBoundNext) this.authorizeNames(effective, resolution, purpose === 'early')
     return effective
+  }
+
+  authorizeNames(
+    { actor, parsed: { statement } }: Pick<StatementCall, 'actor' | 'parsed'>,
+    resolution: NameResolution,
+    isEarly = false,
+  ): void {
+    authorizeStatement(actor, statement, resolution, propertyOf(specOf(statement).uses, statement), isEarly)
   }
 
   #checkWritable(parsed: ParsedStatement): void {

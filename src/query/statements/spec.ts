@@ -4,6 +4,7 @@ import type { StatementResult } from '../../api/sql.ts'
 import type { DescribedColumn } from '../../api/sql-connection.ts'
 import { RESULTS_LEVEL } from '../../engine/level.ts'
 import type { StatementSyntax } from '../../sql/parser/syntax.ts'
+import type { NamedUse } from '../authorization.ts'
 import type { RunnerOf, StatementKind, SyntaxOf } from '../call.ts'
 import type { AuditSpec } from './audit-notes.ts'
 import type { StatementServices } from './services.ts'
@@ -43,8 +44,9 @@ export type RequiredRole = 'user' | readonly [role: 'service' | 'dba', what: str
 type Property<K extends StatementKind, T> = T | ((statement: SyntaxOf<K>) => T)
 
 export interface StatementSpec<K extends StatementKind = StatementKind> {
-  /** Privileges on the objects that it uses are checked separately (authorization.ts). */
   readonly role: Property<K, RequiredRole>
+  /** The relations that it names outside queries and writes. A role below `dba` needs the privilege for each use. */
+  readonly uses?: Property<K, readonly NamedUse[]>
   readonly changes: Changes
   readonly run: RunnerOf<K, StatementServices>
   /** PostgreSQL's command tag. The default is the kind in upper case. */
@@ -84,6 +86,7 @@ export interface StatementSpec<K extends StatementKind = StatementKind> {
 }
 
 export const SPEC_DEFAULTS: Omit<Required<StatementSpec>, 'role' | 'changes' | 'run' | 'tag'> = {
+  uses: [],
   countedTag: null,
   columns: null,
   audit: null,

@@ -16,6 +16,7 @@ import { alterView, createView, dropView } from '../../schema/views.ts'
 import { alterTopic, clearTopic, createTopic, dropTopic } from '../../topic-statements/topic-ddl.ts'
 import { BY_NAME } from '../audit-notes.ts'
 import type { StatementRows } from '../spec.ts'
+import { alterSequenceUses, alterTableUses, createTableUses, ownerUses } from './schema-uses.ts'
 
 const OBJECT = { changes: 'schema', keyLevel: OBJECT_KEYS_LEVEL } as const
 
@@ -72,12 +73,14 @@ export const SCHEMA_ROWS = {
     columns: ({ contents }) => (contents ? 'bind' : null),
     takesSnapshot: ({ contents }) => contents !== undefined,
     audit: { targets: ({ table }) => [table], of: 'new object' },
+    uses: createTableUses,
     run: createAnyTable,
   },
   'alter table': {
     role: 'user',
     changes: 'schema',
     audit: { targets: ({ table }) => [table] },
+    uses: alterTableUses,
     run: alterTable,
   },
   'drop table': {
@@ -97,6 +100,7 @@ export const SCHEMA_ROWS = {
     role: 'user',
     changes: 'schema',
     audit: { targets: ({ table }) => [table] },
+    uses: ({ table }) => [{ name: table, use: 'alter' }],
     run: createIndex,
   },
   'alter index': { role: ['service', 'rename indexes'], changes: 'schema', audit: BY_NAME, run: alterIndex },
@@ -111,12 +115,14 @@ export const SCHEMA_ROWS = {
     role: ['service', 'create views'],
     changes: 'schema',
     audit: { targets: ({ view }) => [view], of: 'new object' },
+    uses: ({ view, isReplace }) => (isReplace ? [{ name: view, use: 'alter' }] : []),
     run: createView,
   },
   'alter view': {
     role: ['service', 'alter views'],
     changes: 'schema',
     audit: { targets: ({ view }) => [view] },
+    uses: ({ view }) => [{ name: view, use: 'alter' }],
     run: alterView,
   },
   'drop view': {
@@ -130,9 +136,16 @@ export const SCHEMA_ROWS = {
     ...OBJECT,
     role: ['service', 'create sequences'],
     audit: { ...BY_NAME, of: 'new object' },
+    uses: ({ settings }) => ownerUses(settings),
     run: createSequence,
   },
-  'alter sequence': { ...OBJECT, role: ['service', 'alter sequences'], audit: BY_NAME, run: alterSequence },
+  'alter sequence': {
+    ...OBJECT,
+    role: ['service', 'alter sequences'],
+    audit: BY_NAME,
+    uses: alterSequenceUses,
+    run: alterSequence,
+  },
   'drop sequence': {
     ...OBJECT,
     role: ['dba', 'DROP SEQUENCE'],
@@ -195,6 +208,7 @@ export const SCHEMA_ROWS = {
     role: ['service', 'set comments'],
     changes: 'schema',
     audit: { targets: ({ target }) => [target.name] },
+    uses: ({ target: { name } }) => ('namespace' in name ? [{ name, use: 'alter' }] : []),
     run: comment,
   },
   owner: {

@@ -79,7 +79,17 @@ export const SESSION_ROWS = {
   release: connectionAction('RELEASE', USE_INTERACTIVE),
   'rollback to': { ...connectionAction('ROLLBACK TO', USE_INTERACTIVE), tag: 'ROLLBACK', endsFailure: true },
   'set constraints': { ...PLAIN, run: setConstraints },
-  'lock table': { ...PLAIN, fixesModes: false, run: lockTable },
+  'lock table': {
+    ...PLAIN,
+    fixesModes: false,
+    // P13: only a shared lock leaves the other users of a table alone. A reader's is authorized when it is taken.
+    uses: ({ tables, mode }) =>
+      tables.map((name) => ({
+        name,
+        use: mode === 'read' ? 'read' : mode === 'shared' ? 'write to' : 'alter',
+      })),
+    run: lockTable,
+  },
 
   'use namespace': {
     ...PLAIN,
