@@ -86,3 +86,13 @@ test('an error between BEGIN and COMMIT names the statement that failed', async 
     [1, { units: 350n, scale: 2 }],
   ])
 })
+
+test('an ambiguous column in an upsert has its position', async () => {
+  const node = await items()
+  for (const value of ['(SELECT price)', 'price']) {
+    const text = `INSERT INTO items VALUES (1, 'tea', 1) ON CONFLICT (id) DO UPDATE SET price = ${value}`
+    const { error } = await node.answer(text, [], {}, { dialect: 'postgres' })
+    assert.ok(error?.kind === 'sql' && error.failure.code === 'AMBIGUOUS_NAME', text)
+    assert.equal(sourcePositionOf(text, error.failure.at).offset, text.lastIndexOf('price'), text)
+  }
+})

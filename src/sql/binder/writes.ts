@@ -272,7 +272,7 @@ class WriteBinder {
         if (table.toLowerCase() === 'excluded') return inRow(excluded, scope.column('', name))
         const found = scope.column(table, name, at)
         if (found !== null && table === '' && scope.inputs.environment.dialect === 'postgres')
-          throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name])
+          throw new SqlFailure('AMBIGUOUS_NAME', ['column reference', name], at)
         return found
       },
     }
