@@ -203,6 +203,23 @@ describe('what roles may do', () => {
     }
   })
 
+  test('a denied statement is not planned, because its duration would reveal hidden columns', async (t) => {
+    const node = await nodeWithTables()
+    const estimates = t.mock.method(node.executor.engine.tables, 'rowsOf').mock
+    const text = 'SELECT id FROM private_t WHERE n = 1'
+    assert.equal(await tryAs(node, accountOf('user'), text), HIDDEN)
+    assert.equal(estimates.callCount(), 0)
+    assert.equal(await tryAs(node, accountOf('service'), text), '')
+    assert.ok(estimates.callCount() > 0)
+  })
+
+  test('an assignment that a later one overrides is authorized, also with a cached plan', async () => {
+    const node = await nodeWithTables()
+    const text = 'UPDATE own SET n = (SELECT n FROM private_t), n = 1'
+    assert.equal(await tryAs(node, accountOf('service'), text), '')
+    assert.equal(await tryAs(node, accountOf('user'), text), HIDDEN)
+  })
+
   test('no other error in a statement tells a hidden table from a missing one', async () => {
     const node = await nodeWithTables()
     const { principal } = accountOf('user')

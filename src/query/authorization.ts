@@ -77,7 +77,8 @@ export function newTableKind(
  * Throws SqlFailure if the actor may not use the statement's objects. `declared` are the `uses` of its row in the
  * statement table. `isEarly` means that earlier statements, which may create its tables, have yet to run.
  *
- * It goes by the names in the syntax. Queries and writes need that only where they are not bound: see authorizeUses().
+ * It goes by the names in the syntax, and must precede binding, whose errors and duration would reveal a hidden table
+ * and its columns.
  */
 export function authorizeStatement(
   actor: Actor,
@@ -200,13 +201,11 @@ export function redactFailure(role: AccountRole, failure: SqlFailure): SqlFailur
 /** Authorizes a bound query or write. `start` is its source position. Throws SqlFailure. */
 export function authorizeUses(
   { role }: Actor,
-  { relations, changesSequences }: StatementUses,
+  { relations }: StatementUses,
   definitions: Definitions,
   start: number,
 ): void {
   if (isAtLeast(role, 'dba')) return
-  if (changesSequences && !isAtLeast(role, WRITER))
-    throw new SqlFailure('NOT_PERMITTED', ['use sequences directly'], start)
   for (const { relation, use, at } of relations) {
     if (!isTable(relation)) authorizeObjectUse(role, definitions, relation, 'read', at)
     // P13: locking a row requires the privilege to write it.

@@ -9,7 +9,6 @@ import { limits } from '../protocol/limits.ts'
 import { planWithValues } from '../sql/binder/parameters.ts'
 import type { StatementUses } from '../sql/binder/uses.ts'
 import { isSameEnvironment, type SqlEnvironment } from '../sql/environment.ts'
-import { SqlFailure } from '../sql/errors/failure.ts'
 import { sizeOfValues } from '../sql/executor/pipeline/retained-values.ts'
 import {
   addInputs,
@@ -22,7 +21,7 @@ import {
 import { bytesOfBound } from '../sql/expression-binder/plan-size.ts'
 import type { StatementSyntax } from '../sql/parser/syntax.ts'
 import type { Definitions } from '../sql/schema/definition.ts'
-import { authorizeStatement, authorizeUses } from './authorization.ts'
+import { authorizeUses } from './authorization.ts'
 import type { StatementCall } from './call.ts'
 
 /** A short text can have a large plan, so the parser's bound on texts is not enough. */
@@ -71,19 +70,16 @@ export class PlanCache<Plan> {
     this.#isUsable = isUsable
   }
 
-  /** `meter` is charged for planning; the statements of a transaction share one. Throws SqlFailure. */
+  /**
+   * The statement's names must have been authorized. `meter` is charged for planning; the statements of a transaction
+   * share one. Throws SqlFailure.
+   */
   get(call: PlannedCall, meter?: Meter): BoundPlan<Plan> {
     const { actor, parsed, definitions } = call
-    try {
-      const bound = this.#find(call, meter)
-      const uses = this.#usesOf(bound.plan)
-      if (uses !== null) authorizeUses(actor, uses, definitions, parsed.statement.at)
-      return bound
-    } catch (error) {
-      // Any other error could reveal a hidden table, so the first name that is denied takes its place.
-      if (error instanceof SqlFailure) authorizeStatement(actor, parsed.statement, call)
-      throw error
-    }
+    const bound = this.#find(call, meter)
+    const uses = this.#usesOf(bound.plan)
+    if (uses !== null) authorizeUses(actor, uses, definitions, parsed.statement.at)
+    return bound
   }
 
   #find(call: PlannedCall, meter?: Meter): BoundPlan<Plan> {

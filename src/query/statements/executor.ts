@@ -151,7 +151,7 @@ export class StatementExecutor implements SessionExecutor {
       if (work === null) return this.runStep(end)
       this.#attempt((actor, done) => {
         const parsed = step[0] as ExecutableStatement
-        work(this.#call(this.#authorize(parsed, actor, 'inspect'), parsed), (outcome) =>
+        work(this.#call(this.#authorize(parsed, actor), parsed), (outcome) =>
           done(outcome.kind === 'result' ? { kind: 'results', results: [outcome.result] } : outcome),
         )
       }, end)
@@ -178,7 +178,7 @@ export class StatementExecutor implements SessionExecutor {
         const { statement } = parsed
         // Statements are counted from the second, as those of a transaction are.
         atStatement(index - 1, () => {
-          const effective = this.#authorize(parsed, actor, 'early', namespace)
+          const effective = this.#authorize(parsed, actor, true, namespace)
           if (isTransaction) checkSameOwner(effective, statement)
         })
         if (statement.kind === 'use namespace') namespace = statement.name.text
@@ -331,9 +331,9 @@ export class StatementExecutor implements SessionExecutor {
 
   /** Resolves impersonation and authorizes the statement. Throws SqlFailure if it is denied. */
   #authorize(
-    given: ParsedStatement & Pick<ExecutableStatement, 'fileTargets'>,
+    given: ParsedStatement,
     caller: Actor,
-    purpose: 'run' | 'inspect' | 'early' = 'run',
+    isEarly = false,
     namespace = this.namespace,
   ): EffectiveStatement {
     const effective = effectiveStatement(given, caller, this.#impersonated, this.#scope.client.address ?? '')
@@ -343,13 +343,7 @@ export class StatementExecutor implements SessionExecutor {
     if (!hasDatabase(resolution.definitions, database)) throw new SqlFailure('UNKNOWN_DATABASE', [database])
     if (effective.note !== null) checkOwned(statement, resolution)
     checkRole(effective.actor.role, statement)
-    // The checks of files and of a read-only session precede binding, but must not precede a denial.
-    const isBoundNext =
-      purpose === 'run' &&
-      specOf(statement).isBound &&
-      given.fileTargets === undefined &&
-      !this.session.isReadOnly
-    if (!isBoundNext) this.authorizeNames(effective, resolution, purpose === 'early')
+    this.authorizeNames(effective, resolution, isEarly)
     return effective
   }
 

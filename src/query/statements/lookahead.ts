@@ -39,14 +39,11 @@ export class Lookahead {
     const { services, options, resolution, namespace } = this.#executor
     const actor = actorOf(options.principal)
     const parsed = { ...given, statement: effectiveSyntax(given) }
+    if (actor === null) return null
+    const call = { ...resolution, namespace, parsed, parameters: given.values, actor }
     try {
-      return (
-        actor &&
-        services.dispatcher.usesOf(
-          { ...resolution, namespace, parsed, parameters: given.values, actor },
-          meter,
-        )
-      )
+      this.#executor.authorizeNames(call, resolution)
+      return services.dispatcher.usesOf(call, meter)
     } catch {
       // The statement reports its error when its turn comes.
       return null

@@ -6,7 +6,7 @@ import type { Meter } from '../../protocol/cost-meter.ts'
 import type { StatementUses } from '../../sql/binder/uses.ts'
 import { SqlFailure } from '../../sql/errors/failure.ts'
 import type { PreparedWrite } from '../../sql/write-plan/prepared-write.ts'
-import { authorizeStatement, checkRowSecurity } from '../authorization.ts'
+import { checkRowSecurity } from '../authorization.ts'
 import type { RunStatement, RunTransaction, StatementCall, TransactionCall } from '../call.ts'
 import { queryEffectsOf, writeOf } from '../effect.ts'
 import { GatewayContext } from '../gateway-context.ts'
@@ -100,8 +100,6 @@ export class SqlDispatcher {
       if (!(part instanceof SqlFailure)) return part
       const route = chooseRoute({ kind: 'command', misfit: part }, routingStateOf(call))
       if (route === 'transaction') return route
-      // The syntax alone may have shown the misfit, so the statement may not have been authorized yet.
-      authorizeStatement(call.actor, call.parsed.statement, call)
       throw part
     } catch (error) {
       throw error instanceof SqlFailure ? error.withPosition(call.parsed.statement.at) : error

@@ -31,7 +31,7 @@ export function viewEnvironment(view: ViewDefinition, around: SqlEnvironment): S
 /** `at` is where the statement names the view. All errors in the view point there. */
 export function bindView(view: ViewDefinition, { statement }: Environment, at: number): BoundSelect {
   const around = statement.context
-  const { meter, uses } = around.inputs
+  const { meter } = around.inputs
   meter.charge(CHARACTER_COST * view.text.length)
   const { query, literals } = parseViewQuery(view.text, view.queryDialect)
   const environment = viewEnvironment(view, around.inputs.environment)
@@ -56,8 +56,7 @@ export function bindView(view: ViewDefinition, { statement }: Environment, at: n
   chargeNodes(around.inputs, Math.ceil(nodes / 2))
   const { observer: _, ...shared } = around
   const context = { ...shared, inputs: { ...around.inputs, environment }, isInView: true }
-  const { changesSequences = false } = uses
-  const bound = statement.within(context, () =>
+  return statement.within(context, () =>
     statement.bindQuery(own, {
       statement,
       outer: null,
@@ -66,6 +65,4 @@ export function bindView(view: ViewDefinition, { statement }: Environment, at: n
       viewSource: (name) => must(sources.get(name), 'source of a view'),
     }),
   )
-  uses.changesSequences = changesSequences
-  return bound
 }

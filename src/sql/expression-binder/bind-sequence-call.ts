@@ -61,7 +61,6 @@ export function bindSequenceCall(binder: Binder, { name, args, at }: CallSyntax)
       inputs,
     )
   inputs.uses.sequences = true
-  if (number === SEQUENCE.next || number === SEQUENCE.set) inputs.uses.changesSequences = true
   const [first, ...others] = args
   const sequence = first === undefined ? sequenceConstant(0) : bindSequence(binder, first)
   if (number === SEQUENCE.next) {

@@ -54,8 +54,6 @@ export interface ExpressionUses {
   sequences?: true
   /** The OIDs of the sequences in calls of nextval(); null stands for a computed one. */
   drawsFrom?: Set<number | null>
-  /** The statement itself, and not just one of its views, calls nextval() or setval(). */
-  changesSequences?: boolean
   advisoryLocks?: true
   /** One of the advisory locks lasts until the end of the transaction. */
   transactionLocks?: true
