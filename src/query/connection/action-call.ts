@@ -21,6 +21,8 @@ export interface ActionCall {
   complete(tag: string): void
   /** Runs another statement in place of this one. */
   replace(statement: ConnectionStatement): void
+  /** Opens the transaction, and runs this statement again. */
+  retryInTransaction(): void
   fail(error: ErrorReport): void
 }
 

@@ -138,7 +138,7 @@ function unlimitedName(type: SqlType): string {
 
 function evaluate(
   expressions: readonly string[],
-  { state, control, fail }: ActionCall,
+  { state, control, fail, retryInTransaction }: ActionCall,
   then: (row: readonly Value[], columns: readonly DescribedColumn[]) => void,
 ): void {
   if (expressions.length === 0) return then([], [])
@@ -151,7 +151,8 @@ function evaluate(
   state
     .executor(control, () => ({ add }))
     .execute([query], (outcome) => {
-      if (outcome.kind === 'error') return fail(reportOf(outcome.error))
+      if (outcome.kind === 'error')
+        return outcome.needsTransaction ? retryInTransaction() : fail(reportOf(outcome.error))
       const [result] = outcome.results
       then(found, result?.kind === 'rows' ? result.columns : [])
     })

@@ -421,6 +421,11 @@ export class ConnectionRun implements StatementRun {
           this.#statements[this.#at] = other
           this.#steps.next()
         }),
+      retryInTransaction: () =>
+        end(() => {
+          this.#opensTransaction = true
+          this.#steps.next()
+        }),
       fail: (error) =>
         end(() =>
           this.#answer(control.failure === null || this.#isChange ? error : state.reportOf(control.failure)),

@@ -105,3 +105,13 @@ test('P7: neither a cached plan nor a binding error gets an account past authori
     assert.equal(await run(user, text), hidden, text)
   }
 })
+
+test('the arguments of EXECUTE can open the transaction', async () => {
+  const session = await open()
+  await run(session, 'PREPARE p (text) AS SELECT $1')
+  assert.equal(await run(session, "EXECUTE p (pg_notify('news', ''))"), '')
+  assert.equal(await countNotifications(session), 1)
+  await run(session, 'BEGIN')
+  assert.equal(await run(session, 'EXECUTE p (pg_try_advisory_xact_lock(1))'), 'true')
+  assert.equal(await run(session, "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'"), '1')
+})
