@@ -48,6 +48,7 @@ export const DATA_ROWS = {
   'execute as': {
     role: 'user',
     changes: 'nothing',
+    takesSnapshot: true,
     fitsCommand: true,
     fitsBatch: true,
     run: () => assert(false, 'EXECUTE AS USER must have been replaced by its inner statement'),
