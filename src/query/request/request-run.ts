@@ -54,6 +54,8 @@ export class RequestRun {
   #record: StepRecord | null = null
   /** Whether the finished steps have changed anything. */
   #hasChanged = false
+  /** Whether the current step has notifications to commit, which its results do not show. */
+  #notifies = false
   /** The first statement whose answer a repeat could not get; -1: none. */
   #lostAt = -1
   /** Statements and transactions, in their order. */
@@ -158,11 +160,7 @@ export class RequestRun {
     executor.runStep((outcome) => {
       if (outcome.kind !== 'error' || !outcome.needsTransaction) return done(outcome)
       const { idempotency } = this.#request
-      if (
-        this.#idempotency === idempotency ||
-        !new Lookahead(executor).mayUse(executor.step, 'notifications')
-      )
-        return this.#runOnWriteSet(done)
+      if (this.#idempotency === idempotency || !this.#mayNotify()) return this.#runOnWriteSet(done)
       // The request seemed only to read, but one of its views notifies. The step starts again with the key.
       this.#idempotency = idempotency
       executor.endStep()
@@ -171,7 +169,21 @@ export class RequestRun {
   }
 
   #runOnWriteSet(done: StepCallback): void {
-    new RequestTransaction(this.#executor, this.#record, done).begin()
+    const transaction = new RequestTransaction(this.#executor, this.#record, (outcome) => {
+      // A stored answer does not say whether its step has notified.
+      this.#notifies = this.#record?.isReplay === true ? this.#mayNotify() : transaction.hasNotifications
+      done(outcome)
+    })
+    transaction.begin()
+  }
+
+  #mayNotify(): boolean {
+    const { step } = this.#executor
+    if (step.at(-1)?.statement.kind === 'rollback') return false
+    return (
+      step.some(({ statement }) => statement.kind === 'notify') ||
+      new Lookahead(this.#executor).mayUse(step, 'notifications')
+    )
   }
 
   readonly #finish = (outcome: StepOutcome): void => {
@@ -192,6 +204,8 @@ export class RequestRun {
       }
       this.#hasChanged ||= hasChanged(step, outcome.results)
     }
+    this.#hasChanged ||= this.#notifies
+    this.#notifies = false
     const { statement } = step[0] as ParsedStatement
     if (statement.kind === 'use namespace') this.#use(statement.name.text)
     session.endTransaction(true)
@@ -250,7 +264,7 @@ export class RequestRun {
   #effect(error: StatementError | null): RequestEffect {
     if (error === null) return this.#hasChanged || this.#lostAt >= 0 ? 'applied' : 'none'
     const { step } = this.#executor
-    const own = mayChange(step) ? effectOfError(error) : 'none'
+    const own = mayChange(step) || this.#notifies ? effectOfError(error) : 'none'
     return effectOfRequest(own, this.#hasChanged, this.#at + step.length === this.#statements.length)
   }
 }

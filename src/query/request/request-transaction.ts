@@ -39,6 +39,8 @@ import type { StepRecord } from './step-record.ts'
 const ATTEMPTS_BEFORE_TABLE_LOCKS = 4
 
 export class RequestTransaction {
+  /** Its last attempt to commit had notifications. */
+  hasNotifications = false
   readonly #host: QueryHost
   readonly #executor: StatementExecutor
   readonly #record: StepRecord | null
@@ -150,6 +152,7 @@ export class RequestTransaction {
     if (!isKept) return this.#end({ kind: 'results', results })
     const answer = record && { idempotency: record.idempotency, reply: storedAnswerOf(results) }
     this.#noteReads()
+    this.hasNotifications = this.#transaction.state.notifications.bytes > 0
     commitTransaction(
       this.#transaction,
       call,
