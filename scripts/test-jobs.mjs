@@ -14,6 +14,8 @@ export const TIERS = Object.keys(BUDGETS)
 
 const CORES = Math.min(availableParallelism(), 4)
 const FILE_TIMEOUT_MS = 600_000
+/** node:test prints this once all tests have run. */
+const SUMMARY = 'ℹ duration_ms'
 /** A file that sets a variable affects the others, and one that measures the heap is slowed down by them. */
 const CANNOT_SHARE = /^\s*process\.env\.\w+ =|\b(liveBytes|collectGarbage|expose.gc)\b/m
 /** A worker runs much code a few times each, so it saves CPU time by optimizing later and collecting less often. */
@@ -139,7 +141,9 @@ export async function runJob(first, { isLive, next }) {
     // If the worker has died meanwhile, its status reports that.
     child.send({ file }, () => {})
   })
-  const status = await new Promise((resolve) => child.on('close', (code, signal) => resolve(code ?? signal)))
+  const exit = await new Promise((resolve) => child.on('close', (code, signal) => resolve(code ?? signal)))
+  const status =
+    exit === 0 && !outcome.stdout.includes(SUMMARY) ? '0 (it exited early or has no tests)' : exit
   clearTimeout(timeout)
   print()
   if (next === undefined) outcome.costs.push({ file: first, seconds: (Date.now() - started) / 1_000 })
@@ -147,6 +151,10 @@ export async function runJob(first, { isLive, next }) {
   const lines = readFileSync(report, 'utf8').split('\n').slice(0, -1)
   rmSync(folder, { recursive: true })
   return { ...outcome, status, results: lines.map((line) => JSON.parse(line)) }
+}
+
+export function hasFailed({ status, results }) {
+  return status !== 0 || results.some(({ failed }) => failed)
 }
 
 function spawnJob(file, report, isWorker) {

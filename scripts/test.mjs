@@ -9,7 +9,7 @@ import { writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { parseArgs } from 'node:util'
 import { ensureBuilt, ensureInstalled, filesUnder, ROOT, say, seconds } from './prepare.mjs'
-import { BUDGETS, needsOwnProcess, runFiles, runJob, TIERS, tierOf } from './test-jobs.mjs'
+import { BUDGETS, hasFailed, needsOwnProcess, runFiles, runJob, TIERS, tierOf } from './test-jobs.mjs'
 
 /** If more jobs than this fail, a stalled machine is not the reason. */
 const MAX_RETRIED_JOBS = 3
@@ -79,10 +79,6 @@ async function runTests() {
   const count = results.filter(({ isTest }) => isTest).length
   say(`${passed ? 'passed' : 'FAILED'}: ran ${count} tests in ${seconds(started)}`)
   return passed
-}
-
-function hasFailed({ status, results }) {
-  return status !== 0 || results.some(({ failed }) => failed)
 }
 
 /** Repeats the failures at the end of the output. Returns true if there are none. */

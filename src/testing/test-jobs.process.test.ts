@@ -1,0 +1,55 @@
+/** Tests that the test runner (scripts/test-jobs.mjs) notices every way in which a test file can go wrong. */
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
+import { test } from 'node:test'
+import { runExecutable } from './processes/executables.ts'
+import { testDirectory } from './test-directory.ts'
+
+const ROOT = join(import.meta.dirname, '..', '..')
+/** Runs one job and prints its outcome last. A job of several files is a worker. */
+const RUN_JOB = `
+  import { hasFailed, runJob } from './scripts/test-jobs.mjs'
+  const [first, ...rest] = process.argv.slice(1)
+  const outcome = await runJob(first, { next: rest.length > 0 ? () => rest.shift() ?? null : undefined })
+  console.log(hasFailed(outcome) ? 'failed' : 'passed', outcome.file)`
+
+const PASSES = "test('passes', () => {})"
+const FAULTS = {
+  'a failed test': "test('fails', () => { throw new Error('injected') })",
+  'a failed hook': `${PASSES}; after(() => { throw new Error('injected') })`,
+  'an error while the file loads': `${PASSES}; throw new Error('injected')`,
+  'a rejection after the end of its test': `
+    const ended = new AbortController()
+    test('leaks', () => void new Promise((_, reject) => { ended.signal.onabort = reject }))
+    test('goes on', () => { ended.abort(); return new Promise(setImmediate) })`,
+  'a crash': "test('crashes', () => process.kill(process.pid, 'SIGKILL'))",
+  'an exit with status 0': `${PASSES}; test('exits', () => process.exit(0))`,
+  'a file without tests': '',
+}
+
+async function outputOfJob(...sources: string[]): Promise<string> {
+  const directory = testDirectory()
+  const files = sources.map((source, at) => {
+    const path = join(directory, `file${at + 1}.mjs`)
+    writeFileSync(path, `import { after, test } from 'node:test'\n${source}`)
+    return relative(ROOT, path)
+  })
+  const args = ['--input-type=module', '--eval', RUN_JOB, ...files]
+  return (await runExecutable(process.execPath, args, { cwd: ROOT })).stdout
+}
+
+test('a job passes if all its files do', async () => {
+  assert.match(await outputOfJob(PASSES), /passed .*file1.mjs\n$/)
+  assert.match(await outputOfJob(PASSES, PASSES, PASSES), /passed .*file3.mjs\n$/)
+})
+
+for (const [name, source] of Object.entries(FAULTS)) {
+  test(`${name} fails a job of one file`, async () => {
+    assert.match(await outputOfJob(source), /failed .*file1.mjs\n$/)
+  })
+
+  test(`${name} fails a worker, which takes no further file`, async () => {
+    assert.match(await outputOfJob(PASSES, source, PASSES), /failed .*file2.mjs\n$/)
+  })
+}
