@@ -37,6 +37,8 @@ const COPIED = ['accounts', 'counters', 'transfers']
 /** Replies from every surviving node that show that the service is available. */
 const ANSWERS_BEFORE = 5
 const ANSWERS_AFTER = 20
+/** In one of this many rounds, the former leader must catch up while the clients run at full speed. */
+const FULL_LOAD_EVERY = 4
 
 export function leaderLoss(options: LeaderLossOptions): Promise<LeaderLossReport> {
   return withCluster({ flags: NO_REFUSALS }, async (cluster) => {
@@ -77,7 +79,7 @@ async function loseLeaders(
 ): Promise<LossReport> {
   const gaps: number[] = []
   const { load1 } = machineInfo()
-  for (let round = 0; round < rounds; round++) gaps.push(await loseLeader(cluster, load, signal))
+  for (let round = 0; round < rounds; round++) gaps.push(await loseLeader(cluster, load, signal, round))
   await load.stop()
   const { acknowledged } = load
   return { rounds, clients, acknowledged, gapMs: summarize(gaps), machine: { ...machineInfo(), load1 } }
@@ -88,6 +90,7 @@ async function loseLeader(
   cluster: TestCluster,
   load: ClientLoad,
   signal: LeaderLossOptions['signal'],
+  round: number,
 ): Promise<number> {
   const leader = await cluster.leader()
   const survivors = cluster.others(leader)
@@ -104,6 +107,7 @@ async function loseLeader(
     assert.deepEqual(counter.errors, [], `${counter.key} (${counter.kind}) of a survivor saw an error`)
   }
   if (signal === 'SIGSTOP') leader.signal('SIGCONT')
+  else if (round % FULL_LOAD_EVERY === 0) leader.start()
   else await throttled(() => leader.restart())
   await leader.ready()
   load.mark()

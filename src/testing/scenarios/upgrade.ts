@@ -88,7 +88,7 @@ async function upgradeNodes(
   for (const node of steps) {
     const isMixed = node !== n3
     await around(node, async () => {
-      await switchBinary(node, node.entry === ENTRY ? released : ENTRY)
+      await switchBinary(node, node.entry === ENTRY ? released : ENTRY, isMixed)
       if (!isMixed && release.engineLevel < ENGINE_LEVEL) await waitForClusterVersion(cluster)
     })
     load.mark()
@@ -112,11 +112,12 @@ async function upgradeNodes(
 }
 
 /** Follows the procedure in docs/operations/upgrade.md. */
-async function switchBinary(node: NodeProcess, entry: string): Promise<void> {
+async function switchBinary(node: NodeProcess, entry: string, isMixed: boolean): Promise<void> {
   node.signal('SIGTERM')
   await node.exited()
   node.entry = entry
-  await throttled(() => node.restart())
+  // The last restart raises the cluster version, which must happen while the clients run at full speed.
+  await (isMixed ? throttled(() => node.restart()) : node.restart())
 }
 
 /** Once the last older node is gone, every node must reach this build's cluster version. */
