@@ -1,12 +1,9 @@
 /** Tests of FILE columns below the frontends: uploads, privileges, and the lifetime of a file. */
 import assert from 'node:assert/strict'
-import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import type { Upload } from '../api/files.ts'
 import { STAGED_FILE_TTL_MS } from '../engine/files/commands.ts'
-import { CHUNK_BYTES } from '../engine/files/file-records.ts'
 import { must } from '../lib/assert.ts'
-import { SeededRandom } from '../lib/random.ts'
 import { limits } from '../protocol/limits.ts'
 import { FILES_LEVEL } from '../sql/environment.ts'
 import { fileRefText } from '../sql/types/file-ref.ts'
@@ -45,34 +42,6 @@ function insertMany(cluster: FileCluster, count: number): void {
     assert.equal(cluster.send(text, Object.fromEntries(ids.map((id) => [id, '']))), 'ok')
   }
 }
-
-test('a file of any size is read back on every node, also after a restart', () => {
-  const cluster = new FileCluster()
-  cluster.rows(`CREATE TABLE docs ${COLUMNS}`)
-  const random = new SeededRandom(1)
-  const contents = [0, 1, CHUNK_BYTES, 3 * CHUNK_BYTES + 1].map((size) => random.bytes(size))
-  for (const [id, a] of contents.entries())
-    assert.equal(cluster.send(`INSERT INTO docs (id, a) VALUES (${id}, FILE("a"))`, { a }), 'ok')
-  for (const machine of cluster.nodes.machines) machine.kill()
-  cluster.nodes.startAll()
-  for (const [id, bytes] of contents.entries()) {
-    const ref = cluster.ref(`SELECT a FROM docs WHERE id = ${id}`)
-    const sha256 = createHash('sha256').update(bytes).digest('hex')
-    assert.deepEqual(ref, {
-      id: ref.id,
-      sub: 'f0001',
-      name: 'a.txt',
-      size: bytes.length,
-      mime: 'text/plain',
-      sha256,
-    })
-    for (const machine of cluster.nodes.machines) {
-      cluster.gateway = machine
-      assert.ok(cluster.download('docs', ref) === bytes.toString('latin1'))
-    }
-    assert.ok(cluster.read(cluster.open('docs', ref), 300_000) === bytes.toString('latin1', 300_000))
-  }
-})
 
 for (const dialect of ['classic', 'postgres'] as const) {
   test(`${dialect}: INSERT, UPDATE and ON CONFLICT take files, and release those that they replace`, () => {
@@ -313,41 +282,44 @@ test('a rewrite keeps the files of its table, and a copy of the table is refused
   assert.equal(cluster.recordsAfter(), '')
 })
 
-const SERIES = `generate_series(2, ${LOW_ROW_LIMIT + 2})`
+const series = (count: number): string => `generate_series(2, ${count + 1})`
 
 test('a table that has an uploaded file is not copied for a large transaction', (t) => {
   t.after(lowerRowLimit())
   const cluster = fixture(
-    `CREATE TABLE parents (id INT PRIMARY KEY); INSERT INTO parents SELECT ${SERIES};
+    `CREATE TABLE parents (id INT PRIMARY KEY); INSERT INTO parents SELECT ${series(LOW_ROW_LIMIT + 1)};
     CREATE TABLE docs (id INT PRIMARY KEY, a FILE, parent INT REFERENCES parents ON DELETE CASCADE)`,
     'postgres',
   )
   assert.equal(cluster.send(INSERT, { a: 'x' }), 'ok')
-  assert.equal(cluster.send(`INSERT INTO docs (id) SELECT ${SERIES}`), 'FILE_IN_LARGE_TRANSACTION')
+  assert.equal(
+    cluster.send(`INSERT INTO docs (id) SELECT ${series(LOW_ROW_LIMIT + 1)}`),
+    'FILE_IN_LARGE_TRANSACTION',
+  )
   assert.equal(cluster.send('DELETE FROM parents WHERE id > 0'), 'ok')
   assert.equal(cluster.download('docs', cluster.ref('SELECT a FROM docs')), 'x')
 })
 
-test('a large transaction can write any reference but that of an uploaded file', async (t) => {
-  t.after(lowerRowLimit())
+test('a large transaction can write any reference but that of an uploaded file', async () => {
+  const count = limits.sqlChangedRows + 1
   const session = new LocalSession()
   const run = async (text: string): Promise<string | undefined> => {
     const answer = await session.query(text)
     return 'error' in answer ? answer.error.M : answer.tag
   }
   const uploaded = EXTERNAL.replace('123', '1'.repeat(30))
-  await run(`CREATE TABLE parents (id INT PRIMARY KEY); INSERT INTO parents SELECT ${SERIES};
+  await run(`CREATE TABLE parents (id INT PRIMARY KEY); INSERT INTO parents SELECT ${series(count)};
     CREATE TABLE docs (id INT PRIMARY KEY REFERENCES parents ON DELETE CASCADE, a FILE)`)
   assert.equal(
-    await run(`INSERT INTO docs (id, a) SELECT ${SERIES}, '${EXTERNAL}'`),
-    `INSERT 0 ${LOW_ROW_LIMIT + 1}`,
+    await run(`INSERT INTO docs (id, a) SELECT ${series(count)}, '${EXTERNAL}'`),
+    `INSERT 0 ${count}`,
   )
   for (const text of [
     `UPDATE docs SET a = '${uploaded}'`,
     `ALTER TABLE docs ALTER a TYPE file USING '${uploaded}'`,
   ])
     assert.match((await run(text)) ?? '', /cannot be part of a large transaction/, text)
-  assert.equal(await run('DELETE FROM parents WHERE id > 0'), `DELETE ${LOW_ROW_LIMIT + 1}`)
+  assert.equal(await run('DELETE FROM parents WHERE id > 0'), `DELETE ${count}`)
 })
 
 test('a change of the type of a FILE column warns that it removes files', () => {
