@@ -7,6 +7,7 @@
  *   <data>/applying              the entry that is being replayed (apply-trace.ts)
  *   <data>/log/                  the write-ahead log
  *   <data>/store/                SSTables and manifest
+ *   <data>/shards/K/             `applying` and `store/` of shard K
  */
 
 import { ENGINE_LEVEL } from '../engine/level.ts'
@@ -18,12 +19,18 @@ import type { Scheduler } from '../lib/scheduler.ts'
 import { type Member, peerIdOf } from '../protocol/members.ts'
 import { type ApplyTrace, isCrashLoop, openApplyTrace, worstFailure } from '../replica/apply-trace.ts'
 import { DamageRegistry } from '../storage/damage.ts'
-import { type DataDirectory, type DirectoryIdentity, openDataDirectory } from '../storage/data-directory.ts'
+import {
+  type DataDirectory,
+  type DirectoryIdentity,
+  groupFolder,
+  openDataDirectory,
+} from '../storage/data-directory.ts'
 import type { Callback, Disk } from '../storage/disk.ts'
 import type { Jobs } from '../storage/jobs.ts'
 import { openStore } from '../storage/lsm/lsm-tree.ts'
 import { readManifestFile } from '../storage/lsm/manifest-file.ts'
 import type { Store } from '../storage/lsm/types.ts'
+import { eachInSeries } from '../storage/steps.ts'
 import type { FoundGroup, Log } from '../storage/wal/types.ts'
 import { openLog } from '../storage/wal/write-ahead-log.ts'
 import { loadBootstrapRecord } from './bootstrap/bootstrap-driver.ts'
@@ -53,17 +60,27 @@ export interface NodeStorageOptions {
   readonly engineLevel?: number
 }
 
-export interface NodeStorage {
-  readonly dataFolder: DataDirectory
-  readonly log: Log
+/** What each Raft group has for itself. The log is shared (M3). */
+export interface GroupStorage {
   readonly store: Store
   readonly trace: ApplyTrace
+}
+
+/** Its own store and trace are those of the meta group. */
+export interface NodeStorage extends GroupStorage {
+  readonly dataFolder: DataDirectory
+  readonly log: Log
   /** The damage found in this node's files. */
   readonly damage: DamageRegistry
   /** The bootstrap record of earlier starts. */
   readonly bootstrap: BootstrapRecord | null
   /** Makes a first record of the log durable, then calls back. */
   readonly beginLog: (done: () => void) => void
+  /**
+   * Opens this node's replica of a shard, after bootstrap. It is created durably unless the node has that generation
+   * (M25). The shard's log must not be used before `done`.
+   */
+  openShard(group: number, generation: number, done: Callback<GroupStorage>): void
   close(done: () => void): void
 }
 
@@ -125,41 +142,65 @@ function openBoth(
   }
   openLog(logOptions, (error, log) => {
     if (error !== null) return refuse(error)
-    const { install } = log.recovered(DEFAULT_GROUP)
-    openStore(
-      {
-        folder: `${folder}/store`,
-        disk,
-        jobs,
-        clock,
-        scheduler: options.scheduler,
-        filePrefix: filePrefix(dataFolder.identity),
-        pendingInstall: install?.manifest ?? null,
-        onFatal,
-        onDamage: damage.onDamage,
-        log: (level, message, fields) => logger[level](message, fields),
-        memtableBytes: options.memtableBytes,
-        memtableLogBytes: options.memtableLogBytes,
-        blockCacheBytes: options.blockCacheBytes,
-        pinnedBytes: options.snapshotMemoryBytes,
-      },
-      (failure, store) => {
-        if (failure !== null) return log.close(() => refuse(failure))
-        if (install !== null) log.group(DEFAULT_GROUP).installed(install.index)
-        const beginLog = (begun: () => void): void => {
-          log.group(DEFAULT_GROUP).append([], log.recovered(DEFAULT_GROUP).hardState, begun)
-          log.flush()
-        }
-        const replayed = { applied: store.manifestIndex, last: log.group(DEFAULT_GROUP).lastIndex() }
-        openApplyTrace({ ...options, ...replayed }, (trace) => {
-          reportFailure(trace, logger)
-          const close = (closed: () => void): void =>
-            trace.close(() => store.close(() => log.close(() => dataFolder.lock.release(closed))))
-          done(null, { dataFolder, log, store, trace, damage, bootstrap, beginLog, close })
+    openGroup(options, { dataFolder, log, damage }, DEFAULT_GROUP, (failure, meta) => {
+      if (failure !== null) return log.close(() => refuse(failure))
+      const groups = [meta]
+      const beginLog = (begun: () => void): void => {
+        log.group(DEFAULT_GROUP).append([], log.recovered(DEFAULT_GROUP).hardState, begun)
+        log.flush()
+      }
+      const openShard = (group: number, _generation: number, opened: Callback<GroupStorage>): void =>
+        openGroup(options, { dataFolder, log, damage }, group, (refusal, shard) => {
+          if (refusal === null) groups.push(shard)
+          opened(refusal, shard)
         })
-      },
-    )
+      const close = (closed: () => void): void =>
+        eachInSeries(
+          groups,
+          ({ trace, store }, next) => trace.close(() => store.close(() => next(null))),
+          () => log.close(() => dataFolder.lock.release(closed)),
+        )
+      done(null, { ...meta, dataFolder, log, damage, bootstrap, beginLog, openShard, close })
+    })
   })
+}
+
+function openGroup(
+  options: NodeStorageOptions,
+  { dataFolder, log, damage }: Pick<NodeStorage, 'dataFolder' | 'log' | 'damage'>,
+  group: number,
+  done: Callback<GroupStorage>,
+): void {
+  const { disk, jobs, clock, onFatal, logger } = options
+  const folder = groupFolder(options.folder, group)
+  const { install } = log.recovered(group)
+  openStore(
+    {
+      folder: `${folder}/store`,
+      disk,
+      jobs,
+      clock,
+      scheduler: options.scheduler,
+      filePrefix: filePrefix(dataFolder.identity),
+      pendingInstall: install?.manifest ?? null,
+      onFatal,
+      onDamage: damage.onDamage,
+      log: (level, message, fields) => logger[level](message, fields),
+      memtableBytes: options.memtableBytes,
+      memtableLogBytes: options.memtableLogBytes,
+      blockCacheBytes: options.blockCacheBytes,
+      pinnedBytes: options.snapshotMemoryBytes,
+    },
+    (error, store) => {
+      if (error !== null) return done(error, undefined as never)
+      if (install !== null) log.group(group).installed(install.index)
+      const replayed = { applied: store.manifestIndex, last: log.group(group).lastIndex() }
+      openApplyTrace({ disk, clock, folder, ...replayed }, (trace) => {
+        reportFailure(trace, logger)
+        done(null, { store, trace })
+      })
+    },
+  )
 }
 
 /** R21. The node tries the entry again all the same: it may have more memory now, or be a version with a fix. */

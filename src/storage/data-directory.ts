@@ -19,6 +19,11 @@ const GENERATED_NAME_DIGITS = 8
 /** The node's data. If any of these exists without IDENTITY, that file has been lost. */
 const CONTENTS = ['formation', 'log', 'store']
 
+/** The directory with a group's store and apply trace. That of the meta group is the data directory itself. */
+export function groupFolder(folder: string, group: number): string {
+  return group === 0 ? folder : `${folder}/shards/${group}`
+}
+
 /** The node that owns this directory (R8). It is written once, before anything else. */
 export interface DirectoryIdentity {
   readonly formatVersion: number
