@@ -50,9 +50,9 @@ import { DnsDiscovery } from './bootstrap/discovery.ts'
 import { decodeInvitation, encodeInvitation } from './bootstrap/invitation.ts'
 import { seedDirectoryOf } from './bootstrap/seed-directory.ts'
 import { DEFAULT_GROUP } from './default-group.ts'
-import { GroupServices } from './group-services.ts'
 import { helloOf, lowSpaceBytes } from './node-defaults.ts'
 import type { NodeOptions } from './node-options.ts'
+import { NodeServices } from './node-services.ts'
 import type { NodeStorage } from './node-storage.ts'
 
 /** How long a shutdown waits for the commands of blocked clients. The outcome of those that remain is unknown. */
@@ -87,7 +87,7 @@ export class Node implements Executor {
   readonly #options: NodeOptions
   readonly #resources: NodeResources
   readonly #transport: Transport
-  readonly #services: GroupServices
+  readonly #services: NodeServices
   /** Null if this node was given a list of members, or nothing. */
   readonly #discovery: DnsDiscovery | null
   readonly #bootstrap: BootstrapDriver
@@ -124,7 +124,7 @@ export class Node implements Executor {
       peers: () => this.#transport.peers().map(({ info }) => info.peerId),
       send: (to, lane, chunks) => this.#transport.send(to, lane, FrameType.backends, DEFAULT_GROUP, chunks),
     })
-    this.#services = new GroupServices(this.group, {
+    this.#services = new NodeServices(this.group, {
       clock,
       scheduler,
       random: seams.random.fork('accounts'),
@@ -335,7 +335,7 @@ export class Node implements Executor {
   /** R17, first step: transfers leadership if another node can take it within `waitMs`. */
   leave(waitMs: number, done: () => void): void {
     this.#schedule?.leave()
-    this.#services.holders.isLeaving = true
+    this.#services.leave()
     this.group.leave(waitMs, done)
   }
 
@@ -359,7 +359,7 @@ export class Node implements Executor {
       isOver = true
       done()
     }
-    this.#services.holders.close(() => this.#services.waiting.close(proceed))
+    this.#services.close(proceed)
     if (!isOver) this.#options.seams.clock.setTimer(SETTLE_MS, proceed)
   }
 

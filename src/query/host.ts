@@ -1,4 +1,4 @@
-/** QueryHost: what statement execution needs from its node. */
+/** QueryHost: what statement execution needs from its node and from one group. */
 
 import type { Accounts } from '../api/accounts.ts'
 import type { Backends } from '../api/backends.ts'
@@ -14,6 +14,8 @@ import type { SqlMemoryPool } from './runtime/query-memory.ts'
 
 export interface QueryHost extends TopicHost {
   readonly group: Group
+  /** Those of all groups, including this one. */
+  readonly hosts: GroupHosts
   readonly clock: Clock
   readonly scheduler: Scheduler
   readonly accounts: Accounts
@@ -33,6 +35,32 @@ export interface QueryHost extends TopicHost {
   readonly live: () => readonly LiveQueryStatus[]
   /** The database checks that are running on this node. */
   readonly checks: Set<CheckProgress>
+}
+
+/** The hosts of a node. They differ only in their group, its lock holders and its Parquet export. */
+export class GroupHosts {
+  readonly meta: QueryHost
+  readonly #all: QueryHost[]
+
+  constructor(meta: Omit<QueryHost, 'hosts'>) {
+    this.meta = { ...meta, hosts: this }
+    this.#all = [this.meta]
+  }
+
+  /** Indexed by group. */
+  get all(): readonly QueryHost[] {
+    return this.#all
+  }
+
+  get hasShards(): boolean {
+    return this.#all.length > 1
+  }
+
+  addShard(own: Pick<QueryHost, 'group' | 'holders' | 'files'>): QueryHost {
+    const host = { ...this.meta, ...own }
+    this.#all.push(host)
+    return host
+  }
 }
 
 export interface CheckProgress {

@@ -72,7 +72,10 @@ export class HolderRegistry implements EffectsListener {
       this.confirm(result, sentMs)
       if (result.error !== null) this.watch()
       done()
-      if (this.#ending.size === 0) this.#onEnded?.()
+      if (this.#ending.size > 0) return
+      const onEnded = this.#onEnded
+      this.#onEnded = null
+      onEnded?.()
     }
     this.group.submit(releaseCommand({ holder: number, command: 0, kind: 'end' }), onResult, true)
   }

@@ -35,7 +35,7 @@ import { codedError } from '../../lib/coded-error.ts'
 import { Histogram } from '../../lib/histogram.ts'
 import { SeededRandom } from '../../lib/random.ts'
 import { Scheduler } from '../../lib/scheduler.ts'
-import { GroupServices } from '../../node/group-services.ts'
+import { NodeServices } from '../../node/node-services.ts'
 import { type Command, type CommandSpec, decodeCommand } from '../../protocol/commands.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { LiveHub } from '../../query/live/live-hub.ts'
@@ -124,7 +124,7 @@ export class FakeExecutor implements Executor {
       defer: setImmediate,
     }
     this.scheduler = new Scheduler(clock)
-    const services = new GroupServices(this.#group(), {
+    const services = new NodeServices(this.#group(), {
       clock,
       blockingClock: realClock,
       scheduler: this.scheduler,

@@ -1,4 +1,8 @@
-/** The services that a node runs on top of one group. They know the group only through its interface. */
+/**
+ * NodeServices: the services that a node runs on top of its groups, which they know only through their interface.
+ * Accounts, connections, memory pools, watches and topics exist once. Each group has a QueryHost, lock holders and
+ * leader jobs.
+ */
 
 import type { Backends } from '../api/backends.ts'
 import type { NodeStatus } from '../api/execute.ts'
@@ -10,7 +14,7 @@ import type { Scheduler } from '../lib/scheduler.ts'
 import { SerialQueue } from '../lib/serial-queue.ts'
 import type { ParquetExport } from '../parquet/parquet-export.ts'
 import { limits } from '../protocol/limits.ts'
-import type { QueryHost } from '../query/host.ts'
+import { GroupHosts, type QueryHost } from '../query/host.ts'
 import { LiveHub } from '../query/live/live-hub.ts'
 import { HolderRegistry } from '../query/locks/holder-registry.ts'
 import { QueryService } from '../query/query-service.ts'
@@ -26,7 +30,7 @@ import { WatchHistory } from '../services/watches/watch-history.ts'
 import { WatchHub } from '../services/watches/watch-hub.ts'
 import { TopicService } from '../topics/topic-service.ts'
 
-export interface GroupServicesOptions {
+export interface NodeServicesOptions {
   readonly clock: Clock
   /** For the timeouts of blocked clients. Default: `clock`. */
   readonly blockingClock?: Clock
@@ -38,15 +42,15 @@ export interface GroupServicesOptions {
   readonly clientBytes?: number | undefined
   readonly backends: Backends
   readonly status: () => NodeStatus
-  /** The Parquet export; null until the cluster is bootstrapped. */
-  readonly files: () => ParquetExport | null
+  /** A group's Parquet export; null until the cluster is bootstrapped. */
+  readonly files: (group: number) => ParquetExport | null
   readonly backupRoot?: QueryHost['backupRoot']
   readonly passwordRules?: (() => PasswordRules) | undefined
   /** Reports an internal error of a SQL statement. */
   readonly onBug: (error: Error) => void
 }
 
-export class GroupServices {
+export class NodeServices {
   readonly watches: WatchHub
   readonly listings: Listings
   readonly accounts: AccountService
@@ -55,42 +59,67 @@ export class GroupServices {
   readonly live: LiveHub
   readonly topics: TopicService
   readonly waiting: BlockedClients
-  readonly holders: HolderRegistry
+  readonly hosts: GroupHosts
+  readonly #files: NodeServicesOptions['files']
 
-  constructor(group: Group, options: GroupServicesOptions) {
+  constructor(meta: Group, options: NodeServicesOptions) {
     const { clock, blockingClock = clock, scheduler, random, backends, status, files, onBug } = options
     const history = new WatchHistory(options.watchHistoryBytes)
-    this.watches = new WatchHub({ scheduler, history, engine: group.state })
-    this.listings = new Listings(group, scheduler)
+    this.watches = new WatchHub({ scheduler, history, engine: meta.state })
+    this.listings = new Listings(meta, scheduler)
     const { passwordWork: work, passwordRules, backupRoot = () => null } = options
-    this.accounts = new AccountService({ group, clock, scheduler, random, work, passwordRules })
-    const live = (): ReturnType<LiveHub['list']> => this.live.list()
-    this.holders = new HolderRegistry(group, clock)
-    const { accounts, holders } = this
-    const host: QueryHost = {
-      group,
+    this.accounts = new AccountService({ group: meta, clock, scheduler, random, work, passwordRules })
+    this.#files = files
+    this.hosts = new GroupHosts({
+      group: meta,
       clock,
       scheduler,
-      accounts,
-      holders,
+      accounts: this.accounts,
+      holders: new HolderRegistry(meta, clock),
       clientBytes: options.clientBytes ?? limits.clientBytes,
       transactionMemory: transactionMemoryPool(options.clientBytes),
       checks: new Set(),
       topicLoads: new SerialQueue((run) => scheduler.enqueue(run)),
       backends,
       status,
-      files,
+      files: () => files(meta.id),
       backupRoot,
-      live,
+      live: () => this.live.list(),
       onBug,
-    }
+    })
+    const host = this.hosts.meta
     this.sql = new QueryService(host)
     this.fileStore = new FileStore(host, random)
     this.live = new LiveHub(host, this.sql.reads)
     this.topics = new TopicService(host)
-    this.waiting = new BlockedClients(blockingHost(group, blockingClock))
-    for (const listener of [this.watches, this.accounts, this.live, this.waiting, holders])
-      group.listen(listener)
+    this.waiting = new BlockedClients(blockingHost(meta, blockingClock))
+    for (const listener of [this.watches, this.accounts, this.live, this.waiting]) meta.listen(listener)
+    this.#serve(host)
+  }
+
+  /** All shards must be added, in their order, before the meta group starts. */
+  addShard(group: Group): void {
+    const holders = new HolderRegistry(group, this.hosts.meta.clock)
+    this.#serve(this.hosts.addShard({ group, holders, files: () => this.#files(group.id) }))
+  }
+
+  /** R17: from now on, no statement waits for a lock. */
+  leave(): void {
+    for (const { holders } of this.hosts.all) holders.isLeaving = true
+  }
+
+  /** R17: calls `done` when the SQL locks are released and the commands of blocked clients are settled. */
+  close(done: () => void): void {
+    let open = this.hosts.all.length
+    for (const { holders } of this.hosts.all) {
+      holders.close(() => {
+        if (--open === 0) this.waiting.close(done)
+      })
+    }
+  }
+
+  #serve({ group, holders }: QueryHost): void {
+    group.listen(holders)
     for (const job of leaderJobs(group.state)) group.addLeaderJob(job)
   }
 }
