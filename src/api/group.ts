@@ -87,7 +87,10 @@ export interface SnapshotOptions extends ExecuteOptions {
 
 /** The part of the replicated state that is kept in memory, as far as this node has applied the log. */
 export interface AppliedState
-  extends Pick<Engine, 'revision' | 'engineLevel' | 'stampMs' | 'wallTime' | 'setting' | 'physicalDatabase'> {
+  extends Pick<
+    Engine,
+    'revision' | 'engineLevel' | 'stampMs' | 'wallTime' | 'setting' | 'physicalDatabase' | 'sharding'
+  > {
   readonly tables: TablesView
   readonly locks: LocksView
 }

@@ -3,6 +3,7 @@
  * that stages its changes. Nothing reaches the store before commit(), and rollBack() leaves no trace, so a command that
  * misses a record can simply run again (R2). One object serves all commands of an engine in sequence.
  */
+
 import type { ByteString } from '../lib/bytes.ts'
 import type { CommandSpec, DecodedCommand } from '../protocol/commands.ts'
 import { CostMeter } from '../protocol/cost-meter.ts'
@@ -34,6 +35,7 @@ import { ConflictCheck } from './locks/conflict-check.ts'
 import { LockTable } from './locks/lock-table.ts'
 import { ScriptWork } from './scripts/script-work.ts'
 import type { NodeSession } from './sessions/session.ts'
+import { Sharding } from './shards/sharding.ts'
 import { KeyspaceStats } from './state/keyspace-stats.ts'
 import type { WorkKind } from './state/legacy-limits.ts'
 import { Rows } from './state/rows.ts'
@@ -77,6 +79,7 @@ export class CommandContext {
   /** For WriteContext. */
   readonly replicated = this
   readonly wallTime = new WallTime()
+  readonly sharding = new Sharding()
   readonly tables = new Tables()
   readonly libraries = new Libraries()
   readonly returned = new ReturnedRows()
@@ -360,6 +363,7 @@ export class CommandContext {
     this.databases.commit()
     this.idempotency.commit()
     this.tables.commit()
+    this.sharding.commit()
     this.libraries.commit()
     this.lockTable.commit()
     if (!this.needsTick) this.keyspaceStats.commit()
@@ -375,6 +379,7 @@ export class CommandContext {
     this.databases.rollBack()
     this.idempotency.rollBack()
     this.tables.rollBack()
+    this.sharding.rollBack()
     this.libraries.rollBack()
     this.lockTable.rollBack()
     this.effects.clear()

@@ -1,5 +1,5 @@
 /**
- * The state machine of one shard. It executes committed commands and reads against the store, deterministically, and
+ * The state machine of one group. It executes committed commands and reads against the store, deterministically, and
  * owns the in-memory state: databases, revision, stamp and sessions. It is pure: time comes from stamps, and records
  * come through EngineStore.
  */
@@ -10,6 +10,7 @@ import type { Command, DecodedCommand } from '../protocol/commands.ts'
 import { CostLimitExceeded } from '../protocol/cost-meter.ts'
 import { limits } from '../protocol/limits.ts'
 import { errorCodeReply } from '../protocol/reply.ts'
+import type { GroupIdentity } from '../protocol/shards.ts'
 import { POSTGRES_LEVEL } from '../sql/environment.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
 import { runWithAuthStamp } from './accounts/auth-stamp-check.ts'
@@ -42,6 +43,7 @@ import { loadState, saveState } from './saved-state.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
 import { ABOVE_WINDOW_REPLY, BELOW_FLOOR_REPLY, CLOSED_SESSION_REPLY, Sessions } from './sessions/sessions.ts'
 import { SpilledReplies } from './sessions/spilled-replies.ts'
+import type { ShardingView } from './shards/sharding.ts'
 import { CommandAborted, costLimitReply } from './state/abort.ts'
 import type { KeyspaceStats } from './state/keyspace-stats.ts'
 import { workOf } from './state/legacy-limits.ts'
@@ -74,6 +76,7 @@ export class KvEngine implements Engine {
   #onEffects: ((effects: Effects) => void) | null = null
   readonly #stopwatchMs: () => number
   #executedMs = 0
+  readonly #entry = { term: 0, index: 0 }
 
   /**
    * `stopwatchMs` only measures how long commands take and never affects them. A `levelMax` below the default simulates
@@ -156,6 +159,26 @@ export class KvEngine implements Engine {
     return this.#context.rows.missedRanges
   }
 
+  get sharding(): ShardingView {
+    return this.#context.sharding
+  }
+
+  assignGroup(identity: GroupIdentity): void {
+    const { sharding, databases } = this.#context
+    if (sharding.group === identity.group && sharding.count === identity.count) return
+    assert(
+      sharding.count === 0,
+      () => `The state belongs to group ${sharding.group} of a cluster with ${sharding.count} shards`,
+    )
+    sharding.assign(identity)
+    if (sharding.isShard) databases.useShardIds()
+  }
+
+  setEntry(term: number, index: number): void {
+    this.#entry.term = term
+    this.#entry.index = index
+  }
+
   save(): Buffer {
     return saveState(this.#context, this.#sessions, { stampMs: this.#stampMs, revision: this.#revision })
   }
@@ -165,6 +188,7 @@ export class KvEngine implements Engine {
     const { stampMs, revision } = loadState(state, this.#context, this.#sessions, adopt)
     this.#stampMs = stampMs
     this.#revision = revision
+    this.#context.sharding.announce()
   }
 
   raiseLevel(level: number, salt: Buffer = NO_SALT, draft: number = draftOf(level)): void {
@@ -228,6 +252,7 @@ export class KvEngine implements Engine {
     if (this.engineLevel >= BUSY_PERIOD_LEVEL) context.lockTable.busy.count(context.meter, this.#stampMs)
     context.scripts.emitCalls()
     this.#emitEffects()
+    context.sharding.announce()
     return reply
   }
 

@@ -30,7 +30,7 @@
  *  16  topics, files in tables, the type `vector`, and maintenance jobs (TOPICS_LEVEL and others in sql/environment.ts)
  *  17  (open) draws respect the locks of sequences; expensive commands extend the leases of lock holders (code 99);
  *      a command that is certain to exceed the cost limit ends early; a large MSET counts less memory;
- *      a failed schema job keeps its error's number and values
+ *      a failed schema job keeps its error's number and values; shards
  */
 
 /** The version of a new cluster, and of a node that reports none. */
@@ -41,7 +41,7 @@ export const ENGINE_LEVEL = 17
  * The draft of ENGINE_LEVEL while that version is open, and 0 once it is closed. It must rise whenever the version's
  * formats or behavior change, because data and nodes of another draft are refused.
  */
-export const ENGINE_DRAFT = 2
+export const ENGINE_DRAFT = 3
 
 /** The only draft of a cluster version that this binary executes. */
 export function draftOf(level: number): number {
@@ -120,3 +120,5 @@ export const COST_FORECAST_LEVEL = 17
 export const JOB_CAUSE_LEVEL = 17
 /** DDL on sequences, types and extensions passes its idempotency key in its command, like other schema changes. */
 export const OBJECT_KEYS_LEVEL = 17
+/** A cluster can have shards. */
+export const SHARDS_LEVEL = 17

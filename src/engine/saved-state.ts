@@ -6,7 +6,7 @@
  *   u64 stamp, wall time (from 5), u64 revision, u8 growth refused,
  *   databases, deletions, creations (from 4), idempotency keys and settings (from 2), collections (from 6),
  *   tables (from 7), locks (from 10), totals of function libraries (from 11), u64 end of the busy period (from 12),
- *   sessions
+ *   sharding (only with shards), sessions
  *
  * A newer version is refused as too new. Missing or extra bytes mean corruption.
  */
@@ -46,6 +46,8 @@ const WITHOUT_OBJECTS = 8
 const WITHOUT_LOCKS = 9
 const WITHOUT_LIBRARIES = 10
 const WITHOUT_BUSY_PERIOD = 11
+/** Added to the version in a sharded cluster, whose state a binary without shards therefore refuses as too new. */
+const SHARDED = 0x1_0000
 
 /** How far the log has been applied, as clients see it. */
 export interface AppliedClock {
@@ -60,7 +62,8 @@ export function saveState(
 ): Buffer {
   const writer = new ByteWriter()
   const version = stateVersionOf(context.engineLevel)
-  writer.u32(version)
+  const isSharded = context.sharding.count > 0
+  writer.u32(isSharded ? version + SHARDED : version)
   writer.u32(context.engineLevel)
   if (context.engineLevel >= DRAFTS_LEVEL) writer.u32(draftOf(context.engineLevel))
   writer.u64(stampMs)
@@ -77,6 +80,7 @@ export function saveState(
   if (version > WITHOUT_LOCKS) context.lockTable.store.save(writer)
   if (version > WITHOUT_LIBRARIES) context.libraries.save(writer)
   if (version > WITHOUT_BUSY_PERIOD) writer.u64(context.lockTable.busy.untilMs)
+  if (isSharded) context.sharding.save(writer)
   sessions.save(writer)
   // Copy it to its exact length, because the store keeps it and the writer's buffer is larger.
   return Buffer.from(writer.finish())
@@ -90,7 +94,9 @@ export function loadState(
   adoptLevel: (level: number, draft: number) => void,
 ): AppliedClock {
   const reader = new ByteReader(state)
-  const version = reader.u32()
+  const stored = reader.u32()
+  const isSharded = stored >= SHARDED
+  const version = isSharded ? stored - SHARDED : stored
   assert(version >= 1, () => `Engine state has version ${version}`)
   if (version > STATE_VERSION) throw tooNew(`engine state of version ${version}`)
   const level = reader.u32()
@@ -111,6 +117,7 @@ export function loadState(
   context.lockTable.store.load(version > WITHOUT_LOCKS ? reader : null)
   context.libraries.load(version > WITHOUT_LIBRARIES ? reader : null)
   context.lockTable.busy.untilMs = version > WITHOUT_BUSY_PERIOD ? reader.u64() : 0
+  if (isSharded) context.sharding.load(reader)
   sessions.load(reader)
   reader.end()
   return { stampMs, revision }

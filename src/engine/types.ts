@@ -5,6 +5,7 @@
 
 import type { ByteString } from '../lib/bytes.ts'
 import type { Command, DecodedCommand } from '../protocol/commands.ts'
+import type { GroupIdentity } from '../protocol/shards.ts'
 import type { AclRules } from './accounts/acl/rules.ts'
 import type { SettingName } from './cluster/settings.ts'
 import type { Effects } from './effects/effects.ts'
@@ -14,6 +15,7 @@ import type { LongRead } from './keyspace/collections/long-read.ts'
 import type { WallTime } from './keyspace/wall-time.ts'
 import type { LocksView } from './locks/lock-view.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
+import type { ShardingView } from './shards/sharding.ts'
 import type { KeyspaceStats } from './state/keyspace-stats.ts'
 import type { FetchPlan, RowRange } from './state/store.ts'
 import type { Tables } from './tables/tables.ts'
@@ -43,6 +45,12 @@ export interface Engine {
    * `salt`. Throws tooNew() if this binary does not know the version or its draft.
    */
   raiseLevel(level: number, salt: Buffer, draft: number): void
+
+  readonly sharding: ShardingView
+  /** Makes this a group of a sharded cluster, before it applies a command. A saved state remembers its group. */
+  assignGroup(identity: GroupIdentity): void
+  /** Names the entry whose commands follow, for the digests of catalog records (M7). */
+  setEntry(term: number, index: number): void
 
   /** Serializes the in-memory state, at an entry boundary. load() restores it. */
   save(): Buffer

@@ -194,6 +194,20 @@ export const errors = {
     exit: 7,
     resp: 'TRYAGAIN this node did not reach the wanted revision in time; the command was not applied',
   },
+  CROSS_GROUP: {
+    effect: 'none',
+    retryable: false,
+    http: 400,
+    exit: 2,
+    resp: 'ERR the operation needs data of another Raft group; the command was not applied',
+  },
+  SHARD_BEHIND: {
+    effect: 'applied',
+    retryable: false,
+    http: 504,
+    exit: 1,
+    resp: 'ERR the change was committed, but a shard has not confirmed it yet; it takes effect there when the shard catches up',
+  },
   COMPACTED: {
     effect: 'none',
     retryable: false,

@@ -256,6 +256,7 @@ export class Applier {
   #applyCommands(entry: Entry): boolean {
     if (this.#cursor === null) {
       this.#cursor = new CommandCursor(entry, this.#onRun)
+      this.#options.engine.setEntry(entry.term, entry.index)
       this.#options.engine.beginEntry(decodeStamp(this.#cursor.payload))
     }
     const cursor = this.#cursor

@@ -10,11 +10,13 @@
  * Format 2 is used only if a password was set by its hash. It adds u8 `isOfHash` to each verifier of format 1.
  * Times are log time in milliseconds; 0 = never.
  */
+
 import { assert, must } from '../../lib/assert.ts'
 import { bigEndian32 } from '../../lib/big-endian.ts'
 import { ByteReader } from '../../lib/byte-reader.ts'
 import { ByteWriter } from '../../lib/byte-writer.ts'
 import { type ByteString, fromByteString, readU32, readU64, toByteString } from '../../lib/bytes.ts'
+import { INCARNATION } from '../../protocol/shards.ts'
 
 const Format = { first: 1, withHashes: 2 } as const
 const PREFIX = `${bigEndian32(0)}\x07`
@@ -27,8 +29,6 @@ const TEXTS_AT = 39
 /** Rows store a role as its index in this list. */
 export const ROLES = ['user', 'service', 'dba', 'system'] as const
 const Flag = { on: 1, nopass: 2, erased: 4 } as const
-/** A separator that no name contains, so all incarnations of one name sort together. */
-const INCARNATION = '\x01'
 const SALT_SIZE = 16
 const KEY_SIZE = 32
 

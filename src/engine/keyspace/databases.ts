@@ -9,7 +9,7 @@ import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
 import type { ByteString } from '../../lib/bytes.ts'
 import { DATABASE_COUNT } from '../../protocol/commands.ts'
-import { PHYSICAL_DATABASE_MAX, recordPrefix } from './keys.ts'
+import { FIRST_SHARD_DATABASE, PHYSICAL_DATABASE_MAX, recordPrefix } from './keys.ts'
 
 const UNDO_WIDTH = 4
 
@@ -75,6 +75,11 @@ export class Databases {
   takeId(): number {
     assert(this.#nextId <= PHYSICAL_DATABASE_MAX, 'Physical database ids are used up')
     return this.#nextId++
+  }
+
+  useShardIds(): void {
+    this.#nextId = FIRST_SHARD_DATABASE
+    this.commit()
   }
 
   /** Empties `database`; returns the physical id it had. */

@@ -19,6 +19,8 @@ export const COLLECTION_KIND = '\x02'
 export const RECORD_PREFIX_SIZE = 5
 /** Physical database ids are 1 to this, inclusive. */
 export const PHYSICAL_DATABASE_MAX = 2 ** 32 - 2
+/** M8: shards allocate ids from here on, because their tables get the meta group's ids, which stay below. */
+export const FIRST_SHARD_DATABASE = 2 ** 31
 
 /** The key prefix of a physical database's records. A record's key is this prefix plus the user key. */
 export function recordPrefix(physicalDatabase: number): ByteString {

@@ -24,6 +24,7 @@ const STATES: { readonly [Code in ErrorCode]?: string } = {
   ACCOUNT_CHANGED: '40001',
   BEHIND: '40001',
   CONTENDED: '40001',
+  CROSS_GROUP: '0A000',
   CORRUPT: 'XX001',
 }
 const ENDS_CONNECTION: ReadonlySet<ErrorCode> = new Set(['UNAUTHENTICATED', 'SHUTTING_DOWN'])

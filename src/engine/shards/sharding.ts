@@ -1,0 +1,227 @@
+/**
+ * Sharding state: which group an engine belongs to, and how far the catalog log (M7) and the outboxes (M13) have come.
+ * It is replicated state. Changes since commit() can be rolled back (R2). Without shards it never changes and is not saved.
+ */
+
+import { must } from '../../lib/assert.ts'
+import type { ByteReader } from '../../lib/byte-reader.ts'
+import type { ByteWriter } from '../../lib/byte-writer.ts'
+import { type GroupIdentity, META_GROUP } from '../../protocol/shards.ts'
+import {
+  NO_CONFIGURATION,
+  NO_PLACEMENT,
+  type Placement,
+  readPlacement,
+  readShardConfiguration,
+  type ShardConfiguration,
+  writePlacement,
+  writeShardConfiguration,
+} from './placement.ts'
+
+export const DIGEST_SIZE = 32
+
+/** A position in the catalog log. */
+export interface CatalogPosition {
+  /** The number of a record; 0 before the first. */
+  readonly version: number
+  /** The size of all records up to that one, including deleted ones. */
+  readonly bytes: number
+}
+
+/** A group's last record. */
+export interface CatalogHead extends CatalogPosition {
+  readonly digest: Buffer
+  /** The cluster version that the records have reached. */
+  readonly level: number
+}
+
+/** What the meta group knows about a shard. */
+export interface ShardReport extends CatalogPosition {
+  readonly configuration: ShardConfiguration
+  /** The number of the last outbox item that the meta group has received. */
+  readonly delivered: number
+}
+
+/** An outbox holds the items after `trimmed`, up to `last`. */
+export interface OutboxRange {
+  readonly trimmed: number
+  readonly last: number
+  readonly bytes: number
+}
+
+interface Values {
+  readonly head: CatalogHead
+  readonly deleted: CatalogPosition
+  readonly placement: Placement
+  readonly reports: readonly ShardReport[]
+  readonly outbox: OutboxRange
+}
+
+const START: CatalogPosition = { version: 0, bytes: 0 }
+const NO_REPORT: ShardReport = { ...START, configuration: NO_CONFIGURATION, delivered: 0 }
+const INITIAL: Values = {
+  head: { ...START, digest: Buffer.alloc(DIGEST_SIZE), level: 0 },
+  deleted: START,
+  placement: NO_PLACEMENT,
+  reports: [],
+  outbox: { trimmed: 0, last: 0, bytes: 0 },
+}
+
+/** The read-only part of Sharding, for code outside the engine. */
+export type ShardingView = Readonly<
+  Pick<
+    Sharding,
+    | 'group'
+    | 'count'
+    | 'isShard'
+    | 'hasShards'
+    | 'version'
+    | 'head'
+    | 'deleted'
+    | 'placement'
+    | 'reports'
+    | 'reportOf'
+    | 'reportedByAll'
+    | 'outbox'
+    | 'onChange'
+  >
+>
+
+export class Sharding implements GroupIdentity {
+  group = META_GROUP
+  count = 0
+  #values = INITIAL
+  #committed = INITIAL
+  #announced = INITIAL
+  readonly #listeners = new Set<() => void>()
+
+  get isShard(): boolean {
+    return this.group !== META_GROUP
+  }
+
+  /** Whether this is the meta group of a sharded cluster. */
+  get hasShards(): boolean {
+    return this.count > 0 && this.group === META_GROUP
+  }
+
+  /** The catalog version. A record that the executing command stores gets the next number. */
+  get version(): number {
+    return this.#values.head.version
+  }
+
+  get head(): CatalogHead {
+    return this.#values.head
+  }
+
+  /** In the meta group: the last record that has been deleted. */
+  get deleted(): CatalogPosition {
+    return this.#values.deleted
+  }
+
+  get placement(): Placement {
+    return this.#values.placement
+  }
+
+  /** In the meta group: shard K is at index K - 1. */
+  get reports(): readonly ShardReport[] {
+    return this.#values.reports
+  }
+
+  reportOf(shard: number): ShardReport {
+    return must(this.reports[shard - 1], 'report of a shard')
+  }
+
+  /** In the meta group: the last record that every shard has reported. */
+  get reportedByAll(): CatalogPosition {
+    return this.reports.reduce<CatalogPosition>(
+      (low, one) => (one.version < low.version ? one : low),
+      this.head,
+    )
+  }
+
+  get outbox(): OutboxRange {
+    return this.#values.outbox
+  }
+
+  /**
+   * Calls `listener` after a command or a Raft snapshot has changed this state. That may be in the middle of an entry,
+   * so the listener must defer its work. The returned function removes it.
+   */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  assign({ group, count }: GroupIdentity): void {
+    this.group = group
+    this.count = count
+    this.update({ reports: new Array(this.isShard ? 0 : count).fill(NO_REPORT) })
+    this.commit()
+  }
+
+  /** Even an empty update is announced to the listeners. */
+  update(values: Partial<Values>): void {
+    this.#values = { ...this.#values, ...values }
+  }
+
+  updateReport(shard: number, report: Partial<ShardReport>): void {
+    this.update({ reports: this.reports.with(shard - 1, { ...this.reportOf(shard), ...report }) })
+  }
+
+  commit(): void {
+    this.#committed = this.#values
+  }
+
+  rollBack(): void {
+    this.#values = this.#committed
+  }
+
+  announce(): void {
+    if (this.#announced === this.#committed) return
+    this.#announced = this.#committed
+    for (const listener of this.#listeners) listener()
+  }
+
+  save(writer: ByteWriter): void {
+    const { head, deleted, placement, reports, outbox } = this.#values
+    writer.u32(this.group)
+    writer.u32(this.count)
+    writePosition(writer, head)
+    writer.raw(head.digest)
+    writer.u32(head.level)
+    writePosition(writer, deleted)
+    writePlacement(writer, placement)
+    writer.list(reports, (report) => {
+      writePosition(writer, report)
+      writeShardConfiguration(writer, report.configuration)
+      writer.u64(report.delivered)
+    })
+    for (const number of [outbox.trimmed, outbox.last, outbox.bytes]) writer.u64(number)
+  }
+
+  load(reader: ByteReader): void {
+    this.group = reader.u32()
+    this.count = reader.u32()
+    this.#values = {
+      head: { ...readPosition(reader), digest: Buffer.from(reader.raw(DIGEST_SIZE)), level: reader.u32() },
+      deleted: readPosition(reader),
+      placement: readPlacement(reader),
+      reports: reader.list(() => ({
+        ...readPosition(reader),
+        configuration: readShardConfiguration(reader),
+        delivered: reader.u64(),
+      })),
+      outbox: { trimmed: reader.u64(), last: reader.u64(), bytes: reader.u64() },
+    }
+    this.commit()
+  }
+}
+
+export function writePosition(writer: ByteWriter, { version, bytes }: CatalogPosition): void {
+  writer.u64(version)
+  writer.u64(bytes)
+}
+
+export function readPosition(reader: ByteReader): CatalogPosition {
+  return { version: reader.u64(), bytes: reader.u64() }
+}

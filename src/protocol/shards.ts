@@ -1,0 +1,45 @@
+/** Distribution (M2): the numbers of Raft groups, and the slots that assign owners to shards. It must never change. */
+
+/** The group that every cluster has. Shards are the groups from 1 on. */
+export const META_GROUP = 0
+export const SHARDS_MAX = 64
+export const SLOT_COUNT = 16_384
+/** Separates an owner's name from its incarnation. No name contains it, so all incarnations of one sort together. */
+export const INCARNATION = '\x01'
+
+const CRC16 = Uint16Array.from({ length: 256 }, (_, byte) => {
+  let crc = byte << 8
+  for (let bit = 0; bit < 8; bit++) crc = crc & 0x8000 ? (crc << 1) ^ 0x1021 : crc << 1
+  return crc
+})
+
+/** The slot that Redis Cluster gives to a key without a hash tag. */
+export function slotOf(bytes: Buffer): number {
+  let crc = 0
+  for (const byte of bytes) crc = ((crc << 8) & 0xffff) ^ (CRC16[(crc >> 8) ^ byte] as number)
+  return crc % SLOT_COUNT
+}
+
+export function shardOfSlot(slot: number, shards: number): number {
+  return 1 + Math.floor((slot * shards) / SLOT_COUNT)
+}
+
+/** The group that holds an owner's rows, which is the meta group if there are no shards. Incarnations are ignored. */
+export function groupOfOwner(owner: string, shards: number): number {
+  if (shards === 0) return META_GROUP
+  const end = owner.indexOf(INCARNATION)
+  return shardOfSlot(slotOf(Buffer.from(end < 0 ? owner : owner.slice(0, end))), shards)
+}
+
+/** Which group of which cluster a state machine belongs to. */
+export interface GroupIdentity {
+  readonly group: number
+  /** The number of shards; 0 in an unsharded cluster. */
+  readonly count: number
+}
+
+/** M16: the lowest number from `from` on that this group may issue. No two groups can issue the same one. */
+export function firstOwnNumber(from: number, { group, count }: GroupIdentity): number {
+  const step = count + 1
+  return from + ((group + step - (from % step)) % step)
+}
