@@ -100,6 +100,33 @@ export interface PeerStatus {
   readonly sentinelAddress?: string
 }
 
+/** M6: one Raft group, as this node's replica knows it. */
+export interface GroupStatus {
+  /** 0 for the meta group, and otherwise the number of the shard. */
+  readonly id: number
+  readonly role: Role | 'learner'
+  readonly term: number
+  /** Name of the leader, or '' while none is known. */
+  readonly leader: string
+  readonly voters: readonly string[]
+  readonly learners: readonly string[]
+  /** A majority of the voters' nodes was reachable within the last second. */
+  readonly quorum: boolean
+  readonly firstIndex: number
+  readonly lastIndex: number
+  readonly commitIndex: number
+  readonly appliedIndex: number
+  /** The entries that are known to be committed and are not applied here, and how long the oldest has waited. */
+  readonly lagEntries: number
+  readonly lagMs: number
+  readonly catalogVersion: number
+  /** The size of the replica's SSTables and memtables, and of its part of the log. */
+  readonly storeBytes: number
+  readonly logBytes: number
+  /** The replica is a member, has its write session, and is at most a few seconds behind. */
+  readonly isCaughtUp: boolean
+}
+
 export interface NodeStatus {
   readonly name: string
   readonly peerId: number
@@ -141,6 +168,8 @@ export interface NodeStatus {
   /** The readiness checks. `reasons` lists their failures, including warnings. */
   readonly checks: readonly HealthCheck[]
   readonly counters: Readonly<Record<string, number>>
+  /** The meta group, which the fields above describe, and then the shards. Empty before bootstrap. */
+  readonly groups: readonly GroupStatus[]
 }
 
 /** This node's position in the log, cheap enough to compute for the headers of every reply. */
@@ -172,6 +201,8 @@ export interface NodeMetrics extends GroupMetrics {
   /** Seconds per write and sync of the log. */
   readonly logSync: Histogram
   readonly peers: readonly PeerMetrics[]
+  /** The meta group, whose metrics are also the inherited ones, and then the shards. */
+  readonly groups: readonly (GroupStatus & GroupMetrics)[]
   readonly watches: WatchMetrics
   /** Scheduled backups. */
   readonly backups: BackupMetrics

@@ -37,6 +37,8 @@ export interface StartSettings {
   clusterSecret: string
   /** The memory budget of each node. */
   memory: Size
+  /** The number of shards of a new cluster, from 1 to 64. By default, it is not sharded. */
+  shards: number
   addr: string
   storageRoot: string
   storageS3: string

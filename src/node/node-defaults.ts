@@ -4,8 +4,9 @@ import type { Member } from '../protocol/members.ts'
 import type { HelloInfo } from '../transport/types.ts'
 import type { NodeSettings } from './node-options.ts'
 
-/** R6's reserve: two log segments, one flush and one compaction output (as large as a flush), doubled for safety. */
+/** R6's reserve. By default: two log segments, a flush and a compaction output as large, doubled for safety. */
 export function lowSpaceBytes(settings: NodeSettings): number {
+  if (settings.lowSpaceBytes > 0) return settings.lowSpaceBytes
   return 2 * (2 * settings.segmentBytes + 2 * settings.memtableBytes)
 }
 

@@ -57,6 +57,8 @@ export interface NodeSettings {
   readonly cluster: readonly { readonly name: string; readonly address: string }[]
   /** Replaces the list: a DNS name of the nodes, `expect` of which bootstrap the cluster. */
   readonly discovery?: NodeDiscovery | null
+  /** M1: the number of shards of a new cluster; 0 or absent for none. */
+  readonly shards?: number
   readonly redisAddress: string
   readonly httpAddress: string
   readonly clusterSecret: string

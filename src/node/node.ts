@@ -1,5 +1,5 @@
 /**
- * Node: the wiring of one process. It takes part in bootstrap (R8), starts its Raft group when the cluster exists, and
+ * Node: the wiring of one process. It takes part in bootstrap (R8), starts its Raft groups when the cluster exists, and
  * implements the Executor that frontends call. Commands that arrive before the cluster exists wait for it.
  */
 
@@ -20,6 +20,7 @@ import type {
   Session,
 } from '../api/execute.ts'
 import type { FileService } from '../api/files.ts'
+import type { Groups } from '../api/groups.ts'
 import type { ListingDone, ListingOptions } from '../api/listing.ts'
 import type { LiveQueries } from '../api/live.ts'
 import type { SqlExecutor } from '../api/sql.ts'
@@ -30,42 +31,32 @@ import { BackupSchedule } from '../backup/schedule.ts'
 import { BackupSources } from '../backup/source.ts'
 import type { SettingName } from '../engine/cluster/settings.ts'
 import { commandTable } from '../engine/commands/command-table.ts'
-import { KvEngine } from '../engine/engine.ts'
-import { CollectionIds } from '../engine/keyspace/collections/collection-ids.ts'
-import { ENGINE_LEVEL } from '../engine/level.ts'
-import { assert } from '../lib/assert.ts'
+import type { KvEngine } from '../engine/engine.ts'
+import { assert, must } from '../lib/assert.ts'
 import type { Scheduler } from '../lib/scheduler.ts'
-import { ParquetExport } from '../parquet/parquet-export.ts'
+import type { ParquetExport } from '../parquet/parquet-export.ts'
 import type { Command } from '../protocol/commands.ts'
-import { limits } from '../protocol/limits.ts'
 import type { Member } from '../protocol/members.ts'
-import { RaftGroup } from '../replica/raft-group.ts'
+import { META_GROUP } from '../protocol/shards.ts'
+import type { RaftGroup } from '../replica/raft-group.ts'
 import { BackendRegistry } from '../services/backend-registry.ts'
 import type { Connection } from '../transport/network.ts'
 import { FrameType, type PeerInfo, type Transport } from '../transport/types.ts'
 import type { BootstrapResult } from './bootstrap/bootstrap.ts'
 import { BootstrapDriver } from './bootstrap/bootstrap-driver.ts'
+import { shardCount } from './bootstrap/bootstrap-record.ts'
 import { compareClusterFlag } from './bootstrap/bootstrap-status.ts'
 import { DnsDiscovery } from './bootstrap/discovery.ts'
 import { decodeInvitation, encodeInvitation } from './bootstrap/invitation.ts'
 import { seedDirectoryOf } from './bootstrap/seed-directory.ts'
-import { DEFAULT_GROUP } from './default-group.ts'
 import { helloOf, lowSpaceBytes } from './node-defaults.ts'
 import type { NodeOptions } from './node-options.ts'
+import { NodeReplicas, type NodeResources, type ReplicasStart } from './node-replicas.ts'
 import { NodeServices } from './node-services.ts'
 import type { NodeStorage } from './node-storage.ts'
 
 /** How long a shutdown waits for the commands of blocked clients. The outcome of those that remain is unknown. */
 const SETTLE_MS = 1_000
-
-/** What openNode() has opened. */
-export interface NodeResources {
-  readonly scheduler: Scheduler
-  readonly storage: NodeStorage
-  readonly transport: Transport
-  readonly self: Member
-  readonly bootId: string
-}
 
 export class Node implements Executor {
   readonly commands = commandTable
@@ -78,12 +69,16 @@ export class Node implements Executor {
   readonly waiting: BlockingApi
   readonly backends: BackendRegistry
   readonly backups: BackupSources
+  readonly groups: Groups<RaftGroup>
+  /** The meta group. */
   readonly group: RaftGroup
-  /** The engine and the storage are public for offline tools and the simulation's checkers. */
+  /** The engines and the storage are public for offline tools and the simulation's checkers. */
   readonly engine: KvEngine
+  readonly engines: readonly KvEngine[]
   readonly storage: NodeStorage
-  /** The Parquet export; null until the group has started. */
-  files: ParquetExport | null = null
+  /** The Parquet export of each group that has started. */
+  readonly exports: readonly ParquetExport[]
+  readonly #replicas: NodeReplicas
   readonly #options: NodeOptions
   readonly #resources: NodeResources
   readonly #transport: Transport
@@ -113,16 +108,24 @@ export class Node implements Executor {
     this.#addresses = { redisAddress: settings.redisAddress, httpAddress: settings.httpAddress }
     this.scheduler = scheduler
     this.storage = storage
-    const ids = new CollectionIds(settings.collectionShape)
-    this.engine = new KvEngine(storage.store, () => clock.monotonicMs(), settings.engineLevel, ids)
-    this.group = this.#makeGroup()
+    this.#replicas = new NodeReplicas(options, resources, {
+      whyNotReady: () => this.status().reasons[0],
+      onLeaderChange: () => {
+        for (const listener of this.#leaderListeners) listener()
+      },
+    })
+    this.groups = this.#replicas.groups
+    this.engines = this.#replicas.engines
+    this.exports = this.#replicas.exports
+    this.group = this.groups.meta
+    this.engine = must(this.engines[META_GROUP], 'engine of the meta group')
     this.backends = new BackendRegistry({
       clock,
       random: seams.random,
       self: resources.self.peerId,
       nodeName: resources.self.name,
       peers: () => this.#transport.peers().map(({ info }) => info.peerId),
-      send: (to, lane, chunks) => this.#transport.send(to, lane, FrameType.backends, DEFAULT_GROUP, chunks),
+      send: (to, lane, chunks) => this.#transport.send(to, lane, FrameType.backends, META_GROUP, chunks),
     })
     this.#services = new NodeServices(this.group, {
       clock,
@@ -133,7 +136,7 @@ export class Node implements Executor {
       clientBytes: settings.clientBytes,
       backends: this.backends,
       status: () => this.status(),
-      files: () => this.files,
+      files: (group) => this.exports[group] ?? null,
       backupRoot: () => settings.requestedBackups?.()?.path ?? null,
       passwordRules: settings.passwordRules,
       onBug: (error) =>
@@ -158,40 +161,6 @@ export class Node implements Executor {
     this.#bootstrap = this.#makeBootstrap()
   }
 
-  #makeGroup(): RaftGroup {
-    const { settings, seams, logger, onFatal, onDead } = this.#options
-    const { self, bootId, transport } = this.#resources
-    const { log, store, trace, damage } = this.storage
-    const options = {
-      group: DEFAULT_GROUP,
-      self,
-      bootId,
-      clock: seams.clock,
-      logger,
-      transport,
-      disk: seams.disk,
-      folder: settings.folder,
-      log,
-      store,
-      trace,
-      damage,
-      engine: this.engine,
-      timing: settings.timing,
-      coreLimits: settings.coreLimits ?? {},
-      trailingLogBytes: settings.trailingLogBytes,
-      lowSpaceBytes: this.#lowSpaceBytes,
-      slicedReplyBytes: settings.clientBytes ?? limits.clientBytes,
-      confirmOutageUntil: settings.confirmOutageUntil ?? 0,
-      engineLevelMax: settings.engineLevel ?? ENGINE_LEVEL,
-      onFatal,
-      onDead,
-      onLeaderChange: () => {
-        for (const listener of this.#leaderListeners) listener()
-      },
-    }
-    return new RaftGroup(options, () => this.status().reasons[0])
-  }
-
   #makeBootstrap(): BootstrapDriver {
     const { settings, seams, logger } = this.#options
     const { storage, transport, self } = this.#resources
@@ -200,6 +169,7 @@ export class Node implements Executor {
       listed: settings.cluster.filter(({ name }) => name !== ''),
       directory: seedDirectoryOf(self, settings.cluster, settings.discovery?.expect ?? null),
       discovery: this.#discovery,
+      shards: settings.shards ?? 0,
       record: storage.bootstrap,
       clock: seams.clock,
       disk: seams.disk,
@@ -207,7 +177,8 @@ export class Node implements Executor {
       transport,
       logger,
       beginLog: storage.beginLog,
-      onBootstrapped: (result) => this.#onBootstrapped(result),
+      onBootstrapped: (result) =>
+        this.#replicas.addShards(result.shards ?? 0, () => this.#onBootstrapped(result)),
     })
   }
 
@@ -215,9 +186,9 @@ export class Node implements Executor {
     return this.#bootstrapped?.clusterId ?? ''
   }
 
-  get #lowSpaceBytes(): number {
-    const { settings } = this.#options
-    return settings.lowSpaceBytes > 0 ? settings.lowSpaceBytes : lowSpaceBytes(settings)
+  /** The Parquet export of the meta group; null until that has started. */
+  get files(): ParquetExport | null {
+    return this.exports[META_GROUP] ?? null
   }
 
   start(): void {
@@ -297,6 +268,9 @@ export class Node implements Executor {
     const names = new Set<string>()
     return {
       ...this.group.metrics(),
+      groups: this.group
+        .statuses()
+        .map((status) => ({ ...status, ...must(this.groups.all[status.id], 'group').metrics() })),
       logSync: this.storage.log.syncDurations,
       // Another incarnation of a member may have had the same name; the newest one counts.
       peers: this.#transport
@@ -336,7 +310,7 @@ export class Node implements Executor {
   leave(waitMs: number, done: () => void): void {
     this.#schedule?.leave()
     this.#services.leave()
-    this.group.leave(waitMs, done)
+    this.#replicas.leave(waitMs, done)
   }
 
   /** R17, last step: answers pending commands, archives the rest of the log, and closes every connection and file. */
@@ -345,8 +319,7 @@ export class Node implements Executor {
       this.#stopped = true
       this.#bootstrap.stop()
       this.#requestedBackups?.stop()
-      this.group.stop()
-      this.#transport.close(() => this.storage.close(done))
+      this.#replicas.stop(() => this.#transport.close(() => this.storage.close(done)))
     }
     this.#settleClients(() => (this.#schedule === null ? close() : this.#schedule.stop(close)))
   }
@@ -378,9 +351,7 @@ export class Node implements Executor {
     if (type === FrameType.formation) return this.#bootstrap.receive(from, payload)
     if (type === FrameType.invite) return this.#onInvitation(payload)
     if (type === FrameType.backends) return this.backends.receive(from.peerId, payload)
-    if (group !== this.group.id) return
-    if (type === FrameType.files) this.files?.receive(from.peerId, payload)
-    else this.group.onFrame(from, type, payload)
+    this.#replicas.onFrame(from, type, group, payload)
   }
 
   onPeer(): void {
@@ -390,7 +361,10 @@ export class Node implements Executor {
 
   #onInvitation(payload: Buffer): void {
     const invitation = decodeInvitation(payload)
-    if (invitation === null || !this.#bootstrap.join(invitation.clusterId, invitation.founders)) {
+    if (
+      invitation === null ||
+      !this.#bootstrap.join(invitation.clusterId, invitation.founders, invitation.shards)
+    ) {
       this.#options.logger.warn('Refused an invitation to join a cluster', {
         event: 'invitation_refused',
         clusterId: invitation?.clusterId,
@@ -404,25 +378,32 @@ export class Node implements Executor {
       this.#bootstrapped === null,
       () => `Bootstrapped cluster ${result.clusterId} after ${this.#bootstrapped?.clusterId}`,
     )
-    const { logger } = this.#options
+    const { logger, settings } = this.#options
+    const { shards = 0 } = result
     this.#bootstrapped = result
     logger.info('This node belongs to a cluster', {
       event: 'cluster_bootstrapped',
       clusterId: result.clusterId,
       founders: result.members.map((member) => member.name).join(','),
+      ...shardCount(shards),
     })
+    if (settings.shards && settings.shards !== shards) {
+      const created = shards === 0 ? 'without shards' : `with --shards ${shards}`
+      logger.warn(`--shards ${settings.shards} is ignored, because the cluster was created ${created}`, {
+        event: 'shards_ignored',
+      })
+    }
+    for (const shard of this.groups.shards) this.#services.addShard(shard)
     this.#announce()
-    this.#startGroup(result)
+    this.#startGroups(result)
   }
 
-  #startGroup({ clusterId, members }: BootstrapResult): void {
-    const { settings, seams } = this.#options
-    const { group } = this
+  #startGroups({ clusterId, members, shards = 0 }: BootstrapResult): void {
+    const { settings } = this.#options
     const discovery = this.#discovery
     const start = {
       clusterId,
       initialMembers: members,
-      random: seams.random.fork('replica'),
       listed: () => discovery?.addresses().map((address) => ({ name: '', address })) ?? settings.cluster,
       movedRemedy: () =>
         discovery === null
@@ -430,19 +411,19 @@ export class Node implements Executor {
           : discovery.problem === ''
             ? `If its address has changed, ${discovery.name} must resolve to the new address`
             : `DNS discovery reports: ${discovery.problem}`,
-      archivedIndex: () => this.#schedule?.freeIndex ?? Number.POSITIVE_INFINITY,
+      archivedIndex: (group) =>
+        (group === META_GROUP ? this.#schedule?.freeIndex : null) ?? Number.POSITIVE_INFINITY,
       onLowSpace: () => this.backups.releaseAll(),
       onPeers: (peers, present) => {
         this.#transport.setPeers(peers)
         this.#bootstrap.setMembers(present)
       },
       invite: (peer) => {
-        const payload = encodeInvitation({ clusterId, founders: members })
-        this.#transport.send(peer, 'control', FrameType.invite, group.id, [payload])
+        const payload = encodeInvitation({ clusterId, founders: members, ...shardCount(shards) })
+        this.#transport.send(peer, 'control', FrameType.invite, META_GROUP, [payload])
       },
-      onTick: (nowMs) => this.files?.tick(nowMs),
-    } satisfies Parameters<RaftGroup['start']>[0]
-    group.start(start, () => {
+    } satisfies ReplicasStart
+    this.#replicas.start(start, () => {
       this.#startBackgroundWork()
       this.#checkList(members)
     })
@@ -451,21 +432,14 @@ export class Node implements Executor {
   #startBackgroundWork(): void {
     const { settings, seams, logger } = this.#options
     const { clock, disk } = seams
-    const shared = { group: this.group, clusterId: this.#clusterId, clock, disk, logger }
-    this.files = new ParquetExport({
-      ...shared,
-      self: this.#resources.self,
-      transport: this.#transport,
-      fileJobs: seams.fileJobs ?? seams.jobs,
-      storageRoot: settings.storageRoot,
-      objects: seams.objects ?? null,
-      reserveBytes: this.#lowSpaceBytes,
-      fileLimits: settings.fileLimits,
-    })
     const backups = {
-      ...shared,
+      group: this.group,
+      clusterId: this.#clusterId,
+      clock,
+      disk,
+      logger,
       folder: settings.folder,
-      lowSpaceBytes: this.#lowSpaceBytes,
+      lowSpaceBytes: lowSpaceBytes(settings),
       sources: this.backups,
     }
     this.#requestedBackups = new RequestedBackups({

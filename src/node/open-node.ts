@@ -11,7 +11,8 @@ import { bootstrappedClusterId } from './bootstrap/bootstrap-record.ts'
 import { Node } from './node.ts'
 import { helloOf } from './node-defaults.ts'
 import type { NodeOptions } from './node-options.ts'
-import { type NodeStorage, openNodeStorage, selfMember } from './node-storage.ts'
+import { type NodeResources, openShards } from './node-replicas.ts'
+import { openNodeStorage, selfMember } from './node-storage.ts'
 
 const BOOT_ID_BYTES = 16
 
@@ -23,14 +24,17 @@ export function openNode(options: NodeOptions, done: Callback<Node>): void {
   const storageOptions = { ...seams, ...settings, scheduler, node: settings.name, logger, onFatal }
   openNodeStorage(storageOptions, (error, storage) => {
     if (error !== null) return fail(error)
-    openPeers(options, scheduler, storage, done)
+    const count = bootstrappedClusterId(storage.bootstrap) === '' ? 0 : (storage.bootstrap?.shards ?? 0)
+    openShards(storage, count, (failure, shards) => {
+      if (failure !== null) return storage.close(() => fail(failure))
+      openPeers(options, { scheduler, storage, shards }, done)
+    })
   })
 }
 
 function openPeers(
   options: NodeOptions,
-  scheduler: Scheduler,
-  storage: NodeStorage,
+  { scheduler, storage, shards }: Pick<NodeResources, 'scheduler' | 'storage' | 'shards'>,
   done: Callback<Node>,
 ): void {
   const { seams, settings, logger } = options
@@ -52,8 +56,12 @@ function openPeers(
       handlers: {
         onFrame: (from, type, group, payload) => node?.onFrame(from, type, group, payload),
         onPeer: () => node?.onPeer(),
-        onReconnected: (peer, lane) => node?.group.onReconnected(peer, lane),
-        onControlLost: (peer) => node?.group.onControlLost(peer),
+        onReconnected: (peer, lane) => {
+          for (const group of node?.groups.all ?? []) group.onReconnected(peer, lane)
+        },
+        onControlLost: (peer) => {
+          for (const group of node?.groups.all ?? []) group.onControlLost(peer)
+        },
         onRefused: (remote, reason) => {
           // With a fixed list of addresses, a refusal means that the list is wrong.
           const isUsual = settings.discovery != null && isExpectedRefusal(reason)
@@ -67,7 +75,7 @@ function openPeers(
     },
     (error, transport) => {
       if (error !== null) return storage.close(() => done(error, undefined as never))
-      node = new Node(options, { scheduler, storage, transport, self, bootId })
+      node = new Node(options, { scheduler, storage, shards, transport, self, bootId })
       node.start()
       done(null, node)
     },

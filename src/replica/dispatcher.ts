@@ -17,6 +17,7 @@ import {
   type PendingRead,
   type PendingWrite,
   refuseRead,
+  sessionIn,
   waitsForWrite,
 } from './clients/pending.ts'
 import { isNoRepeat, refusalForSpace } from './guards/refused-growth.ts'
@@ -27,7 +28,7 @@ import type { Supervisor } from './supervisor.ts'
 export class Dispatcher {
   readonly #supervisor: Supervisor
   readonly #replica: Replica
-  readonly #options: Pick<GroupOptions, 'clock' | 'engine' | 'engineLevelMax'>
+  readonly #options: Pick<GroupOptions, 'group' | 'clock' | 'engine' | 'engineLevelMax'>
 
   constructor(supervisor: Supervisor, options: GroupOptions) {
     this.#supervisor = supervisor
@@ -37,7 +38,7 @@ export class Dispatcher {
 
   execute(command: Command, options: ExecuteOptions, done: ExecuteDone): void {
     const deadlineMs = this.#deadline(options.deadlineMs)
-    const session = options.session as OrderedSession
+    const session = sessionIn(this.#options.group, options.session)
     if (this.#isTooNew(command)) return done({ reply: errorCodeReply('UPGRADING'), error: 'UPGRADING' })
     if (this.#replica.applier.isStuck && options.consistency !== 'stale') return this.#refuseAsStuck(done)
     if (command.spec.kind === 'read') return this.#read(command, session, options, deadlineMs, done)

@@ -10,6 +10,7 @@ import type {
   ExecuteDone,
   ExecuteOptions,
   GroupMetrics,
+  GroupStatus,
   NodePosition,
   NodeStatus,
   RandomKeyRange,
@@ -40,10 +41,11 @@ import type { Callback } from '../storage/disk.ts'
 import type { PinnedState } from '../storage/lsm/types.ts'
 import { FrameType, type Lane, type PeerInfo } from '../transport/types.ts'
 import { EarlyCommands } from './clients/early-commands.ts'
-import { newSession, type OrderedSession } from './clients/pending.ts'
+import { newSession, sessionIn } from './clients/pending.ts'
 import { Dispatcher } from './dispatcher.ts'
 import { decodeMeta } from './durable/meta.ts'
 import { EffectsHub } from './effects-hub.ts'
+import { groupStatus } from './group-status.ts'
 import { olderBinaryError } from './leader/cluster-version.ts'
 import { LeaderJobRunner } from './leader/job-runner.ts'
 import { AdminService } from './members/admin-service.ts'
@@ -63,6 +65,9 @@ export class RaftGroup implements Group {
   readonly state: AppliedState
   readonly returnedRows: ReturnedRows
   readonly #options: GroupOptions
+  readonly #meta: RaftGroup | null
+  /** Empty in a shard. */
+  readonly #shards: RaftGroup[] = []
   readonly #effects: EffectsHub
   readonly #early: EarlyCommands
   readonly #admin: AdminService
@@ -73,13 +78,18 @@ export class RaftGroup implements Group {
   #isStopped = false
   #checkReplay: (() => void) | null = null
 
-  /** `whyNotReady` gives the reason with which commands are refused before start() and after stop(). */
-  constructor(options: GroupOptions, whyNotReady: () => string | undefined) {
+  /**
+   * `whyNotReady` gives the reason with which commands are refused before start() and after stop(). A shard is given
+   * its node's `meta` group, which must start first.
+   */
+  constructor(options: GroupOptions, whyNotReady: () => string | undefined, meta: RaftGroup | null) {
     const { group, self, clock, engine, transport, timing } = options
     this.id = group
     this.state = engine
     this.returnedRows = engine.returned
     this.#options = options
+    this.#meta = meta
+    if (meta !== null) meta.#shards.push(this)
     this.#effects = new EffectsHub(engine)
     this.#early = new EarlyCommands(clock, timing.holdMs, whyNotReady)
     this.#admin = new AdminService({
@@ -142,7 +152,7 @@ export class RaftGroup implements Group {
   }
 
   hasPendingWrite(session: Session): boolean {
-    return (session as OrderedSession).newestWrite !== null
+    return sessionIn(this.id, session).newestWrite !== null
   }
 
   readBarrier(options: ExecuteOptions, done: (error: ErrorCode | null) => void): void {
@@ -223,6 +233,7 @@ export class RaftGroup implements Group {
       this.#supervisor = new Supervisor({
         ...this.#options,
         ...start,
+        meta: this.#meta === null ? null : this.#meta.#started,
         effects: this.#effects,
         submit: (command, done) => this.submit(command, done),
         reportMove: (move, done) => this.#admin.request(move, done),
@@ -345,7 +356,14 @@ export class RaftGroup implements Group {
     if (this.#supervisor === null) return bootstrappingStatus(identity, waitingFor())
     const { replica, space, leaving } = this.#supervisor
     const nowMs = this.#options.clock.monotonicMs()
-    return nodeStatus({ ...this.#options, identity, replica, space, nowMs, leaving })
+    return nodeStatus({ ...this.#options, identity, replica, space, nowMs, leaving, groups: this.statuses() })
+  }
+
+  /** M6: the status of this group and of its shards, as far as they have started. */
+  statuses(): GroupStatus[] {
+    const { replica } = this
+    if (replica === null) return []
+    return [groupStatus(this.#options, replica), ...this.#shards.flatMap((shard) => shard.statuses())]
   }
 
   randomKeyPosition(database: number, fraction: number): RandomKeyRange {

@@ -12,6 +12,7 @@ import type { Log } from '../storage/wal/types.ts'
 import type { DialledPeer, Transport } from '../transport/types.ts'
 import type { ApplyTrace } from './apply-trace.ts'
 import type { EffectsHub } from './effects-hub.ts'
+import type { SpaceMonitor } from './guards/space-monitor.ts'
 import type { AddressBookOptions } from './members/address-book.ts'
 import type { Timing } from './timing.ts'
 
@@ -66,7 +67,14 @@ export interface GroupStart extends Pick<AddressBookOptions, 'listed' | 'movedRe
   readonly onTick: (nowMs: number) => void
 }
 
+/** What a shard's replica uses of its node's replica of the meta group. */
+export interface MetaReplica {
+  readonly space: SpaceMonitor
+}
+
 export interface ReplicaOptions extends GroupOptions, GroupStart {
+  /** Null in the meta group. */
+  readonly meta: MetaReplica | null
   readonly effects: EffectsHub
   /** The configuration or the leader has changed. */
   readonly onChange: () => void

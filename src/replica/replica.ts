@@ -357,7 +357,8 @@ export class Replica {
       time: this.time,
       link: this.#gatewayLink(),
       holdMs: timing.holdMs,
-      levelMax: engineLevelMax,
+      // M6: only catalog records raise a shard's cluster version.
+      levelMax: this.#options.meta === null ? engineLevelMax : 0,
       levelOf: (peer) => levelOf(transport, peer),
       schedule: () => this.schedule(),
       pump: () => this.#pump(clock.monotonicMs()),

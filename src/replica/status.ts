@@ -1,6 +1,6 @@
 /** Node status: builds the NodeStatus for frontends, the CLI and readiness probes from a running node's parts. */
 
-import type { HealthCheck, NodePosition, NodeStatus, PeerStatus } from '../api/execute.ts'
+import type { GroupStatus, HealthCheck, NodePosition, NodeStatus, PeerStatus } from '../api/execute.ts'
 import type { MachineMetrics } from '../api/machine-metrics.ts'
 import type { Engine } from '../engine/types.ts'
 import { connectableAddress, isWildcardHost } from '../lib/host-port.ts'
@@ -12,13 +12,11 @@ import type { Store } from '../storage/lsm/types.ts'
 import type { Log } from '../storage/wal/types.ts'
 import { hostOf } from '../transport/address.ts'
 import type { ConnectedPeer, Transport } from '../transport/types.ts'
+import { READY_LAG_MS, shardChecks } from './group-status.ts'
 import type { SpaceMonitor } from './guards/space-monitor.ts'
 import type { Configuration } from './members/configuration.ts'
 import type { Replica } from './replica.ts'
 import type { Timing } from './timing.ts'
-
-/** A node is not ready while a committed entry has waited longer than this to be applied. */
-const READY_LAG_MS = 5_000
 
 /** What is known of a node before it has a replica. */
 export interface NodeIdentity {
@@ -44,6 +42,7 @@ export interface StatusSources {
   readonly timing: Timing
   readonly nowMs: number
   readonly leaving: boolean
+  readonly groups: readonly GroupStatus[]
 }
 
 /** The status of a node that waits for bootstrap or to be added. `reasons` say what is missing. */
@@ -73,6 +72,7 @@ export function bootstrappingStatus(identity: NodeIdentity, reasons: readonly st
     reasons,
     checks: [{ name: 'formation', failure: reasons.join('; ') || 'the cluster is not bootstrapped yet' }],
     counters: {},
+    groups: [],
   }
 }
 
@@ -122,6 +122,7 @@ export function nodeStatus(sources: StatusSources): NodeStatus {
     reasons,
     checks,
     counters: counters(sources),
+    groups: sources.groups,
   }
 }
 
@@ -159,6 +160,7 @@ function healthChecks(sources: StatusSources): HealthCheck[] {
     // The stall guard withholds them (R4). Unlike the age of a sync, it discounts time in which this node was blocked.
     check('log', core.heartbeatsWithheld, 'the log disk is not responding'),
     { ...check('data', damage.count > 0, damageOf(damage)), isWarning: isNeeded },
+    ...shardChecks(sources.groups.slice(1), identity.self.name, replica.reachability.isStarting),
   ]
 }
 

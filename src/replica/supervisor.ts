@@ -29,7 +29,8 @@ export class Supervisor {
   readonly replica: Replica
   readonly membership: Membership
   readonly #options: SupervisorOptions
-  readonly #addressBook: AddressBook
+  /** M5: null in a shard, because only the meta group tracks addresses. */
+  readonly #addressBook: AddressBook | null
   readonly #clock: Clock
   readonly #ticker: Ticker
   readonly #stallGuard = new DiskStallGuard()
@@ -56,7 +57,8 @@ export class Supervisor {
     })
     const { core, configuration } = this.replica
     const hasLeader = (): boolean => core.leader !== 0
-    this.#addressBook = new AddressBook({ ...options, configuration, hasLeader })
+    this.#addressBook =
+      options.meta === null ? new AddressBook({ ...options, configuration, hasLeader }) : null
     this.#electionTimeout = new AdaptiveElectionTimeout({ core, configuration, transport, timing })
     this.membership = this.#makeMembership()
     this.#spaceGuard = this.#makeSpaceGuard()
@@ -116,7 +118,7 @@ export class Supervisor {
 
   /** A peer has connected. It may be a member that is being searched for. */
   peerSeen(): void {
-    if (this.#addressBook.refresh(this.#clock.monotonicMs())) this.#peersChanged()
+    if (this.#addressBook?.refresh(this.#clock.monotonicMs())) this.#peersChanged()
   }
 
   /** R17: gives up leadership for good. Calls `done` when it is transferred, or after `waitMs`. */
@@ -146,7 +148,7 @@ export class Supervisor {
     this.replica.tick(ticks, () => {
       this.#electionTimeout.tick(nowMs)
       this.membership.tick(nowMs)
-      if (this.#addressBook.tick(nowMs)) this.#peersChanged()
+      if (this.#addressBook?.tick(nowMs)) this.#peersChanged()
       this.#options.onTick(nowMs)
       this.#spaceGuard.tick(nowMs)
       this.#watchDamage(nowMs)
@@ -205,6 +207,7 @@ export class Supervisor {
   }
 
   #peersChanged(): void {
+    if (this.#addressBook === null) return
     const peers = this.#addressBook.peers(this.#clock.monotonicMs())
     const joining = this.membership.joining()
     if (joining !== null && !peers.some((peer) => peer.address === joining.address)) peers.push(joining)

@@ -5,6 +5,7 @@
 
 import { OutputLimits } from '../frontends/connection/output-limits.ts'
 import { limits } from '../protocol/limits.ts'
+import { SHARDS_MAX } from '../protocol/shards.ts'
 import { DEFAULT_TIMING } from '../replica/timing.ts'
 import type { ValueKind } from './config-values.ts'
 import * as values from './config-values.ts'
@@ -111,6 +112,13 @@ export const settings = {
     0,
     'Number of nodes required to bootstrap the cluster with --cluster dns:NAME. Use the same number on every node. ' +
       'It has no effect after bootstrap.',
+  ),
+  shards: visible(
+    'shards',
+    values.countOrNone(SHARDS_MAX),
+    0,
+    'Number of Raft groups over which a new cluster spreads the rows of USER and STREAM tables. Use the same number ' +
+      'on every node. It has no effect after bootstrap. If empty, the cluster is not sharded.',
   ),
   advertiseRedis: visible(
     'advertise-redis',

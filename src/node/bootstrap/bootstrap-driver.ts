@@ -40,6 +40,8 @@ export interface BootstrapDriverOptions {
   readonly directory?: SeedDirectory | null
   /** The source of the seed directory's addresses, if they were not listed. */
   readonly discovery?: DnsDiscovery | null
+  /** The --shards flag. */
+  readonly shards?: number
   /** From loadBootstrapRecord(). */
   readonly record: BootstrapRecord | null
   readonly disk: Disk
@@ -138,8 +140,8 @@ export class BootstrapDriver {
    * Handles a leader's invitation. Returns false if this node cannot join that cluster; if it returns true,
    * onBootstrapped will be called or has been.
    */
-  join(clusterId: string, initialMembers: readonly Member[]): boolean {
-    const canJoin = this.#bootstrap.join(clusterId, initialMembers)
+  join(clusterId: string, initialMembers: readonly Member[], shards = 0): boolean {
+    const canJoin = this.#bootstrap.join(clusterId, initialMembers, shards)
     this.#performOutputs()
     return canJoin
   }

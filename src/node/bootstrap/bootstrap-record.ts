@@ -5,10 +5,13 @@
  *
  *   file      'kvorum formation 1 <CRC-32 of the next line, 8 hex digits>\n' JSON '\n'
  *   message   u8 version (1), JSON; unknown keys are skipped
+ *
+ * With shards (M1) both have version 2, so that an older binary neither opens the directory nor accepts the set.
  */
 import { createHash } from 'node:crypto'
 import { crc32 } from '../../lib/crc32.ts'
 import { type Member, peerIdOf } from '../../protocol/members.ts'
+import { SHARDS_MAX } from '../../protocol/shards.ts'
 
 /** A node as the operator listed it. */
 export interface ListedNode {
@@ -17,14 +20,29 @@ export interface ListedNode {
   readonly address: string
 }
 
+export interface ShardCount {
+  /** M1: absent without shards. */
+  readonly shards?: number
+}
+
+export function shardCount(shards: number): ShardCount {
+  return shards === 0 ? {} : { shards }
+}
+
+export function isShardCount(value: unknown): value is number {
+  return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= SHARDS_MAX
+}
+
 /** The durable state. A node without one has agreed to nothing yet. */
-export type BootstrapRecord =
+export type BootstrapRecord = ShardCount &
   /** This node agreed to bootstrap a cluster with exactly these members and will never agree to another set. */
-  | { readonly state: 'accepted'; readonly members: readonly Member[] }
-  /** The cluster with these initial members exists. */
-  | { readonly state: 'formed'; readonly clusterId: string; readonly members: readonly Member[] }
-  /** This node was added later to the cluster with these initial members. */
-  | { readonly state: 'joined'; readonly clusterId: string; readonly members: readonly Member[] }
+  (
+    | { readonly state: 'accepted'; readonly members: readonly Member[] }
+    /** The cluster with these initial members exists. */
+    | { readonly state: 'formed'; readonly clusterId: string; readonly members: readonly Member[] }
+    /** This node was added later to the cluster with these initial members. */
+    | { readonly state: 'joined'; readonly clusterId: string; readonly members: readonly Member[] }
+  )
 
 /** The id of the node's cluster; '' if it has none yet, even if it has accepted a member set. */
 export function bootstrappedClusterId(record: BootstrapRecord | null): string {
@@ -32,7 +50,7 @@ export function bootstrappedClusterId(record: BootstrapRecord | null): string {
 }
 
 /** A node's bootstrap state as it announces it. The transport identifies the sender. */
-export interface BootstrapMessage {
+export interface BootstrapMessage extends ShardCount {
   readonly state: 'gathering' | 'accepted' | 'formed'
   /** The initial members that it proposes or has accepted, sorted by name. */
   readonly list: readonly ListedNode[]
@@ -47,12 +65,13 @@ export interface BootstrapMessage {
   readonly view?: readonly ListedNode[]
 }
 
-/** R8: the hash of the initial members, as 32 hex digits. */
-export function clusterIdOf(members: readonly Member[]): string {
+/** R8: the hash of the initial members and the number of shards, as 32 hex digits. */
+export function clusterIdOf(members: readonly Member[], shards = 0): string {
   const hash = createHash('sha256').update('kvorum cluster 1\n')
   for (const { name, incarnation, peerAddress } of sortedByName(members)) {
     hash.update(`${name} ${incarnation} ${peerAddress}\n`)
   }
+  if (shards > 0) hash.update(`${shards} shards\n`)
   return hash.digest('hex').slice(0, 32)
 }
 
@@ -60,30 +79,40 @@ export function sortedByName<T extends { readonly name: string }>(items: readonl
   return [...items].sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0))
 }
 
-const FILE_MAGIC = 'kvorum formation 1'
-const MESSAGE_VERSION = 1
+const FILE_MAGIC = 'kvorum formation'
+const UNSHARDED_VERSION = 1
+const SHARDED_VERSION = 2
+const VERSIONS = [UNSHARDED_VERSION, SHARDED_VERSION]
 /** The prefix of decodeBootstrapFile()'s error message for a file that a later version wrote. */
 export const NEWER_BOOTSTRAP_FILE = 'unknown format version'
 
+function versionOf({ shards = 0 }: ShardCount): number {
+  return shards === 0 ? UNSHARDED_VERSION : SHARDED_VERSION
+}
+
 export function encodeBootstrapFile(record: BootstrapRecord): Buffer {
   const json = JSON.stringify(record)
-  return Buffer.from(`${FILE_MAGIC} ${checksum(json)}\n${json}\n`)
+  return Buffer.from(`${FILE_MAGIC} ${versionOf(record)} ${checksum(json)}\n${json}\n`)
 }
 
 /** Returns the record or an error message. A damaged file is rejected, never treated as absent. */
 export function decodeBootstrapFile(bytes: Buffer): BootstrapRecord | string {
   const [head, json] = bytes.toString('utf8').split('\n')
-  if (head?.startsWith('kvorum formation ') !== true || json === undefined)
+  if (head?.startsWith(`${FILE_MAGIC} `) !== true || json === undefined)
     return 'it is not a bootstrap state file'
-  if (!head.startsWith(`${FILE_MAGIC} `)) return `${NEWER_BOOTSTRAP_FILE}: '${head}'`
-  if (head !== `${FILE_MAGIC} ${checksum(json)}`) return 'its checksum does not match'
+  const version = VERSIONS.find((known) => head.startsWith(`${FILE_MAGIC} ${known} `))
+  if (version === undefined) return `${NEWER_BOOTSTRAP_FILE}: '${head}'`
+  if (head !== `${FILE_MAGIC} ${version} ${checksum(json)}`) return 'its checksum does not match'
   const value = parse(json)
   const state = text(value?.state)
   const clusterId = text(value?.clusterId)
   const members = list(value?.members, toMember)
   if (members === null) return 'its members are malformed'
-  if (state === 'accepted') return { state, members }
-  if ((state === 'formed' || state === 'joined') && clusterId !== '') return { state, clusterId, members }
+  const shards = value?.shards ?? 0
+  if (!isShardCount(shards) || versionOf({ shards }) !== version) return 'its number of shards is malformed'
+  if (state === 'accepted') return { state, members, ...shardCount(shards) }
+  if ((state === 'formed' || state === 'joined') && clusterId !== '')
+    return { state, clusterId, members, ...shardCount(shards) }
   return `unknown state '${state}'`
 }
 
@@ -92,19 +121,26 @@ function checksum(json: string): string {
 }
 
 export function encodeBootstrapMessage(message: BootstrapMessage): Buffer {
-  return Buffer.concat([Buffer.from([MESSAGE_VERSION]), Buffer.from(JSON.stringify(message))])
+  return Buffer.concat([Buffer.from([versionOf(message)]), Buffer.from(JSON.stringify(message))])
 }
 
 /** Null if the message is malformed or of an unknown version. Never throws. */
 export function decodeBootstrapMessage(bytes: Buffer): BootstrapMessage | null {
-  if (bytes[0] !== MESSAGE_VERSION) return null
   const value = parse(bytes.toString('utf8', 1))
+  const shards = value?.shards ?? 0
+  if (!isShardCount(shards) || bytes[0] !== versionOf({ shards })) return null
   const state = value?.state
   const listed = list(value?.list, toListedNode)
   const members = list(value?.members, toIdentity)
   if (state !== 'gathering' && state !== 'accepted' && state !== 'formed') return null
   if (listed === null || members === null) return null
-  const message: BootstrapMessage = { state, list: listed, clusterId: text(value?.clusterId), members }
+  const message: BootstrapMessage = {
+    state,
+    list: listed,
+    clusterId: text(value?.clusterId),
+    members,
+    ...shardCount(shards),
+  }
   const view = list(value?.view, toViewedNode)
   return view === null ? message : { ...message, view }
 }

@@ -168,9 +168,18 @@ const whyNotGathered: Explain = (bootstrap, node, heard, nowMs) => {
     const remedy = 'start all nodes with the same list'
     return `${node.name} was started with a different --cluster list (${theirs}); ${remedy}`
   }
+  const { shards = 0 } = heard.message
+  if (shards !== bootstrap.shards) {
+    const flags = `${shardsFlag(shards)}, but ${bootstrap.self.name} ${shardsFlag(bootstrap.shards)}`
+    return `${node.name} was started ${flags}; start all nodes with the same number of shards`
+  }
   // A node that accepted a set with this incarnation of this node will soon show the same set.
   if (heard.message.state === 'accepted' && !isGathered(bootstrap, nowMs)) return null
   return heard.message.state === 'accepted' ? lostData(node.name) : null
+}
+
+function shardsFlag(shards: number): string {
+  return shards === 0 ? 'without --shards' : `with --shards ${shards}`
 }
 
 /** Every listed node was heard recently. */

@@ -5,8 +5,8 @@
  *   gathering --accept--> accepted --form--> formed
  *       \------------------join-----------------^
  *
- * - accept: every listed node was heard recently, with the same list. The set of (name, incarnation, address)
- *   is made durable before it is announced, and is never revoked or replaced.
+ * - accept: every listed node was heard recently, with the same list and number of shards (M1). The set of
+ *   (name, incarnation, address) is made durable before it is announced, and is never revoked or replaced.
  * - form: every member of the set has accepted it, or any node says that the cluster with this id is formed.
  *   This is safe because two different sets with a common (name, incarnation) cannot both be accepted by all
  *   their members, so at most one of them forms. A node that adopts 'formed' has accepted the same set,
@@ -23,11 +23,13 @@ import {
   type BootstrapRecord,
   clusterIdOf,
   type ListedNode,
+  type ShardCount,
+  shardCount,
   sortedByName,
 } from './bootstrap-record.ts'
 import type { SeedDirectory } from './seed-directory.ts'
 
-export interface BootstrapResult {
+export interface BootstrapResult extends ShardCount {
   readonly clusterId: string
   /** The initial members: the configuration at index 0. The log or a Raft snapshot leads to the current one. */
   readonly members: readonly Member[]
@@ -49,6 +51,8 @@ export interface BootstrapOptions {
   readonly listed: readonly ListedNode[]
   /** Replaces `listed` when the list has to be learned from seed addresses. */
   readonly directory?: SeedDirectory | null
+  /** The --shards flag, which counts only until there is a record. */
+  readonly shards?: number
   /** The record on disk; null on the first start. */
   readonly record: BootstrapRecord | null
 }
@@ -87,10 +91,12 @@ export class Bootstrap {
   /** The current members of the cluster, only for the status messages of other nodes. */
   #members: readonly Member[] = []
   #started = false
+  readonly #wantedShards: number
 
   constructor(options: BootstrapOptions) {
     this.self = options.self
     this.#record = options.record
+    this.#wantedShards = options.shards ?? 0
     const others = options.listed.filter((node) => node.name !== options.self.name)
     const names = new Set(others.map((node) => node.name))
     assert(names.size === others.length, 'Cannot bootstrap a cluster: a name is listed twice')
@@ -103,6 +109,11 @@ export class Bootstrap {
 
   get list(): readonly ListedNode[] {
     return this.#list
+  }
+
+  /** The number of shards that this node proposes or has agreed to. */
+  get shards(): number {
+    return this.#record === null ? this.#wantedShards : (this.#record.shards ?? 0)
   }
 
   /** The list is not known yet, so nothing can be accepted. */
@@ -204,14 +215,20 @@ export class Bootstrap {
 
   /**
    * Handles an invitation from the leader of `clusterId`. Returns false if this node belongs to another cluster, has
-   * accepted another set or is about to, or if the id is not the hash of `initialMembers`.
+   * accepted another set or is about to, or if the id is not the hash of `initialMembers` and `shards`.
    */
-  join(clusterId: string, initialMembers: readonly Member[]): boolean {
+  join(clusterId: string, initialMembers: readonly Member[], shards = 0): boolean {
     assert(clusterId !== '', 'Cannot join a cluster without an id')
-    if (clusterIdOf(initialMembers) !== clusterId) return false
+    if (clusterIdOf(initialMembers, shards) !== clusterId) return false
     if (this.#persisting !== null) return clusterIdIn(this.#persisting) === clusterId
     const record = this.#record
-    if (record === null) this.#persist({ state: 'joined', clusterId, members: sortedByName(initialMembers) })
+    if (record === null)
+      this.#persist({
+        state: 'joined',
+        clusterId,
+        members: sortedByName(initialMembers),
+        ...shardCount(shards),
+      })
     else if (clusterIdIn(record) !== clusterId) return false
     else if (record.state === 'accepted') this.#persist(this.#formedRecord(record.members))
     return true
@@ -250,9 +267,10 @@ export class Bootstrap {
       const heard = this.heard.get(node.name)
       if (heard === undefined || nowMs - heard.heardMs > PRESENT_MS) return null
       if (heard.message.state === 'formed' || !isSameList(heard.message.list, this.list)) return null
+      if ((heard.message.shards ?? 0) !== this.shards) return null
       members.push(memberOf(heard.peer, node.address))
     }
-    const clusterId = clusterIdOf(members)
+    const clusterId = clusterIdOf(members, this.shards)
     for (const { message } of this.heard.values()) {
       if (message.state === 'accepted' && message.clusterId !== clusterId) return null
     }
@@ -264,7 +282,7 @@ export class Bootstrap {
     const record = this.#record
     if (record === null) {
       const members = this.#gatheredSet(nowMs)
-      if (members !== null) this.#persist({ state: 'accepted', members })
+      if (members !== null) this.#persist({ state: 'accepted', members, ...shardCount(this.shards) })
       return
     }
     if (record.state === 'accepted' && this.#mayForm(record.members))
@@ -272,7 +290,7 @@ export class Bootstrap {
   }
 
   #mayForm(members: readonly Member[]): boolean {
-    const clusterId = clusterIdOf(members)
+    const clusterId = clusterIdOf(members, this.shards)
     let acceptedCount = 0
     for (const { peer, message } of this.heard.values()) {
       if (message.clusterId !== clusterId) continue
@@ -283,7 +301,12 @@ export class Bootstrap {
   }
 
   #formedRecord(members: readonly Member[]): BootstrapRecord {
-    return { state: 'formed', clusterId: clusterIdOf(members), members: sortedByName(members) }
+    return {
+      state: 'formed',
+      clusterId: clusterIdOf(members, this.shards),
+      members: sortedByName(members),
+      ...shardCount(this.shards),
+    }
   }
 
   #persist(record: BootstrapRecord): void {
@@ -311,7 +334,10 @@ export class Bootstrap {
     )
     const { members } = record
     if (this.#members.length === 0) this.#members = members
-    this.#outputs.push({ kind: 'formed', result: { clusterId: record.clusterId, members } })
+    this.#outputs.push({
+      kind: 'formed',
+      result: { clusterId: record.clusterId, members, ...shardCount(this.shards) },
+    })
   }
 
   #announce(): void {
@@ -323,13 +349,13 @@ export class Bootstrap {
     const record = this.#record
     const members = this.isFormed ? this.#members.map(({ name, incarnation }) => ({ name, incarnation })) : []
     const found = this.isFormed ? [] : (this.directory?.view() ?? [])
-    const view = found.length === 0 ? {} : { view: found }
+    const optional = { ...(found.length === 0 ? {} : { view: found }), ...shardCount(this.shards) }
     if (record === null) {
       const list = this.#isLearning ? [] : this.list
-      return { state: 'gathering', list, clusterId: '', members, ...view }
+      return { state: 'gathering', list, clusterId: '', members, ...optional }
     }
     const state = record.state === 'accepted' ? 'accepted' : 'formed'
-    return { state, list: this.#acceptedList(), clusterId: clusterIdIn(record), members, ...view }
+    return { state, list: this.#acceptedList(), clusterId: clusterIdIn(record), members, ...optional }
   }
 
   #acceptedList(): readonly ListedNode[] {
@@ -357,7 +383,7 @@ function memberOf(node: { name: string; incarnation: string }, peerAddress: stri
 
 /** The id of the set or cluster that a record stands for. */
 export function clusterIdIn(record: BootstrapRecord): string {
-  return record.state === 'accepted' ? clusterIdOf(record.members) : record.clusterId
+  return record.state === 'accepted' ? clusterIdOf(record.members, record.shards) : record.clusterId
 }
 
 export function isMember(peer: { name: string; incarnation: string }, members: readonly Member[]): boolean {

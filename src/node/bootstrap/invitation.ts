@@ -5,8 +5,9 @@
  */
 import type { Member } from '../../protocol/members.ts'
 import { peerIdOf } from '../../protocol/members.ts'
+import { isShardCount, type ShardCount, shardCount } from './bootstrap-record.ts'
 
-export interface Invitation {
+export interface Invitation extends ShardCount {
   readonly clusterId: string
   readonly founders: readonly Member[]
 }
@@ -18,10 +19,11 @@ export function encodeInvitation(invitation: Invitation): Buffer {
 /** Null if the payload is malformed. Peer ids are recomputed rather than trusted. */
 export function decodeInvitation(payload: Buffer): Invitation | null {
   try {
-    const { clusterId, founders } = JSON.parse(payload.toString('utf8')) as Invitation
-    if (typeof clusterId !== 'string' || clusterId === '') return null
+    const { clusterId, founders, shards = 0 } = JSON.parse(payload.toString('utf8')) as Invitation
+    if (typeof clusterId !== 'string' || clusterId === '' || !isShardCount(shards)) return null
     return {
       clusterId,
+      ...shardCount(shards),
       founders: founders.map((one) => ({ ...one, peerId: peerIdOf(one.name, one.incarnation) })),
     }
   } catch {

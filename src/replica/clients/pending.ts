@@ -10,6 +10,7 @@ import { assert } from '../../lib/assert.ts'
 import { type Command, encodeCommand } from '../../protocol/commands.ts'
 import type { ErrorCode } from '../../protocol/errors.ts'
 import { errorCodeReply } from '../../protocol/reply.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 
 /** A frontend's session, with the state that keeps its commands in order. */
 export interface OrderedSession extends Session {
@@ -17,6 +18,37 @@ export interface OrderedSession extends Session {
   newestWrite: PendingWrite | null
   /** Reads that are not answered, oldest first. */
   readonly reads: PendingRead[]
+  /** Its counterparts in the shards that it has used, by group. */
+  inShards?: OrderedSession[]
+}
+
+/** A session's ordering state in a shard. Commands are not ordered between groups. */
+class ShardSession implements OrderedSession {
+  readonly #session: Session
+  lastWrite = 0
+  newestWrite: PendingWrite | null = null
+  readonly reads: PendingRead[] = []
+
+  constructor(session: Session) {
+    this.#session = session
+  }
+
+  get id(): number {
+    return this.#session.id
+  }
+
+  get closed(): boolean {
+    return this.#session.closed
+  }
+}
+
+/** The state that orders the commands of `session` in a group. */
+export function sessionIn(group: number, session: Session): OrderedSession {
+  const ordered = session as OrderedSession
+  if (group === META_GROUP) return ordered
+  ordered.inShards ??= []
+  ordered.inShards[group] ??= new ShardSession(session)
+  return ordered.inShards[group]
 }
 
 export function newSession(id: number): OrderedSession {

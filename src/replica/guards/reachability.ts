@@ -28,6 +28,7 @@ export class Reachability {
   #quorate: ConfState | null = null
   /** The end of the startup grace period. The first tick sets it, and hearing a majority ends it. */
   #awaitedUntilMs = Number.POSITIVE_INFINITY
+  #startingUntilMs = Number.POSITIVE_INFINITY
   /** Until then the other voters may be blocked by a command that has blocked this node. */
   #busyUntilMs = Number.NEGATIVE_INFINITY
 
@@ -36,8 +37,10 @@ export class Reachability {
   }
 
   tick(nowMs: number): void {
-    if (this.#tickedMs === Number.NEGATIVE_INFINITY) this.#awaitedUntilMs = nowMs + this.#options.firstMs
-    else if (nowMs - this.#tickedMs >= PAUSE_THRESHOLD_MS) this.#sinceMs = nowMs
+    if (this.#tickedMs === Number.NEGATIVE_INFINITY) {
+      this.#startingUntilMs = nowMs + this.#options.firstMs
+      this.#awaitedUntilMs = this.#startingUntilMs
+    } else if (nowMs - this.#tickedMs >= PAUSE_THRESHOLD_MS) this.#sinceMs = nowMs
     this.#tickedMs = nowMs
     this.#quorate = null
   }
@@ -50,6 +53,11 @@ export class Reachability {
   /** Whether commands may wait for a majority: it is heard, or still awaited after the start or a slow command. */
   hasQuorum(): boolean {
     return this.isHeard() || this.#tickedMs < Math.max(this.#awaitedUntilMs, this.#busyUntilMs)
+  }
+
+  /** This replica started so recently that it may well lack a leader. */
+  get isStarting(): boolean {
+    return this.#tickedMs < this.#startingUntilMs
   }
 
   /** Whether a majority was heard. */

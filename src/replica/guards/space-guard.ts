@@ -23,7 +23,7 @@ const SPACE_MESSAGES: Readonly<Record<SpaceState, string>> = {
 }
 
 export interface SpaceGuardOptions
-  extends Pick<ReplicaOptions, 'disk' | 'folder' | 'lowSpaceBytes' | 'logger' | 'store' | 'engine'> {
+  extends Pick<ReplicaOptions, 'disk' | 'folder' | 'lowSpaceBytes' | 'logger' | 'store' | 'engine' | 'meta'> {
   readonly replica: Replica
   readonly self: PeerId
   /** The node is shutting down, or its files are damaged. */
@@ -36,6 +36,7 @@ export interface SpaceGuardOptions
 export class SpaceGuard {
   readonly watch: SpaceMonitor
   readonly #options: SpaceGuardOptions
+  #state: SpaceState = 'ok'
   #nextReclaimMs = 0
   #nextGarbageMs = 0
   #isProposed = false
@@ -43,17 +44,22 @@ export class SpaceGuard {
   constructor(options: SpaceGuardOptions) {
     this.#options = options
     const { disk, folder, lowSpaceBytes } = options
-    this.watch = new SpaceMonitor({
-      disk,
-      folder,
-      lowBytes: lowSpaceBytes,
-      fullBytes: Math.floor(lowSpaceBytes / 4),
-      changed: (state, report) => this.#changed(state, report.freeBytes),
-    })
+    // The meta group polls the disk for the whole node.
+    this.watch =
+      options.meta?.space ??
+      new SpaceMonitor({
+        disk,
+        folder,
+        lowBytes: lowSpaceBytes,
+        fullBytes: Math.floor(lowSpaceBytes / 4),
+        changed: (state, report) => this.#changed(state, report.freeBytes),
+      })
   }
 
   tick(nowMs: number): void {
-    this.watch.tick(nowMs)
+    const { watch } = this
+    if (this.#options.meta === null) watch.tick(nowMs)
+    else if (watch.state !== this.#state) this.#changed(watch.state, watch.report.freeBytes)
     this.#updateGrowthRefusal()
     this.#reclaim(nowMs)
     this.#reviewGarbage(nowMs)
@@ -82,6 +88,7 @@ export class SpaceGuard {
 
   #changed(state: SpaceState, freeBytes: number): void {
     const { store, logger, lowSpaceBytes, endBackups } = this.#options
+    this.#state = state
     store.reclaim(state !== 'ok')
     if (state !== 'ok') endBackups()
     logger.warn(SPACE_MESSAGES[state], { event: `disk_${state}`, freeBytes, lowSpaceBytes })

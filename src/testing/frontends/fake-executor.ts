@@ -307,6 +307,7 @@ export class FakeExecutor implements Executor {
     const watches = { open: 0, historyBytes: 0, oldestRevision: 0 }
     return {
       stages,
+      groups: [],
       logSync: new Histogram(),
       peers: [],
       clockSkewMs: this.clockSkewMs,
@@ -377,6 +378,7 @@ function baseStatus(): NodeStatus {
     quorum: true,
     quorumLost: false,
     keyspace: [],
+    groups: [],
     libraryTotals: { libraries: 0, functions: 0 },
     space: 'ok',
     ready: true,

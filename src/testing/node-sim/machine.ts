@@ -119,6 +119,8 @@ export class Machine {
   unfinished = false
   /** The --confirm-outage-until of its next process. */
   confirmOutageUntil = 0
+  /** The --shards of its next process. */
+  shards: number
   /** Its disk had faults that may still cause an exit. */
   diskFaults = false
   leaving = false
@@ -134,6 +136,7 @@ export class Machine {
   constructor(options: MachineOptions) {
     const { network, name, params } = options
     this.name = name
+    this.shards = params.shards
     this.version = options.version ?? params.engineLevel
     this.newestVersion = this.version
     this.#options = options
@@ -321,6 +324,7 @@ export class Machine {
       peerListen: { host: '', port: PEER_PORT },
       peerAddress: addressOf(this.name),
       cluster: cluster.map((name) => ({ name, address: addressOf(name) })),
+      shards: this.shards,
       redisAddress: `${this.name}:6379`,
       httpAddress: `${this.name}:8080`,
       clusterSecret: '',

@@ -11,6 +11,8 @@ import { TRANSACTION_MIXES } from './transactions/mixes.ts'
 
 export interface NodeSimParams {
   readonly nodes: number
+  /** The --shards flag of every node. 0 unless requested. */
+  readonly shards: number
   /** Virtual milliseconds with faults. */
   readonly faultyMs: number
   readonly clients: number
@@ -219,6 +221,7 @@ function drawAll(random: Random): NodeSimParams {
     transactorThinkMs: 0,
     transactionMix: 'all',
     outageMs: 0,
+    shards: 0,
 
     engineLevel: ENGINE_LEVEL,
     olderPrograms: pick(0, 0, 0, 1, 1, 5),

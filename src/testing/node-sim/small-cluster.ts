@@ -2,6 +2,7 @@
 import { type ExecuteOptions, type ExecuteResult, ROOT } from '../../api/execute.ts'
 import { must } from '../../lib/assert.ts'
 import type { Node } from '../../node/node.ts'
+import { META_GROUP } from '../../protocol/shards.ts'
 import { DEFAULT_TIMING, type Timing } from '../../replica/timing.ts'
 import type { LinkOptions } from '../sim/link.ts'
 import { SimNetwork } from '../sim/network.ts'
@@ -105,8 +106,12 @@ export class SmallCluster {
   }
 
   get leader(): Machine {
+    return this.leaderOf(META_GROUP)
+  }
+
+  leaderOf(group: number): Machine {
     return must(
-      this.machines.find(({ node }) => node?.group.replica?.core.role === 'leader'),
+      this.machines.find(({ node }) => node?.groups.all[group]?.replica?.core.role === 'leader'),
       'leader',
     )
   }
