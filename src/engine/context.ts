@@ -35,6 +35,7 @@ import { ConflictCheck } from './locks/conflict-check.ts'
 import { LockTable } from './locks/lock-table.ts'
 import { ScriptWork } from './scripts/script-work.ts'
 import type { NodeSession } from './sessions/session.ts'
+import { RecordDraft } from './shards/record-draft.ts'
 import { Sharding } from './shards/sharding.ts'
 import { KeyspaceStats } from './state/keyspace-stats.ts'
 import type { WorkKind } from './state/legacy-limits.ts'
@@ -50,6 +51,9 @@ type RunInner = (context: CommandContext, command: DecodedCommand) => Buffer
 
 /** Finds a client command by its name in lower or upper case, including 'container|sub'. The engine supplies it too. */
 type FindCommand = (name: string) => CommandSpec | null
+
+/** Raises the cluster version, as a `level` entry does. */
+type RaiseLevel = (level: number, salt: Buffer, draft: number) => void
 
 /** What distinguishes one execution from another. */
 export interface BeginOptions {
@@ -70,7 +74,9 @@ export interface BeginOptions {
 
 /** The state that a command reads, and the changes that it stages. */
 export class CommandContext {
-  readonly databases = new Databases()
+  readonly sharding = new Sharding()
+  readonly catalog = new RecordDraft()
+  readonly databases = new Databases(this.sharding)
   readonly presence = new Presence()
   readonly idempotency = new IdempotencyTable()
   readonly effects = new EffectsStage()
@@ -79,8 +85,7 @@ export class CommandContext {
   /** For WriteContext. */
   readonly replicated = this
   readonly wallTime = new WallTime()
-  readonly sharding = new Sharding()
-  readonly tables = new Tables()
+  readonly tables = new Tables(this.sharding)
   readonly libraries = new Libraries()
   readonly returned = new ReturnedRows()
   /** Everything that is stored, as this command sees it. */
@@ -97,6 +102,8 @@ export class CommandContext {
   readonly #runInner: RunInner
   /** For scripts, which call commands by name. */
   readonly findCommand: FindCommand
+  /** For the catalog records that a shard applies (M6). */
+  readonly raiseLevel: RaiseLevel
 
   /** The executing command. Its name appears in error texts. */
   spec: CommandSpec
@@ -155,7 +162,9 @@ export class CommandContext {
     runInner: RunInner,
     findCommand: FindCommand,
     collections: CollectionIds,
+    raiseLevel: RaiseLevel,
   ) {
+    this.raiseLevel = raiseLevel
     this.findCommand = findCommand
     this.rows = new Rows(store, this.work, this.meter)
     this.#lookup = new RecordLookup(this.rows, this.databases)
@@ -353,6 +362,7 @@ export class CommandContext {
     this.needsTick = false
     this.keyspaceStats.begin()
     this.locks.begin()
+    this.catalog.begin()
   }
 
   /** Writes the overlay to the store, each key once; true when the keyspace changed (R11: one revision). */
@@ -363,6 +373,7 @@ export class CommandContext {
     this.databases.commit()
     this.idempotency.commit()
     this.tables.commit()
+    this.settings.commit()
     this.sharding.commit()
     this.libraries.commit()
     this.lockTable.commit()
@@ -379,6 +390,7 @@ export class CommandContext {
     this.databases.rollBack()
     this.idempotency.rollBack()
     this.tables.rollBack()
+    this.settings.rollBack()
     this.sharding.rollBack()
     this.libraries.rollBack()
     this.lockTable.rollBack()

@@ -43,6 +43,7 @@ import { loadState, saveState } from './saved-state.ts'
 import type { ScriptCallListener } from './scripts/script-work.ts'
 import { ABOVE_WINDOW_REPLY, BELOW_FLOOR_REPLY, CLOSED_SESSION_REPLY, Sessions } from './sessions/sessions.ts'
 import { SpilledReplies } from './sessions/spilled-replies.ts'
+import { recordCatalogChanges } from './shards/catalog-log.ts'
 import type { ShardingView } from './shards/sharding.ts'
 import { CommandAborted, costLimitReply } from './state/abort.ts'
 import type { KeyspaceStats } from './state/keyspace-stats.ts'
@@ -76,7 +77,6 @@ export class KvEngine implements Engine {
   #onEffects: ((effects: Effects) => void) | null = null
   readonly #stopwatchMs: () => number
   #executedMs = 0
-  readonly #entry = { term: 0, index: 0 }
 
   /**
    * `stopwatchMs` only measures how long commands take and never affects them. A `levelMax` below the default simulates
@@ -92,7 +92,8 @@ export class KvEngine implements Engine {
     this.#stopwatchMs = stopwatchMs
     this.#levelMax = levelMax
     const find = (name: string): CommandRow | null => this.#findCommand(name)
-    this.#context = new CommandContext(store, internalCommands.noop, runInner, find, collections)
+    const raise = this.raiseLevel.bind(this)
+    this.#context = new CommandContext(store, internalCommands.noop, runInner, find, collections, raise)
     this.#begin = {
       spec: internalCommands.noop,
       database: 0,
@@ -175,8 +176,8 @@ export class KvEngine implements Engine {
   }
 
   setEntry(term: number, index: number): void {
-    this.#entry.term = term
-    this.#entry.index = index
+    this.#context.catalog.term = term
+    this.#context.catalog.index = index
   }
 
   save(): Buffer {
@@ -210,6 +211,7 @@ export class KvEngine implements Engine {
     this.#sessions.closeAll()
     this.#endHoldersOfClosedSessions()
     this.#context.growthRefused = false
+    this.#context.sharding.beginAfterRestore()
     this.#context.tables.beginAfterRestore(lastMs, this.engineLevel >= ACCOUNTS_LEVEL ? nowMs : null)
   }
 
@@ -414,6 +416,7 @@ export class KvEngine implements Engine {
             ? execute(context, row, command.args)
             : runWithAuthStamp(context, command.authStamp, execute, row, command.args)
       if (context.locks.hasConflicts) throw new CommandAborted(context.locks.reply())
+      if (writable && context.sharding.count > 0) recordCatalogChanges(context)
       if (writable && context.isTaking) context.rows.wrote(context.sender.claimRoom(reply))
       if (writable) checkRoomInEntry(context)
     } catch (thrown) {

@@ -41,6 +41,18 @@ export class SharedMap<Key extends string | number, Value> {
     for (const bucket of this.#buckets) yield* bucket.values()
   }
 
+  /** The keys whose values are not identical in both maps, sorted. Buckets that they share cost nothing. */
+  keysChangedSince(other: SharedMap<Key, Value>): Key[] {
+    const keys: Key[] = []
+    for (const [index, ours] of this.#buckets.entries()) {
+      const theirs = other.#buckets[index] as Map<Key, Value>
+      if (ours === theirs) continue
+      for (const [key, value] of ours) if (theirs.get(key) !== value) keys.push(key)
+      for (const key of theirs.keys()) if (!ours.has(key)) keys.push(key)
+    }
+    return keys.sort((a, b) => (a < b ? -1 : 1))
+  }
+
   #ownBucket(key: Key): Map<Key, Value> {
     const index = bucketOf(key)
     let bucket = this.#buckets[index] as Map<Key, Value>

@@ -26,6 +26,8 @@ import { BlockedClients } from '../services/blocking/blocked-clients.ts'
 import { blockingHost } from '../services/blocking/host.ts'
 import { leaderJobs } from '../services/jobs/leader-jobs.ts'
 import { Listings } from '../services/listings.ts'
+import { catalogJobs } from '../services/shards/catalog-jobs.ts'
+import { Relay } from '../services/shards/relay.ts'
 import { WatchHistory } from '../services/watches/watch-history.ts'
 import { WatchHub } from '../services/watches/watch-hub.ts'
 import { TopicService } from '../topics/topic-service.ts'
@@ -60,6 +62,7 @@ export class NodeServices {
   readonly topics: TopicService
   readonly waiting: BlockedClients
   readonly hosts: GroupHosts
+  readonly #relay: Relay
   readonly #files: NodeServicesOptions['files']
 
   constructor(meta: Group, options: NodeServicesOptions) {
@@ -70,6 +73,7 @@ export class NodeServices {
     const { passwordWork: work, passwordRules, backupRoot = () => null } = options
     this.accounts = new AccountService({ group: meta, clock, scheduler, random, work, passwordRules })
     this.#files = files
+    this.#relay = new Relay(meta, clock)
     this.hosts = new GroupHosts({
       group: meta,
       clock,
@@ -99,6 +103,9 @@ export class NodeServices {
 
   /** All shards must be added, in their order, before the meta group starts. */
   addShard(group: Group): void {
+    const meta = this.hosts.meta.group
+    if (!this.hosts.hasShards) for (const job of catalogJobs(meta.state)) meta.addLeaderJob(job)
+    this.#relay.addShard(group)
     const holders = new HolderRegistry(group, this.hosts.meta.clock)
     this.#serve(this.hosts.addShard({ group, holders, files: () => this.#files(group.id) }))
   }
@@ -110,6 +117,7 @@ export class NodeServices {
 
   /** R17: calls `done` when the SQL locks are released and the commands of blocked clients are settled. */
   close(done: () => void): void {
+    this.#relay.stop()
     let open = this.hosts.all.length
     for (const { holders } of this.hosts.all) {
       holders.close(() => {

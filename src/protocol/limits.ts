@@ -480,4 +480,14 @@ export const limits = {
   liveTextsBytes: 32 * MiB,
   /** Memory for the plans and constants of all open live queries on one node. */
   livePlansBytes: 256 * MiB,
+  /** Size of the catalog records that a shard may lack before only administrators can add more. */
+  catalogLogBytes: 64 * MiB, // M7
+  /** How long the meta group keeps a catalog record that every shard has. */
+  catalogLogMs: 86_400_000, // M7
+  /** Size of the topic messages, notifications and audit records that one shard holds for the meta group. */
+  outboxBytes: 64 * MiB, // M13
+  /** Size of the catalog records or outbox items that are passed to another group at once, unless it is only one. */
+  relayBatchBytes: 1 * MiB, // M13
+  /** How long the reply to a shard's write waits for the delivery of its messages. */
+  deliveryWaitMs: 1_000, // M13
 } as const

@@ -17,6 +17,7 @@ import { crc64 } from '../../lib/crc64.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { StorageKeyRange } from '../../sql/rows/storage-keys.ts'
 import type { CommandContext } from '../context.ts'
+import { addToOutbox, OutboxKind } from '../shards/outbox.ts'
 import type { Rows } from '../state/rows.ts'
 import { accountKey, isAtLeast, roleIn } from './account.ts'
 import { actorIn, encodeRecord, noteIn, numberAt, occurrencesIn, recordKey } from './audit.ts'
@@ -83,14 +84,17 @@ export function auditKeys(note: Buffer): ByteString[] {
   return [accountKey(actor), own.tally, own.alike(note), ...SHARES.map(({ tally }) => tally)]
 }
 
-export function writeAuditRecord({ rows, tables, stampMs }: CommandContext, note: Buffer): void {
+/** `atMs` is the log time of the action. A shard sends the note to the meta group, which has the log (M13). */
+export function writeAuditRecord(context: CommandContext, note: Buffer, atMs = context.stampMs): void {
+  const { rows, tables, stampMs, sharding } = context
+  if (sharding.isShard) return addToOutbox(context, OutboxKind.audit, note)
   rows.need(auditKeys(note))
   const actor = actorIn(note)
   const own = isAdmin(rows, actor) ? null : new UserPool(actor)
-  if (own !== null && countAgain(rows, own.alike(note), stampMs, note)) return
+  if (own !== null && countAgain(rows, own.alike(note), atMs, note)) return
   const share = own === null ? ADMINS : OTHERS
   const number = tables.takeIds(stampMs, 1)
-  const row = encodeRecord({ firstMs: stampMs, lastMs: stampMs, times: 1 }, note)
+  const row = encodeRecord({ firstMs: atMs, lastMs: atMs, times: 1 }, note)
   rows.put(recordKey(share, number), row)
   if (own !== null) {
     rows.putIndex(own.indexKey(number), NOTHING)
@@ -104,20 +108,20 @@ export function writeAuditRecord({ rows, tables, stampMs }: CommandContext, note
 }
 
 /** A dropped user keeps the role that they had. */
-function isAdmin(rows: Rows, actor: string): boolean {
+export function isAdmin(rows: Rows, actor: string): boolean {
   const account = rows.get(accountKey(actor))
   return actor === 'root' || (account !== null && isAtLeast(roleIn(account), 'dba'))
 }
 
 /** Counts a repetition in an existing record. False if there is no recent record with the same note. */
-function countAgain(rows: Rows, alike: ByteString, stampMs: number, note: Buffer): boolean {
+function countAgain(rows: Rows, alike: ByteString, atMs: number, note: Buffer): boolean {
   const number = rows.get(alike)
   const key = number === null ? null : recordKey(OTHERS, readU64(number, 0))
   const row = key === null ? null : rows.get(key)
   if (key === null || row === null || !noteIn(row).equals(note)) return false
-  const { firstMs, times } = occurrencesIn(row)
-  if (stampMs - firstMs >= COALESCE_MS) return false
-  rows.put(key, encodeRecord({ firstMs, lastMs: stampMs, times: times + 1 }, note))
+  const { firstMs, lastMs, times } = occurrencesIn(row)
+  if (atMs - firstMs >= COALESCE_MS) return false
+  rows.put(key, encodeRecord({ firstMs, lastMs: Math.max(lastMs, atMs), times: times + 1 }, note))
   return true
 }
 

@@ -71,9 +71,14 @@ export function canonicalSetting(name: SettingName, value: string): string | nul
   return limit === null || (limit < 0 && name !== 'list-max-listpack-size') ? null : String(limit)
 }
 
-/** The values that were set. */
+/** The values that were set. Changes since commit() can be rolled back (R2). */
 export class ReplicatedSettings {
-  readonly #values = new Map<SettingName, string>()
+  #values: ReadonlyMap<SettingName, string> = new Map()
+  #committed = this.#values
+
+  get hasChanged(): boolean {
+    return this.#values !== this.#committed
+  }
 
   /** Null when it was never set. */
   get(name: SettingName): string | null {
@@ -81,12 +86,20 @@ export class ReplicatedSettings {
   }
 
   set(name: SettingName, value: string): void {
-    this.#values.set(name, value)
+    this.#values = new Map(this.#values).set(name, value)
   }
 
   limit(name: LimitSetting): number {
     const value = this.#values.get(name)
     return value === undefined ? DEFAULT_LIMITS[name] : Number(value)
+  }
+
+  commit(): void {
+    this.#committed = this.#values
+  }
+
+  rollBack(): void {
+    this.#values = this.#committed
   }
 
   /** Sorted by name, so that all replicas save the same bytes. */
@@ -100,12 +113,18 @@ export class ReplicatedSettings {
 
   /** `reader` is null if the saved state predates settings. */
   load(reader: ByteReader | null): void {
-    this.#values.clear()
+    this.replace(reader)
+    this.commit()
+  }
+
+  /** Like load(), but within a command. */
+  replace(reader: ByteReader | null): void {
+    this.#values = new Map()
     if (reader === null) return
     for (let left = reader.u32(); left > 0; left--) {
       const name = reader.text()
       const value = reader.text()
-      if (isSettingName(name)) this.#values.set(name, value)
+      if (isSettingName(name)) this.set(name, value)
     }
   }
 }

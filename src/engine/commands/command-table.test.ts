@@ -87,6 +87,7 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
     publish: 980,
     spublish: 981,
     'internal|noop': 1,
+    'internal|applyrecord': 94,
     'internal|expire': 2,
     'internal|exec': 3,
     'internal|execread': 4,
@@ -346,6 +347,11 @@ const CODES: Readonly<Record<number, Readonly<Record<string, number>>>> = {
   },
   17: {
     'internal|announce': 99,
+    'internal|emptyrecord': 90,
+    'internal|deleterecords': 95,
+    'internal|reportshard': 96,
+    'internal|deliver': 97,
+    'internal|trimoutbox': 98,
   },
 }
 

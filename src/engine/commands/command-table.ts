@@ -21,7 +21,7 @@
  *
  *     62-64  takes and releases SQL locks, ends a node's holders   65  runs a write as a holder   66  ends a backfill
  *
- *     71  trims a topic
+ *     71  trims a topic         90, 94-98  the catalog log, reports and outboxes of shards
  *
  *     76-79  reads a topic, and polls, claims for and changes a consumer group
  *
@@ -48,6 +48,7 @@ import { joinLock } from '../leases/lock.ts'
 import { lockCommands } from '../locks/commands.ts'
 import { sweep } from '../owners/sweep.ts'
 import { scriptCommands } from '../scripts/commands.ts'
+import { shardCommands } from '../shards/commands.ts'
 import { schemaCommands } from '../tables/commands.ts'
 import { tooNew } from '../too-new.ts'
 import { consumerCommands } from '../topics/consumer-commands.ts'
@@ -83,6 +84,7 @@ export const internalCommands = {
   ...fileCommands,
   ...lockCommands,
   ...consumerCommands,
+  ...shardCommands,
   joinLock,
   killLive,
   sweep,

@@ -99,8 +99,8 @@ export interface Effects {
   readonly holders: readonly HolderId[]
   /** The ids of the topics that have got messages, or in which a consumer group has given some back. */
   readonly topics: readonly number[]
-  /** What a SQL transaction has sent with NOTIFY. Subscribers of pub/sub do not see it. */
-  readonly notified: CommittedNotifications | null
+  /** What SQL transactions have sent with NOTIFY. Subscribers of pub/sub do not see it. */
+  readonly notified: readonly CommittedNotifications[]
   /** A replicated setting (settings.ts) was set. */
   readonly settingsChanged: boolean
   /** The definition of a table or namespace changed. */
@@ -155,7 +155,7 @@ export class EffectsStage {
     accounts: NOTHING,
     holders: NOTHING,
     topics: NOTHING,
-    notified: null,
+    notified: NOTHING,
     settingsChanged: false,
     schemaChanged: false,
     killed: '',
@@ -167,7 +167,7 @@ export class EffectsStage {
   #accounts: AccountEvent[] = []
   #holders: HolderId[] = []
   #topics: number[] = []
-  #notified: CommittedNotifications | null = null
+  #notified: CommittedNotifications[] = []
   #settingsChanged = false
   #schemaChanged = false
   #killed = ''
@@ -287,7 +287,7 @@ export class EffectsStage {
   notified(notifications: CommittedNotifications): void {
     if (!this.isOn) return
     this.#isEmpty = false
-    this.#notified = notifications
+    this.#notified.push(notifications)
   }
 
   settings(): void {
@@ -321,7 +321,7 @@ export class EffectsStage {
     emitted.accounts = this.#accounts.length === 0 ? NOTHING : this.#accounts
     emitted.holders = this.#holders.length === 0 ? NOTHING : this.#holders
     emitted.topics = this.#topics.length === 0 ? NOTHING : this.#topics
-    emitted.notified = this.#notified
+    emitted.notified = this.#notified.length === 0 ? NOTHING : this.#notified
     emitted.settingsChanged = this.#settingsChanged
     emitted.schemaChanged = this.#schemaChanged
     emitted.killed = this.#killed
@@ -343,7 +343,7 @@ export class EffectsStage {
     if (this.#accounts.length > 0) this.#accounts = []
     if (this.#holders.length > 0) this.#holders = []
     if (this.#topics.length > 0) this.#topics = []
-    this.#notified = null
+    if (this.#notified.length > 0) this.#notified = []
     this.#settingsChanged = false
     this.#schemaChanged = false
     this.#killed = ''

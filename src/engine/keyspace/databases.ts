@@ -24,8 +24,10 @@ export class Databases {
   /** Rows of (database, id, keys, expires) before each change since commit(), oldest first. */
   readonly #undo: number[] = []
   #undoSize = 0
+  readonly #group: { readonly hasShards: boolean }
 
-  constructor() {
+  constructor(group: { readonly hasShards: boolean } = { hasShards: false }) {
+    this.#group = group
     for (let database = 0; database < DATABASE_COUNT; database++) this.#set(database, this.takeId(), 0, 0)
     this.commit()
   }
@@ -71,9 +73,13 @@ export class Databases {
     this.#expires[database] = expires
   }
 
+  get maxId(): number {
+    return this.#group.hasShards ? FIRST_SHARD_DATABASE - 1 : PHYSICAL_DATABASE_MAX
+  }
+
   /** Allocates an unused physical id. SQL tables take their ids from here too. */
   takeId(): number {
-    assert(this.#nextId <= PHYSICAL_DATABASE_MAX, 'Physical database ids are used up')
+    assert(this.#nextId <= this.maxId, 'Physical database ids are used up')
     return this.#nextId++
   }
 

@@ -1,6 +1,6 @@
 /**
  * Sharding state: which group an engine belongs to, and how far the catalog log (M7) and the outboxes (M13) have come.
- * It is replicated state. Changes since commit() can be rolled back (R2). Without shards it never changes and is not saved.
+ * It is replicated state. Changes since commit() can be rolled back (R2). Without shards it is not saved.
  */
 
 import { must } from '../../lib/assert.ts'
@@ -35,9 +35,21 @@ export interface CatalogHead extends CatalogPosition {
   readonly level: number
 }
 
-/** What the meta group knows about a shard. */
-export interface ShardReport extends CatalogPosition {
+export interface ShardRowCounts {
+  /** The index of the shard's log at which they were counted. */
+  readonly index: number
+  /** By table id. Empty tables are left out. */
+  readonly rows: ReadonlyMap<number, number>
+}
+
+/** What a relay reports. The meta group ignores each part that is not newer than the one that it has. */
+export interface ShardStatus extends CatalogPosition {
   readonly configuration: ShardConfiguration
+  readonly counts: ShardRowCounts
+}
+
+/** What the meta group knows about a shard. */
+export interface ShardReport extends ShardStatus {
   /** The number of the last outbox item that the meta group has received. */
   readonly delivered: number
 }
@@ -45,6 +57,8 @@ export interface ShardReport extends CatalogPosition {
 /** An outbox holds the items after `trimmed`, up to `last`. */
 export interface OutboxRange {
   readonly trimmed: number
+  /** The size of all items that have been trimmed. */
+  readonly trimmedBytes: number
   readonly last: number
   readonly bytes: number
 }
@@ -58,13 +72,18 @@ interface Values {
 }
 
 const START: CatalogPosition = { version: 0, bytes: 0 }
-const NO_REPORT: ShardReport = { ...START, configuration: NO_CONFIGURATION, delivered: 0 }
+export const NO_STATUS: ShardStatus = {
+  ...START,
+  configuration: NO_CONFIGURATION,
+  counts: { index: 0, rows: new Map() },
+}
+const NO_REPORT: ShardReport = { ...NO_STATUS, delivered: 0 }
 const INITIAL: Values = {
   head: { ...START, digest: Buffer.alloc(DIGEST_SIZE), level: 0 },
   deleted: START,
   placement: NO_PLACEMENT,
   reports: [],
-  outbox: { trimmed: 0, last: 0, bytes: 0 },
+  outbox: { trimmed: 0, trimmedBytes: 0, last: 0, bytes: 0 },
 }
 
 /** The read-only part of Sharding, for code outside the engine. */
@@ -82,7 +101,9 @@ export type ShardingView = Readonly<
     | 'reports'
     | 'reportOf'
     | 'reportedByAll'
+    | 'reportedRows'
     | 'outbox'
+    | 'lastAddedItem'
     | 'onChange'
   >
 >
@@ -90,6 +111,8 @@ export type ShardingView = Readonly<
 export class Sharding implements GroupIdentity {
   group = META_GROUP
   count = 0
+  /** The last outbox item of the write that was applied last; 0 if that write added none. It is not saved. */
+  lastAddedItem = 0
   #values = INITIAL
   #committed = INITIAL
   #announced = INITIAL
@@ -139,6 +162,16 @@ export class Sharding implements GroupIdentity {
     )
   }
 
+  /** In the meta group: the rows of a table in all shards, as they were up to about 10 s ago. */
+  reportedRows(table: number): number {
+    return this.reports.reduce((sum, { counts }) => sum + (counts.rows.get(table) ?? 0), 0)
+  }
+
+  /** The state before the executing command. */
+  get committed(): Values {
+    return this.#committed
+  }
+
   get outbox(): OutboxRange {
     return this.#values.outbox
   }
@@ -159,7 +192,13 @@ export class Sharding implements GroupIdentity {
     this.commit()
   }
 
-  /** Even an empty update is announced to the listeners. */
+  /** A restored cluster has other members and other logs, so its shards report their status again. */
+  beginAfterRestore(): void {
+    const { configuration, counts } = NO_STATUS
+    this.update({ reports: this.reports.map((report) => ({ ...report, configuration, counts })) })
+    this.commit()
+  }
+
   update(values: Partial<Values>): void {
     this.#values = { ...this.#values, ...values }
   }
@@ -176,7 +215,10 @@ export class Sharding implements GroupIdentity {
     this.#values = this.#committed
   }
 
+  /** Called after each write, and after load(). */
   announce(): void {
+    const { last } = this.#committed.outbox
+    this.lastAddedItem = last === this.#announced.outbox.last ? 0 : last
     if (this.#announced === this.#committed) return
     this.#announced = this.#committed
     for (const listener of this.#listeners) listener()
@@ -192,11 +234,10 @@ export class Sharding implements GroupIdentity {
     writePosition(writer, deleted)
     writePlacement(writer, placement)
     writer.list(reports, (report) => {
-      writePosition(writer, report)
-      writeShardConfiguration(writer, report.configuration)
+      writeShardStatus(writer, report)
       writer.u64(report.delivered)
     })
-    for (const number of [outbox.trimmed, outbox.last, outbox.bytes]) writer.u64(number)
+    for (const number of [outbox.trimmed, outbox.trimmedBytes, outbox.last, outbox.bytes]) writer.u64(number)
   }
 
   load(reader: ByteReader): void {
@@ -206,22 +247,36 @@ export class Sharding implements GroupIdentity {
       head: { ...readPosition(reader), digest: Buffer.from(reader.raw(DIGEST_SIZE)), level: reader.u32() },
       deleted: readPosition(reader),
       placement: readPlacement(reader),
-      reports: reader.list(() => ({
-        ...readPosition(reader),
-        configuration: readShardConfiguration(reader),
-        delivered: reader.u64(),
-      })),
-      outbox: { trimmed: reader.u64(), last: reader.u64(), bytes: reader.u64() },
+      reports: reader.list(() => ({ ...readShardStatus(reader), delivered: reader.u64() })),
+      outbox: { trimmed: reader.u64(), trimmedBytes: reader.u64(), last: reader.u64(), bytes: reader.u64() },
     }
     this.commit()
   }
 }
 
-export function writePosition(writer: ByteWriter, { version, bytes }: CatalogPosition): void {
+export function writeShardStatus(writer: ByteWriter, status: ShardStatus): void {
+  writePosition(writer, status)
+  writeShardConfiguration(writer, status.configuration)
+  writer.u64(status.counts.index)
+  writer.list([...status.counts.rows], ([table, rows]) => {
+    writer.u32(table)
+    writer.u64(rows)
+  })
+}
+
+export function readShardStatus(reader: ByteReader): ShardStatus {
+  return {
+    ...readPosition(reader),
+    configuration: readShardConfiguration(reader),
+    counts: { index: reader.u64(), rows: new Map(reader.list(() => [reader.u32(), reader.u64()] as const)) },
+  }
+}
+
+function writePosition(writer: ByteWriter, { version, bytes }: CatalogPosition): void {
   writer.u64(version)
   writer.u64(bytes)
 }
 
-export function readPosition(reader: ByteReader): CatalogPosition {
+function readPosition(reader: ByteReader): CatalogPosition {
   return { version: reader.u64(), bytes: reader.u64() }
 }

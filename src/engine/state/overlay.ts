@@ -52,6 +52,16 @@ export class Overlay {
     return replaced
   }
 
+  /** The staged keys that start with `prefix`, in the order in which they were first changed. */
+  keysUnder(prefix: ByteString): ByteString[] {
+    const found: ByteString[] = []
+    for (let at = 0; at < this.#size; at++) {
+      const key = this.#keys[at] as ByteString
+      if (key.startsWith(prefix)) found.push(key)
+    }
+    return found
+  }
+
   /** Replaces the values that were staged since the last call with copies. */
   unpool(copy: Unpool): void {
     for (const at of this.#recent ?? this.#values.keys()) {

@@ -106,6 +106,13 @@ export class Rows {
     return this.#overlay.size + this.#dropped.length + (this.#bulk === null ? 0 : 1)
   }
 
+  /** The rows with this key prefix that the command has put so far. */
+  changedUnder(prefix: ByteString): { key: ByteString; before: Buffer | null; after: Buffer | null }[] {
+    return this.#overlay
+      .keysUnder(prefix)
+      .map((key) => ({ key, before: this.#stored.get(key), after: this.get(key) }))
+  }
+
   get(key: ByteString): Buffer | null {
     const staged = this.#staged(key)
     return staged === undefined ? this.#stored.get(key) : staged

@@ -19,6 +19,7 @@ import { internalCommand } from '../commands/command.ts'
 import type { CommandContext } from '../context.ts'
 import { ACCOUNTS_LEVEL } from '../level.ts'
 import { hiddenSeq } from '../owners/hidden.ts'
+import { checkOwnRows } from '../shards/own-rows.ts'
 import type { Row } from '../state/store.ts'
 import { floorOf } from '../write-plans/tombstone-gc.ts'
 
@@ -80,6 +81,7 @@ function execute(context: CommandContext, [bytes]: readonly Buffer[]): Buffer {
   const [id, owner, afterSeq] = [reader.u32(), reader.text(), reader.u64()]
   const table = tables.definitions.tableById(id)
   if (table === null) return EMPTY_ARRAY_REPLY
+  checkOwnRows(context.sharding, table, owner)
   const keyspace = TableKeyspace.visibleTo(owner, table)
   const isStream = table.kind === 'stream'
   const { from, to } = keyspace.changes(

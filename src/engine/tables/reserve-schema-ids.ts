@@ -6,7 +6,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 import { LAST_OID } from '../../sql/schema/oids.ts'
 import { failedReply } from '../../sql/write-format/outcome.ts'
 import { internalCommand } from '../commands/command.ts'
-import { PHYSICAL_DATABASE_MAX } from '../keyspace/keys.ts'
+import { checkMetaGroup } from '../shards/own-rows.ts'
 import { CommandAborted } from '../state/abort.ts'
 
 /** Meter charge for each table id. */
@@ -20,10 +20,11 @@ export const reserveSchemaIds = internalCommand(67, 'internal|reserveschemaids',
   summary: 'Reserves OIDs and table IDs for a node.',
   execute: (context, args) => {
     const { tables, databases, meter } = context
+    checkMetaGroup(context.sharding, 'the ids of schema objects')
     const [oids, tableIds] = args.map((count) => Number(count.toString('latin1'))) as [number, number]
     meter.charge(ID_COST * tableIds)
     const firstTableId = databases.takeId()
-    if (tables.definitions.nextOid + oids > LAST_OID || firstTableId + tableIds > PHYSICAL_DATABASE_MAX)
+    if (tables.definitions.nextOid + oids > LAST_OID || firstTableId + tableIds > databases.maxId)
       throw new CommandAborted(failedReply(new SqlFailure('IDS_EXHAUSTED'), 0))
     for (let taken = 1; taken < tableIds; taken++) databases.takeId()
     context.touch()

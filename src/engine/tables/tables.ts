@@ -6,6 +6,7 @@
 import { assert } from '../../lib/assert.ts'
 import type { ByteReader } from '../../lib/byte-reader.ts'
 import type { ByteWriter } from '../../lib/byte-writer.ts'
+import { firstOwnNumber, type GroupIdentity, META_GROUP } from '../../protocol/shards.ts'
 import type { Definitions, NamespaceDefinition, TableDefinition } from '../../sql/schema/definition.ts'
 import {
   decodeNamespace,
@@ -114,6 +115,11 @@ export class Tables {
   #seqOrigin = NO_SEQ_ORIGIN
   #committedSeqOrigin = NO_SEQ_ORIGIN
   hasTime = true
+  readonly #group: GroupIdentity
+
+  constructor(group: GroupIdentity = { group: META_GROUP, count: 0 }) {
+    this.#group = group
+  }
 
   /**
    * Creates the initial schema when the cluster reaches the version that introduced SQL. A new cluster has no time at
@@ -205,10 +211,13 @@ export class Tables {
     this.commit()
   }
 
-  /** Reserves `count` consecutive unique ids, derived from the time like `_seq`, and returns the first. */
+  /**
+   * Reserves `count` unique ids, derived from the time like `_seq`, and returns the first. They are as far apart as the
+   * cluster has groups (M16).
+   */
   takeIds(stampMs: number, count: number): number {
-    const first = following(this.#lastId, stampMs)
-    this.#lastId = first + count - 1
+    const first = firstOwnNumber(following(this.#lastId, stampMs), this.#group)
+    this.#lastId = first + (count - 1) * (this.#group.count + 1)
     return first
   }
 
@@ -247,6 +256,12 @@ export class Tables {
     this.#created = [...this.#created, ...changed.made]
     this.#dropped = [...this.#dropped, ...changed.left]
     return changed.left
+  }
+
+  /** M7: the definitions that have changed since commit(), or with `isAll` every one; null if there are none. */
+  schemaChanges(isAll: boolean): Required<SchemaChange> | null {
+    const earlier = isAll ? Schema.of(0, [], []) : this.#committedSchema
+    return earlier === this.#schema ? null : this.#schema.changesSince(earlier)
   }
 
   commit(): void {

@@ -49,18 +49,15 @@ export function encodeMessage(
 }
 
 export function decodeMessage(row: Row): TopicMessage {
-  const reader = new ByteReader(row.value.subarray(MESSAGE_HEADER_BYTES))
+  return { offset: offsetAt(row.key), ...decodeContent(row.value) }
+}
+
+export function decodeContent(value: Buffer): Omit<TopicMessage, 'offset'> {
+  const reader = new ByteReader(value.subarray(MESSAGE_HEADER_BYTES))
   const timestampMs = reader.u64()
   const op = must(TOPIC_OPERATIONS[reader.u8()], 'operation of a message')
   const [user, hasKey, key] = [reader.text(), reader.u8() !== 0, reader.text()]
-  return {
-    offset: offsetAt(row.key),
-    timestampMs,
-    op,
-    user,
-    key: hasKey ? key : null,
-    payload: reader.rest(),
-  }
+  return { timestampMs, op, user, key: hasKey ? key : null, payload: reader.rest() }
 }
 
 /** `value` may be only the header. */

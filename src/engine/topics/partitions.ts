@@ -30,6 +30,8 @@ export interface PartitionState {
 export interface AddressedMessage extends MessageContent {
   readonly topic: number
   readonly partition: number
+  /** The wall time of the change, if an earlier command of a shard has made it. */
+  readonly timestampMs?: number
 }
 
 const UNUSED: PartitionState = { first: 0, next: 0, bytes: 0, firstMs: 0 }
@@ -74,7 +76,7 @@ export function appendMessages(context: CommandContext, messages: readonly Addre
   messages.forEach((message, at) => {
     const key = keys[at] as ByteString
     const { first, next, bytes, firstMs } = must(states.get(key), 'partition')
-    const value = encodeMessage(message, stampMs, timestampMs)
+    const value = encodeMessage(message, stampMs, message.timestampMs ?? timestampMs)
     rows.put(messageKey(message.topic, message.partition, next), value)
     context.effects.topic(message.topic)
     states.set(key, {

@@ -18,6 +18,7 @@ import type { RowEvent } from '../effects/effects.ts'
 import { COST, OBJECT_BYTES } from '../write-plans/budget.ts'
 import { isSelected } from '../write-plans/index-entries.ts'
 import { type BoundExpression, boundOf, type TableShape } from '../write-plans/table-shape.ts'
+import { sendMessage } from './outbox-messages.ts'
 import { type AddressedMessage, appendMessages } from './partitions.ts'
 import { messageKeyOf, payloadOf } from './payloads.ts'
 
@@ -74,7 +75,9 @@ export class TableFeed {
   /** Stores the messages that add() has built. They are batched so that their partitions cause a single miss (C2). */
   flush(): void {
     if (this.#messages.length === 0) return
-    appendMessages(this.#context, this.#messages)
+    if (this.#context.sharding.isShard)
+      for (const message of this.#messages) sendMessage(this.#context, message)
+    else appendMessages(this.#context, this.#messages)
     this.#messages = []
   }
 

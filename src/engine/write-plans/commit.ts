@@ -25,6 +25,7 @@ import { failedReply } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { replyToRepeat } from '../kv/once.ts'
 import { privateTableLock } from '../locks/lock-request.ts'
+import { addToOutbox, OutboxKind } from '../shards/outbox.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { commitSchema } from '../tables/commit-schema.ts'
 import { ApplyStatementContext } from './apply-statement-context.ts'
@@ -68,7 +69,8 @@ export function commitTransaction(context: CommandContext, [header, ...sections]
         case SECTIONS.notifications: {
           const notified = readNotifications(reader)
           context.meter.charge(COST.key * notified.messages.length)
-          context.effects.notified(notified)
+          if (context.sharding.isShard) addToOutbox(context, OutboxKind.notifications, section)
+          else context.effects.notified(notified)
           break
         }
         case SECTIONS.answer: {

@@ -18,6 +18,7 @@ import { PLAN_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { SEQUENCE_LOCKS_LEVEL } from '../level.ts'
 import { objectLock } from '../locks/lock-request.ts'
+import { checkMetaGroup } from '../shards/own-rows.ts'
 
 /** Meter charges. */
 const SEQUENCE_COST = 5_000
@@ -34,6 +35,7 @@ export class WritePlanSequences implements SequenceAccess {
 
   next(oid: number): Integer {
     const { definitions, sequences } = this.#context.tables
+    checkMetaGroup(this.#context.sharding, 'sequences')
     if (!this.drawn.has(oid)) requireLock(this.#context, oid)
     const sequence = sequenceOf(definitions, oid)
     const counter = advanced(sequence, sequences.counterOf(sequence))
@@ -48,6 +50,7 @@ export class WritePlanSequences implements SequenceAccess {
 /** With `drafted`, the sender's transaction has altered a sequence, and its own definitions count (P21). */
 export function drawValues(context: CommandContext, [request, drafted]: readonly Buffer[]): Buffer {
   const { definitions, sequences } = context.tables
+  checkMetaGroup(context.sharding, 'sequences')
   const draws = decodeDraws(request as Buffer)
   for (const { oid } of draws.filter(changesCounter)) requireLock(context, oid)
   const drawnFrom: SequenceDefinition[] = []

@@ -12,6 +12,7 @@ import { StoredRow } from '../../sql/rows/row-codec.ts'
 import { indexAt, TableKeyspace } from '../../sql/rows/storage-keys.ts'
 import type { TableReads } from '../../sql/write-format/commit-request.ts'
 import type { CommandContext } from '../context.ts'
+import { checkOwnRows } from '../shards/own-rows.ts'
 import { COST, OBJECT_BYTES, WriteBudget } from './budget.ts'
 import { indexEntryOf } from './index-entries.ts'
 import { TableRows } from './table-rows.ts'
@@ -27,6 +28,7 @@ function hasChanged(context: CommandContext, owner: string, { table: id, seq, ra
   const { rows, tables, meter } = context
   const table = tables.definitions.tableById(id)
   if (table === null) return true
+  checkOwnRows(context.sharding, table, owner)
   const keyspace = TableKeyspace.visibleTo(owner, table)
   // Tombstone GC may have removed the only trace of a deletion.
   if (floorOf(rows.get(keyspace.metadataKey)) > seq) return true

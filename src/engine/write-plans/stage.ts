@@ -24,6 +24,7 @@ import {
 import { failedReply } from '../../sql/write-format/outcome.ts'
 import type { CommandContext } from '../context.ts'
 import { privateTableLock } from '../locks/lock-request.ts'
+import { checkMetaGroup } from '../shards/own-rows.ts'
 import { CommandAborted } from '../state/abort.ts'
 import type { RecordBytes } from '../state/store.ts'
 import { COST } from './budget.ts'
@@ -103,6 +104,7 @@ export function* encodeStages(
 export function stageRecords(context: CommandContext, args: readonly Buffer[]): Buffer {
   const [head, count, records] = args as [Buffer, Buffer, Buffer]
   const { rows, tables, stampMs } = context
+  checkMetaGroup(context.sharding, 'private tables')
   const id = head.readUInt32LE()
   if (!context.locks.holds(privateTableLock(id)) || tables.definitions.tableById(id) !== null)
     throw new CommandAborted(failedReply(new SqlFailure('COMMIT_OUTDATED', [`${id}`]), 0))

@@ -19,6 +19,7 @@ import { PLAN_AGAIN, SEARCH_AGAIN } from '../../sql/write-format/outcome.ts'
 import type { ReadBasis, SearchSnapshot, WriteInputs } from '../../sql/write-format/write-plan.ts'
 import { accountKey, accountOf, isActiveIncarnation } from '../accounts/account.ts'
 import { COST_FORECAST_LEVEL } from '../level.ts'
+import { checkOwnRows } from '../shards/own-rows.ts'
 import { CommandAborted } from '../state/abort.ts'
 import { TableFeed } from '../topics/table-feed.ts'
 import { COST, OBJECT_BYTES, type WriteBudget } from './budget.ts'
@@ -75,11 +76,12 @@ export class WritePlanTables {
   open(id: number, version: number): TableRows {
     const known = this.#rows.get(id)
     if (known?.shape.table.version === version) return known
-    const { tables, snapshot } = this.#context
+    const { tables, snapshot, replicated } = this.#context
     const table = tables.definitions.tableById(id)
     if (table === null || (table.version !== version && !snapshot?.suits(table, version)))
       throw new CommandAborted(PLAN_AGAIN)
     if (known?.shape.table === table) return known
+    if (replicated !== null) checkOwnRows(replicated.sharding, table, this.#owner)
     if (isOwned(table)) checkOwner(this.#context, this.#owner)
     this.#context.meter.charge(COST.tableColumn * table.columns.length)
     const rows = new TableRows(
@@ -95,7 +97,6 @@ export class WritePlanTables {
       )
       rows.onChange = (changes) => this.#keys?.note(rows, changes)
     }
-    const { replicated } = this.#context
     const routes = routesOf(tables.definitions, table)
     if (replicated !== null && routes.length > 0) {
       const user = isOwned(table) ? accountOf(this.#owner).name : this.#user

@@ -16,7 +16,7 @@ import { SqlFailure } from '../../sql/errors/failure.ts'
 export class NodeIds {
   readonly #group: Group
   #next = 0
-  #end = 0
+  #left = 0
   #random = new SeededRandom(0)
 
   constructor(group: Group) {
@@ -25,7 +25,7 @@ export class NodeIds {
 
   /** Reserves a new block unless enough ids remain for a query. */
   prepare(options: ExecuteOptions, done: (error: StatementError | null) => void): void {
-    if (this.#end - this.#next >= RESERVED_IDS / 2) return done(null)
+    if (this.#left >= RESERVED_IDS / 2) return done(null)
     const command = { spec: writePlanCommands.reserveIds, database: 0, args: [] }
     this.#group.execute(command, options, (result) => {
       const error = errorOfReservation(result)
@@ -36,15 +36,19 @@ export class NodeIds {
         number,
       ]
       this.#next = first
-      this.#end = first + RESERVED_IDS
+      this.#left = RESERVED_IDS
       this.#random = new SeededRandom(first + entropy)
       done(null)
     })
   }
 
   take(): number {
-    if (this.#next === this.#end) throw new SqlFailure('TOO_MANY_IDS', [`${RESERVED_IDS / 2}`])
-    return this.#next++
+    if (this.#left === 0) throw new SqlFailure('TOO_MANY_IDS', [`${RESERVED_IDS / 2}`])
+    const id = this.#next
+    // M16: the ids in between belong to the other groups.
+    this.#next += this.#group.state.sharding.count + 1
+    this.#left--
+    return id
   }
 
   uniqueBytes(): Buffer {

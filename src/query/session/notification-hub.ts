@@ -7,6 +7,7 @@ import type { EffectsListener } from '../../api/execute.ts'
 import type { ChannelNotification } from '../../api/sql-connection.ts'
 import type { Effects } from '../../engine/effects/effects.ts'
 import { limits } from '../../protocol/limits.ts'
+import type { CommittedNotifications } from '../../sql/write-format/committed-notifications.ts'
 import type { QueryHost } from '../host.ts'
 
 /** The notifications of one commit, which all their listeners share. */
@@ -63,8 +64,10 @@ export class NotificationHub implements EffectsListener {
   }
 
   effects({ notified }: Effects): void {
-    if (notified === null) return
-    const { scope, processId, messages } = notified
+    for (const commit of notified) this.#enqueue(commit)
+  }
+
+  #enqueue({ scope, processId, messages }: CommittedNotifications): void {
     const listeners = new Set<HubListener>()
     for (const channel of new Set(messages.map(({ channel }) => channel)))
       for (const listener of this.#listeners.get(scope + channel) ?? []) listeners.add(listener)

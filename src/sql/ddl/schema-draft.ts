@@ -105,7 +105,7 @@ export class SchemaDraft {
     return this.#bytes === 0
   }
 
-  get change(): Required<Omit<SchemaChange, 'epoch'>> {
+  get change(): Required<Omit<SchemaChange, 'epoch' | 'recorded'>> {
     return {
       namespaces: [...this.#namespaces.values()],
       tables: [...this.#tables.values()],

@@ -48,6 +48,18 @@ export class NameMap<T extends Named> {
     return keyed.map(({ item }) => item)
   }
 
+  /** The items of both maps under each exact name that may have changed, sorted by name. */
+  changesSince(other: NameMap<T>): { name: string; before: T | undefined; after: T | undefined }[] {
+    return this.#groups.keysChangedSince(other.#groups).flatMap((key) => {
+      const [theirs, ours] = [other.#groups.get(key) ?? [], this.#groups.get(key) ?? []]
+      return [...new Set([...theirs, ...ours].map(({ name }) => name))].sort().map((name) => ({
+        name,
+        before: theirs.find((item) => item.name === name),
+        after: ours.find((item) => item.name === name),
+      }))
+    })
+  }
+
   #others(name: string): readonly T[] {
     return this.#groups.get(foldName(name))?.filter((other) => other.name !== name) ?? []
   }

@@ -49,6 +49,11 @@ export interface SchemaChange {
    * that the gateway node has checked therefore still hold at apply.
    */
   readonly epoch?: number
+  /**
+   * M8: set if the meta group has already made the change, with these counters as a result. A shard then follows it
+   * without preconditions or limits. Only catalog records encode it.
+   */
+  readonly recorded?: { readonly epoch: number; readonly objectEpoch: number; readonly nextOid: number }
 }
 
 const NOTHING = Buffer.alloc(0)

@@ -4,12 +4,10 @@ import { SharedMap } from '../../lib/shared-map.ts'
 import { limits } from '../../protocol/limits.ts'
 import type { Dialect } from '../environment.ts'
 import { foldName, matchName, type Named, namedIn } from '../names/name-match.ts'
-import { isSameType } from '../types/compatibility.ts'
 import {
   type Definitions,
   foreignKeysOf,
   isTable,
-  liveColumns,
   type NamedIndex,
   type NamespaceDefinition,
   type NamespaceMember,
@@ -18,6 +16,7 @@ import {
   withoutPending,
 } from './definition.ts'
 import { encodeTable } from './definition-codec.ts'
+import { finalDefinition, type SchemaApplyContext, seqsOf } from './final-definition.ts'
 import { NameMap } from './name-map.ts'
 import { encodeObject } from './object-codec.ts'
 import type { DatabaseDefinition, SchemaObject, TopicDefinition } from './objects.ts'
@@ -38,17 +37,6 @@ import {
   type TableReplacement,
 } from './schema-change.ts'
 import { systemNamespaces } from './system-tables.ts'
-
-/** What a schema change needs from the state that it is applied to. */
-export interface SchemaApplyContext {
-  readonly nowMs: number
-  readonly lastSeq: number
-  /** The `_seq` for a change of a table's name or columns; null before cluster version 10. */
-  readonly alterSeq: number | null
-  readonly rowsOf: (id: number) => number
-  readonly expiredSeqOf: (table: TableDefinition) => number
-  readonly takeId: (after: TableDefinition) => number
-}
 
 /** What a change stores for each definition that it carries. */
 interface Completion {
@@ -279,6 +267,7 @@ export class Schema implements Definitions, SavedObjects {
 
   /** Returns the schema after `change`, or the reason why the change is refused (Q5). */
   changed(change: SchemaChange, context: SchemaApplyContext): ChangedSchema | SchemaRefusal {
+    if (change.recorded !== undefined) return this.#followed(change, change.recorded, context)
     if (!this.#isAsPlanned(change, context)) return 'again'
     const take = this.#nextOid === 0 ? null : oidsFrom(firstFreeOid(change, this.#nextOid))
     const changed = this.#replaced(change, {
@@ -320,6 +309,51 @@ export class Schema implements Definitions, SavedObjects {
     return next
   }
 
+  /** M7: the change that takes a shard from `earlier` to this schema; null if no definition differs. */
+  changesSince(earlier: Schema): Required<SchemaChange> | null {
+    const namespaces = this.#namespaces
+      .changesSince(earlier.#namespaces)
+      .filter(({ before, after }) => before?.definition !== after?.definition)
+      .map(({ name, after }) => ({ name, before: 0, after: after?.definition ?? null }))
+    const unchecked = { before: 0, isEmptied: false, isEmpty: false }
+    const tables = this.#versions
+      .keysChangedSince(earlier.#versions)
+      .map((id) => ({ id: earlier.tableById(id)?.id ?? 0, after: this.tableById(id), ...unchecked }))
+    const objects = this.#objectsByOid
+      .keysChangedSince(earlier.#objectsByOid)
+      .map((oid) => ({ oid, after: this.objectByOid(oid) }))
+    if (namespaces.length + tables.length + objects.length === 0) return null
+    const { epoch, objectEpoch, nextOid } = this
+    return { namespaces, tables, objects, epoch, recorded: { epoch, objectEpoch, nextOid } }
+  }
+
+  /** M8: only the values that depend on `_seq` are the shard's own. */
+  #followed(
+    { namespaces, tables, objects = [] }: SchemaChange,
+    recorded: Required<SchemaChange>['recorded'],
+    context: SchemaApplyContext,
+  ): ChangedSchema {
+    const next = new Schema(recorded.epoch, this)
+    next.#objectEpoch = recorded.objectEpoch
+    next.#nextOid = recorded.nextOid
+    for (const old of tables.flatMap(({ id }) => this.tableById(id) ?? [])) {
+      next.#forgetTable(old)
+      next.#versions.delete(old.id)
+      next.#bytes -= bytesOf(this.versionsOf(old.id))
+    }
+    for (const old of objects.flatMap(({ oid }) => this.objectByOid(oid) ?? [])) next.#removeObject(old)
+    for (const { name, after } of namespaces) if (after === null) next.#removeNamespace(name)
+    for (const { after } of namespaces)
+      if (after !== null) next.#putNamespace(after, next.#namespaces.clashWith(after))
+    for (const { id, after } of tables)
+      if (after !== null)
+        next.#addVersion(this.versionsOf(id), { ...after, ...seqsOf(after, this.tableById(id), context) })
+    for (const { after } of objects) if (after !== null) next.#addObject(after)
+    const left = tables.filter(({ after }) => after === null).map(({ id }) => id)
+    const made = tables.flatMap(({ id, after }) => (id === 0 && after !== null ? [after.id] : []))
+    return { schema: next, left, made }
+  }
+
   #replaced(change: SchemaChange, complete: Completion): ChangedSchema | SchemaRefusal {
     const { namespaces, tables, objects = [] } = change
     const next = new Schema(this.epoch + 1, this)
@@ -343,8 +377,7 @@ export class Schema implements Definitions, SavedObjects {
       if (replacement.id !== 0 && table?.id !== replacement.id) left.push(replacement.id)
       if (table === null) continue
       if (table.id !== replacement.id) made.push(table.id)
-      const history = next.#bytes < HISTORY_BYTES ? old.filter(({ version }) => version < table.version) : []
-      if (!next.#addTable([...history.map(withoutPending), table].slice(-VERSIONS_MAX))) return 'again'
+      if (!next.#addVersion(old, table)) return 'again'
     }
     for (const { after } of objects) if (after !== null && !next.#addObject(after)) return 'again'
     for (const { name, after } of namespaces)
@@ -388,6 +421,11 @@ export class Schema implements Definitions, SavedObjects {
     this.#namespaceCount--
     this.#bytes -= commentBytes(old.definition)
     return old.members.isEmpty
+  }
+
+  #addVersion(old: Versions, table: TableDefinition): boolean {
+    const history = this.#bytes < HISTORY_BYTES ? old.filter(({ version }) => version < table.version) : []
+    return this.#addTable([...history.map(withoutPending), table].slice(-VERSIONS_MAX))
   }
 
   /** Returns false if its namespace is missing or its name is taken. */
@@ -509,34 +547,6 @@ function firstFreeOid({ namespaces, tables, objects = [] }: SchemaChange, next: 
     ...objects.flatMap(({ after }) => (after === null ? [] : oidsOfObject(after))),
   ]
   return given.reduce((free, oid) => Math.max(free, oid + 1), next)
-}
-
-/** The new definition with its id, seqs and times filled in; null if the table is dropped. */
-function finalDefinition(
-  { id, after, isEmptied }: TableReplacement,
-  old: TableDefinition | null,
-  { nowMs, lastSeq, alterSeq, expiredSeqOf, takeId }: SchemaApplyContext,
-): TableDefinition | null {
-  if (after === null) return null
-  const isNew = old === null || isEmptied
-  return {
-    ...after,
-    id: isNew ? takeId(after) : id,
-    floorSeq: isNew ? lastSeq : alterSeq !== null && !looksSame(old, after) ? alterSeq : old.floorSeq,
-    expiredSeq: isNew ? 0 : expiredSeqOf(old),
-    createdMs: old?.createdMs ?? nowMs,
-    updatedMs: nowMs,
-  }
-}
-
-/** Whether both have the same name, and the same columns with the same names and types. */
-function looksSame(a: TableDefinition, b: TableDefinition): boolean {
-  const [ours, theirs] = [liveColumns(a), liveColumns(b)]
-  if (a.namespace !== b.namespace || a.name !== b.name || ours.length !== theirs.length) return false
-  return ours.every(({ id, name, type }, at) => {
-    const other = theirs[at]
-    return other?.id === id && other.name === name && isSameType(other.type, type)
-  })
 }
 
 function commentBytes(namespace: NamespaceDefinition | undefined): number {

@@ -18,6 +18,7 @@ export class ContextFixture {
       () => Buffer.alloc(0),
       none,
       new CollectionIds(shape),
+      none,
     )
   }
 

@@ -70,6 +70,10 @@ export class CollectionIds {
     this.streamShape = { ...SHAPE, ...STREAM_NODES, ...shape }
   }
 
+  get salt(): Buffer {
+    return this.#salt
+  }
+
   /** Allocates the id for a collection that gets its first row. */
   take(): number {
     return this.#next++

@@ -84,6 +84,11 @@ export class ExportState {
     return [...this.#storages.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
+  /** The names of the storages that were put or removed since commit(). */
+  get changedStorages(): string[] {
+    return this.#storages.changedKeys
+  }
+
   putStorage(storage: StorageDefinition): void {
     this.#storages.set(storage.name, storage)
     this.#epoch++

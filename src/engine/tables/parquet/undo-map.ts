@@ -7,6 +7,11 @@ export class UndoMap<K, V> {
     return this.#values.size
   }
 
+  /** The keys that were set or deleted since the last commit, in that order. */
+  get changedKeys(): K[] {
+    return this.#before.size === 0 ? [] : [...this.#before.keys()]
+  }
+
   get(key: K): V | null {
     return this.#values.get(key) ?? null
   }

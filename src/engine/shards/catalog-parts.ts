@@ -1,0 +1,169 @@
+/**
+ * The parts of the catalog (M7). Each finds out what the executing command has changed by comparing its staged state
+ * with the committed one, so no command has to know about records. A shard applies the result (M8).
+ */
+
+import { assert } from '../../lib/assert.ts'
+import type { ByteReader } from '../../lib/byte-reader.ts'
+import type { ByteWriter } from '../../lib/byte-writer.ts'
+import { decodeSchemaChange, encodeSchemaChange } from '../../sql/schema/schema-change.ts'
+import { ACCOUNTS_RANGE, decodeAccount, encodeAccount, revisionIn } from '../accounts/account.ts'
+import { TOKEN_KEYS } from '../accounts/token-keys.ts'
+import type { CommandContext } from '../context.ts'
+import { draftOf } from '../level.ts'
+import { objectLock } from '../locks/lock-request.ts'
+import { DEFINITION_BYTE_COST, replaceDefinitions } from '../tables/change-schema.ts'
+import { readStorage, writeStorage } from '../tables/parquet/export-codec.ts'
+import { readPlacement, writePlacement } from './placement.ts'
+
+export interface CatalogPart {
+  /** Names the part in records, and must never change. */
+  readonly tag: number
+  /**
+   * Returns what encodes the command's changes, or null if there are none. It runs after every write, so that case
+   * must be cheap. For the first record, all that exists counts as changed.
+   */
+  changes(context: CommandContext, isFirst: boolean): ((writer: ByteWriter) => void) | null
+  /** It may miss (R2), but must not fail. */
+  apply(context: CommandContext, reader: ByteReader): void
+}
+
+const NOTHING = Buffer.alloc(0)
+
+const clusterVersion: CatalogPart = {
+  tag: 1,
+  changes({ sharding, engineLevel, collections }) {
+    if (sharding.isShard || engineLevel === sharding.head.level) return null
+    return (writer) => {
+      writer.u32(engineLevel)
+      writer.bytes(collections.salt)
+      writer.u32(draftOf(engineLevel))
+    }
+  },
+  // This cannot be rolled back. It comes first, and does nothing when the command runs again after a miss.
+  apply: (context, reader) => context.raiseLevel(reader.u32(), reader.bytes(), reader.u32()),
+}
+
+const settings: CatalogPart = {
+  tag: 2,
+  changes: ({ settings }, isFirst) =>
+    isFirst || settings.hasChanged ? (writer) => settings.save(writer) : null,
+  apply({ settings, effects }, reader) {
+    settings.replace(reader)
+    effects.settings()
+  },
+}
+
+const storages: CatalogPart = {
+  tag: 3,
+  changes({ tables: { parquet } }, isFirst) {
+    const names = isFirst ? parquet.storages.map(({ name }) => name) : parquet.changedStorages
+    if (names.length === 0) return null
+    return (writer) => {
+      writer.list(
+        names.filter((name) => parquet.storage(name) === null),
+        (name) => writer.text(name),
+      )
+      writer.list(
+        names.flatMap((name) => parquet.storage(name) ?? []),
+        (storage) => writeStorage(writer, storage),
+      )
+    }
+  },
+  apply({ tables: { parquet } }, reader) {
+    reader.list(() => parquet.removeStorage(reader.text()))
+    reader.list(() => parquet.putStorage(readStorage(reader)))
+  },
+}
+
+const schema: CatalogPart = {
+  tag: 4,
+  changes({ tables }, isFirst) {
+    const change = tables.schemaChanges(isFirst)
+    if (change === null) return null
+    return (writer) => {
+      const { epoch, objectEpoch, nextOid } = change.recorded
+      for (const counter of [epoch, objectEpoch, nextOid]) writer.u64(counter)
+      writer.bytes(encodeSchemaChange(change))
+    }
+  },
+  apply(context, reader) {
+    const { tables, lockTable, meter } = context
+    const recorded = { epoch: reader.u64(), objectEpoch: reader.u64(), nextOid: reader.u64() }
+    const bytes = reader.bytes()
+    meter.charge(bytes.length * DEFINITION_BYTE_COST)
+    const change = { ...decodeSchemaChange(bytes), recorded }
+    // A commit accepts any version of a table, because it relies on its lock, which the meta group could not see.
+    const holders = change.tables.flatMap(({ id }) => {
+      const oid = tables.definitions.tableById(id)?.oid
+      const lock = oid === undefined ? null : lockTable.store.lock(objectLock(oid, 'shared').name)
+      return lock === null ? [] : [...lock.grants, ...lock.queue].map(({ holder }) => holder)
+    })
+    lockTable.end([...new Set(holders)])
+    assert(replaceDefinitions(context, change, ({ id }) => id) === null, 'A shard refused a catalog record')
+  },
+}
+
+const accounts: CatalogPart = {
+  tag: 5,
+  changes({ rows }) {
+    // A login keeps the revision.
+    const changed = rows
+      .changedUnder(ACCOUNTS_RANGE.from)
+      .filter(({ before, after }) => (before && revisionIn(before)) !== (after && revisionIn(after)))
+    if (changed.length === 0) return null
+    return (writer) =>
+      writer.list(changed, ({ key, after }) => {
+        writer.byteString(key)
+        writer.bytes(after === null ? NOTHING : withoutSecrets(after))
+      })
+  },
+  apply({ rows }, reader) {
+    reader.list(() => {
+      const [key, row] = [reader.byteString(), reader.bytes()]
+      rows.put(key, row.length === 0 ? null : row)
+    })
+  },
+}
+
+/** Records outlive a purged account, so they also leave out its personal data. */
+function withoutSecrets(row: Buffer): Buffer {
+  return encodeAccount({ ...decodeAccount('', row), verifiers: [], email: '', lastLoginMs: 0 })
+}
+
+/** The keys stay in the meta group. The record only orders a revocation before the shards' later writes (M10). */
+const tokenKeys: CatalogPart = {
+  tag: 6,
+  changes: ({ rows }) => (rows.changedUnder(TOKEN_KEYS).length === 0 ? null : () => {}),
+  apply() {},
+}
+
+const placement: CatalogPart = {
+  tag: 7,
+  changes: ({ sharding }, isFirst) =>
+    isFirst || sharding.placement !== sharding.committed.placement
+      ? (writer) => writePlacement(writer, sharding.placement)
+      : null,
+  apply: ({ sharding }, reader) => sharding.update({ placement: readPlacement(reader) }),
+}
+
+const taskOrders: CatalogPart = {
+  tag: 8,
+  changes: ({ catalog: { taskOrders } }) =>
+    taskOrders.length === 0 ? null : (writer) => writer.list(taskOrders, (order) => writer.bytes(order)),
+  apply(_context, reader) {
+    reader.list(() => reader.bytes())
+  },
+}
+
+/** In the order in which a shard applies them. */
+export const CATALOG_PARTS: readonly CatalogPart[] = [
+  clusterVersion,
+  settings,
+  storages,
+  schema,
+  accounts,
+  tokenKeys,
+  placement,
+  taskOrders,
+]

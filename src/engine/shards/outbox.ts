@@ -1,0 +1,40 @@
+/**
+ * The outbox (M13): what a shard's commands have produced for the meta group. It is a numbered log, in which the first
+ * byte of each body is its kind. The meta group's side is in delivery.ts.
+ */
+
+import { limits } from '../../protocol/limits.ts'
+import { errorCodeReply } from '../../protocol/reply.ts'
+import type { CommandContext } from '../context.ts'
+import { CommandAborted } from '../state/abort.ts'
+import { OUTBOX } from './numbered-log.ts'
+
+/** The numbers are stored. */
+export const OutboxKind = { topicMessage: 1, notifications: 2, published: 3, audit: 4, task: 5 } as const
+export type OutboxKind = (typeof OutboxKind)[keyof typeof OutboxKind]
+
+/** Aborts the command if the outbox was full before it. Task results are always accepted. */
+export function addToOutbox(context: CommandContext, kind: OutboxKind, ...content: readonly Buffer[]): void {
+  const { sharding } = context
+  if (kind !== OutboxKind.task && sharding.committed.outbox.bytes > limits.outboxBytes) {
+    const detail = `shard ${sharding.group} has more than ${limits.outboxBytes} bytes of undelivered messages`
+    throw new CommandAborted(errorCodeReply('OVERLOADED', detail))
+  }
+  const { trimmed, trimmedBytes, last, bytes } = sharding.outbox
+  const size = OUTBOX.append(context, last + 1, trimmedBytes + bytes, [Buffer.from([kind]), ...content])
+  sharding.update({ outbox: { trimmed, trimmedBytes, last: last + 1, bytes: bytes + size } })
+}
+
+/**
+ * Deletes items that a meta replica at catalog version `version` had received. A shard below that version keeps them,
+ * because its next record may be a restore point (M20) at which the meta group did not have them yet.
+ */
+export function trimOutbox({ sharding, rows }: CommandContext, delivered: number, version: number): void {
+  const { trimmed, trimmedBytes, last, bytes } = sharding.outbox
+  const until = Math.min(delivered, last)
+  if (sharding.version < version || until <= trimmed) return
+  const { number, endBytes } = OUTBOX.remove(rows, trimmed, until)
+  sharding.update({
+    outbox: { trimmed: number, trimmedBytes: endBytes, last, bytes: trimmedBytes + bytes - endBytes },
+  })
+}
